@@ -109,10 +109,11 @@ impl KubeApi {
     }
 
     /// The path of an object in the namespace, or of all of a kind if `name` is empty. The group of pods and services is
-    /// empty.
+    /// empty. The version is `v1` unless the group names one.
     pub fn path(&self, group: &str, plural: &str, name: &str) -> String {
         let base = match group {
             "" => "/api/v1".to_owned(),
+            group if group.contains('/') => format!("/apis/{group}"),
             group => format!("/apis/{group}/v1"),
         };
         let path = format!("{base}/namespaces/{}/{plural}", self.namespace);

@@ -2,15 +2,17 @@
 //!
 //! Nothing is done in a namespace without the label `vaultquake-disposable` with the id of the cluster.
 
+pub(crate) mod chaos_mesh;
 mod drain;
+mod policies;
 mod volume;
 
+pub use chaos_mesh::has_chaos_mesh;
 pub use drain::{evicted, pods_on, uncordon};
 
 use crate::api::{KubeApi, KubeError};
 use crate::layout::server_of;
 use crate::objects::{label, name};
-use crate::role::policy_names;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
@@ -27,6 +29,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(200);
 const COMMAND_WITHIN: Duration = Duration::from_secs(10);
 
 /// What a hook is told, beside its name.
+#[derive(Default)]
 pub struct Order<'o> {
     pub pod: &'o str,
     /// The id of the cluster that may be harmed.
@@ -37,6 +40,10 @@ pub struct Order<'o> {
     pub image: Option<&'o str>,
     /// The nodes that may be drained.
     pub nodes: &'o [String],
+    /// Whether Chaos Mesh cuts pods off, instead of network policies.
+    pub chaos_mesh: bool,
+    /// After so many seconds a fault may end by itself.
+    pub undo_after_s: Option<u64>,
     /// The pod that the run is in. What a run creates ends with it.
     pub owner: Option<Owner>,
 }
@@ -45,6 +52,19 @@ pub struct Order<'o> {
 pub struct Owner {
     pub pod: String,
     pub uid: String,
+}
+
+impl Owner {
+    /// An entry of `ownerReferences`. Kubernetes removes what a pod owns, even if everybody else is dead.
+    pub(crate) fn reference(&self) -> Value {
+        json!({ "apiVersion": "v1", "kind": "Pod", "name": self.pod, "uid": self.uid })
+    }
+}
+
+/// The metadata of an object that is a fault.
+fn of_a_fault(name: &str, owner: Option<&Owner>) -> Value {
+    let owners: Vec<Value> = owner.into_iter().map(Owner::reference).collect();
+    json!({ "name": name, "labels": { OURS: "fault" }, "ownerReferences": owners })
 }
 
 /// Runs a hook by the name that attach files use. Returns the evidence.
@@ -60,8 +80,10 @@ pub async fn run(api: &KubeApi, hook: &str, order: &Order<'_>) -> Result<String,
         "start" => start(api, order.pod).await,
         "pause" => signal(api, order.pod, "STOP").await,
         "resume" => signal(api, order.pod, "CONT").await,
-        "isolate" => isolate(api, order).await,
-        "heal-isolate" => heal_isolate(api, order.pod).await,
+        "isolate" if order.chaos_mesh => chaos_mesh::cut(api, order).await,
+        "isolate" => policies::cut(api, order).await,
+        "heal-isolate" if order.chaos_mesh => chaos_mesh::heal(api, order.pod).await,
+        "heal-isolate" => policies::heal(api, order.pod).await,
         "upgrade" => upgrade(api, order).await,
         "evict" => evict(api, order.pod).await,
         "lose-volume" => volume::lose(api, order.pod).await,
@@ -87,6 +109,15 @@ pub async fn permit(api: &KubeApi, cluster_id: &str) -> Result<(), KubeError> {
 
 async fn pod(api: &KubeApi, pod: &str) -> Result<Value, KubeError> {
     api.get(&api.path("", "pods", pod)).await
+}
+
+/// The names of the other pods of the same StatefulSet.
+async fn peers(api: &KubeApi, pod: &Value) -> Result<Vec<String>, KubeError> {
+    let list = api.get(&api.path("", "pods", "")).await?;
+    let set = &pod["metadata"]["ownerReferences"][0]["uid"];
+    let all = list["items"].as_array().into_iter().flatten();
+    let same = all.filter(|other| other["metadata"]["ownerReferences"][0]["uid"] == *set).map(name);
+    Ok(same.filter(|other| *other != name(pod)).map(str::to_owned).collect())
 }
 
 fn uid(object: &Value) -> &str {
@@ -235,82 +266,6 @@ async fn start(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
     }
 }
 
-const POD_NAME: &str = "statefulset.kubernetes.io/pod-name";
-
-/// Closes the port between servers, in both directions. Clients use another port, which stays open.
-fn policies(pod: &Value, peers: &[&str], owner: Option<&Owner>) -> [Value; 2] {
-    let (pod_name, cluster_port) = (name(pod), 8201);
-    let ports = server_of(&pod["spec"]).and_then(|(container, _)| container["ports"].as_array());
-    let open: Vec<Value> = ports
-        .into_iter()
-        .flatten()
-        .filter(|port| port["containerPort"] != cluster_port)
-        .map(|port| json!({ "port": port["containerPort"], "protocol": "TCP" }))
-        .collect();
-    let owners: Vec<Value> = owner
-        .into_iter()
-        .map(|owner| json!({ "apiVersion": "v1", "kind": "Pod", "name": owner.pod, "uid": owner.uid }))
-        .collect();
-    let policy = |name: &String, pods: Value, ingress: Value| {
-        json!({
-            "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
-            "metadata": { "name": name, "labels": { OURS: "fault" }, "ownerReferences": owners },
-            "spec": { "podSelector": pods, "policyTypes": ["Ingress"], "ingress": ingress },
-        })
-    };
-    let [own, others] = policy_names(pod_name);
-    let not_from_it =
-        json!({ "matchExpressions": [{ "key": POD_NAME, "operator": "NotIn", "values": [pod_name] }] });
-    [
-        policy(&own, json!({ "matchLabels": { POD_NAME: pod_name } }), json!([{ "ports": open }])),
-        policy(
-            &others,
-            json!({ "matchExpressions": [{ "key": POD_NAME, "operator": "In", "values": peers }] }),
-            json!([
-                { "ports": open },
-                { "from": [{ "podSelector": not_from_it }], "ports": [{ "port": cluster_port, "protocol": "TCP" }] },
-            ]),
-        ),
-    ]
-}
-
-async fn isolate(api: &KubeApi, order: &Order<'_>) -> Result<String, KubeError> {
-    let pod = pod(api, order.pod).await?;
-    let list = api.get(&api.path("", "pods", "")).await?;
-    let set = &pod["metadata"]["ownerReferences"][0]["uid"];
-    let all = list["items"].as_array().into_iter().flatten();
-    let peers = all.filter(|other| other["metadata"]["ownerReferences"][0]["uid"] == *set).map(name);
-    let peers: Vec<&str> = peers.filter(|other| *other != order.pod).collect();
-    let plural = api.path("networking.k8s.io", "networkpolicies", "");
-    // Policies only ever add what is allowed, so one of others can keep the port open.
-    let others = api.get(&plural).await?;
-    let labels = &pod["metadata"]["labels"];
-    let open = others["items"].as_array().into_iter().flatten().find(|other| {
-        label(other, OURS).is_none() && crate::objects::selects(&other["spec"]["podSelector"], labels)
-    });
-    if let Some(open) = open {
-        let why = format!(
-            "the network policy {} already decides who reaches it, and policies cannot forbid",
-            name(open)
-        );
-        return Err(KubeError::failed(&format!("{} cannot be cut off", order.pod), why));
-    }
-    for policy in policies(&pod, &peers, order.owner.as_ref()) {
-        match api.create(&plural, &policy).await {
-            Err(error) if !error.is_code(409) => return Err(error),
-            _ => {}
-        }
-    }
-    Ok(format!("network policies close port 8201 between {} and {}", order.pod, peers.join(", ")))
-}
-
-async fn heal_isolate(api: &KubeApi, pod: &str) -> Result<String, KubeError> {
-    for name in policy_names(pod) {
-        api.delete(&api.path("networking.k8s.io", "networkpolicies", &name), &json!({})).await?;
-    }
-    Ok("its network policies are deleted".to_owned())
-}
-
 /// The same image with another version. A suffix of the old tag, such as `-ubi`, stays.
 fn with_version(image: &str, version: &str) -> String {
     let image = image.split('@').next().unwrap_or_default();
@@ -364,7 +319,6 @@ async fn upgrade(api: &KubeApi, order: &Order<'_>) -> Result<String, KubeError> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::objects::selects;
 
     #[test]
     fn the_version_changes_and_nothing_else_of_the_image() {
@@ -376,20 +330,5 @@ mod tests {
         ] {
             assert_eq!(with_version(image, "2.7.2"), new);
         }
-    }
-
-    #[test]
-    fn a_cut_closes_the_port_between_servers_only() {
-        let ports = json!([{ "containerPort": 8200 }, { "containerPort": 8201 }]);
-        let container = json!({ "name": "openbao", "image": "openbao:2", "ports": ports });
-        let pod = json!({ "metadata": { "name": "bao-1" }, "spec": { "containers": [container] } });
-        let [own, others] = policies(&pod, &["bao-0", "bao-2"], None);
-        let labels = |name: &str| json!({ POD_NAME: name });
-        assert!(selects(&own["spec"]["podSelector"], &labels("bao-1")));
-        assert!(!selects(&own["spec"]["podSelector"], &labels("bao-0")));
-        assert_eq!(own["spec"]["ingress"], json!([{ "ports": [{ "port": 8200, "protocol": "TCP" }] }]));
-        assert!(selects(&others["spec"]["podSelector"], &labels("bao-2")));
-        let from = &others["spec"]["ingress"][1]["from"][0]["podSelector"];
-        assert!(selects(from, &labels("bao-0")) && !selects(from, &labels("bao-1")));
     }
 }

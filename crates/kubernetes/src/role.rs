@@ -19,6 +19,8 @@ pub enum Deed {
     Evict,
     /// Cut a pod off with network policies.
     Cut,
+    /// Cut a pod off with Chaos Mesh.
+    CutByChaosMesh,
     /// Change the image of the StatefulSet.
     Upgrade,
     /// Delete the volume of a pod.
@@ -32,9 +34,14 @@ pub const ACCOUNT: &str = "vaultquake";
 /// The runner pod. There is one in a namespace, so two runs never disturb each other.
 pub const RUNNER: &str = "vaultquake-runner";
 
+/// The object that cuts a pod off.
+pub fn cut_name(pod: &str) -> String {
+    format!("vaultquake-cut-{pod}")
+}
+
 /// The network policies that cut a pod off: one for itself, one for the others.
 pub fn policy_names(pod: &str) -> [String; 2] {
-    [format!("vaultquake-cut-{pod}"), format!("vaultquake-cut-{pod}-others")]
+    [cut_name(pod), format!("{}-others", cut_name(pod))]
 }
 
 /// The role for what reaches beyond the namespace.
@@ -81,6 +88,11 @@ fn rules(scope: &Scope, deeds: &BTreeSet<Deed>) -> (Rules, Rules) {
                 let names: Vec<String> = pods.iter().flat_map(|pod| policy_names(pod)).collect();
                 inside.push(rule("networking.k8s.io", &["networkpolicies"], &["create", "list"], &[]));
                 inside.push(rule("networking.k8s.io", &["networkpolicies"], &["delete"], &names));
+            }
+            Deed::CutByChaosMesh => {
+                let names: Vec<String> = pods.iter().map(|pod| cut_name(pod)).collect();
+                inside.push(rule("chaos-mesh.org", &["networkchaos"], &["create"], &[]));
+                inside.push(rule("chaos-mesh.org", &["networkchaos"], &["get", "delete"], &names));
             }
             Deed::Upgrade => {
                 inside.push(rule("apps", &["statefulsets"], &["patch"], &[scope.set.to_owned()]));

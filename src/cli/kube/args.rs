@@ -19,6 +19,14 @@ pub struct KubePlace {
     pub statefulset: Option<String>,
 }
 
+/// The options that change which rights a run needs.
+#[derive(Args, Clone, Debug, Default)]
+pub struct KubeMeans {
+    /// Cut pods off with Chaos Mesh, which must be installed, instead of network policies
+    #[arg(long)]
+    pub chaos_mesh: bool,
+}
+
 /// For `run --backend kubernetes`.
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Options for --backend kubernetes")]
@@ -56,6 +64,8 @@ pub struct KubeRun {
     /// Let faults delete the volumes of pods, with all data on them
     #[arg(long)]
     pub delete_volumes: bool,
+    #[command(flatten)]
+    pub means: KubeMeans,
     /// Where the load comes from
     #[arg(long, value_enum, default_value_t = LoadFrom::Pod)]
     pub load_from: LoadFrom,
@@ -78,6 +88,13 @@ impl KubeRun {
 
     /// The options that repeat the run.
     pub fn as_typed(&self) -> String {
+        self.words()
+            .iter()
+            .fold(" --backend kubernetes".to_owned(), |all, word| all + " " + &shell_word(word))
+    }
+
+    /// The same as arguments of a command, without the backend.
+    pub fn words(&self) -> Vec<String> {
         let path = |path: &Option<PathBuf>| path.as_ref().map(|path| path.to_string_lossy().into_owned());
         let options = [
             ("context", self.place.context.clone()),
@@ -95,12 +112,11 @@ impl KubeRun {
             ("runner-image", self.runner_image.clone()),
         ];
         let drain = self.drain.iter().map(|node| ("drain", Some(node.clone())));
-        let given = options
-            .into_iter()
-            .chain(drain)
-            .filter_map(|(name, value)| Some(format!(" --{name} {}", shell_word(&value?))));
-        let volumes = if self.delete_volumes { " --delete-volumes" } else { "" };
-        format!(" --backend kubernetes{volumes}") + &given.collect::<String>()
+        let given =
+            options.into_iter().chain(drain).filter_map(|(name, value)| Some([format!("--{name}"), value?]));
+        let flags = [("--delete-volumes", self.delete_volumes), ("--chaos-mesh", self.means.chaos_mesh)];
+        let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| flag.to_owned());
+        flags.chain(given.flatten()).collect()
     }
 }
 
@@ -123,7 +139,7 @@ pub enum KubeCommand {
         #[arg(value_parser = place(), long, value_name = "FILE", conflicts_with = "context")]
         file: Option<PathBuf>,
     },
-    /// Remove the pod, account and network policies that killed runs left in a namespace
+    /// Remove the pods, account and network cuts that killed runs left in a namespace
     Clean {
         #[command(flatten)]
         place: KubePlace,
@@ -141,6 +157,8 @@ pub enum KubeCommand {
         /// A node that may be drained; can be repeated
         #[arg(long, value_name = "NAME")]
         node: Vec<String>,
+        #[command(flatten)]
+        means: KubeMeans,
     },
 }
 
@@ -158,4 +176,6 @@ pub struct KubeHook {
     pub nodes: Vec<String>,
     #[arg(long)]
     pub image: Option<String>,
+    #[arg(long)]
+    pub chaos_mesh: bool,
 }

@@ -16,6 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use vaultquake_kubernetes::addresses::refresh;
 use vaultquake_kubernetes::api::KubeApi;
+use vaultquake_kubernetes::hook::has_chaos_mesh;
 use vaultquake_kubernetes::layout::Layout;
 
 /// Pods get a new address when they are replaced.
@@ -30,6 +31,16 @@ pub fn run(args: &RunArgs) -> Exit {
         tell!("vaultquake: {why}");
         exit
     })
+}
+
+/// Refuses at once what the first fault would only find out.
+pub async fn check_means(api: &KubeApi, options: &KubeRun) -> Result<(), Refusal> {
+    if options.means.chaos_mesh && !has_chaos_mesh(api).await.map_err(trouble)? {
+        let why = "--chaos-mesh: this cluster has no Chaos Mesh; install it, or leave the option out to cut with \
+                   network policies";
+        return Err((Exit::Usage, why.to_owned()));
+    }
+    Ok(())
 }
 
 /// The files that an attach file names, as the program that reads it finds them.
@@ -93,6 +104,9 @@ pub fn described(
     if options.delete_volumes {
         hooks["delete_volumes"] = true.into();
     }
+    if options.means.chaos_mesh {
+        hooks["chaos_mesh"] = true.into();
+    }
     let mut file = json!({
         "nodes": nodes, "services": services.collect::<Vec<_>>(), "hooks": hooks,
         "addresses": files.addresses, "token_file": files.token,
@@ -129,6 +143,7 @@ fn here(args: &RunArgs) -> Result<Exit, Refusal> {
         let objects = api.read_all().await.map_err(trouble)?;
         let layout =
             Layout::find(&objects, options.place.statefulset.as_deref()).map_err(|why| (Exit::Usage, why))?;
+        check_means(&api, options).await?;
         let name = format!("{}-{}", layout.namespace(), layout.name());
         let files = Files {
             addresses: folder.join(format!("{name}.addresses")),

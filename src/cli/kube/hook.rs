@@ -51,6 +51,8 @@ async fn done(args: &KubeHook) -> Result<String, KubeError> {
         version: &version,
         image: args.image.as_deref(),
         nodes: &args.nodes,
+        chaos_mesh: args.chaos_mesh,
+        undo_after_s: var("VQ_UNDO_AFTER_S").ok().and_then(|seconds| seconds.parse().ok()),
         owner,
     };
     let addresses = var("VQ_ADDRESSES").ok().map(PathBuf::from);

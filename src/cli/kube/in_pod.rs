@@ -1,7 +1,7 @@
 //! Runs scenarios in a pod next to the servers, where their clients are, and brings the run folders back.
 
 use super::args::KubeRun;
-use super::attaching::{Files, described};
+use super::attaching::{Files, check_means, described};
 use super::host::run_command;
 use super::look::{Refusal, open, runtime, trouble};
 use super::rescue::rescue;
@@ -20,7 +20,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::hook::{DISPOSABLE, evicted, pods_on};
 use vaultquake_kubernetes::layout::Layout;
-use vaultquake_kubernetes::role::{Deed, cluster_role};
+use vaultquake_kubernetes::role::cluster_role;
 use vaultquake_kubernetes::runner::{HOME, Placement, Runner, own_program, unpack};
 
 const NEWS_EVERY: Duration = Duration::from_secs(1);
@@ -51,10 +51,9 @@ pub fn in_pod(args: &RunArgs) -> Result<Exit, Refusal> {
         if planned.iter().any(|planned| planned.scenario.possible_steps().next().is_some()) {
             allowed(&api, &layout, options).await?;
         }
+        check_means(&api, options).await?;
         announce_drains(&api, options).await?;
-        let mut wanted: BTreeSet<Deed> =
-            planned.iter().flat_map(|planned| deeds(&planned.scenario)).collect();
-        wanted.extend([Deed::Look, Deed::End]);
+        let wanted = deeds(&planned, &options.means);
         // The run must outlive the node that it ends.
         let avoid = if options.lose_node.is_some() { layout.nodes_of_leaders() } else { Vec::new() };
         let placement = Placement { image: options.runner_image.as_deref(), avoid: &avoid };
@@ -237,26 +236,7 @@ fn arguments(args: &RunArgs, paths: &[String]) -> Vec<String> {
     add("to", args.to.clone());
     add("seed", args.seed.map(|seed| seed.to_string()));
     add("repeat", Some(args.repeat.to_string()));
-    let place = &args.kube.place;
-    let path = |path: &Option<PathBuf>| path.as_ref().map(|path| path.to_string_lossy().into_owned());
-    add("context", place.context.clone());
-    add("namespace", place.namespace.clone());
-    add("statefulset", place.statefulset.clone());
-    add("token-file", path(&args.kube.token_file));
-    add("unseal-keys-file", path(&args.kube.unseal_keys_file));
-    add("ca-cert", path(&args.kube.ca_cert));
-    add("tls-server-name", args.kube.tls_server_name.clone());
-    add("runner-image", args.kube.runner_image.clone());
-    add("disposable", args.kube.disposable.clone());
-    add("to-image", args.kube.to_image.clone());
-    add("lose-node", args.kube.lose_node.clone());
-    add("restore-node", args.kube.restore_node.clone());
-    for node in &args.kube.drain {
-        add("drain", Some(node.clone()));
-    }
-    if args.kube.delete_volumes {
-        words.push("--delete-volumes".to_owned());
-    }
+    words.extend(args.kube.words());
     if args.deny_skips {
         words.push("--deny-skips".to_owned());
     }

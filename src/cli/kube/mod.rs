@@ -69,7 +69,7 @@ pub fn kube(command: &KubeCommand) -> Exit {
     match command {
         KubeCommand::Check { place, file } => look::check(place, file.as_deref()),
         KubeCommand::Clean { place, drain } => clean::clean(place, drain),
-        KubeCommand::Role { scenarios, place, node } => role::role(scenarios, place, node),
+        KubeCommand::Role { scenarios, place, node, means } => role::role(scenarios, place, node, means),
     }
 }
 

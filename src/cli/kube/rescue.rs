@@ -1,5 +1,5 @@
-//! Heals a cluster from outside after its runner pod has died. Kubernetes starts pods by itself. What is left are network
-//! policies, cordoned nodes, sealed servers, and what the run created in the cluster.
+//! Heals a cluster from outside after its runner pod has died. Kubernetes starts pods by itself. What is left are
+//! cuts, cordoned nodes, sealed servers, and what the run created in the cluster.
 
 use super::args::KubeRun;
 use crate::bootstrap::unseal;
@@ -12,8 +12,9 @@ use std::path::{Path, absolute};
 use std::time::Duration;
 use tokio::net::TcpListener;
 use vaultquake_kubernetes::api::KubeApi;
-use vaultquake_kubernetes::hook::{OURS, Order, run};
+use vaultquake_kubernetes::hook::{Order, run};
 use vaultquake_kubernetes::layout::Layout;
+use vaultquake_kubernetes::runner::remove_cuts;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(120);
 const UNSEALED_WITHIN: Duration = Duration::from_secs(60);
@@ -22,18 +23,13 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// Returns what could not be done, one sentence each.
 pub async fn rescue(api: &KubeApi, layout: &Layout<'_>, options: &KubeRun) -> Vec<String> {
     let mut trouble = Vec::new();
-    let policies = api.path("networking.k8s.io", "networkpolicies", "");
-    let ours = api.get(&format!("{policies}?labelSelector={OURS}%3Dfault")).await;
-    for policy in ours.iter().flat_map(|list| list["items"].as_array()).flatten() {
-        let name = policy["metadata"]["name"].as_str().unwrap_or_default();
-        if let Err(error) = api.delete(&format!("{policies}/{name}"), &json!({})).await {
-            trouble.push(error.to_string());
-        }
+    if let Err(error) = remove_cuts(api).await {
+        trouble.push(error.to_string());
     }
     if !options.drain.is_empty() {
         for pod in layout.pod_names() {
             let nodes = options.drain.as_slice();
-            let order = Order { pod: &pod, cluster_id: "", version: "", image: None, nodes, owner: None };
+            let order = Order { pod: &pod, nodes, ..Order::default() };
             if let Err(error) = run(api, "heal-drain", &order).await {
                 trouble.push(error.to_string());
             }

@@ -1,21 +1,20 @@
 //! `vaultquake kube role`.
 
-use super::args::KubePlace;
+use super::args::{KubeMeans, KubePlace};
 use super::look::{Refusal, open, runtime, trouble};
 use crate::cli::exit::Exit;
 use crate::cli::out::{say, tell};
-use crate::cli::planned::plan;
+use crate::cli::planned::{Planned, plan};
 use crate::cluster::Ability;
 use crate::fault::of_step;
-use crate::model::Scenario;
 use crate::scenario::find_named;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vaultquake_kubernetes::layout::Layout;
 use vaultquake_kubernetes::role::{Deed, Scope, manifest};
 
-pub fn role(scenarios: &[PathBuf], place: &KubePlace, nodes: &[String]) -> Exit {
-    match text(scenarios, place, nodes) {
+pub fn role(scenarios: &[PathBuf], place: &KubePlace, nodes: &[String], means: &KubeMeans) -> Exit {
+    match text(scenarios, place, nodes, means) {
         Ok(text) => {
             say!("{}", text.trim_end());
             Exit::Pass
@@ -27,7 +26,12 @@ pub fn role(scenarios: &[PathBuf], place: &KubePlace, nodes: &[String]) -> Exit 
     }
 }
 
-fn text(scenarios: &[PathBuf], place: &KubePlace, nodes: &[String]) -> Result<String, Refusal> {
+fn text(
+    scenarios: &[PathBuf],
+    place: &KubePlace,
+    nodes: &[String],
+    means: &KubeMeans,
+) -> Result<String, Refusal> {
     let usage = |why: String| (Exit::Usage, why);
     let planned = match scenarios.is_empty() {
         true => Vec::new(),
@@ -36,8 +40,7 @@ fn text(scenarios: &[PathBuf], place: &KubePlace, nodes: &[String]) -> Result<St
             plan(&paths, None).map_err(usage)?
         }
     };
-    let mut deeds: BTreeSet<Deed> = planned.iter().flat_map(|planned| deeds(&planned.scenario)).collect();
-    deeds.extend([Deed::Look, Deed::End]);
+    let mut deeds = deeds(&planned, means);
     if !nodes.is_empty() {
         deeds.insert(Deed::Drain);
     }
@@ -60,17 +63,19 @@ fn servers(place: &KubePlace) -> Result<(String, Vec<String>), Refusal> {
     })
 }
 
-/// What the faults of a scenario do to pods.
-pub fn deeds(scenario: &Scenario) -> Vec<Deed> {
+/// What a run of these scenarios does to pods.
+pub fn deeds(planned: &[Planned], means: &KubeMeans) -> BTreeSet<Deed> {
     let deed = |ability: Ability| match ability {
         Ability::Kill | Ability::Pause => Some(Deed::Signal),
         Ability::Stop | Ability::Start => Some(Deed::Delete),
         Ability::Wipe => Some(Deed::LoseVolume),
         Ability::Evict => Some(Deed::Evict),
+        Ability::Isolate if means.chaos_mesh => Some(Deed::CutByChaosMesh),
         Ability::Isolate => Some(Deed::Cut),
         Ability::Replace => Some(Deed::Upgrade),
         _ => None,
     };
-    let needs = scenario.possible_steps().flat_map(|step| of_step(&step).needs());
-    needs.filter_map(deed).collect()
+    let steps = planned.iter().flat_map(|planned| planned.scenario.possible_steps());
+    let needs = steps.flat_map(|step| of_step(&step).needs());
+    needs.filter_map(deed).chain([Deed::Look, Deed::End]).collect()
 }

@@ -2,14 +2,13 @@
 
 use super::Runner;
 use crate::api::{KubeApi, KubeError};
-use crate::hook::OURS;
+use crate::hook::{OURS, chaos_mesh};
 use crate::objects::name;
 use crate::role::RUNNER;
 use serde_json::json;
 
 /// What runs create beside their pod. The account is last, because it is what the others are about.
-const KINDS: [(&str, &str, &str); 4] = [
-    ("networking.k8s.io", "networkpolicies", "network policy"),
+const KINDS: [(&str, &str, &str); 3] = [
     ("rbac.authorization.k8s.io", "rolebindings", "role binding"),
     ("rbac.authorization.k8s.io", "roles", "role"),
     ("", "serviceaccounts", "service account"),
@@ -24,14 +23,40 @@ pub async fn clean(api: &KubeApi) -> Result<Vec<String>, KubeError> {
     if had_pod {
         removed.push(format!("pod {RUNNER}"));
     }
+    removed.extend(remove_cuts(api).await?);
     for (group, plural, kind) in KINDS {
-        let path = api.path(group, plural, "");
-        // `vaultquake in (runner,fault)`: the values that runs write.
-        let list = api.get(&format!("{path}?labelSelector={OURS}%20in%20%28runner%2Cfault%29")).await?;
-        for object in list["items"].as_array().into_iter().flatten() {
-            api.delete(&format!("{path}/{}", name(object)), &json!({})).await?;
-            removed.push(format!("{kind} {}", name(object)));
+        for name in ours(api, group, plural).await? {
+            api.delete(&api.path(group, plural, &name), &json!({})).await?;
+            removed.push(format!("{kind} {name}"));
         }
     }
     Ok(removed)
+}
+
+/// Lets all servers reach each other again. Returns what it removed.
+pub async fn remove_cuts(api: &KubeApi) -> Result<Vec<String>, KubeError> {
+    let mut removed = Vec::new();
+    let (group, plural) = ("networking.k8s.io", "networkpolicies");
+    for name in ours(api, group, plural).await? {
+        api.delete(&api.path(group, plural, &name), &json!({})).await?;
+        removed.push(format!("network policy {name}"));
+    }
+    let cuts = match ours(api, chaos_mesh::API, chaos_mesh::PLURAL).await {
+        // Most clusters have no Chaos Mesh, and most users no rights for it.
+        Err(error) if error.is_missing() || error.is_code(403) => Vec::new(),
+        other => other?,
+    };
+    for name in cuts {
+        chaos_mesh::remove(api, &name).await?;
+        removed.push(format!("NetworkChaos {name}"));
+    }
+    Ok(removed)
+}
+
+/// The names of the objects that runs have created.
+async fn ours(api: &KubeApi, group: &str, plural: &str) -> Result<Vec<String>, KubeError> {
+    // `vaultquake in (runner,fault)`: the values that runs write.
+    let path = format!("{}?labelSelector={OURS}%20in%20%28runner%2Cfault%29", api.path(group, plural, ""));
+    let list = api.get(&path).await?;
+    Ok(list["items"].as_array().into_iter().flatten().map(|object| name(object).to_owned()).collect())
 }

@@ -12,7 +12,7 @@ mod files;
 mod pod;
 mod program;
 
-pub use clean::clean;
+pub use clean::{clean, remove_cuts};
 pub use files::{pack, unpack};
 pub use pod::{CONTAINER, HOME, Placement, manifest};
 pub use program::{Copied, own_program};

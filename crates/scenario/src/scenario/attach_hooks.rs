@@ -103,6 +103,7 @@ fn commands(checker: &mut Checker, hooks: &Spanned<RawSharedHooks>) -> Commands 
         drain: written.drain.as_ref().and_then(|text| part(checker, text, "drain", ",")),
         image: written.image.as_ref().and_then(|text| part(checker, text, "image", "@/")),
         deletes_volumes: written.delete_volumes,
+        chaos_mesh: written.chaos_mesh,
     };
     check_belonging(checker, written);
     let mut commands = match &written.ready {
@@ -129,6 +130,7 @@ pub(super) struct Details<'t> {
     pub drain: Option<&'t str>,
     pub image: Option<&'t str>,
     pub deletes_volumes: bool,
+    pub chaos_mesh: bool,
 }
 
 fn ready<T>(checker: &mut Checker, at: &Spanned<T>, name: &str, details: &Details) -> Commands {

@@ -268,6 +268,9 @@ pub(super) struct RawWrittenHooks {
     /// For `kubernetes`: whether faults may delete the volumes of pods.
     #[serde(default)]
     pub delete_volumes: bool,
+    /// For `kubernetes`: whether Chaos Mesh cuts pods off, instead of network policies.
+    #[serde(default)]
+    pub chaos_mesh: bool,
     /// Kills the process (SIGKILL).
     #[serde(default)]
     #[schemars(with = "Option<String>")]

@@ -55,10 +55,11 @@ pub(super) fn in_docker(container: &str) -> Commands {
 /// These commands are this program itself, which knows the API of Kubernetes. A pod returns without help, so `start` only
 /// waits for it.
 pub(super) fn in_kubernetes(details: &Details, namespace: &str) -> Commands {
-    let Details { context, drain, image, deletes_volumes, .. } = details;
+    let Details { context, drain, image, deletes_volumes, chaos_mesh, .. } = details;
     let context = context.map(|context| format!("--context {context} ")).unwrap_or_default();
     let nodes = drain.map(|nodes| format!(" --nodes {nodes}")).unwrap_or_default();
     let image = image.map(|image| format!(" --image {image}")).unwrap_or_default();
+    let cuts = if *chaos_mesh { " --chaos-mesh" } else { "" };
     let drains = drain.map(|_| [HookName::Drain, HookName::HealDrain]).into_iter().flatten();
     let loses = deletes_volumes.then_some(HookName::LoseVolume);
     let command = |hook: HookName| {
@@ -66,7 +67,7 @@ pub(super) fn in_kubernetes(details: &Details, namespace: &str) -> Commands {
         (
             hook,
             format!(
-                "\"$VQ_PROGRAM\" kube-hook {name} {context}--namespace {namespace} --pod {ID}{nodes}{image}"
+                "\"$VQ_PROGRAM\" kube-hook {name} {context}--namespace {namespace} --pod {ID}{nodes}{image}{cuts}"
             ),
         )
     };
