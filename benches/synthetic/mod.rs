@@ -83,6 +83,7 @@ pub fn run_of(shape: &Shape) -> SavedRun {
             subject: None,
             request: None,
             ttl_s: None,
+            runner: None,
         }
     });
     let history: Vec<Operation> = history.collect();

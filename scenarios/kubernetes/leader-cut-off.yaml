@@ -1,6 +1,6 @@
 name: leader-cut-off
 summary: >-
-  Network policies cut the leader off from the other servers, while clients still reach it. It acknowledges no write.
+  The leader is cut off from the other servers, while clients still reach it. It acknowledges no write.
 blueprint: alphapulse
 objectives:
   # A dead pod that a service still sends clients to shows here.

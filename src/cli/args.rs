@@ -104,6 +104,16 @@ pub enum Command {
     /// Runs scenarios in a pod
     #[command(hide = true)]
     KubeRunner,
+    /// Starts a remote runner in another runner pod
+    #[command(hide = true)]
+    KubeRelay { pod: String },
+    /// Sends a share of the reads for the run that has started it
+    #[command(hide = true)]
+    RemoteRunner {
+        /// Attach file with the addresses as this machine reaches them; its token is not read
+        #[arg(long, value_name = "FILE")]
+        cluster: PathBuf,
+    },
     /// Writes a folder as an archive to standard output
     #[command(hide = true)]
     KubePack { folder: PathBuf },

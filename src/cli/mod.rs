@@ -26,6 +26,7 @@ mod planned;
 mod programs;
 mod publish;
 mod rehearse;
+mod remote_runner;
 mod run;
 mod runtime;
 mod scenarios;
@@ -122,6 +123,8 @@ fn dispatch(command: Command) -> Exit {
         Command::Kube { command } => kube::kube(&command),
         Command::KubeHook(args) => kube::hook(&args),
         Command::KubeRunner => kube::runner(),
+        Command::KubeRelay { pod } => kube::relay(&pod),
+        Command::RemoteRunner { cluster } => remote_runner::remote_runner(&cluster),
         Command::KubePack { folder } => kube::pack(&folder),
         Command::Watchdog { run } => {
             if crate::watchdog::main(&run) == ExitCode::SUCCESS {

@@ -71,6 +71,9 @@ pub fn subject(args: &RunArgs, say: &mut dyn FnMut(&str)) -> Result<Subject, NoS
         (Backend::Process | Backend::Docker, _) if args.kube.is_named() => {
             Err(usage("--context needs --backend kubernetes"))
         }
+        _ if !args.kube.is_named() && (args.kube.means.chaos_mesh || args.kube.means.runners() > 1) => {
+            Err(usage("--chaos-mesh and --runners need --backend kubernetes"))
+        }
         (Backend::Process | Backend::Docker, Some(_)) => Err(usage("--cluster needs --backend attach")),
         (Backend::Process, None) => of_processes(&args.server, say),
         (Backend::Docker, None) => in_containers(&args.server, say),
@@ -93,11 +96,17 @@ pub fn subject(args: &RunArgs, say: &mut dyn FnMut(&str)) -> Result<Subject, NoS
                 }
             };
             let server = Server { product, version: "unknown".to_owned() };
+            let shared = (!file.runners.is_empty()).then(|| {
+                let runners = file.runners.len() + 1;
+                format!(
+                    "{runners} runners share the reads; only those of the first are checked for consistency"
+                )
+            });
             Ok(Subject {
                 backend: BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None },
                 server,
                 upgraded_to: None,
-                overrides: Vec::new(),
+                overrides: shared.into_iter().collect(),
                 postgres: None,
                 program: None,
             })

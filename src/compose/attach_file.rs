@@ -47,6 +47,7 @@ pub fn attach_file(blueprint: &Blueprint, nodes: &[ComposeNode], out: &Path, clu
         addresses: None,
         disposable: Some(cluster_id.to_owned()),
         allow_move: false,
+        runners: Vec::new(),
     }
 }
 

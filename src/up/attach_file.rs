@@ -53,6 +53,7 @@ pub fn attach_file(
         addresses: None,
         disposable: Some(cluster_id.to_owned()),
         allow_move: false,
+        runners: Vec::new(),
     }
 }
 

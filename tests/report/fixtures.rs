@@ -268,6 +268,7 @@ pub fn stale_read() -> (RunResult, Picture) {
         subject: None,
         request: None,
         ttl_s: None,
+        runner: None,
     };
     let refused = Operation {
         outcome: Outcome::Failed,

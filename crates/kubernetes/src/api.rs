@@ -3,12 +3,12 @@
 use crate::objects::Objects;
 use hyper::Request;
 use k8s_openapi::api::core::v1::Pod;
-use kube::api::{Api, AttachParams};
+use kube::api::{Api, AttachParams, AttachedProcess};
 use kube::client::UpgradeConnectionError;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde_json::Value;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 /// The kinds that describe a cluster of Vault or OpenBao, and where the API lists them. All but the last three are in the
 /// namespace.
@@ -218,6 +218,49 @@ impl KubeApi {
         })?
     }
 
+    async fn start_in(
+        &self,
+        pod: &str,
+        container: &str,
+        command: &[&str],
+        has_input: bool,
+        what: &str,
+    ) -> Result<AttachedProcess, KubeError> {
+        let pods: Api<Pod> = Api::namespaced(self.client.clone(), &self.namespace);
+        let params = AttachParams::default()
+            .container(container)
+            .stdin(has_input)
+            .max_stdin_buf_size(PIPE_BYTES)
+            .max_stdout_buf_size(PIPE_BYTES);
+        pods.exec(pod, command.to_vec(), &params).await.map_err(|error| KubeError::of(what, error))
+    }
+
+    /// Runs a command in a container on these streams, until one of them ends. What it writes to its standard error
+    /// becomes the error.
+    pub async fn talk_with(
+        &self,
+        pod: &str,
+        container: &str,
+        command: &[&str],
+        mut input: impl AsyncRead + Unpin,
+        mut output: impl AsyncWrite + Unpin,
+    ) -> Result<(), KubeError> {
+        let what = format!("a command in {pod}");
+        let mut process = self.start_in(pod, container, command, true, &what).await?;
+        let streams = process.stdin().zip(process.stdout()).zip(process.stderr());
+        let ((mut stdin, mut stdout), mut stderr) = streams.expect("all three were asked for");
+        let mut said = String::new();
+        let heard = async {
+            tokio::join!(tokio::io::copy(&mut stdout, &mut output), stderr.read_to_string(&mut said)).0
+        };
+        let copied = tokio::select! {
+            Ok(bytes) = tokio::io::copy(&mut input, &mut stdin) => Ok(bytes),
+            copied = heard => copied,
+        };
+        copied.map_err(|error| KubeError::failed(&what, error))?;
+        if said.is_empty() { Ok(()) } else { Err(KubeError::failed(&what, said.trim())) }
+    }
+
     async fn run_to_the_end(
         &self,
         pod: &str,
@@ -227,14 +270,7 @@ impl KubeApi {
         what: &str,
     ) -> Result<Ran, KubeError> {
         let failed = |why: String| KubeError::Failed { what: what.to_owned(), why };
-        let pods: Api<Pod> = Api::namespaced(self.client.clone(), &self.namespace);
-        let params = AttachParams::default()
-            .container(container)
-            .stdin(input.is_some())
-            .max_stdin_buf_size(PIPE_BYTES)
-            .max_stdout_buf_size(PIPE_BYTES);
-        let mut process =
-            pods.exec(pod, command.to_vec(), &params).await.map_err(|error| KubeError::of(what, error))?;
+        let mut process = self.start_in(pod, container, command, input.is_some(), what).await?;
         let (mut stdout, mut stderr) = (process.stdout(), process.stderr());
         let status = process.take_status();
         let mut stdin = process.stdin();
@@ -280,7 +316,7 @@ impl KubeApi {
         &self,
         pod: &str,
         port: u16,
-    ) -> Result<impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin + use<>, KubeError> {
+    ) -> Result<impl AsyncRead + AsyncWrite + Unpin + use<>, KubeError> {
         let what = format!("port {port} of {pod}");
         let pods: Api<Pod> = Api::namespaced(self.client.clone(), &self.namespace);
         let mut forwarder =

@@ -11,6 +11,8 @@ pub enum Deed {
     Look,
     /// Remove the runner pod when nobody else does.
     End,
+    /// Share the reads among so many runner pods.
+    Share(u8),
     /// End, pause or resume the process of a server.
     Signal,
     /// Delete a pod, which stops the server in good order.
@@ -31,8 +33,13 @@ pub enum Deed {
 
 /// The account that runs use in the namespace.
 pub const ACCOUNT: &str = "vaultquake";
-/// The runner pod. There is one in a namespace, so two runs never disturb each other.
+/// The first runner pod. There is one in a namespace, so two runs never disturb each other.
 pub const RUNNER: &str = "vaultquake-runner";
+
+/// The names of the runner pods after the first.
+pub fn further_runners(runners: u8) -> Vec<String> {
+    (2..=runners).map(|number| format!("{RUNNER}-{number}")).collect()
+}
 
 /// The object that cuts a pod off.
 pub fn cut_name(pod: &str) -> String {
@@ -82,6 +89,11 @@ fn rules(scope: &Scope, deeds: &BTreeSet<Deed>) -> (Rules, Rules) {
             Deed::End => inside.push(rule("", &["pods"], &["delete"], &[RUNNER.to_owned()])),
             // Kubernetes checks commands in a container by the verb of the request, which depends on the client.
             Deed::Signal => inside.push(rule("", &["pods/exec"], &["create", "get"], pods)),
+            // A rule without names would be for all pods.
+            Deed::Share(0 | 1) => {}
+            Deed::Share(runners) => {
+                inside.push(rule("", &["pods/exec"], &["create", "get"], &further_runners(*runners)))
+            }
             Deed::Delete => inside.push(rule("", &["pods"], &["delete"], pods)),
             Deed::Evict => inside.push(rule("", &["pods/eviction"], &["create"], pods)),
             Deed::Cut => {
@@ -213,7 +225,7 @@ mod tests {
 
     #[test]
     fn looking_needs_nothing_that_changes_anything() {
-        let text = manifest(&scope(&[], &[]), &[Deed::Look].into());
+        let text = manifest(&scope(&[], &[]), &[Deed::Look, Deed::Share(1)].into());
         for verb in ["create", "delete", "patch", "update", "ClusterRole"] {
             assert!(!text.contains(verb), "{text}");
         }

@@ -1,5 +1,10 @@
 //! Runs the loads of a scenario, on threads that do nothing else.
 
+mod remote;
+mod ticker;
+
+pub use remote::{RemoteRunner, serve_run};
+
 use super::certificates::Certificates;
 use super::ciphertexts::Ciphertexts;
 use super::database::DatabasePlan;
@@ -9,10 +14,9 @@ use super::kv2_write;
 use super::mounts::Mounts;
 use super::outcome::Done;
 use super::program::{self, ProgramPlan};
-use super::ramp::{Next, StageMeter};
+use super::ramp::StageMeter;
 use super::route::Router;
-use super::schedule::{Due, Schedule};
-use super::timer::Timer;
+use super::schedule::Schedule;
 use super::work::{DEADLINE, Work};
 use super::works::Works;
 use crate::cluster::ClusterView;
@@ -22,11 +26,12 @@ use crate::model::{
 };
 use crate::record::Journal;
 use crate::vault::Wire;
+use remote::Shares;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::{Duration, Instant};
-use tokio::runtime::Handle;
+use ticker::Ticker;
 use tokio::sync::{oneshot, watch};
 
 /// The number of logical clients. Each of them takes part in every load and expects to read what it wrote.
@@ -176,7 +181,7 @@ impl LoadEngine {
                 let due = Instant::now();
                 let Some(done) = work.run(&self.wires[leader], number, DEADLINE).await else { continue };
                 missing += usize::from(done.outcome != Outcome::Ok);
-                self.record(None, None, op, Route::Leader, Some(self.view.id(leader)), due, due, done);
+                self.record(self.operation(op, Some(self.view.id(leader)), due, due, done));
             }
         }
         missing
@@ -196,35 +201,48 @@ impl LoadEngine {
             true => (Workload::Kv2Write, kv2_write::write(keys, wire, key, None, deadline).await),
             false => (Workload::Kv1Write, kv1_write::write(keys, wire, key, deadline).await),
         };
-        self.record(None, None, op, Route::Leader, Some(self.view.id(node)), due, due, done)
+        let operation = self.operation(op, Some(self.view.id(node)), due, due, done);
+        self.record(operation.clone());
+        operation
+    }
+
+    fn lane(&self, index: u16, load: &Load, works: &Works, plan: &LoadPlan) -> Arc<Lane> {
+        let is_ramp = matches!(load.rate, RatePlan::Ramp { .. });
+        Arc::new(Lane {
+            index,
+            op: load.workload,
+            route: load.route.clone(),
+            router: Router::new(load.route.clone(), self.view.clone()),
+            service: service(load, &plan.services),
+            connections: load.connections,
+            work: works.of_load(load),
+            meter: is_ramp.then(|| StageMeter::new(plan.ramp_objective_us)),
+        })
     }
 
     pub fn start(self: &Arc<Self>, plan: &LoadPlan) -> RunningLoad {
+        self.start_with(plan, Vec::new())
+    }
+
+    /// The same, with other machines that share the reads.
+    pub fn start_with(self: &Arc<Self>, plan: &LoadPlan, remote: Vec<RemoteRunner>) -> RunningLoad {
         let works = self.works(plan);
-        let lanes = plan.loads.iter().zip(0u16..).map(|(load, index)| {
-            let is_ramp = matches!(load.rate, RatePlan::Ramp { .. });
-            let seed = plan.seed.wrapping_add(u64::from(index).wrapping_mul(0x9e37_79b9_7f4a_7c15));
-            let lane = Lane {
-                index,
-                op: load.workload,
-                route: load.route.clone(),
-                router: Router::new(load.route.clone(), self.view.clone()),
-                service: service(load, &plan.services),
-                connections: load.connections,
-                work: works.of_load(load),
-                meter: is_ramp.then(|| StageMeter::new(plan.ramp_objective_us)),
-            };
-            (Arc::new(lane), Schedule::new(&load.rate, load.arrivals, plan.warm_up, seed))
+        let lanes: Vec<_> =
+            plan.loads.iter().zip(0..).map(|(load, index)| self.lane(index, load, &works, plan)).collect();
+        let shares = Shares::start(&lanes, remote);
+        let lanes = lanes.into_iter().zip(&plan.loads).map(|(lane, load)| {
+            let seed = plan.seed.wrapping_add(u64::from(lane.index).wrapping_mul(0x9e37_79b9_7f4a_7c15));
+            let schedule = Schedule::new(&load.rate, load.arrivals, plan.warm_up, seed);
+            let schedule = schedule.share(1, shares.runners_of(&lane));
+            (lane, schedule)
         });
         let lanes: Vec<_> = lanes.collect();
-        let threads: Vec<_> = (0..threads_for(&plan.loads))
-            .map(|_| OwnThread::start("load").expect("a thread can be started"))
-            .collect();
+        let threads = threads_for(&plan.loads);
         let senders: Vec<_> = threads.iter().map(|thread| thread.handle().clone()).collect();
         let (ramp, ramp_ended) = watch::channel(false);
         let (stop, stopped) = oneshot::channel();
         let (ends, ended) = mpsc::channel();
-        let ticker = Ticker { engine: self.clone(), stopped, senders, ramp };
+        let ticker = Ticker { engine: self.clone(), stopped, senders, ramp, shares };
         threads[0].handle().spawn(async move {
             ticker.run(lanes).await;
             let _ = ends.send(());
@@ -289,19 +307,13 @@ impl LoadEngine {
         if let Some(done) = done {
             // The upper half of the draw does not influence the choice of the key.
             let client = ((draw >> 32) % CLIENTS) as u16;
-            let operation = self.record(
-                Some(lane.index),
-                Some(client),
-                lane.op,
-                lane.route.clone(),
-                node,
-                due_at,
-                sent,
-                done,
-            );
-            if let Some(meter) = &lane.meter {
-                meter.record(&operation);
-            }
+            let operation = Operation {
+                load: Some(lane.index),
+                client: Some(client),
+                route: lane.route.clone(),
+                ..self.operation(lane.op, node, due_at, sent, done)
+            };
+            self.record_of(&lane, operation);
         } else if lane.work.is_trouble_to_leave_out() && !self.lacks_stock.swap(true, Ordering::Relaxed) {
             let reason = format!("{} was not sent: no free key, ciphertext or certificate was left", lane.op);
             self.journal.write(Event::HarnessError { reason });
@@ -309,27 +321,21 @@ impl LoadEngine {
         self.in_flight.fetch_sub(1, Ordering::Relaxed);
     }
 
-    #[expect(
-        clippy::too_many_arguments,
-        reason = "one call site per kind of operation, all fields of one record"
-    )]
-    fn record(
+    /// An operation that has just ended, and belongs to no load.
+    fn operation(
         &self,
-        load: Option<u16>,
-        client: Option<u16>,
         op: Workload,
-        route: Route,
         node: Option<&NodeId>,
         due: Instant,
         sent: Instant,
         done: Done,
     ) -> Operation {
-        let operation = Operation {
+        Operation {
             id: self.next_id.fetch_add(1, Ordering::Relaxed),
-            load,
-            client,
+            load: None,
+            client: None,
             op,
-            route,
+            route: Route::Leader,
             node: node.cloned(),
             due_us: self.us(due),
             sent_us: self.us(sent),
@@ -345,7 +351,19 @@ impl LoadEngine {
             subject: done.subject,
             request: done.request,
             ttl_s: done.ttl_s,
-        };
+            runner: None,
+        }
+    }
+
+    fn record_of(&self, lane: &Lane, operation: Operation) {
+        if let Some(meter) = &lane.meter {
+            meter.record(&operation);
+        }
+        self.record(operation);
+    }
+
+    fn record(&self, operation: Operation) {
+        let Operation { op, load, .. } = operation;
         if operation.is_ok()
             && load.is_some()
             && operation.due_us >= self.counted_from_us.load(Ordering::Relaxed)
@@ -369,9 +387,8 @@ impl LoadEngine {
         }
         if let Some(history) = &*self.history.lock().unwrap() {
             // The history's thread ends only after every sender is dropped.
-            let _ = history.send(operation.clone());
+            let _ = history.send(operation);
         }
-        operation
     }
 }
 
@@ -402,82 +419,12 @@ impl Drop for RunningLoad {
     }
 }
 
-/// Decides when requests are due.
-struct Ticker {
-    engine: Arc<LoadEngine>,
-    stopped: oneshot::Receiver<()>,
-    /// The threads that send requests in turn. The first is that of the ticker.
-    senders: Vec<Handle>,
-    ramp: watch::Sender<bool>,
-}
-
-impl Ticker {
-    async fn run(mut self, mut lanes: Vec<(Arc<Lane>, Schedule)>) {
-        let timer = Timer::new().expect("a timer can be created");
-        let mut senders = self.senders.iter().cycle();
-        let began = Instant::now();
-        let mut heads: Vec<Option<Due>> = lanes.iter_mut().map(|(_, schedule)| schedule.next()).collect();
-        let mut stages = vec![0; lanes.len()];
-        let mut ramping = lanes.iter().filter(|(lane, _)| lane.meter.is_some()).count();
-        let ramps = ramping > 0;
-        while let Some((index, due)) = earliest(&heads) {
-            let due_at = began + due.at;
-            tokio::select! {
-                biased;
-                _ = &mut self.stopped => return,
-                waited = timer.wait(due_at.saturating_duration_since(Instant::now())) => {
-                    waited.expect("a timer can be set");
-                }
-            }
-            let (lane, schedule) = &mut lanes[index];
-            if due.stage != stages[index] {
-                stages[index] = due.stage;
-                if let Some(reason) = self.begin_stage(lane, schedule, due) {
-                    self.engine.journal.write(Event::RampEnded { load: lane.index, reason });
-                    heads[index] = None;
-                }
-            }
-            if heads[index].is_some() {
-                self.engine.in_flight.fetch_add(1, Ordering::Relaxed);
-                let sender = senders.next().expect("there is a thread");
-                sender.spawn(self.engine.clone().perform(lane.clone(), due_at, due.draw));
-                heads[index] = schedule.next();
-            }
-            if heads[index].is_none() && lane.meter.is_some() {
-                ramping -= 1;
-            }
-            if ramps && ramping == 0 {
-                self.ramp.send_replace(true);
-            }
-        }
-    }
-
-    /// Begins the stage of a ramp to which this request belongs, or returns why the ramp has ended.
-    fn begin_stage(&self, lane: &Lane, schedule: &mut Schedule, due: Due) -> Option<String> {
-        let meter = lane.meter.as_ref()?;
-        let mut rate = due.rate;
-        // Before the first stage there was only the lead-in.
-        if due.stage > 1 {
-            match meter.close(self.engine.in_flight()) {
-                Next::AsPlanned => {}
-                Next::Closely(rates) => {
-                    rate = rates[0];
-                    schedule.go_on_with(&rates);
-                }
-                Next::End(reason) => return Some(reason),
-            }
-        }
-        meter.begin(rate);
-        self.engine.journal.write(Event::Stage { load: lane.index, rate: rate.0 });
-        None
-    }
-}
-
 /// One thread costs the least processor time, and a load that needs more gets more of them.
-fn threads_for(loads: &[Load]) -> usize {
+fn threads_for(loads: &[Load]) -> Vec<OwnThread> {
     let rate: f64 = loads.iter().map(|load| load.rate.highest()).sum();
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    ((rate / PER_THREAD).ceil() as usize).clamp(1, cores)
+    let threads = ((rate / PER_THREAD).ceil() as usize).clamp(1, cores);
+    (0..threads).map(|_| OwnThread::start("load").expect("a thread can be started")).collect()
 }
 
 /// The client of the service that a load goes through.
@@ -519,11 +466,6 @@ fn stock(loads: &[Load]) -> Vec<(Workload, u64)> {
         stock.push((Workload::PkiIssue, (revoked * OUTAGE_S).ceil() as u64));
     }
     stock
-}
-
-fn earliest(heads: &[Option<Due>]) -> Option<(usize, Due)> {
-    let due = heads.iter().enumerate().filter_map(|(index, due)| due.map(|due| (index, due)));
-    due.min_by_key(|(_, due)| due.at)
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Where the engines and logins that the load talks to are mounted.
 
 use crate::model::{Blueprint, Engine, Kv, Span, Writer};
+use serde::{Deserialize, Serialize};
 
 /// What a blueprint does not have is empty here. No load uses it, because the validation of the scenario
 /// rejects that.
@@ -13,7 +14,7 @@ pub struct Mounts {
     pub pki: PkiMount,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct KvMount {
     pub path: String,
     pub version: u8,

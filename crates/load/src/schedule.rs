@@ -13,6 +13,8 @@ pub struct Schedule {
     stage: usize,
     stage_began: Duration,
     next: Duration,
+    /// The number of runners that send at the rate together.
+    runners: u8,
 }
 
 /// One request to send.
@@ -36,7 +38,22 @@ impl Schedule {
             }
         };
         let rng = StdRng::seed_from_u64(seed);
-        Self { rng, arrivals, stages, stage: 0, stage_began: Duration::ZERO, next: Duration::ZERO }
+        Self {
+            rng,
+            arrivals,
+            stages,
+            stage: 0,
+            stage_began: Duration::ZERO,
+            next: Duration::ZERO,
+            runners: 1,
+        }
+    }
+
+    /// The share of the runner with this number, counted from 1. They take turns, so that they send no bursts.
+    pub fn share(self, number: u8, runners: u8) -> Self {
+        let first = self.stages.first().filter(|_| number > 1);
+        let next = first.map_or(0.0, |(rate, _)| f64::from(number - 1) / rate.0);
+        Self { runners, next: Duration::from_secs_f64(next), ..self }
     }
 
     /// Goes on with these rates instead, from the current stage on. The ramp never lasts longer than planned.
@@ -48,7 +65,7 @@ impl Schedule {
     }
 
     fn gap(&mut self, rate: Rate) -> Duration {
-        let mean_s = 1.0 / rate.0;
+        let mean_s = f64::from(self.runners) / rate.0;
         Duration::from_secs_f64(match self.arrivals {
             Arrivals::Constant => mean_s,
             Arrivals::Poisson => {
@@ -131,5 +148,14 @@ mod tests {
         let rest: Vec<_> = schedule.collect();
         assert!(rest.iter().all(|due| (due.stage, due.rate) == (3, Rate(12.0))), "{rest:?}");
         assert!(rest.len().abs_diff(24) <= 1 && rest[0].at > third.at, "{rest:?}");
+    }
+
+    #[test]
+    fn the_shares_of_all_runners_are_the_whole_schedule() {
+        let whole = || Schedule::new(&RatePlan::Constant(Rate(8.0)), Arrivals::Constant, Duration::ZERO, 1);
+        let shares = (1..=3).flat_map(|number| whole().share(number, 3).take(10));
+        let mut due: Vec<_> = shares.map(|due| due.at).collect();
+        due.sort();
+        assert_eq!(due, whole().take(30).map(|due| due.at).collect::<Vec<_>>());
     }
 }

@@ -303,6 +303,7 @@ impl RunBuilder {
             subject: None,
             request: None,
             ttl_s: None,
+            runner: None,
         });
     }
 

@@ -64,6 +64,7 @@ async fn described(
         addresses: None,
         disposable: None,
         allow_move: false,
+        runners: Vec::new(),
     })
 }
 

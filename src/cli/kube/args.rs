@@ -2,7 +2,8 @@
 
 use crate::cli::args::place;
 use crate::cli::one_run::shell_word;
-use clap::{Args, Subcommand, ValueEnum};
+use crate::model::AttachFile;
+use clap::{Args, Subcommand, ValueEnum, value_parser};
 use std::path::PathBuf;
 
 /// Where the cluster is.
@@ -25,6 +26,15 @@ pub struct KubeMeans {
     /// Cut pods off with Chaos Mesh, which must be installed, instead of network policies
     #[arg(long)]
     pub chaos_mesh: bool,
+    /// Number of runner pods that share the reads, where one cannot send enough [default: 1]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u8).range(1..=i64::from(AttachFile::RUNNERS_MAX)))]
+    runners: Option<u8>,
+}
+
+impl KubeMeans {
+    pub fn runners(&self) -> u8 {
+        self.runners.unwrap_or(1)
+    }
 }
 
 /// For `run --backend kubernetes`.
@@ -109,6 +119,7 @@ impl KubeRun {
             ("lose-node", self.lose_node.clone()),
             ("restore-node", self.restore_node.clone()),
             ("load-from", (self.load_from == LoadFrom::Here).then(|| "here".to_owned())),
+            ("runners", self.means.runners.map(|runners| runners.to_string())),
             ("runner-image", self.runner_image.clone()),
         ];
         let drain = self.drain.iter().map(|node| ("drain", Some(node.clone())));

@@ -18,12 +18,16 @@ use vaultquake_kubernetes::addresses::refresh;
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::hook::has_chaos_mesh;
 use vaultquake_kubernetes::layout::Layout;
+use vaultquake_kubernetes::role::further_runners;
 
 /// Pods get a new address when they are replaced.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 pub fn run(args: &RunArgs) -> Exit {
     let done = match args.kube.load_from {
+        LoadFrom::Here if args.kube.means.runners() > 1 => {
+            Err((Exit::Usage, "--runners counts pods; remove it, or remove --load-from here".to_owned()))
+        }
         LoadFrom::Here => here(args),
         LoadFrom::Pod => in_pod(args),
     };
@@ -107,8 +111,10 @@ pub fn described(
     if options.means.chaos_mesh {
         hooks["chaos_mesh"] = true.into();
     }
+    let relay = |pod: &String| format!("exec \"$VQ_PROGRAM\" kube-relay {pod}");
+    let runners: Vec<String> = further_runners(options.means.runners()).iter().map(relay).collect();
     let mut file = json!({
-        "nodes": nodes, "services": services.collect::<Vec<_>>(), "hooks": hooks,
+        "nodes": nodes, "services": services.collect::<Vec<_>>(), "hooks": hooks, "runners": runners,
         "addresses": files.addresses, "token_file": files.token,
         // Whoever names an image has chosen the product.
         "allow_move": options.to_image.is_some(),

@@ -20,7 +20,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::hook::{DISPOSABLE, evicted, pods_on};
 use vaultquake_kubernetes::layout::Layout;
-use vaultquake_kubernetes::role::cluster_role;
+use vaultquake_kubernetes::role::{cluster_role, further_runners};
 use vaultquake_kubernetes::runner::{HOME, Placement, Runner, own_program, unpack};
 
 const NEWS_EVERY: Duration = Duration::from_secs(1);
@@ -179,10 +179,7 @@ async fn prepare(
         ("ca.pem", options.ca_cert.as_deref()),
     ];
     for (name, file) in secrets {
-        let Some(file) = file else { continue };
-        let content = std::fs::read(file)
-            .map_err(|error| (Exit::Usage, format!("cannot read {}: {error}", file.display())))?;
-        runner.put(name, &content, "600").await.map_err(trouble)?;
+        put_file(runner, name, file).await?;
     }
     let files = Files {
         addresses: home.join("addresses"),
@@ -193,6 +190,15 @@ async fn prepare(
     let own_node = runner.node().await.map_err(trouble)?;
     let cluster = described(layout, options, None, &files, &own_node).to_string();
     runner.put("cluster.yaml", cluster.as_bytes(), "600").await.map_err(trouble)?;
+    // They get neither the token nor the unseal keys.
+    for further in start_further(runner, layout, options, &own_node).await? {
+        further.wait_until_it_runs().await.map_err(trouble)?;
+        further.put_program(&program).await.map_err(trouble)?;
+        put_file(&further, "ca.pem", options.ca_cert.as_deref()).await?;
+        further.put("cluster.yaml", cluster.as_bytes(), "600").await.map_err(trouble)?;
+        further.go().await.map_err(trouble)?;
+        tell!("another runner pod is ready on {}", further.node().await.map_err(trouble)?);
+    }
     let mut paths = Vec::new();
     for planned in planned {
         paths.push(bring(runner, &planned.path).await?);
@@ -200,6 +206,33 @@ async fn prepare(
     let arguments = serde_json::to_vec(&arguments(args, &paths)).map_err(trouble)?;
     runner.put("arguments.json", &arguments, "600").await.map_err(trouble)?;
     runner.go().await.map_err(trouble)
+}
+
+async fn put_file(runner: &Runner, name: &str, file: Option<&Path>) -> Result<(), Refusal> {
+    let Some(file) = file else { return Ok(()) };
+    let content = std::fs::read(file)
+        .map_err(|error| (Exit::Usage, format!("cannot read {}: {error}", file.display())))?;
+    runner.put(name, &content, "600").await.map_err(trouble)
+}
+
+/// Creates the runner pods after the first, on nodes that the run cannot end.
+async fn start_further(
+    first: &Runner,
+    layout: &Layout<'_>,
+    options: &KubeRun,
+    own_node: &str,
+) -> Result<Vec<Runner>, Refusal> {
+    let servers = layout.pod_names();
+    let nodes =
+        servers.iter().filter_map(|pod| layout.objects.find("Pod", pod)?["spec"]["nodeName"].as_str());
+    let may_end = |node: &&str| options.lose_node.is_some() && *node != own_node;
+    let avoid: Vec<String> = nodes.filter(may_end).map(str::to_owned).collect();
+    let placement = Placement { image: options.runner_image.as_deref(), avoid: &avoid };
+    let mut further = Vec::new();
+    for name in further_runners(options.means.runners()) {
+        further.push(first.start_further(&name, layout, &placement).await.map_err(trouble)?);
+    }
+    Ok(further)
 }
 
 /// The scenario as the program in the pod finds it. It has the built-in ones itself. Others come with the YAML files next
@@ -282,15 +315,7 @@ async fn follow(runner: &Runner, args: &RunArgs) -> Result<Exit, String> {
                     let _ = runner.answer(ask, &done.err().unwrap_or_default()).await;
                 }
                 if let Some(code) = news.ended {
-                    let all = [
-                        Exit::Pass,
-                        Exit::Failed,
-                        Exit::Inconclusive,
-                        Exit::Usage,
-                        Exit::Interrupted,
-                        Exit::Trouble,
-                    ];
-                    return Ok(all.into_iter().find(|exit| exit.code() == code).unwrap_or(Exit::Trouble));
+                    return Ok(Exit::of_code(code.into()).unwrap_or(Exit::Trouble));
                 }
             }
             Err(error) if heard.elapsed() > SILENT_FOR => {

@@ -4,21 +4,24 @@ use super::attaching::Following;
 use super::look::{Refusal, runtime, trouble};
 use crate::cli::exit::Exit;
 use crate::cli::out::tell;
+use crate::cli::remote_runner::on_standard_streams;
 use crate::machine::own_program;
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
 use serde_json::json;
+use std::convert::Infallible;
 use std::fs::{self, File};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
+use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use vaultquake_kubernetes::addresses::refresh;
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::role::RUNNER;
-use vaultquake_kubernetes::runner::{self, HOME};
+use vaultquake_kubernetes::runner::{self, CONTAINER, HOME};
 
 /// The command outside says that it is alive every second. A connection may break for a while.
 const ALONE_AFTER: Duration = Duration::from_secs(60);
@@ -36,8 +39,43 @@ pub fn pack(folder: &Path) -> Exit {
     }
 }
 
+/// Connects the run in the first pod with a remote runner in another.
+pub fn relay(pod: &str) -> Exit {
+    // The first process of that pod writes the addresses.
+    let script = format!(
+        "cd {HOME}; until [ -e addresses ]; do sleep 1; done; exec ./vaultquake remote-runner --cluster cluster.yaml"
+    );
+    on_standard_streams(async |input, output| {
+        let api = open().await.map_err(|(_, why)| why)?;
+        let talked = api.talk_with(pod, CONTAINER, &["sh", "-c", &script], input, output).await;
+        talked.map_err(|error| match error.is_code(403) {
+            true => format!("{error}; `vaultquake kube role --runners N` prints the right that is missing"),
+            false => error.to_string(),
+        })
+    })
+}
+
+/// A further runner pod only keeps its addresses up to date, until Kubernetes removes it.
+fn stand_by(home: &Path) -> Result<Infallible, Refusal> {
+    let runtime = runtime()?;
+    let _following = follow_addresses(&runtime, home)?;
+    runtime.block_on(std::future::pending())
+}
+
+fn follow_addresses(runtime: &Runtime, home: &Path) -> Result<Following, Refusal> {
+    let addresses = home.join("addresses");
+    let api = runtime.block_on(open())?;
+    runtime.block_on(refresh(&api, &addresses)).map_err(trouble)?;
+    Following::start(api, &addresses).map_err(trouble)
+}
+
 pub fn runner() -> Exit {
     let home = Path::new(HOME);
+    if std::env::var("VAULTQUAKE_POD").is_ok_and(|pod| pod != RUNNER) {
+        let Err((exit, why)) = stand_by(home);
+        tell!("vaultquake: {why}");
+        return exit;
+    }
     let exit = supervise(home).unwrap_or_else(|(exit, why)| {
         let _ = fs::write(home.join("output"), format!("vaultquake: {why}\n"));
         exit
@@ -73,13 +111,7 @@ fn supervise(home: &Path) -> Result<Exit, Refusal> {
     let text = fs::read(home.join("arguments.json")).map_err(trouble)?;
     let arguments: Vec<String> = serde_json::from_slice(&text).map_err(trouble)?;
     let runtime = runtime()?;
-    let addresses = home.join("addresses");
-    let api = runtime.block_on(async {
-        let api = open().await?;
-        refresh(&api, &addresses).await.map_err(trouble)?;
-        Ok::<_, Refusal>(api)
-    })?;
-    let _following = Following::start(api, &addresses).map_err(trouble)?;
+    let _following = follow_addresses(&runtime, home)?;
     let told_to_end = Arc::new(AtomicBool::new(false));
     let told = told_to_end.clone();
     let _guard = runtime.enter();
@@ -115,7 +147,5 @@ fn supervise(home: &Path) -> Result<Exit, Refusal> {
     while began.elapsed() < HEALED_WITHIN && !matches!(wait(WaitOptions::NOHANG), Err(Errno::CHILD)) {
         std::thread::sleep(LOOK_EVERY);
     }
-    let all = [Exit::Pass, Exit::Failed, Exit::Inconclusive, Exit::Usage, Exit::Interrupted];
-    let exit = all.into_iter().find(|exit| status.code() == Some(i32::from(exit.code())));
-    Ok(exit.unwrap_or(Exit::Trouble))
+    Ok(status.code().and_then(Exit::of_code).unwrap_or(Exit::Trouble))
 }

@@ -60,6 +60,11 @@ pub fn runner() -> Exit {
 }
 
 #[cfg(not(feature = "kubernetes"))]
+pub fn relay(_: &str) -> Exit {
+    missing()
+}
+
+#[cfg(not(feature = "kubernetes"))]
 pub fn pack(_: &std::path::Path) -> Exit {
     missing()
 }
@@ -78,4 +83,4 @@ pub use attaching::run;
 #[cfg(feature = "kubernetes")]
 pub use hook::hook;
 #[cfg(feature = "kubernetes")]
-pub use inside::{pack, runner};
+pub use inside::{pack, relay, runner};

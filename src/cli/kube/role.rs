@@ -77,5 +77,5 @@ pub fn deeds(planned: &[Planned], means: &KubeMeans) -> BTreeSet<Deed> {
     };
     let steps = planned.iter().flat_map(|planned| planned.scenario.possible_steps());
     let needs = steps.flat_map(|step| of_step(&step).needs());
-    needs.filter_map(deed).chain([Deed::Look, Deed::End]).collect()
+    needs.filter_map(deed).chain([Deed::Look, Deed::End, Deed::Share(means.runners())]).collect()
 }

@@ -64,6 +64,13 @@ mod tests {
     }
 
     #[test]
+    fn times_from_another_clock_prove_nothing() {
+        let mut run = sealed(|| Answer::ok(1.0)).build();
+        run.history.iter_mut().for_each(|op| op.runner = Some(2));
+        assert_eq!(verdict(check, &run).0, Verdict::Inconclusive);
+    }
+
+    #[test]
     fn an_answer_at_either_edge_proves_nothing() {
         let mut run = sealed(|| Answer::refused(1.0)).build();
         for edge_us in [11_900_000, 21_950_000] {

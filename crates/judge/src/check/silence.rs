@@ -38,15 +38,15 @@ pub fn over<'f>(facts: &'f Facts, connections: Connections) -> impl Iterator<Ite
     asked_by(facts, move |load| load.load.connections == connections)
 }
 
-/// Leaves out client programs, which may have been redirected to another node, and requests for which this machine
-/// had no free socket.
+/// Leaves out client programs, which may have been redirected to another node, requests for which this machine
+/// had no free socket, and those of remote runners, whose clocks are not exact enough.
 fn asked_by<'f>(
     facts: &'f Facts,
     counts: impl Fn(&LoadOps) -> bool + Clone,
 ) -> impl Iterator<Item = &'f Operation> + Clone {
     let asked = facts.loads.iter().filter(|load| load.load.workload != Workload::Program);
     let ops = asked.filter(move |load| counts(load)).flat_map(|load| load.ops.iter().copied());
-    ops.filter(|op| op.error != Some(ErrorKind::Exhausted))
+    ops.filter(|op| op.error != Some(ErrorKind::Exhausted) && op.runner.is_none())
 }
 
 pub fn check<'o>(

@@ -42,6 +42,7 @@ fn operation(op: Workload, sent_ms: u64, done_ms: u64) -> Operation {
         subject: None,
         request: None,
         ttl_s: None,
+        runner: None,
     }
 }
 

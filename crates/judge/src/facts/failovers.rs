@@ -79,7 +79,7 @@ fn failover(facts: &Facts, marks: &[LogMark], fault: &FaultFact, applied_ms: f64
     let needs_the_leader = |op: &Operation| !op.op.reads_a_secret() || op.route == Route::Leader;
     let after = |op: &&&Operation| {
         let from_ms = if needs_the_leader(op) { led_ms } else { gone_ms };
-        op.is_ok() && op.sent_ms() >= from_ms && survivors.served(op)
+        op.is_ok() && op.runner.is_none() && op.sent_ms() >= from_ms && survivors.served(op)
     };
     let reads = facts.loads.iter().filter(|load| !load.load.workload.stores_a_version());
     let first_read = reads.flat_map(|load| &load.ops).filter(after).min_by_key(|op| (op.done_us, op.id));

@@ -93,7 +93,7 @@ fn measure(
         stale_after_heal_ms: None,
     };
     let reads = facts.loads.iter().filter(|load| load.load.workload.reads_a_secret());
-    for op in reads.flat_map(|load| &load.ops).filter(|op| fits(op)) {
+    for op in reads.flat_map(|load| &load.ops).filter(|op| op.runner.is_none() && fits(op)) {
         if !op.is_ok() {
             row.unanswered += 1;
             continue;

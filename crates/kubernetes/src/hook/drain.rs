@@ -21,7 +21,7 @@ pub fn evicted(pods: &[Value]) -> Vec<&Value> {
         has_ended
             || owners.clone().any(|owner| owner["kind"] == "DaemonSet" || owner["kind"] == "Node")
             || !pod["metadata"]["annotations"]["kubernetes.io/config.mirror"].is_null()
-            || name(pod) == RUNNER
+            || name(pod).starts_with(RUNNER)
     };
     pods.iter().filter(|pod| !stays(pod)).collect()
 }

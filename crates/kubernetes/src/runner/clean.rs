@@ -16,13 +16,9 @@ const KINDS: [(&str, &str, &str); 3] = [
 
 /// Returns what it removed. Refuses while a run is active in a pod there.
 pub async fn clean(api: &KubeApi) -> Result<Vec<String>, KubeError> {
-    let runner = Runner { api: api.clone() };
-    let had_pod = api.find(&runner.path()).await?.is_some();
-    runner.make_room().await?;
-    let mut removed = Vec::new();
-    if had_pod {
-        removed.push(format!("pod {RUNNER}"));
-    }
+    let pods = ours(api, "", "pods").await?;
+    Runner::named(api, RUNNER).make_room().await?;
+    let mut removed: Vec<String> = pods.iter().map(|pod| format!("pod {pod}")).collect();
     removed.extend(remove_cuts(api).await?);
     for (group, plural, kind) in KINDS {
         for name in ours(api, group, plural).await? {
@@ -54,7 +50,7 @@ pub async fn remove_cuts(api: &KubeApi) -> Result<Vec<String>, KubeError> {
 }
 
 /// The names of the objects that runs have created.
-async fn ours(api: &KubeApi, group: &str, plural: &str) -> Result<Vec<String>, KubeError> {
+pub(super) async fn ours(api: &KubeApi, group: &str, plural: &str) -> Result<Vec<String>, KubeError> {
     // `vaultquake in (runner,fault)`: the values that runs write.
     let path = format!("{}?labelSelector={OURS}%20in%20%28runner%2Cfault%29", api.path(group, plural, ""));
     let list = api.get(&path).await?;

@@ -6,6 +6,7 @@
 //! * **If the command that started it dies,** nobody renews the file `alive` any more. The run is stopped in good order,
 //!   which heals the cluster, and the pod deletes itself.
 //! * **If the pod dies,** the command heals the cluster from outside.
+//! * **Further runner pods** only share the reads. They belong to the first, so Kubernetes removes them with it.
 
 mod clean;
 mod files;
@@ -18,7 +19,7 @@ pub use pod::{CONTAINER, HOME, Placement, manifest};
 pub use program::{Copied, own_program};
 
 use crate::api::{KubeApi, KubeError};
-use crate::hook::OURS;
+use crate::hook::{OURS, Owner};
 use crate::layout::Layout;
 use crate::objects::label;
 use crate::role::{ACCOUNT, Deed, RUNNER as POD, Scope, objects};
@@ -26,6 +27,7 @@ use files::compress;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
+use tokio::task::JoinSet;
 
 const RUNS_WITHIN: Duration = Duration::from_secs(180);
 const ACCOUNT_WITHIN: Duration = Duration::from_secs(15);
@@ -41,6 +43,7 @@ const COMMANDS: &str = "for a in gzip head tail; do command -v $a >/dev/null || 
 
 pub struct Runner {
     api: KubeApi,
+    pod: String,
 }
 
 /// The paths of what a run has created for itself.
@@ -93,6 +96,10 @@ fn read_news(lines: &str) -> (Vec<Ask>, Option<u8>) {
 }
 
 impl Runner {
+    fn named(api: &KubeApi, pod: &str) -> Self {
+        Self { api: api.clone(), pod: pod.to_owned() }
+    }
+
     /// Creates the account, if there is none, and the pod. If that fails, nothing of it is left.
     pub async fn start(
         api: &KubeApi,
@@ -100,12 +107,12 @@ impl Runner {
         placement: &Placement<'_>,
         deeds: &BTreeSet<Deed>,
     ) -> Result<Self, KubeError> {
-        let runner = Self { api: api.clone() };
+        let runner = Self::named(api, POD);
         runner.make_room().await?;
         let pods = layout.pod_names();
         let scope = Scope { namespace: &api.namespace, set: layout.name(), pods: &pods, nodes: &[] };
         let mut made = Made::default();
-        let (account, pod) = (objects(&scope, deeds), manifest(layout, placement));
+        let (account, pod) = (objects(&scope, deeds), manifest(POD, None, layout, placement));
         if let Err(error) = runner.make(&account, &pod, &mut made).await {
             if made.has_pod {
                 let _ = runner.remove().await;
@@ -118,15 +125,28 @@ impl Runner {
         Ok(runner)
     }
 
+    /// Creates another runner pod, which ends with this one.
+    pub async fn start_further(
+        &self,
+        name: &str,
+        layout: &Layout<'_>,
+        placement: &Placement<'_>,
+    ) -> Result<Self, KubeError> {
+        let first = self.as_owner(&self.api.get(&self.path()).await?);
+        self.create(&manifest(name, Some(&first), layout, placement)).await?;
+        Ok(Self::named(&self.api, name))
+    }
+
+    fn as_owner(&self, pod: &Value) -> Owner {
+        Owner { pod: self.pod.clone(), uid: pod["metadata"]["uid"].as_str().unwrap_or_default().to_owned() }
+    }
+
     async fn make(&self, account: &[Value], pod: &Value, made: &mut Made) -> Result<(), KubeError> {
         self.make_account(account, made).await?;
         let pod = self.create(pod).await?;
         made.has_pod = true;
-        let owner = json!({
-            "apiVersion": "v1", "kind": "Pod", "name": POD, "uid": pod["metadata"]["uid"],
-        });
+        let owner = self.as_owner(&pod).reference();
         for path in made.new.iter().chain(&made.renewed) {
-            // Kubernetes removes what the pod owns, even if everybody else is dead.
             self.api.merge(path, &json!({ "metadata": { "ownerReferences": [owner] } })).await?;
         }
         Ok(())
@@ -146,12 +166,12 @@ impl Runner {
     }
 
     fn path(&self) -> String {
-        self.api.path("", "pods", POD)
+        self.api.path("", "pods", &self.pod)
     }
 
-    /// Removes the pod of an earlier run that has ended.
+    /// Removes the pods of an earlier run that has ended.
     async fn make_room(&self) -> Result<(), KubeError> {
-        let Some(pod) = self.api.find(&self.path()).await? else { return Ok(()) };
+        let Some(pod) = self.api.find(&self.path()).await? else { return self.remove().await };
         let phase = pod["status"]["phase"].as_str().unwrap_or_default();
         let is_leaving = !pod["metadata"]["deletionTimestamp"].is_null();
         if matches!(phase, "Running" | "Pending") {
@@ -228,7 +248,7 @@ impl Runner {
             let is_hopeless =
                 !state["terminated"].is_null() || ["ErrImageNeverPull", "InvalidImageName"].contains(&why);
             if is_hopeless || began.elapsed() > RUNS_WITHIN {
-                return Err(KubeError::failed(&format!("the runner pod {POD} does not start"), why));
+                return Err(KubeError::failed(&format!("the runner pod {} does not start", self.pod), why));
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
@@ -241,7 +261,7 @@ impl Runner {
         within: Duration,
     ) -> Result<crate::api::Ran, KubeError> {
         let script = format!("{COMMANDS}{script}");
-        let ran = self.api.run_in(POD, CONTAINER, &["sh", "-c", &script], input, within).await?;
+        let ran = self.api.run_in(&self.pod, CONTAINER, &["sh", "-c", &script], input, within).await?;
         match &ran.failed {
             Some(why) => {
                 Err(KubeError::failed("a command in the runner pod failed", format!("{why} {}", ran.stderr)))
@@ -337,7 +357,18 @@ impl Runner {
         Ok(matches!(pod["status"]["phase"].as_str(), Some("Failed" | "Succeeded")))
     }
 
+    /// Removes all runner pods. The first is last, because it keeps other runs away.
     pub async fn remove(&self) -> Result<(), KubeError> {
+        let further = clean::ours(&self.api, "", "pods").await?.into_iter().filter(|pod| *pod != self.pod);
+        let removing: JoinSet<_> = further
+            .map(|pod| Self::named(&self.api, &pod))
+            .map(|runner| async move { runner.remove_pod().await })
+            .collect();
+        let removed = removing.join_all().await.into_iter().collect();
+        self.remove_pod().await.and(removed)
+    }
+
+    async fn remove_pod(&self) -> Result<(), KubeError> {
         let began = Instant::now();
         let Some(pod) = self.api.find(&self.path()).await? else { return Ok(()) };
         // Only this very pod, never that of the next run.

@@ -1,8 +1,8 @@
 //! The runner pod as Kubernetes gets it.
 
-use crate::hook::OURS;
+use crate::hook::{OURS, Owner};
 use crate::layout::Layout;
-use crate::role::{ACCOUNT, RUNNER};
+use crate::role::ACCOUNT;
 use serde_json::{Value, json};
 
 pub const CONTAINER: &str = "runner";
@@ -24,16 +24,16 @@ const WAITS: &str = "i=0; until [ -e /vaultquake/go ]; do i=$((i + 1)); \
                      if [ $i -ge 600 ]; then rm -f /vaultquake/arguments.json; : > /vaultquake/alive; break; fi; \
                      sleep 1; done; exec /vaultquake/vaultquake kube-runner";
 
-pub fn manifest(layout: &Layout, placement: &Placement) -> Value {
+/// Further runner pods belong to the `first`, and end with it.
+pub fn manifest(name: &str, first: Option<&Owner>, layout: &Layout, placement: &Placement) -> Value {
     let servers = layout.pod_spec();
     let about = |field: &str| json!({ "fieldRef": { "fieldPath": format!("metadata.{field}") } });
-    // On a node without a server the load takes no processor time from any.
-    let apart = json!({ "weight": 100, "podAffinityTerm": {
-        "topologyKey": "kubernetes.io/hostname",
-        "labelSelector": layout.set["spec"]["selector"],
-    }});
+    // On a node without a server or another runner, the load takes no processor time from any.
+    let apart = [&layout.set["spec"]["selector"], &json!({ "matchLabels": { OURS: "runner" } })].map(|pods| {
+        json!({ "weight": 100, "podAffinityTerm": { "topologyKey": "kubernetes.io/hostname", "labelSelector": pods } })
+    });
     let mut affinity =
-        json!({ "podAntiAffinity": { "preferredDuringSchedulingIgnoredDuringExecution": [apart] } });
+        json!({ "podAntiAffinity": { "preferredDuringSchedulingIgnoredDuringExecution": apart } });
     if !placement.avoid.is_empty() {
         let elsewhere =
             json!({ "key": "kubernetes.io/hostname", "operator": "NotIn", "values": placement.avoid });
@@ -45,14 +45,15 @@ pub fn manifest(layout: &Layout, placement: &Placement) -> Value {
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": {
-            "name": RUNNER,
+            "name": name,
+            "ownerReferences": Vec::from_iter(first.map(Owner::reference)),
             "labels": { OURS: "runner" },
             "annotations": { "sidecar.istio.io/inject": "false", "cluster-autoscaler.kubernetes.io/safe-to-evict": "false" },
         },
         "spec": {
             "serviceAccountName": ACCOUNT,
             "restartPolicy": "Never",
-            "terminationGracePeriodSeconds": GRACE_S,
+            "terminationGracePeriodSeconds": if first.is_some() { 1 } else { GRACE_S },
             "affinity": affinity,
             "tolerations": servers["tolerations"],
             "imagePullSecrets": servers["imagePullSecrets"],

@@ -127,9 +127,7 @@ async fn loads_share_check_and_set_keys_and_a_lack_of_keys_is_no_server_failure(
     let mut running = engine.start(&plan_of(vec![load(Route::Leader), load(Route::Any)]));
     tokio::time::sleep(Duration::from_millis(500)).await;
     running.stop();
-    while engine.in_flight() > 0 {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    drained(&engine).await;
     let operations: Vec<_> = history.try_iter().collect();
     assert!(!operations.is_empty() && operations.iter().all(Operation::is_ok), "{operations:?}");
     assert_eq!(journal(&folder).matches("no free key, ciphertext or certificate was left").count(), 1);
@@ -146,9 +144,7 @@ async fn only_a_load_with_fresh_connections_opens_one_for_each_request() {
         let mut running = engine.start(&plan_of(vec![reads(Rate(50.0), connections)]));
         tokio::time::sleep(Duration::from_millis(500)).await;
         running.stop();
-        while engine.in_flight() > 0 {
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
+        drained(&engine).await;
         let (asked, opened) = (history.try_iter().count(), server.connections());
         assert!(asked > 10, "only {asked}");
         match connections {
@@ -167,4 +163,67 @@ async fn a_failed_thread_ends_the_ramp_and_is_reported() {
     tokio::time::timeout(Duration::from_secs(5), load.ramp_ended()).await.unwrap();
     load.stop();
     assert!(journal(&folder).contains("the thread that sends the load failed"));
+}
+
+/// A remote runner in this process, which reaches the node `id` at `server`.
+async fn remote(
+    engine: &Arc<LoadEngine>,
+    plan: &LoadPlan,
+    id: &str,
+    server: &Scripted,
+) -> (Result<RemoteRunner, String>, tokio::task::JoinHandle<Result<(), String>>) {
+    let ((orders, heard), (said, news)) = (tokio::io::duplex(1 << 16), tokio::io::duplex(1 << 16));
+    let nodes = [crate::cluster::Node { id: NodeId::new(id), endpoint: server.endpoint.clone() }];
+    let serving = tokio::spawn(async move { serve_run(&nodes, &[], Box::pin(heard), Box::pin(said)).await });
+    (RemoteRunner::join(2, engine.clone(), plan, Box::pin(news), Box::pin(orders)).await, serving)
+}
+
+fn shared_plan(loads: Vec<Load>) -> LoadPlan {
+    LoadPlan { mounts: Mounts { kv: "secret".into(), ..Mounts::default() }, ..plan_of(loads) }
+}
+
+async fn drained(engine: &LoadEngine) {
+    while engine.in_flight() > 0 {
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_read_of_a_remote_runner_is_recorded_on_the_clock_of_the_run() {
+    let near = Scripted::start(|_, _| Some((503, json!({})))).await;
+    let far = Scripted::start(|_, _| Some((403, json!({})))).await;
+    let (engine, history, folder) = engine(&near, KeyspacePlan { shared: 1, cas: 0 });
+    let read = reads(Rate(100.0), Connections::Kept);
+    let plan = shared_plan(vec![read.clone(), Load { workload: Workload::Kv2Write, ..read }]);
+    // The two clocks begin at different moments.
+    tokio::time::sleep(Duration::from_millis(500)).await;
+    let (runner, serving) = remote(&engine, &plan, "n1", &far).await;
+    let mut running = engine.start_with(&plan, vec![runner.unwrap()]);
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    running.stop();
+    drained(&engine).await;
+    assert_eq!((serving.await.unwrap(), journal(&folder).as_str()), (Ok(()), ""));
+    let (theirs, own): (Vec<_>, Vec<_>) = history.try_iter().partition(|op| op.runner == Some(2));
+    assert!(!theirs.is_empty());
+    assert_eq!(theirs.len(), far.count(&format!("GET {}", engine.keys.data_path(0))));
+    for op in &theirs {
+        assert_eq!((op.op, op.status, op.key), (Workload::Kv2Read, Some(403), None));
+        assert!(op.due_us > 400_000, "{op:?}");
+    }
+    let count = |kind| own.iter().filter(|op| op.op == kind).count();
+    assert!(count(Workload::Kv2Write).abs_diff(2 * count(Workload::Kv2Read)) <= 2, "half of the reads stay");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_or_unfit_remote_runner_is_a_failure_of_the_harness() {
+    let server = Scripted::start(|_, _| Some((503, json!({})))).await;
+    let (engine, _history, folder) = engine(&server, KeyspacePlan { shared: 1, cas: 0 });
+    let plan = shared_plan(vec![reads(Rate(10.0), Connections::Kept)]);
+    let (refused, serving) = remote(&engine, &plan, "other", &server).await;
+    assert!(refused.is_err() && serving.await.unwrap().unwrap_err().contains("the node `n1`"));
+    let (runner, serving) = remote(&engine, &plan, "n1", &server).await;
+    let _running = engine.start_with(&plan, vec![runner.unwrap()]);
+    serving.abort();
+    drained(&engine).await;
+    assert!(journal(&folder).contains("runner 2 was lost"));
 }

@@ -13,6 +13,9 @@ pub struct AttachFile {
     /// Services in front of the nodes, for loads that go through them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub services: Vec<AttachService>,
+    /// Shell commands that start remote runners, which share the reads.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub runners: Vec<String>,
     /// The current addresses of nodes that move, in the format of `/etc/hosts`. Some other program keeps them up to date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub addresses: Option<PathBuf>,
@@ -55,6 +58,9 @@ pub struct AttachFile {
 }
 
 impl AttachFile {
+    /// The most runners of a run, its own included. It has to record the requests of all of them.
+    pub const RUNNERS_MAX: u8 = 32;
+
     /// Resolves every relative path against `folder`.
     pub fn absolute_from(mut self, folder: &Path) -> Self {
         let nodes = self.nodes.iter_mut();

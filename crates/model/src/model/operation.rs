@@ -400,6 +400,10 @@ pub struct Operation {
     /// The time to live of what the server issued, according to the answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ttl_s: Option<u64>,
+    /// The remote runner that sent it, counted from 2. Its times were taken on another clock, so they prove nothing
+    /// about the order of events. That is why it has no key, version or digest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub runner: Option<u8>,
 }
 
 impl Operation {

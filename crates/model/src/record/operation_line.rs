@@ -40,6 +40,7 @@ fn as_written(line: &[u8]) -> Option<Operation> {
         subject: rest.optional(br#","subject":"#, |rest| rest.text().map(Box::from))?,
         request: rest.optional(br#","request":"#, |rest| rest.text().map(Box::from))?,
         ttl_s: rest.optional(br#","ttl_s":"#, Rest::number)?,
+        runner: rest.optional(br#","runner":"#, Rest::number)?,
     };
     (rest.0 == b"}").then_some(operation)
 }
@@ -124,6 +125,7 @@ mod tests {
             subject: Some("writer/".into()),
             request: Some("4e2f".into()),
             ttl_s: Some(3_600),
+            runner: Some(2),
         }
     }
 
@@ -143,6 +145,7 @@ mod tests {
             subject: None,
             request: None,
             ttl_s: None,
+            runner: None,
             ..whole()
         }
     }

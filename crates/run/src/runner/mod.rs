@@ -31,6 +31,7 @@ mod members;
 mod phases;
 mod progress;
 mod recovery;
+mod remote;
 mod renewal;
 mod restore;
 mod run_error;

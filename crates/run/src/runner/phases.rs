@@ -6,6 +6,7 @@ use super::extent::{faults_for, is_ramp, keyspace_plan, longest, ramp_objective_
 use super::key_keeper::{keep_in, keep_nowhere};
 use super::load_plan::{database_plan, program_plan, service_wires};
 use super::recovery::{end_of_watches, hold, redundant_again};
+use super::remote::remote_runners;
 use super::renewal::keep_alive;
 use super::restore::{Restoring, take_snapshot};
 use super::server_logs::aborted_if_a_server_broke_down;
@@ -397,7 +398,8 @@ async fn run_load(
         false => None,
     };
     let alerts = alerts::watch(request, ground, folder, &access.root_token, journal).await?;
-    let mut load = engine.start(&plan);
+    let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
+    let mut load = engine.start_with(&plan, remote);
     let guard = tokio::spawn(watch_for_trouble(
         scenario.clone(),
         cluster.clone(),

@@ -79,7 +79,12 @@ fn check(checker: &mut Checker, raw: &RawAttach) -> Option<AttachFile> {
     let services: Option<Vec<AttachService>> = services.into_iter().collect();
     let tls_server_name = raw.tls_server_name.as_ref().map(|text| requests::server_name(checker, text));
     let namespace = raw.namespace.as_ref().map(|text| requests::namespace(checker, text));
+    if let Some(beyond) = raw.runners.get(usize::from(AttachFile::RUNNERS_MAX) - 1) {
+        let help = format!("list {} at most", AttachFile::RUNNERS_MAX - 1);
+        checker.error(beyond, "there are too many remote runners", help);
+    }
     Some(AttachFile {
+        runners: raw.runners.iter().filter_map(|text| checker.not_blank(text, "command")).collect(),
         nodes: nodes?,
         services: services?,
         addresses: raw

@@ -27,6 +27,11 @@ pub(super) struct RawAttach {
     /// with the id `active`.
     #[serde(default)]
     pub services: Vec<RawService>,
+    /// Shell commands that each start `vaultquake remote-runner --cluster FILE` on another machine, 31 at most. Those
+    /// machines share the reads with this one.
+    #[serde(default)]
+    #[schemars(with = "Vec<String>")]
+    pub runners: Vec<Text>,
     /// A file in the format of `/etc/hosts` with the current addresses of nodes that move. It is read for each new
     /// connection.
     #[serde(default)]

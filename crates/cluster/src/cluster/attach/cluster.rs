@@ -50,7 +50,7 @@ pub fn nodes_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
 }
 
 /// The services of an attach file. Their addresses stay the same while the nodes behind them move.
-fn services_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
+pub fn services_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
     let reach = Reach::of(file)?;
     let name = file.tls_server_name.as_ref();
     let service = |service: &AttachService| {

@@ -21,7 +21,7 @@ mod probe;
 mod ready;
 pub mod testing;
 
-pub use cluster::{AttachCluster, nodes_of};
+pub use cluster::{AttachCluster, nodes_of, services_of};
 pub use guard::{Standing, ask_cluster_ids, judge, product_of};
 pub use hooks::HOOK_WITHIN;
 pub use intents::{Harm, HookProcess, Intent, IntentLog, OpenIntent, intents_file, open_intents};

@@ -53,6 +53,7 @@ impl FakeCluster {
             addresses: None,
             disposable: Some(CLUSTER_ID.into()),
             allow_move: false,
+            runners: Vec::new(),
         };
         // The thread ends with the process of the tests.
         std::thread::spawn(move || listener.incoming().flatten().for_each(|stream| answer(stream, &down)));

@@ -45,6 +45,7 @@ fn op(op: Workload, subject: &str, sent_ms: f64, ttl_s: Option<u64>) -> Operatio
         subject: Some(subject.into()),
         request: None,
         ttl_s,
+        runner: None,
     }
 }
 

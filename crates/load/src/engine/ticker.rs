@@ -1,0 +1,94 @@
+//! Decides when requests are due, and when the stages of a ramp begin.
+
+use super::remote::Shares;
+use super::{Lane, LoadEngine};
+use crate::model::Event;
+use crate::ramp::Next;
+use crate::schedule::{Due, Schedule};
+use crate::timer::Timer;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+use tokio::runtime::Handle;
+use tokio::sync::{oneshot, watch};
+
+pub(super) struct Ticker {
+    pub engine: Arc<LoadEngine>,
+    pub stopped: oneshot::Receiver<()>,
+    /// The threads that send requests in turn. The first is that of the ticker.
+    pub senders: Vec<Handle>,
+    pub ramp: watch::Sender<bool>,
+    pub shares: Shares,
+}
+
+impl Ticker {
+    pub async fn run(mut self, mut lanes: Vec<(Arc<Lane>, Schedule)>) {
+        let timer = Timer::new().expect("a timer can be created");
+        let mut senders = self.senders.iter().cycle();
+        let began = Instant::now();
+        let mut heads: Vec<Option<Due>> = lanes.iter_mut().map(|(_, schedule)| schedule.next()).collect();
+        let mut stages = vec![0; lanes.len()];
+        let mut ramping = lanes.iter().filter(|(lane, _)| lane.meter.is_some()).count();
+        let ramps = ramping > 0;
+        for ((lane, _), head) in lanes.iter().zip(&heads) {
+            self.shares.set_rate(lane, head.map(|due| due.rate));
+        }
+        while let Some((index, due)) = earliest(&heads) {
+            let due_at = began + due.at;
+            tokio::select! {
+                biased;
+                _ = &mut self.stopped => return,
+                waited = timer.wait(due_at.saturating_duration_since(Instant::now())) => {
+                    waited.expect("a timer can be set");
+                }
+            }
+            let (lane, schedule) = &mut lanes[index];
+            if due.stage != stages[index] {
+                stages[index] = due.stage;
+                if let Some(reason) = self.begin_stage(lane, schedule, due) {
+                    self.engine.journal.write(Event::RampEnded { load: lane.index, reason });
+                    heads[index] = None;
+                }
+            }
+            if heads[index].is_some() {
+                self.engine.in_flight.fetch_add(1, Ordering::Relaxed);
+                let sender = senders.next().expect("there is a thread");
+                sender.spawn(self.engine.clone().perform(lane.clone(), due_at, due.draw));
+                heads[index] = schedule.next();
+            }
+            if heads[index].is_none() && lane.meter.is_some() {
+                ramping -= 1;
+                self.shares.set_rate(lane, None);
+            }
+            if ramps && ramping == 0 {
+                self.ramp.send_replace(true);
+            }
+        }
+    }
+
+    /// Begins the stage of a ramp to which this request belongs, or returns why the ramp has ended.
+    fn begin_stage(&self, lane: &Lane, schedule: &mut Schedule, due: Due) -> Option<String> {
+        let meter = lane.meter.as_ref()?;
+        let mut rate = due.rate;
+        // Before the first stage there was only the lead-in.
+        if due.stage > 1 {
+            match meter.close(self.engine.in_flight()) {
+                Next::AsPlanned => {}
+                Next::Closely(rates) => {
+                    rate = rates[0];
+                    schedule.go_on_with(&rates);
+                }
+                Next::End(reason) => return Some(reason),
+            }
+        }
+        meter.begin(rate);
+        self.shares.set_rate(lane, Some(rate));
+        self.engine.journal.write(Event::Stage { load: lane.index, rate: rate.0 });
+        None
+    }
+}
+
+fn earliest(heads: &[Option<Due>]) -> Option<(usize, Due)> {
+    let due = heads.iter().enumerate().filter_map(|(index, due)| due.map(|due| (index, due)));
+    due.min_by_key(|(_, due)| due.at)
+}
