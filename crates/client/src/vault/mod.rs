@@ -4,11 +4,11 @@
 //! There are two clients on purpose:
 //!
 //! * [`Client`] (reqwest) is for set-up and control, where convenience counts.
-//! * [`Wire`] (hyper's connection, nothing above it) is for load and observers, where CPU time counts.
+//! * [`Wire`] (HTTP/1.1 directly on the socket) is for load and observers, where CPU time counts.
 //!   `cargo bench --bench load_client` measures it beside reqwest and `wrk`. It also reports how far a
 //!   request got, which decides between failed and unknown. reqwest hides that.
 //!
-//! No request is sent twice. The only request that is repeated is one that hyper hands back unsent.
+//! No request is sent twice.
 //!
 //! Both clients box the future of an exchange where it leaves this crate. Otherwise every calling crate would
 //! compile the exchange again.

@@ -1,22 +1,24 @@
-//! The client for load and observers: keep-alive connections to one node on hyper's HTTP/1 connection, with
-//! no layer above it.
+//! The client for load and observers: keep-alive connections to one node. The task that asks also writes and reads the
+//! socket, because a task for each connection would cost half as much processor time again.
 //!
 //! It reports how far a request got. That decides between *failed* (never sent, so certainly without effect)
-//! and *unknown* (sent, but not answered). It never sends a request twice. A request moves to a new
-//! connection only when hyper hands it back unsent.
+//! and *unknown* (sent, but not answered). It never sends a request twice.
+
+mod connection;
+mod reading;
 
 use super::handshake::taking_ended;
 use super::{Endpoint, TlsVersions};
 use bytes::Bytes;
+use connection::Connection;
 use futures_util::future::BoxFuture;
-use http_body_util::{BodyExt, Full};
-use hyper::client::conn::http1::{self, SendRequest};
-use hyper::header::{HOST, HeaderValue};
+use http_body_util::Full;
+use hyper::header::{CONTENT_TYPE, HOST, HeaderName, HeaderValue};
 use hyper::{HeaderMap, Request};
-use hyper_util::rt::TokioIo;
 use rustix::io::Errno;
 use rustls::ClientConfig;
 use rustls::client::Resumption;
+use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -33,7 +35,7 @@ pub struct Wire {
     tls: Option<TlsConnector>,
     /// Whether connections stay open for further requests.
     keeps: bool,
-    idle: Mutex<Vec<SendRequest<Full<Bytes>>>>,
+    idle: Mutex<VecDeque<Box<Connection>>>,
     /// Rings when a connection becomes idle.
     freed: Notify,
     opening: Arc<Semaphore>,
@@ -75,16 +77,19 @@ const OPENING_FOR: Duration = Duration::from_millis(100);
 
 /// Builds a request for [`Wire::send`]; `path` is below `/v1/`.
 pub fn request(method: &str, path: &str, token: Option<&str>, body: Bytes) -> Request<Full<Bytes>> {
-    let mut builder = Request::builder().method(method).uri(format!("/v1/{path}"));
+    const TOKEN: HeaderName = HeaderName::from_static("x-vault-token");
+    const VALID: &str = "methods, paths and tokens are ours or the server's, without control characters";
+    let has_body = !body.is_empty();
+    let mut request = Request::new(Full::new(body));
+    *request.method_mut() = method.parse().expect(VALID);
+    *request.uri_mut() = ["/v1/", path].concat().try_into().expect(VALID);
     if let Some(token) = token {
-        builder = builder.header("x-vault-token", token);
+        request.headers_mut().insert(TOKEN, token.parse().expect(VALID));
     }
-    if !body.is_empty() {
-        builder = builder.header("content-type", "application/json");
+    if has_body {
+        request.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
     }
-    builder
-        .body(Full::new(body))
-        .expect("methods, paths and tokens are ours or the server's, without control characters")
+    request
 }
 
 impl Wire {
@@ -99,7 +104,7 @@ impl Wire {
     fn over(endpoint: &Endpoint, tls: Option<TlsConnector>, keeps: bool) -> Self {
         let host = endpoint.authority().unwrap_or(HeaderValue::from_static(""));
         let opening = Arc::new(Semaphore::new(OPENING_MAX));
-        let (idle, freed) = (Mutex::new(Vec::new()), Notify::new());
+        let (idle, freed) = (Mutex::default(), Notify::new());
         Self { endpoint: endpoint.clone(), host, tls, keeps, idle, freed, opening }
     }
 
@@ -132,59 +137,49 @@ impl Wire {
     }
 
     pub async fn send(&self, request: Request<Full<Bytes>>, within: Duration) -> Result<RawAnswer, Failure> {
-        // Boxed, so that the exchange is compiled once, here and optimised, instead of in every caller.
-        let carried: BoxFuture<'_, _> = Box::pin(self.carry(request, within));
-        carried.await
+        self.boxed(request, within).await
+    }
+
+    /// Not `async` and never inlined, so that the exchange is compiled once, here and optimised, instead of in every
+    /// caller.
+    #[inline(never)]
+    fn boxed(
+        &self,
+        request: Request<Full<Bytes>>,
+        within: Duration,
+    ) -> BoxFuture<'_, Result<RawAnswer, Failure>> {
+        Box::pin(self.carry(request, within))
     }
 
     async fn carry(&self, mut request: Request<Full<Bytes>>, within: Duration) -> Result<RawAnswer, Failure> {
         let deadline = Instant::now() + within;
-        request.headers_mut().insert(HOST, self.host.clone());
+        request.headers_mut().remove(HOST);
         if !self.endpoint.carried.is_empty() {
             let path = request.uri().path().trim_start_matches("/v1/").to_owned();
             self.endpoint.carried.add_to(request.headers_mut(), &path);
         }
-        loop {
-            let (mut sender, reused) = tokio::time::timeout_at(deadline, self.connected(deadline))
+        let mut connection = match self.take_idle() {
+            Some(connection) => connection,
+            // Boxed, because the state of a handshake is large and few requests need one.
+            None => Box::pin(tokio::time::timeout_at(deadline, self.connected(deadline)))
                 .await
                 .map_err(|_| Failure::ConnectTimeout)?
-                .map_err(|error| classify(&error))?;
-            match tokio::time::timeout_at(deadline, Self::exchange(&mut sender, request)).await {
-                Err(_) => return Err(Failure::Timeout),
-                Ok(Ok(answer)) => {
-                    self.put_idle(sender);
-                    return Ok(answer);
-                }
-                Ok(Err(Some(unsent))) if reused => request = unsent,
-                Ok(Err(Some(_))) => return Err(Failure::Connect),
-                Ok(Err(None)) => return Err(Failure::Reset),
-            }
-        }
+                .map_err(|error| classify(&error))?,
+        };
+        connection.prepare(&mut request, &self.host);
+        let answer = connection.exchange(deadline).await?;
+        self.put_idle(connection);
+        Ok(answer)
     }
 
-    /// `Err(Some(request))` returns a request of which nothing was sent.
-    async fn exchange(
-        sender: &mut SendRequest<Full<Bytes>>,
-        request: Request<Full<Bytes>>,
-    ) -> Result<RawAnswer, Option<Request<Full<Bytes>>>> {
-        if sender.ready().await.is_err() {
-            return Err(Some(request));
-        }
-        let response = sender.try_send_request(request).await.map_err(|mut error| error.take_message())?;
-        let (head, body) = response.into_parts();
-        let body = body.collect().await.map_err(|_| None)?.to_bytes();
-        Ok(RawAnswer { status: head.status.as_u16(), headers: head.headers, body })
-    }
-
-    /// A connection, and whether it has been used before.
-    async fn connected(&self, deadline: Instant) -> io::Result<(SendRequest<Full<Bytes>>, bool)> {
+    async fn connected(&self, deadline: Instant) -> io::Result<Box<Connection>> {
         // New connections that are not kept are what such a load is for, so nothing limits them.
         if !self.keeps {
-            return self.connect().await.map(|sender| (sender, false));
+            return self.connect().await;
         }
         let permit = loop {
-            if let Some(sender) = self.take_idle() {
-                return Ok((sender, true));
+            if let Some(connection) = self.take_idle() {
+                return Ok(connection);
             }
             tokio::select! {
                 biased;
@@ -204,50 +199,36 @@ impl Wire {
         });
         let opened = self.connect().await;
         counted.abort();
-        opened.map(|sender| (sender, false))
+        opened
     }
 
-    fn take_idle(&self) -> Option<SendRequest<Full<Bytes>>> {
+    fn take_idle(&self) -> Option<Box<Connection>> {
         let mut idle = self.idle.lock().unwrap();
-        // The newest connection first: this keeps few connections in use, and the unused ones are found
-        // closed and dropped.
-        while let Some(sender) = idle.pop() {
-            if !sender.is_closed() {
-                return Some(sender);
-            }
-        }
-        None
+        // The newest connection first: this keeps few connections in use.
+        std::iter::from_fn(|| idle.pop_back())
+            .find_map(|mut connection| connection.is_open().then_some(connection))
     }
 
-    fn put_idle(&self, sender: SendRequest<Full<Bytes>>) {
+    fn put_idle(&self, connection: Box<Connection>) {
         let mut idle = self.idle.lock().unwrap();
-        if self.keeps && !sender.is_closed() && idle.len() < IDLE_MAX {
-            idle.push(sender);
+        if self.keeps && connection.is_reusable() && idle.len() < IDLE_MAX {
+            idle.push_back(connection);
             drop(idle);
             self.freed.notify_one();
         }
     }
 
-    async fn connect(&self) -> io::Result<SendRequest<Full<Bytes>>> {
+    async fn connect(&self) -> io::Result<Box<Connection>> {
         let stream = TcpStream::connect(self.endpoint.current()).await?;
         stream.set_nodelay(true)?;
         match &self.tls {
-            None => handshake(TokioIo::new(stream)).await,
+            None => Ok(Connection::over(stream)),
             Some(connector) => {
                 let name = self.endpoint.server_name().ok_or(io::ErrorKind::InvalidInput)?;
-                handshake(TokioIo::new(connector.connect(name, stream).await?)).await
+                Ok(Connection::over(connector.connect(name, stream).await?))
             }
         }
     }
-}
-
-async fn handshake<T>(io: T) -> io::Result<SendRequest<Full<Bytes>>>
-where
-    T: hyper::rt::Read + hyper::rt::Write + Unpin + Send + 'static,
-{
-    let (sender, connection) = http1::handshake(io).await.map_err(io::Error::other)?;
-    tokio::spawn(connection);
-    Ok(sender)
 }
 
 /// Whether a connection failed because no file descriptor or local port was left.
@@ -275,7 +256,9 @@ mod tests {
     use crate::vault::testing::Showing;
     use futures_util::FutureExt;
     use std::net::{IpAddr, Ipv4Addr};
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::TcpListener;
+    use tokio::sync::mpsc;
 
     #[test]
     fn exhaustion_of_this_machine_is_not_a_failure_of_the_server() {
@@ -338,5 +321,37 @@ mod tests {
             Err(Failure::Tls),
             "an observer accepts expired certificates only from the trusted CA"
         );
+    }
+
+    /// Each connection gets one answer to its first request, and is then kept open or closed.
+    async fn answering(answers: &'static [(&'static str, bool)]) -> (Wire, mpsc::UnboundedReceiver<()>) {
+        let server = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
+        let url = format!("http://{}", server.local_addr().unwrap());
+        let (answered, told) = mpsc::unbounded_channel();
+        tokio::spawn(async move {
+            let mut open = Vec::new();
+            for (answer, stays_open) in answers {
+                let (mut stream, _) = server.accept().await.unwrap();
+                assert!(stream.read(&mut [0; 1024]).await.unwrap() > 0);
+                stream.write_all(answer.as_bytes()).await.unwrap();
+                open.extend(stays_open.then_some(stream));
+                answered.send(()).unwrap();
+            }
+        });
+        (Wire::new(&Endpoint::new(&url, None).unwrap()).unwrap(), told)
+    }
+
+    #[tokio::test]
+    async fn no_request_is_sent_on_a_connection_that_has_ended_or_owes_an_answer() {
+        const WHOLE: &str = "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}";
+        const HALF: &str = "HTTP/1.1 200 OK\r\ncontent-length: 4\r\n\r\n{}";
+        const LAST: &str = "HTTP/1.1 204 No Content\r\nconnection: close\r\n\r\n";
+        let (wire, mut answered) =
+            answering(&[(WHOLE, false), (HALF, true), (HALF, false), (LAST, true), (WHOLE, true)]).await;
+        for expected in [Ok(200), Err(Failure::Timeout), Err(Failure::Reset), Ok(204), Ok(200)] {
+            let sent = wire.send(request("GET", "sys/health", None, Bytes::new()), Duration::from_secs(1));
+            assert_eq!(sent.await.map(|answer| answer.status), expected);
+            answered.recv().await;
+        }
     }
 }
