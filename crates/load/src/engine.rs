@@ -20,10 +20,10 @@ use super::schedule::Schedule;
 use super::work::{DEADLINE, Work};
 use super::works::Works;
 use crate::cluster::ClusterView;
-use crate::machine::OwnThread;
 use crate::model::{
     Connections, ErrorKind, Event, Load, NodeId, Operation, Outcome, RatePlan, Route, Workload,
 };
+use crate::own_thread::OwnThread;
 use crate::record::Journal;
 use crate::vault::Wire;
 use remote::Shares;

@@ -76,6 +76,7 @@ mod kv2_write;
 mod leases;
 mod mounts;
 mod outcome;
+mod own_thread;
 mod pki_issue;
 mod pki_revoke;
 mod program;
@@ -108,5 +109,12 @@ pub use kv1_read::read_value;
 pub use kv2_read::read_secret;
 pub use leases::Leases;
 pub use mounts::{KvMount, Mounts, PkiMount, TransitMount};
+pub use own_thread::OwnThread;
 pub use program::ProgramPlan;
 pub use schedule::Schedule;
+
+/// [`record::HistoryWriter::create`], compiled in this crate, which is optimised in every profile.
+#[inline(never)]
+pub fn history_writer(path: &std::path::Path) -> Result<record::HistoryWriter, record::RecordError> {
+    record::HistoryWriter::create(path)
+}

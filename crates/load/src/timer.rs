@@ -5,7 +5,7 @@ use rustix::time::{
 };
 use std::io;
 use std::os::fd::OwnedFd;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
 
@@ -20,29 +20,28 @@ impl Timer {
         Ok(Self(unsafe { AsyncFd::register_with_interest(timer, Interest::READABLE) }?))
     }
 
-    /// Always lets other tasks run, even if no time is left.
+    /// Lets other tasks run if no time is left.
     pub async fn wait(&self, left: Duration) -> io::Result<()> {
         if left.is_zero() {
             tokio::task::yield_now().await;
             return Ok(());
         }
+        let end = Instant::now() + left;
         let it_interval = Timespec { tv_sec: 0, tv_nsec: 0 };
         let it_value = Timespec { tv_sec: left.as_secs() as i64, tv_nsec: left.subsec_nanos().into() };
         timerfd_settime(&self.0, TimerfdTimerFlags::empty(), &Itimerspec { it_interval, it_value })?;
-        loop {
-            let mut ready = self.0.readable().await?;
-            // The number of expirations, of which there is one.
-            if let Ok(read) = ready.try_io(|timer| Ok(rustix::io::read(timer, &mut [0; 8])?)) {
-                return read.map(|_| ());
-            }
+        // The timer is never read, which saves two system calls: setting it clears it too. The clock tells its end from
+        // that of a wait that was given up.
+        while Instant::now() < end {
+            self.0.readable().await?.clear_ready();
         }
+        Ok(())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::time::Instant;
 
     #[tokio::test]
     async fn it_waits_as_long_as_asked_also_after_a_wait_that_was_given_up() {

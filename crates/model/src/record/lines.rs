@@ -111,6 +111,8 @@ pub struct HistoryWriter {
 const FLUSH_EVERY: Duration = Duration::from_millis(200);
 
 impl HistoryWriter {
+    // So that the loop is compiled with the optimisation of the caller.
+    #[inline]
     pub fn create(path: &Path) -> Result<Self, RecordError> {
         let mut file = append(path)?;
         let path = path.to_owned();

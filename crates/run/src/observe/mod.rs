@@ -52,7 +52,7 @@ pub use token::look_up_token;
 
 use crate::cluster::{Cluster, ClusterView, Siblings};
 use crate::helper::Database;
-use crate::machine::OwnThread;
+use crate::load::OwnThread;
 use crate::model::Event;
 use crate::record::Journal;
 use crate::vault::Wire;

@@ -17,7 +17,7 @@ use super::{BackendChoice, Ground, Progress, RunError, Stop, StopReason, actions
 use crate::cluster::{Access, Cluster, ClusterView, Siblings};
 use crate::fault::{BACK_WITHIN, FaultContext, of_step};
 use crate::helper::{Database, Installation};
-use crate::load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
+use crate::load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad, history_writer};
 use crate::machine::{self, FileLock, drawn_mark};
 use crate::model::{
     Deed, Event, FaultKind, KnownFinding, NodeInfo, Phase, Route, RunInfo, Scenario, Server, Span, Versions,
@@ -82,7 +82,7 @@ pub async fn run(
         RunError::SetUp(format!("{} belongs to a run that is alive", folder.root().display()))
     })?;
     let journal = Journal::create(&folder.journal(), zero)?;
-    let history = HistoryWriter::create(&folder.history())?;
+    let history = history_writer(&folder.history())?;
     let ended = set_up_and_run(&request, &folder, started_at, &journal, &history, progress, &stop).await;
     if let Err(error) = &ended {
         journal.write(Event::HarnessError { reason: error.to_string() });

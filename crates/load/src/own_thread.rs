@@ -1,6 +1,6 @@
-//! An async runtime on a single thread that nothing else uses.
+//! An async runtime on a single thread that nothing else uses. It is in this crate, so that its loop is optimised.
 
-use super::priority;
+use crate::machine::priority;
 use std::io;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
