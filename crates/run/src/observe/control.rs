@@ -11,9 +11,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// One timer and one echo every 10 ms give 100 samples per second, of which the slowest is above the p99. More would take
+/// A timer every 10 ms gives 100 samples per second, of which the slowest is above the p99. More would take
 /// processor time from the servers.
 const EVERY: Duration = Duration::from_millis(10);
+/// An echo costs three times as much as a timer, and the timers see a stall too.
+const TIMERS_PER_ECHO: u64 = 5;
 const WINDOW: Duration = Duration::from_secs(1);
 
 pub struct ControlProbe {
@@ -92,8 +94,10 @@ fn measure(journal: &Journal, mut echo: Echo, stop: &AtomicBool) -> io::Result<(
     while !stop.load(Ordering::Relaxed) {
         std::thread::sleep(next.saturating_duration_since(Instant::now()));
         let late = Instant::now().saturating_duration_since(next);
+        if stalls_us.len().is_multiple_of(TIMERS_PER_ECHO) {
+            echoes_us.saturating_record(echo.round_trip()?.as_micros() as u64);
+        }
         stalls_us.saturating_record(late.as_micros() as u64);
-        echoes_us.saturating_record(echo.round_trip()?.as_micros() as u64);
         // Wake-ups that were missed during a long stall are not repeated. The stall itself is recorded.
         next = (next + EVERY).max(Instant::now());
         if window_began.elapsed() >= WINDOW {

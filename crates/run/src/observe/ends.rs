@@ -21,6 +21,11 @@ struct Silent {
 pub async fn watch(cluster: Arc<dyn Cluster>, view: Arc<ClusterView>, journal: Journal) {
     let mut silent: Vec<Option<Silent>> = cluster.nodes().iter().map(|_| None).collect();
     loop {
+        // A node that stops answering stirs the view.
+        let stirred = view.stirred();
+        if view.is_calm() {
+            let _ = tokio::time::timeout(SLOWEST, stirred).await;
+        }
         tokio::time::sleep(EVERY).await;
         for (index, node) in cluster.nodes().iter().enumerate() {
             if view.role(index) != Role::Unreachable {
