@@ -1,9 +1,12 @@
 //! How busy the machine was with other processes, and how many cores it had for the nodes.
 
 use super::Facts;
-use super::ramp::{OTHERS_CORES_MAX, others_cores};
 use crate::model::Event;
+use crate::record::SavedRun;
 
+/// If other processes used more cores than this on average, they may be the reason for a missed latency. The CPU time
+/// of the servers is their own overload and excuses nothing.
+pub(super) const OTHERS_CORES_MAX: f64 = 0.25;
 /// Other processes used more than this share of all cores.
 const OTHERS_SHARE_MAX: f64 = 0.5;
 
@@ -11,8 +14,7 @@ impl Facts<'_> {
     /// The number of cores for the nodes and the load. `None` for an attached cluster: its servers may run elsewhere,
     /// and their CPU time is not known.
     pub fn shared_cores(&self) -> Option<u32> {
-        let info = &self.run.info;
-        (info.backend != "attach" && info.machine.cores > 0).then_some(info.machine.cores)
+        shared_cores(self.run)
     }
 
     /// The same, if there are so few cores that the nodes and the load wait for each other.
@@ -46,4 +48,29 @@ impl Facts<'_> {
             )
         })
     }
+}
+
+pub(super) fn shared_cores(run: &SavedRun) -> Option<u32> {
+    let info = &run.info;
+    (info.backend != "attach" && info.machine.cores > 0).then_some(info.machine.cores)
+}
+
+/// The average number of cores that processes other than the servers and the harness used.
+pub(super) fn others_cores(run: &SavedRun, start_ms: f64, end_ms: f64) -> f64 {
+    cores(run, start_ms, end_ms, |other, _| other)
+}
+
+/// The share of the machine that the hypervisor gave to other guests.
+pub(super) fn stolen_share(run: &SavedRun, start_ms: f64, end_ms: f64) -> f64 {
+    cores(run, start_ms, end_ms, |_, steal| steal) / f64::from(run.info.machine.cores.max(1))
+}
+
+fn cores(run: &SavedRun, start_ms: f64, end_ms: f64, of: fn(f64, f64) -> f64) -> f64 {
+    let used = run.journal.iter().filter_map(|entry| match entry.event {
+        Event::Cpu { other, steal, .. } if entry.t_ms > start_ms && entry.t_ms <= end_ms => {
+            Some(of(other, steal))
+        }
+        _ => None,
+    });
+    used.sum::<f64>() / ((end_ms - start_ms) / 1e3)
 }

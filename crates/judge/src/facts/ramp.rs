@@ -1,5 +1,6 @@
 //! The stages of a ramp, and which of them held.
 
+use super::company::{OTHERS_CORES_MAX, others_cores, shared_cores, stolen_share};
 use super::interval::quantile_ranks;
 use super::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, Latencies, LoadOps, PhaseSpan};
 use super::{due_within, is_served};
@@ -11,11 +12,11 @@ use std::collections::BTreeSet;
 pub const STAGE_ERROR_PERCENT_MAX: f64 = 1.0;
 /// A stage fails if less than this share of its rate was acknowledged in time.
 pub const MIN_ACHIEVED_SHARE: f64 = 0.95;
-/// If other processes used more cores than this on average, they may be the reason why a stage failed. The CPU time
-/// of the servers is their own overload and excuses nothing.
-pub(super) const OTHERS_CORES_MAX: f64 = 0.25;
 const HARNESS_LATE: &str = "Vaultquake itself sent requests late";
 const BUSY_WITH_OTHERS: &str = "other processes kept the machine busy";
+const STOLEN: &str = "the hypervisor stalled the machine";
+/// If the cores stand still for this share of the time, that alone can decide a 99th percentile.
+const STOLEN_SHARE_MAX: f64 = 0.01;
 const TOO_FEW: &str = "there were too few samples for a verdict";
 
 /// Whether the harness caused a 99th percentile above `bound_us`. Latency counts from the planned send time, so it
@@ -128,12 +129,16 @@ fn stage(
     let doubt = bound.filter(|_| !holds).and_then(|bound| {
         let Contamination { bad_ms, covered_ms } =
             Contamination::of(control, start_ms, end_ms, bound.value / 1e3);
+        let was_slow = bad_ms > covered_ms * CONTAMINATED_SHARE_MAX;
         if sent_too_late(ops, bound.value, holds).is_some() {
             Some(HARNESS_LATE)
-        } else if bad_ms > covered_ms * CONTAMINATED_SHARE_MAX
+        } else if (was_slow || shared_cores(run).is_some())
             && others_cores(run, start_ms, end_ms) > OTHERS_CORES_MAX
         {
+            // The control probe has priority, so it does not notice every process that delays the servers.
             Some(BUSY_WITH_OTHERS)
+        } else if complete && was_slow && stolen_share(run, start_ms, end_ms) > STOLEN_SHARE_MAX {
+            Some(STOLEN)
         } else if complete && error_percent <= STAGE_ERROR_PERCENT_MAX && may_hold(&latencies, bound) {
             Some(TOO_FEW)
         } else {
@@ -160,15 +165,6 @@ fn stage(
 fn may_hold(latencies: &Latencies, bound: Bound) -> bool {
     let [low, _] = quantile_ranks(0.99, latencies.count());
     low.is_none_or(|rank| bound.holds(latencies.at_rank_us(rank) as f64))
-}
-
-/// The average number of cores that processes other than the servers and the harness used.
-pub(super) fn others_cores(run: &SavedRun, start_ms: f64, end_ms: f64) -> f64 {
-    let used = run.journal.iter().filter_map(|entry| match entry.event {
-        Event::Cpu { other, .. } if entry.t_ms > start_ms && entry.t_ms <= end_ms => Some(other),
-        _ => None,
-    });
-    used.sum::<f64>() / ((end_ms - start_ms) / 1e3)
 }
 
 /// The 99th percentile that the blueprint promises for this kind of operation, in µs.
