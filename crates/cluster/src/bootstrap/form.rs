@@ -206,6 +206,18 @@ async fn initialise(first: &Node, seal: &Seal, progress: &dyn Progress) -> Resul
     Ok(access)
 }
 
+/// Whether a node that has started without storage finds its cluster by `retry_join`. If so, nobody may remove it from the
+/// members, because it would never ask again.
+pub async fn joins_by_itself(client: &Client) -> bool {
+    /// Such a node tries every two seconds.
+    const WITHIN: Duration = Duration::from_secs(10);
+    let found = wait_until("it has found its cluster", WITHIN, ASK_AGAIN, || async {
+        let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?;
+        if status.body["initialized"] == true { Ok(()) } else { Err("it is not initialised".to_owned()) }
+    });
+    found.await.is_ok()
+}
+
 /// Asks a node without storage to join, unseals it and waits until it is a voter.
 pub async fn join(
     node: &Node,

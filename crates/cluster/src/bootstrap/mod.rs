@@ -27,7 +27,7 @@ mod unseal;
 pub use audit::{enable_audit, lend_audit};
 pub use database::set_up_database;
 pub use deployment::{apply, login, make_operator, policy_name, tenant_id};
-pub use form::{Formed, form, form_running, join, join_within, wait_for_redundancy};
+pub use form::{Formed, form, form_running, join, join_within, joins_by_itself, wait_for_redundancy};
 pub use made::{Made, MadeLog, find_ours, is_ours, made_file, prefix_of, remove};
 pub use saved::SavedState;
 pub use unseal::unseal;

@@ -4,7 +4,7 @@
 
 use super::node_by_node::{NodeByNode, NodeFault};
 use super::{Applied, EVERY, FaultContext, FaultError, Injected, JointFault};
-use crate::bootstrap::{join, unseal};
+use crate::bootstrap::{join, joins_by_itself, unseal};
 use crate::cluster::{Ability, Node, Signal, StorePlace};
 use crate::model::{NodeId, Role};
 use crate::vault::{Client, wait_until};
@@ -50,11 +50,19 @@ impl JointFault for Lose {
         }
         let leader = leader_among(context, &left).await?;
         let operator = context.client(&leader.id)?.with_token(&context.access.root_token);
-        for node in &lost {
-            evidence.push(remove_peer(&operator, &node.id).await?);
+        let mut empty = Vec::new();
+        for node in lost {
+            let id = &node.id;
+            if returns_by_itself(context, id).await? {
+                let back = context.start_and_unseal(id).await?;
+                evidence.push(format!("{id} found its cluster by itself; {back}"));
+            } else {
+                evidence.push(remove_peer(&operator, id).await?);
+                empty.push(node);
+            }
         }
         // Each node joins on its own, as when a cluster is formed.
-        let joins = lost.iter().map(|node| replace(context, node, leader, &operator));
+        let joins = empty.iter().map(|node| replace(context, node, leader, &operator));
         evidence.extend(try_join_all(joins).await?);
         evidence.push(format!(
             "the cluster was healthy {} ms after the repair began",
@@ -62,6 +70,15 @@ impl JointFault for Lose {
         ));
         Ok(evidence.join("; "))
     }
+}
+
+/// On a cluster of somebody else, a supervisor starts the empty node, and its configuration may say where to join.
+async fn returns_by_itself(context: &FaultContext, node: &NodeId) -> Result<bool, FaultError> {
+    if context.cluster.store(node).is_some() {
+        return Ok(false);
+    }
+    context.start_unless_running(node).await?;
+    Ok(joins_by_itself(&context.client(node)?).await)
 }
 
 /// The part of the fault that concerns one node.
@@ -175,7 +192,7 @@ async fn replace(
 ) -> Result<String, FaultError> {
     let began = Instant::now();
     let id = &node.id;
-    let started = context.start(id).await?;
+    let started = context.start_unless_running(id).await?;
     let status = context.client(id)?.get("sys/seal-status").await?;
     if status.body["initialized"] != false {
         return Err(FaultError::Failed(format!(

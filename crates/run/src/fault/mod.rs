@@ -366,14 +366,17 @@ impl FaultContext {
         if self.access.opens_itself() {
             return self.come_back(node).await;
         }
-        let started = match self.start(node).await {
-            Ok(started) => started,
-            // A supervisor, for example, started the node but did not unseal it.
-            Err(ClusterError::NotApplicable(why)) => why,
-            Err(error) => return Err(error.into()),
-        };
+        let started = self.start_unless_running(node).await?;
         let unsealed = self.unseal(node).await?;
         Ok(format!("{started}; {unsealed}"))
+    }
+
+    async fn start_unless_running(&self, node: &NodeId) -> Result<String, FaultError> {
+        match self.start(node).await {
+            // A supervisor, for example, started the node but did not unseal it.
+            Ok(how) | Err(ClusterError::NotApplicable(how)) => Ok(how),
+            Err(error) => Err(error.into()),
+        }
     }
 
     async fn unseal(&self, node: &NodeId) -> Result<String, FaultError> {

@@ -1,7 +1,7 @@
 //! Undoes what one run did to an attached cluster. It heals according to the intents on disk, and removes
 //! what the run's list names. It can be repeated safely.
 
-use crate::bootstrap::{Made, MadeLog, join, made_file, remove, unseal};
+use crate::bootstrap::{Made, MadeLog, join, joins_by_itself, made_file, remove, unseal};
 use crate::cluster::attach::{
     AttachCluster, HOOK_WITHIN, Harm, HookProcess, OpenIntent, intents_file, open_intents,
 };
@@ -209,8 +209,9 @@ async fn heal(
     };
     let node = cluster.node(&intent.node).ok_or("the attach file no longer names it")?;
     let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
+    let is_stranger = intent.fault == Harm::LoseVolume && !joins_by_itself(&client).await;
     let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?;
-    if status.body["initialized"] == false && intent.fault == Harm::LoseVolume {
+    if is_stranger && status.body["initialized"] == false {
         how += &take_in(cluster, node).await?;
     } else if status.body["sealed"] == true {
         let access = keys.as_ref().map_err(|error| format!("it is up again but sealed: {error}"))?;
