@@ -1,5 +1,5 @@
 //! Heals a cluster from outside after its runner pod has died. Kubernetes starts pods by itself. What is left are
-//! cuts, cordoned nodes, sealed servers, and what the run created in the cluster.
+//! cuts, cordoned nodes, paused and sealed servers, and what the run created in the cluster.
 
 use super::args::KubeRun;
 use crate::bootstrap::unseal;
@@ -25,6 +25,12 @@ pub async fn rescue(api: &KubeApi, layout: &Layout<'_>, options: &KubeRun) -> Ve
     let mut trouble = Vec::new();
     if let Err(error) = remove_cuts(api).await {
         trouble.push(error.to_string());
+    }
+    if options.disposable.is_some() {
+        for pod in layout.pod_names() {
+            // A server that was not paused ignores it, and one that does not answer is reported below.
+            let _ = run(api, "resume", &Order { pod: &pod, ..Order::default() }).await;
+        }
     }
     if !options.drain.is_empty() {
         for pod in layout.pod_names() {
