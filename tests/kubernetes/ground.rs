@@ -20,6 +20,8 @@ const HEALED_WITHIN: Duration = Duration::from_secs(300);
 pub enum Layout {
     /// As the Helm chart installs it by default.
     Chart,
+    /// With `setNodeId`, which the loss of a volume needs.
+    NodeIds,
     /// With the values that `kube check` advises.
     Mended,
 }
@@ -42,8 +44,12 @@ impl Ground {
     pub fn install(&mut self, layout: Layout) {
         if self.installed != Some(layout) {
             self.installed = None;
-            let mended = (layout == Layout::Mended).then_some("--mended");
-            succeed(Command::new(SCRIPT).arg("install").arg(&self.bao).args(mended));
+            let option = match layout {
+                Layout::Chart => None,
+                Layout::NodeIds => Some("--node-ids"),
+                Layout::Mended => Some("--mended"),
+            };
+            succeed(Command::new(SCRIPT).arg("install").arg(&self.bao).args(option));
             self.installed = Some(layout);
         }
     }
@@ -66,10 +72,14 @@ impl Ground {
 
     /// `vaultquake run SCENARIO` on this cluster, with the consent to harm it.
     pub fn run(&self, scenario: &Path, out: &Path) -> Command {
-        let mut command = self.vaultquake(&["run", "--backend", "kubernetes"]);
+        let mut command =
+            self.vaultquake(&["run", "--backend", "kubernetes", "--runners", "2", "--delete-volumes"]);
+        command.args(has_chaos_mesh().then_some("--chaos-mesh"));
         command.arg("--disposable").arg(self.disposable()).arg("--out").arg(out).arg(scenario);
         command.arg("--token-file").arg(self.file("token"));
-        command.arg("--unseal-keys-file").arg(self.file("init.txt"));
+        if self.installed != Some(Layout::Mended) {
+            command.arg("--unseal-keys-file").arg(self.file("init.txt"));
+        }
         command
     }
 
@@ -79,10 +89,10 @@ impl Ground {
         command
     }
 
-    /// Ends the runner pod as if its node were lost.
-    pub fn kill_runner(&self) {
-        let runner = ["--namespace", NAMESPACE, "delete", "pods", "--selector", "vaultquake=runner"];
-        succeed(in_cluster("kubectl").args(runner).args(["--force", "--grace-period", "0"]));
+    /// Ends a pod as if its node were lost.
+    pub fn kill_pod(&self, name: &str) {
+        let delete = ["--namespace", NAMESPACE, "delete", "pod", name];
+        succeed(in_cluster("kubectl").args(delete).args(["--force", "--grace-period", "0"]));
     }
 
     /// Runs a script in the first pod, as root of OpenBao. The token is in no command line.
@@ -110,7 +120,7 @@ impl Ground {
         let nodes =
             "custom-columns=NODE:.metadata.name,CORDONED:.spec.unschedulable,NOTES:.metadata.annotations";
         let mut all = kubectl(&["get", "nodes", "--output", nodes])?;
-        for kinds in KINDS {
+        for kinds in KINDS.into_iter().chain(has_chaos_mesh().then_some("networkchaos")) {
             all += &kubectl(&["get", kinds, "--output", "name"])?;
         }
         all += &self.in_openbao(
@@ -151,6 +161,10 @@ impl Drop for Ground {
             succeed(Command::new(SCRIPT).arg("down"));
         }
     }
+}
+
+fn has_chaos_mesh() -> bool {
+    std::env::var_os("VAULTQUAKE_CHAOS_MESH").is_some()
 }
 
 /// A program with the variables that `kubectl` needs.

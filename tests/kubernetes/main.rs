@@ -1,6 +1,8 @@
 //! `vaultquake kube` and the backend `kubernetes` on a real Kubernetes, which the script `cluster` starts on this machine.
-//! VAULTQUAKE_KUBERNETES=1 runs the tests. Without it they are ignored. This does not count as a skip, because they change the
-//! network of this machine, and the first time they compile Kubernetes.
+//! VAULTQUAKE_KUBERNETES=1 runs the tests, and VAULTQUAKE_KUBERNETES=short the first two. Without it they are ignored. This
+//! does not count as a skip, because they change the network of this machine, and the first time they compile Kubernetes.
+//!
+//! Debian has no Chaos Mesh. If you have installed it on the cluster, VAULTQUAKE_CHAOS_MESH=1 lets it make the cuts.
 
 #[path = "../skips/default_server.rs"]
 mod default_server;
@@ -19,6 +21,7 @@ use std::fs;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use vaultquake::model::Verdict;
+use vaultquake::record::read_run;
 
 type Test = fn(&mut Ground);
 
@@ -26,25 +29,32 @@ fn main() {
     let mut arguments = Arguments::from_args();
     // The tests share one cluster, and each of them disturbs it.
     arguments.test_threads = Some(1);
-    let is_wanted = std::env::var_os("VAULTQUAKE_KUBERNETES").is_some();
-    let tests: [(&str, Test); 5] = [
+    let wanted = match std::env::var("VAULTQUAKE_KUBERNETES").as_deref() {
+        Err(_) | Ok("" | "0") => 0,
+        Ok("short") => 2,
+        Ok(_) => usize::MAX,
+    };
+    let tests: [(&str, Test); 8] = [
         ("check_names_what_is_wrong_with_the_chart", the_chart_is_checked),
-        ("a_leader_kill_ends_in_a_report", leader_kill),
+        ("a_leader_kill_under_two_runner_pods_ends_in_a_report", leader_kill),
         ("a_killed_harness_leaves_nothing", killed_harness),
         ("a_killed_runner_pod_leaves_nothing", killed_runner),
+        ("a_lost_further_runner_pod_is_no_failure_of_the_servers", lost_further_runner),
+        ("a_server_without_its_volume_is_joined_again", |ground| lost_volume(ground, Layout::NodeIds)),
+        ("a_server_without_its_volume_joins_by_itself", |ground| lost_volume(ground, Layout::Mended)),
         ("check_is_quiet_once_its_advice_is_followed", the_mended_chart_is_checked),
     ];
     let shared: Arc<Mutex<Option<Ground>>> = Arc::default();
-    let trials = tests.map(|(name, test)| {
+    let trials = tests.into_iter().enumerate().map(|(number, (name, test))| {
         let shared = shared.clone();
         skips::trial(name, default_server, move |server| {
             let mut ground = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
             test(ground.get_or_insert_with(|| Ground::up(&server.path)));
             Ok(())
         })
-        .with_ignored_flag(!is_wanted)
+        .with_ignored_flag(number >= wanted)
     });
-    let conclusion = libtest_mimic::run(&arguments, trials.into());
+    let conclusion = libtest_mimic::run(&arguments, trials.collect());
     drop(shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).take());
     if !arguments.list {
         harness::leave_ground(conclusion.has_failed());
@@ -81,13 +91,19 @@ fn leader_kill(ground: &mut Ground) {
     let folder = find_runs(&place).pop().expect("a run folder");
     assert_eq!(result(&folder).verdict, Verdict::Pass, "{}", ended.all());
     assert!(folder.root().join("report.html").exists(), "{}", ended.all());
+    let history = read_run(&folder).unwrap().history;
+    let reads = |runner| history.iter().filter(move |op| op.op.reads_a_secret() && op.runner == runner);
+    let (first, second) = (reads(None).count(), reads(Some(2)).count());
+    assert!(first.abs_diff(second) < first / 4, "each sends half of the reads: {first} and {second}");
+    assert!(reads(Some(2)).any(|op| !op.is_ok()), "the second pod saw the kill too");
+    assert!(reads(Some(2)).rev().take(9).all(|op| op.is_ok()), "and all servers again after it");
     ground.wait_until_as(&before);
 }
 
 fn killed_harness(ground: &mut Ground) {
     ground.install(Layout::Chart);
     let before = ground.before();
-    let run = run_until_fault(ground, &place("killed"));
+    let run = run_until_fault(ground, &place("killed"), 120);
     signal(run.pid(), "KILL");
     ground.wait_until_as(&before);
 }
@@ -95,9 +111,32 @@ fn killed_harness(ground: &mut Ground) {
 fn killed_runner(ground: &mut Ground) {
     ground.install(Layout::Chart);
     let before = ground.before();
-    let run = run_until_fault(ground, &place("runner-killed"));
-    ground.kill_runner();
+    let run = run_until_fault(ground, &place("runner-killed"), 120);
+    ground.kill_pod("vaultquake-runner");
     run.end(RUN_WITHIN).expect_code(3);
+    ground.wait_until_as(&before);
+}
+
+fn lost_further_runner(ground: &mut Ground) {
+    ground.install(Layout::Chart);
+    let before = ground.before();
+    let place = place("further-runner-lost");
+    let run = run_until_fault(ground, &place, 20);
+    ground.kill_pod("vaultquake-runner-2");
+    let ended = run.end(RUN_WITHIN);
+    ended.expect_code(3);
+    assert!(ended.all().contains("runner 2 was lost"), "{}", ended.all());
+    assert_eq!(result(&find_runs(&place).pop().unwrap()).verdict, Verdict::Inconclusive);
+    ground.wait_until_as(&before);
+}
+
+fn lost_volume(ground: &mut Ground, layout: Layout) {
+    ground.install(layout);
+    let before = ground.before();
+    let ended =
+        run(ground, &place(&format!("volume-lost-{layout:?}")), "{ at: 0s, lose: follower, heal_after: 5s }")
+            .end(RUN_WITHIN);
+    ended.expect_code(0);
     ground.wait_until_as(&before);
 }
 
@@ -110,9 +149,9 @@ fn run(ground: &Ground, place: &Path, timeline: &str) -> Running {
     Running::start(place, &mut ground.run(&scenario, &place.join("out")))
 }
 
-/// Cuts the leader off for longer than the test takes.
-fn run_until_fault(ground: &Ground, place: &Path) -> Running {
-    let run = run(ground, place, "{ at: 0s, isolate: leader, heal_after: 120s }");
+/// Cuts the leader off for so many seconds.
+fn run_until_fault(ground: &Ground, place: &Path, seconds: u32) -> Running {
+    let run = run(ground, place, &format!("{{ at: 0s, isolate: leader, heal_after: {seconds}s }}"));
     wait_for("the fault", RUN_WITHIN, || {
         let said = fs::read_to_string(place.join("stdout")).unwrap() + &run.stderr();
         said.contains(" f1: ").then_some(())
