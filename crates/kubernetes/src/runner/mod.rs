@@ -50,8 +50,6 @@ pub struct Runner {
 #[derive(Default)]
 struct Made {
     new: Vec<String>,
-    /// Left by a run that died, and used again.
-    renewed: Vec<String>,
     has_pod: bool,
 }
 
@@ -146,7 +144,7 @@ impl Runner {
         let pod = self.create(pod).await?;
         made.has_pod = true;
         let owner = self.as_owner(&pod).reference();
-        for path in made.new.iter().chain(&made.renewed) {
+        for path in &made.new {
             self.api.merge(path, &json!({ "metadata": { "ownerReferences": [owner] } })).await?;
         }
         Ok(())
@@ -210,13 +208,8 @@ impl Runner {
             let mut object = object.clone();
             object["metadata"]["labels"] = json!({ OURS: "runner" });
             let path = format!("{plural}/{ACCOUNT}");
-            match self.api.create(&plural, &object).await {
+            match self.replace(&plural, &path, &object).await {
                 Ok(_) => made.new.push(path),
-                // Left by a run that died at the wrong moment, perhaps with other rights.
-                Err(error) if error.is_code(409) => {
-                    self.api.merge(&path, &object).await?;
-                    made.renewed.push(path);
-                }
                 Err(error) if error.is_code(403) => {
                     let why = format!(
                         "you may not create the account for the runner pod ({error}); ask somebody who may to run \
@@ -228,6 +221,20 @@ impl Runner {
             }
         }
         Ok(())
+    }
+
+    /// Creates an object, in the place of one from an earlier run. That cannot be used again: it may have other rights,
+    /// and Kubernetes may be about to remove it with that run's pod.
+    async fn replace(&self, plural: &str, path: &str, object: &Value) -> Result<Value, KubeError> {
+        match self.api.create(plural, object).await {
+            Err(error) if error.is_code(409) => {
+                if self.api.find(path).await?.is_some_and(|there| label(&there, OURS).is_some()) {
+                    self.api.delete(path, &json!({})).await?;
+                }
+                self.api.create(plural, object).await
+            }
+            created => created,
+        }
     }
 
     /// Returns once the pod waits for the program.
