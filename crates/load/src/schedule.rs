@@ -56,12 +56,18 @@ impl Schedule {
         Self { runners, next: Duration::from_secs_f64(next), ..self }
     }
 
-    /// Goes on with these rates instead, from the current stage on. The ramp never lasts longer than planned.
+    /// Goes on with these rates instead, from the current stage on. The ramp never has more stages than planned.
     pub fn go_on_with(&mut self, rates: &[Rate]) {
         for (stage, rate) in self.stages[self.stage..].iter_mut().zip(rates) {
             stage.0 = *rate;
         }
         self.stages.truncate(self.stage + rates.len());
+    }
+
+    /// Begins the current stage anew, after a time without requests.
+    pub fn rest(&mut self, lasts: Duration) {
+        self.stage_began += lasts;
+        self.next = self.stage_began;
     }
 
     fn gap(&mut self, rate: Rate) -> Duration {
@@ -157,5 +163,15 @@ mod tests {
         let mut due: Vec<_> = shares.map(|due| due.at).collect();
         due.sort();
         assert_eq!(due, whole().take(30).map(|due| due.at).collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn a_stage_after_a_rest_has_its_whole_length() {
+        let plan = RatePlan::Ramp { stages: vec![Rate(4.0); 3], every: crate::model::Span::from_secs(1) };
+        let mut schedule = Schedule::new(&plan, Arrivals::Constant, Duration::ZERO, 1);
+        schedule.find(|due| due.stage == 2).unwrap();
+        schedule.go_on_with(&[Rate(2.0)]);
+        schedule.rest(Duration::from_secs(10));
+        assert_eq!(schedule.map(|due| due.at.as_millis()).collect::<Vec<_>>(), [11_000, 11_500]);
     }
 }

@@ -2,15 +2,19 @@
 
 use super::remote::Shares;
 use super::{Lane, LoadEngine};
-use crate::model::Event;
+use crate::model::{Event, Rate};
 use crate::ramp::Next;
 use crate::schedule::{Due, Schedule};
 use crate::timer::Timer;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 use tokio::sync::{oneshot, watch};
+
+/// The pause after a rate that was too high. Otherwise its backlog would spoil the next stage, and the knee would seem
+/// lower than it is. It is longer than the deadline of a request.
+const REST: Duration = Duration::from_secs(15);
 
 pub(super) struct Ticker {
     pub engine: Arc<LoadEngine>,
@@ -28,6 +32,7 @@ impl Ticker {
         let began = Instant::now();
         let mut heads: Vec<Option<Due>> = lanes.iter_mut().map(|(_, schedule)| schedule.next()).collect();
         let mut stages = vec![0; lanes.len()];
+        let mut resting = vec![false; lanes.len()];
         let mut ramping = lanes.iter().filter(|(lane, _)| lane.meter.is_some()).count();
         let ramps = ramping > 0;
         for ((lane, _), head) in lanes.iter().zip(&heads) {
@@ -44,11 +49,26 @@ impl Ticker {
             }
             let (lane, schedule) = &mut lanes[index];
             if due.stage != stages[index] {
-                stages[index] = due.stage;
-                if let Some(reason) = self.begin_stage(lane, schedule, due) {
-                    self.engine.journal.write(Event::RampEnded { load: lane.index, reason });
-                    heads[index] = None;
+                let has_rested = std::mem::take(&mut resting[index]);
+                // Before the first stage there was only the lead-in.
+                let measured = lane.meter.as_ref().filter(|_| due.stage > 1 && !has_rested);
+                match measured.map_or(Next::AsPlanned, |meter| meter.close(self.engine.in_flight())) {
+                    Next::AsPlanned => self.begin_stage(lane, due.rate),
+                    Next::Closely(rates) => {
+                        let reason = "the server rests before the ramp looks more closely".to_owned();
+                        self.engine.journal.write(Event::RampEnded { load: lane.index, reason });
+                        self.shares.set_rate(lane, None);
+                        schedule.go_on_with(&rates);
+                        schedule.rest(REST);
+                        (heads[index], resting[index]) = (schedule.next(), true);
+                        continue;
+                    }
+                    Next::End(reason) => {
+                        self.engine.journal.write(Event::RampEnded { load: lane.index, reason });
+                        heads[index] = None;
+                    }
                 }
+                stages[index] = due.stage;
             }
             if heads[index].is_some() {
                 self.engine.in_flight.fetch_add(1, Ordering::Relaxed);
@@ -66,25 +86,11 @@ impl Ticker {
         }
     }
 
-    /// Begins the stage of a ramp to which this request belongs, or returns why the ramp has ended.
-    fn begin_stage(&self, lane: &Lane, schedule: &mut Schedule, due: Due) -> Option<String> {
-        let meter = lane.meter.as_ref()?;
-        let mut rate = due.rate;
-        // Before the first stage there was only the lead-in.
-        if due.stage > 1 {
-            match meter.close(self.engine.in_flight()) {
-                Next::AsPlanned => {}
-                Next::Closely(rates) => {
-                    rate = rates[0];
-                    schedule.go_on_with(&rates);
-                }
-                Next::End(reason) => return Some(reason),
-            }
-        }
+    fn begin_stage(&self, lane: &Lane, rate: Rate) {
+        let Some(meter) = &lane.meter else { return };
         meter.begin(rate);
         self.shares.set_rate(lane, Some(rate));
         self.engine.journal.write(Event::Stage { load: lane.index, rate: rate.0 });
-        None
     }
 }
 

@@ -123,6 +123,7 @@ pub enum Event {
         rate: f64,
     },
     /// The ramp ended early, because the server clearly missed an objective.
+    /// If another stage follows, the ramp has only rested.
     RampEnded {
         load: u16,
         reason: String,
