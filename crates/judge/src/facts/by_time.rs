@@ -9,8 +9,16 @@ const MOVED_MAX: usize = 16;
 /// Sorts by `time` and then by id.
 pub fn sort_by_time(ops: &mut [&Operation], time: impl Fn(&Operation) -> u64) {
     // The times are copied, because reading them from the history again and again takes longest.
-    let mut timed: Vec<(u64, u64, &Operation)> = ops.iter().map(|op| (time(op), op.id, *op)).collect();
-    let key = |(time, id, _): &(u64, u64, &Operation)| (*time, *id);
+    let mut timed: Vec<_> = ops.iter().map(|op| ((time(op), op.id), *op)).collect();
+    sort_nearly_sorted(&mut timed);
+    for (op, (_, sorted)) in ops.iter_mut().zip(timed) {
+        *op = sorted;
+    }
+}
+
+/// Sorts by the first of each pair: a time and an id.
+pub fn sort_nearly_sorted<T: Copy>(timed: &mut [((u64, u64), T)]) {
+    let key = |(key, _): &((u64, u64), T)| *key;
     let mut left = timed.len() * MOVED_MAX;
     for at in 1..timed.len() {
         let moving = timed[at];
@@ -27,9 +35,6 @@ pub fn sort_by_time(ops: &mut [&Operation], time: impl Fn(&Operation) -> u64) {
                 break;
             }
         }
-    }
-    for (op, (_, _, sorted)) in ops.iter_mut().zip(timed) {
-        *op = sorted;
     }
 }
 

@@ -21,7 +21,8 @@ impl Default for Latencies {
 impl Latencies {
     pub fn of(values_us: impl IntoIterator<Item = u64>) -> Self {
         let mut latencies = Self::default();
-        for value_us in values_us {
+        // Collected first: in so short a loop, the processor fetches many operations from memory at once.
+        for value_us in Vec::from_iter(values_us) {
             latencies.record(value_us);
         }
         latencies

@@ -9,7 +9,6 @@ use crate::model::{NodeId, Operation, Role};
 /// active just before or after the polls that saw it. So its claim is extended to the neighbouring polls that saw
 /// another role, and this time counts for nobody. A node that does not answer claims nothing. Meanwhile, a node that
 /// still claims to lead is judged as the leader.
-/// claiming to lead is held to what that means.
 pub struct Leadership {
     /// By node. The times do not overlap, are sorted, and are in milliseconds.
     led: Vec<(NodeId, Vec<(f64, f64)>)>,

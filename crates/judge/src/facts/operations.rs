@@ -4,6 +4,7 @@
 use super::Facts;
 use crate::model::{Operation, Workload};
 use std::collections::BTreeMap;
+use std::hint::black_box;
 
 /// The operations of each kind, in the order of the history.
 pub(super) type Kinds<'a> = BTreeMap<Workload, Vec<&'a Operation>>;
@@ -35,6 +36,21 @@ pub(super) fn places(history: &[Operation]) -> Vec<u64> {
     places
 }
 
+const FETCHED_AT_ONCE: usize = 64;
+
+/// Brings operations into the processor's cache. Those of one secret lie far apart, and a checker would wait for each in
+/// turn. In loops as short as these, the processor waits for many at once.
+fn fetch(history: &[Operation], places: &[u64]) {
+    let operations = || places.iter().map(|place| &history[*place as u32 as usize]);
+    for op in operations() {
+        black_box((op.op, op.done_us, op.version, op.digest.is_some(), op.node.is_some()));
+    }
+    for op in operations() {
+        let texts = [op.digest.as_ref(), op.node.as_ref().map(|node| &node.0)];
+        black_box(texts.map(|text| text?.bytes().next()));
+    }
+}
+
 impl<'a> Facts<'a> {
     /// All operations of the wanted kinds, in the order of the history.
     pub fn operations(&self, is_wanted: impl Fn(Workload) -> bool) -> Vec<&'a Operation> {
@@ -50,7 +66,8 @@ impl<'a> Facts<'a> {
         let history: &'a [Operation] = &self.run.history;
         let places = self.places.get_or_init(|| places(history));
         places.chunk_by(|a, b| a >> 32 == b >> 32).map(move |places| {
-            let at = places.iter().map(|place| *place as u32);
+            let batches = places.chunks(FETCHED_AT_ONCE).inspect(|batch| fetch(history, batch));
+            let at = batches.flatten().map(|place| *place as u32);
             ((places[0] >> 32) as u32, at.map(move |at| (at, &history[at as usize])))
         })
     }

@@ -9,7 +9,7 @@
 //! completes, or with the last request if nothing was served any more. Healthy traffic also has such time spans, as
 //! long as a latency. Only longer ones are listed.
 
-use super::by_time::sort_by_time;
+use super::by_time::sort_nearly_sorted;
 use super::{FaultFact, Part, due_within, is_served};
 use crate::model::{Operation, Outage, Workload};
 
@@ -82,24 +82,30 @@ fn cause(faults: &[FaultFact], within_ms: f64, start_ms: f64, end_ms: f64) -> Op
 /// All such time spans of one operation and route, in µs. `ops` must be sorted by planned send time.
 fn windows(ops: &[&Operation]) -> Vec<(u64, u64)> {
     let Some(first) = ops.first() else { return Vec::new() };
-    let load_end_us = ops.iter().map(|op| op.done_us).max().unwrap_or(0);
-    let mut served: Vec<&Operation> = ops.iter().copied().filter(|op| is_served(op)).collect();
-    sort_by_time(&mut served, |op| op.done_us);
+    // The times are copied, because each pass through a long history waits for memory.
+    let (mut times, mut served) = (Vec::with_capacity(ops.len()), Vec::with_capacity(ops.len()));
+    for op in ops {
+        times.push((op.due_us, op.done_us));
+        served.extend(is_served(op).then_some(((op.done_us, op.id), op.due_us)));
+    }
+    sort_nearly_sorted(&mut served);
+    let load_end_us = times.iter().map(|(_, done_us)| *done_us).max().unwrap_or(0);
 
     let mut windows = Vec::new();
     let mut next = 0;
     let mut s0_done_us = first.due_us;
     let mut served_due_us = None;
-    let ends = served.iter().map(|op| (op.done_us, Some(op.due_us))).chain([(load_end_us, None)]);
+    let ends =
+        served.iter().map(|&((done_us, _), due_us)| (done_us, Some(due_us))).chain([(load_end_us, None)]);
     for (s1_done_us, s1_due_us) in ends {
-        while ops.get(next).is_some_and(|op| {
+        while times.get(next).is_some_and(|&(due_us, done_us)| {
             // Before the first served request, everything is waiting.
-            served_due_us.is_some_and(|served| op.due_us <= served || op.done_us <= s0_done_us)
+            served_due_us.is_some_and(|served| due_us <= served || done_us <= s0_done_us)
         }) {
             next += 1;
         }
-        if let Some(waiting) = ops.get(next) {
-            let start_us = waiting.due_us.max(s0_done_us);
+        if let Some(&(waiting_from_us, _)) = times.get(next) {
+            let start_us = waiting_from_us.max(s0_done_us);
             if start_us < s1_done_us {
                 windows.push((start_us, s1_done_us));
             }

@@ -35,9 +35,9 @@ pub fn sent_too_late_at(percent: f64, ops: &[&Operation], bound_us: f64, kept: b
         Latencies::of(ops.iter().map(|op| from(op))).quantile_us(percent / 100.0)
     };
     let lag_us = at_percent_us(|op| op.sent_us.saturating_sub(op.due_us));
-    let served_us = at_percent_us(|op| op.done_us.saturating_sub(op.sent_us));
+    let served_us = || at_percent_us(|op| op.done_us.saturating_sub(op.sent_us));
     let allowed_us = (bound_us * 0.2).max(1_000.0);
-    let is_ours = lag_us as f64 > allowed_us && served_us as f64 <= bound_us;
+    let is_ours = lag_us as f64 > allowed_us && served_us() as f64 <= bound_us;
     is_ours.then(|| {
         format!(
             "{HARNESS_LATE}: {percent}th percentile {:.1} ms, {:.1} ms allowed",
