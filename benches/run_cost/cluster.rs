@@ -1,0 +1,147 @@
+//! The cluster that all load generators use, and runs of Vaultquake on it.
+
+use crate::{LASTS_S, Row};
+use serde_json::{Value, json};
+use std::path::Path;
+use std::process::{Command, Stdio};
+use vaultquake::model::{Event, Phase, RunResult};
+use vaultquake::record::{SavedRun, find_run_folders, read_run};
+use vaultquake::up::{UpCluster, UpFolder, UpState};
+use vaultquake::vault::{Client, Endpoint, TlsMaterial};
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_vaultquake");
+const BLUEPRINT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/benches/run_cost/light.yaml");
+const NAME: &str = "run-cost";
+pub const SECRET: &str = "secret/tenants/peer";
+
+/// A cluster that `vaultquake up` keeps. It ends with this program, even after a panic.
+pub struct Up {
+    cluster: UpCluster,
+    state: std::path::PathBuf,
+}
+
+impl Up {
+    pub fn start(state: &Path) -> Option<Self> {
+        let up = Command::new(PROGRAM)
+            .args(["up", "--detach", "--name", NAME, "--blueprint", BLUEPRINT])
+            .env("XDG_STATE_HOME", state)
+            .stdout(Stdio::null())
+            .status();
+        up.ok().filter(|status| status.success())?;
+        let folder = UpFolder::at(&state.join("vaultquake/up"), NAME).ok()?;
+        let text = std::fs::read(folder.root().join("state.json")).ok()?;
+        match serde_json::from_slice(&text).ok()? {
+            UpState::Ready(cluster) => Some(Self { cluster, state: state.to_owned() }),
+            _ => None,
+        }
+    }
+
+    pub fn leader(&self) -> Leader {
+        let ca = self.cluster.ca_file.clone().expect("the blueprint has TLS");
+        let tls = TlsMaterial::from_files(&ca, None).unwrap();
+        let token = std::fs::read_to_string(&self.cluster.token_file).unwrap().trim().to_owned();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let mut clients = self.cluster.endpoints.iter().map(|(_, url)| {
+            let client = Client::new(&Endpoint::new(url, Some(&tls)).unwrap()).unwrap().with_token(&token);
+            (url.clone(), client)
+        });
+        let (url, client) = clients
+            .find(|(_, client)| {
+                let answer = runtime.block_on(client.get("sys/leader"));
+                answer.is_ok_and(|answer| answer.body["is_self"] == true)
+            })
+            .expect("one node leads");
+        // A login, as in a run: the server needs much less time for a token without an entity or a policy.
+        let made = runtime.block_on(async {
+            client.post(SECRET, json!({ "api_key": "key-1", "api_secret": "x".repeat(48) })).await.unwrap();
+            let roles = client.get("auth/approle/role?list=true").await.unwrap().body;
+            let role = format!("auth/approle/role/{}", roles["data"]["keys"][0].as_str().unwrap());
+            let id = client.get(&format!("{role}/role-id")).await.unwrap().body;
+            let secret = client.post(&format!("{role}/secret-id"), json!({})).await.unwrap().body;
+            let login = json!({ "role_id": id["data"]["role_id"], "secret_id": secret["data"]["secret_id"] });
+            client.post("auth/approle/login", login).await.unwrap()
+        });
+        let token = made.body["auth"]["client_token"].as_str().unwrap().to_owned();
+        Leader { url, ca: ca.display().to_string(), token, client, runtime }
+    }
+
+    /// Reads through the leader at this rate. `rest` ends the scenario.
+    fn run(&self, rate: &str, rest: &str) -> Option<(SavedRun, RunResult)> {
+        let folder = tempfile::tempdir().unwrap();
+        let scenario = folder.path().join("cost.yaml");
+        let text = format!(
+            "name: cost\nsummary: Reads through the leader.\nblueprint: {BLUEPRINT}\nload:\n  \
+             - {{ workload: kv1.read, route: leader, rate: {rate} }}\nwarm_up: 2s\nrecovery: {{ hold: 1s }}\n{rest}\n"
+        );
+        std::fs::write(&scenario, text).unwrap();
+        let out = folder.path().join("runs");
+        // Whether the latency was kept does not matter here.
+        let mut run = Command::new(PROGRAM);
+        run.arg("run").arg(&scenario).args(["--backend", "attach", "--cluster"]);
+        run.arg(&self.cluster.attach_file).arg("--out").arg(&out).stdout(Stdio::null()).status().ok()?;
+        let folder = find_run_folders(&out).pop()?;
+        let saved = read_run(&folder).ok()?;
+        let result: RunResult = serde_json::from_slice(&std::fs::read(folder.result_json()).ok()?).ok()?;
+        Some((saved, result))
+    }
+
+    /// The highest rate that a ramp sustained. Prints what the run says about it.
+    pub fn knee(&self) -> Option<f64> {
+        let ramp = "{ from: 400/s, to: 25000/s, step: x1.5, every: 15s }";
+        let (_, result) = self.run(ramp, "expect: [throughput.knee]")?;
+        let row = result.objectives.iter().find(|row| row.id == "throughput.knee")?;
+        println!("{}", row.note);
+        row.measured
+    }
+
+    /// The steady phase of a run.
+    pub fn steady(&self, rate: u32) -> Option<Row> {
+        let (saved, result) =
+            self.run(&format!("{rate}/s"), &format!("steady: {LASTS_S}s\nexpect: [read.p99]"))?;
+        let steady = result.phases.iter().find(|row| row.phase == Phase::Steady.name())?;
+        let (mut cpu_s, mut seconds) = (0.0, 0.0);
+        for entry in saved.journal.iter().filter(|entry| entry.t_ms <= steady.end_ms) {
+            if let Event::Cpu { window_ms, harness, .. } = entry.event
+                && entry.t_ms - window_ms >= steady.start_ms
+            {
+                cpu_s += harness;
+                seconds += window_ms / 1e3;
+            }
+        }
+        let load = result.load.iter().find(|row| row.phase == Phase::Steady.name())?;
+        let requests = (load.sent as f64 * seconds * 1e3 / (steady.end_ms - steady.start_ms)) as u64;
+        let ms = |us: u64| us as f64 / 1e3;
+        let (p50_ms, p99_ms) = (ms(load.latency_us.p50), ms(load.latency_us.p99));
+        Some(Row { requests, seconds, cpu_s, p50_ms, p99_ms })
+    }
+}
+
+impl Drop for Up {
+    fn drop(&mut self) {
+        let _ = Command::new(PROGRAM)
+            .args(["down", NAME])
+            .env("XDG_STATE_HOME", &self.state)
+            .stdout(Stdio::null())
+            .status();
+    }
+}
+
+pub struct Leader {
+    pub url: String,
+    pub ca: String,
+    pub token: String,
+    client: Client,
+    runtime: tokio::runtime::Runtime,
+}
+
+impl Leader {
+    /// How long the server itself took for a request, on average over its last complete interval of ten seconds.
+    pub fn own_ms(&self) -> Option<f64> {
+        let answer = self.runtime.block_on(self.client.get("sys/metrics")).ok()?;
+        let samples = answer.body["Samples"].as_array()?;
+        let is_it = |sample: &&Value| {
+            sample["Name"].as_str().is_some_and(|name| name.ends_with("core.handle_request"))
+        };
+        samples.iter().find(is_it)?["Mean"].as_f64()
+    }
+}

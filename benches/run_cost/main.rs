@@ -1,0 +1,88 @@
+//! Measures what a whole run costs, beside load generators that also send by a fixed schedule. All read a secret from the
+//! same leader over TLS, as the same kind of tenant, one after the other. Checks nothing.
+//!
+//! * `cargo bench --bench run_cost -- 1000` prints the CPU time at this rate, the latency as each of them saw it, and the
+//!   server's own figure. It also prints the CPU time of a run that sends almost nothing.
+//! * `cargo bench --bench run_cost -- knee` runs a ramp twice, and lets a peer try the rates around its knee.
+
+mod cluster;
+#[path = "../peers/ended.rs"]
+mod ended;
+mod peers;
+
+use cluster::Up;
+use peers::PEERS;
+
+/// `wrk2` calibrates itself for the first ten.
+const LASTS_S: u32 = 20;
+
+fn main() {
+    let folder = tempfile::tempdir().unwrap();
+    match Up::start(folder.path()) {
+        None => println!("skipped: `vaultquake up` could not start a cluster"),
+        Some(cluster) if std::env::args().any(|argument| argument == "knee") => knee(&cluster),
+        Some(cluster) => {
+            cost(&cluster, std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(1_000))
+        }
+    }
+}
+
+fn knee(cluster: &Up) {
+    let knees: Vec<f64> = (0..2).filter_map(|_| cluster.knee()).collect();
+    let [first, second] = knees[..] else { return };
+    println!("the knees differ by {:.0} %", (first.max(second) / first.min(second) - 1.0) * 100.0);
+    let leader = cluster.leader();
+    for share in [0.85, 1.0, 1.15] {
+        let rate = (first.midpoint(second) * share) as u32;
+        if let Some((name, row)) = PEERS.iter().find_map(|(name, peer)| Some((name, peer(&leader, rate)?))) {
+            println!("{name} at {rate} /s: p99 {:.1} ms", row.p99_ms);
+        }
+    }
+}
+
+fn cost(cluster: &Up, rate: u32) {
+    let leader = cluster.leader();
+    let idle = cluster.steady(1);
+    let mut rows = vec![("a whole run", cluster.steady(rate), leader.own_ms())];
+    for (name, peer) in PEERS {
+        rows.push((name, peer(&leader, rate), leader.own_ms()));
+    }
+    let ours = rows[0].1.as_ref().map(Row::per_100k);
+    println!("{rate} requests a second for {LASTS_S} s");
+    println!(
+        "{:<12} {:>9} {:>13} {:>12} {:>8} {:>8} {:>15}",
+        "client", "requests", "CPU s / 100k", "run / this", "p50 ms", "p99 ms", "server mean ms"
+    );
+    for (name, row, own_ms) in &rows {
+        let Some(row) = row else {
+            println!("{name:<12} skipped: it is not installed, or could not send");
+            continue;
+        };
+        let ratio = ours.map_or("-".to_owned(), |ours| format!("{:.2}", ours / row.per_100k()));
+        let own_ms = own_ms.map_or("-".to_owned(), |ms| format!("{ms:.2}"));
+        println!(
+            "{name:<12} {:>9} {:>13.1} {ratio:>12} {:>8.2} {:>8.2} {own_ms:>15}",
+            row.requests,
+            row.per_100k(),
+            row.p50_ms,
+            row.p99_ms
+        );
+    }
+    if let Some(idle) = idle {
+        println!("a run at 1 request a second takes {:.1} % of a core", idle.cpu_s * 100.0 / idle.seconds);
+    }
+}
+
+struct Row {
+    requests: u64,
+    seconds: f64,
+    cpu_s: f64,
+    p50_ms: f64,
+    p99_ms: f64,
+}
+
+impl Row {
+    fn per_100k(&self) -> f64 {
+        self.cpu_s / self.requests.max(1) as f64 * 1e5
+    }
+}
