@@ -50,10 +50,12 @@ pub fn register(cases: &mut Cases) {
         source,
         "data written through the active server can be read through the standby",
         |lab| async move {
-            let (keyed, root, second) = pair(&lab).await?;
-            // This uses version 1, because a standby that sees a new version 2 mount too early waits for its
-            // upgrade forever.
+            let stanza = stanza(&lab, None).await?;
+            let (keyed, root) = active(&lab, &stanza).await?;
+            // The mount comes first, because a standby that has just started may miss a new one. It has version 1,
+            // because a standby that sees a new version 2 mount too early waits for its upgrade forever.
             let kv = root.mount("plain", "kv", json!({ "options": { "version": "1" } })).await?;
+            let second = standby_of(&lab, &keyed, stanza).await?;
             root.quietly().post(&format!("{kv}/a"), json!({ "color": "red" })).await?.succeeds()?;
             let standby = lab.of(&second).as_token(&keyed.root_token);
             let read = || async {
@@ -169,10 +171,15 @@ async fn active(lab: &Lab, stanza: &str) -> Checked<(Keyed, Lab)> {
 async fn pair(lab: &Lab) -> Checked<(Keyed, Lab, Spare)> {
     let stanza = stanza(lab, None).await?;
     let (keyed, root) = active(lab, &stanza).await?;
+    let second = standby_of(lab, &keyed, stanza).await?;
+    Ok((keyed, root, second))
+}
+
+async fn standby_of(lab: &Lab, keyed: &Keyed, stanza: String) -> Checked<Spare> {
     let second = lab.spare(SpareConfig::new(Storage::Stanza(stanza))).await?;
     let quiet = lab.of(&second).quietly();
     quiet.put("sys/unseal", json!({ "key": keyed.keys[0] })).await?.is(200)?;
     let standby = || async { quiet.get("sys/health").await?.is(429).map(drop) };
     quiet.eventually(SOON, standby).await?;
-    Ok((keyed, root, second))
+    Ok(second)
 }
