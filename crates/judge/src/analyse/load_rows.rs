@@ -1,22 +1,28 @@
 //! A row for each load and phase, and one for the whole run, including the warm-up.
 
-use crate::facts::{Facts, Latencies, LoadOps, PhaseSpan, due_within};
-use crate::model::{ErrorKind, LoadRow, Operation, Outcome, Phase, RatePlan};
+use crate::facts::{Facts, Latencies, LoadOps, PhaseSpan, Timing, timings_within};
+use crate::model::{ErrorKind, LoadRow, Outcome, Phase, RatePlan};
 
 pub fn load_rows(facts: &Facts) -> Vec<LoadRow> {
     let mut rows = Vec::new();
     for (index, load) in facts.loads.iter().enumerate() {
-        let mut total = 0.0;
+        let within = |start_ms, end_ms| timings_within(&load.timings, start_ms, end_ms);
+        let (mut total, mut all, mut counted_ms) = (0.0, Tally::default(), 0.0);
         for span in facts.phases.iter().filter(|span| (Phase::WarmUp..=Phase::Recovery).contains(&span.phase))
         {
-            let ops = due_within(&load.ops, span.start_ms, span.end_ms);
-            let planned = planned(facts, index, span);
-            total += planned.unwrap_or(ops.len() as f64);
-            if !ops.is_empty() || planned.is_some_and(|planned| planned >= 1.0) {
-                rows.push(row(load, span.phase.name(), planned, ops));
+            let timings = within(span.start_ms, span.end_ms);
+            let planned = planned(facts, index, span).unwrap_or(timings.len() as f64);
+            total += planned;
+            let tally = Tally::of(timings);
+            if !timings.is_empty() || planned >= 1.0 {
+                rows.push(tally.row(load, span.phase.name(), planned));
             }
+            all.add(&Tally::of(within(counted_ms, span.start_ms)));
+            all.add(&tally);
+            counted_ms = span.end_ms.max(span.start_ms);
         }
-        rows.push(row(load, "all", Some(total), &load.ops));
+        all.add(&Tally::of(within(counted_ms, f64::INFINITY)));
+        rows.push(all.row(load, "all", total));
     }
     rows
 }
@@ -35,34 +41,52 @@ pub fn planned(facts: &Facts, index: usize, span: &PhaseSpan) -> Option<f64> {
     }
 }
 
-fn row(load: &LoadOps, phase: &str, planned: Option<f64>, ops: &[&Operation]) -> LoadRow {
-    let (mut send_lags, mut latencies) = (Latencies::default(), Latencies::default());
-    let (mut ok, mut failed, mut unknown, mut conflicts) = (0, 0, 0, 0);
-    for op in ops {
-        match op.outcome {
-            Outcome::Ok => ok += 1,
-            Outcome::Failed => failed += 1,
-            Outcome::Unknown => unknown += 1,
+#[derive(Default)]
+struct Tally {
+    send_lags: Latencies,
+    latencies: Latencies,
+    ok: u64,
+    failed: u64,
+    conflicts: u64,
+}
+
+impl Tally {
+    fn of(timings: &[Timing]) -> Self {
+        let mut tally = Self {
+            send_lags: Latencies::of(timings.iter().filter(|timing| timing.was_sent).map(Timing::lag_us)),
+            latencies: Latencies::of(timings.iter().map(Timing::latency_us)),
+            ..Self::default()
+        };
+        for timing in timings {
+            tally.ok += u64::from(timing.outcome == Outcome::Ok);
+            tally.failed += u64::from(timing.outcome == Outcome::Failed);
+            tally.conflicts += u64::from(timing.error == Some(ErrorKind::CasConflict));
         }
-        conflicts += u64::from(op.error == Some(ErrorKind::CasConflict));
-        latencies.record(op.latency_us());
-        // An operation without a node for its route was due but never sent.
-        if op.node.is_some() {
-            send_lags.record(op.sent_us.saturating_sub(op.due_us));
-        }
+        tally
     }
-    LoadRow {
-        name: load.name.clone(),
-        operation: load.load.workload.name().into(),
-        route: load.load.route.to_string(),
-        phase: phase.into(),
-        planned: planned.map_or(ops.len() as u64, |planned| planned.round() as u64),
-        sent: send_lags.count(),
-        ok,
-        failed,
-        conflicts,
-        unknown,
-        send_lag_p99_us: send_lags.quantile_us(0.99),
-        latency_us: latencies.summary(),
+
+    fn add(&mut self, other: &Self) {
+        self.send_lags.add(&other.send_lags);
+        self.latencies.add(&other.latencies);
+        self.ok += other.ok;
+        self.failed += other.failed;
+        self.conflicts += other.conflicts;
+    }
+
+    fn row(&self, load: &LoadOps, phase: &str, planned: f64) -> LoadRow {
+        LoadRow {
+            name: load.name.clone(),
+            operation: load.load.workload.name().into(),
+            route: load.load.route.to_string(),
+            phase: phase.into(),
+            planned: planned.round() as u64,
+            sent: self.send_lags.count(),
+            ok: self.ok,
+            failed: self.failed,
+            conflicts: self.conflicts,
+            unknown: self.latencies.count() - self.ok - self.failed,
+            send_lag_p99_us: self.send_lags.quantile_us(0.99),
+            latency_us: self.latencies.summary(),
+        }
     }
 }

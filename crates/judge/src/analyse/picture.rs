@@ -1,6 +1,6 @@
 //! The data for the charts of a report.
 
-use crate::facts::{Facts, Latencies, LoadOps, due_within, is_served};
+use crate::facts::{Facts, Latencies, LoadOps, Timing, timings_within};
 use crate::model::{
     ErrorCount, ErrorKind, Event, Lane, Operation, Outcome, PercentileCurve, Phase, Picture, RampStage,
     Second, Series,
@@ -52,16 +52,14 @@ pub(super) fn of(facts: &Facts) -> Picture {
 }
 
 fn series(load: &LoadOps) -> Series {
-    let mut latencies = Latencies::default();
     let seconds = load
-        .ops
+        .timings
         .chunk_by(|a, b| a.due_us / 1_000_000 == b.due_us / 1_000_000)
         .map(|ops| {
-            latencies.clear();
-            ops.iter().for_each(|op| latencies.record(op.latency_us()));
-            let served = ops.iter().filter(|op| is_served(op)).count() as u64;
+            let latencies = Latencies::of(ops.iter().map(Timing::latency_us));
+            let served = ops.iter().filter(|op| op.is_served).count() as u64;
             let unserved = |outcome: Outcome| {
-                ops.iter().filter(|op| !is_served(op) && op.outcome == outcome).count() as u64
+                ops.iter().filter(|op| !op.is_served && op.outcome == outcome).count() as u64
             };
             Second {
                 start_ms: (ops[0].due_us / 1_000_000) as f64 * 1e3,
@@ -81,7 +79,7 @@ fn curves(facts: &Facts, load: &LoadOps) -> Vec<PercentileCurve> {
     let spans = facts.phases.iter().filter(|span| (Phase::Steady..=Phase::Recovery).contains(&span.phase));
     spans
         .filter_map(|span| {
-            let ops = due_within(&load.ops, span.start_ms, span.end_ms);
+            let ops = timings_within(&load.timings, span.start_ms, span.end_ms);
             let latencies = Latencies::of(ops.iter().map(|op| op.latency_us()));
             let points =
                 PERCENTILES.map(|percentile| (percentile, latencies.quantile_us(percentile / 100.0)));
@@ -93,7 +91,7 @@ fn curves(facts: &Facts, load: &LoadOps) -> Vec<PercentileCurve> {
 
 fn errors(load: &LoadOps) -> Vec<ErrorCount> {
     let mut counts: BTreeMap<(String, String, &str), ErrorCount> = BTreeMap::new();
-    for op in load.ops.iter().filter(|op| !is_served(op)) {
+    for (op, _) in load.ops.iter().zip(&*load.timings).filter(|(_, timing)| !timing.is_served) {
         let node = op.node.as_ref().map_or("none".into(), |node| node.to_string());
         let (error, outcome) = (error_text(op), op.outcome);
         let (first_ms, last_ms) = (op.due_ms(), op.due_ms());

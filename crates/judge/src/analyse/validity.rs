@@ -44,17 +44,12 @@ fn harness(facts: &Facts) -> Vec<String> {
         }
     }
     reasons.extend(unrecorded(facts));
-    let (mut foreign, mut sent, mut late) = (0, 0usize, 0usize);
-    for op in &run.history {
-        match op.load {
-            Some(load) if usize::from(load) >= facts.loads.len() => foreign += 1,
-            Some(_) if op.node.is_some() => {
-                sent += 1;
-                late += usize::from(op.sent_us.saturating_sub(op.due_us) > SEND_LAG_MAX_US);
-            }
-            _ => {}
-        }
+    let (mut sent, mut late) = (0usize, 0usize);
+    for timing in facts.loads.iter().flat_map(|load| &*load.timings).filter(|timing| timing.was_sent) {
+        sent += 1;
+        late += usize::from(timing.lag_us() > SEND_LAG_MAX_US);
     }
+    let foreign = facts.contents.of_unknown_loads;
     if foreign > 0 {
         reasons.push(format!("{foreign} requests belong to a load that the scenario does not have"));
     }

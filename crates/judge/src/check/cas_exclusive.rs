@@ -5,64 +5,84 @@
 //! several check-and-sets compete, so the note says how often they did.
 
 use super::{Checked, line, sentences, through, violation};
-use crate::facts::Facts;
-use crate::model::{ErrorKind, Operation, Outcome, Verdict, Workload};
-use std::collections::HashMap;
+use crate::facts::{Facts, KeyOp, Secret};
+use crate::model::{ErrorKind, Outcome, Verdict, Violation, Workload};
+use foldhash::HashMap;
 
 pub fn has_data(facts: &Facts) -> bool {
-    attempts(facts).next().is_some()
+    facts.has_operation(|kind| kind == Workload::Kv2Cas)
+        && facts.secrets().flat_map(attempts).next().is_some()
 }
 
-/// All check-and-sets, with the key and the version that they expected.
-fn attempts<'a>(facts: &Facts<'a>) -> impl Iterator<Item = (&'a Operation, (u32, u64))> {
-    let cas = facts.operations(|kind| kind == Workload::Kv2Cas).into_iter();
-    cas.filter_map(|op| Some((op, (op.key?, op.expected?))))
+/// The check-and-sets, with the version that they expected.
+fn attempts(secret: Secret<'_>) -> impl Iterator<Item = (&KeyOp, u64)> {
+    secret.ops.iter().filter(|op| op.op == Workload::Kv2Cas).filter_map(|op| Some((op, op.expected()?)))
+}
+
+#[derive(Default)]
+struct Found {
+    /// The number of versions for which a check-and-set was acknowledged.
+    acknowledged: u64,
+    /// The number of versions that more than one check-and-set expected.
+    contended: u64,
+    /// Each with the place in the history at which it showed.
+    violations: Vec<(u32, Violation)>,
+}
+
+impl Found {
+    fn winners(&mut self, facts: &Facts, key: u32, rivals: &[(&KeyOp, u64)]) {
+        let competed = |op: &KeyOp| op.outcome != Outcome::Failed || op.error == Some(ErrorKind::CasConflict);
+        self.contended += u64::from(rivals.iter().filter(|(op, _)| competed(op)).count() > 1);
+        let mut winner = None;
+        for &(op, expected) in rivals.iter().filter(|(op, _)| op.is_ok()) {
+            let whole = facts.whole(op);
+            if let Some(version) = op.version()
+                && version != expected + 1
+            {
+                let through = through(whole);
+                let summary = format!(
+                    "a check-and-set{through} on version {expected} of key {key} became version {version}"
+                );
+                self.violations.push((op.at, violation(summary, vec![line(whole)])));
+            }
+            if let Some(first) = winner.replace(whole) {
+                let summary = format!(
+                    "two check-and-sets on version {expected} of key {key} were acknowledged, the second{}",
+                    through(whole)
+                );
+                self.violations.push((op.at, violation(summary, vec![line(first), line(whole)])));
+            }
+        }
+        self.acknowledged += u64::from(winner.is_some());
+    }
+
+    fn losers(&mut self, facts: &Facts, Secret { key, ops }: Secret, attempts: &[(&KeyOp, u64)]) {
+        let refused = attempts.iter().filter(|(op, _)| op.outcome == Outcome::Failed);
+        let mut refused: HashMap<_, _> =
+            refused.filter_map(|(op, _)| Some((op.value()?, facts.whole(op)))).collect();
+        for read in ops.iter().filter(|op| op.op == Workload::Kv2Read && op.is_ok()) {
+            if let Some(op) = read.value().and_then(|value| refused.remove(&value)) {
+                let summary = format!(
+                    "a check-and-set{} on key {key} was rejected, but its value was read",
+                    through(op)
+                );
+                self.violations.push((read.at, violation(summary, vec![line(op), line(facts.whole(read))])));
+            }
+        }
+    }
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let mut winners: HashMap<(u32, u64), &Operation> = HashMap::new();
-    let mut contenders: HashMap<(u32, u64), u32> = HashMap::new();
-    let mut refused: HashMap<(u32, &str), &Operation> = HashMap::new();
-    let mut violations = Vec::new();
-    for (op, (key, expected)) in attempts(facts) {
-        if op.is_ok() || op.outcome == Outcome::Unknown || op.error == Some(ErrorKind::CasConflict) {
-            *contenders.entry((key, expected)).or_default() += 1;
-        }
-        if let (Outcome::Failed, Some(digest)) = (op.outcome, &op.digest) {
-            refused.insert((key, digest), op);
-        }
-        if !op.is_ok() {
-            continue;
-        }
-        if let Some(version) = op.version
-            && version != expected + 1
-        {
-            let through = through(op);
-            let summary = format!(
-                "a check-and-set{through} on version {expected} of key {key} became version {version}"
-            );
-            violations.push(violation(summary, vec![line(op)]));
-        }
-        if let Some(first) = winners.insert((key, expected), op) {
-            let summary = format!(
-                "two check-and-sets on version {expected} of key {key} were acknowledged, the second{}",
-                through(op)
-            );
-            violations.push(violation(summary, vec![line(first), line(op)]));
-        }
+    let mut found = Found::default();
+    for secret in facts.secrets() {
+        let mut attempts: Vec<_> = attempts(secret).collect();
+        attempts.sort_by_key(|(_, expected)| *expected);
+        attempts.chunk_by(|a, b| a.1 == b.1).for_each(|rivals| found.winners(facts, secret.key, rivals));
+        found.losers(facts, secret, &attempts);
     }
-    let reads = facts.operations(|kind| kind == Workload::Kv2Read && !refused.is_empty());
-    for read in reads.into_iter().filter(|op| op.is_ok()) {
-        let (Some(key), Some(digest)) = (read.key, &read.digest) else { continue };
-        if let Some(op) = refused.remove(&(key, digest.as_str())) {
-            let summary =
-                format!("a check-and-set{} on key {key} was rejected, but its value was read", through(op));
-            violations.push(violation(summary, vec![line(op), line(read)]));
-        }
-    }
-
-    let acknowledged = winners.len() as u64;
-    let contended = contenders.values().filter(|count| **count > 1).count();
+    let Found { acknowledged, contended, mut violations } = found;
+    violations.sort_by_key(|(at, _)| *at);
+    let violations = violations.into_iter().map(|(_, violation)| violation).collect();
     let note = sentences([
         if acknowledged == 0 { "no check-and-set was acknowledged".into() } else { String::new() },
         if contended == 0 {
@@ -79,6 +99,7 @@ pub fn check(facts: &Facts) -> Checked {
 mod tests {
     use super::*;
     use crate::check::testing::*;
+    use crate::model::Operation;
 
     fn verdict(operations: Vec<Operation>) -> (Verdict, Checked) {
         let run = run_of(operations);

@@ -16,9 +16,9 @@
 
 use super::newest_value::{Fate, Foreign, fate, foreign};
 use super::{Checked, line, sentences, violation, why_incomplete};
-use crate::facts::{Facts, RoleTrack, Values};
+use crate::facts::{Duplicate, Facts, RoleTrack, Values};
 use crate::model::{Entry, Event, Operation, Outcome, Verdict, Violation, Workload};
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// KV v2 keeps this many versions of a key by default, and no blueprint changes that.
 pub(super) const RETAINED_VERSIONS: u64 = 10;
@@ -77,39 +77,33 @@ pub(super) struct Found<'a> {
 pub(super) fn find<'a>(facts: &Facts<'a>) -> Found<'a> {
     let reads = read_back(facts);
     let (mut lost, mut kept): (Vec<Loss>, Vec<&Operation>) = Default::default();
-    let (mut checked, mut trimmed, mut emptied, mut unclear, mut unread) = (0, 0, 0, 0, 0);
+    let (mut checked, mut trimmed, mut emptied, mut unread) = (0, 0, 0, 0);
     let (mut disputed, mut replaced) = (0, 0);
     let removed = removed(facts);
-    let mut acknowledged: HashMap<(u32, u64), &Operation> = HashMap::new();
-    let mut acks = 0;
-    for op in facts.writes.iter().filter(|op| op.is_ok()) {
-        acks += 1;
-        let has_version = op.version.is_some() || op.op.kv_version() == Some(1);
-        let Some(key) = op.key.filter(|_| has_version) else {
-            unclear += 1;
+    let acks = facts.contents.acknowledged_writes;
+    let mut unclear = acks;
+    let writes = facts.secrets().flat_map(|secret| {
+        let (is_emptied, reads) = (removed.contains(&secret.key), reads.get(&secret.key));
+        secret.acknowledged_writes().map(move |write| (write, secret.key, is_emptied, reads))
+    });
+    for (write, key, is_emptied, reads) in writes {
+        let (op, version) = (facts.whole(write), write.version());
+        if version.is_none() && write.op.kv_version() != Some(1) {
             continue;
-        };
-        if let Some(version) = op.version
-            && let Some(first) = acknowledged.insert((key, version), op)
-            && first.digest != op.digest
-            // This write is already reported as missing. A second write with its version adds nothing.
-            && !lost.iter().any(|loss| loss.op.id == first.id)
-        {
-            let what = format!("version {version} of key {key} was acknowledged for two different values");
-            lost.push(Loss { op: first, violation: violation(what, vec![line(first), line(op)]) });
         }
-        if removed.contains(&key) {
+        unclear -= 1;
+        if is_emptied {
             emptied += 1;
             continue;
         }
-        let Some(reads) = reads.get(&key) else {
+        let Some(reads) = reads else {
             unread += 1;
             continue;
         };
         let (mut compared, mut everywhere) = (false, true);
         for read in reads {
             let seen = match &read.held {
-                Held::Versions(held) => look(op, key, read.node, held),
+                Held::Versions(held) => look(op, key, version.unwrap_or_default(), read.node, held),
                 Held::Value(held) => look_at_value(facts.values(), op, key, read.node, *held),
             };
             everywhere &= matches!(seen, Seen::Kept);
@@ -127,13 +121,15 @@ pub(super) fn find<'a>(facts: &Facts<'a>) -> Found<'a> {
         if everywhere {
             kept.push(op);
         }
-        match (compared, op.version) {
+        match (compared, version) {
             (true, _) => checked += 1,
             (false, Some(_)) => trimmed += 1,
             // The values from before the load are there to be replaced.
             (false, None) => replaced += u64::from(op.load.is_some()),
         }
     }
+    lost.extend(overwritten(facts, &lost));
+    lost.sort_by_key(|loss| (loss.op.sent_us, loss.op.id));
 
     let mut misread = Vec::new();
     let (incomplete, mut unexplained) = (why_incomplete(facts), 0);
@@ -141,7 +137,9 @@ pub(super) fn find<'a>(facts: &Facts<'a>) -> Found<'a> {
         match &read.held {
             Held::Versions(held) => {
                 for (&asked, &answered) in &held.others {
-                    if !acknowledged.contains_key(&(key, asked)) || removed.contains(&key) {
+                    let is_acknowledged =
+                        facts.secret(key).acknowledged_writes().any(|op| op.version() == Some(asked));
+                    if !is_acknowledged || removed.contains(&key) {
                         let what = answered_instead(read.node, key, asked, answered);
                         misread.push(violation(what, vec![line(read.entry)]));
                     }
@@ -213,6 +211,22 @@ pub(super) fn find<'a>(facts: &Facts<'a>) -> Found<'a> {
     Found { lost, misread, kept, checked, coverage, note }
 }
 
+/// Writes whose version was acknowledged again for another value, unless they are already known to be `missing`.
+fn overwritten<'a>(facts: &Facts<'a>, missing: &[Loss]) -> Vec<Loss<'a>> {
+    let missing: BTreeSet<u64> = missing.iter().map(|loss| loss.op.id).collect();
+    let mut lost = Vec::new();
+    for Duplicate { key, version, writes } in facts.duplicates() {
+        for (&op, &next) in writes.iter().zip(&writes[1..]) {
+            if op.digest != next.digest && !missing.contains(&op.id) {
+                let what =
+                    format!("version {version} of key {key} was acknowledged for two different values");
+                lost.push(Loss { op, violation: violation(what, vec![line(op), line(next)]) });
+            }
+        }
+    }
+    lost
+}
+
 /// Keys from which the load itself may have removed versions. Missing versions prove nothing there.
 pub(super) fn removed(facts: &Facts) -> BTreeSet<u32> {
     let removals = facts.operations(Workload::removes_a_version).into_iter();
@@ -237,8 +251,7 @@ enum Seen {
     Lost(String),
 }
 
-fn look(op: &Operation, key: u32, node: &str, held: &Versions) -> Seen {
-    let version = op.version.unwrap_or_default();
+fn look(op: &Operation, key: u32, version: u64, node: &str, held: &Versions) -> Seen {
     let Some(current) = held.current else {
         return Seen::Behind(format!("key {key} is gone on {node}; its version {version} was acknowledged"));
     };

@@ -11,9 +11,9 @@
 //! successor, and clients that use it are not served.
 
 use super::{Checked, line, sentences, violation};
-use crate::facts::{Facts, RoleTrack};
+use crate::facts::{Duplicate, Facts, RoleTrack};
 use crate::model::{Entry, Event, NodeId, Operation, Role, Verdict, Violation};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 /// A change of leaders can make two nodes look active for a moment. Above this limit, several polls have seen both of
 /// them active.
@@ -33,14 +33,13 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let acks: Vec<&Operation> =
-        facts.writes.iter().copied().filter(|op| op.is_ok() && op.node.is_some()).collect();
-    let mut violations = doubly_acknowledged(&acks);
+    let acks = facts.contents.acknowledged_writes;
+    let mut violations = doubly_acknowledged(facts);
     let mut claims_only = 0;
     for (i, a) in facts.roles.iter().enumerate() {
         for b in &facts.roles[i + 1..] {
             for (start_ms, end_ms) in overlaps(a, b) {
-                match judge_overlap(&acks, &a.node, &b.node, start_ms, end_ms) {
+                match judge_overlap(&facts.writes, &a.node, &b.node, start_ms, end_ms) {
                     Some(found) => violations.push(found),
                     None if end_ms - start_ms > claims_max_ms(facts) => {
                         violations.push(claimed(facts, &a.node, &b.node, start_ms, end_ms));
@@ -58,7 +57,7 @@ pub fn check(facts: &Facts) -> Checked {
         .map(|track| track.node.as_str())
         .collect();
     let mut notes = Vec::new();
-    if acks.is_empty() {
+    if acks == 0 {
         notes.push("no write was acknowledged".to_owned());
     }
     if !unseen.is_empty() || facts.roles.is_empty() {
@@ -82,9 +81,9 @@ pub fn check(facts: &Facts) -> Checked {
              without contradicting acknowledgements"
         ));
     }
-    let complete = watched && !acks.is_empty() && !facts.roles.is_empty() && unseen.is_empty();
+    let complete = watched && acks > 0 && !facts.roles.is_empty() && unseen.is_empty();
     let coverage = if complete { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked: acks.len() as u64, coverage, note: sentences(notes), violations }
+    Checked { checked: acks, coverage, note: sentences(notes), violations }
 }
 
 /// How long an election can explain two nodes that claim to lead.
@@ -125,15 +124,17 @@ fn overlaps(a: &RoleTrack, b: &RoleTrack) -> Vec<(f64, f64)> {
 }
 
 fn judge_overlap(
-    acks: &[&Operation],
+    writes: &[&Operation],
     a: &NodeId,
     b: &NodeId,
     start_ms: f64,
     end_ms: f64,
 ) -> Option<Violation> {
-    let within = |op: &Operation| op.sent_ms() >= start_ms && op.done_ms() <= end_ms;
+    let later = &writes[writes.partition_point(|op| op.sent_ms() < start_ms)..];
+    let sent = &later[..later.partition_point(|op| op.sent_ms() <= end_ms)];
+    let within = |op: &Operation| op.is_ok() && op.done_ms() <= end_ms;
     let by = |node: &NodeId| -> Vec<&Operation> {
-        acks.iter().copied().filter(|op| op.node.as_ref() == Some(node) && within(op)).collect()
+        sent.iter().copied().filter(|op| op.node.as_ref() == Some(node) && within(op)).collect()
     };
     let (by_a, by_b) = (by(a), by(b));
     let (Some(&first_a), Some(&first_b)) = (by_a.first(), by_b.first()) else { return None };
@@ -194,25 +195,20 @@ fn contradicting_indices<'o>(
     None
 }
 
-fn doubly_acknowledged(acks: &[&Operation]) -> Vec<Violation> {
-    if acks.iter().all(|op| op.node == acks[0].node) {
-        return Vec::new();
-    }
-    let mut first: HashMap<(u32, u64), &Operation> = HashMap::new();
-    let mut violations = Vec::new();
-    for &op in acks {
-        let (Some(key), Some(version)) = (op.key, op.version) else { continue };
-        let earlier = *first.entry((key, version)).or_insert(op);
-        if let (Some(one), Some(other)) = (&earlier.node, &op.node)
-            && one != other
-        {
-            violations.push(violation(
-                format!("{one} and {other} both acknowledged version {version} of key {key}"),
-                vec![line(earlier), line(op)],
-            ));
+fn doubly_acknowledged(facts: &Facts) -> Vec<Violation> {
+    let mut found = Vec::new();
+    for Duplicate { key, version, writes } in facts.duplicates() {
+        for op in &writes[1..] {
+            if let (Some(one), Some(other)) = (&writes[0].node, &op.node)
+                && one != other
+            {
+                let summary = format!("{one} and {other} both acknowledged version {version} of key {key}");
+                found.push(((op.sent_us, op.id), violation(summary, vec![line(writes[0]), line(op)])));
+            }
         }
     }
-    violations
+    found.sort_by_key(|(when, _)| *when);
+    found.into_iter().map(|(_, violation)| violation).collect()
 }
 
 #[cfg(test)]

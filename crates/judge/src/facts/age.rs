@@ -1,8 +1,9 @@
 //! Which of two answers about a secret shows the newer state. KV version 2 numbers the versions. KV version 1 numbers
 //! nothing. There the load's values are unique, so a value identifies its write, and times say which write came first.
 
+use super::key_op::{KeyOp, value_of};
 use crate::model::{ErrorKind, Operation};
-use std::collections::HashMap;
+use foldhash::HashMap;
 
 /// The place of a state among all states of its key. One state is newer than another if its `from` is greater than the
 /// other's `until`. Otherwise nobody knows.
@@ -24,10 +25,10 @@ impl Age {
 }
 
 /// An operation and the place of the state that it stored or found.
-pub type Aged<'a> = (Age, &'a Operation);
+pub type Aged<'a> = (Age, &'a KeyOp);
 
 /// The values of KV version 1 by key and digest.
-pub struct Values<'a>(HashMap<(u32, &'a str), Value<'a>>);
+pub struct Values<'a>(HashMap<(u32, u64), Value<'a>>);
 
 pub struct Value<'a> {
     /// The request that sent it.
@@ -38,16 +39,19 @@ pub struct Value<'a> {
 impl<'a> Values<'a> {
     /// `of_version_1` are all requests to KV version 1, in the order of the history.
     pub fn of(of_version_1: &[&'a Operation]) -> Self {
-        let mut values = HashMap::new();
+        let mut values = HashMap::default();
         for &write in of_version_1.iter().filter(|op| op.op.stores_a_version()) {
             if let (Some(key), Some(digest)) = (write.key, write.digest.as_deref()) {
                 let until = if write.is_ok() { write.done_us } else { u64::MAX };
-                values.insert((key, digest), Value { write, age: Age { from: write.sent_us, until } });
+                values.insert(
+                    (key, value_of(digest)),
+                    Value { write, age: Age { from: write.sent_us, until } },
+                );
             }
         }
         // A read can show earlier than the answer to the write that the value had been stored.
         for read in of_version_1.iter().filter(|op| op.op.reads_a_secret() && op.is_ok()) {
-            let of_value = read.key.zip(read.digest.as_deref());
+            let of_value = read.key.zip(read.digest.as_deref().map(value_of));
             if let Some(value) = of_value.and_then(|of_value| values.get_mut(&of_value)) {
                 value.age.until = value.age.until.min(read.done_us);
             }
@@ -56,13 +60,17 @@ impl<'a> Values<'a> {
     }
 
     /// `None` for a value that no recorded request sent.
-    pub fn get<'s>(&'s self, key: u32, digest: &'s str) -> Option<&'s Value<'a>> {
-        self.0.get(&(key, digest))
+    pub fn get(&self, key: u32, digest: &str) -> Option<&Value<'a>> {
+        self.0.get(&(key, value_of(digest)))
     }
 
     /// The place of what an operation stored or found. `None` if its answer does not show it.
     pub fn age(&self, op: &Operation) -> Option<Age> {
-        let (key, reads) = (op.key?, op.op.reads_a_secret());
+        self.age_at(op.key?, &KeyOp::of(op, 0, false))
+    }
+
+    pub(super) fn age_at(&self, key: u32, op: &KeyOp) -> Option<Age> {
+        let reads = op.op.reads_a_secret();
         if reads && op.error == Some(ErrorKind::NotFound) {
             return Some(NOTHING);
         }
@@ -70,8 +78,8 @@ impl<'a> Values<'a> {
             return None;
         }
         match op.op.kv_version() {
-            Some(1) => self.get(key, op.digest.as_deref()?).map(|value| value.age),
-            _ => op.version.map(|version| Age { from: version, until: version }),
+            Some(1) => self.0.get(&(key, op.value()?)).map(|value| value.age),
+            _ => op.version().map(|version| Age { from: version, until: version }),
         }
     }
 }

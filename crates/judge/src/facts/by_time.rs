@@ -6,34 +6,26 @@ use crate::model::Operation;
 /// The average distance up to which moving single operations is cheaper than sorting all of them.
 const MOVED_MAX: usize = 16;
 
-/// Sorts by `time` and then by id.
-pub fn sort_by_time(ops: &mut [&Operation], time: impl Fn(&Operation) -> u64) {
-    // The times are copied, because reading them from the history again and again takes longest.
-    let mut timed: Vec<_> = ops.iter().map(|op| ((time(op), op.id), *op)).collect();
-    sort_nearly_sorted(&mut timed);
-    for (op, (_, sorted)) in ops.iter_mut().zip(timed) {
-        *op = sorted;
-    }
-}
-
-/// Sorts by the first of each pair: a time and an id.
-pub fn sort_nearly_sorted<T: Copy>(timed: &mut [((u64, u64), T)]) {
-    let key = |(key, _): &((u64, u64), T)| *key;
-    let mut left = timed.len() * MOVED_MAX;
-    for at in 1..timed.len() {
-        let moving = timed[at];
+/// Sorts both lists by `time` and then by id. `timed` has an entry for each operation, so that the operations
+/// themselves are rarely read.
+pub fn sort_by_time<T: Copy>(ops: &mut [&Operation], timed: &mut [T], time: impl Fn(&T) -> u64) {
+    let order = |(a, of_a): &(T, &Operation), (b, of_b): &(T, &Operation)| {
+        time(a).cmp(&time(b)).then_with(|| of_a.id.cmp(&of_b.id))
+    };
+    let mut moved = 0;
+    for at in 1..ops.len() {
+        let moving = (timed[at], ops[at]);
         let mut to = at;
-        while to > 0 && key(&timed[to - 1]) > key(&moving) {
-            timed[to] = timed[to - 1];
+        while to > 0 && order(&(timed[to - 1], ops[to - 1]), &moving).is_gt() {
+            (timed[to], ops[to]) = (timed[to - 1], ops[to - 1]);
             to -= 1;
         }
-        timed[to] = moving;
-        match left.checked_sub(at - to) {
-            Some(rest) => left = rest,
-            None => {
-                timed.sort_by_key(key);
-                break;
-            }
+        (timed[to], ops[to]) = moving;
+        moved += at - to;
+        if moved > ops.len() * MOVED_MAX {
+            let mut pairs: Vec<_> = timed.iter().copied().zip(ops.iter().copied()).collect();
+            pairs.sort_by(order);
+            return pairs.into_iter().enumerate().for_each(|(at, pair)| (timed[at], ops[at]) = pair);
         }
     }
 }
@@ -59,8 +51,9 @@ mod tests {
             let mut sorted: Vec<&Operation> = history.iter().collect();
             let mut expected = sorted.clone();
             expected.sort_by_key(|op| (op.due_us, op.id));
-            sort_by_time(&mut sorted, |op| op.due_us);
-            assert!(sorted == expected);
+            let mut times: Vec<u64> = history.iter().map(|op| op.due_us).collect();
+            sort_by_time(&mut sorted, &mut times, |us| *us);
+            assert!(sorted == expected && times.is_sorted());
         }
     }
 }

@@ -6,6 +6,8 @@ use hdrhistogram::Histogram;
 
 /// No request takes longer than its deadline. Longer values count as this one.
 const HIGHEST_US: u64 = 3_600_000_000;
+/// The length from which a list is long, and the number of microseconds below which a value is small.
+const COUNTED: usize = 1 << 15;
 
 pub struct Latencies {
     histogram: Histogram<u64>,
@@ -13,7 +15,8 @@ pub struct Latencies {
 
 impl Default for Latencies {
     fn default() -> Self {
-        let histogram = Histogram::new_with_bounds(1, HIGHEST_US, 3).expect("constant bounds are valid");
+        // It grows with the values. At its full size it would take longer to clear and search than to fill.
+        let histogram = Histogram::new(3).expect("three digits are possible");
         Self { histogram }
     }
 }
@@ -21,15 +24,26 @@ impl Default for Latencies {
 impl Latencies {
     pub fn of(values_us: impl IntoIterator<Item = u64>) -> Self {
         let mut latencies = Self::default();
-        // Collected first: in so short a loop, the processor fetches many operations from memory at once.
-        for value_us in Vec::from_iter(values_us) {
-            latencies.record(value_us);
+        let mut values_us = values_us.into_iter().fuse().peekable();
+        values_us.by_ref().take(COUNTED).for_each(|value_us| latencies.record(value_us));
+        // Most values of a long list are small and occur often. Counting them is several times as fast as recording them.
+        let mut counts = vec![0; values_us.peek().map_or(0, |_| COUNTED)];
+        values_us.for_each(|value_us| match counts.get_mut(value_us as usize) {
+            Some(count) => *count += 1,
+            None => latencies.record(value_us),
+        });
+        for (value_us, count) in (0..).zip(counts).filter(|(_, count)| *count > 0) {
+            latencies.histogram.record_n(value_us, count).expect("the histogram grows");
         }
         latencies
     }
 
     pub fn record(&mut self, value_us: u64) {
-        self.histogram.saturating_record(value_us);
+        self.histogram.record(value_us.min(HIGHEST_US)).expect("the histogram grows");
+    }
+
+    pub fn add(&mut self, other: &Self) {
+        self.histogram.add(&other.histogram).expect("the histogram grows");
     }
 
     pub fn clear(&mut self) {
@@ -83,5 +97,13 @@ mod tests {
         assert_eq!(Latencies::default().summary(), LatencySummary::default());
         let long = Latencies::of([5_000_000]).quantile_us(0.99);
         assert!((4_995_000..=5_005_000).contains(&long), "{long}");
+    }
+
+    #[test]
+    fn a_long_list_gives_the_same_as_its_single_values() {
+        let values = || (0..100_000).map(|n| n * n % 70_001);
+        let mut singly = Latencies::default();
+        values().for_each(|value| singly.record(value));
+        assert!(Latencies::of(values()).histogram == singly.histogram);
     }
 }

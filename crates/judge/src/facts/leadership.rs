@@ -1,6 +1,6 @@
 //! When each node certainly led, and therefore which answers came from the leader.
 
-use super::Facts;
+use super::{Facts, RoleTrack};
 use crate::model::{NodeId, Operation, Role};
 
 /// For each node, the times in which it certainly led.
@@ -16,11 +16,15 @@ pub struct Leadership {
 
 impl Leadership {
     pub fn of(facts: &Facts) -> Self {
-        let led = facts.roles.iter().enumerate().map(|(index, track)| {
+        Self::of_roles(&facts.roles)
+    }
+
+    pub(super) fn of_roles(roles: &[RoleTrack]) -> Self {
+        let led = roles.iter().enumerate().map(|(index, track)| {
             let active = track.segments.iter().filter(|segment| segment.role == Role::Active);
             let mut led: Vec<(f64, f64)> =
                 active.map(|segment| (segment.start_ms, segment.last_ms)).collect();
-            let others = facts.roles.iter().enumerate().filter(|(other, _)| *other != index);
+            let others = roles.iter().enumerate().filter(|(other, _)| *other != index);
             for (from_ms, to_ms) in others.flat_map(|(_, other)| other.may_be_active()) {
                 led = led.iter().flat_map(|&span| without(span, from_ms, to_ms)).collect();
             }

@@ -23,6 +23,7 @@ mod failovers;
 mod faults;
 mod forwarding;
 pub mod interval;
+mod key_op;
 mod latency;
 mod leadership;
 mod loads;
@@ -35,9 +36,11 @@ mod redundancy;
 mod rehearsal;
 mod rests;
 mod roles;
+mod secrets;
 mod server_log;
 mod sessions;
 mod stale_reads;
+mod timing;
 
 pub use age::{Age, Value, Values};
 pub use alerts::AlertsSeen;
@@ -45,9 +48,10 @@ pub use at_rest::{audit_doubts, not_read, search_doubts};
 pub use control::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
 pub use faults::FaultFact;
 pub use forwarding::Followed;
+pub use key_op::KeyOp;
 pub use latency::Latencies;
 pub use leadership::Leadership;
-pub use loads::{LoadOps, Part, due_within, is_served};
+pub use loads::{LoadOps, Part, due_within};
 pub use network::NetworkFact;
 pub use outages::{LISTED_OUTAGE_MS, longest_outage_ms};
 pub use phases::PhaseSpan;
@@ -55,13 +59,14 @@ pub use ramp::{MIN_ACHIEVED_SHARE, STAGE_ERROR_PERCENT_MAX, StageFact, sent_too_
 pub use redundancy::Redundancy;
 pub use rests::Rest;
 pub use roles::{RoleSegment, RoleTrack};
+pub use secrets::{Duplicate, Secret};
 pub use sessions::{Sessions, StaleRead};
 pub use stale_reads::stale_reads;
+pub use timing::{Timing, is_served, timings_within};
 
-use crate::model::{Entry, Event, Failover, FaultKind, Operation, Outage, Phase, Workload};
+use crate::model::{Entry, Event, Failover, FaultKind, Operation, Outage, Phase};
 use crate::record::SavedRun;
-use by_time::sort_by_time;
-use operations::Kinds;
+use operations::Contents;
 use std::cell::OnceCell;
 
 pub struct Facts<'a> {
@@ -89,9 +94,9 @@ pub struct Facts<'a> {
     pub end_ms: f64,
     /// When the last operation of a load was answered or given up.
     pub load_end_ms: f64,
-    kinds: Kinds<'a>,
-    places: OnceCell<Vec<u64>>,
-    leadership: OnceCell<Leadership>,
+    pub(crate) contents: Contents,
+    secrets: secrets::Secrets<'a>,
+    leadership: Leadership,
     sessions: OnceCell<Sessions<'a>>,
     values: OnceCell<Values<'a>>,
 }
@@ -103,11 +108,9 @@ impl<'a> Facts<'a> {
         let faults = faults::faults(run);
         let roles = roles::tracks(run);
         let redundancy = Redundancy::of(run);
-        let (loads, load_end_ms) = loads::loads(run);
+        let leadership = Leadership::of_roles(&roles);
+        let (loads, writes, secrets, contents) = operations::sort_out(run, &leadership);
         let parts = loads::parts(&loads);
-        let kinds = operations::kinds(&run.history);
-        let mut writes = operations::of_kinds(&kinds, Workload::stores_a_version);
-        sort_by_time(&mut writes, |op| op.sent_us);
         let within_ms = run.info.scenario.recovery.within.as_ms();
         let outages = outages::outages(&parts, &faults, within_ms);
         let control = control::windows(run);
@@ -126,10 +129,11 @@ impl<'a> Facts<'a> {
             failovers: Vec::new(),
             stages,
             end_ms,
-            load_end_ms,
-            kinds,
-            places: OnceCell::new(),
-            leadership: OnceCell::new(),
+            load_end_ms: contents.load_end_us as f64 / 1e3,
+            contents,
+
+            secrets,
+            leadership,
             sessions: OnceCell::new(),
             values: OnceCell::new(),
         };
@@ -137,12 +141,11 @@ impl<'a> Facts<'a> {
         facts
     }
 
-    /// Computed on first use, because only consistency checks need it.
     pub fn leadership(&self) -> &Leadership {
-        self.leadership.get_or_init(|| Leadership::of(self))
+        &self.leadership
     }
 
-    /// Computed on first use, too.
+    /// Computed on first use, because only consistency checks need it.
     pub fn sessions(&self) -> &Sessions<'a> {
         self.sessions.get_or_init(|| Sessions::of(self))
     }

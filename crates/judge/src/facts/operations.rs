@@ -1,75 +1,74 @@
-//! The history by kind of operation and by secret. A history can have millions of operations, and most checkers need only
-//! a few of them.
+//! The one pass that sorts the history into smaller lists. A long history does not fit into the processor's cache, so
+//! each further pass would cost as much as a checker.
 
-use super::Facts;
+use super::by_time::sort_by_time;
+use super::loads::Timed;
+use super::secrets::{Piles, Secrets};
+use super::{Facts, KeyOp, Leadership, LoadOps, Timing};
 use crate::model::{Operation, Workload};
-use std::collections::BTreeMap;
-use std::hint::black_box;
+use crate::record::SavedRun;
 
-/// The operations of each kind, in the order of the history.
-pub(super) type Kinds<'a> = BTreeMap<Workload, Vec<&'a Operation>>;
-
-pub(super) fn kinds(history: &[Operation]) -> Kinds<'_> {
-    let mut kinds = Kinds::new();
-    // Requests of one kind often follow each other, so few have to be looked up.
-    for same in history.chunk_by(|a, b| a.op == b.op) {
-        kinds.entry(same[0].op).or_default().extend(same);
-    }
-    kinds
+/// What the history contains, and how much of it.
+#[derive(Default)]
+pub(crate) struct Contents {
+    /// The kind of each operation, in the order of the history.
+    kinds: Vec<Workload>,
+    has_kind: [bool; Workload::ALL.len()],
+    pub acknowledged_writes: u64,
+    /// The number of operations whose load is not in the scenario.
+    pub of_unknown_loads: u64,
+    /// When the last operation of a load was answered or given up.
+    pub load_end_us: u64,
 }
 
-/// All operations of the wanted kinds, in the order of the history.
-pub(super) fn of_kinds<'a>(kinds: &Kinds<'a>, is_wanted: impl Fn(Workload) -> bool) -> Vec<&'a Operation> {
-    let wanted = kinds.iter().filter(|(kind, _)| is_wanted(**kind));
-    let mut operations: Vec<&Operation> = wanted.flat_map(|(_, operations)| operations).copied().collect();
-    // All of them are in one list, so their addresses have the same order.
-    operations.sort_by_key(|op| std::ptr::from_ref(*op));
-    operations
-}
-
-/// The place of every operation that concerns a secret, sorted by secret. The upper half is the number of the secret, so
-/// plain numbers can be sorted.
-pub(super) fn places(history: &[Operation]) -> Vec<u64> {
-    let of_secrets = history.iter().zip(0u32..).filter_map(|(op, at)| Some((op.key?, at)));
-    let mut places: Vec<u64> = of_secrets.map(|(key, at)| u64::from(key) << 32 | u64::from(at)).collect();
-    places.sort_unstable();
-    places
-}
-
-const FETCHED_AT_ONCE: usize = 64;
-
-/// Brings operations into the processor's cache. Those of one secret lie far apart, and a checker would wait for each in
-/// turn. In loops as short as these, the processor waits for many at once.
-fn fetch(history: &[Operation], places: &[u64]) {
-    let operations = || places.iter().map(|place| &history[*place as u32 as usize]);
-    for op in operations() {
-        black_box((op.op, op.done_us, op.version, op.digest.is_some(), op.node.is_some()));
+/// The plain list is that of the writes, by the time at which they were sent.
+pub(super) fn sort_out<'a>(
+    run: &'a SavedRun,
+    leadership: &Leadership,
+) -> (Vec<LoadOps<'a>>, Vec<&'a Operation>, Secrets<'a>, Contents) {
+    let planned = &run.info.scenario.load;
+    let mut loads = vec![Timed::default(); planned.len()];
+    let (mut writes, mut sent_us) = (Vec::new(), Vec::new());
+    let mut contents = Contents::default();
+    let mut piles = Piles::for_operations(run.history.len());
+    for (op, at) in run.history.iter().zip(0..) {
+        contents.kinds.push(op.op);
+        contents.has_kind[op.op as usize] = true;
+        if let Some(key) = op.key {
+            piles.add(key, KeyOp::of(op, at, leadership.answered(op)));
+        }
+        if op.op.stores_a_version() {
+            writes.push(op);
+            sent_us.push(op.sent_us);
+            contents.acknowledged_writes += u64::from(op.is_ok());
+        }
+        match op.load.map(|load| loads.get_mut(usize::from(load))) {
+            None => {}
+            Some(None) => contents.of_unknown_loads += 1,
+            Some(Some((ops, timings))) => {
+                ops.push(op);
+                timings.push(Timing::of(op));
+                contents.load_end_us = contents.load_end_us.max(op.done_us);
+            }
+        }
     }
-    for op in operations() {
-        let texts = [op.digest.as_ref(), op.node.as_ref().map(|node| &node.0)];
-        black_box(texts.map(|text| text?.bytes().next()));
-    }
+    sort_by_time(&mut writes, &mut sent_us, |us| *us);
+    let loads = planned.iter().zip(loads).map(|(load, timed)| LoadOps::of(load, timed));
+    (loads.collect(), writes, piles.sort(&run.history), contents)
 }
 
 impl<'a> Facts<'a> {
     /// All operations of the wanted kinds, in the order of the history.
     pub fn operations(&self, is_wanted: impl Fn(Workload) -> bool) -> Vec<&'a Operation> {
-        of_kinds(&self.kinds, is_wanted)
+        if !self.has_operation(&is_wanted) {
+            return Vec::new();
+        }
+        let all = self.contents.kinds.iter().zip(&self.run.history);
+        all.filter(|(kind, _)| is_wanted(**kind)).map(|(_, op)| op).collect()
     }
 
     pub fn has_operation(&self, is_wanted: impl Fn(Workload) -> bool) -> bool {
-        self.kinds.keys().any(|kind| is_wanted(*kind))
-    }
-
-    /// Each secret with its operations and their places in the history, in the order of the history.
-    pub fn secrets(&self) -> impl Iterator<Item = (u32, impl Iterator<Item = (u32, &'a Operation)>)> {
-        let history: &'a [Operation] = &self.run.history;
-        let places = self.places.get_or_init(|| places(history));
-        places.chunk_by(|a, b| a >> 32 == b >> 32).map(move |places| {
-            let batches = places.chunks(FETCHED_AT_ONCE).inspect(|batch| fetch(history, batch));
-            let at = batches.flatten().map(|place| *place as u32);
-            ((places[0] >> 32) as u32, at.map(move |at| (at, &history[at as usize])))
-        })
+        Workload::ALL.into_iter().any(|kind| self.contents.has_kind[kind as usize] && is_wanted(kind))
     }
 }
 
@@ -88,23 +87,5 @@ mod tests {
         assert_eq!(facts.operations(Workload::stores_a_version), writes);
         assert!(!writes.is_empty() && facts.has_operation(Workload::stores_a_version));
         assert!(!facts.has_operation(|kind| kind == Workload::PkiIssue));
-    }
-
-    #[test]
-    fn every_secret_has_its_own_operations() {
-        let run = kill_run().build();
-        let facts = Facts::of(&run);
-        let mut found = 0;
-        for (key, operations) in facts.secrets() {
-            let places: Vec<u32> = operations
-                .map(|(at, op)| {
-                    assert_eq!((op.key, op), (Some(key), &run.history[at as usize]));
-                    at
-                })
-                .collect();
-            assert!(places.is_sorted());
-            found += places.len();
-        }
-        assert_eq!(found, run.history.iter().filter(|op| op.key.is_some()).count());
     }
 }

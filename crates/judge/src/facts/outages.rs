@@ -9,9 +9,9 @@
 //! completes, or with the last request if nothing was served any more. Healthy traffic also has such time spans, as
 //! long as a latency. Only longer ones are listed.
 
-use super::by_time::sort_nearly_sorted;
-use super::{FaultFact, Part, due_within, is_served};
-use crate::model::{Operation, Outage, Workload};
+use super::{FaultFact, Part, Timing, due_within, is_served};
+use crate::model::{Outage, Workload};
+use foldhash::HashMap;
 
 /// Shorter time spans count as latency. This is also the resolution for "no downtime".
 pub const LISTED_OUTAGE_MS: f64 = 100.0;
@@ -22,8 +22,7 @@ pub(super) fn outages(parts: &[Part], faults: &[FaultFact], within_ms: f64) -> V
     let mut outages: Vec<Outage> = parts
         .iter()
         .flat_map(|part| {
-            windows(&part.ops)
-                .into_iter()
+            windows(&part.timings)
                 .map(|(start_us, end_us)| (start_us as f64 / 1e3, end_us as f64 / 1e3))
                 .filter(|(start_ms, end_ms)| end_ms - start_ms >= LISTED_OUTAGE_MS)
                 .filter(|window| !is_our_delay(part, *window))
@@ -79,41 +78,52 @@ fn cause(faults: &[FaultFact], within_ms: f64, start_ms: f64, end_ms: f64) -> Op
         .map(|(fault, _)| fault.id.clone())
 }
 
-/// All such time spans of one operation and route, in µs. `ops` must be sorted by planned send time.
-fn windows(ops: &[&Operation]) -> Vec<(u64, u64)> {
-    let Some(first) = ops.first() else { return Vec::new() };
-    // The times are copied, because each pass through a long history waits for memory.
-    let (mut times, mut served) = (Vec::with_capacity(ops.len()), Vec::with_capacity(ops.len()));
-    for op in ops {
-        times.push((op.due_us, op.done_us));
-        served.extend(is_served(op).then_some(((op.done_us, op.id), op.due_us)));
-    }
-    sort_nearly_sorted(&mut served);
-    let load_end_us = times.iter().map(|(_, done_us)| *done_us).max().unwrap_or(0);
-
-    let mut windows = Vec::new();
+/// The time spans of one operation and route that may be long enough, in µs. `timings` must be sorted by planned send time.
+fn windows(timings: &[Timing]) -> impl Iterator<Item = (u64, u64)> {
     let mut next = 0;
-    let mut s0_done_us = first.due_us;
+    let mut s0_done_us = timings.first().map_or(0, |first| first.due_us);
     let mut served_due_us = None;
-    let ends =
-        served.iter().map(|&((done_us, _), due_us)| (done_us, Some(due_us))).chain([(load_end_us, None)]);
-    for (s1_done_us, s1_due_us) in ends {
-        while times.get(next).is_some_and(|&(due_us, done_us)| {
+    let load_end = timings.iter().max_by_key(|timing| timing.done_us).map(Served::of);
+    served(timings).into_iter().chain(load_end).filter_map(move |s1| {
+        while timings.get(next).is_some_and(|timing| {
             // Before the first served request, everything is waiting.
-            served_due_us.is_some_and(|served| due_us <= served || done_us <= s0_done_us)
+            served_due_us.is_some_and(|served| timing.due_us <= served || timing.done_us <= s0_done_us)
         }) {
             next += 1;
         }
-        if let Some(&(waiting_from_us, _)) = times.get(next) {
-            let start_us = waiting_from_us.max(s0_done_us);
-            if start_us < s1_done_us {
-                windows.push((start_us, s1_done_us));
-            }
-        }
-        s0_done_us = s1_done_us;
-        served_due_us = served_due_us.max(s1_due_us);
+        let start_us = timings.get(next)?.due_us.max(s0_done_us);
+        s0_done_us = s1.last_done_us;
+        served_due_us = served_due_us.max(Some(s1.last_due_us));
+        (start_us < s1.first_done_us).then_some((start_us, s1.first_done_us))
+    })
+}
+
+/// Served requests that completed so close together that no listed outage fits between them.
+struct Served {
+    first_done_us: u64,
+    last_done_us: u64,
+    last_due_us: u64,
+}
+
+impl Served {
+    fn of(timing: &Timing) -> Self {
+        Self { first_done_us: timing.done_us, last_done_us: timing.done_us, last_due_us: timing.due_us }
     }
-    windows
+}
+
+/// In the order of completion.
+fn served(timings: &[Timing]) -> Vec<Served> {
+    let mut groups = HashMap::default();
+    for timing in timings.iter().filter(|timing| timing.is_served) {
+        let group =
+            groups.entry(timing.done_us / (LISTED_OUTAGE_MS * 1e3) as u64).or_insert(Served::of(timing));
+        group.first_done_us = group.first_done_us.min(timing.done_us);
+        group.last_done_us = group.last_done_us.max(timing.done_us);
+        group.last_due_us = timing.due_us;
+    }
+    let mut groups: Vec<Served> = groups.into_values().collect();
+    groups.sort_unstable_by_key(|group| group.first_done_us);
+    groups
 }
 
 #[cfg(test)]

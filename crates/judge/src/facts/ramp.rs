@@ -3,8 +3,8 @@
 use super::company::{OTHERS_CORES_MAX, others_cores, shared_cores, stolen_share};
 use super::interval::quantile_ranks;
 use super::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, Latencies, LoadOps, PhaseSpan};
-use super::{due_within, is_served};
-use crate::model::{Bound, Event, Operation, Phase, Unit, Workload};
+use super::{Timing, due_within, timings_within};
+use crate::model::{Bound, Event, Operation, Outcome, Phase, Unit, Workload};
 use crate::record::SavedRun;
 use std::collections::BTreeSet;
 
@@ -23,19 +23,18 @@ const TOO_FEW: &str = "there were too few samples for a verdict";
 /// includes the delay of requests that were sent late. If the latency from the real send time would have kept the
 /// bound, the result says nothing about the server. A bound that was kept in spite of the delay is kept.
 pub fn sent_too_late(ops: &[&Operation], bound_us: f64, kept: bool) -> Option<String> {
-    sent_too_late_at(99.0, ops, bound_us, kept)
+    sent_too_late_at(99.0, &Vec::from_iter(ops.iter().copied().map(Timing::of)), bound_us, kept)
 }
 
 /// The same for another percentile.
-pub fn sent_too_late_at(percent: f64, ops: &[&Operation], bound_us: f64, kept: bool) -> Option<String> {
+pub fn sent_too_late_at(percent: f64, ops: &[Timing], bound_us: f64, kept: bool) -> Option<String> {
     if kept {
         return None;
     }
-    let at_percent_us = |from: fn(&Operation) -> u64| {
-        Latencies::of(ops.iter().map(|op| from(op))).quantile_us(percent / 100.0)
-    };
-    let lag_us = at_percent_us(|op| op.sent_us.saturating_sub(op.due_us));
-    let served_us = || at_percent_us(|op| op.done_us.saturating_sub(op.sent_us));
+    let at_percent_us =
+        |from: fn(&Timing) -> u64| Latencies::of(ops.iter().map(from)).quantile_us(percent / 100.0);
+    let lag_us = at_percent_us(Timing::lag_us);
+    let served_us = || at_percent_us(|op| op.latency_us().saturating_sub(op.lag_us()));
     let allowed_us = (bound_us * 0.2).max(1_000.0);
     let is_ours = lag_us as f64 > allowed_us && served_us() as f64 <= bound_us;
     is_ours.then(|| {
@@ -108,19 +107,20 @@ fn stage(
     start_ms: f64,
     end_ms: f64,
 ) -> Option<StageFact> {
-    let ops = due_within(&load.ops, start_ms, end_ms);
+    let ops = timings_within(&load.timings, start_ms, end_ms);
     if ops.is_empty() || end_ms <= start_ms {
         return None;
     }
-    let in_time = ops.iter().filter(|op| op.is_ok() && op.done_ms() <= end_ms).count();
+    let in_time =
+        ops.iter().filter(|op| op.outcome == Outcome::Ok && op.done_us as f64 / 1e3 <= end_ms).count();
     let achieved = in_time as f64 / ((end_ms - start_ms) / 1e3);
-    let errors = ops.iter().filter(|op| !is_served(op)).count();
+    let errors = ops.iter().filter(|op| !op.is_served).count();
     let error_percent = errors as f64 * 100.0 / ops.len() as f64;
     let latencies = Latencies::of(ops.iter().map(|op| op.latency_us()));
     let p99_us = latencies.quantile_us(0.99);
-    let send_lag_p99_us =
-        Latencies::of(ops.iter().map(|op| op.sent_us.saturating_sub(op.due_us))).quantile_us(0.99);
-    let nodes = ops.iter().filter_map(|op| op.node.as_ref()).collect::<BTreeSet<_>>().len();
+    let send_lag_p99_us = Latencies::of(ops.iter().map(Timing::lag_us)).quantile_us(0.99);
+    let nodes = due_within(&load.ops, start_ms, end_ms).iter().filter_map(|op| op.node.as_ref());
+    let nodes = nodes.collect::<BTreeSet<_>>().len();
 
     let bound = latency_bound_us(run, load.load.workload);
     let fast = bound.is_none_or(|bound| bound.holds(p99_us as f64));
@@ -130,7 +130,7 @@ fn stage(
         let Contamination { bad_ms, covered_ms } =
             Contamination::of(control, start_ms, end_ms, bound.value / 1e3);
         let was_slow = bad_ms > covered_ms * CONTAMINATED_SHARE_MAX;
-        if sent_too_late(ops, bound.value, holds).is_some() {
+        if sent_too_late_at(99.0, ops, bound.value, holds).is_some() {
             Some(HARNESS_LATE)
         } else if (was_slow || shared_cores(run).is_some())
             && others_cores(run, start_ms, end_ms) > OTHERS_CORES_MAX

@@ -6,7 +6,7 @@
 //! sending of the read. The real age can only be higher, because both times are measured at the clients.
 
 use super::age::{Age, Aged};
-use super::{Facts, Latencies, Leadership};
+use super::{Facts, KeyOp, Latencies};
 use crate::model::Operation;
 use std::cell::LazyCell;
 use std::collections::HashMap;
@@ -34,50 +34,60 @@ pub struct StaleRead<'a> {
 
 impl<'a> Sessions<'a> {
     pub fn of(facts: &Facts<'a>) -> Self {
-        let (leadership, values) = (facts.leadership(), facts.values());
+        let values = facts.values();
         let forwarded = !facts.forwarding().is_empty();
         let mut sessions = Self { reads: 0, stale: Vec::new(), backwards: Vec::new(), forwarded };
         let mut telling: Vec<Aged> = Vec::new();
-        for (_, operations) in facts.secrets() {
+        for secret in facts.secrets() {
             telling.clear();
-            telling.extend(operations.filter_map(|(_, op)| Some((values.age(op)?, op))));
-            sessions.add(&telling, leadership);
+            telling.extend(secret.ops.iter().filter_map(|op| Some((values.age_at(secret.key, op)?, op))));
+            sessions.add(&telling, facts);
         }
         sessions
     }
 
-    fn add(&mut self, operations: &[Aged<'a>], leadership: &Leadership) {
+    fn add<'k>(&mut self, operations: &[Aged<'k>], facts: &Facts<'a>) {
         let is_write = |(_, op): &&Aged| op.op.stores_a_version();
         let writes = Newer::of(operations.iter().filter(is_write).copied());
         // The writes of each client, and all that it did. Needed only where an answer was older than some write.
         let own = LazyCell::new(|| {
             let mut own: HashMap<u16, Vec<Aged>> = HashMap::new();
             for &(age, op) in operations {
-                if let Some(client) = op.client {
+                if let Some(client) = facts.whole(op).client {
                     own.entry(client).or_default().push((age, op));
                 }
             }
-            let of_client = |(client, ops): (u16, Vec<Aged<'a>>)| {
+            let of_client = |(client, ops): (u16, Vec<Aged<'k>>)| {
                 let writes = Newer::of(ops.iter().filter(is_write).copied());
                 (client, (writes, Newer::of(ops.into_iter())))
             };
             own.into_iter().map(of_client).collect::<HashMap<u16, (Newer, Newer)>>()
         });
+        let mut known = 0;
         for &(age, op) in operations {
             let is_read = !op.op.stores_a_version();
-            if is_read && leadership.answered(op) {
+            if is_read && op.is_by_leader() {
                 continue;
             }
             self.reads += u64::from(is_read);
-            let Some(newer) = writes.before(age, op) else { continue };
-            let own = op.client.and_then(|client| own.get(&client));
+            if writes.is_up_to_date(age, op.sent_us, &mut known) {
+                continue;
+            }
+            let Some(newer) = writes.before(age, op.sent_us) else { continue };
+            let whole = |op| facts.whole(op);
+            let own = whole(op).client.and_then(|client| own.get(&client));
             if is_read {
                 let by_us = op.sent_us - newer.done_us;
-                let missed = own.and_then(|(_, all)| all.before(age, op));
-                self.stale.push(StaleRead { read: op, newer, by_us, missed });
+                let missed = own.and_then(|(_, all)| all.before(age, op.sent_us));
+                self.stale.push(StaleRead {
+                    read: whole(op),
+                    newer: whole(newer),
+                    by_us,
+                    missed: missed.map(whole),
+                });
             } else {
-                let before = own.and_then(|(writes, _)| writes.before(age, op));
-                self.backwards.extend(before.map(|before| [before, op]));
+                let before = own.and_then(|(writes, _)| writes.before(age, op.sent_us));
+                self.backwards.extend(before.map(|before| [before, op].map(whole)));
             }
         }
     }
@@ -119,14 +129,14 @@ impl<'a> Sessions<'a> {
 pub(super) struct Newer<'a> {
     ages: Vec<Age>,
     /// For each state: the operation that completed first, of this state and all newer ones.
-    first: Vec<&'a Operation>,
+    first: Vec<&'a KeyOp>,
 }
 
 impl<'a> Newer<'a> {
     pub fn of(operations: impl Iterator<Item = Aged<'a>>) -> Self {
         let mut operations: Vec<_> = operations.collect();
         operations.sort_by_key(|(age, _)| age.from);
-        let (ages, mut first): (Vec<Age>, Vec<&Operation>) = operations.into_iter().unzip();
+        let (ages, mut first): (Vec<Age>, Vec<&KeyOp>) = operations.into_iter().unzip();
         for i in (1..first.len()).rev() {
             if first[i].done_us < first[i - 1].done_us {
                 first[i - 1] = first[i];
@@ -135,10 +145,17 @@ impl<'a> Newer<'a> {
         Self { ages, first }
     }
 
-    /// The first operation that showed a newer state than `op`, if it was over before `op` was sent.
-    pub fn before(&self, age: Age, op: &Operation) -> Option<&'a Operation> {
+    /// The first operation that showed a newer state, if it was over before `sent_us`.
+    pub fn before(&self, age: Age, sent_us: u64) -> Option<&'a KeyOp> {
         let newer = self.ages.partition_point(|other| !other.is_newer_than(age));
-        self.first.get(newer).copied().filter(|first| first.done_us < op.sent_us)
+        self.first.get(newer).copied().filter(|first| first.done_us < sent_us)
+    }
+
+    /// Whether [`Self::before`] certainly finds nothing, without a search. `known` counts the states that were shown before the
+    /// latest `sent_us` so far.
+    fn is_up_to_date(&self, age: Age, sent_us: u64, known: &mut usize) -> bool {
+        *known += self.first[*known..].iter().take_while(|first| first.done_us < sent_us).count();
+        self.ages[..*known].last().is_none_or(|newest| !newest.is_newer_than(age))
     }
 
     /// The newest state that an answer had shown before `op` was sent.

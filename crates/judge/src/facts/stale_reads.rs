@@ -115,21 +115,18 @@ fn measure(
 /// The acknowledged writes of each key.
 struct Acknowledged<'f, 'a> {
     values: &'f Values<'a>,
-    of_key: BTreeMap<u32, (Newer<'a>, Vec<Aged<'a>>)>,
+    of_key: BTreeMap<u32, (Newer<'f>, Vec<Aged<'f>>)>,
 }
 
 impl<'f, 'a> Acknowledged<'f, 'a> {
     fn of(facts: &'f Facts<'a>) -> Self {
         let values = facts.values();
-        let mut of_key: BTreeMap<u32, Vec<Aged>> = BTreeMap::new();
-        for &op in &facts.writes {
-            if let (Some(key), Some(age)) = (op.key, values.age(op)) {
-                of_key.entry(key).or_default().push((age, op));
-            }
-        }
-        let of_key = of_key.into_iter();
-        let of_key = of_key.map(|(key, writes)| (key, (Newer::of(writes.iter().copied()), writes))).collect();
-        Self { values, of_key }
+        let of_key = facts.secrets().map(|secret| {
+            let aged = |op| Some((values.age_at(secret.key, op)?, op));
+            let writes: Vec<Aged> = secret.acknowledged_writes().filter_map(aged).collect();
+            (secret.key, (Newer::of(writes.iter().copied()), writes))
+        });
+        Self { values, of_key: of_key.collect() }
     }
 
     /// How many versions newer than the answer had been acknowledged when the read was sent, and how long ago the
@@ -137,7 +134,7 @@ impl<'f, 'a> Acknowledged<'f, 'a> {
     fn lacks(&self, read: &Operation) -> Option<(u64, f64)> {
         let (newer, writes) = self.of_key.get(&read.key?)?;
         let age = self.values.age(read)?;
-        let first = newer.before(age, read)?;
+        let first = newer.before(age, read.sent_us)?;
         let versions = match read.version {
             Some(version) => newer.newest_before(read)?.from - version,
             None => {

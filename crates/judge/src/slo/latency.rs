@@ -9,10 +9,10 @@ use super::figure::{Figure, Judged, ms_in, not_a_time};
 use super::{undecided, verdict_of};
 use crate::facts::interval::{quantile_ranks, samples_for_quantile};
 use crate::facts::{
-    CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, PhaseSpan, due_within, is_served,
-    sent_too_late_at,
+    CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, PhaseSpan, Timing, sent_too_late_at,
+    timings_within,
 };
-use crate::model::{Bound, ErrorKind, Event, Operation, Phase, RatePlan, ServiceLevel, Verdict};
+use crate::model::{Bound, ErrorKind, Event, Phase, RatePlan, ServiceLevel, Verdict};
 
 /// Fewer requests say nothing about a percentile.
 const OPERATIONS_MIN: usize = 100;
@@ -40,11 +40,11 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
             ramps += 1;
             continue;
         }
-        let mut ops = due_within(&part.ops, span.start_ms, span.end_ms);
-        let answered: Vec<&Operation>;
+        let mut ops = timings_within(&part.timings, span.start_ms, span.end_ms);
+        let answered: Vec<Timing>;
         if phase != Phase::Steady {
             let limit_us = bound.value * unit_ms * 1e3;
-            let counts = |op: &&Operation| took_its_time(op) || op.latency_us() as f64 > limit_us;
+            let counts = |op: &Timing| took_its_time(op) || op.latency_us() as f64 > limit_us;
             answered = ops.iter().copied().filter(counts).collect();
             ops = &answered;
         }
@@ -67,11 +67,11 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
 }
 
 /// Whether the latency of a request says how long clients wait.
-fn took_its_time(op: &Operation) -> bool {
-    is_served(op) || matches!(op.error, Some(ErrorKind::Timeout | ErrorKind::ConnectTimeout))
+fn took_its_time(op: &Timing) -> bool {
+    op.is_served || matches!(op.error, Some(ErrorKind::Timeout | ErrorKind::ConnectTimeout))
 }
 
-fn percentile(ops: &[&Operation], bound: &Bound, quantile: f64, span: &PhaseSpan) -> Figure {
+fn percentile(ops: &[Timing], bound: &Bound, quantile: f64, span: &PhaseSpan) -> Figure {
     let samples = ops.len() as u64;
     if ops.len() < OPERATIONS_MIN {
         let phase = span.phase.name();

@@ -3,13 +3,13 @@
 use super::figure::{Figure, Judged};
 use super::{undecided, verdict_of};
 use crate::facts::interval::{samples_for_ratio, wilson};
-use crate::facts::{Facts, Part, due_within, is_served};
-use crate::model::{Bound, Budget, LevelFigure, Operation, Phase, ServiceLevel, Unit, Verdict, Workload};
+use crate::facts::{Facts, Part, Timing, timings_within};
+use crate::model::{Bound, Budget, LevelFigure, Phase, ServiceLevel, Unit, Verdict, Workload};
 
 const MONTH_MS: f64 = 30.0 * 86.4e6;
 
 /// Whether a request belongs to the share.
-type Counts = fn(&Operation) -> bool;
+type Counts = fn(&Timing) -> bool;
 
 /// The ratio over the whole run, from the end of the warm-up on. `workload` limits it to one kind of request. The
 /// breakdown also shows the fault phase alone, which does not count for the row.
@@ -38,14 +38,18 @@ pub fn of_level(facts: &Facts, bound: Bound, level: &ServiceLevel) -> Judged {
         return Figure::unknown(format!("there was no {} phase", phase.name())).into();
     };
     let within = |part: &&Part| {
-        let ops = due_within(&part.ops, span.start_ms, span.end_ms);
+        let ops = timings_within(&part.timings, span.start_ms, span.end_ms);
         (part.name.clone(), share(ops, &bound, counts, (span.end_ms - span.start_ms) / 1e3))
     };
     Judged::worst(&bound, parts.iter().map(within).collect(), &none)
 }
 
-fn is_error(op: &Operation) -> bool {
-    !is_served(op)
+fn is_served(op: &Timing) -> bool {
+    op.is_served
+}
+
+fn is_error(op: &Timing) -> bool {
+    !op.is_served
 }
 
 fn not_a_percentage(bound: &Bound) -> Judged {
@@ -61,14 +65,14 @@ fn over_the_run(facts: &Facts, bound: &Bound, parts: Vec<&Part>, counts: Counts,
         .iter()
         .map(|part| {
             let seconds = (facts.load_end_ms - from_ms) / 1e3;
-            let figure = share(due_within(&part.ops, from_ms, f64::INFINITY), bound, counts, seconds);
+            let figure = share(timings_within(&part.timings, from_ms, f64::INFINITY), bound, counts, seconds);
             (part.name.clone(), figure)
         })
         .collect();
     let mut judged = Judged::worst(bound, figures, none);
     if let Some(fault) = facts.phase(Phase::Fault) {
         for part in parts {
-            let ops = due_within(&part.ops, fault.start_ms, fault.end_ms);
+            let ops = timings_within(&part.timings, fault.start_ms, fault.end_ms);
             if !ops.is_empty() {
                 let figure = share(ops, bound, counts, (fault.end_ms - fault.start_ms) / 1e3);
                 judged.breakdown.push(figure.breakdown(&format!("{}, fault phase", part.name)));
@@ -78,7 +82,7 @@ fn over_the_run(facts: &Facts, bound: &Bound, parts: Vec<&Part>, counts: Counts,
     judged
 }
 
-fn share(ops: &[&Operation], bound: &Bound, counts: Counts, seconds: f64) -> Figure {
+fn share(ops: &[Timing], bound: &Bound, counts: Counts, seconds: f64) -> Figure {
     let samples = ops.len() as u64;
     if samples == 0 {
         return Figure::unknown("no request was sent");
@@ -138,8 +142,8 @@ fn burned_ms(facts: &Facts, part: &Part) -> f64 {
     let windows = starts_ms.windows(2).map(|pair| (pair[0], pair[1]));
     windows
         .map(|(start_ms, end_ms)| {
-            let ops = due_within(&part.ops, start_ms, end_ms);
-            let failed = ops.iter().filter(|op| !is_served(op)).count();
+            let ops = timings_within(&part.timings, start_ms, end_ms);
+            let failed = ops.iter().filter(|op| !op.is_served).count();
             failed as f64 / ops.len().max(1) as f64 * (end_ms - start_ms).max(0.0)
         })
         .sum()

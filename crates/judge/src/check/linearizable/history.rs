@@ -2,12 +2,12 @@
 
 use super::register::{Access, AccessKind};
 use super::step::{Kind, OPEN, Step};
-use crate::facts::Leadership;
-use crate::model::{ErrorKind, Operation, Outcome, Workload};
+use crate::facts::KeyOp;
+use crate::model::{ErrorKind, Outcome, Workload};
 
 /// Makes the steps, and counts them and what was left out.
-pub struct History<'l> {
-    leadership: &'l Leadership,
+#[derive(Default)]
+pub struct History {
     /// The number of answers that came from the leader: reads, and refused check-and-sets.
     pub observations: u64,
     /// The number of reads from nodes that did not certainly lead all the time.
@@ -16,39 +16,35 @@ pub struct History<'l> {
     pub writes: u64,
 }
 
-impl<'l> History<'l> {
-    pub fn new(leadership: &'l Leadership) -> Self {
-        Self { leadership, observations: 0, reads_left_out: 0, writes: 0 }
-    }
-
-    /// The step of an operation, or `None` if it says nothing. `at` is its place in the history.
-    pub fn step(&mut self, at: u32, op: &Operation) -> Option<Step> {
+impl History {
+    /// The step of an operation, or `None` if it says nothing.
+    pub fn step(&mut self, op: &KeyOp) -> Option<Step> {
         let kind = self.kind(op)?;
         // A standby decides from its own, perhaps old, data that there is nothing to delete.
         let removes = matches!(kind, Kind::Delete | Kind::Undelete { .. } | Kind::Destroy { .. });
         let is_open = op.outcome == Outcome::Unknown
             || matches!(kind, Kind::Write { version: None, .. })
-            || removes && !self.leadership.answered(op);
+            || removes && !op.is_by_leader();
         let done_us = if is_open { OPEN } else { op.done_us };
-        Some(Step { kind, sent_us: op.sent_us, done_us, at })
+        Some(Step { kind, sent_us: op.sent_us, done_us, at: op.at })
     }
 
     /// The same for KV version 1.
-    pub fn access(&mut self, at: u32, op: &Operation) -> Option<Access> {
+    pub fn access(&mut self, op: &KeyOp) -> Option<Access> {
         let kind = self.access_kind(op)?;
         let done_us = if op.outcome == Outcome::Unknown { OPEN } else { op.done_us };
-        Some(Access { kind, sent_us: op.sent_us, done_us, at })
+        Some(Access { kind, sent_us: op.sent_us, done_us, at: op.at })
     }
 
-    fn access_kind(&mut self, op: &Operation) -> Option<AccessKind> {
+    fn access_kind(&mut self, op: &KeyOp) -> Option<AccessKind> {
         match (op.op, op.outcome) {
-            (Workload::Kv1Write, Outcome::Failed) => Some(AccessKind::Refused(value(op)?)),
+            (Workload::Kv1Write, Outcome::Failed) => Some(AccessKind::Refused(op.value()?)),
             (Workload::Kv1Write, outcome) => {
                 self.writes += u64::from(outcome == Outcome::Ok);
-                Some(AccessKind::Write(value(op)?))
+                Some(AccessKind::Write(op.value()?))
             }
             (Workload::Kv1Read, Outcome::Ok | Outcome::Failed) => {
-                let found = match value(op) {
+                let found = match op.value() {
                     Some(value) if op.is_ok() => AccessKind::Read(value),
                     _ if op.error == Some(ErrorKind::NotFound) => AccessKind::ReadNone,
                     _ => return None,
@@ -60,19 +56,19 @@ impl<'l> History<'l> {
     }
 
     /// Whether the answer to a read counts, because the leader gave it.
-    fn counts(&mut self, op: &Operation) -> bool {
-        let counts = self.leadership.answered(op);
+    fn counts(&mut self, op: &KeyOp) -> bool {
+        let counts = op.is_by_leader();
         let tally = if counts { &mut self.observations } else { &mut self.reads_left_out };
         *tally += 1;
         counts
     }
 
-    fn kind(&mut self, op: &Operation) -> Option<Kind> {
-        let digest = value(op);
+    fn kind(&mut self, op: &KeyOp) -> Option<Kind> {
+        let digest = op.value();
         match (op.op, op.outcome) {
             (Workload::Kv2Read, Outcome::Unknown) => None,
             (Workload::Kv2Read, outcome) => {
-                let found = match (outcome, op.version, digest) {
+                let found = match (outcome, op.version(), digest) {
                     (Outcome::Ok, Some(version), Some(value)) => Kind::Read { version, value },
                     (Outcome::Ok, Some(version), None) => Kind::ReadDeleted { version },
                     _ if op.error == Some(ErrorKind::NotFound) => Kind::ReadNone,
@@ -82,16 +78,16 @@ impl<'l> History<'l> {
             }
             (Workload::Kv2Write | Workload::Kv2Cas, Outcome::Failed) => {
                 // A standby refuses a check-and-set by its own, perhaps old, data.
-                let is_conflict = op.error == Some(ErrorKind::CasConflict) && self.leadership.answered(op);
+                let is_conflict = op.error == Some(ErrorKind::CasConflict) && op.is_by_leader();
                 self.observations += u64::from(is_conflict);
-                let conflict = op.expected.filter(|_| is_conflict);
+                let conflict = op.expected().filter(|_| is_conflict);
                 Some(Kind::Refused { value: digest?, conflict })
             }
             (Workload::Kv2Write | Workload::Kv2Cas, outcome) => {
                 let acknowledged = outcome == Outcome::Ok;
                 self.writes += u64::from(acknowledged);
-                let version = op.version.filter(|_| acknowledged);
-                Some(Kind::Write { value: digest?, version, expected: op.expected })
+                let version = op.version().filter(|_| acknowledged);
+                Some(Kind::Write { value: digest?, version, expected: op.expected() })
             }
             (Workload::Kv2Delete | Workload::Kv2Undelete | Workload::Kv2Destroy, Outcome::Failed)
             | (
@@ -114,13 +110,8 @@ impl<'l> History<'l> {
                 _,
             ) => None,
             (Workload::Kv2Delete, _) => Some(Kind::Delete),
-            (Workload::Kv2Undelete, _) => Some(Kind::Undelete { version: op.version? }),
-            (Workload::Kv2Destroy, _) => Some(Kind::Destroy { version: op.version? }),
+            (Workload::Kv2Undelete, _) => Some(Kind::Undelete { version: op.version()? }),
+            (Workload::Kv2Destroy, _) => Some(Kind::Destroy { version: op.version()? }),
         }
     }
-}
-
-/// The value that was sent or found, as a number.
-fn value(op: &Operation) -> Option<u64> {
-    u64::from_str_radix(op.digest.as_deref()?, 16).ok()
 }

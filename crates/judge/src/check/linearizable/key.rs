@@ -2,7 +2,7 @@
 //! load never uses a value twice, so a read identifies the write that it saw.
 
 use super::step::{Kind, Step};
-use std::collections::HashMap;
+use foldhash::{HashMap, HashMapExt};
 
 /// The steps of one key, with the step that created each version.
 pub struct Key<'s> {

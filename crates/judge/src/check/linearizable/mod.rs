@@ -37,7 +37,7 @@ mod tests;
 mod words;
 
 use super::{Checked, line, sentences, violation, why_incomplete};
-use crate::facts::Facts;
+use crate::facts::{Facts, Secret};
 use crate::model::{Operation, Verdict, Violation};
 use decide::{Broken, Decision, decide};
 use history::History;
@@ -53,18 +53,18 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let mut history = History::new(facts.leadership());
+    let mut history = History::default();
     let incomplete = why_incomplete(facts);
     let mut violations = Vec::new();
     let (mut gave_up, mut unclear) = (0, 0);
     let (mut steps, mut accesses): (Vec<Step>, Vec<Access>) = Default::default();
-    for (key, operations) in facts.secrets() {
+    for Secret { key, ops } in facts.secrets() {
         steps.clear();
         accesses.clear();
-        for (at, op) in operations {
+        for op in ops {
             match op.op.kv_version() {
-                Some(1) => accesses.extend(history.access(at, op)),
-                _ => steps.extend(history.step(at, op)),
+                Some(1) => accesses.extend(history.access(op)),
+                _ => steps.extend(history.step(op)),
             }
         }
         match decide(&steps) {

@@ -1,0 +1,150 @@
+//! The history by secret. The operations of one secret lie far apart in the history, and a checker would wait for memory at
+//! each of them. So what checkers need is copied side by side, and they return to the history only for evidence.
+
+use super::{Facts, KeyOp};
+use crate::model::Operation;
+use foldhash::HashMap;
+use std::collections::BTreeMap;
+use std::mem::replace;
+use std::ops::Range;
+
+#[derive(Clone, Copy)]
+pub struct Secret<'f> {
+    pub key: u32,
+    /// In the order of the history.
+    pub ops: &'f [KeyOp],
+}
+
+impl<'f> Secret<'f> {
+    pub fn acknowledged_writes(self) -> impl Iterator<Item = &'f KeyOp> {
+        self.ops.iter().filter(|op| op.is_ok() && op.op.stores_a_version())
+    }
+}
+
+/// A version that was acknowledged more than once.
+pub struct Duplicate<'a> {
+    pub key: u32,
+    pub version: u64,
+    /// By the time at which they were sent.
+    pub writes: Vec<&'a Operation>,
+}
+
+/// Operations are first dealt to so many piles, and then each pile is sorted. Dealing them to thousands of secrets at once
+/// would wait for memory at every step.
+const PILES: usize = 127;
+
+/// The operations of secrets and their keys, while the history is read.
+pub(super) struct Piles(Vec<(Vec<u32>, Vec<KeyOp>)>);
+
+pub(super) struct Secrets<'a> {
+    piles: Vec<Vec<KeyOp>>,
+    /// Where the operations of each key are in its pile.
+    places: BTreeMap<u32, Range<usize>>,
+    duplicates: Vec<Duplicate<'a>>,
+}
+
+impl Piles {
+    /// Each has room for twice its share. A pile that grows is copied, and room that is not used costs nothing.
+    pub fn for_operations(count: usize) -> Self {
+        let room = count / PILES * 2;
+        Self((0..PILES).map(|_| (Vec::with_capacity(room), Vec::with_capacity(room))).collect())
+    }
+
+    pub fn add(&mut self, key: u32, op: KeyOp) {
+        let (keys, ops) = &mut self.0[key as usize % PILES];
+        keys.push(key);
+        ops.push(op);
+    }
+
+    pub fn sort(self, history: &[Operation]) -> Secrets<'_> {
+        let mut secrets = Secrets { piles: Vec::new(), places: BTreeMap::new(), duplicates: Vec::new() };
+        let mut unsorted = Vec::new();
+        for (keys, mut pile) in self.0 {
+            // Each place first counts its operations. Then it is emptied and moved behind the one before.
+            let mut places: HashMap<u32, Range<usize>> = HashMap::default();
+            keys.iter().for_each(|key| places.entry(*key).or_default().end += 1);
+            places.values_mut().fold(0, |start, place| start + replace(place, start..start).len());
+            unsorted.clone_from(&pile);
+            for (key, op) in keys.iter().zip(&unsorted) {
+                let place = places.entry(*key).or_default();
+                pile[place.end] = *op;
+                place.end += 1;
+            }
+            for (key, place) in places {
+                secrets.duplicates.extend(duplicates(Secret { key, ops: &pile[place.clone()] }, history));
+                secrets.places.insert(key, place);
+            }
+            secrets.piles.push(pile);
+        }
+        secrets.duplicates.sort_by_key(|duplicate| duplicate.key);
+        secrets
+    }
+}
+
+fn duplicates<'a>(secret: Secret, history: &'a [Operation]) -> Vec<Duplicate<'a>> {
+    let mut stored: Vec<_> =
+        secret.acknowledged_writes().filter_map(|op| Some((op.version()?, op.at))).collect();
+    stored.sort_unstable();
+    let duplicates = stored.chunk_by(|a, b| a.0 == b.0).filter(|same| same.len() > 1).map(|same| {
+        let mut writes: Vec<_> = same.iter().map(|(_, at)| &history[*at as usize]).collect();
+        writes.sort_by_key(|op| (op.sent_us, op.id));
+        Duplicate { key: secret.key, version: same[0].0, writes }
+    });
+    duplicates.collect()
+}
+
+impl<'a> Facts<'a> {
+    /// All that have operations, sorted by key.
+    pub fn secrets(&self) -> impl Iterator<Item = Secret<'_>> {
+        self.secrets.places.keys().map(|key| self.secret(*key))
+    }
+
+    pub fn secret(&self, key: u32) -> Secret<'_> {
+        let place = self.secrets.places.get(&key).cloned().unwrap_or_default();
+        Secret { key, ops: &self.secrets.piles[key as usize % PILES][place] }
+    }
+
+    /// The operation as the history has it.
+    pub fn whole(&self, op: &KeyOp) -> &'a Operation {
+        &self.run.history[op.at as usize]
+    }
+
+    /// Sorted by key and version.
+    pub fn duplicates(&self) -> &[Duplicate<'a>] {
+        &self.secrets.duplicates
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::*;
+
+    #[test]
+    fn every_secret_has_what_its_own_operations_say() {
+        let mut run = kill_run().build();
+        for op in &mut run.history {
+            let number = op.id.wrapping_mul(0x9e37_79b9_7f4a_7c15);
+            op.key = (op.id % 7 > 0).then_some((number % 300) as u32);
+            op.digest = (op.id % 2 == 0).then(|| format!("{number:016x}"));
+            op.version = (op.id % 3 == 0).then_some(number / 3);
+            op.expected = (op.id % 5 == 0).then_some(number / 5);
+        }
+        let facts = Facts::of(&run);
+        for Secret { key, ops } in facts.secrets() {
+            assert!(ops.is_sorted_by_key(|op| op.at));
+            for op in ops {
+                let whole = facts.whole(op);
+                assert_eq!(
+                    (Some(key), op.version(), op.expected()),
+                    (whole.key, whole.version, whole.expected)
+                );
+                assert_eq!(op.value().map(|value| format!("{value:016x}")), whole.digest);
+                assert_eq!(op.is_by_leader(), facts.leadership().answered(whole));
+            }
+        }
+        let found: usize = facts.secrets().map(|secret| secret.ops.len()).sum();
+        assert!(found > 100);
+        assert_eq!(found, run.history.iter().filter(|op| op.key.is_some()).count());
+    }
+}
