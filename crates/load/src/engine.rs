@@ -4,6 +4,7 @@ mod remote;
 mod ticker;
 
 pub use remote::{RemoteRunner, serve_run};
+pub use ticker::longest_ramp;
 
 use super::certificates::Certificates;
 use super::ciphertexts::Ciphertexts;
@@ -289,9 +290,13 @@ impl LoadEngine {
 
     async fn perform(self: Arc<Self>, lane: Arc<Lane>, due_at: Instant, draw: u64) {
         let sent = Instant::now();
+        let _turn = match &lane.meter {
+            Some(meter) => meter.turn().await,
+            None => None,
+        };
         let picked = lane.router.pick();
         // The deadline counts from the intended start, like the latency.
-        let deadline = DEADLINE.saturating_sub(sent.saturating_duration_since(due_at));
+        let deadline = DEADLINE.saturating_sub(due_at.elapsed());
         let wires = match lane.connections {
             Connections::Kept => &self.kept,
             Connections::Fresh => &self.fresh,
@@ -423,8 +428,11 @@ impl Drop for RunningLoad {
 fn threads_for(loads: &[Load]) -> Vec<OwnThread> {
     let rate: f64 = loads.iter().map(|load| load.rate.highest()).sum();
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let threads = ((rate / PER_THREAD).ceil() as usize).clamp(1, cores);
-    (0..threads).map(|_| OwnThread::start("load").expect("a thread can be started")).collect()
+    (0..threads_at(rate, cores)).map(|_| OwnThread::start("load").expect("a thread can be started")).collect()
+}
+
+fn threads_at(rate: f64, at_most: usize) -> usize {
+    ((rate / PER_THREAD).ceil() as usize).clamp(1, at_most)
 }
 
 /// The client of the service that a load goes through.

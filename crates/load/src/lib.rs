@@ -101,7 +101,7 @@ use vaultquake_model::{model, record};
 pub use certificates::{Certificate, Certificates};
 pub use ciphertexts::{Ciphertext, Ciphertexts};
 pub use database::DatabasePlan;
-pub use engine::{LoadEngine, LoadPlan, RemoteRunner, RunningLoad, serve_run};
+pub use engine::{LoadEngine, LoadPlan, RemoteRunner, RunningLoad, longest_ramp, serve_run};
 pub use failover_probe::FailoverProbe;
 pub use isolation_probe::verb_of_probe;
 pub use keyspace::{Keyspace, KeyspacePlan, key_of_path, key_of_value_path};

@@ -64,6 +64,11 @@ impl Schedule {
         self.stages.truncate(self.stage + rates.len());
     }
 
+    /// Makes the stages so many times as long, from the current one on.
+    pub fn stretch(&mut self, times: u32) {
+        self.stages[self.stage..].iter_mut().for_each(|(_, lasts)| *lasts *= times);
+    }
+
     /// Begins the current stage anew, after a time without requests.
     pub fn rest(&mut self, lasts: Duration) {
         self.stage_began += lasts;
@@ -171,7 +176,11 @@ mod tests {
         let mut schedule = Schedule::new(&plan, Arrivals::Constant, Duration::ZERO, 1);
         schedule.find(|due| due.stage == 2).unwrap();
         schedule.go_on_with(&[Rate(2.0)]);
+        schedule.stretch(2);
         schedule.rest(Duration::from_secs(10));
-        assert_eq!(schedule.map(|due| due.at.as_millis()).collect::<Vec<_>>(), [11_000, 11_500]);
+        assert_eq!(
+            schedule.map(|due| due.at.as_millis()).collect::<Vec<_>>(),
+            [11_000, 11_500, 12_000, 12_500]
+        );
     }
 }

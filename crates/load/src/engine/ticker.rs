@@ -1,7 +1,7 @@
 //! Decides when requests are due, and when the stages of a ramp begin.
 
 use super::remote::Shares;
-use super::{Lane, LoadEngine};
+use super::{Lane, LoadEngine, threads_at};
 use crate::model::{Event, Rate};
 use crate::ramp::Next;
 use crate::schedule::{Due, Schedule};
@@ -15,6 +15,13 @@ use tokio::sync::{oneshot, watch};
 /// The pause after a rate that was too high. Otherwise its backlog would spoil the next stage, and the knee would seem
 /// lower than it is. It is longer than the deadline of a request.
 const REST: Duration = Duration::from_secs(15);
+/// The stages of the closer look decide the knee, so they last this many times as long. A single stall then counts less.
+const STRETCH: u32 = 2;
+
+/// The longest time that a ramp can take, if its stages are planned to take `planned`.
+pub fn longest_ramp(planned: Duration) -> Duration {
+    planned * STRETCH + REST
+}
 
 pub(super) struct Ticker {
     pub engine: Arc<LoadEngine>,
@@ -28,7 +35,7 @@ pub(super) struct Ticker {
 impl Ticker {
     pub async fn run(mut self, mut lanes: Vec<(Arc<Lane>, Schedule)>) {
         let timer = Timer::new().expect("a timer can be created");
-        let mut senders = self.senders.iter().cycle();
+        let mut turn = 0;
         let began = Instant::now();
         let mut heads: Vec<Option<Due>> = lanes.iter_mut().map(|(_, schedule)| schedule.next()).collect();
         let mut stages = vec![0; lanes.len()];
@@ -36,6 +43,9 @@ impl Ticker {
         let mut ramping = lanes.iter().filter(|(lane, _)| lane.meter.is_some()).count();
         let ramps = ramping > 0;
         for ((lane, _), head) in lanes.iter().zip(&heads) {
+            if let Some((meter, due)) = lane.meter.as_ref().zip(*head) {
+                meter.begin(due.rate);
+            }
             self.shares.set_rate(lane, head.map(|due| due.rate));
         }
         while let Some((index, due)) = earliest(&heads) {
@@ -59,6 +69,7 @@ impl Ticker {
                         self.engine.journal.write(Event::RampEnded { load: lane.index, reason });
                         self.shares.set_rate(lane, None);
                         schedule.go_on_with(&rates);
+                        schedule.stretch(STRETCH);
                         schedule.rest(REST);
                         (heads[index], resting[index]) = (schedule.next(), true);
                         continue;
@@ -72,8 +83,10 @@ impl Ticker {
             }
             if heads[index].is_some() {
                 self.engine.in_flight.fetch_add(1, Ordering::Relaxed);
-                let sender = senders.next().expect("there is a thread");
-                sender.spawn(self.engine.clone().perform(lane.clone(), due_at, due.draw));
+                // A ramp needs its further threads only at its high rates.
+                let rate = heads.iter().flatten().map(|due| due.rate.0).sum();
+                turn = (turn + 1) % threads_at(rate, self.senders.len());
+                self.senders[turn].spawn(self.engine.clone().perform(lane.clone(), due_at, due.draw));
                 heads[index] = schedule.next();
             }
             if heads[index].is_none() && lane.meter.is_some() {

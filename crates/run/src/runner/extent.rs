@@ -1,6 +1,6 @@
 //! Calculates from the scenario how long a run takes and how much it sends.
 
-use crate::load::KeyspacePlan;
+use crate::load::{KeyspacePlan, longest_ramp};
 use crate::model::{Load, RatePlan, Scenario, Step, Target, Unit, Workload};
 use std::time::Duration;
 
@@ -22,8 +22,10 @@ pub(super) fn longest(scenario: &Scenario) -> Duration {
             + step.every.0 * u32::from(step.times)
             + step.heal_after.unwrap_or_default().0
     });
+    let steady = steady_for(scenario);
+    let steady = if scenario.load.iter().any(is_ramp) { longest_ramp(steady) } else { steady };
     scenario.warm_up.0
-        + steady_for(scenario)
+        + steady
         + timeline.max().unwrap_or_default().max(scenario.actions_over().0)
         + scenario.recovery.within.0
         + scenario.recovery.hold.0
@@ -57,9 +59,20 @@ pub(super) fn keyspace_plan(scenario: &Scenario) -> KeyspacePlan {
     KeyspacePlan::for_load(writes * lasts.as_secs_f64(), cas * lasts.as_secs_f64(), cas)
 }
 
-/// The promised p99 of reads, or 10 ms where the blueprint promises none.
+/// The promised p99 of what the ramps send; of several, the longest. Without a promise it is a second, so that only
+/// errors and a backlog end a ramp.
 pub(super) fn ramp_objective_us(scenario: &Scenario) -> u64 {
-    let promised = scenario.blueprint.objectives.iter().find(|objective| objective.id == "read.p99");
-    let ms = promised.filter(|objective| objective.target.unit == Unit::Ms).map_or(10.0, |o| o.target.value);
-    (ms * 1e3) as u64
+    let promised = |load: &Load| {
+        let of_load = scenario.blueprint.objectives.iter().find(|objective| match objective.id.as_str() {
+            "read.p99" => load.workload.reads_a_secret(),
+            "write.p99" => load.workload.stores_a_version(),
+            _ => false,
+        });
+        match of_load.map(|objective| (objective.target.value, objective.target.unit)) {
+            Some((ms, Unit::Ms)) => ms * 1e3,
+            Some((s, Unit::S)) => s * 1e6,
+            _ => 1e6,
+        }
+    };
+    scenario.load.iter().filter(|load| is_ramp(load)).map(promised).fold(0.0, f64::max) as u64
 }

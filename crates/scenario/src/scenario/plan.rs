@@ -95,7 +95,7 @@ fn phases(scenario: &Scenario) -> Vec<String> {
 
 fn steady_words(scenario: &Scenario) -> &'static str {
     if scenario.load.iter().any(|load| matches!(load.rate, RatePlan::Ramp { .. })) {
-        "maximum: the ramp ends early once a stage clearly fails"
+        "about: once a stage clearly fails, the ramp goes on in smaller steps"
     } else {
         "undisturbed; latency is judged here"
     }
