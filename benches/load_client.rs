@@ -16,7 +16,9 @@ use vaultquake::machine::cpu;
 use vaultquake::vault::{Endpoint, Wire, request};
 
 const CONNECTIONS: usize = 32;
-const LASTS: Duration = Duration::from_secs(4);
+const LASTS: Duration = Duration::from_secs(1);
+/// The clients take turns, because the speed of a machine changes by more than they differ.
+const ROUNDS: usize = 10;
 const PATH: &str = "secret/data/tenants/t1/exchanges/vq-1";
 
 fn main() {
@@ -26,9 +28,20 @@ fn main() {
     let mut server = Server::start();
     let address = server.address();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let mut rows = vec![("wire", Some(runtime.block_on(wire(&address))))];
-    rows.push(("reqwest", Some(runtime.block_on(plain_reqwest(&address)))));
-    rows.push(("wrk", wrk(&address)));
+    let mut rows = ["wire", "wrk", "reqwest"].map(|name| (name, None::<Row>));
+    for _ in 0..ROUNDS {
+        let round = [
+            Some(runtime.block_on(wire(&address))),
+            wrk(&address),
+            Some(runtime.block_on(plain_reqwest(&address))),
+        ];
+        for ((_, sum), row) in rows.iter_mut().zip(round) {
+            let Some(row) = row else { continue };
+            let sum = sum.get_or_insert_default();
+            sum.requests += row.requests;
+            sum.cpu_s += row.cpu_s;
+        }
+    }
     drop(server);
 
     let peer =
@@ -45,6 +58,7 @@ fn main() {
     }
 }
 
+#[derive(Default)]
 struct Row {
     requests: u64,
     cpu_s: f64,

@@ -53,6 +53,10 @@ impl Up {
             .expect("one node leads");
         // A login, as in a run: the server needs much less time for a token without an entity or a policy.
         let made = runtime.block_on(async {
+            // The server parses a policy with templates again for every request, and `default` has some. Without them,
+            // two cores can serve the rate.
+            let policy = r#"path "auth/token/+" { capabilities = ["read", "update"] }"#;
+            client.post("sys/policies/acl/default", json!({ "policy": policy })).await.unwrap();
             client.post(SECRET, json!({ "api_key": "key-1", "api_secret": "x".repeat(48) })).await.unwrap();
             let roles = client.get("auth/approle/role?list=true").await.unwrap().body;
             let role = format!("auth/approle/role/{}", roles["data"]["keys"][0].as_str().unwrap());
@@ -87,7 +91,7 @@ impl Up {
 
     /// The highest rate that a ramp sustained. Prints what the run says about it.
     pub fn knee(&self) -> Option<f64> {
-        let ramp = "{ from: 400/s, to: 25000/s, step: x1.5, every: 15s }";
+        let ramp = "{ from: 600/s, to: 25000/s, step: x1.5, every: 15s }";
         let (_, result) = self.run(ramp, "expect: [throughput.knee]")?;
         let row = result.objectives.iter().find(|row| row.id == "throughput.knee")?;
         println!("{}", row.note);

@@ -3,7 +3,7 @@
 //!
 //! * `cargo bench --bench run_cost -- 1000` prints the CPU time at this rate, the latency as each of them saw it, and the
 //!   server's own figure. It also prints the CPU time of a run that sends almost nothing.
-//! * `cargo bench --bench run_cost -- knee` runs a ramp twice, and lets a peer try the rates around its knee.
+//! * `cargo bench --bench run_cost -- knee` runs a ramp twice, and lets a peer find the knee too.
 
 mod cluster;
 #[path = "../peers/ended.rs"]
@@ -14,7 +14,9 @@ use cluster::Up;
 use peers::PEERS;
 
 /// `wrk2` calibrates itself for the first ten.
-const LASTS_S: u32 = 20;
+const LASTS_S: u32 = 30;
+/// As in `light.yaml`.
+const PROMISED_P99_MS: f64 = 50.0;
 
 fn main() {
     let folder = tempfile::tempdir().unwrap();
@@ -28,15 +30,27 @@ fn main() {
 }
 
 fn knee(cluster: &Up) {
+    let leader = cluster.leader();
     let knees: Vec<f64> = (0..2).filter_map(|_| cluster.knee()).collect();
     let [first, second] = knees[..] else { return };
     println!("the knees differ by {:.0} %", (first.max(second) / first.min(second) - 1.0) * 100.0);
-    let leader = cluster.leader();
-    for share in [0.85, 1.0, 1.15] {
-        let rate = (first.midpoint(second) * share) as u32;
-        if let Some((name, row)) = PEERS.iter().find_map(|(name, peer)| Some((name, peer(&leader, rate)?))) {
-            println!("{name} at {rate} /s: p99 {:.1} ms", row.p99_ms);
+    let ours = first.midpoint(second);
+    // By the rules of a ramp: in steps of 10 %, until two in a row are missed.
+    let (mut held, mut missed) = (None, 0);
+    for rate in (-2..8).map(|step| ours * 1.1_f64.powi(step)) {
+        let sent = PEERS.iter().find_map(|(name, peer)| Some((name, peer(&leader, rate as u32)?)));
+        let Some((name, row)) = sent else { return println!("skipped: no peer is installed, or could send") };
+        println!("{name} at {rate:.0} /s: p99 {:.1} ms", row.p99_ms);
+        (held, missed) = if row.p99_ms < PROMISED_P99_MS { (Some(rate), 0) } else { (held, missed + 1) };
+        if missed == 2 {
+            break;
         }
+    }
+    match held {
+        Some(held) => {
+            println!("the peer sustained {held:.0} /s; the knees are {:.2} times that", ours / held)
+        }
+        None => println!("the peer sustained none of these rates"),
     }
 }
 
