@@ -4,7 +4,7 @@ use super::company::{OTHERS_CORES_MAX, others_cores, shared_cores, stolen_share}
 use super::interval::quantile_ranks;
 use super::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, Latencies, LoadOps, PhaseSpan};
 use super::{Timing, due_within, timings_within};
-use crate::model::{Bound, Event, Operation, Outcome, Phase, Unit, Workload};
+use crate::model::{Bound, Event, Operation, Outcome, Phase};
 use crate::record::SavedRun;
 use std::collections::BTreeSet;
 
@@ -122,7 +122,7 @@ fn stage(
     let nodes = due_within(&load.ops, start_ms, end_ms).iter().filter_map(|op| op.node.as_ref());
     let nodes = nodes.collect::<BTreeSet<_>>().len();
 
-    let bound = latency_bound_us(run, load.load.workload);
+    let bound = run.info.scenario.blueprint.promised_p99_us(load.load.workload);
     let fast = bound.is_none_or(|bound| bound.holds(p99_us as f64));
     let complete = achieved >= MIN_ACHIEVED_SHARE * rate;
     let holds = fast && complete && error_percent <= STAGE_ERROR_PERCENT_MAX;
@@ -165,21 +165,4 @@ fn stage(
 fn may_hold(latencies: &Latencies, bound: Bound) -> bool {
     let [low, _] = quantile_ranks(0.99, latencies.count());
     low.is_none_or(|rank| bound.holds(latencies.at_rank_us(rank) as f64))
-}
-
-/// The 99th percentile that the blueprint promises for this kind of operation, in µs.
-fn latency_bound_us(run: &SavedRun, workload: Workload) -> Option<Bound> {
-    let id = match workload {
-        Workload::Kv1Read | Workload::Kv2Read => "read.p99",
-        Workload::Kv1Write | Workload::Kv2Write | Workload::Kv2Cas => "write.p99",
-        // There is no promise for other operations.
-        _ => return None,
-    };
-    let objective = run.info.scenario.blueprint.objectives.iter().find(|objective| objective.id == id)?;
-    let us_per_unit = match objective.target.unit {
-        Unit::Ms => 1e3,
-        Unit::S => 1e6,
-        _ => return None,
-    };
-    Some(Bound { value: objective.target.value * us_per_unit, ..objective.target })
 }

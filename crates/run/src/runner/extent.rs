@@ -1,7 +1,7 @@
 //! Calculates from the scenario how long a run takes and how much it sends.
 
 use crate::load::{KeyspacePlan, longest_ramp};
-use crate::model::{Load, RatePlan, Scenario, Step, Target, Unit, Workload};
+use crate::model::{Load, RatePlan, Scenario, Step, Target, Workload};
 use std::time::Duration;
 
 pub(super) fn is_ramp(load: &Load) -> bool {
@@ -62,17 +62,7 @@ pub(super) fn keyspace_plan(scenario: &Scenario) -> KeyspacePlan {
 /// The promised p99 of what the ramps send; of several, the longest. Without a promise it is a second, so that only
 /// errors and a backlog end a ramp.
 pub(super) fn ramp_objective_us(scenario: &Scenario) -> u64 {
-    let promised = |load: &Load| {
-        let of_load = scenario.blueprint.objectives.iter().find(|objective| match objective.id.as_str() {
-            "read.p99" => load.workload.reads_a_secret(),
-            "write.p99" => load.workload.stores_a_version(),
-            _ => false,
-        });
-        match of_load.map(|objective| (objective.target.value, objective.target.unit)) {
-            Some((ms, Unit::Ms)) => ms * 1e3,
-            Some((s, Unit::S)) => s * 1e6,
-            _ => 1e6,
-        }
-    };
+    let promised =
+        |load: &Load| scenario.blueprint.promised_p99_us(load.workload).map_or(1e6, |bound| bound.value);
     scenario.load.iter().filter(|load| is_ramp(load)).map(promised).fold(0.0, f64::max) as u64
 }
