@@ -28,7 +28,16 @@ pub struct Part<'a> {
 
 /// The operations whose planned send time is in `[start_ms, end_ms)`. `ops` must be sorted by it.
 pub fn due_within<'s, 'a>(ops: &'s [&'a Operation], start_ms: f64, end_ms: f64) -> &'s [&'a Operation] {
-    let before = |t_ms: f64| ops.partition_point(|op| op.due_ms() < t_ms);
+    within(ops, |op| op.due_us, start_ms, end_ms)
+}
+
+/// The same for their timings.
+pub fn timings_within(timings: &[Timing], start_ms: f64, end_ms: f64) -> &[Timing] {
+    within(timings, |timing| timing.due_us, start_ms, end_ms)
+}
+
+fn within<T>(ops: &[T], due_us: impl Fn(&T) -> u64, start_ms: f64, end_ms: f64) -> &[T] {
+    let before = |t_ms: f64| ops.partition_point(|op| (due_us(op) as f64 / 1e3) < t_ms);
     let start = before(start_ms);
     &ops[start..before(end_ms).max(start)]
 }

@@ -51,7 +51,7 @@ pub use forwarding::Followed;
 pub use key_op::KeyOp;
 pub use latency::Latencies;
 pub use leadership::Leadership;
-pub use loads::{LoadOps, Part, due_within};
+pub use loads::{LoadOps, Part, due_within, timings_within};
 pub use network::NetworkFact;
 pub use outages::{LISTED_OUTAGE_MS, longest_outage_ms};
 pub use phases::PhaseSpan;
@@ -62,7 +62,7 @@ pub use roles::{RoleSegment, RoleTrack};
 pub use secrets::{Duplicate, Secret};
 pub use sessions::{Sessions, StaleRead};
 pub use stale_reads::stale_reads;
-pub use timing::{Timing, is_served, timings_within};
+pub use timing::{Timing, is_served};
 
 use crate::model::{Entry, Event, Failover, FaultKind, Operation, Outage, Phase};
 use crate::record::SavedRun;
@@ -131,7 +131,6 @@ impl<'a> Facts<'a> {
             end_ms,
             load_end_ms: contents.load_end_us as f64 / 1e3,
             contents,
-
             secrets,
             leadership,
             sessions: OnceCell::new(),

@@ -44,10 +44,3 @@ impl Timing {
 pub fn is_served(op: &Operation) -> bool {
     op.is_ok() || matches!(op.error, Some(ErrorKind::CasConflict | ErrorKind::Denied))
 }
-
-/// Those whose planned send time is in `[start_ms, end_ms)`. `timings` must be sorted by it.
-pub fn timings_within(timings: &[Timing], start_ms: f64, end_ms: f64) -> &[Timing] {
-    let before = |t_ms: f64| timings.partition_point(|timing| (timing.due_us as f64 / 1e3) < t_ms);
-    let start = before(start_ms);
-    &timings[start..before(end_ms).max(start)]
-}
