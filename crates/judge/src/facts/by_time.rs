@@ -25,7 +25,10 @@ pub fn sort_by_time<T: Copy>(ops: &mut [&Operation], timed: &mut [T], time: impl
         if moved > ops.len() * MOVED_MAX {
             let mut pairs: Vec<_> = timed.iter().copied().zip(ops.iter().copied()).collect();
             pairs.sort_by(order);
-            return pairs.into_iter().enumerate().for_each(|(at, pair)| (timed[at], ops[at]) = pair);
+            for (at, pair) in pairs.into_iter().enumerate() {
+                (timed[at], ops[at]) = pair;
+            }
+            return;
         }
     }
 }

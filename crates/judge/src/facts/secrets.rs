@@ -5,7 +5,6 @@ use super::{Facts, KeyOp};
 use crate::model::Operation;
 use foldhash::HashMap;
 use std::collections::BTreeMap;
-use std::mem::replace;
 use std::ops::Range;
 
 #[derive(Clone, Copy)]
@@ -63,7 +62,12 @@ impl Piles {
             // Each place first counts its operations. Then it is emptied and moved behind the one before.
             let mut places: HashMap<u32, Range<usize>> = HashMap::default();
             keys.iter().for_each(|key| places.entry(*key).or_default().end += 1);
-            places.values_mut().fold(0, |start, place| start + replace(place, start..start).len());
+            let mut start = 0;
+            for place in places.values_mut() {
+                let count = place.len();
+                *place = start..start;
+                start += count;
+            }
             unsorted.clone_from(&pile);
             for (key, op) in keys.iter().zip(&unsorted) {
                 let place = places.entry(*key).or_default();
