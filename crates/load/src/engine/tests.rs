@@ -170,10 +170,10 @@ async fn remote(
     engine: &Arc<LoadEngine>,
     plan: &LoadPlan,
     id: &str,
-    server: &Scripted,
+    server: &Endpoint,
 ) -> (Result<RemoteRunner, String>, tokio::task::JoinHandle<Result<(), String>>) {
     let ((orders, heard), (said, news)) = (tokio::io::duplex(1 << 16), tokio::io::duplex(1 << 16));
-    let nodes = [crate::cluster::Node { id: NodeId::new(id), endpoint: server.endpoint.clone() }];
+    let nodes = [crate::cluster::Node { id: NodeId::new(id), endpoint: server.clone() }];
     let serving = tokio::spawn(async move { serve_run(&nodes, &[], Box::pin(heard), Box::pin(said)).await });
     (RemoteRunner::join(2, engine.clone(), plan, Box::pin(news), Box::pin(orders)).await, serving)
 }
@@ -197,7 +197,7 @@ async fn every_read_of_a_remote_runner_is_recorded_on_the_clock_of_the_run() {
     let plan = shared_plan(vec![read.clone(), Load { workload: Workload::Kv2Write, ..read }]);
     // The two clocks begin at different moments.
     tokio::time::sleep(Duration::from_millis(500)).await;
-    let (runner, serving) = remote(&engine, &plan, "n1", &far).await;
+    let (runner, serving) = remote(&engine, &plan, "n1", &far.endpoint).await;
     let mut running = engine.start_with(&plan, vec![runner.unwrap()]);
     tokio::time::sleep(Duration::from_secs(1)).await;
     running.stop();
@@ -219,11 +219,30 @@ async fn a_lost_or_unfit_remote_runner_is_a_failure_of_the_harness() {
     let server = Scripted::start(|_, _| Some((503, json!({})))).await;
     let (engine, _history, folder) = engine(&server, KeyspacePlan { shared: 1, cas: 0 });
     let plan = shared_plan(vec![reads(Rate(10.0), Connections::Kept)]);
-    let (refused, serving) = remote(&engine, &plan, "other", &server).await;
+    let (refused, serving) = remote(&engine, &plan, "other", &server.endpoint).await;
     assert!(refused.is_err() && serving.await.unwrap().unwrap_err().contains("the node `n1`"));
-    let (runner, serving) = remote(&engine, &plan, "n1", &server).await;
+    let (runner, serving) = remote(&engine, &plan, "n1", &server.endpoint).await;
     let _running = engine.start_with(&plan, vec![runner.unwrap()]);
     serving.abort();
     drained(&engine).await;
     assert!(journal(&folder).contains("runner 2 was lost"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_remote_runner_has_as_many_requests_in_flight_as_the_promise_allows() {
+    let near = Scripted::start(|_, _| Some((503, json!({})))).await;
+    let silent = tokio::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
+    let far = Endpoint::new(&format!("http://{}", silent.local_addr().unwrap()), None).unwrap();
+    let (engine, _history, _folder) = engine(&near, KeyspacePlan { shared: 1, cas: 0 });
+    let rate = RatePlan::Ramp { stages: vec![Rate(400.0)], every: "60s".parse().unwrap() };
+    let ramp = Load { rate, ..reads(Rate(400.0), Connections::Kept) };
+    let plan = LoadPlan { ramp_objective_us: 1_000_000, ..shared_plan(vec![ramp]) };
+    let (runner, _serving) = remote(&engine, &plan, "n1", &far).await;
+    let _running = engine.start_with(&plan, vec![runner.unwrap()]);
+    let mut open = Vec::new();
+    while open.len() < 50 {
+        // Later the first requests give up, and others take their place.
+        let accepted = tokio::time::timeout(DEADLINE / 2, silent.accept()).await;
+        open.push(accepted.expect("another request is sent").unwrap());
+    }
 }

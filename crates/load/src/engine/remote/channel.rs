@@ -22,6 +22,7 @@ pub struct Briefing {
     pub nodes: Vec<NodeId>,
     pub loads: Vec<Load>,
     pub seed: u64,
+    pub ramp_objective_us: u64,
     pub mount: KvMount,
     pub keys: u32,
     /// The id and the token of each.

@@ -41,6 +41,7 @@ impl RemoteRunner {
             nodes: engine.view.ids().to_vec(),
             loads: plan.loads.clone(),
             seed: plan.seed,
+            ramp_objective_us: plan.ramp_objective_us,
             mount: plan.mounts.kv.clone(),
             keys: engine.keys.shared().end,
             tenants: tenants.map(|tenant| (tenant.tenant_id.clone(), tenant.token.clone())).collect(),

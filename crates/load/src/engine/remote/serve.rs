@@ -79,7 +79,7 @@ struct Runner {
 
 impl Runner {
     fn new(briefing: Briefing, nodes: &[Node], services: &[Node]) -> Result<Self, String> {
-        let Briefing { number, nodes: ids, loads, seed, mount, keys, tenants } = briefing;
+        let Briefing { number, nodes: ids, loads, seed, ramp_objective_us, mount, keys, tenants } = briefing;
         let wires = ids.iter().map(|id| wire(nodes, "node", id.as_str())).collect::<Result<_, _>>()?;
         let services = loads.iter().filter_map(|load| match &load.route {
             Route::Service(name) => Some(wire(services, "service", name).map(|wire| (name.clone(), wire))),
@@ -90,7 +90,7 @@ impl Runner {
             loads,
             seed,
             warm_up: Duration::ZERO,
-            ramp_objective_us: 0,
+            ramp_objective_us,
             mounts: Mounts::default(),
             database: None,
             programs: None,
