@@ -5,9 +5,9 @@
 //! A stall of the machine can spoil a stage at any rate. So the ramp goes on after a single missed stage, and
 //! ends early only when requests pile up. For the same reason the small steps go beyond the first rate that was missed.
 //!
-//! **Requests in flight are limited** to what a stage needs if each takes as long as promised. Beyond that the promise is
-//! already broken. Without a limit, a pause of the server's garbage collector opens hundreds of connections. They
-//! overload the server for the rest of the stage, at a rate that it could sustain. The wait counts as latency.
+//! **Requests in flight are limited** to what a stage needs if each takes twice as long as in the last stage that held, and
+//! at most as long as promised. Without a limit, a pause of the server's garbage collector opens hundreds of connections.
+//! They overload the server for the rest of the stage, at a rate that it could sustain. The wait counts as latency.
 
 use crate::model::{Operation, Rate};
 use hdrhistogram::Histogram;
@@ -33,8 +33,9 @@ pub struct StageMeter {
 
 struct State {
     rate: Rate,
-    /// `None` in a remote runner, which has no stages.
-    turns: Option<Arc<Semaphore>>,
+    turns: Arc<Semaphore>,
+    /// How long requests may take on average before they have to wait for a turn.
+    allowed_us: u64,
     latency_us: Histogram<u64>,
     errors: u64,
     /// The highest rate that held.
@@ -42,6 +43,16 @@ struct State {
     /// The number of stages missed since then.
     missed: u32,
     looks_closely: bool,
+}
+
+impl State {
+    fn error_share(&self) -> f64 {
+        self.errors as f64 / self.latency_us.len().max(1) as f64
+    }
+
+    fn keeps(&self, objective_us: u64) -> bool {
+        self.error_share() <= HELD_ERROR_SHARE && self.latency_us.value_at_quantile(0.99) <= objective_us
+    }
 }
 
 /// How a ramp goes on after a stage.
@@ -59,7 +70,8 @@ impl StageMeter {
         let latency_us = Histogram::new_with_bounds(1, 60_000_000, 2).expect("bounds are in order");
         let state = State {
             rate: Rate(0.0),
-            turns: None,
+            turns: Arc::new(Semaphore::new(SPARE)),
+            allowed_us: objective_us,
             latency_us,
             errors: 0,
             held: None,
@@ -71,7 +83,7 @@ impl StageMeter {
 
     /// Waits until another request may be in flight. It may as long as the result is kept.
     pub async fn turn(&self) -> Option<OwnedSemaphorePermit> {
-        let turns = self.state.lock().unwrap().turns.clone()?;
+        let turns = self.state.lock().unwrap().turns.clone();
         turns.acquire_owned().await.ok()
     }
 
@@ -85,8 +97,11 @@ impl StageMeter {
     pub fn begin(&self, rate: Rate) {
         let mut state = self.state.lock().unwrap();
         state.rate = rate;
-        let needed = (rate.0 * self.objective_us as f64 / 1e6) as usize;
-        state.turns = Some(Arc::new(Semaphore::new(needed + SPARE)));
+        if !state.latency_us.is_empty() && state.keeps(self.objective_us) {
+            state.allowed_us = self.objective_us.min(state.latency_us.mean() as u64 * 2);
+        }
+        let needed = (rate.0 * state.allowed_us as f64 / 1e6) as usize;
+        state.turns = Arc::new(Semaphore::new(needed + SPARE));
         state.latency_us.reset();
         state.errors = 0;
     }
@@ -96,9 +111,9 @@ impl StageMeter {
         let mut state = self.state.lock().unwrap();
         let rate = state.rate;
         let p99_us = state.latency_us.value_at_quantile(0.99);
-        let error_share = state.errors as f64 / state.latency_us.len().max(1) as f64;
+        let error_share = state.error_share();
         let piles_up = in_flight as f64 > rate.0;
-        if !piles_up && error_share <= HELD_ERROR_SHARE && p99_us <= self.objective_us {
+        if !piles_up && state.keeps(self.objective_us) {
             (state.held, state.missed) = (Some(rate), 0);
             return Next::AsPlanned;
         }
@@ -172,14 +187,18 @@ mod tests {
     }
 
     #[test]
-    fn a_stage_has_as_many_requests_in_flight_as_the_promise_allows() {
+    fn requests_in_flight_follow_the_last_stage_that_held() {
         use futures_util::FutureExt;
-        let meter = StageMeter::new(5_000);
-        meter.begin(Rate(2_000.0));
-        let turn = || meter.turn().now_or_never();
-        let mut in_flight: Vec<_> = std::iter::from_fn(turn).take(100).collect();
-        assert_eq!(in_flight.len(), 10 + SPARE);
-        in_flight.pop();
-        assert!(turn().is_some());
+        let meter = StageMeter::new(50_000);
+        let turns = || {
+            meter.begin(Rate(1_050.0));
+            let in_flight = Vec::from_iter(std::iter::from_fn(|| meter.turn().now_or_never()).take(200));
+            in_flight.len() - SPARE
+        };
+        assert_eq!(turns(), 52, "at first only the promise is known");
+        for (took_ms, expected) in [(2, 4), (300, 4), (15, 31), (40, 52)] {
+            stage(&meter, 700.0, took_ms, 0);
+            assert_eq!(turns(), expected, "after a stage with {took_ms} ms");
+        }
     }
 }
