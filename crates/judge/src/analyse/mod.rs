@@ -32,6 +32,7 @@ use crate::model::{
 use crate::record::SavedRun;
 use crate::slo::{self, LostWrites};
 use guard::guarded;
+use rayon::prelude::*;
 use validity::Reason;
 
 const RESULT_VERSION: u32 = 1;
@@ -44,12 +45,13 @@ pub fn judge(run: &SavedRun) -> RunResult {
 /// The same, with the data for the charts. This takes less time than making them one after the other.
 pub fn judge_and_picture(run: &SavedRun) -> (RunResult, Picture) {
     let facts = Facts::of(run);
-    (result(&facts), picture::of(&facts))
+    rayon::join(|| result(&facts), || picture::of(&facts))
 }
 
 fn result(facts: &Facts) -> RunResult {
     let validity = validity::reasons(facts);
-    let (mut invariants, lost) = invariants(facts, validity.is_empty());
+    let ((mut invariants, lost), load) =
+        rayon::join(|| invariants(facts, validity.is_empty()), || load_rows::load_rows(facts));
     let mut objectives = objectives(facts, &invariants, lost);
     if is_spoilt_by_a_restore(facts, "no-lost-writes") {
         objectives.retain(|row| !matches!(row.id.as_str(), "failover.rpo" | "staleness"));
@@ -81,7 +83,7 @@ fn result(facts: &Facts) -> RunResult {
         stale_reads: stale_reads(facts),
         rehearsal: rehearsal(facts, verdict),
         alerts: facts.alerts().map(|seen| seen.rows).unwrap_or_default(),
-        load: load_rows::load_rows(facts),
+        load,
         budget: slo::budget(facts),
         control: control(facts),
         phases: facts.phases.iter().map(|span| span.row()).collect::<Vec<PhaseRow>>(),
@@ -116,12 +118,13 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
     let knowledge = Knowledge::in_run(facts, valid);
     let mut rows = Vec::new();
     let mut lost = 0;
-    for checker in &CHECKERS {
+    let checked = CHECKERS.par_iter().with_max_len(1).filter_map(|checker| {
         let gating = facts.run.info.scenario.expects(checker.id);
-        if !gating && (!(checker.has_data)(facts) || is_spoilt_by_a_restore(facts, checker.id)) {
-            continue;
-        }
-        rows.push(match guarded(|| (checker.check)(facts)) {
+        let applies = gating || (checker.has_data)(facts) && !is_spoilt_by_a_restore(facts, checker.id);
+        applies.then(|| (checker, gating, guarded(|| (checker.check)(facts))))
+    });
+    for (checker, gating, found) in checked.collect::<Vec<_>>() {
+        rows.push(match found {
             Ok(found) => {
                 let (mut row, unknown) = judged(checker.id, gating, found, &knowledge);
                 row.gating |= checker.id == SERVER_SOUND && unknown > 0;
@@ -151,7 +154,7 @@ fn objectives(facts: &Facts, invariants: &[InvariantRow], lost: u64) -> Vec<Obje
     };
     let lost = LostWrites { row, lost };
     slo::promises(facts)
-        .iter()
+        .par_iter()
         .map(|promise| {
             let row = guarded(|| slo::judge(facts, promise, &lost));
             let row = row.unwrap_or_else(|why| slo::unjudged(promise, why));

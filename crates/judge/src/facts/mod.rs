@@ -67,7 +67,7 @@ pub use timing::{Timing, is_served};
 use crate::model::{Entry, Event, Failover, FaultKind, Operation, Outage, Phase};
 use crate::record::SavedRun;
 use operations::Contents;
-use std::cell::OnceCell;
+use std::sync::OnceLock;
 
 pub struct Facts<'a> {
     pub run: &'a SavedRun,
@@ -97,8 +97,8 @@ pub struct Facts<'a> {
     pub(crate) contents: Contents,
     secrets: secrets::Secrets<'a>,
     leadership: Leadership,
-    sessions: OnceCell<Sessions<'a>>,
-    values: OnceCell<Values<'a>>,
+    sessions: OnceLock<Sessions<'a>>,
+    values: OnceLock<Values<'a>>,
 }
 
 impl<'a> Facts<'a> {
@@ -109,10 +109,15 @@ impl<'a> Facts<'a> {
         let roles = roles::tracks(run);
         let redundancy = Redundancy::of(run);
         let leadership = Leadership::of_roles(&roles);
-        let (loads, writes, secrets, contents) = operations::sort_out(run, &leadership);
-        let parts = loads::parts(&loads);
-        let within_ms = run.info.scenario.recovery.within.as_ms();
-        let outages = outages::outages(&parts, &faults, within_ms);
+        let by_load = || {
+            let (loads, writes, contents) = operations::sort_out(run);
+            let parts = loads::parts(&loads);
+            let within_ms = run.info.scenario.recovery.within.as_ms();
+            let outages = outages::outages(&parts, &faults, within_ms);
+            (loads, writes, contents, parts, outages)
+        };
+        let by_secret = || secrets::Secrets::of(&run.history, &leadership);
+        let ((loads, writes, contents, parts, outages), secrets) = rayon::join(by_load, by_secret);
         let control = control::windows(run);
         let stages = ramp::stages(run, &loads, &phases, &control, end_ms);
         let mut facts = Self {
@@ -133,8 +138,8 @@ impl<'a> Facts<'a> {
             contents,
             secrets,
             leadership,
-            sessions: OnceCell::new(),
-            values: OnceCell::new(),
+            sessions: OnceLock::new(),
+            values: OnceLock::new(),
         };
         facts.failovers = failovers::failovers(&facts);
         facts

@@ -1,10 +1,9 @@
-//! The one pass that sorts the history into smaller lists. A long history does not fit into the processor's cache, so
+//! Sorts the history by load and by kind, in one pass. A long history does not fit into the processor's cache, so
 //! each further pass would cost as much as a checker.
 
 use super::by_time::sort_by_time;
 use super::loads::Timed;
-use super::secrets::{Piles, Secrets};
-use super::{Facts, KeyOp, Leadership, LoadOps, Timing};
+use super::{Facts, LoadOps, Timing};
 use crate::model::{Operation, Workload};
 use crate::record::SavedRun;
 
@@ -22,21 +21,17 @@ pub(crate) struct Contents {
 }
 
 /// The plain list is that of the writes, by the time at which they were sent.
-pub(super) fn sort_out<'a>(
-    run: &'a SavedRun,
-    leadership: &Leadership,
-) -> (Vec<LoadOps<'a>>, Vec<&'a Operation>, Secrets<'a>, Contents) {
+pub(super) fn sort_out(run: &SavedRun) -> (Vec<LoadOps<'_>>, Vec<&Operation>, Contents) {
     let planned = &run.info.scenario.load;
-    let mut loads = vec![Timed::default(); planned.len()];
-    let (mut writes, mut sent_us) = (Vec::new(), Vec::new());
-    let mut contents = Contents::default();
-    let mut piles = Piles::for_operations(run.history.len());
-    for (op, at) in run.history.iter().zip(0..) {
+    // A list that grows leaves its old memory behind, and room that is not used costs nothing.
+    let room = run.history.len();
+    let mut loads: Vec<Timed> =
+        planned.iter().map(|_| (Vec::with_capacity(room), Vec::with_capacity(room))).collect();
+    let (mut writes, mut sent_us) = (Vec::with_capacity(room), Vec::with_capacity(room));
+    let mut contents = Contents { kinds: Vec::with_capacity(room), ..Contents::default() };
+    for op in &run.history {
         contents.kinds.push(op.op);
         contents.has_kind[op.op as usize] = true;
-        if let Some(key) = op.key {
-            piles.add(key, KeyOp::of(op, at, leadership.answered(op)));
-        }
         if op.op.stores_a_version() {
             writes.push(op);
             sent_us.push(op.sent_us);
@@ -54,7 +49,7 @@ pub(super) fn sort_out<'a>(
     }
     sort_by_time(&mut writes, &mut sent_us, |us| *us);
     let loads = planned.iter().zip(loads).map(|(load, timed)| LoadOps::of(load, timed));
-    (loads.collect(), writes, piles.sort(&run.history), contents)
+    (loads.collect(), writes, contents)
 }
 
 impl<'a> Facts<'a> {

@@ -1,9 +1,10 @@
 //! The history by secret. The operations of one secret lie far apart in the history, and a checker would wait for memory at
 //! each of them. So what checkers need is copied side by side, and they return to the history only for evidence.
 
-use super::{Facts, KeyOp};
+use super::{Facts, KeyOp, Leadership};
 use crate::model::Operation;
 use foldhash::HashMap;
+use rayon::prelude::*;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -32,9 +33,6 @@ pub struct Duplicate<'a> {
 /// would wait for memory at every step.
 const PILES: usize = 127;
 
-/// The operations of secrets and their keys, while the history is read.
-pub(super) struct Piles(Vec<(Vec<u32>, Vec<KeyOp>)>);
-
 pub(super) struct Secrets<'a> {
     piles: Vec<Vec<KeyOp>>,
     /// Where the operations of each key are in its pile.
@@ -42,47 +40,48 @@ pub(super) struct Secrets<'a> {
     duplicates: Vec<Duplicate<'a>>,
 }
 
-impl Piles {
-    /// Each has room for twice its share. A pile that grows is copied, and room that is not used costs nothing.
-    pub fn for_operations(count: usize) -> Self {
-        let room = count / PILES * 2;
-        Self((0..PILES).map(|_| (Vec::with_capacity(room), Vec::with_capacity(room))).collect())
-    }
-
-    pub fn add(&mut self, key: u32, op: KeyOp) {
-        let (keys, ops) = &mut self.0[key as usize % PILES];
-        keys.push(key);
-        ops.push(op);
-    }
-
-    pub fn sort(self, history: &[Operation]) -> Secrets<'_> {
-        let mut secrets = Secrets { piles: Vec::new(), places: BTreeMap::new(), duplicates: Vec::new() };
-        let mut unsorted = Vec::new();
-        for (keys, mut pile) in self.0 {
-            // Each place first counts its operations. Then it is emptied and moved behind the one before.
-            let mut places: HashMap<u32, Range<usize>> = HashMap::default();
-            keys.iter().for_each(|key| places.entry(*key).or_default().end += 1);
-            let mut start = 0;
-            for place in places.values_mut() {
-                let count = place.len();
-                *place = start..start;
-                start += count;
-            }
-            unsorted.clone_from(&pile);
-            for (key, op) in keys.iter().zip(&unsorted) {
-                let place = places.entry(*key).or_default();
-                pile[place.end] = *op;
-                place.end += 1;
-            }
-            for (key, place) in places {
-                secrets.duplicates.extend(duplicates(Secret { key, ops: &pile[place.clone()] }, history));
-                secrets.places.insert(key, place);
-            }
-            secrets.piles.push(pile);
+impl<'a> Secrets<'a> {
+    pub fn of(history: &'a [Operation], leadership: &Leadership) -> Self {
+        // Each pile has room for twice its share, because one that grows is copied.
+        let room = history.len() / PILES * 2;
+        let (mut keys, mut piles): (Vec<Vec<u32>>, Vec<Vec<KeyOp>>) =
+            (0..PILES).map(|_| (Vec::with_capacity(room), Vec::with_capacity(room))).unzip();
+        for (op, at) in history.iter().zip(0..) {
+            let Some(key) = op.key else { continue };
+            keys[key as usize % PILES].push(key);
+            piles[key as usize % PILES].push(KeyOp::of(op, at, leadership.answered(op)));
         }
-        secrets.duplicates.sort_by_key(|duplicate| duplicate.key);
-        secrets
+        let sorted = piles.par_iter_mut().zip(keys).map(|(pile, keys)| {
+            let places = sort_by_key(pile, &keys);
+            let secrets = places.iter().map(|(&key, place)| Secret { key, ops: &pile[place.clone()] });
+            let duplicates: Vec<_> = secrets.flat_map(|secret| duplicates(secret, history)).collect();
+            (places, duplicates)
+        });
+        let (places, duplicates): (Vec<_>, Vec<_>) = sorted.unzip();
+        let mut duplicates: Vec<_> = duplicates.into_iter().flatten().collect();
+        duplicates.sort_by_key(|duplicate| duplicate.key);
+        Self { piles, places: places.into_iter().flatten().collect(), duplicates }
     }
+}
+
+/// `keys` has the key of each operation. Returns where the operations of each key are afterwards.
+fn sort_by_key(pile: &mut [KeyOp], keys: &[u32]) -> HashMap<u32, Range<usize>> {
+    // Each place first counts its operations. Then it is emptied and moved behind the one before.
+    let mut places: HashMap<u32, Range<usize>> = HashMap::default();
+    keys.iter().for_each(|key| places.entry(*key).or_default().end += 1);
+    let mut start = 0;
+    for place in places.values_mut() {
+        let count = place.len();
+        *place = start..start;
+        start += count;
+    }
+    let unsorted = pile.to_vec();
+    for (key, op) in keys.iter().zip(unsorted) {
+        let place = places.entry(*key).or_default();
+        pile[place.end] = op;
+        place.end += 1;
+    }
+    places
 }
 
 fn duplicates<'a>(secret: Secret, history: &'a [Operation]) -> Vec<Duplicate<'a>> {
