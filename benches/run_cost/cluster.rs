@@ -12,7 +12,9 @@ use vaultquake::vault::{Client, Endpoint, TlsMaterial};
 const PROGRAM: &str = env!("CARGO_BIN_EXE_vaultquake");
 const BLUEPRINT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/benches/run_cost/light.yaml");
 const NAME: &str = "run-cost";
-pub const SECRET: &str = "secret/tenants/peer";
+const TENANT: &str = "00000000-0000-0000-0000-000000000001";
+/// The path and the login are like those of a run. With simpler ones the server would need less time for a peer.
+pub const SECRET: &str = "secret/tenants/00000000-0000-0000-0000-000000000001/exchanges/vq-0";
 
 /// A cluster that `vaultquake up` keeps. It ends with this program, even after a panic.
 pub struct Up {
@@ -51,7 +53,6 @@ impl Up {
                 answer.is_ok_and(|answer| answer.body["is_self"] == true)
             })
             .expect("one node leads");
-        // A login, as in a run: the server needs much less time for a token without an entity or a policy.
         let made = runtime.block_on(async {
             // The server parses a policy with templates again for every request, and `default` has some. Without them,
             // two cores can serve the rate.
@@ -61,7 +62,8 @@ impl Up {
             let roles = client.get("auth/approle/role?list=true").await.unwrap().body;
             let role = format!("auth/approle/role/{}", roles["data"]["keys"][0].as_str().unwrap());
             let id = client.get(&format!("{role}/role-id")).await.unwrap().body;
-            let secret = client.post(&format!("{role}/secret-id"), json!({})).await.unwrap().body;
+            let metadata = json!({ "metadata": json!({ "tenant_id": TENANT }).to_string() });
+            let secret = client.post(&format!("{role}/secret-id"), metadata).await.unwrap().body;
             let login = json!({ "role_id": id["data"]["role_id"], "secret_id": secret["data"]["secret_id"] });
             client.post("auth/approle/login", login).await.unwrap()
         });
