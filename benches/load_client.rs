@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use vaultquake::machine::cpu;
-use vaultquake::vault::{Endpoint, Wire, request};
+use vaultquake::vault::{Endpoint, Wire};
 
 const CONNECTIONS: usize = 32;
 const LASTS: Duration = Duration::from_secs(1);
@@ -101,8 +101,9 @@ async fn wire(address: &str) -> Row {
     closed_loop(move || {
         let wire = wire.clone();
         async move {
-            let asked = request("GET", PATH, Some("token"), Default::default());
-            wire.send(asked, Duration::from_secs(5)).await.is_ok_and(|answer| answer.status == 200)
+            wire.get(PATH, Some("token"), Duration::from_secs(5))
+                .await
+                .is_ok_and(|answer| answer.status == 200)
         }
     })
     .await

@@ -3,7 +3,7 @@
 use super::keyspace::Keyspace;
 use super::outcome::{Done, malformed, of_failure, of_status};
 use super::work::Work;
-use crate::vault::{Wire, request};
+use crate::vault::Wire;
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::json;
@@ -29,8 +29,8 @@ impl Work for ApproleLogin {
         }
         let tenant = self.keys.any_tenant(draw);
         let body = json!({ "role_id": tenant.role_id, "secret_id": tenant.secret_id });
-        let asked = request("POST", &format!("auth/{}/login", self.mount), None, body.to_string().into());
-        let done = match wire.send(asked, deadline).await {
+        let path = format!("auth/{}/login", self.mount);
+        let done = match wire.post(&path, None, &body.to_string(), deadline).await {
             Err(failure) => of_failure(failure),
             Ok(answer) => {
                 let done = of_status(&answer);

@@ -11,9 +11,8 @@ use super::work::Work;
 use crate::helper::{Database, Login};
 use crate::model::{Event, Outcome, Workload};
 use crate::record::Journal;
-use crate::vault::{Failure, RawAnswer, Wire, request};
+use crate::vault::{Failure, RawAnswer, Wire};
 use async_trait::async_trait;
-use bytes::Bytes;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -102,7 +101,7 @@ impl DatabaseWork {
         let role = self.role(draw);
         let token = self.keys.any_tenant(draw).token.clone();
         let path = format!("{}/creds/{role}", self.plan.mount);
-        let answer = wire.send(request("GET", &path, Some(&token), Bytes::new()), deadline).await;
+        let answer = wire.get(&path, Some(&token), deadline).await;
         let (done, given) = read::<Given>(answer);
         // The role is known even if the request has no answer.
         let mut subject = format!("{role}/");
@@ -135,8 +134,8 @@ impl DatabaseWork {
 
     async fn renew(&self, wire: &Wire, lease: &Lease, deadline: Duration) -> Done {
         let body = json!({ "lease_id": lease.id }).to_string();
-        let asked = request("POST", "sys/leases/renew", Some(&lease.token), body.into());
-        let (done, prolonged) = read::<Prolonged>(wire.send(asked, deadline).await);
+        let (done, prolonged) =
+            read::<Prolonged>(wire.post("sys/leases/renew", Some(&lease.token), &body, deadline).await);
         let ttl_s = prolonged.map(|prolonged| prolonged.lease_duration);
         if let Some(ttl_s) = ttl_s {
             self.plan.leases.prolong(&lease.id, Duration::from_secs(ttl_s));
@@ -146,8 +145,7 @@ impl DatabaseWork {
 
     async fn revoke(&self, wire: &Wire, lease: &Lease, deadline: Duration) -> Done {
         let body = json!({ "lease_id": lease.id }).to_string();
-        let asked = request("POST", "sys/leases/revoke", Some(&lease.token), body.into());
-        let answer = wire.send(asked, deadline).await;
+        let answer = wire.post("sys/leases/revoke", Some(&lease.token), &body, deadline).await;
         Done { subject: Some(lease.subject.clone()), ..concluded(answer) }
     }
 
@@ -157,8 +155,7 @@ impl DatabaseWork {
         // ended.
         self.plan.leases.forget_role(role);
         let path = format!("sys/leases/revoke-prefix/{}/creds/{role}", self.plan.mount);
-        let asked = request("POST", &path, Some(&self.plan.operator_token), Bytes::new());
-        let answer = wire.send(asked, deadline).await;
+        let answer = wire.post(&path, Some(&self.plan.operator_token), "", deadline).await;
         Done { subject: Some(format!("{role}/").into()), ..concluded(answer) }
     }
 }

@@ -4,7 +4,7 @@
 use super::keyspace::Keyspace;
 use super::outcome::{Done, concluded};
 use super::work::Work;
-use crate::vault::{Wire, request};
+use crate::vault::Wire;
 use async_trait::async_trait;
 use serde_json::json;
 use std::sync::Arc;
@@ -25,8 +25,8 @@ impl Kv1Write {
 pub async fn write(keys: &Keyspace, wire: &Wire, key: u32, deadline: Duration) -> Done {
     let value = keys.fresh_value();
     let body = json!({ "api_key": format!("key-{key}"), "api_secret": value });
-    let asked = request("POST", &keys.data_path(key), Some(keys.writer_token(key)), body.to_string().into());
-    let done = concluded(wire.send(asked, deadline).await);
+    let (path, token) = (keys.data_path(key), keys.writer_token(key));
+    let done = concluded(wire.post(&path, Some(token), &body.to_string(), deadline).await);
     Done { digest: Some(keys.digest(&value)), ..done.with_key(key) }
 }
 

@@ -6,9 +6,8 @@ use super::kv2_write::write;
 use super::outcome::{Done, of_failure, of_status};
 use super::work::Work;
 use crate::model::{ErrorKind, Outcome};
-use crate::vault::{Wire, request};
+use crate::vault::Wire;
 use async_trait::async_trait;
-use bytes::Bytes;
 use serde::Deserialize;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -61,10 +60,12 @@ pub async fn current_version(
     struct Metadata {
         current_version: u64,
     }
-    let asked = request("GET", &keys.metadata_path(key), Some(keys.writer_token(key)), Bytes::new());
     // Nothing was written yet, so a problem here means failed, not unknown.
     let failed = |done: Done| Done { outcome: Outcome::Failed, ..done };
-    let answer = wire.send(asked, deadline).await.map_err(|failure| failed(of_failure(failure)))?;
+    let answer = wire
+        .get(&keys.metadata_path(key), Some(keys.writer_token(key)), deadline)
+        .await
+        .map_err(|failure| failed(of_failure(failure)))?;
     let body = serde_json::from_slice::<Body>(&answer.body);
     match body {
         Ok(body) if answer.status == 200 => Ok(body.data.current_version),

@@ -4,9 +4,8 @@ use super::keyspace::Keyspace;
 use super::outcome::{Done, malformed, of_failure, of_missing, of_status};
 use super::work::Work;
 use crate::model::Outcome;
-use crate::vault::{RawAnswer, Wire, request};
+use crate::vault::{RawAnswer, Wire};
 use async_trait::async_trait;
-use bytes::Bytes;
 use serde::Deserialize;
 use std::sync::Arc;
 use std::time::Duration;
@@ -66,8 +65,7 @@ impl Work for Kv2Read {
     async fn run(&self, wire: &Wire, draw: u64, deadline: Duration) -> Option<Done> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let token = &self.keys.tenant(key).token;
-        let asked = request("GET", &self.keys.data_path(key), Some(token), Bytes::new());
-        let done = match wire.send(asked, deadline).await {
+        let done = match wire.get(&self.keys.data_path(key), Some(token), deadline).await {
             Err(failure) => of_failure(failure),
             Ok(answer) => {
                 let done = of_status(&answer);

@@ -39,8 +39,8 @@ impl Work for Kv2Remove {
             _ => self.keys.undelete_path(key),
         };
         let body = json!({ "versions": [version] });
-        let asked = request("POST", &path, token, body.to_string().into());
-        let answer = wire.send(asked, deadline.saturating_sub(began.elapsed())).await;
+        let answer =
+            wire.post(&path, token, &body.to_string(), deadline.saturating_sub(began.elapsed())).await;
         Some(Done { version: Some(version), ..concluded(answer).with_key(key) })
     }
 }

@@ -4,7 +4,7 @@ use super::keyspace::Keyspace;
 use super::outcome::{Done, malformed, of_failure, of_status};
 use super::work::Work;
 use crate::model::ErrorKind;
-use crate::vault::{Wire, request};
+use crate::vault::Wire;
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::json;
@@ -38,8 +38,8 @@ pub async fn write(keys: &Keyspace, wire: &Wire, key: u32, cas: Option<u64>, dea
     if let Some(version) = cas {
         body["options"] = json!({ "cas": version });
     }
-    let asked = request("POST", &keys.data_path(key), Some(keys.writer_token(key)), body.to_string().into());
-    let done = match wire.send(asked, deadline).await {
+    let (path, token) = (keys.data_path(key), keys.writer_token(key));
+    let done = match wire.post(&path, Some(token), &body.to_string(), deadline).await {
         Err(failure) => of_failure(failure),
         Ok(answer) => {
             let done = of_status(&answer);

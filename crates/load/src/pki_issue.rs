@@ -6,7 +6,7 @@ use super::keyspace::Keyspace;
 use super::mounts::PkiMount;
 use super::outcome::{Done, malformed, of_failure, of_status};
 use super::work::Work;
-use crate::vault::{Wire, request};
+use crate::vault::Wire;
 use async_trait::async_trait;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -39,8 +39,7 @@ impl Work for PkiIssue {
         let body = json!({ "common_name": self.mount.domain, "ttl": ttl });
         let path = format!("{}/issue/{}", self.mount.path, self.mount.role);
         let token = &self.keys.any_tenant(draw).token;
-        let asked = request("POST", &path, Some(token), body.to_string().into());
-        let done = match wire.send(asked, deadline).await {
+        let done = match wire.post(&path, Some(token), &body.to_string(), deadline).await {
             Err(failure) => of_failure(failure),
             Ok(answer) => {
                 let done = of_status(&answer);

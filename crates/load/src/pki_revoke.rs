@@ -6,7 +6,7 @@ use super::keyspace::Keyspace;
 use super::mounts::PkiMount;
 use super::outcome::{Done, malformed, of_failure, of_status};
 use super::work::Work;
-use crate::vault::{Wire, request};
+use crate::vault::Wire;
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::json;
@@ -36,8 +36,7 @@ impl Work for PkiRevoke {
         let body = json!({ "serial_number": certificate.serial });
         let path = format!("{}/revoke", self.mount.path);
         let token = &self.keys.any_tenant(draw).token;
-        let asked = request("POST", &path, Some(token), body.to_string().into());
-        let done = match wire.send(asked, deadline).await {
+        let done = match wire.post(&path, Some(token), &body.to_string(), deadline).await {
             Err(failure) => of_failure(failure),
             Ok(answer) => {
                 let done = of_status(&answer);

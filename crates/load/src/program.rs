@@ -11,7 +11,7 @@ use super::work::Work;
 use crate::machine::{ProgramEnd, run_program};
 use crate::model::{ErrorKind, Event, Outcome, Program};
 use crate::record::Journal;
-use crate::vault::{Wire, request};
+use crate::vault::Wire;
 use async_trait::async_trait;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -129,8 +129,8 @@ pub async fn seed(keys: &Keyspace, wire: &Wire, deadline: Duration) -> usize {
         let path = keys.path_beside("data", number, &name_of(number));
         let secret = secret(keys, number);
         let body = if keys.keeps_versions() { json!({ "data": secret }) } else { secret };
-        let asked = request("POST", &path, Some(keys.writer_token(number)), body.to_string().into());
-        unwritten += usize::from(concluded(wire.send(asked, deadline).await).outcome != Outcome::Ok);
+        let answer = wire.post(&path, Some(keys.writer_token(number)), &body.to_string(), deadline).await;
+        unwritten += usize::from(concluded(answer).outcome != Outcome::Ok);
     }
     unwritten
 }

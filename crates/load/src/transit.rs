@@ -4,7 +4,7 @@ use super::ciphertexts::Ciphertexts;
 use super::keyspace::Keyspace;
 use super::mounts::TransitMount;
 use super::outcome::{Done, of_failure, of_status};
-use crate::vault::{Wire, request};
+use crate::vault::Wire;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -43,7 +43,7 @@ impl Transit {
         deadline: Duration,
     ) -> (Done, Option<T>) {
         let token = &self.keys.any_tenant(draw).token;
-        match wire.send(request("POST", path, Some(token), body.to_string().into()), deadline).await {
+        match wire.post(path, Some(token), &body.to_string(), deadline).await {
             Err(failure) => (of_failure(failure), None),
             Ok(answer) => {
                 let done = of_status(&answer);

@@ -54,10 +54,6 @@ impl Carried {
         })
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.headers.is_empty() && self.namespace.is_none()
-    }
-
     /// Adds the namespace and the headers to a request for `path`, which is below `/v1/`.
     pub(super) fn add_to(&self, headers: &mut HeaderMap, path: &str) {
         for (name, value) in &self.headers {

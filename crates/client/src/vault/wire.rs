@@ -5,6 +5,7 @@
 //! and *unknown* (sent, but not answered). It never sends a request twice.
 
 mod connection;
+mod outgoing;
 mod reading;
 
 use super::handshake::taking_ended;
@@ -12,9 +13,10 @@ use super::{Endpoint, TlsVersions};
 use bytes::Bytes;
 use connection::Connection;
 use futures_util::future::BoxFuture;
-use http_body_util::Full;
-use hyper::header::{CONTENT_TYPE, HOST, HeaderName, HeaderValue};
+use http_body_util::{BodyExt, Full};
+use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::{HeaderMap, Request};
+use outgoing::{JSON, Outgoing, TOKEN, VALID};
 use rustix::io::Errno;
 use rustls::ClientConfig;
 use rustls::client::Resumption;
@@ -75,19 +77,19 @@ const OPENING_MAX: usize = 8;
 /// An attempt without an answer stops counting after this time, because the next one may find the node reachable again.
 const OPENING_FOR: Duration = Duration::from_millis(100);
 
+const API: &str = "/v1/";
+
 /// Builds a request for [`Wire::send`]; `path` is below `/v1/`.
 pub fn request(method: &str, path: &str, token: Option<&str>, body: Bytes) -> Request<Full<Bytes>> {
-    const TOKEN: HeaderName = HeaderName::from_static("x-vault-token");
-    const VALID: &str = "methods, paths and tokens are ours or the server's, without control characters";
     let has_body = !body.is_empty();
     let mut request = Request::new(Full::new(body));
     *request.method_mut() = method.parse().expect(VALID);
-    *request.uri_mut() = ["/v1/", path].concat().try_into().expect(VALID);
+    *request.uri_mut() = [API, path].concat().try_into().expect(VALID);
     if let Some(token) = token {
         request.headers_mut().insert(TOKEN, token.parse().expect(VALID));
     }
     if has_body {
-        request.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        request.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(JSON));
     }
     request
 }
@@ -136,28 +138,51 @@ impl Wire {
         self.endpoint.address
     }
 
+    /// Any request. The answer has all of its headers.
     pub async fn send(&self, request: Request<Full<Bytes>>, within: Duration) -> Result<RawAnswer, Failure> {
-        self.boxed(request, within).await
+        let (head, body) = request.into_parts();
+        let Ok(body) = body.collect().await.map(|body| body.to_bytes());
+        let target = head.uri.path_and_query().map_or("/", |target| target.as_str());
+        let (root, path) = target.strip_prefix(API).map_or(("", target), |path| (API, path));
+        let (method, headers) = (head.method.as_str(), Some(&head.headers));
+        self.boxed(Outgoing { method, root, path, token: None, body: &body, headers }, within).await
+    }
+
+    /// Takes less processor time than [`Self::send`]. `path` is below `/v1/`. The answer has only the headers that begin with
+    /// `X-Vault-`.
+    pub async fn get(&self, path: &str, token: Option<&str>, within: Duration) -> Result<RawAnswer, Failure> {
+        self.boxed(Outgoing { method: "GET", root: API, path, token, body: &[], headers: None }, within).await
+    }
+
+    /// The same with a body.
+    pub async fn post(
+        &self,
+        path: &str,
+        token: Option<&str>,
+        json: &str,
+        within: Duration,
+    ) -> Result<RawAnswer, Failure> {
+        let body = json.as_bytes();
+        self.boxed(Outgoing { method: "POST", root: API, path, token, body, headers: None }, within).await
     }
 
     /// Not `async` and never inlined, so that the exchange is compiled once, here and optimised, instead of in every
     /// caller.
     #[inline(never)]
-    fn boxed(
-        &self,
-        request: Request<Full<Bytes>>,
+    fn boxed<'a>(
+        &'a self,
+        request: Outgoing<'a>,
         within: Duration,
-    ) -> BoxFuture<'_, Result<RawAnswer, Failure>> {
+    ) -> BoxFuture<'a, Result<RawAnswer, Failure>> {
         Box::pin(self.carry(request, within))
     }
 
-    async fn carry(&self, mut request: Request<Full<Bytes>>, within: Duration) -> Result<RawAnswer, Failure> {
-        let deadline = Instant::now() + within;
-        request.headers_mut().remove(HOST);
-        if !self.endpoint.carried.is_empty() {
-            let path = request.uri().path().trim_start_matches("/v1/").to_owned();
-            self.endpoint.carried.add_to(request.headers_mut(), &path);
+    async fn carry(&self, request: Outgoing<'_>, within: Duration) -> Result<RawAnswer, Failure> {
+        // Nobody would wait for the answer, and the server would lose a connection for it.
+        if within.is_zero() {
+            return Err(Failure::ConnectTimeout);
         }
+        let deadline = Instant::now() + within;
         let mut connection = match self.take_idle() {
             Some(connection) => connection,
             // Boxed, because the state of a handshake is large and few requests need one.
@@ -166,7 +191,9 @@ impl Wire {
                 .map_err(|_| Failure::ConnectTimeout)?
                 .map_err(|error| classify(&error))?,
         };
-        connection.prepare(&mut request, &self.host);
+        let mut carried = HeaderMap::new();
+        self.endpoint.carried.add_to(&mut carried, request.path);
+        connection.prepare(&request, &self.host, &carried);
         let answer = connection.exchange(deadline).await?;
         self.put_idle(connection);
         Ok(answer)
@@ -353,5 +380,23 @@ mod tests {
             assert_eq!(sent.await.map(|answer| answer.status), expected);
             answered.recv().await;
         }
+    }
+
+    #[tokio::test]
+    async fn the_load_gets_the_headers_of_the_secrets_manager() {
+        const ANSWER: &str = "HTTP/1.1 200 OK\r\nX-Vault-Index: 7\r\nContent-Length: 2\r\n\r\n{}";
+        let (wire, _answered) = answering(&[(ANSWER, true)]).await;
+        let answer = wire.post("secret/a", None, "{}", Duration::from_secs(5)).await.unwrap();
+        assert_eq!(answer.headers["x-vault-index"], "7");
+        assert_eq!(answer.body, "{}");
+    }
+
+    #[tokio::test]
+    async fn a_request_whose_time_is_up_is_not_sent() {
+        const ANSWER: (&str, bool) = ("HTTP/1.1 204 No Content\r\n\r\n", true);
+        let (wire, _answered) = answering(&[ANSWER, ANSWER]).await;
+        wire.get("sys/health", None, Duration::from_secs(5)).await.unwrap();
+        assert_eq!(wire.get("sys/health", None, Duration::ZERO).await.err(), Some(Failure::ConnectTimeout));
+        assert!(wire.take_idle().is_some());
     }
 }

@@ -5,7 +5,7 @@ use crate::cluster::Node;
 use crate::load::{Certificates, PkiMount};
 use crate::model::{Event, RevocationList};
 use crate::record::Journal;
-use crate::vault::{RawAnswer, Wire, request};
+use crate::vault::{RawAnswer, Wire};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
@@ -70,8 +70,7 @@ async fn settled_list(wire: &Wire, path: &str, revoked: &BTreeSet<Box<str>>) -> 
 
 /// These paths need no token.
 async fn get(wire: &Wire, path: &str) -> Result<RawAnswer, String> {
-    let asked = request("GET", path, None, Bytes::new());
-    let answer = wire.send(asked, DEADLINE).await.map_err(|failure| format!("no answer: {failure:?}"))?;
+    let answer = wire.get(path, None, DEADLINE).await.map_err(|failure| format!("no answer: {failure:?}"))?;
     match answer.status {
         200 => Ok(answer),
         status => Err(format!("status {status}")),

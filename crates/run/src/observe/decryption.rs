@@ -5,8 +5,7 @@ use crate::cluster::Node;
 use crate::load::{Ciphertext, LoadEngine, TransitMount};
 use crate::model::{Event, NodeId};
 use crate::record::Journal;
-use crate::vault::{Wire, request};
-use bytes::Bytes;
+use crate::vault::Wire;
 use serde::Deserialize;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -116,8 +115,8 @@ impl Asking<'_> {
     async fn ask(&self, batch: &[Arc<Ciphertext>]) -> Option<Said> {
         let input: Vec<_> = batch.iter().map(|one| json!({ "ciphertext": one.text })).collect();
         let body = json!({ "batch_input": input }).to_string();
-        let asked = request("POST", &self.mount.path_to("decrypt"), Some(self.token), body.into());
-        let answer = self.wire.send(asked, DEADLINE).await.ok()?;
+        let answer =
+            self.wire.post(&self.mount.path_to("decrypt"), Some(self.token), &body, DEADLINE).await.ok()?;
         if !matches!(answer.status, 200 | 400 | 403 | 404) {
             return None;
         }
@@ -162,8 +161,9 @@ impl Asking<'_> {
             if attempt > 0 {
                 tokio::time::sleep(AGAIN_AFTER).await;
             }
-            let asked = request("GET", &self.mount.key_path(), Some(self.token), Bytes::new());
-            let Ok(answer) = self.wire.send(asked, DEADLINE).await else { continue };
+            let Ok(answer) = self.wire.get(&self.mount.key_path(), Some(self.token), DEADLINE).await else {
+                continue;
+            };
             let body = serde_json::from_slice::<Body>(&answer.body).ok().filter(|_| answer.status == 200);
             known = body.map(|body| body.data.latest_version).or(known);
             if known >= Some(self.engine.ciphertexts.key_version()) {

@@ -6,8 +6,7 @@ use super::is_due;
 use crate::cluster::ClusterView;
 use crate::model::{Event, NodeId};
 use crate::record::Journal;
-use crate::vault::{Wire, request};
-use bytes::Bytes;
+use crate::vault::Wire;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::{MissedTickBehavior, interval_at};
@@ -29,8 +28,7 @@ pub async fn watch(index: usize, node: NodeId, wire: Wire, view: Arc<ClusterView
     loop {
         ticks.tick().await;
         let asked_ms = journal.now_ms();
-        let answer =
-            wire.send(request("GET", "sys/health?standbyok=true", None, Bytes::new()), DEADLINE).await;
+        let answer = wire.get("sys/health?standbyok=true", None, DEADLINE).await;
         let status = answer.map_or(0, |answer| answer.status);
         let latency_ms = journal.now_ms() - asked_ms;
         journal.write(Event::Health { node: node.clone(), status, latency_ms });

@@ -3,8 +3,7 @@
 use crate::load::{Keyspace, read_secret, read_value};
 use crate::model::{Event, NodeId};
 use crate::record::Journal;
-use crate::vault::{RawAnswer, Wire, request};
-use bytes::Bytes;
+use crate::vault::{RawAnswer, Wire};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -201,8 +200,7 @@ impl<'a, F: Fn() -> Option<Holder<'a>>> Reading<'_, F> {
 }
 
 async fn get(wire: &Wire, path: &str, token: &str) -> Result<RawAnswer, String> {
-    let asked = request("GET", path, Some(token), Bytes::new());
-    wire.send(asked, DEADLINE).await.map_err(|failure| format!("no answer: {failure:?}"))
+    wire.get(path, Some(token), DEADLINE).await.map_err(|failure| format!("no answer: {failure:?}"))
 }
 
 #[cfg(test)]

@@ -5,8 +5,7 @@
 use crate::cluster::ClusterView;
 use crate::model::{Event, NodeId, Role};
 use crate::record::Journal;
-use crate::vault::{RawAnswer, Wire, request};
-use bytes::Bytes;
+use crate::vault::{RawAnswer, Wire};
 use serde::Deserialize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -43,7 +42,7 @@ pub async fn watch(index: usize, node: NodeId, wire: Wire, view: Arc<ClusterView
     loop {
         ticks.tick().await;
         let asked_ms = journal.now_ms();
-        let answer = wire.send(request("GET", "sys/leader", None, Bytes::new()), deadline).await;
+        let answer = wire.get("sys/leader", None, deadline).await;
         let seen_ms = journal.now_ms();
         let (role, indices) = read(answer.ok());
         view.saw(index, role);

@@ -5,8 +5,7 @@ use super::is_due;
 use crate::cluster::ClusterView;
 use crate::model::{Event, NodeId};
 use crate::record::Journal;
-use crate::vault::{Wire, request};
-use bytes::Bytes;
+use crate::vault::Wire;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -47,8 +46,10 @@ pub async fn watch(wires: Vec<Wire>, view: Arc<ClusterView>, token: String, jour
             continue;
         }
         let Some(leader) = view.leader() else { continue };
-        let asked = request("GET", "sys/storage/raft/autopilot/state", Some(&token), Bytes::new());
-        let Ok(answer) = wires[leader].send(asked, DEADLINE).await else { continue };
+        let Ok(answer) = wires[leader].get("sys/storage/raft/autopilot/state", Some(&token), DEADLINE).await
+        else {
+            continue;
+        };
         let Ok(Body { data }) = serde_json::from_slice(&answer.body) else { continue };
         let healthy =
             data.voters.iter().filter(|id| data.servers.get(*id).is_some_and(|server| server.healthy));

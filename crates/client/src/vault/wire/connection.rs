@@ -1,12 +1,11 @@
 //! One HTTP/1.1 connection, which carries one request at a time.
 
+use super::outgoing::Outgoing;
 use super::reading::Reading;
 use super::{Failure, RawAnswer};
-use bytes::{Bytes, BytesMut};
+use bytes::BytesMut;
 use futures_util::FutureExt;
-use http_body_util::{BodyExt, Full};
-use hyper::header::{CONTENT_LENGTH, HOST, HeaderValue, TRANSFER_ENCODING};
-use hyper::{Method, Request};
+use hyper::header::{HeaderMap, HeaderValue};
 use std::pin::Pin;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -50,27 +49,11 @@ impl Connection {
     }
 
     /// Takes the request for the next exchange.
-    pub fn prepare(&mut self, request: &mut Request<Full<Bytes>>, host: &HeaderValue) {
-        let frame = request.body_mut().frame().now_or_never().flatten();
-        let body = frame.and_then(|Ok(frame)| frame.into_data().ok()).unwrap_or_default();
-        let method = request.method();
-        let target = request.uri().path_and_query().map_or("/", |target| target.as_str());
-        self.reading = Reading::new(method != Method::HEAD);
+    pub fn prepare(&mut self, request: &Outgoing, host: &HeaderValue, carried: &HeaderMap) {
+        self.reading = Reading::new(request.method != "HEAD");
+        self.reading.keeps_all_headers = request.headers.is_some();
         self.request.clear();
-        let mut add = |parts: &[&[u8]]| parts.iter().for_each(|part| self.request.extend_from_slice(part));
-        add(&[method.as_str().as_bytes(), b" ", target.as_bytes(), b" HTTP/1.1\r\n"]);
-        if !request.headers().contains_key(HOST) {
-            add(&[b"host: ", host.as_bytes(), b"\r\n"]);
-        }
-        for (name, value) in request.headers() {
-            if name != CONTENT_LENGTH && name != TRANSFER_ENCODING {
-                add(&[name.as_ref(), b": ", value.as_bytes(), b"\r\n"]);
-            }
-        }
-        if !body.is_empty() || matches!(*method, Method::POST | Method::PUT | Method::PATCH) {
-            add(&[b"content-length: ", body.len().to_string().as_bytes(), b"\r\n"]);
-        }
-        add(&[b"\r\n", &body]);
+        request.write(host, carried, &mut self.request);
     }
 
     /// After a failure the connection must be dropped, because the answer may still come.

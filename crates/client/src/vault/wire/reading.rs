@@ -5,7 +5,7 @@ use super::RawAnswer;
 use bytes::{Buf, BytesMut};
 use httparse::{ParserConfig, Response, Status};
 use hyper::HeaderMap;
-use hyper::header::{CONNECTION, CONTENT_LENGTH, HeaderName, HeaderValue, TRANSFER_ENCODING};
+use hyper::header::{HeaderName, HeaderValue};
 use std::mem::{MaybeUninit, take};
 
 const HEADERS_MAX: usize = 100;
@@ -34,6 +34,8 @@ pub struct Reading {
     status: u16,
     headers: HeaderMap,
     body: BytesMut,
+    /// Otherwise only those that begin with `X-Vault-`.
+    pub keeps_all_headers: bool,
     pub keeps_connection: bool,
 }
 
@@ -41,7 +43,15 @@ impl Reading {
     /// The answer to `HEAD` has no body, whatever its headers say.
     pub fn new(may_have_body: bool) -> Self {
         let (headers, body) = Default::default();
-        Self { next: Part::Head, may_have_body, status: 0, headers, body, keeps_connection: false }
+        Self {
+            next: Part::Head,
+            may_have_body,
+            status: 0,
+            headers,
+            body,
+            keeps_all_headers: true,
+            keeps_connection: false,
+        }
     }
 
     /// Takes what it understands from `received`. Returns the answer once it is complete.
@@ -101,22 +111,27 @@ impl Reading {
         let Status::Complete(head_length) = parsed.map_err(|_| Broken)? else { return Ok(None) };
         self.status = head.code.ok_or(Broken)?;
         self.keeps_connection = head.version == Some(1);
-        self.headers = HeaderMap::with_capacity(head.headers.len());
+        self.headers.clear();
         let (mut length, mut is_chunked) = (None, None);
         for line in head.headers.iter() {
-            let name = HeaderName::from_bytes(line.name.as_bytes()).map_err(|_| Broken)?;
-            if name == CONTENT_LENGTH {
+            let name = line.name;
+            if name.eq_ignore_ascii_case("content-length") {
                 let said: usize =
                     str::from_utf8(line.value).ok().and_then(|text| text.parse().ok()).ok_or(Broken)?;
                 if *length.get_or_insert(said) != said {
                     return Err(Broken);
                 }
-            } else if name == TRANSFER_ENCODING {
+            } else if name.eq_ignore_ascii_case("transfer-encoding") {
                 is_chunked = Some(lists(line.value, b"chunked"));
-            } else if name == CONNECTION && lists(line.value, b"close") {
+            } else if name.eq_ignore_ascii_case("connection") && lists(line.value, b"close") {
                 self.keeps_connection = false;
             }
-            self.headers.append(name, HeaderValue::from_bytes(line.value).map_err(|_| Broken)?);
+            if self.keeps_all_headers
+                || name.get(..8).is_some_and(|start| start.eq_ignore_ascii_case("x-vault-"))
+            {
+                let name = HeaderName::from_bytes(name.as_bytes()).map_err(|_| Broken)?;
+                self.headers.append(name, HeaderValue::from_bytes(line.value).map_err(|_| Broken)?);
+            }
         }
         received.advance(head_length);
         Ok(Some(match (self.status, is_chunked, length) {

@@ -1,8 +1,7 @@
 //! How an attached node reacts to a request: the evidence that a hook did what it says.
 
 use crate::cluster::Node;
-use crate::vault::{Failure, Wire, is_exhaustion, request};
-use bytes::Bytes;
+use crate::vault::{Failure, Wire, is_exhaustion};
 use std::io;
 use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
@@ -51,7 +50,7 @@ pub async fn react(node: &Node, within: Duration) -> Reaction {
         Ok(Ok(_)) => {}
     }
     let Ok(wire) = Wire::new(&node.endpoint) else { return Reaction::Unknown };
-    match wire.send(request("GET", "sys/seal-status", None, Bytes::new()), within).await {
+    match wire.get("sys/seal-status", None, within).await {
         Ok(_) => Reaction::Answers,
         Err(Failure::Exhausted) => Reaction::Unknown,
         // The node accepted the first connection. What is missing is data on it, which may be the TLS handshake.
