@@ -3,15 +3,15 @@
 //!
 //! * `cargo bench --bench run_cost -- 1000` prints the CPU time at this rate, the latency as each of them saw it, and the
 //!   server's own figure. It also prints the CPU time of a run that sends almost nothing.
-//! * `cargo bench --bench run_cost -- knee` runs a ramp twice, and lets a peer find the knee too.
+//! * `cargo bench --bench run_cost -- knee` runs a ramp twice, and lets the peers find the knee too.
 
 mod cluster;
 #[path = "../peers/ended.rs"]
 mod ended;
 mod peers;
 
-use cluster::Up;
-use peers::PEERS;
+use cluster::{Leader, Up};
+use peers::{KNEE_PEERS, PEERS, Peer};
 
 /// `wrk2` calibrates itself for the first ten.
 const LASTS_S: u32 = 30;
@@ -35,11 +35,18 @@ fn knee(cluster: &Up) {
     let [first, second] = knees[..] else { return };
     println!("the knees differ by {:.0} %", (first.max(second) / first.min(second) - 1.0) * 100.0);
     let ours = first.midpoint(second);
-    // By the rules of a ramp: in steps of 10 %, until two in a row are missed.
+    for (name, peer) in KNEE_PEERS {
+        knee_of_peer(name, peer, &leader, ours);
+    }
+}
+
+/// By the rules of a ramp: in steps of 10 %, until two in a row are missed.
+fn knee_of_peer(name: &str, peer: Peer, leader: &Leader, ours: f64) {
     let (mut held, mut missed) = (None, 0);
-    for rate in (-2..8).map(|step| ours * 1.1_f64.powi(step)) {
-        let sent = PEERS.iter().find_map(|(name, peer)| Some((name, peer(&leader, rate as u32)?)));
-        let Some((name, row)) = sent else { return println!("skipped: no peer is installed, or could send") };
+    for rate in (-3..8).map(|step| ours * 1.1_f64.powi(step)) {
+        let Some(row) = peer(leader, rate as u32) else {
+            return println!("{name} skipped: it is not installed, or could not send");
+        };
         println!("{name} at {rate:.0} /s: p99 {:.1} ms", row.p99_ms);
         (held, missed) = if row.p99_ms < PROMISED_P99_MS { (Some(rate), 0) } else { (held, missed + 1) };
         if missed == 2 {
@@ -48,9 +55,9 @@ fn knee(cluster: &Up) {
     }
     match held {
         Some(held) => {
-            println!("the peer sustained {held:.0} /s; the knees are {:.2} times that", ours / held)
+            println!("{name} sustained {held:.0} /s; the knees are {:.2} times that", ours / held)
         }
-        None => println!("the peer sustained none of these rates"),
+        None => println!("{name} sustained none of these rates"),
     }
 }
 

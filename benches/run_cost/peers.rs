@@ -6,10 +6,12 @@ use crate::{LASTS_S, Row};
 use serde_json::Value;
 use std::process::Command;
 
-type Peer = fn(&Leader, u32) -> Option<Row>;
+pub type Peer = fn(&Leader, u32) -> Option<Row>;
 
 pub const PEERS: [(&str, Peer); 4] = [("wrk2", wrk2), ("h2load", h2load), ("oha", oha), ("vegeta", vegeta)];
-/// The connections of peers that need a fixed number.
+/// Those that count the wait for a connection as latency.
+pub const KNEE_PEERS: [(&str, Peer); 3] = [("wrk2", wrk2), ("oha", oha), ("vegeta", vegeta)];
+/// The connections of a peer. A ramp has about as many near the knee.
 const CLIENTS: u32 = 20;
 
 fn wrk2(leader: &Leader, rate: u32) -> Option<Row> {
@@ -40,6 +42,7 @@ fn vegeta(leader: &Leader, rate: u32) -> Option<Row> {
     let mut attack = Command::new("vegeta");
     attack.args(["attack", "-http2=false", &format!("-rate={rate}"), &format!("-duration={LASTS_S}s")]);
     attack.arg(format!("-root-certs={}", leader.ca)).arg(format!("-header=X-Vault-Token: {}", leader.token));
+    attack.arg(format!("-max-connections={CLIENTS}"));
     attack.arg(format!("-targets={}", targets.display())).arg(format!("-output={}", results.display()));
     let (_, cpu_s) = run_to_end(&mut attack)?;
     let (told, _) = run_to_end(Command::new("vegeta").args(["report", "-type=json"]).arg(&results))?;
@@ -51,7 +54,7 @@ fn vegeta(leader: &Leader, rate: u32) -> Option<Row> {
 
 fn oha(leader: &Leader, rate: u32) -> Option<Row> {
     let mut attack = Command::new("oha");
-    attack.args(["--no-tui", "--latency-correction", "--output-format", "json"]);
+    attack.args(["--no-tui", "--latency-correction", "--output-format", "json", "-c", &CLIENTS.to_string()]);
     attack.args(["-q", &rate.to_string(), "-z", &format!("{LASTS_S}s"), "--cacert", &leader.ca]);
     attack.args(["-H", &format!("X-Vault-Token: {}", leader.token), &format!("{}/v1/{SECRET}", leader.url)]);
     let (told, cpu_s) = run_to_end(&mut attack)?;
