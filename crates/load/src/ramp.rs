@@ -192,8 +192,11 @@ mod tests {
         let meter = StageMeter::new(50_000);
         let turns = || {
             meter.begin(Rate(1_050.0));
-            let in_flight = Vec::from_iter(std::iter::from_fn(|| meter.turn().now_or_never()).take(200));
-            in_flight.len() - SPARE
+            let mut in_flight = Vec::from_iter(std::iter::from_fn(|| meter.turn().now_or_never()).take(200));
+            let needed = in_flight.len() - SPARE;
+            in_flight.pop();
+            assert!(meter.turn().now_or_never().is_some(), "a request that ends frees its turn");
+            needed
         };
         assert_eq!(turns(), 52, "at first only the promise is known");
         for (took_ms, expected) in [(2, 4), (300, 4), (15, 31), (40, 52)] {
