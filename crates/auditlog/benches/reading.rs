@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
-/// `jq` is spared the counting.
+/// `jq` does not have to count.
 const EXTRACTION: &str = r#"select(.type == "response") | [.time, .auth.entity_id, .auth.token_policies, .auth.token_type,
     .auth.metadata.role_name, .auth.policy_results.allowed, .request.operation, .request.namespace.path, .request.path,
     .request.data, .request.wrap_ttl, .error, .response.data.error]"#;

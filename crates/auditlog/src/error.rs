@@ -1,4 +1,4 @@
-//! Why a log cannot be read, and the way out. No message quotes the log, which may hold secrets.
+//! Why a log cannot be read, and how to fix it. No message quotes the log, which may hold secrets.
 
 use std::io;
 use std::path::{Path, PathBuf};

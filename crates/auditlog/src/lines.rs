@@ -3,7 +3,7 @@
 use std::io::{self, BufRead};
 use std::ops::ControlFlow;
 
-/// Enough for the answer to a list of 200,000 keys.
+/// Enough for the response to a list of 200,000 keys.
 pub(crate) const LINE_MAX: usize = 16 << 20;
 
 /// Calls `each` with every line that is not empty, or with none as soon as a line is too long.

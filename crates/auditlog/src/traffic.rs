@@ -57,7 +57,7 @@ pub struct Request {
     pub data: serde_json::Value,
     /// The length of the longest array that was cut in the data of such a request; 0 if none was.
     pub longest_array: usize,
-    /// In seconds, as the first such request asked for; 0 without wrapping.
+    /// In seconds, as set by the first such request; 0 without wrapping.
     pub wrap_ttl: u64,
     pub outcome: Outcome,
     pub times: u64,

@@ -170,7 +170,7 @@ fn parse<'a, T: Deserialize<'a>>(text: &'a str, budget: &mut usize) -> Option<(T
     Some((value.ok()?, length))
 }
 
-/// Spares parsing half of the lines. In doubt it says no, as for a line that also has a part of another entry.
+/// Avoids parsing half of the lines. In doubt it returns false, as for a line that also has a part of another entry.
 fn is_only_a_request(line: &str) -> bool {
     static FINDERS: LazyLock<[Finder; 3]> =
         LazyLock::new(|| ["\"response", "\"type\":\"request\"", "\"auth\":"].map(Finder::new));

@@ -1,5 +1,5 @@
 //! The file with the current addresses of the pods, in the format of `/etc/hosts`. Clients read it for each new connection,
-//! because a name server goes on answering with the old address of a pod for up to half a minute.
+//! because a name server keeps returning the old address of a pod for up to half a minute.
 
 use crate::api::{KubeApi, KubeError};
 use serde_json::Value;

@@ -73,7 +73,7 @@ pub struct KubeApi {
     pub namespace: String,
 }
 
-/// What a command in a container said.
+/// The output of a command in a container.
 pub struct Ran {
     pub stdout: Vec<u8>,
     pub stderr: String,
@@ -190,7 +190,7 @@ impl KubeApi {
                         objects.add(item);
                     }
                 }
-                // Without these two nothing can be said.
+                // Without these two no rule can be checked.
                 Err(error) if matches!(kind, "StatefulSet" | "Pod") => return Err(error),
                 Err(KubeError::Refused { .. }) => objects.not_read(kind),
                 Err(error) => return Err(error),

@@ -28,7 +28,7 @@ const STARTED_WITHIN: Duration = Duration::from_secs(170);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 const COMMAND_WITHIN: Duration = Duration::from_secs(10);
 
-/// What a hook is told, beside its name.
+/// The arguments of a hook, apart from its name.
 #[derive(Default)]
 pub struct Order<'o> {
     pub pod: &'o str,
@@ -93,7 +93,7 @@ pub async fn run(api: &KubeApi, hook: &str, order: &Order<'_>) -> Result<String,
     }
 }
 
-/// Asked for again before each fault, because a label can be taken away.
+/// Checked again before each fault, because a label can be taken away.
 pub async fn permit(api: &KubeApi, cluster_id: &str) -> Result<(), KubeError> {
     let namespace = api.get(&format!("/api/v1/namespaces/{}", api.namespace)).await?;
     let is_named = label(&namespace, DISPOSABLE) == Some(cluster_id) && !cluster_id.is_empty();
@@ -142,7 +142,7 @@ async fn reach(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
     Ok(format!("pod {pod_name} is {}", uid(&pod)))
 }
 
-/// Polls until `look` has an answer. `None` if it has none in time.
+/// Polls until `look` returns a value. `None` on timeout.
 async fn watch<T>(look: impl AsyncFnMut() -> Option<T>) -> Option<T> {
     watch_for(SEEN_WITHIN, look).await
 }

@@ -41,7 +41,7 @@ impl Objects {
         &self.unread
     }
 
-    /// Whether objects of this kind were asked for and may be read.
+    /// Whether objects of this kind were requested and may be read.
     pub fn knows(&self, kind: &str) -> bool {
         !self.unread.iter().any(|unread| unread == kind)
     }

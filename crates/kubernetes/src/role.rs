@@ -17,7 +17,7 @@ pub enum Deed {
     Signal,
     /// Delete a pod, which stops the server in good order.
     Delete,
-    /// Ask for an eviction, as a drain does it.
+    /// Request an eviction, as a drain does it.
     Evict,
     /// Cut a pod off with network policies.
     Cut,
@@ -158,7 +158,7 @@ pub fn objects(scope: &Scope, deeds: &BTreeSet<Deed>) -> Vec<Value> {
     objects
 }
 
-/// For `kubectl apply -f -`. What reaches beyond the namespace stands last, under a line that says so.
+/// For `kubectl apply -f -`. Cluster-wide rules come last, under a line that says so.
 pub fn manifest(scope: &Scope, deeds: &BTreeSet<Deed>) -> String {
     let mut text = String::new();
     let mut is_outside = false;

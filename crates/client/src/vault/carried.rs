@@ -113,7 +113,7 @@ mod tests {
         assert!(error.contains("x-team") && !error.contains("hunter"), "{error}");
     }
 
-    /// Answers two requests and returns what they contained.
+    /// Serves two requests and returns what they contained.
     fn two_requests() -> (String, std::thread::JoinHandle<Vec<String>>) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());

@@ -34,7 +34,7 @@ pub enum Trouble {
     WantsCertificate,
     /// Any other TLS failure, with the message of the TLS library.
     OfTls(String),
-    /// The program that answers is neither Vault nor OpenBao.
+    /// The program that responds is neither Vault nor OpenBao.
     Stranger,
 }
 
@@ -88,7 +88,7 @@ impl Trouble {
     }
 }
 
-/// `None` when the node answers as it should, sealed or not.
+/// `None` when the node responds as it should, sealed or not.
 pub async fn diagnose(endpoint: &Endpoint) -> Option<Trouble> {
     match tokio::time::timeout(WITHIN, TcpStream::connect(endpoint.current())).await {
         Ok(Ok(_)) => {}
@@ -168,7 +168,7 @@ async fn speaks_http(address: SocketAddr) -> bool {
         let endpoint = Endpoint::new(&format!("http://{address}"), None).ok()?;
         Client::new(&endpoint).ok()?.call(Method::GET, "sys/seal-status", None).await.ok()
     };
-    // A server that expects TLS answers too, with an error message.
+    // A server that expects TLS responds too, with an error message.
     matches!(tokio::time::timeout(WITHIN, asked).await, Ok(Some(answer)) if answer.body.is_object())
 }
 
@@ -211,7 +211,7 @@ mod tests {
         let node = Showing::start(&ca.ca_file(), &files.cert_file, &files.key_file).await;
         let address = node.endpoint.address;
         let ours = node.endpoint.tls.clone().unwrap();
-        // This server answers everything with `{}`, which no real server does.
+        // This server responds to everything with `{}`, which no real server does.
         assert!(said(&node.endpoint).await.contains("neither Vault nor OpenBao"));
 
         let other = TlsMaterial::from_files(&foreign.ca_file(), None).unwrap();

@@ -96,7 +96,7 @@ impl Body for FileBody {
     }
 }
 
-/// Reads the file on a thread that may block. It ends when nobody takes the pieces any more.
+/// Reads the file on a thread that may block. It ends when the receiver is dropped.
 fn pieces_of(mut file: File) -> mpsc::Receiver<io::Result<Bytes>> {
     let (sender, pieces) = mpsc::channel(PIECES_AHEAD);
     tokio::task::spawn_blocking(move || {
@@ -128,7 +128,7 @@ mod tests {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicU64, Ordering};
 
-    /// Answers each request with its body.
+    /// Responds to each request with its body.
     fn echo(requests: usize) -> Endpoint {
         let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());

@@ -29,7 +29,7 @@ pub struct Handshake {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ended {
-    /// The server answered the request. `served` is true for status 200.
+    /// The server responded to the request. `served` is true for status 200.
     Answered { version: Option<String>, served: bool },
     /// The client or the server rejected the handshake. `expired` is true when the client rejected the
     /// certificate for its expiry and for no other reason.

@@ -1,5 +1,5 @@
 //! HTTP clients of the server's API. Callers always see status, headers and body: the clients never retry,
-//! redirect or interpret an answer by themselves.
+//! redirect or interpret a response by themselves.
 //!
 //! There are two clients on purpose:
 //!

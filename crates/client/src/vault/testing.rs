@@ -1,4 +1,4 @@
-//! Servers for unit tests. `Scripted` answers as its script says and remembers the requests. `Showing` shows
+//! Servers for unit tests. `Scripted` responds as its script says and records the requests. `Showing` shows
 //! any certificate that a test gives it.
 
 use super::{Endpoint, TlsMaterial};
@@ -13,7 +13,7 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWrite
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
-/// A status and a body. `None` closes the connection without an answer.
+/// A status and a body. `None` closes the connection without a response.
 pub type Told = Option<(u16, Value)>;
 type Script = dyn FnMut(&str, &Value) -> Told + Send;
 
@@ -44,7 +44,7 @@ impl Scripted {
     }
 }
 
-/// A TLS server that answers every request with 200.
+/// A TLS server that responds to every request with 200.
 pub struct Showing {
     pub endpoint: Endpoint,
     shown: Arc<Mutex<Arc<ServerConfig>>>,

@@ -1,8 +1,8 @@
-//! The client for load and observers: keep-alive connections to one node. The task that asks also writes and reads the
+//! The client for load and observers: keep-alive connections to one node. The calling task also writes and reads the
 //! socket, because a task for each connection would cost half as much processor time again.
 //!
 //! It reports how far a request got. That decides between *failed* (never sent, so certainly without effect)
-//! and *unknown* (sent, but not answered). It never sends a request twice.
+//! and *unknown* (sent, but without a response). It never sends a request twice.
 
 mod connection;
 mod outgoing;
@@ -50,7 +50,7 @@ pub struct RawAnswer {
     pub body: Bytes,
 }
 
-/// Why there is no answer. For all kinds up to `Exhausted` the request was certainly never sent.
+/// Why there is no response. For all kinds up to `Exhausted` the request was certainly never sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Failure {
     ConnectRefused,
@@ -63,7 +63,7 @@ pub enum Failure {
     Exhausted,
     /// The connection broke after the request was sent.
     Reset,
-    /// The request was sent, and no complete answer came before the deadline.
+    /// The request was sent, and no complete response came before the deadline.
     Timeout,
 }
 
@@ -72,9 +72,9 @@ pub enum Failure {
 const IDLE_MAX: usize = 512;
 
 /// How many connections are opened at once. After a short stall, hundreds of requests wait for a connection. If each opened
-/// its own, the handshakes would keep the server too busy to answer, for as long as the load lasts.
+/// its own, the handshakes would keep the server too busy to respond, for as long as the load lasts.
 const OPENING_MAX: usize = 8;
-/// An attempt without an answer stops counting after this time, because the next one may find the node reachable again.
+/// An attempt without a response stops counting after this time, because the next one may find the node reachable again.
 const OPENING_FOR: Duration = Duration::from_millis(100);
 
 const API: &str = "/v1/";
@@ -138,7 +138,7 @@ impl Wire {
         self.endpoint.address
     }
 
-    /// Any request. The answer has all of its headers.
+    /// Any request. The response has all of its headers.
     pub async fn send(&self, request: Request<Full<Bytes>>, within: Duration) -> Result<RawAnswer, Failure> {
         let (head, body) = request.into_parts();
         let Ok(body) = body.collect().await.map(|body| body.to_bytes());
@@ -148,7 +148,7 @@ impl Wire {
         self.boxed(Outgoing { method, root, path, token: None, body: &body, headers }, within).await
     }
 
-    /// Takes less processor time than [`Self::send`]. `path` is below `/v1/`. The answer has only the headers that begin with
+    /// Takes less processor time than [`Self::send`]. `path` is below `/v1/`. The response has only the headers that begin with
     /// `X-Vault-`.
     pub async fn get(&self, path: &str, token: Option<&str>, within: Duration) -> Result<RawAnswer, Failure> {
         self.boxed(Outgoing { method: "GET", root: API, path, token, body: &[], headers: None }, within).await
@@ -178,7 +178,7 @@ impl Wire {
     }
 
     async fn carry(&self, request: Outgoing<'_>, within: Duration) -> Result<RawAnswer, Failure> {
-        // Nobody would wait for the answer, and the server would lose a connection for it.
+        // Nobody would wait for the response, and the server would lose a connection for it.
         if within.is_zero() {
             return Err(Failure::ConnectTimeout);
         }
@@ -303,7 +303,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let ca = RunCa::create(folder.path()).unwrap();
         let tls = TlsMaterial::from_files(&ca.ca_file(), None).unwrap();
-        // The kernel accepts the connections, and nobody answers a handshake.
+        // The kernel accepts the connections, and no handshake completes.
         let server = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let url = format!("https://{}", server.local_addr().unwrap());
         let wire = Wire::new(&Endpoint::new(&url, Some(&tls)).unwrap()).unwrap();
@@ -350,7 +350,7 @@ mod tests {
         );
     }
 
-    /// Each connection gets one answer to its first request, and is then kept open or closed.
+    /// Each connection gets one response to its first request, and is then kept open or closed.
     async fn answering(answers: &'static [(&'static str, bool)]) -> (Wire, mpsc::UnboundedReceiver<()>) {
         let server = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let url = format!("http://{}", server.local_addr().unwrap());

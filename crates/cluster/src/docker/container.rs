@@ -123,7 +123,7 @@ impl Engine {
         started.map_err(DockerError::failed(format!("start {name}")))
     }
 
-    /// Sends a signal such as `SIGKILL` to the container's first process. After SIGKILL, the engine answers once the
+    /// Sends a signal such as `SIGKILL` to the container's first process. After SIGKILL, the engine responds once the
     /// process has ended.
     pub async fn signal_container(&self, name: &str, signal: &str) -> Result<(), DockerError> {
         let options = KillContainerOptions { signal: signal.to_owned() };

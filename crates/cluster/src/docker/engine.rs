@@ -27,7 +27,7 @@ pub struct EngineInfo {
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
 impl Engine {
-    /// Connects to the unix socket in DOCKER_HOST, or to the default one, and asks the engine for its properties.
+    /// Connects to the unix socket in DOCKER_HOST, or to the default one, and queries the engine's properties.
     pub async fn connect() -> Result<Self, DockerError> {
         let asked = async {
             let api = Docker::connect_with_defaults()?.negotiate_version().await?;

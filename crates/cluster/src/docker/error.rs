@@ -16,7 +16,7 @@ pub enum DockerError {
          log in again), or use `--backend process`, which needs no engine"
     )]
     Denied { why: String },
-    /// The engine answers, but lacks something that a run needs.
+    /// The engine responds, but lacks something that a run needs.
     #[error(
         "this container engine cannot be used: {why}; use one that runs on this machine as root, or `--backend process`"
     )]

@@ -96,7 +96,7 @@ impl AwsKms {
         answer.map(|answer| answer.status().as_u16()).map_err(|error| error.to_string())
     }
 
-    /// Repeats the request for a first key until the program answers.
+    /// Repeats the request for a first key until the program responds.
     async fn first_key(&mut self) -> Result<String, KmsError> {
         let began = Instant::now();
         loop {

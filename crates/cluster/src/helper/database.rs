@@ -154,7 +154,7 @@ impl Database {
         }
     }
 
-    /// Starts the database again and waits until it answers.
+    /// Starts the database again and waits until it responds.
     pub async fn bring_back(&self) -> Result<String, PostgresError> {
         let own = self.own.as_ref().ok_or_else(|| {
             PostgresError::Failed("the database of an attach file is never started".to_owned())

@@ -113,7 +113,7 @@ impl Instance {
         fs::write(self.data().join("pg_hba.conf"), "host all all 0.0.0.0/0 scram-sha-256\n").map_err(failed)
     }
 
-    /// Starts the database. The caller has to check that it answers.
+    /// Starts the database. The caller has to check that it responds.
     pub fn start(&mut self) -> Result<u32, PostgresError> {
         if let Some(process) = self.process.as_mut()
             && process.ended().is_none()

@@ -1,10 +1,10 @@
-//! Helpers: the services that a cluster needs besides its nodes. PostgreSQL, in which the server under test creates
+//! The services that a cluster needs besides its nodes. PostgreSQL, in which the server under test creates
 //! and drops roles, or stores its data; Redis, the cache of services in front of the cluster; the part of Kubernetes
 //! that signs and reviews the tokens of service accounts; a program with the API of AWS KMS, and another server,
 //! which keep the key of a seal; Prometheus, which reports the alerts that fire; a collector of audit entries, which
 //! can hang.
 //!
-//! A helper starts with the run and ends with it, however the run ends. It knows nothing of scenarios or
+//! A service starts with the run and ends with it, however the run ends. It knows nothing of scenarios or
 //! verdicts.
 //!
 //! * **A KMS is a separate server** behind a link, so it can really refuse connections, hang, be slow or

@@ -151,7 +151,7 @@ impl Prometheus {
     }
 
     /// # Errors
-    /// Prometheus does not answer.
+    /// Prometheus does not respond.
     pub async fn rules(&self) -> Result<RulesSeen, PrometheusError> {
         let data = self.ask("rules?type=alert").await?;
         let mut seen = RulesSeen { active: Vec::new(), broken: Vec::new() };
@@ -181,7 +181,7 @@ impl Prometheus {
     /// The names of all metrics that Prometheus has seen so far.
     ///
     /// # Errors
-    /// Prometheus does not answer.
+    /// Prometheus does not respond.
     pub async fn metrics(&self) -> Result<Vec<String>, PrometheusError> {
         let data = self.ask("label/__name__/values").await?;
         let names = data.as_array().into_iter().flatten();

@@ -29,7 +29,7 @@ pub enum Ran {
     Refused(String),
     /// The login was refused with this SQLSTATE.
     NoLogin(String),
-    /// The database could not be asked, so the result shows nothing.
+    /// The database could not be queried, so the result shows nothing.
     Unclear(String),
 }
 

@@ -51,7 +51,7 @@ enum Keeper {
 pub(super) const BACK_WITHIN: Duration = Duration::from_secs(60);
 const REACTS_WITHIN: Duration = Duration::from_secs(5);
 pub(super) const EVERY: Duration = Duration::from_millis(20);
-/// A KMS that does not answer within this time counts as hanging.
+/// A KMS that does not respond within this time counts as hanging.
 const SILENT_AFTER: Duration = Duration::from_millis(1_000);
 /// Twice the longest delay in both directions, because opening a connection also takes a round trip, and some
 /// reserve.
@@ -151,7 +151,7 @@ impl SealKms {
         self.check_usable(how).await
     }
 
-    /// Sends SIGSTOP: the KMS accepts connections but does not answer.
+    /// Sends SIGSTOP: the KMS accepts connections but does not respond.
     pub async fn pause(&self) -> Done<(Instant, String)> {
         let at = Instant::now();
         self.mark_unusable();
@@ -176,10 +176,10 @@ impl SealKms {
         self.check_usable(&format!("process {pid} runs again")).await
     }
 
-    /// Seals the server, so that it answers every request with an error.
+    /// Seals the server, so that it responds to every request with an error.
     ///
     /// # Errors
-    /// The KMS is the program, which cannot be sealed, or it still answers.
+    /// The KMS is the program, which cannot be sealed, or it still responds.
     pub async fn seal(&self) -> Done<(Instant, String)> {
         let at = Instant::now();
         self.mark_unusable();

@@ -20,7 +20,7 @@ pub enum Login {
     Worked,
     /// The database does not know the user, or the password is wrong.
     Refused(String),
-    /// The database could not be asked, so the result shows nothing.
+    /// The database could not be queried, so the result shows nothing.
     Unclear(String),
 }
 
@@ -64,7 +64,7 @@ async fn connect(config: &Config) -> Result<(Client, JoinHandle<()>), tokio_post
     Ok((client, tokio::spawn(async move { drop(connection.await) })))
 }
 
-/// Logs in and runs a query, because only a working session can answer it.
+/// Logs in and runs a query, because only a working session can run one.
 pub(super) async fn try_login(config: &Config) -> Login {
     let tried = tokio::time::timeout(CONNECT_WITHIN + ANSWER_WITHIN, async {
         let (client, connection) = connect(config).await?;

@@ -127,7 +127,7 @@ impl TransitServer {
         answer.map(|answer| answer.status).map_err(|error| trouble(&error))
     }
 
-    /// Starts the process and waits until it answers.
+    /// Starts the process and waits until it responds.
     async fn listen(&self) -> Done<()> {
         let spawned = spawn_server(&self.binary, &self.config, &self.log).map_err(failed)?;
         *self.process.lock().unwrap() = Some(spawned);

@@ -1,4 +1,4 @@
-//! Keeps the memory of processes that break down from being written to disk. It may contain keys.
+//! Keeps the memory of processes that crash from being written to disk. It may contain keys.
 
 use rustix::process::{Resource, Rlimit, setrlimit};
 

@@ -1,4 +1,4 @@
-//! Why there is no laboratory, and what to do about it.
+//! Why there is no sandbox, and what to do about it.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! Asks the kernel which network interfaces exist.
+//! Lists the kernel's network interfaces.
 
 use std::io;
 

@@ -1,4 +1,4 @@
-//! The second of the two starts: the file system of the laboratory, its processes and its loopback interface.
+//! The second of the two starts: the file system of the sandbox, its processes and its loopback interface.
 
 use super::{LaboratoryError, loopback, system_log};
 use rustix::mount::{
@@ -12,7 +12,7 @@ use std::io;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
-/// What exists in the laboratory besides the machine's programs and libraries. All paths are absolute, and the same
+/// What exists in the sandbox besides the machine's programs and libraries. All paths are absolute, and the same
 /// inside as outside.
 pub struct Room {
     /// An empty folder, where the new file system is put together.

@@ -1,4 +1,4 @@
-//! The system's log in the laboratory. It accepts every message and keeps none: an audit device of production that
+//! The system's log in the sandbox. It accepts every message and keeps none: an audit device of production that
 //! writes there would otherwise keep the copy from being unsealed.
 
 use std::io;

@@ -96,7 +96,7 @@ mod tests {
         std::thread::spawn(work).join().unwrap();
         let used_s = own().unwrap() - own_before;
         let machine_after = machine().unwrap();
-        // On a busy machine we may get less than we asked for, but hardly ever nothing.
+        // On a busy machine we may get less than we requested, but hardly ever nothing.
         assert!(used_s >= 0.02, "{used_s}");
         assert!(machine_after.total_s > machine_before.total_s);
         assert!(machine_after.idle_s + machine_after.steal_s <= machine_after.total_s);

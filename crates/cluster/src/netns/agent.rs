@@ -1,7 +1,7 @@
 //! The link agent as a process. It runs in the network namespace of one node and carries out the requests of its
 //! controller.
 //!
-//! The agent removes its rules when it ends: at the end of its input, at SIGTERM, or when nobody reads its answers.
+//! The agent removes its rules when it ends: at the end of its input, at SIGTERM, or when nobody reads its responses.
 
 use super::clock::now_ns;
 use super::hold;

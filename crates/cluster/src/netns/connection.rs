@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, Lines};
 use tokio::sync::Mutex;
 
-/// An agent answers within milliseconds. One that must be started in a container is ready within tenths of a second.
+/// An agent responds within milliseconds. One that must be started in a container is ready within tenths of a second.
 const WITHIN: Duration = Duration::from_secs(20);
 
 /// The input and output of a started agent. Dropping this ends the agent.
@@ -73,7 +73,7 @@ impl Connection {
         }
     }
 
-    /// Sends one request and returns its answer. A request may be given up without harm to the connection.
+    /// Sends one request and returns its response. A request may be given up without harm to the connection.
     pub async fn ask(&self, request: Request) -> Result<Answer, String> {
         let mut open = self.open.lock().await;
         let Some(open) = open.as_mut() else { return Err("the link agent was ended".to_owned()) };
@@ -114,7 +114,7 @@ impl Connection {
 }
 
 impl Open {
-    /// Waits for the answer with this number. Older answers belong to requests that were given up.
+    /// Waits for the response with this number. Older responses belong to requests that were given up.
     async fn answer(&mut self, number: u64) -> Result<Answer, Trouble> {
         let wait = async {
             loop {

@@ -16,7 +16,7 @@ const NEW_RULE: u16 = NF_TABLES << 8 | 6;
 const INET: u8 = 1;
 
 /// Adds the rule to the chain `hold`, which must be empty. Packets pass if nobody listens. Returns the means by which
-/// packets are held back, in words.
+/// packets are held back, as text.
 pub async fn fill() -> Result<String, String> {
     let rule = format!("add rule {TABLE} {HOLD} queue num {QUEUE} bypass\n");
     let refused = match table::apply(&rule).await {

@@ -1,7 +1,7 @@
 //! The part of netfilter's netlink protocol that is needed to hold packets back: messages, their attributes, and the
-//! answers.
+//! responses.
 //!
-//! This is our own code for two reasons. No crate can wait for packets and for a timeout at once and also answer
+//! This is our own code for two reasons. No crate can wait for packets and for a timeout at once and also respond to
 //! packets in any order. And none can write the one rule that some kernels need (see `hold`).
 
 use rustix::io::Errno;
@@ -108,7 +108,7 @@ impl Socket {
         Ok(())
     }
 
-    /// Sends messages, of which exactly one asks for an answer, and waits for that answer. Netlink answers at once.
+    /// Sends messages, of which exactly one requests a response, and waits for that response. Netlink responds at once.
     pub fn ask(&self, messages: &Messages) -> io::Result<()> {
         self.send(messages)?;
         let mut buffer = vec![0; 8192];

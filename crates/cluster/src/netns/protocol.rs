@@ -1,4 +1,4 @@
-//! The messages between the controller and an agent: one JSON value on each line, and one answer to each request.
+//! The messages between the controller and an agent: one JSON value on each line, and one response to each request.
 
 use super::part::Part;
 use serde::{Deserialize, Serialize};
@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Asked {
-    /// Increases with each request. The answer has the same number, so that a late answer is not taken for the next
+    /// Increases with each request. The response has the same number, so that a late response is not taken for the next
     /// one.
     pub number: u64,
     pub request: Request,
@@ -19,7 +19,7 @@ pub enum Request {
     Set(Part),
     /// Start to record the packets of a probe.
     ProbeListen { probe: u64 },
-    /// Send probe packets. The answer does not wait for them.
+    /// Send probe packets. The response does not wait for them.
     ProbeSend { probe: u64, to: SocketAddr, packets: u32, every_ms: u64 },
     /// Return the packets of a probe that have arrived so far.
     ProbeSeen { probe: u64 },

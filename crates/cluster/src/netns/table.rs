@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 
-/// `nft` takes milliseconds. It needs longer only on a machine in trouble.
+/// `nft` takes milliseconds. It needs longer only on an overloaded or failing machine.
 const WITHIN: Duration = Duration::from_secs(10);
 
 /// Applies the whole script, or nothing of it.

@@ -21,7 +21,7 @@ impl Pacer {
         Self { free_at: Mutex::new(Instant::now()) }
     }
 
-    /// The number of bytes that may be sent now, or the time at which to ask again.
+    /// The number of bytes that may be sent now, or the time at which to try again.
     pub fn turn(&self, now: Instant, bytes_per_s: u64) -> Result<usize, Instant> {
         let free_at = *self.free_at.lock().unwrap();
         if free_at > now {

@@ -109,7 +109,7 @@ fn locked(
             ));
             fs::remove_file(&binary).map_err(ServerError::io("remove", &binary))?;
         }
-        // The binary stays until another replaces it, for users who ask for no signature.
+        // The binary stays until another replaces it, for users who require no signature.
         Kept::Unsigned => progress(&format!(
             "{} was downloaded without a verified signature: downloading it again",
             binary.display()

@@ -154,7 +154,7 @@ fn explicit(spec: &ServerSpec, product: Product, path: &Path) -> Result<ServerBi
     Ok(ServerBinary { product, version, path, sha256, origin: Origin::ExplicitPath })
 }
 
-/// The product's program on PATH and the version that it reports. A program that does not answer like this product is
+/// The product's program on PATH and the version that it reports. A program that does not respond like this product is
 /// ignored.
 pub fn on_path(product: Product, search_path: &OsStr) -> Option<(PathBuf, String)> {
     let path = find_in_path(product.binary(), search_path)?;

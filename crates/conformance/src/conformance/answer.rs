@@ -1,11 +1,11 @@
-//! The answers that cases check, and the expectations with which they check them.
+//! The responses that cases check, and the expectations with which they check them.
 
 use super::look::{AnswerId, Look, Received, Recorder, text_of};
 use super::{Checked, Stop};
 use serde_json::Value;
 use std::sync::Arc;
 
-/// An answer of a server, or an observation in a database, a file or a handshake. Cases check it only with
+/// A response of a server, or an observation in a database, a file or a handshake. Cases check it only with
 /// expectations. An expectation that is not met is a difference, with the documented and the observed text.
 ///
 /// Places in it are JSON pointers: `/data/metadata/version`.

@@ -32,10 +32,10 @@ impl Source {
     }
 }
 
-/// Whether a case can run beside others.
+/// Whether a case can run concurrently with others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Company {
-    /// Uses only its own names, so it can run beside others.
+    /// Uses only its own names, so it can run concurrently with others.
     Any,
     /// Disturbs the whole cluster. It runs alone, after the others, and only where that is allowed.
     Alone,
@@ -62,7 +62,7 @@ pub struct Cases {
 }
 
 impl Cases {
-    /// Adds a case that can run beside others.
+    /// Adds a case that can run concurrently with others.
     pub fn add<F>(
         &mut self,
         id: &'static str,

@@ -1,4 +1,4 @@
-//! A spare server with the keys from its initialisation.
+//! A standalone server with the keys from its initialisation.
 
 use super::{Checked, Lab, Spare};
 use serde_json::json;
@@ -18,7 +18,7 @@ pub struct Keyed {
 }
 
 impl Lab {
-    /// Initialises a spare server with this many keys, as a preparation. It stays sealed.
+    /// Initialises a standalone server with this many keys, as a preparation. It stays sealed.
     pub async fn keyed(&self, spare: &Spare, shares: usize, threshold: usize) -> Checked<Keyed> {
         let lab = self.of(spare);
         let body = json!({ "secret_shares": shares, "secret_threshold": threshold });
@@ -29,7 +29,7 @@ impl Lab {
         Ok(Keyed { spare: spare.clone(), lab, keys, root_token, threshold })
     }
 
-    /// Initialises a spare server that unseals itself, as a preparation, and waits until it is active.
+    /// Initialises a standalone server that unseals itself, as a preparation, and waits until it is active.
     pub async fn self_unsealing(&self, spare: &Spare) -> Checked<Keyed> {
         let lab = self.of(spare);
         let body = json!({ "recovery_shares": 5, "recovery_threshold": 3 });

@@ -124,7 +124,7 @@ impl Lab {
         self.ask(Method::DELETE, path, Body::None).await
     }
 
-    /// Sends a request and returns any answer. `path` is below `/v1/`.
+    /// Sends a request and returns any response. `path` is below `/v1/`.
     pub async fn ask(&self, method: Method, path: &str, body: Body) -> Checked<Answer> {
         let (status, headers, bytes) = self.exchange(method.clone(), path, body).await?;
         let body = match serde_json::from_slice(&bytes) {
@@ -136,7 +136,7 @@ impl Lab {
         Ok(Answer::new(request, Received { status, headers, body }, self.recorder.clone()))
     }
 
-    /// Downloads binary data, such as a snapshot. The answer contains only its size.
+    /// Downloads binary data, such as a snapshot. The response contains only its size.
     pub async fn download(&self, path: &str) -> Checked<(Answer, Vec<u8>)> {
         let (status, headers, bytes) = self.exchange(Method::GET, path, Body::None).await?;
         let request = format!("{}{}", self.label, request_name("GET", path, &self.name));
@@ -301,7 +301,7 @@ impl Lab {
         Ok(())
     }
 
-    /// Removes what this case created on the cluster, in reverse order. The data of a spare server ends with
+    /// Removes what this case created on the cluster, in reverse order. The data of a standalone server ends with
     /// that server.
     pub(super) async fn clean_up(&self) {
         let operator = self.subject.operator();

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Mutex;
 
-/// An answer before the case sees it.
+/// A response before the case sees it.
 #[derive(Clone, Debug)]
 pub struct Received {
     /// 0 if this is not a response of a server.
@@ -15,7 +15,7 @@ pub struct Received {
     pub body: Value,
 }
 
-/// Identifies an answer by its request, and by its number among the answers to the same request.
+/// Identifies a response by its request, and by its number among the responses to the same request.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct AnswerId {
     /// Method and path, without the parts that differ in each run.
@@ -24,14 +24,14 @@ pub struct AnswerId {
 }
 
 impl AnswerId {
-    /// Whether an edit of this answer also applies to `answer`: it does for the answer itself and for later
+    /// Whether an edit of this response also applies to `answer`: it does for the response itself and for later
     /// ones to the same request.
     fn reaches(&self, answer: &AnswerId) -> bool {
         self.request == answer.request && self.number <= answer.number
     }
 }
 
-/// The part of an answer that an expectation checks.
+/// The part of a response that an expectation checks.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Look {
     Status,
@@ -46,7 +46,7 @@ pub enum Look {
     Header(String),
 }
 
-/// How to edit the part of an answer that a case checks.
+/// How to edit the part of a response that a case checks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Change {
     /// Turns success into failure, and failure into success.
@@ -96,7 +96,7 @@ impl Recorder {
         Self { edit: Some(edit), ..Self::default() }
     }
 
-    /// Numbers an answer, and edits it if this run calls for it. Later answers to the same request are edited
+    /// Numbers a response, and edits it if this run calls for it. Later responses to the same request are edited
     /// too, so that a retry does not see the original.
     pub fn receive(&self, request: String, received: &mut Received) -> AnswerId {
         let mut state = self.state.lock().unwrap();
@@ -297,7 +297,7 @@ mod tests {
             statuses.push(received.status);
         }
         assert_eq!(statuses, [200, 500, 500]);
-        // An expectation that failed before the edited answer arrived does not count.
+        // An expectation that failed before the edited response arrived does not count.
         let id = |number| AnswerId { request: "GET x".into(), number };
         recorder.looked(&id(1), Look::Status, false);
         assert!(!recorder.noticed());

@@ -1,4 +1,4 @@
-//! Proves that cases can fail. Each run edits one part of an answer that the case checks, and the case must
+//! Proves that cases can fail. Each run edits one part of a response that the case checks, and the case must
 //! then fail.
 
 use super::case::Company;

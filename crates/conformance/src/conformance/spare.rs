@@ -1,4 +1,4 @@
-//! Spare servers: one node with plain HTTP on loopback, which ends with its case. They are for tests that
+//! Standalone servers: one node with plain HTTP on loopback, which ends with its case. They are for tests that
 //! would disturb a shared cluster, such as sealing, restoring or initialising.
 
 use super::{Checked, Lab, Stop};
@@ -45,7 +45,7 @@ const UNKNOWN: [&str; 5] = [
     "Unknown KMS type",
 ];
 
-/// The storage of a spare server.
+/// The storage of a standalone server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Storage {
     Memory,
@@ -54,7 +54,7 @@ pub enum Storage {
     Stanza(String),
 }
 
-/// The configuration of a spare server, apart from its addresses.
+/// The configuration of a standalone server, apart from its addresses.
 #[derive(Clone, Debug)]
 pub struct SpareConfig {
     pub storage: Storage,
@@ -147,7 +147,7 @@ impl SpareServers {
     }
 }
 
-/// If a spare server's folder has a folder of this name, the server sees it as /run.
+/// If a standalone server's folder has a folder of this name, the server sees it as /run.
 const RUN: &str = "run";
 
 impl Spare {
@@ -163,7 +163,7 @@ impl Spare {
         Ok(socket)
     }
 
-    /// Starts or restarts the server, and waits until it answers. If it exits instead, the error contains its
+    /// Starts or restarts the server, and waits until it responds. If it exits instead, the error contains its
     /// last output.
     pub async fn start(&self) -> Result<(), String> {
         let config = self.folder.join("server.hcl");
@@ -241,7 +241,7 @@ impl Lab {
     }
 
     /// Like `spare`, for a configuration that only some servers know. On others the case is not applicable,
-    /// and the server's own words are the reason.
+    /// and the server's error is the reason.
     pub async fn spare_if_known(&self, config: SpareConfig) -> Checked<Spare> {
         let spare = self.subject.spares.prepare(&config)?;
         match spare.start().await {
@@ -270,12 +270,12 @@ impl Lab {
         self.subject.spares.prepare(&config)
     }
 
-    /// Access to a spare server, without a token.
+    /// Access to a standalone server, without a token.
     pub fn of(&self, spare: &Spare) -> Lab {
         spare.lab(self, "")
     }
 
-    /// Initialises and unseals a spare server with one key, waits until it is active, and returns access with
+    /// Initialises and unseals a standalone server with one key, waits until it is active, and returns access with
     /// its root token.
     pub async fn opened(&self, spare: &Spare) -> Checked<Lab> {
         let keyed = self.keyed(spare, 1, 1).await?;

@@ -12,7 +12,7 @@ pub enum Stop {
     Differs { documented: String, observed: String },
     /// The server does not have this feature. The text says how this was found out.
     NotApplicable(String),
-    /// A helper or a permission is missing. The text names it.
+    /// A helper program or a permission is missing. The text names it.
     NotJudged(String),
     /// The harness could not run the case.
     Broken(String),

@@ -25,7 +25,7 @@ use tokio::sync::OnceCell;
 pub enum SubjectChoice {
     /// Child processes of this server binary.
     Process { binary: PathBuf },
-    /// Containers of this image, in which `program` is the server. `binary` is for spare servers beside the
+    /// Containers of this image, in which `program` is the server. `binary` is for standalone servers beside the
     /// cluster, if there is one.
     Docker { image: String, program: String, binary: Option<PathBuf> },
     /// A server that already runs, and a token that can create mounts and policies.
@@ -191,7 +191,7 @@ impl Subject {
         }
     }
 
-    /// Forms the cluster, if Vaultquake started it, and waits until it answers.
+    /// Forms the cluster, if Vaultquake started it, and waits until it responds.
     async fn bring_up(&mut self, blueprint: &Blueprint, progress: &dyn Progress) -> Result<(), SubjectError> {
         if let Some(cluster) = &self.cluster {
             let (seal, ca_file) = (&blueprint.seal, self.ca_file.as_deref());
@@ -251,7 +251,7 @@ impl Subject {
     /// Puts a service in front of the cluster. The results are then about the service.
     ///
     /// # Errors
-    /// When the service does not answer; the cluster is left as it is.
+    /// When the service does not respond; the cluster is left as it is.
     pub async fn with_service(mut self, choice: ServiceChoice) -> Result<Self, (Self, String)> {
         let behind = self.cluster.clone().zip(self.access.clone());
         let behind = behind.map(|(cluster, access)| (Behind { cluster, access }, self.ca_file.as_deref()));
@@ -275,7 +275,7 @@ impl Subject {
     /// For a service without a known cluster. What is behind it is not judged.
     ///
     /// # Errors
-    /// When the service does not answer.
+    /// When the service does not respond.
     pub async fn of_service(choice: ServiceChoice, folder: &RunFolder) -> Result<Self, SubjectError> {
         let private = std::path::absolute(folder.private()).map_err(failed)?;
         let made = MadeLog::open(&made_file(&private)).map_err(failed)?;
@@ -293,7 +293,7 @@ impl Subject {
         })
     }
 
-    /// Waits until the server answers, so that no case starts too early.
+    /// Waits until the server responds, so that no case starts too early.
     async fn wait_until_active(&self) -> Result<(), SubjectError> {
         let operator = self.operator();
         wait_until("an active node answers", LEADER_WITHIN, ASK_EVERY, || async {

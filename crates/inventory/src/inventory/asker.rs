@@ -1,4 +1,4 @@
-//! Asks one namespace of a cluster, until the time is over.
+//! Reads one namespace of a cluster, until a deadline.
 
 use super::Options;
 use crate::model::ThingState;
@@ -13,7 +13,7 @@ const AGAIN_AFTER: Duration = Duration::from_millis(500);
 pub(super) struct Asker<'a> {
     pub client: &'a Client,
     pub options: &'a Options,
-    /// Nothing is asked after this moment.
+    /// No request is sent after this moment.
     pub until: Instant,
     /// With a slash at the end; empty for the namespace that the client is in.
     pub namespace: String,
@@ -22,7 +22,7 @@ pub(super) struct Asker<'a> {
 /// The names below a path.
 pub(super) enum Names {
     Listed(Vec<String>),
-    /// The server has no such list, or it is empty: both are answered with 404.
+    /// The server has no such list, or it is empty: both return 404.
     None,
     Failed,
 }
@@ -32,7 +32,7 @@ impl Asker<'_> {
         Instant::now() >= self.until
     }
 
-    /// Any answer to a GET. `path` may contain names as the server gives them.
+    /// Any response to a GET. `path` may contain names as the server gives them.
     pub async fn ask(&self, path: &str, query: &str) -> Result<Answer, String> {
         if self.is_over() {
             return Err("the time was over".to_owned());
@@ -49,13 +49,13 @@ impl Asker<'_> {
         }
     }
 
-    /// The data of a successful answer, or why there is none.
+    /// The data of a successful response, or why there is none.
     pub async fn data(&self, path: &str) -> Result<Value, String> {
         let mut answer = self.ask(path, "").await?;
         if !answer.is_success() {
             return Err(refused(&answer));
         }
-        // Some answers of `sys/` have their fields at the top.
+        // Some responses of `sys/` have their fields at the top.
         let data = answer.body.get_mut("data").map(Value::take).unwrap_or_default();
         Ok(if data.is_null() { answer.body } else { data })
     }
@@ -83,7 +83,7 @@ pub(super) fn refused(answer: &Answer) -> String {
     format!("status {}: {}", answer.status, answer.errors())
 }
 
-/// What an answer says about the thing that gave it. Without the right to ask, nothing is known.
+/// What a response shows about its resource. Without permission to read it, nothing is known.
 pub(super) fn state(answer: Result<Answer, String>) -> ThingState {
     match answer {
         Ok(answer) if answer.is_success() => ThingState::Works,

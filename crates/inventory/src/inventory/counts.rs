@@ -1,4 +1,4 @@
-//! Numbers of things that are too many to list, or that come and go.
+//! Counts of resources that are too many to list, or that come and go.
 
 use super::asker::{Asker, Names};
 use crate::model::{Count, Thing, ThingKind};

@@ -1,4 +1,4 @@
-//! Takes the inventory of a cluster. Every question is a harmless read; what was not asked is counted.
+//! Takes the inventory of a cluster. Every request is a harmless read; what was skipped is counted.
 
 mod asker;
 mod counts;
@@ -32,7 +32,7 @@ pub struct Options {
     /// The maximum number of secrets of each mount that are read. Further ones are not compared. With 0, mounts are not
     /// searched for secrets.
     pub secrets_max: usize,
-    /// When this time is over, the rest is not asked and the inventory says so.
+    /// When this time is over, the rest is skipped and the inventory says so.
     pub within: Duration,
 }
 
@@ -50,7 +50,7 @@ const DEPTH_MAX: usize = 8;
 /// what it may not read is listed as not known.
 ///
 /// # Errors
-/// The node gives no answer, is sealed, or does not list its mounts.
+/// The node does not respond, is sealed, or does not list its mounts.
 pub async fn take(client: &Client, options: &Options) -> Result<Inventory, ClientError> {
     let began = Instant::now();
     let health = client.call(Method::GET, "sys/health", None).await?.body;

@@ -1,7 +1,7 @@
-//! The mounts, auth methods, audit devices and plugins of a namespace, and whether they answer.
+//! The mounts, auth methods, audit devices and plugins of a namespace, and whether they respond.
 //!
-//! A mount is asked for its help text, because every plugin has one and giving it changes nothing. For an external
-//! plugin the server has to start its program for that. An audit device is asked for the hash of a word, because the
+//! A mount is probed by reading its help text: every plugin has one, and reading it changes nothing. For an external
+//! plugin the server has to start its program for that. An audit device is probed by hashing a string, because the
 //! list also contains devices that could not be opened.
 
 use super::asker::{Asker, refused, state};

@@ -33,7 +33,7 @@ impl Walk {
                     self.left.extend(names.into_iter().rev().map(|name| format!("{path}{name}")));
                 }
                 Names::None => {}
-                // Nobody knows how many secrets this folder has.
+                // The number of secrets in this folder is unknown.
                 Names::Failed => self.unread += 1,
             }
         }
@@ -80,7 +80,7 @@ pub(super) async fn read(asker: &Asker<'_>, mount: &Thing) -> MountSecrets {
 }
 
 /// Reads one secret again, as for an inventory. `path` is that of the request, with the namespace. `None` without a clear
-/// answer; `Some(None)` if there is no current version.
+/// response; `Some(None)` if there is no current version.
 pub async fn digest_at(client: &Client, options: &Options, path: &str) -> Option<Option<u64>> {
     let until = Instant::now() + options.within;
     digest(&Asker { client, options, until, namespace: String::new() }, path).await.ok()

@@ -1,5 +1,5 @@
-//! The settings of a namespace: every answer as digests of its fields, and the roles, keys, policies and connections
-//! in it as things.
+//! The settings of a namespace: every response as digests of its fields, and the roles, keys, policies and connections
+//! in it as resources.
 
 use super::asker::{Asker, refused};
 use super::kept::kept;
@@ -10,7 +10,7 @@ use futures_util::StreamExt;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// More fields than any answer about settings has. The others share one digest.
+/// More fields than any response about settings has. The others share one digest.
 const FIELDS_MAX: usize = 300;
 /// The version of the server is in these fields, so they always change. The mounts themselves show it too.
 const OF_THE_VERSION: [&str; 3] = ["running_plugin_version", "running_sha256", "deprecation_status"];
@@ -22,7 +22,7 @@ pub(super) struct Settings {
     pub answers: BTreeMap<String, SettingsAnswer>,
     pub things: Vec<Thing>,
     pub not_asked: Vec<NotAsked>,
-    /// Some questions got no answer.
+    /// Some requests got no response.
     pub is_late: bool,
     pub cuts: Vec<CutList>,
 }
@@ -43,7 +43,7 @@ pub(super) async fn read(asker: &Asker<'_>, mounts: &[Thing]) -> Result<Settings
     let asked: Vec<_> = asked.collect();
     let mut asked = futures_util::stream::iter(asked).buffer_unordered(asker.options.at_once);
     while let Some((full, name, query, answer)) = asked.next().await {
-        // Without an answer nothing is known about the settings.
+        // Without a response nothing is known about the settings.
         let Ok(answer) = answer else {
             late += 1;
             continue;

@@ -107,7 +107,7 @@ async fn everything_is_found_and_nothing_is_touched() {
     assert_eq!(inventory.of_kind(ThingKind::Policy).count(), 1);
     let count = |what: &str| inventory.counts.iter().find(|count| count.what == what).unwrap().number;
     assert_eq!((count("entities"), count("groups"), count("leases")), (Some(2), Some(0), Some(3)));
-    // Nobody knows what this question does in a plugin of somebody else.
+    // The effect of this request in a third-party plugin is unknown.
     assert!(inventory.not_asked.iter().any(|left| left.what == "own/launch"), "{:?}", inventory.not_asked);
     assert!(!serde_json::to_string(&inventory).unwrap().contains("hunter2"));
 }

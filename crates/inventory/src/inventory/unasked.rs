@@ -1,6 +1,6 @@
-//! What an inventory does not ask for: questions that act, contain secrets, or are answered elsewhere.
+//! Paths that an inventory skips: those with side effects, with secrets, or with data that is read elsewhere.
 //!
-//! Built-in plugins are known, so all their other paths are read. Nobody knows what a GET does in any other plugin, so
+//! Built-in plugins are known, so all their other paths are read. The effect of a GET in any other plugin is unknown, so
 //! only its configuration and its roles are read.
 
 use super::settings::below;
@@ -26,7 +26,7 @@ const KNOWN: [&str; 16] = [
     "userpass",
 ];
 
-/// Parts of paths that are not asked for, each with the reason.
+/// Parts of paths that are skipped, each with the reason.
 const PARTS: [(&str, &str); 32] = [
     ("cubbyhole/", "belongs to one token"),
     ("auth/token/accessors", "tokens come and go"),
@@ -62,7 +62,7 @@ const PARTS: [(&str, &str); 32] = [
     ("/check-out", "hands out an account"),
 ];
 
-/// Why the paths of a template are not asked for.
+/// Why the paths of a template are skipped.
 pub(super) fn unasked(template: &str, mounts: &[Thing]) -> Option<&'static str> {
     let is_there = |part: &str| match part.starts_with('/') {
         true => template.contains(part),

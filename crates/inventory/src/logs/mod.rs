@@ -37,7 +37,7 @@ pub fn group(text: &str) -> Vec<LogGroup> {
     groups
 }
 
-/// What a server tried to reach outside the laboratory, according to its log. Calls between the nodes do not count.
+/// What a server tried to reach outside the sandbox, according to its log. Calls between the nodes do not count.
 pub fn attempts(stage: CopyStage, text: &str) -> Vec<WorldAttempt> {
     let mut found: BTreeMap<(&str, String), u64> = BTreeMap::new();
     for entry in entries(text) {
@@ -90,7 +90,7 @@ fn entries(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// What a server prints when it refuses to start or breaks down.
+/// What a server prints when it refuses to start or crashes.
 fn is_last_word(line: &str) -> bool {
     let begins = |word: &str| line.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
     begins("error") || begins("panic: ") || begins("fatal error: ") || begins("unknown ")

@@ -1,4 +1,4 @@
-//! What may differ between two equivalent answers, each with its reason.
+//! What may differ between two equivalent responses, each with its reason.
 
 use serde_json::Value;
 
@@ -46,7 +46,7 @@ pub fn left_out(path: &str) -> Option<&'static str> {
     PATHS.iter().find(|(part, _)| fits(part)).map(|(_, why)| *why)
 }
 
-/// The answer without the fields that may differ.
+/// The response without the fields that may differ.
 pub fn without(mut body: Value) -> Value {
     remove(&mut body);
     body

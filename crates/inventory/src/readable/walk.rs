@@ -210,7 +210,7 @@ impl Walk<'_> {
         let path = format!("{}{prefix}/{folder}", self.namespace);
         let path = format!("{}?list=true", path.trim_end_matches('/'));
         let mut answer = self.client.get(&path).await;
-        // With 404 there is no such list, or it is empty. Any other trouble would make everything in it look missing.
+        // With 404 there is no such list, or it is empty. Any other error would make everything in it look missing.
         if !matches!(answer, Ok(_) | Err(ClientError::Refused { status: 400..500, .. })) {
             tokio::time::sleep(AGAIN_AFTER).await;
             answer = self.client.get(&path).await;

@@ -1,4 +1,4 @@
-//! What will go wrong with a cluster of Vault or OpenBao in Kubernetes, told from its objects alone. The rules only read, so
+//! What will go wrong with a cluster of Vault or OpenBao in Kubernetes, judged from its objects alone. The rules only read, so
 //! they also work on a saved `kubectl get -o yaml` and on the output of `helm template`.
 //!
 //! A rule that lacks an object says so. It never reports what it did not see.
@@ -18,7 +18,7 @@ pub enum Weight {
     Outage,
     /// The cluster has less reserve than it seems to have, or needs a person.
     Risk,
-    /// Good to know before a change. It does not count as trouble.
+    /// Good to know before a change. It does not count as a problem.
     Note,
 }
 
@@ -42,7 +42,7 @@ pub struct Finding {
     pub why: &'static str,
     /// Where it was seen.
     pub seen: String,
-    /// The line of the chart's values, or the command, that mends it.
+    /// The line of the chart's values, or the command, that fixes it.
     pub mend: String,
 }
 

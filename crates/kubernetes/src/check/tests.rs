@@ -1,4 +1,4 @@
-//! Every rule on the layout of the charts: as it is by default, broken, and mended.
+//! Every rule on the layout of the charts: as it is by default, broken, and fixed.
 
 use super::{Checked, Weight, check};
 use crate::layout::Layout;

@@ -12,7 +12,7 @@ pub const PLURAL: &str = "networkchaos";
 /// Without the version, [`KubeApi::path`] would take `v1`.
 pub const API: &str = "chaos-mesh.org/v1alpha1";
 
-/// Whether the cluster knows its objects. Everybody may ask that.
+/// Whether the cluster knows its objects. This query needs no permission.
 pub async fn has_chaos_mesh(api: &KubeApi) -> Result<bool, KubeError> {
     Ok(api.find(&format!("/apis/{API}")).await?.is_some())
 }

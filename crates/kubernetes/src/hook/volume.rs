@@ -12,7 +12,7 @@ fn claims(pod: &Value) -> Vec<&str> {
     claims.filter(|claim| claim.ends_with(&format!("-{name}"))).collect()
 }
 
-/// Without a fixed id, the new server would be a stranger beside its old self.
+/// Without a fixed id, the new server would join as a new peer while its old entry remains.
 fn has_fixed_id(pod: &Value, container: &str) -> bool {
     let containers = pod["spec"]["containers"].as_array().into_iter().flatten();
     let env =

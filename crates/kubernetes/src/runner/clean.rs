@@ -7,7 +7,7 @@ use crate::objects::name;
 use crate::role::RUNNER;
 use serde_json::json;
 
-/// What runs create beside their pod. The account is last, because it is what the others are about.
+/// What runs create beside their pod. The account is last, because the other objects refer to it.
 const KINDS: [(&str, &str, &str); 3] = [
     ("rbac.authorization.k8s.io", "rolebindings", "role binding"),
     ("rbac.authorization.k8s.io", "roles", "role"),

@@ -3,7 +3,7 @@
 //! The pod needs no image of its own. It has the image of the servers, and gets this program copied in, with the libraries
 //! that it needs. So it also works where no other image can be pulled.
 //!
-//! * **If the command that started it dies,** nobody renews the file `alive` any more. The run is stopped in good order,
+//! * **If the command that started it dies,** nobody renews the file `alive` any more. The run is stopped gracefully,
 //!   which heals the cluster, and the pod deletes itself.
 //! * **If the pod dies,** the command heals the cluster from outside.
 //! * **Further runner pods** only share the reads. They belong to the first, so Kubernetes removes them with it.
@@ -75,7 +75,7 @@ pub struct Ask {
 
 /// Where hooks leave their requests, below the home of the pod.
 pub const ASKS: &str = "asks";
-/// Where they find the answers: nothing, or what went wrong.
+/// Where they find the responses: nothing, or what went wrong.
 pub const ANSWERS: &str = "answers";
 
 /// The lines that the script in [`Runner::news`] writes.
@@ -174,7 +174,7 @@ impl Runner {
         let is_leaving = !pod["metadata"]["deletionTimestamp"].is_null();
         if matches!(phase, "Running" | "Pending") {
             let delete = format!("kubectl -n {} delete pod {POD}", self.api.namespace);
-            // A pod that was told to end still heals the cluster.
+            // A pod that is terminating still heals the cluster.
             let (what, why) = match is_leaving {
                 true => (
                     "another run is ending in this namespace and may still heal the cluster",
@@ -320,11 +320,11 @@ impl Runner {
         Ok(News { text: ran.stdout, asks, ended })
     }
 
-    /// Answers a request. `trouble` is empty if all went well.
+    /// Responds to a request. `trouble` is empty if all went well.
     pub async fn answer(&self, ask: &Ask, trouble: &str) -> Result<(), KubeError> {
         let id = &ask.id;
         self.put(&format!("answer-{id}"), trouble.as_bytes(), "600").await?;
-        // The hook sees the answer only once it is complete.
+        // The hook sees the response only once it is complete.
         let script =
             format!("cd {HOME} && mkdir -p {ANSWERS} && rm -f {ASKS}/{id} && mv answer-{id} {ANSWERS}/{id}");
         self.shell(&script, None, SAYS_WITHIN).await.map(drop)
@@ -336,7 +336,7 @@ impl Runner {
         Ok(pod["spec"]["nodeName"].as_str().unwrap_or_default().to_owned())
     }
 
-    /// Asks the run to stop in good order.
+    /// Asks the run to stop gracefully.
     pub async fn stop(&self) -> Result<(), KubeError> {
         self.shell(&format!(": > {HOME}/stop"), None, SAYS_WITHIN).await.map(drop)
     }

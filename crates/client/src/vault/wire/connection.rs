@@ -12,7 +12,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::task::unconstrained;
 use tokio::time::{Instant, Sleep, sleep};
 
-/// Most answers fit, so that one call reads them.
+/// Most responses fit, so that one call reads them.
 const READ_BYTES: usize = 4 << 10;
 
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -43,7 +43,7 @@ impl Connection {
         unconstrained(self.stream.read(&mut [0])).now_or_never().is_none()
     }
 
-    /// Whether another request may follow the last answer.
+    /// Whether another request may follow the last response.
     pub fn is_reusable(&self) -> bool {
         self.reading.keeps_connection && self.received.is_empty()
     }
@@ -56,7 +56,7 @@ impl Connection {
         request.write(host, carried, &mut self.request);
     }
 
-    /// After a failure the connection must be dropped, because the answer may still come.
+    /// After a failure the connection must be dropped, because the response may still come.
     pub async fn exchange(&mut self, deadline: Instant) -> Result<RawAnswer, Failure> {
         self.timer.as_mut().reset(deadline);
         let answered = async {

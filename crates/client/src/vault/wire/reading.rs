@@ -1,4 +1,4 @@
-//! Finds an answer in the bytes of a connection (RFC 9112). `httparse` reads the lines, and this module knows where the
+//! Finds a response in the bytes of a connection (RFC 9112). `httparse` reads the lines, and this module knows where the
 //! body ends.
 
 use super::RawAnswer;
@@ -40,7 +40,7 @@ pub struct Reading {
 }
 
 impl Reading {
-    /// The answer to `HEAD` has no body, whatever its headers say.
+    /// The response to `HEAD` has no body, whatever its headers say.
     pub fn new(may_have_body: bool) -> Self {
         let (headers, body) = Default::default();
         Self {
@@ -54,7 +54,7 @@ impl Reading {
         }
     }
 
-    /// Takes what it understands from `received`. Returns the answer once it is complete.
+    /// Takes what it understands from `received`. Returns the response once it is complete.
     pub fn take(&mut self, received: &mut BytesMut, has_ended: bool) -> Result<Option<RawAnswer>, Broken> {
         while let Some(next) = self.take_part(received, has_ended)? {
             self.next = next;
@@ -155,7 +155,7 @@ mod tests {
     use rand::rngs::StdRng;
     use rand::{RngExt, SeedableRng};
 
-    /// Answers that say where they end: with their status, their body, and whether the connection stays.
+    /// Self-delimiting responses: with their status, their body, and whether the connection stays.
     const ANSWERS: [(&str, u16, &str, bool); 7] = [
         ("HTTP/1.1 200 OK\r\nContent-Length: 5\r\nX-A: b\r\n\r\nhello", 200, "hello", true),
         ("HTTP/1.1 200 OK\r\ncontent-length: 1\r\ncontent-length: 1\r\n\r\nx", 200, "x", true),

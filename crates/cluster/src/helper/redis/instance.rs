@@ -28,7 +28,7 @@ pub struct Redis {
 }
 
 impl Redis {
-    /// Creates an instance below `private` and waits until it answers.
+    /// Creates an instance below `private` and waits until it responds.
     pub async fn start(program: &Path, private: &Path) -> Result<Self, RedisError> {
         let folder = private.join("redis");
         let failed = |error: io::Error| RedisError::failed("make its folder", error);
@@ -80,7 +80,7 @@ impl Redis {
         Ok(())
     }
 
-    /// Starts the instance again, without any data, and waits until it answers.
+    /// Starts the instance again, without any data, and waits until it responds.
     pub async fn bring_back(&mut self) -> Result<(), RedisError> {
         let mut command = Command::new(&self.program);
         command.arg(self.folder.join("redis.conf")).env_clear().current_dir(&self.folder);

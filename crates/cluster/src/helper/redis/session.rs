@@ -48,7 +48,7 @@ pub struct RedisSession {
 }
 
 impl RedisSession {
-    /// Connects, and checks with a PING that Redis answers.
+    /// Connects, and checks with a PING that Redis responds.
     pub async fn open(address: &RedisAddress) -> Result<Self, RedisError> {
         let connection = address.client()?.get_multiplexed_async_connection().await;
         let connection = connection.map_err(|error| RedisError::failed("reach it", error))?;

@@ -1,4 +1,4 @@
-//! Decides which requests from the laboratory the seal needs. Paths are compared as they were sent, and never decoded.
+//! Decides which requests from the sandbox the seal needs. Paths are compared as they were sent, and never decoded.
 
 use super::kms::{Api, Operation, Transit};
 use bytes::Bytes;

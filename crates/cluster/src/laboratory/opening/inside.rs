@@ -1,4 +1,4 @@
-//! The end of the opening inside the laboratory: the stanza for its nodes, and the switch.
+//! The end of the KMS tunnel inside the sandbox: the stanza for its nodes, and the switch.
 
 use super::kms::KmsFailure;
 use super::ledger::{Order, Report};
@@ -15,10 +15,10 @@ use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-/// In the file system of the laboratory, which is in memory.
+/// In the file system of the sandbox, which is in memory.
 const STATIC_KEYS: &str = "/run";
 
-/// What the laboratory is told about the seal. Has no `Debug`, because it may hold the key of a static seal.
+/// The seal settings that are passed into the sandbox. Has no `Debug`, because it may hold the key of a static seal.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct SealPlan(pub(super) Reach);
 
@@ -47,13 +47,13 @@ struct Control {
     last: Report,
 }
 
-/// Keeps the opening open until shortly after it is dropped. There may be several at a time.
+/// Keeps the tunnel open until shortly after it is dropped. There may be several at a time.
 #[derive(Default)]
 #[must_use = "the opening closes when this is dropped"]
 pub struct KmsOpen(Option<Arc<Switch>>);
 
 impl CopySeal {
-    /// To be called in the furnished laboratory, before any server runs. `folder` is where the relay listens.
+    /// To be called once the sandbox's root file system is set up, before any server runs. `folder` is where the relay listens.
     pub fn set_up(plan: SealPlan, folder: &Path) -> io::Result<Self> {
         match plan.0 {
             Reach::Static(keys) => {
@@ -83,7 +83,7 @@ impl CopySeal {
         }
     }
 
-    /// For the configuration of each node. It contains nothing that is of use outside this laboratory.
+    /// For the configuration of each node. It contains nothing that is of use outside this sandbox.
     pub fn stanza(&self) -> &str {
         &self.stanza
     }
@@ -156,7 +156,7 @@ fn stanza(kind: &str, options: &[(String, String)]) -> String {
     format!("seal \"{kind}\" {{\n{lines}}}\n")
 }
 
-/// Seals cannot use a Unix socket themselves. Threads, because the laboratory has one runtime after the other.
+/// Seals cannot use a Unix socket themselves. Threads, because the sandbox has one runtime after the other.
 fn forward(listener: &TcpListener, folder: &File) {
     for node in listener.incoming().flatten() {
         if let Ok(relay) = UnixStream::connect(socket_in(folder)) {

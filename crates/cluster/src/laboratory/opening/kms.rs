@@ -37,7 +37,7 @@ pub(super) struct Transit {
 pub(super) enum Operation {
     Encrypt,
     Decrypt,
-    /// Only of AWS, where a server asks for it when it starts.
+    /// Only for AWS, where a server requests it when it starts.
     DescribeKey,
 }
 
@@ -156,7 +156,7 @@ impl Kms {
         request.body(Full::from(body))
     }
 
-    /// The words of an error response in one line. AWS quotes a request whose signature is wrong, with its session token.
+    /// The message of an error response in one line. AWS quotes a request whose signature is wrong, with its session token.
     fn error_of(&self, body: &[u8]) -> String {
         let said = match serde_json::from_slice::<Value>(body) {
             Ok(body) => {

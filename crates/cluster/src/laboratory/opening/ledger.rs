@@ -1,4 +1,4 @@
-//! Whether the opening is open, and everything that was tried through it.
+//! Whether the tunnel is open, and everything that was tried through it.
 
 use super::kms::{KmsFailure, Operation};
 use crate::model::{KmsOutcome, KmsRequests};
@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 /// Vault tests its seal just after it has become active.
 pub(super) const CLOSES_AFTER: Duration = Duration::from_secs(2);
 
-/// From the laboratory to the relay, one line of JSON each. The response is a [`Report`].
+/// From the sandbox to the relay, one line of JSON each. The response is a [`Report`].
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(super) enum Order {
     Open,

@@ -1,4 +1,4 @@
-//! The end of the opening outside the laboratory. It alone knows the credentials and can reach the KMS.
+//! The end of the KMS tunnel outside the sandbox. It alone knows the credentials and can reach the KMS.
 
 use super::filter::{Refusal, admit};
 use super::inside::{Reach, SealPlan};
@@ -33,10 +33,10 @@ pub(super) fn socket_in(folder: &File) -> PathBuf {
     format!("/proc/self/fd/{}/{KMS_SOCKET}", folder.as_raw_fd()).into()
 }
 
-/// Dropping this ends the opening. Not for use inside a runtime, because it has its own.
+/// Dropping this ends the tunnel. Not for use inside a runtime, because it has its own.
 pub struct KmsRelay {
     runtime: Option<Runtime>,
-    /// `None` for a seal without a KMS, which gets no opening.
+    /// `None` for a seal without a KMS, which gets no tunnel.
     shared: Option<Arc<Shared>>,
     plan: SealPlan,
     socket: Option<PathBuf>,
@@ -72,12 +72,12 @@ impl KmsRelay {
         Ok(Self { runtime: Some(runtime), shared: Some(shared), plan, socket: None })
     }
 
-    /// What the laboratory needs to know.
+    /// What the sandbox needs to know.
     pub fn plan(&self) -> SealPlan {
         self.plan.clone()
     }
 
-    /// Asks the KMS whether the credentials may use the key.
+    /// Checks with the KMS whether the credentials may use the key.
     pub fn check(&self) -> Result<(), KmsFailure> {
         match (&self.runtime, &self.shared) {
             (Some(runtime), Some(shared)) => runtime.block_on(shared.check()),
@@ -85,7 +85,7 @@ impl KmsRelay {
         }
     }
 
-    /// Waits for the laboratory at a socket in this folder. The opening is closed at first.
+    /// Waits for the sandbox at a socket in this folder. The tunnel is closed at first.
     pub fn listen(&mut self, folder: &Path) -> io::Result<()> {
         let (Some(runtime), Some(shared)) = (&self.runtime, self.shared.clone()) else { return Ok(()) };
         let _inside = runtime.enter();
@@ -200,7 +200,7 @@ impl Shared {
         response.body(Full::new(body)).expect("status and header are valid")
     }
 
-    /// The error has the status and the words for the node.
+    /// The error has the status and the message for the node.
     async fn pass_on(&self, request: Request<Incoming>) -> Result<Bytes, (u16, String)> {
         let (head, body) = request.into_parts();
         let body = Limited::new(body, BODY_BYTES_MAX).collect().await.map_err(|_| Refusal::Unreadable);

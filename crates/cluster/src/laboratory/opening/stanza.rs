@@ -192,7 +192,7 @@ fn transit(stanza: &Stanza) -> Result<Kms, String> {
 
 fn aws(stanza: &Stanza) -> Result<Kms, String> {
     let key = stanza.name("kms_key_id", &["VAULT_AWSKMS_SEAL_KEY_ID", "AWSKMS_WRAPPER_KEY_ID"])?;
-    // A server would ask the metadata service of its instance.
+    // A server would query the metadata service of its instance.
     let of_key = key.strip_prefix("arn:").and_then(|arn| arn.split(':').nth(2)).map(str::to_owned);
     const REGION: [&str; 2] = ["AWS_REGION", "AWS_DEFAULT_REGION"];
     let region = stanza.text("region", &[])?.or(of_key).or(stanza.text("region", &REGION)?);

@@ -31,7 +31,7 @@ pub struct Method {
 }
 
 impl Lab {
-    /// Starts an agent that uses this lab's node. `more` is a sink or templates; relative paths in it are in
+    /// Starts an agent that uses this case's node. `more` is a sink or templates; relative paths in it are in
     /// the agent's folder.
     pub fn agent(&self, method: &Method, more: &str) -> Checked<Agent> {
         let folder = self.folder()?;
@@ -107,7 +107,7 @@ impl Agent {
         fs::read_to_string(self.folder.join(name)).ok()
     }
 
-    /// A rendered file, as an answer that cases can check. They choose its content, so it may be shown.
+    /// A rendered file, as a response that cases can check. They choose its content, so it may be shown.
     pub fn rendered(&self, name: &str) -> Answer {
         let text = self.file(name);
         self.lab.seen(

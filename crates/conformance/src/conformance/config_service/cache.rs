@@ -6,7 +6,7 @@ use super::traffic::{Writes, numbered, race};
 use crate::conformance::{Cases, Checked};
 use std::time::Duration;
 
-/// The service may fill the cache after it has answered.
+/// The service may fill the cache after it has responded.
 const CACHED_WITHIN: Duration = Duration::from_secs(2);
 const READERS: usize = 6;
 const ROUNDS: u64 = 25;

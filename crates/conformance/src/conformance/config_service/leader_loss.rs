@@ -205,11 +205,11 @@ impl Clients {
     }
 }
 
-/// An answer of the status endpoint.
+/// A response of the status endpoint.
 struct Status {
     asked: Instant,
     answered: Instant,
-    /// `vault_enabled`, if the answer had it.
+    /// `vault_enabled`, if the response had it.
     enabled: Option<bool>,
 }
 
@@ -297,7 +297,7 @@ async fn kill_leader_under_load(
     facts["keys"] = json!(keys.len());
     facts["told_secret"] = json!(found(&secret, &heard.bytes).map_err(in_words)?);
     facts["holds_secret"] = json!(found(&secret, &stored).map_err(in_words)?);
-    // If no plain value was heard, nothing was cached, and the missing encrypted values prove nothing.
+    // If no plain value was recorded, nothing was cached, and the missing encrypted values prove nothing.
     facts["told_plain"] = json!(found(&plain, &heard.bytes).map_err(in_words)?);
     Ok(LeaderLoss { facts })
 }

@@ -1,5 +1,5 @@
 //! The cluster behind the service is killed and restarted. This happens once, and all cases check the
-//! recorded answers.
+//! recorded responses.
 
 use super::add_alone;
 use super::service::{Service, found, says, value};
@@ -17,7 +17,7 @@ const TOLD_WITHIN: Duration = Duration::from_secs(15);
 const EVERY: Duration = Duration::from_millis(100);
 const REFUSAL: [&str; 1] = ["Vault is not available"];
 
-/// The answers before, during and after the outage, by name.
+/// The responses before, during and after the outage, by name.
 pub struct Outage {
     answers: HashMap<&'static str, Received>,
 }
@@ -154,7 +154,7 @@ pub fn register(cases: &mut Cases) {
     );
 }
 
-/// A recorded answer, as if it had just arrived.
+/// A recorded response, as if it had just arrived.
 async fn seen(service: &Service, name: &'static str) -> Checked<Answer> {
     let under_test = service.under_test.clone();
     under_test.behind()?;
@@ -167,7 +167,7 @@ async fn seen(service: &Service, name: &'static str) -> Checked<Answer> {
     Ok(Answer::new(request_name("outage:", name, "\u{0}"), received.clone(), service.lab.recorder.clone()))
 }
 
-/// Sends the requests and records the answers.
+/// Sends the requests and records the responses.
 struct Asking<'a> {
     service: &'a ServiceUnderTest,
     environment: &'a str,
@@ -183,7 +183,7 @@ impl Asking<'_> {
             _ => format!("/{key}?{owner}"),
         };
         let answer = self.service.ask(method, &path, body.as_ref()).await;
-        // Status 0 means that there was no answer.
+        // Status 0 means that there was no response.
         let (status, body) = answer.unwrap_or_else(|why| (0, Value::String(why)));
         self.keep(name, status, body)
     }

@@ -28,7 +28,7 @@ fn one(cases: &mut Cases) {
         add(cases, id, meaning, move |service| async move {
             let value = value("value");
             service.quietly().create("api_key", &value, is_encrypted).await?.succeeds()?;
-            // The second answer may come from the cache, and must be the same.
+            // The second response may come from the cache, and must be the same.
             for _ in 0..2 {
                 let read = service.get("api_key").await?;
                 read.is(200)?.has("/id", 0)?.has("/key", "api_key")?.has("/value", value.as_str())?;

@@ -173,7 +173,7 @@ pub fn found(value: &str, bytes: &[u8]) -> Checked<bool> {
     Ok(!search.text(bytes).is_empty())
 }
 
-/// Expects one of these texts anywhere in the answer, because the document gives the words but not the field.
+/// Expects one of these texts anywhere in the response, because the document gives the words but not the field.
 pub fn says<'a>(answer: &'a Answer, one_of: &[&str]) -> Checked<&'a Answer> {
     let words = one_of.join("` or `");
     answer.that("", &format!("contains `{words}`"), |body| {

@@ -1,4 +1,4 @@
-//! One writer and several readers of a key, and the analysis of their recorded answers.
+//! One writer and several readers of a key, and the analysis of their recorded responses.
 
 use super::service::Service;
 use crate::conformance::{Checked, Stop};
@@ -33,7 +33,7 @@ pub enum Fate {
     Acknowledged,
     /// Refused with the documented error.
     Refused,
-    /// No answer, or a different one.
+    /// No response, or a different one.
     Unknown,
 }
 

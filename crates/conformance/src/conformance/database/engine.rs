@@ -19,7 +19,7 @@ pub const INSERT: &str = "INSERT INTO orders VALUES (1, 'second')";
 pub const DENIED: &str = "42501";
 pub const NO_LOGIN: &str = "28P01";
 
-/// The server may finish a revocation after it has answered.
+/// The server may finish a revocation after it has responded.
 pub const SOON: Duration = Duration::from_secs(10);
 
 pub struct Engine {

@@ -1,4 +1,4 @@
-//! Logins with a Kubernetes service account. The server asks the cluster's API to review its token.
+//! Logins with a Kubernetes service account. The server calls the cluster's API to review its token.
 
 mod config;
 mod login;

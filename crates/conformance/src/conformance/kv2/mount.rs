@@ -18,9 +18,9 @@ impl Lab {
     /// Like `kv2`, with a name that ends like the mount in a document.
     pub async fn kv2_at(&self, what: &str) -> Checked<Kv2> {
         let path = self.mount(what, "kv", json!({ "options": { "version": "2" } })).await?;
-        // The server prepares a new mount after it has answered, and refuses requests until then.
+        // The server prepares a new mount after it has responded, and refuses requests until then.
         let quiet = Kv2 { lab: self.quietly(), path: path.clone() };
-        // A mount that is still being prepared answers 400. 404 means that the server has only version 1.
+        // A mount that is still being prepared returns 400. 404 means that the server has only version 1.
         if quiet.config().await?.status() == 404 {
             return Err(Stop::NotApplicable(
                 "the server accepted a kv mount with version 2, but its path config, which only version 2 has, returned 404"

@@ -125,7 +125,7 @@ pub fn register(cases: &mut Cases) {
         SOURCE,
         "the `root` policy cannot be written or deleted, and the `default` policy cannot be deleted",
         |lab| async move {
-            // This uses a spare server, because a server that allows it would be useless for other cases.
+            // This uses a standalone server, because a server that allows it would be useless for other cases.
             let spare = lab.spare(SpareConfig::new(Storage::Memory)).await?;
             let operator = lab.opened(&spare).await?;
             let body = json!({ "policy": READS });

@@ -1,7 +1,7 @@
 //! The storage backends of a server.
 //!
 //! The server itself shows whether it knows a storage: it is started with the document's configuration. If it
-//! answers that it does not know the storage, the case is not applicable, and its words are the reason.
+//! reports that it does not know the storage, the case is not applicable, and its error is the reason.
 
 mod postgresql;
 mod raft;

@@ -285,7 +285,7 @@ async fn foreign(
     Ok((keyed, bytes))
 }
 
-/// Waits until the server seals itself, which it does some time after it answered a forced restore.
+/// Waits until the server seals itself, which it does some time after it responded to a forced restore.
 async fn sealed_by_itself(lab: &Lab) -> Checked {
     let sealed = || async { lab.get("sys/seal-status").await?.has("/sealed", true).map(drop) };
     lab.eventually(SOON, sealed).await

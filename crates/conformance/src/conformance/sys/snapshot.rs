@@ -64,7 +64,7 @@ pub fn register(cases: &mut Cases) {
             keyed.spare.kill();
             let (new, new_root) = opened(&lab).await?;
             restore(&new_root, RESTORE_BY_FORCE, bytes).await?.is(204)?;
-            // The new cluster seals itself some time after it has answered, because its own key does not fit
+            // The new cluster seals itself some time after it has responded, because its own key does not fit
             // the restored data.
             let key = json!({ "key": keyed.keys[0] });
             let old_root = new.lab.as_token(&keyed.root_token);

@@ -1,11 +1,11 @@
-//! TLS handshakes, as answers that a case can check.
+//! TLS handshakes, as responses that a case can check.
 
 use crate::conformance::{Answer, Checked, Lab, Stop};
 use crate::vault::{Ended, Endpoint, Handshake, TlsMaterial, TlsVersions, shake};
 use serde_json::{Value, json};
 
 impl Lab {
-    /// Tries a handshake with these TLS versions, and a request after it. The answer has `served`, the
+    /// Tries a handshake with these TLS versions, and a request after it. The response has `served`, the
     /// version, the certificate's fingerprint and the reason for a failure.
     pub async fn handshake(
         &self,

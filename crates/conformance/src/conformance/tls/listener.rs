@@ -1,4 +1,4 @@
-//! A spare server with an additional TLS listener, which the case configures.
+//! A standalone server with an additional TLS listener, which the case configures.
 
 use crate::cluster::certificates::{NodeCertificate, RunCa};
 use crate::conformance::{Answer, Checked, Lab, Spare, SpareConfig, Stop, Storage};
