@@ -189,7 +189,7 @@ mod tests {
     #[test]
     fn only_the_official_build_needs_no_remark() {
         let platform = platform();
-        let Some(pin) = OFFICIAL.iter().find(|pin| pin.platform == platform) else { return };
+        let pin = OFFICIAL.iter().find(|pin| pin.platform == platform).expect("a supported platform");
         let pinned = ServerBinary {
             product: pin.product,
             version: pin.version.to_owned(),

@@ -1,6 +1,6 @@
 //! State that the proxies of one run share: the real nodes, and the requests and answers so far.
 
-use crate::asked::{Asked, Kind};
+use crate::request::{Asked, Kind};
 use hyper::HeaderMap;
 use hyper::header::{CONNECTION, CONTENT_LENGTH, DATE, TRANSFER_ENCODING};
 use serde_json::{Value, json};

@@ -2,8 +2,8 @@
 
 use crate::audit;
 use crate::catalogue::Mutant;
+use crate::fixture::{Ground, runtime};
 use crate::front::front;
-use crate::ground::{Ground, runtime};
 use crate::lab::Lab;
 use crate::proxy;
 use jiff::Timestamp;

@@ -2,41 +2,37 @@
 //! VQ_MUTANTS=live plants all bugs on a real cluster, VQ_MUTANTS=save also saves these runs, and VQ_MUTANTS=soak
 //! searches for one bug with random faults.
 
-mod asked;
 mod audit;
 mod bugs;
 mod catalogue;
 mod certificates;
-#[path = "../skips/default_server.rs"]
-mod default_server;
+mod fixture;
 mod front;
-mod ground;
 mod lab;
 mod live;
+mod machine_lock;
 mod matrix;
 mod proxy;
+mod request;
 mod saved;
-#[path = "../skips/mod.rs"]
-mod skips;
 mod soak;
-mod turn;
 
 use catalogue::{Mutant, mutants};
-use default_server::default_server;
-use ground::Ground;
+use fixture::Ground;
 use libtest_mimic::{Arguments, Failed, Trial};
+use machine_lock::Turn;
 use matrix::Verdicts;
-use skips::Unmet;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
 use tempfile::TempDir;
-use turn::Turn;
-use vaultquake::helper::{Installation, PostgresError, fetch_or_find};
+use vaultquake::helper::Installation;
 use vaultquake::record::{RunFolder, SavedRun};
 use vaultquake::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
 use vaultquake::watchdog;
+use vaultquake_test_support::Unmet;
+use vaultquake_test_support::{default_postgres, default_server};
 
 /// The table of bugs and checkers, written whenever the saved runs are judged.
 const TABLE: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/planted-bugs.md");
@@ -73,9 +69,11 @@ fn main() -> ExitCode {
         return conclusion.exit_code();
     }
     if mode == Mode::Soak {
-        let trial = skips::trial("a_bug_that_needs_two_faults_in_order", default_server, |server| {
-            soak::found_shrunk_and_repeated(&server)
-        });
+        let trial = vaultquake_test_support::trial(
+            "a_bug_that_needs_two_faults_in_order",
+            default_server,
+            |server| soak::found_shrunk_and_repeated(&server),
+        );
         return libtest_mimic::run(&arguments, vec![trial]).exit_code();
     }
     // The tests share one cluster and would disturb each other.
@@ -101,14 +99,9 @@ struct Means {
 const BEFORE: &str = "openbao@2.7.1";
 
 fn means() -> Result<Means, Unmet> {
-    let postgres = fetch_or_find(&ProvisionOptions::from_env()?, &mut |text| eprintln!("{text}"));
-    let postgres = postgres.map_err(|error| match error {
-        PostgresError::Missing { .. } => Unmet::Missing(error.to_string()),
-        PostgresError::Failed(_) => Unmet::Broken(error.to_string()),
-    })?;
     let before: ServerSpec = BEFORE.parse().expect("our own");
     let before = provision(&before, &ProvisionOptions::from_env()?, &mut |text| eprintln!("{text}"))?;
-    Ok(Means { server: default_server()?, before, postgres })
+    Ok(Means { server: default_server()?, before, postgres: default_postgres()? })
 }
 
 /// State that is passed from one run to the next.
@@ -124,7 +117,7 @@ type Shared = Arc<Mutex<Bench>>;
 fn live(shared: &Shared, mode: Mode) -> Vec<Trial> {
     let trial = |mutant: &'static Mutant| {
         let shared = shared.clone();
-        skips::trial(mutant.name, means, move |means| shake(&shared, &means, mutant, mode))
+        vaultquake_test_support::trial(mutant.name, means, move |means| shake(&shared, &means, mutant, mode))
     };
     mutants().map(trial).collect()
 }

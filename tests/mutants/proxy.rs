@@ -1,10 +1,10 @@
 //! The proxies of one run: an HTTP server in front of each real node, all with the same bug. They use TLS only if the
 //! run replaces certificates.
 
-use crate::asked::{Asked, Kind};
 use crate::catalogue::Play;
 use crate::certificates::{Certificates, Shows};
 use crate::lab::{Answer, Lab};
+use crate::request::{Asked, Kind};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;

@@ -2,10 +2,10 @@
 //! must leave only the two faults, and the written file must repeat the failure. Runs with VQ_MUTANTS=soak; every run
 //! has its own cluster.
 
-use crate::bugs::{legal, soaked};
+use crate::bugs::{legal, random_faults};
 use crate::catalogue::{Mutant, Play};
+use crate::fixture::runtime;
 use crate::front::front;
-use crate::ground::runtime;
 use crate::live;
 use jiff::Timestamp;
 use libtest_mimic::Failed;
@@ -27,7 +27,7 @@ const SEEDS: std::ops::RangeInclusive<u64> = 1..=20;
 const TRIES: u32 = 3;
 
 static PAUSE_THEN_KILL: Mutant =
-    mutant("soaked", |asked, lab| Box::pin(soaked::dropped_after_pause_then_kill(asked, lab)));
+    mutant("soaked", |asked, lab| Box::pin(random_faults::dropped_after_pause_then_kill(asked, lab)));
 static SOUND: Mutant = mutant("soaked-clean", |asked, lab| Box::pin(legal::clean(asked, lab)));
 
 const fn mutant(name: &'static str, play: Play) -> Mutant {

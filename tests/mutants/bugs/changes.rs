@@ -1,7 +1,7 @@
 //! Bugs in what an operator's own actions change.
 
-use crate::asked::Asked;
 use crate::lab::{Answer, Lab, no_content, refused};
+use crate::request::Asked;
 use hyper::Method;
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Bugs in the transit and PKI engines.
 
-use crate::asked::{Asked, Kind};
 use crate::lab::{Answer, Lab, changed, refused, told};
+use crate::request::{Asked, Kind};
 use serde_json::{Value, json};
 use std::sync::Arc;
 

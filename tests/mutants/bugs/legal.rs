@@ -1,7 +1,7 @@
 //! Behaviour that clients must expect of any server behind any network. It proves nothing.
 
-use crate::asked::{Asked, Kind};
 use crate::lab::{Answer, Lab, refused, told};
+use crate::request::{Asked, Kind};
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Bugs between nodes: leadership, seals and replication.
 
-use crate::asked::{Asked, Kind};
 use crate::lab::{Answer, Lab, changed, refused, stored};
+use crate::request::{Asked, Kind};
 use hyper::Method;
 use serde_json::{Value, json};
 use std::sync::Arc;

@@ -1,8 +1,8 @@
 //! Data that is missing or changed in the read-back at the end.
 
 use super::reads::corrupted;
-use crate::asked::{Asked, Kind};
 use crate::lab::{Answer, Lab, changed, told};
+use crate::request::{Asked, Kind};
 use serde_json::{Value, json};
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Bugs in the answers to reads.
 
-use crate::asked::{Asked, Kind};
 use crate::lab::{Answer, Lab, body, changed, told};
+use crate::request::{Asked, Kind};
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Bugs in deleting, undeleting and destroying versions.
 
-use crate::asked::{Asked, Kind};
 use crate::lab::{Answer, Lab, no_content, told};
+use crate::request::{Asked, Kind};
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! Bugs in database credentials. The leases in the scenarios last four seconds.
 
-use crate::asked::{Asked, Kind};
 use crate::lab::{Answer, Lab, body, changed, no_content, refused, told};
+use crate::request::{Asked, Kind};
 use hyper::Method;
 use serde_json::{Value, json};
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! Bugs in the isolation of tenants.
 
-use crate::asked::{Asked, Kind};
 use crate::lab::{Answer, Lab, refused};
+use crate::request::{Asked, Kind};
 use std::sync::Arc;
 
 /// Whether the request concerns the secrets of a tenant, whoever sent it.

@@ -1,7 +1,7 @@
 //! Bugs in the expiry of tokens. The token in the scenario lasts five seconds.
 
-use crate::asked::{Asked, Kind};
 use crate::lab::{Answer, Lab, no_content, refused};
+use crate::request::{Asked, Kind};
 use std::sync::Arc;
 use std::time::Duration;
 

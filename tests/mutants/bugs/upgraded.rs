@@ -1,7 +1,7 @@
 //! Bugs between two versions of the server.
 
-use crate::asked::Asked;
 use crate::lab::{Answer, Lab, body, refused};
+use crate::request::Asked;
 use std::sync::Arc;
 
 /// Whether the node is upgraded, according to its own answers through the proxy.

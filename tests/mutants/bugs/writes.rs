@@ -1,7 +1,7 @@
 //! Bugs in writes.
 
-use crate::asked::{Asked, Kind};
 use crate::lab::{Answer, Lab, changed, refused, stored};
+use crate::request::{Asked, Kind};
 use serde_json::json;
 use std::sync::Arc;
 

@@ -1,9 +1,9 @@
 //! Every mutant: what it does, in which run, and which checkers must report it.
 
-use crate::asked::Asked;
 use crate::audit::Line;
 use crate::certificates::Shows;
 use crate::lab::{Answer, Lab};
+use crate::request::Asked;
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
 use vaultquake::model::ACTIONS_ROW;
@@ -75,16 +75,16 @@ macro_rules! mutant {
 // After the macro, because these modules use it.
 mod changes;
 mod engines;
+mod kv1;
 mod leases;
 mod secrets;
-mod shaken;
-mod values;
+mod under_faults;
 
 /// All mutants, in the order of the table.
 pub fn mutants() -> impl Iterator<Item = &'static Mutant> {
-    let of_secrets = secrets::MUTANTS.iter().chain(values::MUTANTS);
+    let of_secrets = secrets::MUTANTS.iter().chain(kv1::MUTANTS);
     let undisturbed = of_secrets.chain(engines::MUTANTS).chain(leases::MUTANTS).chain(changes::MUTANTS);
-    undisturbed.chain(shaken::MUTANTS)
+    undisturbed.chain(under_faults::MUTANTS)
 }
 
 const LOST: &str = "no-lost-writes";

@@ -206,71 +206,11 @@ fn reason(error: &tokio_postgres::Error) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::helper::find;
-    use crate::server::ProvisionOptions;
 
     #[test]
     fn the_user_is_taken_out_of_the_servers_url() {
         let (user, place) = user_and_place("postgres://app@db.example:5432/x?sslmode=require").unwrap();
         assert_eq!((user.as_str(), place), ("app", "db.example:5432/x?sslmode=require"));
         assert_eq!(user_and_place("postgres://db.example/x"), None);
-    }
-
-    /// Uses a PostgreSQL that is already installed, and does nothing without one. The tests on real servers report
-    /// such a skip by name.
-    #[tokio::test]
-    async fn a_database_comes_goes_and_comes_back() {
-        let Ok(options) = ProvisionOptions::from_env() else { return };
-        let wheel = crate::helper::wheel::kept(&options.cache).map(Installation::Wheel);
-        for installation in find(&options).into_iter().chain(wheel) {
-            comes_goes_and_comes_back(&installation).await;
-        }
-    }
-
-    async fn comes_goes_and_comes_back(installation: &Installation) {
-        let private = tempfile::tempdir().unwrap();
-        let database = Database::start(installation, private.path(), None).await.unwrap();
-        let session = database.session().await.unwrap();
-        assert_eq!(session.roles().await.unwrap(), [""; 0]);
-        let name = format!("v-x-{}-1", database.mark());
-        session.execute(&format!("CREATE ROLE \"{name}\" LOGIN PASSWORD 'right'")).await.unwrap();
-        assert_eq!(session.roles().await.unwrap(), std::slice::from_ref(&name));
-        assert_eq!(database.log_in(&name, "right").await, Login::Worked);
-        assert!(matches!(database.log_in(&name, "wrong").await, Login::Refused(_)));
-        let (_, evidence) = database.kill().await.unwrap();
-        assert!(evidence.contains("signal 9") && evidence.contains("refused"), "{evidence}");
-        assert!(session.roles().await.is_err());
-        assert!(matches!(database.log_in(&name, "right").await, Login::Unclear(_)));
-        database.bring_back().await.unwrap();
-        uses_a_scratch_database(&database).await;
-        assert_eq!(database.session().await.unwrap().roles().await.unwrap(), [name]);
-        drop(database);
-        assert!(std::fs::symlink_metadata(private.path().join("postgres")).is_err());
-        let log = std::fs::read_to_string(private.path().join("postgres.log")).unwrap();
-        assert!(!log.contains("right"), "{log}");
-    }
-
-    async fn uses_a_scratch_database(database: &Database) {
-        use crate::helper::{Ran, RoleFacts};
-        let scratch = database.scratch().await.unwrap();
-        let access = scratch.server_access();
-        let read = "SELECT * FROM orders";
-        assert_eq!(scratch.run_as(&access.username, &access.password, read).await, Ran::Done);
-        let wrong = scratch.run_as(&access.username, "wrong", read).await;
-        assert_eq!(wrong, Ran::NoLogin("28P01".to_owned()));
-        let guest = "CREATE ROLE guest LOGIN PASSWORD 'g' VALID UNTIL '1970-01-01 00:01:00Z'";
-        scratch.execute(guest).await.unwrap();
-        assert_eq!(scratch.guests().await.unwrap(), [""; 0]);
-        scratch.execute("GRANT SELECT ON orders TO guest").await.unwrap();
-        assert_eq!(scratch.guests().await.unwrap(), ["guest"]);
-        let facts = scratch.role("guest").await.unwrap();
-        assert_eq!(facts, Some(RoleFacts { valid_until_s: Some(60.0) }));
-        scratch.execute("ALTER ROLE guest VALID UNTIL 'infinity'").await.unwrap();
-        let write = "INSERT INTO orders VALUES (1, 'x')";
-        assert_eq!(scratch.run_as("guest", "g", write).await, Ran::Refused("42501".to_owned()));
-        let username = access.username.clone();
-        scratch.give_back().await;
-        assert_eq!(scratch.execute(read).await.map_err(drop), Err(()));
-        assert!(matches!(database.log_in(&username, &access.password).await, Login::Refused(_)));
     }
 }

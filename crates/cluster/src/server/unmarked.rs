@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_program_with_file_capabilities_is_copied() {
+    fn a_program_without_file_capabilities_is_not_copied() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("vault");
         fs::write(&path, "#!/bin/sh\n").unwrap();
@@ -66,19 +66,5 @@ mod tests {
         };
         let cache = folder.path().join("cache");
         assert_eq!(unmarked(own.clone(), &cache, &mut |said| panic!("{said}")).unwrap(), own);
-
-        // The capability `cap_ipc_lock=ep`. Only root may set it.
-        let mark = [0x0200_0001_u32, 1 << 14, 0, 0, 0].map(u32::to_le_bytes).concat();
-        let flags = rustix::fs::XattrFlags::empty();
-        if rustix::fs::setxattr(&own.path, "security.capability", &mark, flags).is_err() {
-            return;
-        }
-        let mut said = 0;
-        let first = unmarked(own.clone(), &cache, &mut |_| said += 1).unwrap();
-        assert!(first.path.starts_with(&cache) && !is_marked(&first.path) && is_marked(&own.path));
-        assert_eq!(sha256_of(&first.path).unwrap(), own.sha256);
-        assert_eq!(fs::metadata(&first.path).unwrap().permissions().mode() & 0o777, 0o755);
-        assert_eq!(unmarked(own, &cache, &mut |_| said += 1).unwrap(), first);
-        assert_eq!(said, 1);
     }
 }

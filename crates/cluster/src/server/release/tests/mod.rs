@@ -4,9 +4,7 @@ mod host;
 
 use super::fetch::Fetcher;
 use super::{ReleaseError, VaultReleases, build};
-use crate::server::{
-    Origin, Product, ProvisionOptions, ServerBinary, ServerError, find_in_path, platform, provision,
-};
+use crate::server::{Origin, Product, ProvisionOptions, ServerBinary, ServerError, platform, provision};
 use host::{Host, Reply};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{RootCertStore, ServerConfig};
@@ -20,10 +18,6 @@ use std::time::Duration;
 use zip::write::SimpleFileOptions;
 
 const LIST: &str = "1.21.1/vault_1.21.1_SHA256SUMS";
-/// Signed with the key in `key.asc`. It contains the hash of `vault.zip` under the names of version 1.0.0.
-const SIGNED_LIST: &[u8] = include_bytes!("../signed/SHA256SUMS");
-const SIGNATURE: &[u8] = include_bytes!("../signed/SHA256SUMS.sig");
-const SIGNED_ZIP: &[u8] = include_bytes!("../signed/vault.zip");
 
 fn file(version: &str) -> String {
     format!("vault_{version}_{}.zip", build(&platform()).unwrap())
@@ -46,7 +40,6 @@ struct World {
     host: Host,
     root: tempfile::TempDir,
     zip: Vec<u8>,
-    key: Option<PathBuf>,
     silence_max: Duration,
 }
 
@@ -54,22 +47,11 @@ impl World {
     fn new() -> Self {
         let (host, zip) = (Host::start(), zip("vault", "Vault v1.21.1 (0)"));
         host.put(LIST, Reply::Whole(list_of(&zip, "1.21.1")));
-        host.put("1.0.0/vault_1.0.0_SHA256SUMS", Reply::Whole(SIGNED_LIST.into()));
-        host.put("1.0.0/vault_1.0.0_SHA256SUMS.sig", Reply::Whole(SIGNATURE.into()));
-        host.put(&format!("1.0.0/{}", file("1.0.0")), Reply::Whole(SIGNED_ZIP.into()));
         let root = tempfile::tempdir().unwrap();
         fs::create_dir(root.path().join("bin")).unwrap();
-        let world = Self { host, root, zip, key: None, silence_max: Duration::from_secs(20) };
+        let world = Self { host, root, zip, silence_max: Duration::from_secs(20) };
         world.put_zip(Reply::Whole);
         world
-    }
-
-    /// A machine with `gpgv` on its PATH and a required key. `None` if the real machine has no gpgv.
-    fn with_key(name: &str) -> Option<Self> {
-        let gpgv = find_in_path("gpgv", &std::env::var_os("PATH")?)?;
-        let world = Self::new();
-        std::os::unix::fs::symlink(gpgv, world.root.path().join("bin/gpgv")).unwrap();
-        Some(Self { key: Some(signed(name)), ..world })
     }
 
     fn put_zip(&self, reply: impl Fn(Vec<u8>) -> Reply) {
@@ -77,11 +59,8 @@ impl World {
     }
 
     fn options(&self) -> ProvisionOptions {
-        let releases = VaultReleases {
-            address: self.host.address.clone(),
-            key: self.key.clone(),
-            silence_max: self.silence_max,
-        };
+        let releases =
+            VaultReleases { address: self.host.address.clone(), key: None, silence_max: self.silence_max };
         ProvisionOptions {
             cache: self.root.path().join("cache"),
             search_path: self.root.path().join("bin").into(),
@@ -128,10 +107,6 @@ impl World {
             "{slot:?}"
         );
     }
-}
-
-fn signed(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("src/server/release/signed").join(name)
 }
 
 #[test]
@@ -257,59 +232,6 @@ fn a_redirect_of_a_mirror_is_followed() {
     world.put_zip(|_| Reply::Moved(format!("{}/blob", other.address)));
     world.provision("1.21.1").0.unwrap();
     assert_eq!(other.asked(), ["blob"]);
-}
-
-#[test]
-fn a_signature_is_verified_where_a_key_is_given() {
-    let Some(world) = World::with_key("key.asc") else { return };
-    let (got, heard) = world.provision("1.0.0");
-    assert_eq!(got.unwrap().origin, Origin::Installed, "{heard}");
-    assert!(heard.contains("which is signed by the key in"), "{heard}");
-    assert_eq!(world.provision("1.0.0").0.unwrap().origin, Origin::Cache);
-
-    // The second name of the signature is tried too. Then there is no signature.
-    fs::remove_file(world.installed("1.0.0")).unwrap();
-    world.host.remove("1.0.0/vault_1.0.0_SHA256SUMS.sig");
-    assert!(matches!(world.refused("1.0.0"), ReleaseError::Unsigned { .. }));
-    world.host.put("1.0.0/vault_1.0.0_SHA256SUMS.72D7468F.sig", Reply::Whole(SIGNATURE.into()));
-    world.provision("1.0.0").0.unwrap();
-}
-
-#[test]
-fn nothing_is_downloaded_if_the_signature_is_invalid() {
-    let Some(mut world) = World::with_key("key.asc") else { return };
-    let refused = |world: &World, version: &str, expected: &str| {
-        world.host.asked();
-        let error = world.refused(version);
-        assert!(
-            matches!(&error, ReleaseError::BadSignature { why, .. } if why.contains(expected)),
-            "{error}"
-        );
-        assert!(!world.host.asked().contains(&file(version)));
-    };
-    world.host.put(&format!("{LIST}.sig"), Reply::Whole(SIGNATURE.into()));
-    refused(&world, "1.21.1", "the signature does not match the list");
-    world.host.put(&format!("{LIST}.sig"), Reply::Whole("<html>".into()));
-    refused(&world, "1.21.1", "no signature");
-    world.key = Some(signed("other.asc"));
-    refused(&world, "1.0.0", "it was made with another key");
-    world.key = Some(signed("SHA256SUMS"));
-    assert!(matches!(world.refused("1.0.0"), ReleaseError::Key { .. }));
-    fs::remove_file(world.root.path().join("bin/gpgv")).unwrap();
-    let error = world.refused("1.0.0");
-    assert!(matches!(error, ReleaseError::GpgvMissing) && error.to_string().contains("apt install gpgv"));
-}
-
-#[test]
-fn a_program_without_a_verified_signature_is_downloaded_again_if_one_is_required() {
-    let Some(mut world) = World::with_key("key.asc") else { return };
-    let key = world.key.take();
-    world.provision("1.0.0").0.unwrap();
-    world.key = key;
-    let (got, heard) = world.provision("1.0.0");
-    assert_eq!(got.unwrap().origin, Origin::Installed);
-    assert!(heard.contains("downloaded without a verified signature"), "{heard}");
-    assert_eq!(world.provision("1.0.0").0.unwrap().origin, Origin::Cache);
 }
 
 #[test]

@@ -1,0 +1,149 @@
+//! `vaultquake kube` and the backend `kubernetes` on a real Kubernetes, which the script `cluster` starts on this machine.
+//! VAULTQUAKE_KUBERNETES=1 runs the tests, and VAULTQUAKE_KUBERNETES=short the first two. Without it they are ignored. This
+//! does not count as a skip, because they change the network of this machine, and the first time they compile Kubernetes.
+//!
+//! Debian has no Chaos Mesh. If you have installed it on the cluster, VAULTQUAKE_CHAOS_MESH=1 lets it make the cuts.
+
+mod fixture;
+
+use crate::group::Group;
+use crate::harness::{RUN_WITHIN, Running, fast, find_runs, place, result, signal, wait_for};
+use fixture::{Ground, Layout};
+use std::fs;
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use vaultquake::model::Verdict;
+use vaultquake::record::read_run;
+use vaultquake_test_support::default_server;
+
+type Test = fn(&mut Ground);
+
+pub fn run_all(group: &mut Group) {
+    // The tests share one cluster, and each of them disturbs it.
+    group.require_one_thread();
+    let wanted = match std::env::var("VAULTQUAKE_KUBERNETES").as_deref() {
+        Err(_) | Ok("" | "0") => 0,
+        Ok("short") => 2,
+        Ok(_) => usize::MAX,
+    };
+    let tests: [(&str, Test); 8] = [
+        ("check_names_what_is_wrong_with_the_chart", the_chart_is_checked),
+        ("a_leader_kill_under_two_runner_pods_ends_in_a_report", leader_kill),
+        ("a_killed_harness_leaves_nothing", killed_harness),
+        ("a_killed_runner_pod_leaves_nothing", killed_runner),
+        ("a_lost_further_runner_pod_is_no_failure_of_the_servers", lost_further_runner),
+        ("a_server_without_its_volume_is_joined_again", |ground| lost_volume(ground, Layout::NodeIds)),
+        ("a_server_without_its_volume_joins_by_itself", |ground| lost_volume(ground, Layout::Mended)),
+        ("check_is_quiet_once_its_advice_is_followed", the_mended_chart_is_checked),
+    ];
+    let shared: Arc<Mutex<Option<Ground>>> = Arc::default();
+    let trials = tests.into_iter().enumerate().map(|(number, (name, test))| {
+        let shared = shared.clone();
+        group
+            .trial(name, default_server, move |server| {
+                let mut ground = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
+                test(ground.get_or_insert_with(|| Ground::up(&server.path)));
+                Ok(())
+            })
+            .with_ignored_flag(number >= wanted)
+    });
+    group.run(trials.collect());
+    drop(shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).take());
+}
+
+fn the_chart_is_checked(ground: &mut Ground) {
+    ground.install(Layout::Chart);
+    let checked = Running::start(&place("check"), &mut ground.vaultquake(&["kube", "check"])).end(RUN_WITHIN);
+    checked.expect_code(1);
+    for advice in
+        ["publishNotReadyAddresses: false", "resources: { requests: { memory", "`seal` stanza", "retry_join"]
+    {
+        assert!(checked.stdout.contains(advice), "{advice}: {}", checked.all());
+    }
+}
+
+fn the_mended_chart_is_checked(ground: &mut Ground) {
+    ground.install(Layout::Mended);
+    let checked =
+        Running::start(&place("check-mended"), &mut ground.vaultquake(&["kube", "check"])).end(RUN_WITHIN);
+    checked.expect_code(0);
+    let is_quiet = !["(outage)", "(risk)", "not checked"].iter().any(|words| checked.stdout.contains(words));
+    assert!(is_quiet, "{}", checked.all());
+}
+
+fn leader_kill(ground: &mut Ground) {
+    ground.install(Layout::Chart);
+    let before = ground.before();
+    let place = place("leader-kill");
+    let ended = run(ground, &place, "{ at: 0s, kill: leader, heal_after: 5s }").end(RUN_WITHIN);
+    ended.expect_code(0);
+    let folder = find_runs(&place).pop().expect("a run folder");
+    assert_eq!(result(&folder).verdict, Verdict::Pass, "{}", ended.all());
+    assert!(folder.root().join("report.html").exists(), "{}", ended.all());
+    let history = read_run(&folder).unwrap().history;
+    let reads = |runner| history.iter().filter(move |op| op.op.reads_a_secret() && op.runner == runner);
+    let (first, second) = (reads(None).count(), reads(Some(2)).count());
+    assert!(first.abs_diff(second) < first / 4, "each sends half of the reads: {first} and {second}");
+    assert!(reads(Some(2)).any(|op| !op.is_ok()), "the second pod saw the kill too");
+    assert!(reads(Some(2)).rev().take(9).all(|op| op.is_ok()), "and all servers again after it");
+    ground.wait_until_as(&before);
+}
+
+fn killed_harness(ground: &mut Ground) {
+    ground.install(Layout::Chart);
+    let before = ground.before();
+    let run = run_until_fault(ground, &place("killed"), 120);
+    signal(run.pid(), "KILL");
+    ground.wait_until_as(&before);
+}
+
+fn killed_runner(ground: &mut Ground) {
+    ground.install(Layout::Chart);
+    let before = ground.before();
+    let run = run_until_fault(ground, &place("runner-killed"), 120);
+    ground.kill_pod("vaultquake-runner");
+    run.end(RUN_WITHIN).expect_code(3);
+    ground.wait_until_as(&before);
+}
+
+fn lost_further_runner(ground: &mut Ground) {
+    ground.install(Layout::Chart);
+    let before = ground.before();
+    let place = place("further-runner-lost");
+    let run = run_until_fault(ground, &place, 20);
+    ground.kill_pod("vaultquake-runner-2");
+    let ended = run.end(RUN_WITHIN);
+    ended.expect_code(3);
+    assert!(ended.all().contains("runner 2 was lost"), "{}", ended.all());
+    assert_eq!(result(&find_runs(&place).pop().unwrap()).verdict, Verdict::Inconclusive);
+    ground.wait_until_as(&before);
+}
+
+fn lost_volume(ground: &mut Ground, layout: Layout) {
+    ground.install(layout);
+    let before = ground.before();
+    let ended =
+        run(ground, &place(&format!("volume-lost-{layout:?}")), "{ at: 0s, lose: follower, heal_after: 5s }")
+            .end(RUN_WITHIN);
+    ended.expect_code(0);
+    ground.wait_until_as(&before);
+}
+
+fn run(ground: &Ground, place: &Path, timeline: &str) -> Running {
+    // Nobody can change the timing of servers that already run, and at their own they need longer.
+    let text = fast(timeline).replace("server: { performance_multiplier: 1 }\n", "");
+    let text = text.replace("within: 30s", "within: 60s");
+    let scenario = place.join("scenario.yaml");
+    fs::write(&scenario, text).unwrap();
+    Running::start(place, &mut ground.run(&scenario, &place.join("out")))
+}
+
+/// Cuts the leader off for so many seconds.
+fn run_until_fault(ground: &Ground, place: &Path, seconds: u32) -> Running {
+    let run = run(ground, place, &format!("{{ at: 0s, isolate: leader, heal_after: {seconds}s }}"));
+    wait_for("the fault", RUN_WITHIN, || {
+        let said = fs::read_to_string(place.join("stdout")).unwrap() + &run.stderr();
+        said.contains(" f1: ").then_some(())
+    });
+    run
+}

@@ -1,0 +1,164 @@
+//! Rehearsals of changes on a real cluster with a real audit log: whom they break, and that nothing else is found.
+
+use super::copied::{TO, one_node, walk};
+use crate::harness::{Ended, RUN_WITHIN, Running, place, vaultquake};
+use serde_json::{Value, json};
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use tokio::runtime::Runtime;
+use vaultquake::cluster::Cluster;
+use vaultquake::machine::lock;
+use vaultquake::model::Sheet;
+use vaultquake::vault::Client;
+
+const SECRET: &str = "hunter2-of-the-shop";
+const SHOP: &str = r#"path "kv/{{identity.entity.metadata.team}}/*" { capabilities = ["read"] }
+    path "transit/+/orders" { capabilities = ["update"] }
+    path "auth/token/create" { capabilities = ["update"], allowed_parameters = { "policies" = [] } }"#;
+/// Takes a folder from `ann`, lets a certificate role issue any name, removes three roles and adds one. Writing a role
+/// again as it is changes nothing.
+const CHANGE: &str = r#"set -e
+    echo 'path "transit/+/orders" { capabilities = ["update"] }' | bao policy write shop -
+    bao patch pki/roles/web allow_any_name=true
+    bao write auth/cert/certs/host certificate=@ca.pem allowed_dns_sans="*.shop.test"
+    bao write auth/approle/role/new token_policies=shop
+    bao delete database/roles/app
+    bao delete auth/jwt/role/deploy
+    bao delete auth/kubernetes/role/pod"#;
+
+async fn plant(operator: &Client, ca: &str) {
+    let kinds = |prefix: &str, kinds: &[&str]| -> Vec<_> {
+        kinds.iter().map(|kind| (format!("sys/{prefix}/{kind}"), json!({ "type": kind }))).collect()
+    };
+    let mounts = kinds("mounts", &["kv", "transit", "pki", "ssh", "database"]).into_iter();
+    for (path, body) in mounts.chain(kinds("auth", &["userpass", "approle", "jwt", "cert", "kubernetes"])) {
+        operator.post(&path, body).await.unwrap();
+    }
+    let deploy = json!({ "role_type": "jwt", "user_claim": "sub", "bound_audiences": "vault", "bound_claims": { "ref": "main" } });
+    let pod = json!({ "bound_service_account_names": "app", "bound_service_account_namespaces": "*", "audience": "vault" });
+    for (path, body) in [
+        ("sys/policies/acl/shop", json!({ "policy": SHOP })),
+        ("kv/shop/db", json!({ "password": SECRET })),
+        ("transit/keys/orders", json!({})),
+        ("pki/root/generate/internal", json!({ "common_name": "root", "key_type": "ec", "ttl": "700h" })),
+        (
+            "pki/roles/web",
+            json!({ "allowed_domains": "shop.test", "allow_subdomains": true, "key_type": "ec", "ttl": "1h" }),
+        ),
+        ("ssh/config/ca", json!({ "key_type": "ed25519" })),
+        (
+            "ssh/roles/ops",
+            json!({ "key_type": "ca", "allow_user_certificates": true, "allowed_users": "ops" }),
+        ),
+        ("auth/userpass/users/ann", json!({ "password": SECRET, "token_policies": "shop" })),
+        (
+            "auth/approle/role/job",
+            json!({ "secret_id_bound_cidrs": "198.51.100.0/24", "secret_id_num_uses": 1 }),
+        ),
+        ("auth/jwt/config", json!({ "jwt_validation_pubkeys": ca })),
+        ("auth/jwt/role/deploy", deploy),
+        ("auth/cert/certs/host", json!({ "certificate": ca, "allowed_dns_sans": "*.shop.test" })),
+        ("auth/kubernetes/role/pod", pod),
+        ("database/roles/app", json!({ "db_name": "elsewhere", "creation_statements": "SELECT 1" })),
+    ] {
+        operator.post(path, body).await.unwrap();
+    }
+}
+
+/// What the audit log is to contain.
+async fn work_as_ann(operator: &Client) {
+    let login = operator.without_token().post("auth/userpass/login/ann", json!({ "password": SECRET })).await;
+    let auth = &login.unwrap().body["auth"];
+    let entity = format!("identity/entity/id/{}", auth["entity_id"].as_str().unwrap());
+    operator.post(&entity, json!({ "metadata": { "team": "shop" } })).await.unwrap();
+    let ann = operator.with_token(auth["client_token"].as_str().unwrap());
+    for _ in 0..7 {
+        ann.get("kv/shop/db").await.unwrap();
+    }
+    ann.post("transit/encrypt/orders", json!({ "plaintext": "c2VjcmV0" })).await.unwrap();
+    ann.post("auth/token/create", json!({ "policies": ["shop"] })).await.unwrap();
+}
+
+/// Leaves `prod.snap`, `keys` and `audit.log`.
+async fn original(place: &Path) {
+    let (cluster, access, _, _ports) = one_node(place, TO, None).await;
+    let node = &cluster.nodes()[0];
+    let operator = Client::new(&node.endpoint).unwrap().with_token(&access.root_token);
+    plant(&operator, &fs::read_to_string(cluster.ca_file().unwrap()).unwrap()).await;
+    fs::copy(cluster.ca_file().unwrap(), place.join("ca.pem")).unwrap();
+    let log = &cluster.files(&node.id).audit[0];
+    let planted = fs::read(log).unwrap().len();
+    work_as_ann(&operator).await;
+    fs::write(place.join("audit.log"), &fs::read(log).unwrap()[planted..]).unwrap();
+    operator.post("sys/quotas/rate-limit/all", json!({ "rate": 20 })).await.unwrap();
+    fs::write(place.join("prod.snap"), operator.get_bytes("sys/storage/raft/snapshot").await.unwrap())
+        .unwrap();
+    cluster.shut_down().await;
+    fs::write(place.join("keys"), access.unseal_keys.join("\n")).unwrap();
+    fs::set_permissions(place.join("keys"), Permissions::from_mode(0o600)).unwrap();
+}
+
+/// Writes its run folder below `out`.
+fn rehearse(place: &Path, out: &str, options: &[&str]) -> (Ended, Sheet) {
+    let mut command = vaultquake();
+    command.current_dir(place).args(["rehearse", "--snapshot", "prod.snap", "--keys", "keys", "--from", TO]);
+    command.args(["--audit-log", "audit.log", "--out", out]).args(options);
+    let ended = Running::start(place, &mut command).end(2 * RUN_WITHIN);
+    let files = walk(&place.join(out));
+    for file in &files {
+        let text = String::from_utf8_lossy(&fs::read(file).unwrap()).into_owned();
+        assert!(
+            !text.contains(SECRET) && !text.contains("userpass-ann"),
+            "{} has a secret or a display name",
+            file.display()
+        );
+    }
+    let sheet =
+        files.iter().find(|file| file.ends_with("copy.json")).unwrap_or_else(|| panic!("{}", ended.all()));
+    let sheet = serde_json::from_slice(&fs::read(sheet).unwrap()).unwrap();
+    (ended, sheet)
+}
+
+pub fn are_told_what_a_change_does_to_them() {
+    let place = place("copied-clients");
+    let machine = lock::exclusive(&mut |who| eprintln!("waiting for the machine: {who}")).unwrap();
+    Runtime::new().unwrap().block_on(original(&place));
+    drop(machine);
+
+    let (ended, same) = rehearse(&place, "same", &["--to", TO]);
+    ended.expect_code(0);
+    assert_eq!(same.copy.findings, []);
+    let clients = same.clients.unwrap();
+    assert_eq!(clients.things_used.len(), 9, "all but the database are used: {:?}", same.copy.not_tested);
+    let log = serde_json::to_value(&clients.log).unwrap();
+    assert_eq!((&log["requests"], &log["fates"]), (&json!(11), &json!({ "replayed": 11 })));
+    assert!(log["hashes_recognised"].as_u64() >= Some(2), "`shop` is a policy and a team: {log}");
+
+    fs::write(place.join("check.sh"), "bao read auth/jwt/role/deploy").unwrap();
+    let (ended, changed) = rehearse(&place, "changed", &["--change", CHANGE, "--check", "sh check.sh"]);
+    ended.expect_code(1);
+    let found: Vec<&str> = changed.copy.findings.iter().map(|finding| finding.what.as_str()).collect();
+    for expected in [
+        "ann (auth/userpass): read kv/shop/db, 200 before, 403 after; 7 times in the log",
+        "deploy (auth/jwt): log in at auth/jwt/login, 200 before, 400 after",
+        "pod (auth/kubernetes): log in at auth/kubernetes/login, 200 before, 400 after",
+        "write pki/issue/web for a foreign name, 400 before, 200 after",
+        "use database/roles/app, 200 before, 404 after",
+        "new (auth/approle): use auth/approle/role/new, 404 before, 200 after",
+        "Your check passes before and exits with 2 after",
+    ] {
+        assert!(found.iter().any(|what| what.contains(expected)), "{expected}: {found:#?}");
+    }
+    let rows = serde_json::to_value(changed.clients.unwrap().differences).unwrap();
+    let is_unchanged = |row: &Value| {
+        ["transit/", "auth/cert/"].iter().any(|mount| row["request"].as_str().unwrap().contains(mount))
+    };
+    assert!(!rows.as_array().unwrap().iter().any(is_unchanged), "{rows:#}");
+
+    let proposed =
+        walk(&place.join("changed")).into_iter().find(|file| file.ends_with("to-accept.yaml")).unwrap();
+    let accepted = fs::read_to_string(proposed).unwrap().replace("reason: \"\"", "reason: intended");
+    fs::write(place.join("accept.yaml"), accepted).unwrap();
+    rehearse(&place, "accepted", &["--change", CHANGE, "--accept", "accept.yaml"]).0.expect_code(0);
+}

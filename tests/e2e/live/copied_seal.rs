@@ -1,0 +1,63 @@
+//! A rehearsal on the copy of a cluster that a real transit server unseals. The copy must reach that server, and not the
+//! database beside it, in which one of its leases expires.
+
+use super::copied::{FROM, TO, connections, original, walk};
+use crate::harness::{RUN_WITHIN, Running, find_runs, place, vaultquake};
+use std::fs;
+use std::net::Ipv4Addr;
+use tokio::runtime::Runtime;
+use vaultquake::cluster::SealStanza;
+use vaultquake::helper::SealKms;
+use vaultquake::machine::lock;
+use vaultquake::model::CopySheet;
+use vaultquake::server::{ProvisionOptions, provision};
+
+pub fn reaches_its_kms_and_nothing_else() {
+    let place = place("copied-seal");
+    let runtime = Runtime::new().unwrap();
+    let machine = lock::exclusive(&mut |who| eprintln!("waiting for the machine: {who}")).unwrap();
+    let options = ProvisionOptions::from_env().unwrap();
+    let binary = provision(&FROM.parse().unwrap(), &options, &mut |text| eprintln!("{text}")).unwrap().path;
+    let (kms, original) = runtime.block_on(async {
+        let kms = SealKms::transit(&binary, &place.join("kms"), &place.join("kms.log")).await.unwrap();
+        kms.open_at(Ipv4Addr::LOCALHOST).unwrap();
+        let original = original(&place, Some(&kms.stanza())).await;
+        (kms, original)
+    });
+    drop(machine);
+    let SealStanza::Transit { token, .. } = kms.stanza() else { unreachable!() };
+    // Without its token, which comes from the environment.
+    let stanza = kms.stanza().place(&place, Ipv4Addr::LOCALHOST).unwrap().replace(&token, "");
+    fs::write(place.join("seal.hcl"), stanza).unwrap();
+    let rehearse = |token: &str| {
+        let mut command = vaultquake();
+        command
+            .args(["rehearse", "--keep", "--from", FROM, "--to", TO, "--snapshot"])
+            .arg(&original.snapshot);
+        command.arg("--keys").arg(&original.keys).arg("--seal").arg(place.join("seal.hcl"));
+        command.arg("--out").arg(place.join("out")).env("BAO_TOKEN", token);
+        Running::start(&place, &mut command).end(2 * RUN_WITHIN)
+    };
+
+    let before = connections(&original);
+    assert!(before > 0, "PostgreSQL writes down its connections");
+    rehearse("wrong").expect_code(64);
+    rehearse(&token).expect_code(0);
+    assert_eq!(connections(&original), before, "the copy reached the database");
+
+    let run = find_runs(&place).pop().unwrap();
+    let sheet: CopySheet = serde_json::from_slice(&fs::read(run.root().join("copy.json")).unwrap()).unwrap();
+    assert!(
+        sheet.attempts.iter().any(|attempt| attempt.what.contains("expired lease")),
+        "{:?}",
+        sheet.attempts
+    );
+    assert_eq!(sheet.steps.len(), 6, "three restarts and three upgrades: {:?}", sheet.steps);
+    let (keys, files) = (fs::read_to_string(&original.keys).unwrap(), walk(run.root()));
+    assert!(files.iter().any(|file| file.ends_with("server.hcl")), "--keep keeps the configurations");
+    for file in files {
+        let text = String::from_utf8_lossy(&fs::read(&file).unwrap()).into_owned();
+        let mut secrets = keys.lines().chain([token.as_str()]);
+        assert!(secrets.all(|secret| !text.contains(&secret[..16])), "a secret is in {}", file.display());
+    }
+}

@@ -1,0 +1,95 @@
+//! The harness on real servers, through the real program: what it leaves behind, how it ends, what it reports, and
+//! whether it measures correctly. The tests are skipped if there is no server.
+
+mod audit;
+mod copied;
+mod copied_clients;
+mod copied_seal;
+mod disk;
+mod measurement_accuracy;
+mod messages;
+mod reused;
+mod runs;
+mod saved;
+mod secrets;
+mod side_by_side;
+mod signals;
+mod validity;
+
+use crate::group::Group;
+use libtest_mimic::Trial;
+use vaultquake_test_support::default_server;
+
+/// They need five minutes. Others show the main part of the same.
+const WEEKLY: [&str; 10] = [
+    "copied_seal::reaches_its_kms_and_nothing_else",
+    "copied::reaches_nothing_and_leaves_nothing",
+    "reused::from_the_second_run_on",
+    "measurement_accuracy::shows_a_stall_of_two_seconds",
+    "validity::too_few_operations",
+    "validity::an_aborted_run_does_not_stop_the_next",
+    "signals::sigint_in_the_recovery_phase",
+    "signals::sigint_twice",
+    "side_by_side::share_the_machine_but_for_latency",
+    "disk::full_in_the_steady_phase",
+];
+
+pub fn run_all(group: &mut Group) {
+    // Runs wait for the machine anyway, and a test that searches files would disturb measurements.
+    group.prefer_threads(1);
+    let on_servers: [(&str, fn()); 26] = [
+        ("audit::values_written_down_as_they_are", audit::values_written_down_as_they_are),
+        ("audit::entries_that_were_taken_away", audit::entries_that_were_taken_away),
+        ("copied::reaches_nothing_and_leaves_nothing", copied::reaches_nothing_and_leaves_nothing),
+        (
+            "copied_clients::are_told_what_a_change_does_to_them",
+            copied_clients::are_told_what_a_change_does_to_them,
+        ),
+        ("copied_seal::reaches_its_kms_and_nothing_else", copied_seal::reaches_its_kms_and_nothing_else),
+        ("reused::from_the_second_run_on", reused::from_the_second_run_on),
+        ("secrets::stay_private_in_a_run_that_passes", secrets::stay_private_in_a_run_that_passes),
+        ("secrets::stay_private_in_a_run_that_does_not", secrets::stay_private_in_a_run_that_does_not),
+        ("secrets::planted_ones_are_found", secrets::planted_ones_are_found),
+        ("saved::recheck_gives_the_same_bytes", saved::recheck_gives_the_same_bytes),
+        ("measurement_accuracy::tells_multiplier_1_from_5", measurement_accuracy::tells_multiplier_1_from_5),
+        (
+            "measurement_accuracy::shows_a_stall_of_two_seconds",
+            measurement_accuracy::shows_a_stall_of_two_seconds,
+        ),
+        ("validity::a_victim_that_is_dead_already", validity::a_victim_that_is_dead_already),
+        ("validity::too_few_operations", validity::too_few_operations),
+        ("validity::an_aborted_run_does_not_stop_the_next", validity::an_aborted_run_does_not_stop_the_next),
+        ("signals::killed_in_the_fault_phase", signals::killed_in_the_fault_phase),
+        ("signals::sigterm_in_the_fault_phase", signals::sigterm_in_the_fault_phase),
+        ("signals::sigint_in_the_recovery_phase", signals::sigint_in_the_recovery_phase),
+        ("signals::sigint_twice", signals::sigint_twice),
+        ("signals::sigint_during_set_up", signals::sigint_during_set_up),
+        ("signals::signalled_while_waiting_for_the_machine", signals::signalled_while_waiting),
+        ("side_by_side::share_the_machine_but_for_latency", side_by_side::share_the_machine_but_for_latency),
+        ("side_by_side::sigint_ends_all_of_them", side_by_side::sigint_ends_all_of_them),
+        ("messages::machine_taken", messages::machine_taken),
+        ("messages::a_server_that_exits_at_once", messages::a_server_that_exits_at_once),
+        ("messages::an_out_folder_that_cannot_be", messages::an_out_folder_that_cannot_be),
+    ];
+    let on_servers = on_servers.into_iter().map(|(name, test)| on_a_server(group, name, test));
+    let on_disks: [(_, fn()); 2] = [
+        ("disk::full_in_the_steady_phase", disk::full_in_the_steady_phase),
+        ("disk::killed_while_a_node_has_no_room", disk::killed_while_a_node_has_no_room),
+    ];
+    let on_disks = on_disks.into_iter().map(|(name, test)| {
+        let prepare = || default_server().and_then(|_| disk::private_mounts());
+        group.trial(name, prepare, move |()| {
+            test();
+            Ok(())
+        })
+    });
+    let trials = on_servers.chain(on_disks).collect();
+    group.run(group.only_weekly(trials, &WEEKLY));
+}
+
+fn on_a_server(group: &Group, name: &str, test: fn()) -> Trial {
+    group.trial(name, default_server, move |_| {
+        test();
+        Ok(())
+    })
+}

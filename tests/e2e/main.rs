@@ -1,0 +1,67 @@
+//! The slow tier: the program on real servers, containers and network namespaces. `cargo e2e` runs it, and
+//! `cargo e2e docker::` one group. A test that lacks a requirement is skipped with its name and the reason.
+
+mod attach;
+mod compose;
+mod config_service;
+mod conformance;
+mod docker;
+mod group;
+mod harness;
+#[cfg(feature = "kubernetes")]
+mod kubernetes;
+mod links;
+mod live;
+mod netns;
+mod prometheus;
+mod scenarios;
+mod server_install;
+mod tools;
+mod vault;
+
+use group::Group;
+use libtest_mimic::Arguments;
+use std::process::ExitCode;
+
+type RunAll = fn(&mut Group);
+
+const GROUPS: &[(&str, RunAll)] = &[
+    ("tools", tools::run_all),
+    ("prometheus", prometheus::run_all),
+    ("server_install", server_install::run_all),
+    ("netns", netns::run_all),
+    ("links", links::run_all),
+    ("attach", attach::run_all),
+    ("conformance", conformance::run_all),
+    ("config_service", config_service::run_all),
+    ("live", live::run_all),
+    ("docker", docker::run_all),
+    ("compose", compose::run_all),
+    ("scenarios", scenarios::run_all),
+    ("vault", vault::run_all),
+    #[cfg(feature = "kubernetes")]
+    ("kubernetes", kubernetes::run_all),
+];
+
+fn main() -> ExitCode {
+    // Some tests start this program again, in another role.
+    let words: Vec<String> = std::env::args().skip(1).collect();
+    if let Some(code) = attach::roles::play(&words).or_else(|| config_service::serve(&words)) {
+        return code;
+    }
+    let arguments = Arguments::from_args();
+    let mut failed = Vec::new();
+    for (name, run_all) in GROUPS {
+        let mut group = Group::new(name, arguments.clone());
+        run_all(&mut group);
+        harness::finish_group(group.has_failed());
+        if group.has_failed() {
+            failed.push(*name);
+        }
+    }
+    if failed.is_empty() {
+        return ExitCode::SUCCESS;
+    }
+    eprintln!("groups with failed tests: {}", failed.join(", "));
+    ExitCode::FAILURE
+}

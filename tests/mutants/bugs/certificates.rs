@@ -1,0 +1,37 @@
+//! Bugs in the renewal of certificates.
+
+use crate::certificates::Which;
+use crate::lab::{Answer, Lab, refused};
+use crate::request::Asked;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long a node refuses all requests while it reads its files again.
+const BUSY_FOR: Duration = Duration::from_millis(400);
+
+pub fn as_told(_: u64) -> Which {
+    Which::AsTold
+}
+
+/// One in three connections shows the previous certificate instead of the expired one, as if a part of the server had not
+/// reloaded.
+pub fn sometimes_the_one_before(connection: u64) -> Which {
+    if connection.is_multiple_of(3) { Which::Before } else { Which::AsTold }
+}
+
+/// After the signal, the node refuses all requests for a moment.
+pub async fn busy_after_the_signal(asked: Asked, lab: Arc<Lab>) -> Answer {
+    if asked.is_load() && lab.reopened(asked.node).is_some_and(|since| since < BUSY_FOR) {
+        return Some(refused(503, "listeners are being reloaded"));
+    }
+    lab.forward(&asked).await
+}
+
+/// Standbys forward requests to the leader with the certificate that clients see.
+pub async fn not_handed_on_to_an_expired_leader(asked: Asked, lab: Arc<Lab>) -> Answer {
+    let leader = lab.leader();
+    if asked.is_write() && asked.node != leader && lab.has_expired(leader) {
+        return Some(refused(500, "cannot forward: certificate has expired"));
+    }
+    lab.forward(&asked).await
+}

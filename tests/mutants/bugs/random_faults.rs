@@ -1,0 +1,13 @@
+//! A bug that appears only after two faults in the right order.
+
+use crate::lab::{Answer, Lab, stored};
+use crate::request::Asked;
+use std::sync::Arc;
+
+/// After a node was paused and a leader killed, one in five writes is acknowledged but not stored.
+pub async fn dropped_after_pause_then_kill(asked: Asked, lab: Arc<Lab>) -> Answer {
+    if asked.is_write() && lab.was_paused_then_lost_its_leader() && lab.one_in(5) {
+        return Some(stored(lab.newest(&asked.path) + 1));
+    }
+    lab.forward(&asked).await
+}

@@ -1,0 +1,15 @@
+//! The quick tier, together with the unit tests and `tests/mutants`: everything that works offline, and one real leader
+//! kill. Nothing here needs root or Docker.
+
+mod a_leader_kill;
+mod architecture;
+mod compose_files;
+mod conformance_catalogue;
+mod fuzz_parser;
+mod messages;
+mod program;
+mod released;
+mod report;
+mod scenario_files;
+mod server_provision;
+mod shipped;
