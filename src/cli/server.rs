@@ -1,12 +1,12 @@
 //! `vaultquake server list`, `install` and `image`.
 
-use super::image::image_of;
-use super::subject::NoSubject;
-use crate::docker::Image;
-use crate::server::{
+use std::fmt::Write;
+use vaultquake_cluster::docker::Image;
+use vaultquake_cluster::server::{
     Product, ProvisionOptions, ServerBinary, ServerError, ServerSpec, list, platform, provision,
 };
-use std::fmt::Write;
+use vaultquake_driver::error::CommandError;
+use vaultquake_driver::server_image::image_of;
 
 /// The table of known and cached versions.
 pub fn list_table(options: &ProvisionOptions) -> String {
@@ -49,7 +49,7 @@ pub fn make_images(
     specs: &[ServerSpec],
     options: &ProvisionOptions,
     progress: &mut dyn FnMut(&str),
-) -> Result<String, NoSubject> {
+) -> Result<String, CommandError> {
     let mut said = String::new();
     for spec in specs {
         let binary = provision(spec, options, progress)?;
@@ -63,9 +63,9 @@ pub fn make_images(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::server::{OFFICIAL, Pin, VaultReleases};
     use std::fs;
     use std::os::unix::fs::PermissionsExt;
+    use vaultquake_cluster::server::{OFFICIAL, Pin, VaultReleases};
 
     fn options(cache: &std::path::Path) -> ProvisionOptions {
         let pin = Pin { platform: platform().leak(), ..OFFICIAL[0] };

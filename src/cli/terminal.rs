@@ -1,45 +1,39 @@
-//! Progress output while runs are active: phase and remaining time on a terminal, plain lines elsewhere.
+//! The standard streams, with progress bars if standard error is a terminal.
 
-use super::out::tell;
-use crate::model::Phase;
-use crate::runner::Progress;
+use super::signals;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
-use std::io::IsTerminal;
-use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::io::{self, IsTerminal, Write};
+use std::sync::Mutex;
+use std::time::Duration;
+use vaultquake_driver::frontend::{Frontend, PhaseBar};
 
-/// Shared by everything that a command prints while it runs.
 pub struct Terminal {
-    began: Instant,
     bars: Option<MultiProgress>,
     /// Without progress bars, this lock keeps the lines of a block together.
     block: Mutex<()>,
 }
 
-/// Whether colour is supported and wanted.
-pub fn wants_colour() -> bool {
-    std::io::stdout().is_terminal()
-        && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
-        && std::env::var("TERM").map_or(true, |term| term != "dumb")
+impl Terminal {
+    pub fn detect() -> Self {
+        Self { bars: io::stderr().is_terminal().then(MultiProgress::new), block: Mutex::new(()) }
+    }
 }
 
-impl Terminal {
-    pub fn new() -> Arc<Self> {
-        let bars = std::io::stderr().is_terminal().then(MultiProgress::new);
-        Arc::new(Self { began: Instant::now(), bars, block: Mutex::new(()) })
+/// `vaultquake … | head` must neither panic nor end a run, and a closed stream leaves no place to report the error.
+fn write(mut stream: impl Write, text: &str) {
+    let _ = stream.write_all(text.as_bytes());
+}
+
+impl Frontend for Terminal {
+    fn stdout(&self, text: &str) {
+        write(io::stdout().lock(), text);
     }
 
-    /// Prints a permanent line, above any progress bars.
-    pub fn line(&self, text: &str) {
-        let line = format!("{:7.2}s  {text}", self.began.elapsed().as_secs_f64());
-        match &self.bars {
-            Some(bars) => drop(bars.println(line)),
-            None => self.block(|| tell!("{line}")),
-        }
+    fn stderr(&self, line: &str) {
+        write(io::stderr().lock(), &format!("{line}\n"));
     }
 
-    /// Prints a block without a progress bar or lines of other runs in between.
-    pub fn block(&self, print: impl FnOnce()) {
+    fn block(&self, print: Box<dyn FnOnce() + '_>) {
         match &self.bars {
             Some(bars) => bars.suspend(print),
             None => {
@@ -49,86 +43,61 @@ impl Terminal {
         }
     }
 
-    /// The output of one run, with its own progress bar. If several runs are active, `name` precedes its lines.
-    pub fn part(self: &Arc<Self>, name: Option<String>) -> Part {
-        let bar = self.bars.as_ref().map(|bars| {
-            let bar = bars.add(ProgressBar::new(0));
-            bar.set_prefix(name.as_ref().map(|name| format!("{name}  ")).unwrap_or_default());
-            bar.enable_steady_tick(Duration::from_millis(200));
-            bar
-        });
-        Part { terminal: self.clone(), name, bar, phase: Mutex::new(Phase::Setup) }
+    fn progress_bar(&self, prefix: String) -> Option<Box<dyn PhaseBar>> {
+        let bars = self.bars.clone()?;
+        let bar = bars.add(ProgressBar::new(0));
+        bar.set_prefix(prefix);
+        bar.enable_steady_tick(Duration::from_millis(200));
+        Some(Box::new(Bar { bar, bars }))
+    }
+
+    fn wants_colour(&self) -> bool {
+        io::stdout().is_terminal()
+            && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
+            && std::env::var("TERM").map_or(true, |term| term != "dumb")
+    }
+
+    fn on_signal(&self, handler: Box<dyn Fn(&str) + Send>) -> io::Result<()> {
+        signals::listen(handler)
     }
 }
 
-/// The output of one run or of another long task. Dropping it removes its progress bar.
-pub struct Part {
-    terminal: Arc<Terminal>,
-    name: Option<String>,
-    bar: Option<ProgressBar>,
-    phase: Mutex<Phase>,
+struct Bar {
+    bar: ProgressBar,
+    bars: MultiProgress,
 }
 
-impl Part {
-    pub fn line(&self, text: &str) {
-        match &self.name {
-            Some(name) => self.terminal.line(&format!("{name}: {text}")),
-            None => self.terminal.line(text),
+impl PhaseBar for Bar {
+    fn begin(&self, phase: &'static str, estimate: Option<Duration>) {
+        self.bar.reset();
+        let template = match estimate {
+            Some(estimate) => format!(
+                "{{prefix}}{{msg:10}} {{wide_bar}} {{elapsed}} of about {:.0} s",
+                estimate.as_secs_f64()
+            ),
+            None => "{prefix}{msg:10} {spinner} {elapsed}".to_owned(),
+        };
+        if let Ok(style) = ProgressStyle::with_template(&template) {
+            self.bar.set_style(style);
         }
-    }
-
-    /// Removes the progress bar and prints the last lines.
-    pub fn last(&self, print: impl FnOnce()) {
-        self.finish();
-        self.terminal.block(print);
-    }
-
-    pub fn finish(&self) {
-        if let (Some(bar), Some(bars)) = (&self.bar, &self.terminal.bars) {
-            bar.finish_and_clear();
-            bars.remove(bar);
-        }
+        self.bar.set_length(estimate.unwrap_or_default().as_millis() as u64);
+        self.bar.set_message(phase);
     }
 }
 
-impl Drop for Part {
+impl Drop for Bar {
     fn drop(&mut self) {
-        self.finish();
+        self.bar.finish_and_clear();
+        self.bars.remove(&self.bar);
     }
 }
 
-impl crate::bootstrap::Progress for Part {
-    fn step(&self, step: &str, took: Duration) {
-        self.line(&format!("{}: {step} ({:.1} s)", self.phase.lock().unwrap().name(), took.as_secs_f64()));
-    }
-}
-
-impl Progress for Part {
-    fn phase(&self, phase: Phase, about: Option<Duration>) {
-        *self.phase.lock().unwrap() = phase;
-        if let Some(bar) = &self.bar {
-            bar.reset();
-            let (template, length_ms) = match about {
-                Some(about) => ("{prefix}{msg:10} {wide_bar} {elapsed} of {len}", about.as_millis() as u64),
-                None => ("{prefix}{msg:10} {spinner} {elapsed}", 0),
-            };
-            let template =
-                template.replace("{len}", &format!("about {:.0} s", about.unwrap_or_default().as_secs_f64()));
-            if let Ok(style) = ProgressStyle::with_template(&template) {
-                bar.set_style(style);
-            }
-            bar.set_length(length_ms);
-            bar.set_message(phase.name());
-        }
-        match about {
-            Some(about) if !about.is_zero() => {
-                self.line(&format!("phase {}, about {:.0} s", phase.name(), about.as_secs_f64()));
-            }
-            _ => self.line(&format!("phase {}", phase.name())),
-        }
-    }
-
-    fn note(&self, text: &str) {
-        self.line(text);
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_closed_pipe_causes_no_panic() {
+        let (reader, writer) = std::io::pipe().unwrap();
+        drop(reader);
+        super::write(writer, "nobody reads this");
     }
 }

@@ -1,0 +1,188 @@
+//! Finds the nodes of a cluster with read requests only. The token is sent to the node that the user named, and to no other.
+//!
+//! Raft knows the cluster address of every member. `sys/ha-status` adds the API address of the members that are up. For the
+//! others the API address is a guess, and the written file says so.
+
+use super::connection::{Connection, api_address};
+use crate::error::CommandError;
+use reqwest::{Method, Url};
+use serde_json::Value;
+use vaultquake_client::vault::{Client, ClientError, Endpoint, EndpointError, diagnose};
+use vaultquake_cluster::cluster::attach::product_of;
+
+pub(super) struct Discovery {
+    pub product: &'static str,
+    pub cluster_id: Option<String>,
+    /// Whether a restarted node is sealed.
+    pub needs_keys: bool,
+    pub nodes: Vec<DiscoveredNode>,
+    /// Why nodes may be missing from the list.
+    pub incomplete: Option<String>,
+}
+
+pub(super) struct DiscoveredNode {
+    pub id: String,
+    pub api_addr: String,
+    /// Notes for the user.
+    pub remarks: Vec<String>,
+    /// Whether its API answers.
+    pub answers: bool,
+}
+
+/// # Errors
+/// The node does not answer as expected, or is sealed.
+pub(super) async fn discover(connection: &Connection) -> Result<Discovery, CommandError> {
+    let Connection { endpoint, token, .. } = connection;
+    let url = endpoint.url.as_str();
+    if let Some(trouble) = diagnose(endpoint).await {
+        return Err(CommandError::setup(trouble.of("the node", url, connection.ca_option)));
+    }
+    let client = Client::new(endpoint).map_err(CommandError::setup)?;
+    let status = client.get("sys/seal-status").await.map_err(CommandError::setup)?.body;
+    if status["sealed"] == true {
+        let state = if status["initialized"] == false { "not initialised" } else { "sealed" };
+        return Err(CommandError::setup(format!(
+            "the node at {url} is {state} and cannot list the cluster; use another node"
+        )));
+    }
+    // A standby answers with a status other than 200.
+    let health = client.call(Method::GET, "sys/health", None).await.map_err(CommandError::setup)?.body;
+    let (mut nodes, incomplete) = match token {
+        Some(token) => match members(&client.with_token(token), url).await {
+            Ok(nodes) => (nodes, None),
+            Err(error) => (
+                named_without_a_token(&client, url).await?,
+                Some(format!("the cluster did not list its members: {error}")),
+            ),
+        },
+        None => {
+            let why = "without a token a cluster does not list its members; add one with --token-file";
+            (named_without_a_token(&client, url).await?, Some(why.to_owned()))
+        }
+    };
+    for node in &mut nodes {
+        let seen = version_of(node, connection).await;
+        node.answers = seen.is_ok();
+        let (Ok(seen) | Err(seen)) = seen;
+        node.remarks.insert(0, seen);
+    }
+    Ok(Discovery {
+        product: product_of(&health),
+        cluster_id: health["cluster_id"].as_str().map(str::to_owned),
+        needs_keys: status["type"] == "shamir",
+        nodes,
+        incomplete,
+    })
+}
+
+/// Every member of the Raft cluster.
+async fn members(client: &Client, asked: &str) -> Result<Vec<DiscoveredNode>, ClientError> {
+    let path = "sys/storage/raft/configuration";
+    let raft = client.get(path).await?.body;
+    let servers = raft["data"]["config"]["servers"].as_array().filter(|servers| !servers.is_empty());
+    let servers = servers.ok_or_else(|| ClientError::NoAnswer {
+        what: format!("GET {path}"),
+        why: "the answer lists no servers".to_owned(),
+    })?;
+    let status = client.call(Method::GET, "sys/ha-status", None).await?.body;
+    let nodes = status["data"]["nodes"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let found = servers.iter().enumerate().filter_map(|(index, server)| {
+        let address = server["address"].as_str()?;
+        let is_it = |node: &&Value| {
+            node["cluster_address"].as_str().is_some_and(|url| without_scheme(url) == address)
+        };
+        let told = nodes.iter().find(is_it).and_then(|node| api_address(node["api_address"].as_str()?));
+        let mut remarks = Vec::new();
+        if server["leader"] == true {
+            remarks.push("leads".to_owned());
+        }
+        if server["voter"] == false {
+            remarks.push("does not vote".to_owned());
+        }
+        if told.is_none() {
+            remarks.push("its address is a guess".to_owned());
+        }
+        let id = server["node_id"].as_str().filter(|id| is_id(id));
+        Some(DiscoveredNode {
+            id: id.map_or_else(|| format!("n{}", index + 1), str::to_owned),
+            api_addr: told.or_else(|| guessed(asked, address))?,
+            remarks,
+            answers: false,
+        })
+    });
+    Ok(found.collect())
+}
+
+fn without_scheme(url: &str) -> &str {
+    url.split_once("://").map_or(url, |(_, rest)| rest).trim_end_matches('/')
+}
+
+/// Ids that attach files accept.
+fn is_id(text: &str) -> bool {
+    text.len() <= 64
+        && text.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
+        && vaultquake_model::input::kind_of(text).is_none()
+}
+
+/// The member's host, with the scheme and port of the queried node.
+fn guessed(asked: &str, address: &str) -> Option<String> {
+    let member = Url::parse(&format!("https://{address}")).ok()?;
+    let mut url = Url::parse(asked).ok()?;
+    url.set_host(member.host_str()).ok()?;
+    api_address(url.as_str())
+}
+
+/// The queried node and the leader, which every node names without a token.
+async fn named_without_a_token(client: &Client, asked: &str) -> Result<Vec<DiscoveredNode>, CommandError> {
+    let leader = client.get("sys/leader").await.map_err(CommandError::setup)?.body;
+    let node = |number: u8, api_addr: String, leads: bool| DiscoveredNode {
+        id: format!("n{number}"),
+        api_addr,
+        remarks: if leads { vec!["leads".to_owned()] } else { Vec::new() },
+        answers: false,
+    };
+    let is_self = leader["is_self"] == true;
+    let mut nodes = vec![node(1, asked.to_owned(), is_self)];
+    let active = leader["leader_address"].as_str().and_then(api_address);
+    nodes.extend(active.filter(|active| !is_self && active != asked).map(|active| node(2, active, true)));
+    Ok(nodes)
+}
+
+/// The version of a node, or why it is unknown.
+async fn version_of(node: &DiscoveredNode, connection: &Connection) -> Result<String, String> {
+    let text = |error: EndpointError| error.to_string();
+    let endpoint = Endpoint::new(&node.api_addr, connection.tls.as_ref()).map_err(text)?;
+    let endpoint = match &connection.tls_server_name {
+        Some(name) => endpoint.known_as(name).map_err(text)?,
+        None => endpoint,
+    };
+    if let Some(trouble) = diagnose(&endpoint).await {
+        return Err(trouble.of(&node.id, &node.api_addr, "ca_cert"));
+    }
+    let client = Client::new(&endpoint).map_err(|error| error.to_string())?;
+    let health = client.call(Method::GET, "sys/health", None).await.map_err(|error| error.to_string())?;
+    Ok(format!("version {}", health.body["version"].as_str().unwrap_or("unknown")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_address_of_a_member_that_is_down_is_guessed() {
+        let asked = "https://10.0.0.11:8200";
+        assert_eq!(guessed(asked, "10.0.0.12:8201").as_deref(), Some("https://10.0.0.12:8200"));
+        assert_eq!(guessed(asked, "[fd00::2]:8201").as_deref(), Some("https://[fd00::2]:8200"));
+        assert_eq!(guessed(asked, "").as_deref(), None);
+        assert_eq!(without_scheme("https://10.0.0.12:8201"), "10.0.0.12:8201");
+    }
+
+    #[test]
+    fn an_id_that_no_attach_file_takes_is_not_used() {
+        assert!(is_id("vault-0") && is_id("c4ca5956-383b-20cc-7a7d-494e0b01f045"));
+        for bad in ["", "-a", "a b", "a\nhooks: docker", "a\", x: \""] {
+            assert!(!is_id(bad), "{bad}");
+        }
+    }
+}

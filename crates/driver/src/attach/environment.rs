@@ -1,0 +1,137 @@
+//! A cluster described by environment variables instead of an attach file. It is measured and never disturbed, because no
+//! variable names it as disposable.
+
+use super::connection::{Connection, Options, variable_of_this_process};
+use super::discover::{DiscoveredNode, discover};
+use crate::error::{CommandError, usage};
+use std::path::{Path, PathBuf};
+use vaultquake_model::input::read_token;
+use vaultquake_model::model::{AttachFile, AttachNode, HeaderText, NodeId};
+
+/// Asks the cluster for its nodes. `notify` reports which variables are used.
+pub fn from_environment(notify: &mut dyn FnMut(&str)) -> Result<AttachFile, CommandError> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime =
+        runtime.map_err(|error| CommandError::setup(format!("cannot start the runtime: {error}")))?;
+    runtime.block_on(described(&variable_of_this_process, notify))
+}
+
+async fn described(
+    variable: &dyn Fn(&str) -> Option<String>,
+    notify: &mut dyn FnMut(&str),
+) -> Result<AttachFile, CommandError> {
+    let mut connection = Connection::of(&Options::without("--cluster"), variable, notify)?;
+    // `vault login` and `bao login` write it.
+    let of_login = variable("HOME").map(|home| Path::new(&home).join(".vault-token"));
+    if connection.token.is_none()
+        && let Some(path) = of_login.filter(|path| path.exists())
+    {
+        notify("the token in ~/.vault-token is used");
+        connection.token = Some(read_token(&path).map_err(usage)?);
+    }
+    let token = connection.token.clone().ok_or_else(|| {
+        usage("there is no token: set VAULT_TOKEN, or log in with `vault login` or `bao login`")
+    })?;
+    let found = discover(&connection).await?;
+    if let Some(why) = found.incomplete {
+        notify(&format!("nodes may be missing: {why}"));
+    }
+    let (mut nodes, away): (Vec<DiscoveredNode>, Vec<DiscoveredNode>) =
+        found.nodes.into_iter().partition(|node| node.answers);
+    for node in away {
+        notify(&format!("left out: {}", node.remarks.join(", ")));
+    }
+    // Behind a load balancer or a forwarded port, only the given address answers.
+    if nodes.is_empty() {
+        notify("only the given address is used, because no address that the cluster lists answers");
+        let api_addr = connection.endpoint.url.clone();
+        nodes.push(DiscoveredNode { id: "n1".to_owned(), api_addr, remarks: Vec::new(), answers: true });
+    }
+    let (client_cert, client_key) = connection.identity.unzip();
+    Ok(AttachFile {
+        nodes: nodes.into_iter().map(measured).collect(),
+        ca_cert: connection.ca_cert,
+        client_cert,
+        client_key,
+        tls_server_name: connection.tls_server_name,
+        namespace: connection.namespace,
+        headers: Default::default(),
+        token_file: PathBuf::new(),
+        token: Some(HeaderText(token)),
+        unseal_keys_file: None,
+        postgres: None,
+        audit_dir: None,
+        services: Vec::new(),
+        addresses: None,
+        disposable: None,
+        allow_move: false,
+        runners: Vec::new(),
+    })
+}
+
+fn measured(found: DiscoveredNode) -> AttachNode {
+    AttachNode {
+        id: NodeId(found.id),
+        api_addr: found.api_addr,
+        tls_server_name: None,
+        hooks: Default::default(),
+        audit_file: None,
+        log_file: None,
+        data_dir: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+    use vaultquake_client::vault::testing::Scripted;
+
+    async fn with(variables: &[(&str, &str)]) -> (Result<AttachFile, String>, Vec<String>) {
+        let variable = |name: &str| {
+            let found = variables.iter().find(|(known, _)| *known == name);
+            found.map(|(_, value)| (*value).to_owned())
+        };
+        let mut told = Vec::new();
+        let file = described(&variable, &mut |text| told.push(text.to_owned())).await;
+        (file.map_err(|error| error.why), told)
+    }
+
+    #[tokio::test]
+    async fn the_variables_describe_a_cluster_that_is_never_disturbed() {
+        let server = Scripted::start(|what, _| match what {
+            "GET sys/storage/raft/configuration" => Some((403, json!({}))),
+            _ => Some((200, json!({ "sealed": false, "initialized": true, "is_self": true }))),
+        })
+        .await;
+        let url = server.endpoint.url.as_str();
+        let (file, told) = with(&[
+            ("VAULT_ADDR", "http://127.0.0.1:1"),
+            ("BAO_ADDR", url),
+            ("VAULT_TOKEN", "hunter2"),
+            ("VAULT_NAMESPACE", "team-a"),
+        ])
+        .await;
+        let file = file.unwrap();
+        assert_eq!((file.nodes.len(), file.nodes[0].api_addr.as_str()), (1, url));
+        assert_eq!((file.disposable, file.namespace.as_deref()), (None, Some("team-a")));
+        assert_eq!(file.token, Some(HeaderText("hunter2".to_owned())));
+        assert_eq!(told[0], "BAO_ADDR is used, because --cluster is not given");
+        assert!(told.iter().any(|text| text.starts_with("VAULT_TOKEN is used")), "{told:?}");
+        assert!(!told.concat().contains("hunter2"), "{told:?}");
+    }
+
+    #[tokio::test]
+    async fn what_is_missing_is_named_and_no_value_is_quoted() {
+        for (variables, why) in [
+            (&[][..], "add --cluster FILE, or set VAULT_ADDR and VAULT_TOKEN"),
+            (&[("VAULT_ADDR", "http://me:hunter2@127.0.0.1:1")][..], "VAULT_ADDR is not the address"),
+            (&[("VAULT_ADDR", "https://127.0.0.1:1")][..], "VAULT_CACERT=FILE"),
+            (&[("VAULT_ADDR", "http://127.0.0.1:1")][..], "there is no token: set VAULT_TOKEN"),
+        ] {
+            let (file, _) = with(variables).await;
+            let said = file.unwrap_err();
+            assert!(said.contains(why) && !said.contains("hunter2"), "{said}");
+        }
+    }
+}

@@ -1,0 +1,343 @@
+//! `vaultquake conform`.
+
+mod existing_server;
+mod service;
+
+use crate::console::{Console, TaskConsole};
+use crate::error::CommandError;
+use crate::exit::Exit;
+use crate::frontend::{errln, outln, wants_colour};
+use crate::interrupts::Interrupts;
+use crate::options::{ConformFormat, ConformOptions, LocalBackend, ServerChoice};
+use crate::preflight::check_out;
+use crate::server_under_test::{in_containers, server_binary};
+use std::sync::Arc;
+use std::time::Instant;
+use vaultquake_cluster::helper::{self, Installation};
+use vaultquake_cluster::machine::{self, FileLock};
+use vaultquake_cluster::server::ProvisionOptions;
+use vaultquake_conformance::conformance::config_service::ServiceChoice;
+use vaultquake_conformance::conformance::{
+    self, Case, Divergences, Limits, Proof, Subject, SubjectChoice, SubjectError, matching,
+};
+use vaultquake_model::model::{
+    Blueprint, CaseOutcome, CaseResult, ConformanceResult, Server, ServerConformance, Standing, Verdict,
+};
+use vaultquake_model::record::RunFolder;
+use vaultquake_report::report;
+use vaultquake_run::runner::{BackendChoice, Stop};
+use vaultquake_scenario::scenario::find_blueprint;
+
+/// The blueprint for topology, TLS and audit devices. Each case sets up its own engines and policies.
+const BLUEPRINT: &str = "alphapulse";
+
+/// One column of the report.
+struct Column {
+    /// `None` if only a service was named, without its cluster.
+    choice: Option<SubjectChoice>,
+    server: Server,
+}
+
+pub fn conform(args: &ConformOptions) -> Exit {
+    let cases = matching(service::catalogue(args), &args.filter);
+    if cases.is_empty() {
+        errln!(
+            "vaultquake: no case has {} in its id; `vaultquake conform --list` lists all cases",
+            args.filter.join(" or ")
+        );
+        return Exit::Usage;
+    }
+    if args.list {
+        for case in &cases {
+            outln!("{:50} {}", case.id, case.meaning);
+        }
+        return Exit::Pass;
+    }
+    judge(args, &cases, &Console::new()).unwrap_or_else(CommandError::report)
+}
+
+fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Result<Exit, CommandError> {
+    let progress = &mut |text: &str| terminal.line(text);
+    check_out(&args.out).map_err(CommandError::setup)?;
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(CommandError::setup)?;
+    let columns = columns(args, &runtime, progress)?;
+    let blueprint = find_blueprint(BLUEPRINT).map_err(CommandError::setup)?;
+    let options = ProvisionOptions::from_env()?;
+    let postgres = match &args.addr {
+        _ if service::is_about_a_service(&args.service) => {
+            Err("PostgreSQL, which cases for services do not use".to_owned())
+        }
+        None => helper::fetch_or_find(&options, progress).map_err(|error| error.to_string()),
+        Some(_) => Err("PostgreSQL that the server can reach".to_owned()),
+    };
+    let divergences = Divergences::committed().map_err(CommandError::setup)?;
+    let _machine =
+        machine::lock::exclusive(&mut |holder| terminal.line(holder)).map_err(CommandError::setup)?;
+    let started_at = jiff::Timestamp::now();
+    let folder = RunFolder::create(&args.out, started_at, "conform", u64::from(std::process::id()))
+        .map_err(CommandError::setup)?;
+    let _lock = FileLock::try_acquire(&folder.lock()).map_err(CommandError::setup)?;
+    let interrupts = Interrupts::listen()?;
+    let stop = Stop::default();
+    let Some(_registered) = interrupts.register(&stop) else { return Ok(Exit::Interrupted) };
+
+    let began = Instant::now();
+    let request =
+        Request { args, cases, blueprint: &blueprint, postgres: &postgres, divergences: &divergences };
+    let (mut servers, mut proofs) = (Vec::new(), Vec::new());
+    let several = columns.len() > 1;
+    for (number, column) in columns.into_iter().enumerate() {
+        let at =
+            if several { folder.root().join(format!("server-{}", number + 1)) } else { folder.root().into() };
+        let place = RunFolder::make(at).map_err(CommandError::setup)?;
+        let part =
+            terminal.part(several.then(|| format!("{} {}", column.server.product, column.server.version)));
+        match runtime.block_on(request.column(column, &place, &part, &stop))? {
+            Some((server, proof)) => {
+                servers.push(server);
+                proofs.extend(proof);
+            }
+            None => return Ok(Exit::Interrupted),
+        }
+    }
+    if args.prove {
+        return Ok(report_proofs(&proofs));
+    }
+    let result = ConformanceResult {
+        version: ConformanceResult::VERSION,
+        started_at,
+        duration_ms: began.elapsed().as_secs_f64() * 1e3,
+        verdict: ConformanceResult::verdict_of(&servers),
+        command: command(args),
+        servers,
+    };
+    write_reports(&result, &folder).map_err(CommandError::setup)?;
+    print_result(&result, args.format, &folder)?;
+    Ok(exit_of(&result, args.deny_skips))
+}
+
+fn print_result(
+    result: &ConformanceResult,
+    format: ConformFormat,
+    folder: &RunFolder,
+) -> Result<(), CommandError> {
+    match format {
+        ConformFormat::Text => {
+            outln!("{}", report::conformance::terminal(result, wants_colour()).trim_end());
+            outln!("report: {}", folder.root().join("report.html").display());
+        }
+        ConformFormat::Json => outln!("{}", json(result).map_err(CommandError::setup)?),
+        ConformFormat::Junit => outln!("{}", report::conformance::junit(result)),
+        ConformFormat::Markdown => outln!("{}", report::conformance::markdown(result).trim_end()),
+        ConformFormat::Html => outln!("{}", report::conformance::html(result)),
+    }
+    Ok(())
+}
+
+struct Request<'a> {
+    args: &'a ConformOptions,
+    cases: &'a [Case],
+    blueprint: &'a Blueprint,
+    postgres: &'a Result<Installation, String>,
+    divergences: &'a Divergences,
+}
+
+impl Request<'_> {
+    /// Starts one server, runs all cases against it and stops it. `None` if it was interrupted.
+    async fn column(
+        &self,
+        column: Column,
+        place: &RunFolder,
+        part: &TaskConsole,
+        stop: &Stop,
+    ) -> Result<Option<(ServerConformance, Vec<Proof>)>, CommandError> {
+        let server = column.server.clone();
+        let service = service::choice(self.args)?;
+        let Some(subject) = self.subject(column, service, place, part, stop).await? else { return Ok(None) };
+        let subject = Arc::new(subject);
+        let server = if subject.is_about_a_service() { subject.server.clone() } else { server };
+        let asked = tokio::select! {
+            asked = self.run_cases(&subject, server, part) => Some(asked),
+            () = stop.asked() => None,
+        };
+        subject.tear_down().await.map_err(CommandError::setup)?;
+        Ok(asked)
+    }
+
+    /// The server under test, or the service under test with the cluster behind it, if that is known.
+    async fn subject(
+        &self,
+        column: Column,
+        service: Option<ServiceChoice>,
+        place: &RunFolder,
+        part: &TaskConsole,
+        stop: &Stop,
+    ) -> Result<Option<Subject>, CommandError> {
+        let Some(choice) = column.choice else {
+            let service =
+                service.ok_or_else(|| CommandError::setup("there is no server or service to test"))?;
+            return Subject::of_service(service, place).await.map(Some).map_err(CommandError::setup);
+        };
+        let (server, postgres) = (column.server, self.postgres.clone());
+        let prepared = Subject::prepare(choice, server, self.blueprint, postgres, place, part, stop.asked());
+        let subject = match prepared.await {
+            Ok(subject) => subject,
+            Err(SubjectError::Interrupted) => return Ok(None),
+            Err(error) => return Err(CommandError::setup(error)),
+        };
+        let Some(service) = service else { return Ok(Some(subject)) };
+        match subject.with_service(service).await {
+            Ok(subject) => Ok(Some(subject)),
+            Err((subject, why)) => {
+                subject.tear_down().await.map_err(CommandError::setup)?;
+                Err(CommandError::setup(why))
+            }
+        }
+    }
+
+    async fn run_cases(
+        &self,
+        subject: &Arc<Subject>,
+        server: Server,
+        part: &TaskConsole,
+    ) -> (ServerConformance, Vec<Proof>) {
+        let case_within = service::case_within(&self.args.service);
+        let case_within = case_within.unwrap_or(Limits::default().case_within);
+        let limits = Limits { at_once: self.args.jobs.into(), case_within };
+        if self.args.prove {
+            let proven = |proof: &Proof| part.line(&proof_line(proof));
+            let proofs = conformance::prove(subject, self.cases, limits, &proven).await;
+            let backend = subject.backend.clone();
+            return (ServerConformance { server, backend, cases: Vec::new() }, proofs);
+        }
+        let finished = |case: &CaseResult| match (case.standing(), &case.outcome) {
+            (Standing::Conforms | Standing::KnownDivergence | Standing::NotApplicable, _) => {}
+            (standing, CaseOutcome::Differs { documented, observed }) => {
+                part.line(&format!(
+                    "{}: {}: documented {documented}; observed {observed}",
+                    case.id,
+                    standing.words()
+                ));
+            }
+            (standing, CaseOutcome::NotJudged { missing: why } | CaseOutcome::Broken { why }) => {
+                part.line(&format!("{}: {}: {why}", case.id, standing.words()));
+            }
+            (standing, _) => part.line(&format!("{}: {}", case.id, standing.words())),
+        };
+        let cases = conformance::run(subject, self.cases, self.divergences, limits, &finished).await;
+        (ServerConformance { server, backend: subject.backend.clone(), cases }, Vec::new())
+    }
+}
+
+fn columns(
+    args: &ConformOptions,
+    runtime: &tokio::runtime::Runtime,
+    progress: &mut dyn FnMut(&str),
+) -> Result<Vec<Column>, CommandError> {
+    if let (Some(addr), Some(token_file)) = (&args.addr, &args.token_file) {
+        let (choice, server) =
+            runtime.block_on(existing_server::connect(args, addr, token_file, progress))?;
+        return Ok(vec![Column { choice: Some(choice), server }]);
+    }
+    if args.service.config_service.is_some() {
+        let server = Server { product: "config-service".to_owned(), version: "unknown".to_owned() };
+        return Ok(vec![Column { choice: None, server }]);
+    }
+    let choices = args
+        .server
+        .iter()
+        .map(|server| ServerChoice { server: server.clone(), allow_unpinned: args.allow_unpinned });
+    choices
+        .map(|choice| match args.backend {
+            LocalBackend::Process => {
+                let binary = server_binary(&choice, progress)?;
+                let server = Server { product: binary.product.to_string(), version: binary.version };
+                Ok(Column { choice: Some(SubjectChoice::Process { binary: binary.path }), server })
+            }
+            LocalBackend::Docker => {
+                let subject = in_containers(&choice, progress)?;
+                let BackendChoice::Docker { image, program, .. } = subject.backend else {
+                    return Err(CommandError::setup("containers were requested"));
+                };
+                // An image that was named by the user comes without a binary for the servers beside the cluster.
+                let binary = match choice.server.starts_with("image:") {
+                    true => None,
+                    false => Some(server_binary(&choice, &mut |_| {})?.path),
+                };
+                let choice = SubjectChoice::Docker { image, program, binary };
+                Ok(Column { choice: Some(choice), server: subject.server })
+            }
+        })
+        .collect()
+}
+
+fn json(result: &ConformanceResult) -> Result<String, serde_json::Error> {
+    serde_json::to_string_pretty(result)
+}
+
+fn write_reports(result: &ConformanceResult, folder: &RunFolder) -> Result<(), Box<dyn std::error::Error>> {
+    folder.write_whole("conformance.json", json(result)?.as_bytes())?;
+    folder.write_whole("summary.md", report::conformance::markdown(result).as_bytes())?;
+    folder.write_whole("junit.xml", report::conformance::junit(result).as_bytes())?;
+    folder.write_whole("report.html", report::conformance::html(result).as_bytes())?;
+    if result.verdict == Verdict::Pass {
+        let _ = std::fs::remove_dir_all(folder.private().join("nodes"));
+        let _ = std::fs::remove_dir_all(folder.private().join("spares"));
+    }
+    Ok(())
+}
+
+fn exit_of(result: &ConformanceResult, deny_skips: bool) -> Exit {
+    let any = |standing| result.servers.iter().any(|server| server.count(standing) > 0);
+    if any(Standing::Broken) || deny_skips && any(Standing::NotJudged) {
+        return Exit::Trouble;
+    }
+    match result.verdict {
+        Verdict::Fail => Exit::Failed,
+        // What the machine lacks is reported, but is not a failure.
+        _ if result.servers.iter().any(|server| server.count(Standing::Conforms) > 0) => Exit::Pass,
+        _ => Exit::Inconclusive,
+    }
+}
+
+fn proof_line(proof: &Proof) -> String {
+    match (&proof.skipped, proof.missed.len()) {
+        (Some(why), _) => format!("{}: no answer to edit: {why}", proof.case),
+        (None, 0) => format!("{}: fails in all {} edited runs", proof.case, proof.edits),
+        (None, missed) => {
+            let list = proof.missed.join("\n    ");
+            format!("{}: still passes in {missed} of {} edited runs:\n    {list}", proof.case, proof.edits)
+        }
+    }
+}
+
+/// A case that still passes after an edit is a defect of the case, not of the server.
+fn report_proofs(proofs: &[Proof]) -> Exit {
+    let edits: usize = proofs.iter().map(|proof| proof.edits).sum();
+    let missed: usize = proofs.iter().map(|proof| proof.missed.len()).sum();
+    let proven = proofs.iter().filter(|proof| proof.skipped.is_none() && proof.missed.is_empty()).count();
+    let skipped = proofs.iter().filter(|proof| proof.skipped.is_some()).count();
+    outln!(
+        "{proven} of {} cases failed in every edited run ({edits} runs, {missed} still passed); {skipped} had no \
+         answer to edit",
+        proofs.len()
+    );
+    if missed == 0 { Exit::Pass } else { Exit::Trouble }
+}
+
+fn command(args: &ConformOptions) -> String {
+    let mut words = vec!["vaultquake conform".to_owned()];
+    words.extend(args.filter.iter().cloned());
+    match &args.addr {
+        Some(addr) => words.push(format!("--addr {addr} --token-file …")),
+        None => words.extend(args.server.iter().map(|server| format!("--server {server}"))),
+    }
+    words.extend(args.service.config_service.iter().map(|url| format!("--config-service {url}")));
+    let commands = args.service.config_service_command.iter();
+    words.extend(commands.map(|command| format!("--config-service-command '{command}'")));
+    if args.backend == LocalBackend::Docker {
+        words.push("--backend docker".to_owned());
+    }
+    words.join(" ")
+}

@@ -1,0 +1,97 @@
+//! Progress output while a command runs: lines with the elapsed time, and a progress bar for each run.
+
+use crate::error::CommandError;
+use crate::frontend::{self, PhaseBar, errln};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+use vaultquake_cluster::machine::lock::{self, MachineLock};
+use vaultquake_model::model::Phase;
+use vaultquake_run::runner::Progress;
+
+/// Shared by everything that a command prints while it runs.
+pub struct Console {
+    began: Instant,
+}
+
+impl Console {
+    pub fn new() -> Arc<Self> {
+        Arc::new(Self { began: Instant::now() })
+    }
+
+    /// Prints a permanent line, above any progress bars.
+    pub fn line(&self, text: &str) {
+        self.block(|| errln!("{:7.2}s  {text}", self.began.elapsed().as_secs_f64()));
+    }
+
+    /// Prints a block without a progress bar or lines of other runs in between.
+    pub fn block(&self, print: impl FnOnce()) {
+        if let Some(frontend) = frontend::installed() {
+            frontend.block(Box::new(print));
+        }
+    }
+
+    /// Waits until no other command uses this machine, and says for whom. The runs of one command share the lock.
+    pub fn lock_machine(&self) -> Result<MachineLock, CommandError> {
+        lock::exclusive(&mut |holder| self.line(&format!("another run is using this machine: {holder}")))
+            .map_err(CommandError::setup)
+    }
+
+    /// The output of one run, with its own progress bar. If several runs are active, `name` precedes its lines.
+    pub fn part(self: &Arc<Self>, name: Option<String>) -> TaskConsole {
+        let prefix = name.as_ref().map(|name| format!("{name}  ")).unwrap_or_default();
+        let bar = Mutex::new(frontend::installed().and_then(|frontend| frontend.progress_bar(prefix)));
+        TaskConsole { terminal: self.clone(), name, bar, phase: Mutex::new(Phase::Setup) }
+    }
+}
+
+/// The output of one run or of another long task. Dropping it removes its progress bar.
+pub struct TaskConsole {
+    terminal: Arc<Console>,
+    name: Option<String>,
+    bar: Mutex<Option<Box<dyn PhaseBar>>>,
+    phase: Mutex<Phase>,
+}
+
+impl TaskConsole {
+    pub fn line(&self, text: &str) {
+        match &self.name {
+            Some(name) => self.terminal.line(&format!("{name}: {text}")),
+            None => self.terminal.line(text),
+        }
+    }
+
+    /// Removes the progress bar and prints the last lines.
+    pub fn last(&self, print: impl FnOnce()) {
+        self.finish();
+        self.terminal.block(print);
+    }
+
+    pub fn finish(&self) {
+        self.bar.lock().unwrap().take();
+    }
+}
+
+impl vaultquake_cluster::bootstrap::Progress for TaskConsole {
+    fn step(&self, step: &str, took: Duration) {
+        self.line(&format!("{}: {step} ({:.1} s)", self.phase.lock().unwrap().name(), took.as_secs_f64()));
+    }
+}
+
+impl Progress for TaskConsole {
+    fn phase(&self, phase: Phase, about: Option<Duration>) {
+        *self.phase.lock().unwrap() = phase;
+        if let Some(bar) = self.bar.lock().unwrap().as_ref() {
+            bar.begin(phase.name(), about);
+        }
+        match about {
+            Some(about) if !about.is_zero() => {
+                self.line(&format!("phase {}, about {:.0} s", phase.name(), about.as_secs_f64()));
+            }
+            _ => self.line(&format!("phase {}", phase.name())),
+        }
+    }
+
+    fn note(&self, text: &str) {
+        self.line(text);
+    }
+}

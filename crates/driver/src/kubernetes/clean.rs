@@ -1,0 +1,38 @@
+//! `vaultquake kube clean`.
+
+use super::connect::{KubeFailure, open, runtime, trouble};
+use crate::exit::Exit;
+use crate::frontend::{errln, outln};
+use crate::options::KubeLocation;
+use vaultquake_kubernetes::hook::uncordon;
+use vaultquake_kubernetes::runner;
+
+pub fn clean(place: &KubeLocation, nodes: &[String]) -> Exit {
+    match cleaned(place, nodes) {
+        Ok(removed) => {
+            if removed.is_empty() {
+                outln!("nothing was left to clean");
+            }
+            removed.iter().for_each(|what| outln!("{what}"));
+            Exit::Pass
+        }
+        Err((exit, why)) => {
+            errln!("vaultquake: {why}");
+            exit
+        }
+    }
+}
+
+fn cleaned(place: &KubeLocation, nodes: &[String]) -> Result<Vec<String>, KubeFailure> {
+    runtime()?.block_on(async {
+        let api = open(place).await?;
+        let removed = runner::clean(&api).await.map_err(trouble)?;
+        let mut did: Vec<String> = removed.iter().map(|what| format!("removed {what}")).collect();
+        for node in nodes {
+            if uncordon(&api, node).await.map_err(trouble)? {
+                did.push(format!("{node} takes pods again"));
+            }
+        }
+        Ok(did)
+    })
+}

@@ -1,0 +1,26 @@
+//! Connects to the API of Kubernetes.
+
+use crate::exit::Exit;
+use crate::options::KubeLocation;
+use tokio::runtime::Runtime;
+use vaultquake_kubernetes::api::KubeApi;
+
+/// Why a command cannot go on, and its exit code.
+pub type KubeFailure = (Exit, String);
+
+pub fn runtime() -> Result<Runtime, KubeFailure> {
+    crate::runtime::runtime().map_err(trouble)
+}
+
+/// Connects to the named cluster. Neither the context nor the namespace has a default.
+pub async fn open(place: &KubeLocation) -> Result<KubeApi, KubeFailure> {
+    let named = |value: &Option<String>, what: &str| {
+        value.clone().ok_or_else(|| (Exit::Usage, format!("name the {what} with --{what} NAME")))
+    };
+    let (context, namespace) = (named(&place.context, "context")?, named(&place.namespace, "namespace")?);
+    KubeApi::open(Some(&context), &namespace).await.map_err(|error| (Exit::Trouble, error.to_string()))
+}
+
+pub fn trouble(error: impl std::fmt::Display) -> KubeFailure {
+    (Exit::Trouble, error.to_string())
+}

@@ -1,0 +1,151 @@
+//! The first process of the runner pod. It starts the run, and ends the pod once nobody needs it any more.
+
+use super::address_watcher::AddressWatcher;
+use super::connect::{KubeFailure, runtime, trouble};
+use crate::exit::Exit;
+use crate::frontend::errln;
+use crate::remote_runner::on_standard_streams;
+use rustix::io::Errno;
+use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
+use serde_json::json;
+use std::convert::Infallible;
+use std::fs::{self, File};
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use tokio::runtime::Runtime;
+use tokio::signal::unix::{SignalKind, signal};
+use vaultquake_cluster::machine::own_program;
+use vaultquake_kubernetes::addresses::refresh;
+use vaultquake_kubernetes::api::KubeApi;
+use vaultquake_kubernetes::role::RUNNER;
+use vaultquake_kubernetes::runner::{self, CONTAINER, HOME};
+
+/// The command outside says that it is alive every second. A connection may break for a while.
+const ALONE_AFTER: Duration = Duration::from_secs(60);
+/// The watchdog of a killed run heals the cluster within this time.
+const HEALED_WITHIN: Duration = Duration::from_secs(600);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+pub fn pack(folder: &Path) -> Exit {
+    match runner::pack(folder, std::io::stdout().lock()) {
+        Ok(()) => Exit::Pass,
+        Err(error) => {
+            errln!("vaultquake: {error}");
+            Exit::Trouble
+        }
+    }
+}
+
+/// Connects the run in the first pod with a remote runner in another.
+pub fn relay(pod: &str) -> Exit {
+    // The first process of that pod writes the addresses.
+    let script = format!(
+        "cd {HOME}; until [ -e addresses ]; do sleep 1; done; exec ./vaultquake remote-runner --cluster cluster.yaml"
+    );
+    on_standard_streams(async |input, output| {
+        let api = open().await.map_err(|(_, why)| why)?;
+        let talked = api.talk_with(pod, CONTAINER, &["sh", "-c", &script], input, output).await;
+        talked.map_err(|error| match error.is_code(403) {
+            true => format!("{error}; `vaultquake kube role --runners N` prints the right that is missing"),
+            false => error.to_string(),
+        })
+    })
+}
+
+/// A further runner pod only keeps its addresses up to date, until Kubernetes removes it.
+fn stand_by(home: &Path) -> Result<Infallible, KubeFailure> {
+    let runtime = runtime()?;
+    let _watcher = follow_addresses(&runtime, home)?;
+    runtime.block_on(std::future::pending())
+}
+
+fn follow_addresses(runtime: &Runtime, home: &Path) -> Result<AddressWatcher, KubeFailure> {
+    let addresses = home.join("addresses");
+    let api = runtime.block_on(open())?;
+    runtime.block_on(refresh(&api, &addresses)).map_err(trouble)?;
+    AddressWatcher::start(api, &addresses).map_err(trouble)
+}
+
+pub fn runner() -> Exit {
+    let home = Path::new(HOME);
+    if std::env::var("VAULTQUAKE_POD").is_ok_and(|pod| pod != RUNNER) {
+        let Err((exit, why)) = stand_by(home);
+        errln!("vaultquake: {why}");
+        return exit;
+    }
+    let exit = supervise(home).unwrap_or_else(|(exit, why)| {
+        let _ = fs::write(home.join("output"), format!("vaultquake: {why}\n"));
+        exit
+    });
+    let _ = fs::write(home.join("ended"), exit.code().to_string());
+    // The command outside fetches the run folders and deletes the pod.
+    while !is_alone(home) {
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    let deleted = runtime().map(|runtime| {
+        runtime.block_on(async {
+            let api = open().await?;
+            api.delete(&api.path("", "pods", RUNNER), &json!({})).await.map_err(trouble)
+        })
+    });
+    if let Ok(Err((_, why))) | Err((_, why)) = deleted {
+        errln!("vaultquake: {why}");
+    }
+    exit
+}
+
+async fn open() -> Result<KubeApi, KubeFailure> {
+    KubeApi::open(None, &std::env::var("VAULTQUAKE_NAMESPACE").unwrap_or_default()).await.map_err(trouble)
+}
+
+fn is_alone(home: &Path) -> bool {
+    let renewed = fs::metadata(home.join("alive")).and_then(|about| about.modified());
+    renewed.is_ok_and(|at| at.elapsed().is_ok_and(|age| age > ALONE_AFTER))
+}
+
+/// Runs the scenarios to their end, and waits until nothing is left to heal.
+fn supervise(home: &Path) -> Result<Exit, KubeFailure> {
+    let text = fs::read(home.join("arguments.json")).map_err(trouble)?;
+    let arguments: Vec<String> = serde_json::from_slice(&text).map_err(trouble)?;
+    let runtime = runtime()?;
+    let _watcher = follow_addresses(&runtime, home)?;
+    let told_to_end = Arc::new(AtomicBool::new(false));
+    let told = told_to_end.clone();
+    let _guard = runtime.enter();
+    let mut terminated = signal(SignalKind::terminate()).map_err(trouble)?;
+    runtime.spawn(async move {
+        terminated.recv().await;
+        told.store(true, Ordering::Relaxed);
+    });
+    let output = File::create(home.join("output")).map_err(trouble)?;
+    let mut run = Command::new(own_program().map_err(trouble)?)
+        .args(arguments)
+        .current_dir(home)
+        .stdin(Stdio::null())
+        .stdout(output.try_clone().map_err(trouble)?)
+        .stderr(output)
+        .spawn()
+        .map_err(trouble)?;
+    let mut is_stopped = false;
+    let status = loop {
+        if let Some(status) = run.try_wait().map_err(trouble)? {
+            break status;
+        }
+        let should_stop = told_to_end.load(Ordering::Relaxed) || home.join("stop").exists() || is_alone(home);
+        if should_stop && !is_stopped {
+            is_stopped = true;
+            let pid = i32::try_from(run.id()).ok().and_then(Pid::from_raw);
+            let _ = pid.map(|pid| kill_process(pid, Signal::INT));
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    };
+    // A killed run leaves its watchdog, which then belongs to this process.
+    let began = Instant::now();
+    while began.elapsed() < HEALED_WITHIN && !matches!(wait(WaitOptions::NOHANG), Err(Errno::CHILD)) {
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    Ok(status.code().and_then(Exit::of_code).unwrap_or(Exit::Trouble))
+}

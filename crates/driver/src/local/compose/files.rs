@@ -1,0 +1,155 @@
+//! Renders the Compose file and writes the files that it needs.
+
+use super::{API_PORT, CLUSTER_PORT, COMPOSE_FILE, ComposeError, FIRST_PORT, nodes_of};
+use minijinja::syntax::SyntaxConfig;
+use minijinja::{Environment, context};
+use std::fs::{self, DirBuilder};
+use std::net::Ipv4Addr;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::Path;
+use vaultquake_cluster::cluster::certificates::{NodeCertificate, RunCa};
+use vaultquake_cluster::cluster::node_config::{self, NodeAddresses, NodePlan};
+use vaultquake_model::model::{Blueprint, Disk, ServerTuning};
+use vaultquake_model::record::put_whole;
+
+/// PostgreSQL and Redis. The same file for all blueprints.
+pub const HELPERS: &str = include_str!("../../../helpers.yaml");
+
+/// The Compose file of a blueprint. `image` is the default image.
+///
+/// # Errors
+/// The template cannot be rendered, which is a bug.
+pub fn render(blueprint: &Blueprint, image: &str) -> Result<String, ComposeError> {
+    render_at(blueprint, image, FIRST_PORT)
+}
+
+/// Like [`render`], but publishes the first node on `first_port` and each further node on the port two higher.
+///
+/// # Errors
+/// The template cannot be rendered, which is a bug.
+pub fn render_at(blueprint: &Blueprint, image: &str, first_port: u16) -> Result<String, ComposeError> {
+    let broken = |error: minijinja::Error| ComposeError::Failed(format!("the Compose file: {error}"));
+    let nodes: Vec<_> = nodes_of(blueprint, first_port)
+        .into_iter()
+        .map(|node| context! { id => node.id, container => node.container, host_port => node.host_port })
+        .collect();
+    let mut environment = Environment::new();
+    let blocks =
+        SyntaxConfig::builder().trim_blocks(true).lstrip_blocks(true).keep_trailing_newline(true).build();
+    environment.set_syntax(blocks.map_err(broken)?);
+    let of = context! {
+        name => &blueprint.name,
+        summary => &blueprint.summary,
+        tls => blueprint.tls.enabled,
+        api_port => API_PORT,
+        image,
+        nodes,
+    };
+    environment.render_str(include_str!("cluster.yaml.jinja"), of).map_err(broken)
+}
+
+/// Writes the Compose file, node configurations and certificates into `out`.
+///
+/// # Errors
+/// The folder already contains a cluster's files, or a file cannot be written.
+pub fn write_cluster(blueprint: &Blueprint, image: &str, out: &Path) -> Result<(), ComposeError> {
+    write_cluster_at(blueprint, image, FIRST_PORT, out)
+}
+
+/// Like [`write_cluster`], with the ports of [`render_at`].
+///
+/// # Errors
+/// The folder already contains a cluster's files, or a file cannot be written.
+pub fn write_cluster_at(
+    blueprint: &Blueprint,
+    image: &str,
+    first_port: u16,
+    out: &Path,
+) -> Result<(), ComposeError> {
+    let compose = out.join(COMPOSE_FILE);
+    if compose.exists() {
+        return Err(ComposeError::Taken(compose));
+    }
+    let io = |what, path: &Path, source| ComposeError::Io { what, path: path.to_owned(), source };
+    let make = |path: &Path| {
+        DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(|e| io("cannot create", path, e))
+    };
+    make(out)?;
+    let tls = out.join("tls");
+    let ca = match blueprint.tls.enabled {
+        true => Some(RunCa::create(&tls).map_err(|error| io("cannot write certificates to", &tls, error))?),
+        false => None,
+    };
+    for node in nodes_of(blueprint, first_port) {
+        let folder = out.join(&node.id);
+        for disk in Disk::ALL {
+            make(&folder.join(disk.folder()))?;
+        }
+        if let Some(ca) = &ca {
+            // The certificate names the node by its id. Clients on this machine reach its published port on loopback.
+            ca.issue(&node.id, Ipv4Addr::LOCALHOST.into())
+                .map_err(|error| io("cannot write certificates to", &tls, error))?;
+        }
+        // Paths inside the container.
+        let certificate = ca.is_some().then(|| NodeCertificate {
+            cert_file: format!("/tls/{}.pem", node.id).into(),
+            key_file: format!("/tls/{}.key", node.id).into(),
+        });
+        let addresses = NodeAddresses {
+            api: (Ipv4Addr::UNSPECIFIED, API_PORT).into(),
+            cluster: (Ipv4Addr::UNSPECIFIED, CLUSTER_PORT).into(),
+            known_api: format!("{}:{API_PORT}", node.id),
+            known_cluster: format!("{}:{CLUSTER_PORT}", node.id),
+        };
+        let plan = NodePlan {
+            id: &node.id,
+            folder: Path::new("/node"),
+            addresses: &addresses,
+            certificate: certificate.as_ref(),
+            seal: None,
+            collector: None,
+        };
+        let config = node_config::render(blueprint, &ServerTuning::default(), &plan);
+        let path = folder.join("server.hcl");
+        fs::write(&path, config).map_err(|error| io("cannot write", &path, error))?;
+    }
+    let (uid, gid) = (rustix::process::getuid(), rustix::process::getgid());
+    let owner = format!("VAULTQUAKE_UID={}\nVAULTQUAKE_GID={}\n", uid.as_raw(), gid.as_raw());
+    let env = out.join(".env");
+    fs::write(&env, owner).map_err(|error| io("cannot write", &env, error))?;
+    // Written last: if this file exists, all others do too.
+    fs::write(&compose, render_at(blueprint, image, first_port)?)
+        .map_err(|error| io("cannot write", &compose, error))
+}
+
+/// Writes the Compose file of the helpers, with new random passwords.
+///
+/// # Errors
+/// The files already exist, or a file cannot be written.
+pub fn write_helpers(out: &Path) -> Result<(), ComposeError> {
+    let compose = out.join(COMPOSE_FILE);
+    if compose.exists() {
+        return Err(ComposeError::Taken(compose));
+    }
+    let made = DirBuilder::new().recursive(true).mode(0o700).create(out);
+    made.map_err(|source| ComposeError::Io { what: "cannot create", path: out.to_owned(), source })?;
+    for name in ["postgres-password", "redis-password"] {
+        let password: [u8; 16] = rand::random();
+        let hex: String = password.iter().map(|byte| format!("{byte:02x}")).collect();
+        write_private(&out.join(name), &hex)?;
+    }
+    fs::write(&compose, HELPERS).map_err(|source| ComposeError::Io {
+        what: "cannot write",
+        path: compose,
+        source,
+    })
+}
+
+/// Writes a file atomically, with mode 0600.
+pub fn write_private(path: &Path, content: &str) -> Result<(), ComposeError> {
+    put_whole(path, content.as_bytes(), 0o600).map_err(|source| ComposeError::Io {
+        what: "cannot write",
+        path: path.to_owned(),
+        source,
+    })
+}

@@ -1,0 +1,82 @@
+//! The attach file of an `up` cluster. Its hooks work, so the attach backend can be tried on it at once.
+
+use super::UpFolder;
+use std::path::{Path, PathBuf};
+use vaultquake_cluster::cluster::Node;
+use vaultquake_cluster::cluster::node_config::audit_file;
+use vaultquake_model::model::{AttachFile, AttachNode, Blueprint, HookName, NodeId};
+
+/// The owner writes the process id of a running node to this file. It does not exist while the node is down.
+pub fn pid_file(folder: &UpFolder, node: &NodeId) -> PathBuf {
+    folder.nodes().join(node.as_str()).join("pid")
+}
+
+/// Creating this file asks the owner to start the node. The owner waits until the old process has ended, removes the
+/// file and starts the node.
+pub fn start_request_file(folder: &UpFolder, node: &NodeId) -> PathBuf {
+    folder.nodes().join(node.as_str()).join("start-please")
+}
+
+pub fn attach_file(
+    folder: &UpFolder,
+    nodes: &[Node],
+    ca_file: Option<&Path>,
+    blueprint: &Blueprint,
+    cluster_id: &str,
+) -> AttachFile {
+    let node = |node: &Node| {
+        let home = folder.nodes().join(node.id.as_str());
+        AttachNode {
+            id: node.id.clone(),
+            api_addr: node.endpoint.url.clone(),
+            tls_server_name: None,
+            hooks: hooks(folder, &node.id),
+            audit_file: blueprint.audit_files().next().map(|device| home.join(audit_file(device))),
+            log_file: Some(folder.logs().join(format!("{}.log", node.id))),
+            data_dir: Some(home.join("data")),
+        }
+    };
+    AttachFile {
+        nodes: nodes.iter().map(node).collect(),
+        ca_cert: ca_file.map(Path::to_owned),
+        client_cert: None,
+        client_key: None,
+        tls_server_name: None,
+        namespace: None,
+        headers: Default::default(),
+        token_file: folder.token_file(),
+        token: None,
+        unseal_keys_file: Some(folder.unseal_keys_file()),
+        postgres: None,
+        audit_dir: None,
+        services: Vec::new(),
+        addresses: None,
+        disposable: Some(cluster_id.to_owned()),
+        allow_move: false,
+        runners: Vec::new(),
+    }
+}
+
+fn hooks(folder: &UpFolder, node: &NodeId) -> std::collections::BTreeMap<HookName, String> {
+    let pid = quoted(&pid_file(folder, node));
+    let request = quoted(&start_request_file(folder, node));
+    let signal = |name: &str| format!("kill -{name} \"$(cat {pid})\"");
+    // An unanswered request is removed, or it would start the node after a later stop.
+    let start = format!(
+        "touch {request}; n=0; while [ -e {request} ]; do n=$((n+1)); \
+         [ $n -le 250 ] || {{ rm -f {request}; exit 1; }}; sleep 0.1; done"
+    );
+    [
+        (HookName::Kill, signal("KILL")),
+        (HookName::Stop, signal("TERM")),
+        (HookName::Pause, signal("STOP")),
+        (HookName::Resume, signal("CONT")),
+        (HookName::Start, start),
+    ]
+    .into()
+}
+
+/// Quoted for `sh`: a single quote inside is closed, escaped and opened again.
+fn quoted(path: &Path) -> String {
+    format!("'{}'", path.display().to_string().replace('\'', r"'\''"))
+}

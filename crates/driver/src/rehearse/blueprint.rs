@@ -1,0 +1,81 @@
+//! `vaultquake blueprint from-snapshot`: restores a snapshot only to see what its cluster is like.
+
+use super::job::{Job, Task};
+use super::sandbox_launcher::CheckedSnapshot;
+use crate::console::Console;
+use crate::error::CommandError;
+use crate::exit::Exit;
+use crate::frontend::errln;
+use crate::load_scenarios::load_scenarios;
+use crate::options::SnapshotOptions;
+use crate::runtime::runtime;
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
+use vaultquake_cluster::bootstrap::BootstrapError;
+use vaultquake_model::model::Inventory;
+use vaultquake_model::record::RunFolder;
+use vaultquake_run::copied::CopiedCluster;
+use vaultquake_run::runner::{RunError, Stop, look_into_copy};
+use vaultquake_scenario::scenario::{find_named, write_blueprint};
+
+/// In the private folder, because it names what the cluster holds.
+const WRITTEN: &str = "blueprint.yaml";
+/// Where `vaultquake clean` looks if this command was killed.
+const RUNS: &str = "reports";
+
+/// The text of the blueprint, or the exit code with which the laboratory ended without one.
+pub fn blueprint_of_snapshot(
+    options: &SnapshotOptions,
+    allow_unpinned: bool,
+) -> Result<Result<String, Exit>, CommandError> {
+    let runs = Path::new(RUNS);
+    let opened = CheckedSnapshot::check(options, runs)?;
+    let (from, _) = opened.runs_now(&options.from, allow_unpinned)?;
+    // Only its settings of the servers are used.
+    let paths = find_named(&["steady/read-latency".into()]).map_err(CommandError::setup)?;
+    let mut scenario = load_scenarios(&paths, None).map_err(CommandError::setup)?.remove(0).scenario;
+    scenario.name = "blueprint".to_owned();
+    scenario.blueprint.audit.clear();
+    let task = Task::Blueprint { voters: opened.seen.voters };
+    let (exit, folder) = opened.run_in_sandbox(runs, from, scenario, task)?;
+    if exit != Exit::Pass {
+        return Ok(Err(exit));
+    }
+    let text = fs::read_to_string(folder.private().join(WRITTEN)).map_err(CommandError::setup)?;
+    // Nothing else is in it. The folder around it may hold other runs.
+    fs::remove_dir_all(folder.root()).map_err(CommandError::setup)?;
+    let _ = fs::remove_dir(runs);
+    Ok(Ok(text))
+}
+
+/// The part inside the laboratory.
+pub(super) fn write_blueprint_of(
+    job: &Job,
+    voters: Option<u8>,
+    folder: &RunFolder,
+    copied: &Arc<CopiedCluster>,
+    stop: &Stop,
+) -> Result<Exit, String> {
+    let runtime = runtime()?;
+    let lines = Console::new().part(None);
+    let program = (job.from.binary.as_path(), &job.from.server);
+    let looked = runtime.block_on(async {
+        tokio::select! {
+            looked = look_into_copy(copied, program, &job.scenario, folder, &lines) => Some(looked),
+            () = stop.asked() => None,
+        }
+    });
+    lines.finish();
+    let inventory = match looked {
+        None => return Ok(Exit::Interrupted),
+        Some(Err(error @ RunError::Bootstrap(BootstrapError::WrongKeys(_)))) => {
+            errln!("vaultquake: the keys do not open the snapshot: {error}");
+            return Ok(Exit::Usage);
+        }
+        Some(looked) => looked.map_err(|error| error.to_string())?,
+    };
+    let text = write_blueprint(&Inventory { nodes: voters, ..inventory });
+    folder.write_secret(WRITTEN, text.as_bytes()).map_err(|error| error.to_string())?;
+    Ok(Exit::Pass)
+}

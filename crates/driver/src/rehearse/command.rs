@@ -1,0 +1,106 @@
+//! `vaultquake rehearse` outside the laboratory: what is tested, and with which servers.
+
+use super::job::{Installed, Rehearsal, Task};
+use super::sandbox_launcher::CheckedSnapshot;
+use super::{accepted_differences, preflight};
+use crate::error::{CommandError, usage};
+use crate::exit::Exit;
+use crate::load_scenarios::{LoadedScenario, load_scenarios};
+use crate::options::RehearseOptions;
+use crate::shell::shell_quote;
+use vaultquake_model::model::{AbortWhen, Span};
+use vaultquake_scenario::scenario::find_named;
+
+pub fn rehearse(options: &RehearseOptions) -> Exit {
+    prepare_and_run(options).unwrap_or_else(CommandError::report)
+}
+
+fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
+    preflight::no_cluster(options)?;
+    let accepted = options.accept.as_deref().map(accepted_differences::read).transpose();
+    let accepted = accepted.map_err(|error| usage(format!("--accept: {error}")))?.unwrap_or_default();
+    let audit_logs = preflight::audit_logs(&options.audit_log)?;
+    let has_commands = options.change.is_some() || !options.check.is_empty();
+    let folder_of_commands = has_commands.then(std::env::current_dir).transpose();
+    let folder_of_commands =
+        folder_of_commands.map_err(|error| usage(format!("cannot find the current folder: {error}")))?;
+    let opened = CheckedSnapshot::check(&options.copy, &options.out)?;
+    let (from, from_notes) = opened.runs_now(&options.copy.from, options.allow_unpinned)?;
+    let (to, to_notes) = match &options.to {
+        Some(to) => opened.installed(to, options.allow_unpinned)?,
+        None => (from.clone(), Vec::new()),
+    };
+    let LoadedScenario { mut scenario, known_findings, .. } = planned(&from, &to, opened.seen.bytes)?;
+    if from.server == to.server {
+        scenario.name = if options.change.is_some() { "change" } else { "same-version" }.to_owned();
+    }
+    let seed = options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
+    let task = Task::Rehearse(Box::new(Rehearsal {
+        to,
+        change: options.change.clone(),
+        checks: options.check.clone(),
+        folder_of_commands,
+        audit_logs,
+        accepted,
+        known_findings,
+        seed,
+        overrides: from_notes.into_iter().chain(to_notes).collect(),
+        command: command(options, seed),
+        hide_paths: options.hide_paths,
+        keeps_copy: options.keep,
+    }));
+    opened.run_in_sandbox(&options.out, from, scenario, task).map(|(exit, _)| exit)
+}
+
+/// The ordinary rehearsal, without what cannot be judged on a copy.
+fn planned(from: &Installed, to: &Installed, bytes: u64) -> Result<LoadedScenario, CommandError> {
+    let name = match from.server.product == to.server.product {
+        true => "upgrade/rolling",
+        false => "migration/nodes-in-turn",
+    };
+    let paths = find_named(&[name.into()]).map_err(CommandError::setup)?;
+    let mut planned = load_scenarios(&paths, None).map_err(CommandError::setup)?.remove(0);
+    let scenario = &mut planned.scenario;
+    // The copy brings its own audit devices.
+    scenario.blueprint.audit.clear();
+    // The inventories compare what the copy holds, and `node-agreement` would ask every node for every path of it. The
+    // promise behind `failover.mttr` is that of another cluster.
+    scenario.expect.retain(|id| !["node-agreement", "failover.mttr"].contains(&id.as_str()));
+    let patience = patience(bytes);
+    scenario.recovery.within = patience;
+    scenario.abort_when = Some(AbortWhen { outage: Span(patience.0 + patience.0 / 2) });
+    Ok(planned)
+}
+
+/// How long the cluster may take to recover from a step. A node reads its whole store when it starts, and with many leases
+/// or certificates it serves only minutes later. Nobody waits for a copy, so a busy machine gets time, too.
+fn patience(bytes: u64) -> Span {
+    let mib = bytes >> 20;
+    Span::from_secs((3 * 60 + mib).min(30 * 60))
+}
+
+fn command(options: &RehearseOptions, seed: u64) -> String {
+    let mut command = "vaultquake rehearse".to_owned();
+    let copy = &options.copy;
+    let optional = [("--seal", &copy.seal), ("--plugins", &copy.plugins), ("--accept", &options.accept)];
+    let paths = [("--snapshot", &copy.snapshot), ("--keys", &copy.keys)].into_iter();
+    let paths = paths.chain(optional.into_iter().filter_map(|(option, path)| Some((option, path.as_ref()?))));
+    for (option, path) in paths.chain(options.audit_log.iter().map(|path| ("--audit-log", path))) {
+        command += &format!(" {option} {}", shell_quote(&path.to_string_lossy()));
+    }
+    // The text of a command may contain a secret.
+    command += &" --check COMMAND".repeat(options.check.len());
+    let to =
+        options.to.as_deref().map_or("--change COMMAND".to_owned(), |to| format!("--to {}", shell_quote(to)));
+    command += &format!(" --from {} {to} --seed {seed}", shell_quote(&copy.from));
+    for (option, is_set) in [
+        ("--allow-unpinned", options.allow_unpinned),
+        ("--hide-paths", options.hide_paths),
+        ("--keep", options.keep),
+    ] {
+        if is_set {
+            command += &format!(" {option}");
+        }
+    }
+    command
+}

@@ -1,0 +1,205 @@
+//! What a command tests: a server on this machine, or an existing cluster.
+
+use crate::attach::from_environment;
+use crate::error::{CommandError, usage};
+use crate::exit::Exit;
+use crate::options::{Backend, RunOptions, ServerChoice};
+use crate::preflight::add_cache_hint;
+use crate::server_image::{image_named, image_of};
+use std::path::PathBuf;
+use vaultquake_cluster::helper::{self, Installation, PostgresError};
+use vaultquake_cluster::machine::own_program;
+use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
+use vaultquake_model::model::Server;
+use vaultquake_run::runner::BackendChoice;
+use vaultquake_scenario::scenario::load_attach_file;
+
+pub struct ServerUnderTest {
+    pub backend: BackendChoice,
+    /// For an attached cluster only the product is known; the cluster reports its version.
+    pub server: Server,
+    /// The version after the upgrade, for upgrade scenarios.
+    pub upgraded_to: Option<Server>,
+    /// Facts about the server that reports must mention.
+    pub overrides: Vec<String>,
+    /// For scenarios that use a database; only searched for if there are any.
+    pub postgres: Option<Installation>,
+    /// The server's program on this machine, which is also a client. `None` if it exists only in an image or on other
+    /// machines.
+    pub program: Option<PathBuf>,
+}
+
+/// Finds or downloads the server; `progress` receives the steps.
+pub fn server_binary(
+    choice: &ServerChoice,
+    progress: &mut dyn FnMut(&str),
+) -> Result<ServerBinary, CommandError> {
+    let spec: ServerSpec = choice.server.parse().map_err(|error| usage(format!("--server: {error}")))?;
+    let provisioned = ProvisionOptions::from_env().and_then(|options| {
+        let options = ProvisionOptions { allow_unpinned: choice.allow_unpinned, ..options };
+        provision(&spec, &options, progress)
+    });
+    let server = provisioned?;
+    progress(&format!("{} {} from {}", server.product, server.version, server.path.display()));
+    Ok(server)
+}
+
+pub fn resolve_server(
+    args: &RunOptions,
+    progress: &mut dyn FnMut(&str),
+) -> Result<ServerUnderTest, CommandError> {
+    match (args.backend, &args.cluster) {
+        (Backend::Kubernetes, _) => Err(usage("--backend kubernetes works only with `run`")),
+        (Backend::Process | Backend::Docker, _) if args.kube.is_named() => {
+            Err(usage("--context needs --backend kubernetes"))
+        }
+        _ if !args.kube.is_named() && (args.kube.features.chaos_mesh || args.kube.features.runners() > 1) => {
+            Err(usage("--chaos-mesh and --runners need --backend kubernetes"))
+        }
+        (Backend::Process | Backend::Docker, Some(_)) => Err(usage("--cluster needs --backend attach")),
+        (Backend::Process, None) => as_process(&args.server, progress),
+        (Backend::Docker, None) => in_containers(&args.server, progress),
+        (Backend::Attach, path) => {
+            let file = match path {
+                Some(path) => load_attach_file(path).map_err(usage)?,
+                None => from_environment(progress)?,
+            };
+            let exe = own_program().map_err(|error| {
+                CommandError::setup(format!("cannot find this program for the watchdog: {error}"))
+            })?;
+            let spec: ServerSpec =
+                args.server.server.parse().map_err(|error| usage(format!("--server: {error}")))?;
+            let product = match spec {
+                ServerSpec::OnPath { product }
+                | ServerSpec::Version { product, .. }
+                | ServerSpec::Binary { product, .. } => product.to_string(),
+                ServerSpec::Image { .. } => {
+                    return Err(usage("--server: an image does not work with --backend attach"));
+                }
+            };
+            let server = Server { product, version: "unknown".to_owned() };
+            let shared = (!file.runners.is_empty()).then(|| {
+                let runners = file.runners.len() + 1;
+                format!(
+                    "{runners} runners share the reads; only those of the first are checked for consistency"
+                )
+            });
+            Ok(ServerUnderTest {
+                backend: BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None },
+                server,
+                upgraded_to: None,
+                overrides: shared.into_iter().collect(),
+                postgres: None,
+                program: None,
+            })
+        }
+    }
+}
+
+impl ServerUnderTest {
+    /// Finds or downloads the database that some scenarios use. On an error, they are skipped or the command exits.
+    pub fn find_postgres(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), CommandError> {
+        if let BackendChoice::Attach { file, .. } = &self.backend {
+            let why =
+                "the attach file has no `postgres`: add it with `url`, `server_url` and `password_file`";
+            let missing = || CommandError { exit: Exit::Trouble, why: why.to_owned(), missing: true };
+            return file.postgres.as_ref().map(drop).ok_or_else(missing);
+        }
+        let found = helper::fetch_or_find(&ProvisionOptions::from_env()?, progress).map_err(|error| {
+            CommandError {
+                exit: Exit::Trouble,
+                missing: matches!(error, PostgresError::Missing { .. }),
+                why: add_cache_hint(error.to_string()),
+            }
+        })?;
+        progress(&format!("PostgreSQL from {found}"));
+        self.postgres = Some(found);
+        Ok(())
+    }
+}
+
+pub(super) fn as_process(
+    choice: &ServerChoice,
+    progress: &mut dyn FnMut(&str),
+) -> Result<ServerUnderTest, CommandError> {
+    let server = server_binary(choice, progress)?;
+    let overrides = unofficial(&server).into_iter().collect();
+    let about = Server { product: server.product.to_string(), version: server.version };
+    Ok(ServerUnderTest {
+        program: Some(server.path.clone()),
+        backend: BackendChoice::Process { binary: server.path, upgrade_to: None },
+        server: about,
+        upgraded_to: None,
+        overrides,
+        postgres: None,
+    })
+}
+
+pub(super) fn in_containers(
+    choice: &ServerChoice,
+    progress: &mut dyn FnMut(&str),
+) -> Result<ServerUnderTest, CommandError> {
+    let spec: ServerSpec = choice.server.parse().map_err(|error| usage(format!("--server: {error}")))?;
+    let (image, overrides, program) = match &spec {
+        ServerSpec::Image { reference } => {
+            let image = image_named(reference, progress)?;
+            let told = format!("the server runs in the image {reference}, {}", image.image.id);
+            (image, vec![told], None)
+        }
+        _ => {
+            let binary = server_binary(choice, progress)?;
+            let overrides = unofficial(&binary).into_iter().collect();
+            (image_of(&binary, progress)?, overrides, Some(binary.path))
+        }
+    };
+    progress(&format!("{} {} in the image {}", image.server.product, image.server.version, image.image.name));
+    // By its id: the name may refer to another image before the last run starts.
+    let (id, here) = (image.image.id, program.clone());
+    let backend = BackendChoice::Docker { image: id, program: image.program, upgrade_to: None, here };
+    Ok(ServerUnderTest {
+        backend,
+        server: image.server,
+        upgraded_to: None,
+        overrides,
+        postgres: None,
+        program,
+    })
+}
+
+/// Reports must say that the binary is not the official build.
+fn unofficial(server: &ServerBinary) -> Option<String> {
+    let ServerBinary { product, version, path, sha256, origin } = server;
+    let path = path.display();
+    (!server.is_official()).then(|| {
+        format!(
+            "the server binary is {path} ({origin}), SHA-256 {sha256}, not known to be the official {product} {version}"
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_cluster::server::{OFFICIAL, Origin, Product, platform};
+
+    #[test]
+    fn only_the_official_build_needs_no_remark() {
+        let platform = platform();
+        let pin = OFFICIAL.iter().find(|pin| pin.platform == platform).expect("a supported platform");
+        let pinned = ServerBinary {
+            product: pin.product,
+            version: pin.version.to_owned(),
+            path: "/usr/bin/bao".into(),
+            sha256: pin.sha256.to_owned(),
+            origin: Origin::Path,
+        };
+        assert_eq!(unofficial(&pinned), None);
+        let own = ServerBinary { sha256: "0".repeat(64), ..pinned.clone() };
+        let said = unofficial(&own).unwrap();
+        assert!(said.contains("/usr/bin/bao (found on PATH), SHA-256 0000"), "{said}");
+        assert!(unofficial(&ServerBinary { version: "9.9.9".into(), ..pinned.clone() }).is_some());
+        let vault = ServerBinary { product: Product::Vault, origin: Origin::Cache, ..pinned };
+        assert_eq!(unofficial(&vault), None, "HashiCorp's list has its hash");
+        assert!(unofficial(&ServerBinary { origin: Origin::Path, ..vault }).is_some());
+    }
+}

@@ -1,0 +1,248 @@
+//! `vaultquake shrink`: runs ever smaller schedules of a failed run, and keeps the smallest one that still fails.
+
+use crate::console::Console;
+use crate::error::{CommandError, usage};
+use crate::execute::run_blocking;
+use crate::exit::Exit;
+use crate::frontend::{errln, outln};
+use crate::interrupts::Interrupts;
+use crate::load_scenarios::{LoadedScenario, load_scenarios};
+use crate::options::{Backend, RunOptions, ServerChoice, ShrinkOptions};
+use crate::server_under_test::{ServerUnderTest, resolve_server};
+use crate::write_reports::judge_and_report;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Instant;
+use vaultquake_cluster::bootstrap::Quiet;
+use vaultquake_cluster::server::cache_folder;
+use vaultquake_model::model::{PastRun, Step};
+use vaultquake_model::record::{RecordError, RunFolder, find_past_runs};
+use vaultquake_run::runner::{RunRequest, Siblings, Stop};
+use vaultquake_scenario::scenario::overrides;
+use vaultquake_scenario::soak::{self, Outcome, Shrunk, Smallest};
+
+/// Folder for the runs of the search, inside the folder of the failed run.
+const RUNS: &str = "shrink";
+
+/// Writes the smallest schedule so far; at the end once more, with the result of the whole search.
+type Save<'a> = dyn Fn(&Smallest, Option<&Shrunk>) -> Result<PathBuf, RecordError> + 'a;
+
+pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
+    let folder = RunFolder::at(&options.run);
+    let (past, rows) = failed_run(&folder)?;
+    let planned = match load_scenarios(&[folder.root().join(soak::SCHEDULE)], None) {
+        Ok(mut planned) => planned.remove(0),
+        Err(errors) => {
+            errln!("{errors}");
+            return Ok(Exit::Usage);
+        }
+    };
+    let run_options = run_options(options, &past, &folder).map_err(usage)?;
+    let terminal = Console::new();
+    let interrupts = Interrupts::listen()?;
+    let mut target = resolve_server(&run_options, &mut |text| terminal.line(text))?;
+    if planned.scenario.uses_a_database() {
+        target.find_postgres(&mut |text| terminal.line(text))?;
+    }
+    let _lock = terminal.lock_machine()?;
+    let search = Search {
+        options: &run_options,
+        planned: &planned,
+        target: &target,
+        rows: &rows,
+        seed: planned.scenario.seed.unwrap_or(past.info.seed),
+        until: options.within.map(|within| Instant::now() + within.0),
+        interrupts: &interrupts,
+        terminal: &terminal,
+    };
+    let keep = |smallest: &Smallest, shrunk: Option<&Shrunk>| {
+        soak::save_smallest(&folder, &planned.scenario, smallest, &rows, shrunk)
+    };
+    let mut unwritten = None;
+    let mut keep_found = |smallest: &Smallest, how: &str| {
+        terminal.line(&format!(
+            "{how}: fails with {}: {}",
+            faults(smallest.steps.len()),
+            words(&smallest.steps)
+        ));
+        // Written after every step, so that an interrupted search keeps its result.
+        unwritten = keep(smallest, None).err();
+    };
+    let steps = &planned.scenario.timeline;
+    let shrunk = soak::shrink(steps, options.tries, &mut |steps| search.once(steps), &mut keep_found);
+    if let Some(error) = unwritten {
+        return Err(CommandError::setup(error));
+    }
+    let exit = report_result(&shrunk, &rows, steps.len(), &keep, options.tries);
+    Ok(if interrupts.caught() { Exit::Interrupted } else { exit })
+}
+
+/// The run in the folder and its failed rows, if it can be shrunk.
+fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), CommandError> {
+    let shown = folder.root().display();
+    let past = find_past_runs(folder.root()).0.pop().filter(|_| folder.run_json().is_file());
+    let past = past.ok_or_else(|| usage(format!("{shown} is not the folder of a judged run")))?;
+    let rows = soak::failed_rows(&past.result);
+    if rows.is_empty() {
+        return Err(usage(format!("nothing failed in this run, which is {}", past.result.verdict)));
+    }
+    if !folder.root().join(soak::SCHEDULE).is_file() {
+        let why = "it has no schedule.yaml: only runs with random faults (`random`) can be shrunk";
+        return Err(usage(format!("{shown}: {why}")));
+    }
+    Ok((past, rows))
+}
+
+/// Prints the result and writes the smallest schedule with its failure rate.
+fn report_result(
+    shrunk: &Shrunk,
+    rows: &BTreeSet<String>,
+    began_with: usize,
+    keep: &Save,
+    tries: u32,
+) -> Exit {
+    let Some(smallest) = &shrunk.smallest else {
+        let why = match shrunk.finished {
+            true => format!(
+                "the failure did not occur again in {tries} runs: it is rare, or the faults do not cause it"
+            ),
+            false => format!(
+                "the search was stopped after {} runs, before the failure occurred again",
+                shrunk.runs
+            ),
+        };
+        errln!("vaultquake: {why}");
+        return Exit::Inconclusive;
+    };
+    let rows: Vec<_> = rows.iter().map(String::as_str).collect();
+    let ended = if shrunk.finished { "" } else { " (stopped before the search was complete)" };
+    outln!(
+        "smallest: {} of {began_with}, after {} runs{ended}; fails in {} runs: {}",
+        faults(smallest.steps.len()),
+        shrunk.runs,
+        smallest.rate.words(),
+        rows.join(", ")
+    );
+    smallest.steps.iter().for_each(|step| outln!("  {}", words(std::slice::from_ref(step))));
+    match keep(smallest, Some(shrunk)) {
+        Ok(path) => {
+            outln!("repeat it: vaultquake run {}", path.display());
+            Exit::Pass
+        }
+        Err(error) => {
+            errln!("vaultquake: {error}");
+            Exit::Trouble
+        }
+    }
+}
+
+fn faults(count: usize) -> String {
+    if count == 1 { "1 fault".to_owned() } else { format!("{count} faults") }
+}
+
+fn words(steps: &[Step]) -> String {
+    let word = |step: &Step| {
+        let held = step.heal_after.map(|held| format!(" for {held}")).unwrap_or_default();
+        format!("{} {}{held}", step.fault, step.target)
+    };
+    steps.iter().map(word).collect::<Vec<_>>().join(", ")
+}
+
+/// The settings of the original run, unless the command line changes them.
+fn run_options(options: &ShrinkOptions, past: &PastRun, folder: &RunFolder) -> Result<RunOptions, String> {
+    let backend = match (options.backend, past.info.backend.as_str()) {
+        (Some(backend), _) => backend,
+        (None, "process") => Backend::Process,
+        (None, "docker") => Backend::Docker,
+        (None, other) => {
+            return Err(format!("the run used the {other} backend: add --backend, and --cluster to attach"));
+        }
+    };
+    let server = &past.info.server;
+    let server = options.server.clone().unwrap_or_else(|| format!("{}@{}", server.product, server.version));
+    Ok(RunOptions {
+        backend,
+        cluster: options.cluster.clone(),
+        server: ServerChoice { server, allow_unpinned: options.allow_unpinned },
+        out: folder.root().join(RUNS),
+        reuse: options.reuse,
+        ..RunOptions::default()
+    })
+}
+
+struct Search<'a> {
+    options: &'a RunOptions,
+    planned: &'a LoadedScenario,
+    target: &'a ServerUnderTest,
+    rows: &'a BTreeSet<String>,
+    seed: u64,
+    until: Option<Instant>,
+    interrupts: &'a Interrupts,
+    terminal: &'a Arc<Console>,
+}
+
+impl Search<'_> {
+    /// Runs a schedule once. `None` if no more runs may start, or if this one was interrupted.
+    fn once(&self, steps: &[Step]) -> Option<Outcome> {
+        if self.until.is_some_and(|until| Instant::now() >= until) {
+            return None;
+        }
+        let stop = Stop::default();
+        let _registered = self.interrupts.register(&stop)?;
+        self.terminal.line(&format!("trying {}: {}", faults(steps.len()), words(steps)));
+        let outcome = self.run(steps, &stop).unwrap_or_else(|why| {
+            self.terminal.line(&format!("the run could not be completed: {why}"));
+            Outcome::Unclear
+        });
+        if self.interrupts.caught() {
+            return None;
+        }
+        self.terminal.line(match outcome {
+            Outcome::Fails => "it fails",
+            Outcome::Holds => "it passes",
+            Outcome::Unclear => "it is inconclusive",
+        });
+        Some(outcome)
+    }
+
+    fn run(&self, steps: &[Step], stop: &Stop) -> Result<Outcome, String> {
+        let scenario = vaultquake_model::model::Scenario {
+            timeline: steps.to_vec(),
+            seed: None,
+            ..self.planned.scenario.clone()
+        };
+        let (started_at, zero) = (jiff::Timestamp::now(), Instant::now());
+        let folder = RunFolder::create(&self.options.out, started_at, &scenario.name, self.seed)
+            .map_err(|error| error.to_string())?;
+        let saved_states = cache_folder().ok().filter(|_| self.options.reuse);
+        let request = RunRequest {
+            overrides: overrides(&scenario).into_iter().chain(self.target.overrides.clone()).collect(),
+            scenario,
+            seed: self.seed,
+            backend: self.target.backend.clone(),
+            server: self.target.server.clone(),
+            upgraded_to: None,
+            out: self.options.out.clone(),
+            command: format!("vaultquake run {}", soak::SCHEDULE),
+            known_findings: self.planned.known_findings.clone(),
+            saved_states: saved_states.map(|cache| cache.join("states")),
+            siblings: Siblings::none(),
+            postgres: self.target.postgres.clone(),
+            prometheus: None,
+        };
+        // The phases of dozens of runs would only clutter the terminal.
+        run_blocking(request, &folder, started_at, zero, Arc::new(Quiet), stop)
+            .map_err(|error| error.to_string())?;
+        let judged = judge_and_report(&folder).map_err(|error| error.to_string())?;
+        let outcome = match &judged.harness_failed {
+            Some(why) => return Err(why.clone()),
+            None => soak::outcome(&judged.result, self.rows),
+        };
+        // Only failed runs are kept.
+        if outcome == Outcome::Holds {
+            let _ = std::fs::remove_dir_all(folder.root());
+        }
+        Ok(outcome)
+    }
+}

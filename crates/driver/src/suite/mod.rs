@@ -1,0 +1,138 @@
+//! `vaultquake run` and `vaultquake validate` for a suite: many scenarios in a limited time, in rotation.
+//!
+//! * A run that would end too late does not start. The estimates grow with the pace of the night so far.
+//! * The date decides the rotation, so every scenario gets its turn.
+//! * Everything that did not run is listed with the reason. By estimate, every night of the included suite fits its
+//!   time, and a rotation leaves out only the scenarios that need HashiCorp Vault. A test checks both.
+
+mod plan;
+mod runner;
+
+use crate::error::CommandError;
+use crate::exit::Exit;
+use crate::frontend::{errln, outln};
+use crate::options::{Backend, RunOptions};
+use crate::preflight::check_out;
+use plan::{Night, Plan, expand_suite};
+use runner::SuiteRunner;
+use std::fmt::Write;
+use std::path::Path;
+use std::time::Duration;
+use vaultquake_cluster::server::ServerSpec;
+use vaultquake_model::model::Span;
+use vaultquake_scenario::scenario::is_suite;
+
+/// Runs the suite that the command line names. `None` if it names no suite.
+pub fn run(options: &RunOptions) -> Option<Exit> {
+    let refused = |why: &dyn std::fmt::Display| {
+        errln!("vaultquake: {why}");
+        Some(Exit::Usage)
+    };
+    let Some(path) = options.paths.iter().find(|path| is_suite(path)) else {
+        return options.date.and_then(|_| refused(&"--date works only with a suite, and none was named"));
+    };
+    if let Some(why) = conflicting_option(options) {
+        return refused(&why);
+    }
+    if let Err(error) = options.server.server.parse::<ServerSpec>() {
+        return refused(&format!("--server: {error}"));
+    }
+    Some(match expand_suite(path, Night::of(options.seed, options.date)) {
+        Ok(plan) => match check_out(&options.out) {
+            Ok(()) => SuiteRunner::run(plan, options).unwrap_or_else(CommandError::report),
+            Err(why) => {
+                errln!("vaultquake: {why}");
+                Exit::Trouble
+            }
+        },
+        Err(errors) => {
+            errln!("{errors}");
+            Exit::Usage
+        }
+    })
+}
+
+/// Options that would contradict the suite file.
+fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
+    let rules = [
+        (options.paths.len() > 1, "a suite runs alone: name only its file"),
+        (
+            options.backend != Backend::Process || options.cluster.is_some(),
+            "the suite file selects the backends: remove --backend and --cluster",
+        ),
+        (
+            options.from.is_some() || options.to.is_some(),
+            "the suite file selects the versions for upgrades: remove --from and --to",
+        ),
+        (options.tag.is_some(), "the suite file selects the scenarios: remove --tag"),
+        (options.repeat != 1, "the suite file says how often each scenario runs: remove --repeat"),
+        (
+            options.jobs != 1,
+            "a suite runs one scenario at a time, because its schedule is planned so: remove --jobs",
+        ),
+    ];
+    rules.into_iter().find(|(holds, _)| *holds).map(|(_, why)| why)
+}
+
+/// Shows the plan of a night.
+pub fn validate(path: &Path, seed: Option<u64>, date: Option<jiff::civil::Date>) -> Exit {
+    match expand_suite(path, Night::of(seed, date)) {
+        Ok(plan) => {
+            outln!("{}", describe(&plan));
+            Exit::Pass
+        }
+        Err(errors) => {
+            errln!("{errors}");
+            Exit::Usage
+        }
+    }
+}
+
+/// Rounded to whole seconds.
+fn rounded(duration: Duration) -> Span {
+    Span::from_secs(duration.as_secs_f64().round() as u64)
+}
+
+fn describe(plan: &Plan) -> String {
+    let (run, left, takes) = plan.estimated_schedule();
+    let Plan { suite, night, nights, .. } = plan;
+    let mut text = format!("{}: {}\n", suite.name, suite.summary);
+    let _ = writeln!(
+        text,
+        "\nnight {}, seeds from {}; a rotation takes {nights} nights\n\ntonight, about {} of {}",
+        night.number,
+        night.first_seed,
+        rounded(takes),
+        suite.within
+    );
+    for (start, entry) in &run {
+        let (start, about) = (rounded(*start).to_string(), rounded(entry.estimate).to_string());
+        let _ =
+            writeln!(text, "  after {start:>7}  about {about:>6}  {:<16} {}", entry.item.group, entry.item);
+    }
+    if !left.is_empty() {
+        let _ = writeln!(text, "\nnot tonight: not enough time");
+        let mut listed = Vec::new();
+        for entry in left {
+            // Listed once, even if it was to run several times.
+            if listed.contains(&&entry.item) {
+                continue;
+            }
+            listed.push(&entry.item);
+            let _ = writeln!(
+                text,
+                "  about {:>6}  {:<16} {}",
+                rounded(entry.estimate).to_string(),
+                entry.item.group,
+                entry.item
+            );
+        }
+    }
+    if !plan.left_out.is_empty() {
+        let _ = writeln!(text, "\nnot tonight: scheduled for another night");
+        for left in &plan.left_out {
+            let _ = writeln!(text, "  {:<16} {}; {}", left.item.group, left.item, left.why);
+        }
+    }
+    text
+}

@@ -1,0 +1,256 @@
+//! Decides which scenarios of a suite run tonight, and in which order. Starts nothing.
+
+use crate::load_scenarios::{LoadedScenario, load_scenarios};
+use jiff::civil::Date;
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::Duration;
+use vaultquake_model::model::{Group, LeftOut, LeftOutFor, Suite, SuiteItem, UpgradePair};
+use vaultquake_scenario::scenario::{about, load_suite};
+
+/// The night for which the rotation and the seeds are determined.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Night {
+    pub number: u64,
+    pub first_seed: u64,
+}
+
+impl Night {
+    /// The night of a date, by default today. A seed without a date also counts as the number of the night.
+    pub fn of(seed: Option<u64>, date: Option<Date>) -> Self {
+        if let (Some(seed), None) = (seed, date) {
+            return Self { number: seed, first_seed: seed };
+        }
+        let date = date.unwrap_or_else(|| jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date());
+        let days = date.since(Date::constant(1970, 1, 1)).map_or(0, |span| span.get_days());
+        let figures =
+            [(i64::from(date.year()), 1_000_000), (date.month().into(), 10_000), (date.day().into(), 100)];
+        // 2026-11-23 begins with seed 2026112300, so each night has its own seeds and a seed shows its night.
+        let first_seed: i64 = figures.iter().map(|(figure, place)| figure * place).sum();
+        let number = |value: i64| u64::try_from(value).unwrap_or(0);
+        Self { number: number(days.into()), first_seed: seed.unwrap_or(number(first_seed)) }
+    }
+}
+
+/// One planned run.
+#[derive(Clone)]
+pub struct SuiteEntry {
+    pub item: SuiteItem,
+    pub planned: LoadedScenario,
+    pub seed: u64,
+    /// Estimated duration.
+    pub estimate: Duration,
+}
+
+pub struct Plan {
+    pub suite: Suite,
+    pub night: Night,
+    pub tonight: Vec<SuiteEntry>,
+    /// Runs that are scheduled for another night.
+    pub left_out: Vec<LeftOut>,
+    /// Number of nights in a full rotation.
+    pub nights: u64,
+}
+
+/// A suite with its scenarios. Every night can be planned from it.
+struct LoadedSuite {
+    suite: Suite,
+    groups: Vec<Vec<(SuiteItem, LoadedScenario)>>,
+}
+
+/// # Errors
+/// All errors in the suite and its scenarios, formatted for the terminal.
+pub fn expand_suite(path: &Path, night: Night) -> Result<Plan, String> {
+    Ok(read(path)?.in_night(night))
+}
+
+fn read(path: &Path) -> Result<LoadedSuite, String> {
+    let suite = load_suite(path).map_err(|errors| errors.to_string())?;
+    let groups = suite.groups.iter().map(items).collect::<Result<_, _>>();
+    let groups = groups.map_err(|error| format!("{}: {error}", path.display()))?;
+    Ok(LoadedSuite { suite, groups })
+}
+
+impl LoadedSuite {
+    fn in_night(&self, night: Night) -> Plan {
+        let (mut tonight, mut left_out, mut nights) = (Vec::new(), Vec::new(), 1);
+        for (group, items) in self.suite.groups.iter().zip(&self.groups) {
+            let count = items.len();
+            nights = nights.max(group.nights(count));
+            for (place, (item, planned)) in items.iter().enumerate() {
+                let why = match group.turn_in(place, count, night.number) {
+                    0 => {
+                        let estimate = about(&planned.scenario, item.backend).0;
+                        tonight.extend((0..u64::from(group.repeat)).map(|one| SuiteEntry {
+                            item: item.clone(),
+                            planned: planned.clone(),
+                            seed: night.first_seed.saturating_add(one),
+                            estimate,
+                        }));
+                        continue;
+                    }
+                    1 => "it is scheduled for tomorrow night".to_owned(),
+                    later => format!("it is scheduled in {later} nights"),
+                };
+                left_out.push(LeftOut { item: item.clone(), reason: LeftOutFor::Rotation, why });
+            }
+        }
+        let (tonight, left_out) = each_once(tonight, left_out);
+        Plan { suite: self.suite.clone(), night, tonight, left_out, nights }
+    }
+}
+
+/// If two groups contain the same run, it runs once a night with the same seed. Runs of tonight are not listed as left out.
+fn each_once(tonight: Vec<SuiteEntry>, left_out: Vec<LeftOut>) -> (Vec<SuiteEntry>, Vec<LeftOut>) {
+    let of =
+        |item: &SuiteItem| (item.scenario.clone(), item.backend, item.server.clone(), item.upgrade.clone());
+    let mut runs = BTreeSet::new();
+    let tonight: Vec<SuiteEntry> =
+        tonight.into_iter().filter(|entry| runs.insert((of(&entry.item), entry.seed))).collect();
+    let mut listed: BTreeSet<_> = runs.into_iter().map(|(of, _)| of).collect();
+    let left_out = left_out.into_iter().filter(|left| listed.insert(of(&left.item))).collect();
+    (tonight, left_out)
+}
+
+/// Every scenario with every pair of versions on every backend.
+fn items(group: &Group) -> Result<Vec<(SuiteItem, LoadedScenario)>, String> {
+    let planned = load_scenarios(&group.scenarios, None)?;
+    if !group.upgrades.is_empty() && !planned.iter().any(|planned| planned.scenario.replaces_versions()) {
+        return Err(format!(
+            "the group `{}` has `upgrades`, but none of its scenarios upgrades a node",
+            group.name
+        ));
+    }
+    let mut items = Vec::new();
+    for planned in planned {
+        let pairs: Vec<Option<&UpgradePair>> = match planned.scenario.replaces_versions() {
+            true if !group.upgrades.is_empty() => group.upgrades.iter().map(Some).collect(),
+            _ => vec![None],
+        };
+        for pair in pairs {
+            items.extend(group.backends.iter().map(|backend| {
+                let item = SuiteItem {
+                    group: group.name.clone(),
+                    scenario: planned.scenario.name.clone(),
+                    backend: *backend,
+                    server: group.server.clone(),
+                    upgrade: pair.cloned(),
+                };
+                (item, planned.clone())
+            }));
+        }
+    }
+    Ok(items)
+}
+
+/// Whether a run of this estimated duration would still end within the time limit.
+pub fn fits(elapsed: Duration, estimate: Duration, within: Duration) -> bool {
+    elapsed + estimate <= within
+}
+
+impl Plan {
+    /// The expected course of the night: the runs with their start times, those that do not fit, and the total duration.
+    pub fn estimated_schedule(&self) -> (Vec<(Duration, &SuiteEntry)>, Vec<&SuiteEntry>, Duration) {
+        let (mut elapsed, mut run, mut left) = (Duration::ZERO, Vec::new(), Vec::new());
+        for entry in &self.tonight {
+            if fits(elapsed, entry.estimate, self.suite.within.0) {
+                run.push((elapsed, entry));
+                elapsed += entry.estimate;
+            } else {
+                left.push(entry);
+            }
+        }
+        (run, left, elapsed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::path::PathBuf;
+    use std::sync::LazyLock;
+    use vaultquake_cluster::cluster::{Capability, capabilities};
+    use vaultquake_model::model::SuiteBackend;
+    use vaultquake_run::fault::of_step;
+    use vaultquake_scenario::scenario::find_scenarios;
+
+    fn shipped(night: u64) -> Plan {
+        static READ: LazyLock<LoadedSuite> = LazyLock::new(|| {
+            let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
+            read(&path).unwrap_or_else(|error| panic!("{error}"))
+        });
+        READ.in_night(Night { number: night, first_seed: 1 })
+    }
+
+    #[test]
+    fn a_date_or_a_seed_selects_the_night() {
+        let date = Date::constant(2026, 11, 23);
+        assert_eq!(Night::of(None, Some(date)), Night { number: 20_780, first_seed: 2_026_112_300 });
+        assert_eq!(Night::of(Some(7), Some(date)), Night { number: 20_780, first_seed: 7 });
+        assert_eq!(Night::of(Some(7), None), Night { number: 7, first_seed: 7 });
+        assert_eq!(Night::of(None, Some(Date::constant(1960, 1, 1))).number, 0);
+    }
+
+    #[test]
+    fn every_night_fits_its_time_and_a_rotation_runs_every_scenario() {
+        let nights = shipped(0).nights;
+        let mut seen = BTreeSet::new();
+        for night in 20_780..20_780 + nights {
+            let plan = shipped(night);
+            let (run, left, takes) = plan.estimated_schedule();
+            assert!(left.is_empty(), "night {night}: {} do not fit", left.len());
+            assert!(takes <= plan.suite.within.0 && !run.is_empty());
+            seen.extend(plan.tonight.iter().map(|entry| entry.planned.path.clone()));
+        }
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
+        // Not every machine can get HashiCorp Vault, or has a Kubernetes.
+        let elsewhere = ["migration", "kubernetes"].map(|folder| root.join(folder));
+        let mut all: BTreeSet<PathBuf> = find_scenarios(&[root]).unwrap().into_iter().collect();
+        all.retain(|path| !elsewhere.iter().any(|folder| path.starts_with(folder)));
+        let never: Vec<_> = all.difference(&seen).collect();
+        assert!(never.is_empty(), "no night runs {never:?}: add them to scenarios/nightly.yaml");
+    }
+
+    #[test]
+    fn every_backend_supports_its_scenarios_in_the_shipped_suite() {
+        let unable = |entry: &SuiteEntry| {
+            let of = match entry.item.backend {
+                SuiteBackend::Process => capabilities::of_process,
+                SuiteBackend::Docker => capabilities::of_docker,
+            };
+            let mut needs = entry.planned.scenario.possible_steps().flat_map(|step| of_step(&step).needs());
+            needs.find(|ability| matches!(of(*ability), Capability::No(_)))
+        };
+        for night in 0..shipped(0).nights {
+            for entry in shipped(night).tonight {
+                assert_eq!(unable(&entry), None, "{}", entry.item);
+            }
+        }
+    }
+
+    #[test]
+    fn a_run_in_two_groups_runs_once_a_night() {
+        for night in 0..9 {
+            let plan = shipped(night);
+            let of = |item: &SuiteItem| (item.scenario.clone(), item.backend, item.upgrade.clone());
+            let runs: Vec<_> = plan.tonight.iter().map(|entry| (of(&entry.item), entry.seed)).collect();
+            assert_eq!(runs.iter().collect::<BTreeSet<_>>().len(), runs.len());
+            let runs_tonight =
+                |left: &LeftOut| plan.tonight.iter().any(|entry| of(&entry.item) == of(&left.item));
+            assert!(!plan.left_out.iter().any(runs_tonight));
+        }
+    }
+
+    #[test]
+    fn a_run_that_does_not_fit_is_left_out_and_a_shorter_one_still_runs() {
+        let mut plan = shipped(0);
+        let entry =
+            |seconds| SuiteEntry { estimate: Duration::from_secs(seconds), ..plan.tonight[0].clone() };
+        let entries = vec![entry(40), entry(90), entry(60)];
+        plan.tonight = entries;
+        plan.suite.within = vaultquake_model::model::Span::from_secs(100);
+        let (run, left, takes) = plan.estimated_schedule();
+        let starts: Vec<u64> = run.iter().map(|(start, _)| start.as_secs()).collect();
+        assert_eq!((starts, left.len(), takes.as_secs()), (vec![0, 40], 1, 100));
+    }
+}

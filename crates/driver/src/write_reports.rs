@@ -1,0 +1,175 @@
+//! Judges a run folder and writes its reports. New runs, `recheck` and `report` use the same code.
+
+use crate::exit::Exit;
+use std::io;
+use vaultquake_judge::analyse::{harness_failed, judge, judge_and_picture, picture};
+use vaultquake_model::model::{Picture, RunResult};
+use vaultquake_model::record::{ReadError, RecordError, RunFolder, SavedRun, read_run};
+use vaultquake_model::secrecy::{RunSecrets, Search};
+use vaultquake_report::report;
+use vaultquake_scenario::soak;
+
+#[derive(Debug, thiserror::Error)]
+pub enum ReportError {
+    #[error(transparent)]
+    Read(#[from] ReadError),
+    #[error(transparent)]
+    Write(#[from] RecordError),
+    #[error("the reports could not be searched for secrets: {0}")]
+    Search(#[from] io::Error),
+}
+
+/// Files that are made from a run. Users may share them like the rest of the folder.
+const RENDERED: [&str; 6] =
+    ["result.json", "recheck.json", "report.html", "junit.xml", "summary.md", soak::SCHEDULE];
+
+fn json_of(result: &RunResult) -> Vec<u8> {
+    let mut json = serde_json::to_vec_pretty(result).expect("model types serialise");
+    json.push(b'\n');
+    json
+}
+
+/// A judged run and its exit code.
+pub struct JudgedRun {
+    pub result: RunResult,
+    /// Why the harness itself failed, if it did. The exit code then says nothing about the server.
+    pub harness_failed: Option<String>,
+    /// Why the verdict was only printed and not saved.
+    pub unsaved: Option<String>,
+}
+
+impl JudgedRun {
+    fn of(run: &SavedRun, result: RunResult) -> Self {
+        let harness_failed = harness_failed(run);
+        Self { result, harness_failed, unsaved: None }
+    }
+
+    /// A secret in one of these files is a failure of the harness, whatever the verdict.
+    fn without_secrets(self, folder: &RunFolder) -> Result<Self, ReportError> {
+        let leak = leak(folder)?;
+        Ok(Self { harness_failed: self.harness_failed.or(leak), ..self })
+    }
+
+    pub fn exit(&self) -> Exit {
+        if self.harness_failed.is_some() { Exit::Trouble } else { self.result.verdict.into() }
+    }
+}
+
+/// Judges the folder and writes `result.json` and every report.
+pub fn judge_and_report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
+    let run = read_run(folder)?;
+    let (result, picture) = judge_and_picture(&run);
+    folder.write_whole("result.json", &json_of(&result))?;
+    soak::save_schedule(folder, &run)?;
+    write_reports(folder, &picture, &result)?;
+    JudgedRun::of(&run, result).without_secrets(folder)
+}
+
+/// Renders the reports of a judged run again from its saved result.
+pub fn render_again(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
+    let run = read_run(folder)?;
+    let path = folder.result_json();
+    let saved = std::fs::read(&path).map_err(|source| ReadError::Io { path: path.clone(), source })?;
+    let result: RunResult =
+        serde_json::from_slice(&saved).map_err(|source| ReadError::NotARun { path: path.clone(), source })?;
+    write_reports(folder, &picture(&run), &result)?;
+    JudgedRun::of(&run, result).without_secrets(folder)
+}
+
+/// Judges the folder again and writes `recheck.json`, never `result.json`. In a read-only folder it only judges.
+pub fn recheck(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
+    let run = read_run(folder)?;
+    let result = judge(&run);
+    let judged = JudgedRun::of(&run, result);
+    match folder.write_whole("recheck.json", &json_of(&judged.result)) {
+        Ok(_) => judged.without_secrets(folder),
+        Err(error) => Ok(JudgedRun { unsaved: Some(error.to_string()), ..judged }),
+    }
+}
+
+/// Finds the first secret in the files that were made from the run. A folder that was shared without its private part has no
+/// list of secrets to search for.
+fn leak(folder: &RunFolder) -> io::Result<Option<String>> {
+    let Some(secrets) = RunSecrets::read(&folder.private())? else { return Ok(None) };
+    let search = Search::new(&secrets.secrets, &[])?;
+    for name in RENDERED {
+        let text = match std::fs::read(folder.root().join(name)) {
+            Ok(text) => text,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+            Err(error) => return Err(error),
+        };
+        if let Some(hit) = search.text(&text).first() {
+            return Ok(Some(format!(
+                "the {} is in {name} at byte {} ({})",
+                hit.secret, hit.offset, hit.form
+            )));
+        }
+    }
+    Ok(None)
+}
+
+fn write_reports(folder: &RunFolder, picture: &Picture, result: &RunResult) -> Result<(), RecordError> {
+    folder.write_whole("report.html", report::html(result, picture).as_bytes())?;
+    folder.write_whole("junit.xml", report::junit(result).as_bytes())?;
+    folder.write_whole("summary.md", report::markdown(result).as_bytes())?;
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::model::Event;
+    use vaultquake_model::model::Verdict;
+    use vaultquake_model::testing::kill_run;
+
+    #[test]
+    fn a_secret_in_a_report_is_a_failure_of_the_harness() {
+        let place = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(place.path());
+        std::fs::create_dir(folder.private()).unwrap();
+        let run = kill_run().build();
+        let judged = |text: &str| {
+            folder.write_whole("summary.md", text.as_bytes()).unwrap();
+            JudgedRun::of(&run, judge(&run)).without_secrets(&folder).unwrap()
+        };
+        assert_eq!(judged("vqc0123456789ab").harness_failed, None, "nothing is known to be secret");
+        let secrets = r#"{"access":{"root_token":"s.0123456789","unseal_keys":[],"tenants":[]},"canary":"vqc0123456789ab"}"#;
+        folder.write_secret("secrets.json", secrets.as_bytes()).unwrap();
+        assert_eq!(judged("the canary is vqc").harness_failed, None);
+        let leaking = judged("| dnFjMDEyMzQ1Njc4OWFi |");
+        let why = "the canary is in summary.md at byte 2 (base64)";
+        assert_eq!((leaking.harness_failed.as_deref(), leaking.exit()), (Some(why), Exit::Trouble));
+    }
+
+    #[test]
+    fn a_read_only_folder_is_judged_too() {
+        let place = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(place.path());
+        let run = kill_run().build();
+        folder.write_whole("run.json", &serde_json::to_vec(&run.info).unwrap()).unwrap();
+        std::fs::write(folder.journal(), "").unwrap();
+        std::fs::write(folder.history(), "").unwrap();
+        assert_eq!(recheck(&folder).unwrap().unsaved, None);
+        // A folder with the name of the file: not even root can write over it.
+        std::fs::remove_file(place.path().join("recheck.json")).unwrap();
+        std::fs::create_dir_all(place.path().join("recheck.json/x")).unwrap();
+        let judged = recheck(&folder).unwrap();
+        assert!(judged.unsaved.unwrap().contains("recheck.json"));
+    }
+
+    #[test]
+    fn a_failed_harness_is_trouble_whatever_the_verdict() {
+        let run = kill_run().build();
+        let result = judge(&run);
+        let sound = JudgedRun::of(&run, result.clone());
+        assert_eq!(sound.exit(), result.verdict.into());
+        let run = kill_run()
+            .event(5e3, Event::HarnessError { reason: "cannot write history.jsonl".into() })
+            .build();
+        for verdict in [Verdict::Pass, Verdict::Fail, Verdict::Inconclusive] {
+            let judged = JudgedRun::of(&run, RunResult { verdict, ..result.clone() });
+            assert_eq!(judged.exit(), Exit::Trouble);
+            assert_eq!(judged.harness_failed.as_deref(), Some("cannot write history.jsonl"));
+        }
+    }
+}

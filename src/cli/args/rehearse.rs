@@ -1,0 +1,77 @@
+//! The options of commands that restore a snapshot.
+
+use super::path_parser;
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+use std::path::PathBuf;
+
+/// What it takes to restore a copy of a cluster.
+#[derive(Args)]
+pub struct SnapshotArgs {
+    /// Snapshot of your cluster, as `operator raft snapshot save` writes it
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
+    pub snapshot: PathBuf,
+    /// File with the unseal or recovery keys of your cluster, such as the saved output of `operator init`
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
+    pub keys: PathBuf,
+    /// File with the `seal` stanza of a cluster that unseals itself. Allows the copy to use that key of your KMS
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
+    pub seal: Option<PathBuf>,
+    /// Server that your cluster runs now, written as for `run`
+    #[arg(long, value_name = "SERVER")]
+    pub from: String,
+    /// Folder with the external plugins of your cluster, its `plugin_directory`
+    #[arg(value_parser = path_parser(), long, value_name = "DIR")]
+    pub plugins: Option<PathBuf>,
+}
+
+#[derive(Args)]
+pub struct RehearseArgs {
+    #[command(flatten)]
+    pub copy: SnapshotArgs,
+    /// Server to upgrade to, or OpenBao in place of Vault
+    #[arg(long, value_name = "SERVER", required_unless_present = "change")]
+    pub to: Option<String>,
+    /// Rehearse this shell command instead of an upgrade. It gets VAULT_ADDR and VAULT_TOKEN of the copy
+    #[arg(long, value_name = "COMMAND", conflicts_with = "to", value_parser = NonEmptyStringValueParser::new())]
+    pub change: Option<String>,
+    /// Audit logs of your cluster, or folders of them. Their requests are replayed
+    #[arg(value_parser = path_parser(), long, num_args = 1.., value_name = "FILE")]
+    pub audit_log: Vec<PathBuf>,
+    /// Shell command that must exit with 0 before and after. It gets VAULT_ADDR and VAULT_TOKEN of the copy
+    #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    pub check: Vec<String>,
+    /// File with the differences that you accept
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
+    pub accept: Option<PathBuf>,
+    /// Accept an OpenBao version whose hash is not built in
+    #[arg(long)]
+    pub allow_unpinned: bool,
+    /// Replace the paths and names of your cluster in the sheet, so that it can be shared
+    #[arg(long)]
+    pub hide_paths: bool,
+    /// Keep the stores of the copied cluster, which are removed otherwise
+    #[arg(long)]
+    pub keep: bool,
+    /// Seed for all random choices; by default a new one
+    #[arg(long)]
+    pub seed: Option<u64>,
+    /// Folder in which the run folder is created
+    #[arg(value_parser = path_parser(), long, default_value = "reports", value_name = "DIR")]
+    pub out: PathBuf,
+    /// Only there to explain why it is refused
+    #[arg(value_parser = path_parser(), long, hide = true, value_name = "FILE")]
+    pub cluster: Option<PathBuf>,
+}
+
+#[derive(Args)]
+pub struct FromSnapshotArgs {
+    #[command(flatten)]
+    pub copy: SnapshotArgs,
+    /// Accept an OpenBao version whose hash is not built in
+    #[arg(long)]
+    pub allow_unpinned: bool,
+    /// Path of the file to write
+    #[arg(value_parser = path_parser(), long, default_value = "my-cluster.yaml", value_name = "FILE")]
+    pub out: PathBuf,
+}

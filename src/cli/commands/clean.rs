@@ -1,0 +1,68 @@
+//! `vaultquake clean`.
+
+use std::path::Path;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::{errln, outln};
+use vaultquake_driver::runtime::runtime;
+use vaultquake_model::record::RunFolder;
+use vaultquake_run::cleaning::{CleanError, Cleaned, clean_cluster, clean_engine, clean_out, clean_run};
+use vaultquake_scenario::scenario::load_attach_file;
+
+pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
+    let runtime = match runtime() {
+        Ok(runtime) => runtime,
+        Err(why) => {
+            errln!("vaultquake: {why}");
+            return Exit::Trouble;
+        }
+    };
+    let progress = &mut |text: &str| outln!("{text}");
+    let cleaned: Result<Vec<Cleaned>, CleanError> = match cluster {
+        Some(path) => match load_attach_file(path) {
+            Ok(file) => runtime.block_on(clean_cluster(&file)).map(|cleaned| vec![cleaned]),
+            Err(errors) => {
+                errln!("{errors}");
+                return Exit::Usage;
+            }
+        },
+        None if !folder.is_dir() => {
+            errln!("vaultquake: there is no folder {}", folder.display());
+            return Exit::Usage;
+        }
+        None if RunFolder::at(folder).private().is_dir() => {
+            runtime.block_on(clean_run(&RunFolder::at(folder), progress)).map(|cleaned| vec![cleaned])
+        }
+        None => Ok(runtime.block_on(async {
+            let mut all = clean_out(folder, progress).await;
+            all.push(clean_engine().await);
+            all
+        })),
+    };
+    match cleaned {
+        Ok(done) => report(&done, if cluster.is_some() { "the cluster" } else { "the container engine" }),
+        Err(error @ (CleanError::NotARun(_) | CleanError::Refused(_))) => {
+            errln!("vaultquake: {error}");
+            Exit::Usage
+        }
+        Err(error) => {
+            errln!("vaultquake: {error}");
+            Exit::Trouble
+        }
+    }
+}
+
+/// `elsewhere` names the place of things that have no run folder.
+fn report(cleaned: &[Cleaned], elsewhere: &str) -> Exit {
+    if cleaned.iter().all(|one| one.did.is_empty() && one.trouble.is_empty() && !one.alive) {
+        outln!("nothing was left to clean");
+    }
+    for one in cleaned {
+        let place = one.folder.as_ref().map_or(elsewhere.to_owned(), |folder| folder.display().to_string());
+        if one.alive {
+            outln!("{place}: still active, not touched");
+        }
+        one.did.iter().for_each(|text| outln!("{place}: {text}"));
+        one.trouble.iter().for_each(|text| errln!("{place}: {text}"));
+    }
+    if cleaned.iter().all(|one| one.trouble.is_empty()) { Exit::Pass } else { Exit::Trouble }
+}

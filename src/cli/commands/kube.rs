@@ -1,0 +1,44 @@
+//! `vaultquake kube` and the hidden commands for pods. Their library is optional, because it depends on many others.
+
+use crate::cli::args::Command;
+use vaultquake_driver::exit::Exit;
+#[cfg(feature = "kubernetes")]
+pub use vaultquake_driver::kubernetes::run;
+
+#[cfg(feature = "kubernetes")]
+pub fn kube(command: Command) -> Exit {
+    use crate::cli::args::KubeCommand;
+    use vaultquake_driver::kubernetes;
+    match command {
+        Command::Kube { command: KubeCommand::Check { place, file } } => {
+            kubernetes::check(&place.into(), file.as_deref())
+        }
+        Command::Kube { command: KubeCommand::Clean { place, drain } } => {
+            kubernetes::clean(&place.into(), &drain)
+        }
+        Command::Kube { command: KubeCommand::Role { scenarios, place, node, features } } => {
+            kubernetes::role(&scenarios, &place.into(), &node, &features.into())
+        }
+        Command::KubeHook(args) => kubernetes::hook(&args.into()),
+        Command::KubeRunner => kubernetes::runner(),
+        Command::KubeRelay { pod } => kubernetes::relay(&pod),
+        Command::KubePack { folder } => kubernetes::pack(&folder),
+        _ => unreachable!("not a command for Kubernetes"),
+    }
+}
+
+#[cfg(not(feature = "kubernetes"))]
+pub fn kube(_: Command) -> Exit {
+    missing()
+}
+
+#[cfg(not(feature = "kubernetes"))]
+pub fn run(_: &vaultquake_driver::options::RunOptions) -> Exit {
+    missing()
+}
+
+#[cfg(not(feature = "kubernetes"))]
+fn missing() -> Exit {
+    let why = "this program was built without Kubernetes; install it with `cargo install --path . --features kubernetes`";
+    vaultquake_driver::error::usage(why).report()
+}

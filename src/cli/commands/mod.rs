@@ -1,0 +1,77 @@
+//! One file for each command that has more to do than to call the driver.
+
+mod blueprint;
+mod clean;
+mod compare;
+mod completions;
+mod compose;
+mod doctor;
+mod kube;
+mod recheck;
+mod run;
+mod scenarios;
+mod server;
+mod trend;
+mod up;
+mod validate;
+
+use crate::cli::args::{AttachCommand, Command};
+use std::process::ExitCode;
+use vaultquake_cluster::machine;
+use vaultquake_driver::error::CommandError;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::outln;
+use vaultquake_driver::{attach, conform, rehearse, remote_runner, shrink, write_reports};
+use vaultquake_scenario::scenario;
+
+pub fn dispatch(command: Command) -> Exit {
+    if let Command::Run(_)
+    | Command::Shrink(_)
+    | Command::Conform(_)
+    | Command::Rehearse(_)
+    | Command::Up(_) = command
+    {
+        machine::open_files::raise_limit();
+    }
+    match command {
+        Command::Run(args) => run::run(*args),
+        Command::Shrink(args) => shrink::shrink(&args.into()).unwrap_or_else(CommandError::report),
+        Command::Conform(args) => conform::conform(&args.into()),
+        Command::Rehearse(args) => rehearse::rehearse(&(*args).into()),
+        Command::Laboratory { inside } => rehearse::laboratory(inside),
+        Command::Validate(args) => validate::validate(&args),
+        Command::Scenarios(args) => scenarios::scenarios(&args),
+        Command::Recheck { run } => recheck::print_verdict(&run, write_reports::recheck),
+        Command::Report { run } => recheck::print_verdict(&run, write_reports::render_again),
+        Command::Trend { folder } => trend::trend(&folder),
+        Command::Compare(args) => compare::compare_runs(&args),
+        Command::Up(args) => up::up(&args),
+        Command::Down { name, named } => up::down(name.or(named).as_deref()),
+        Command::Compose(args) => compose::compose(&args),
+        Command::Clean { folder, cluster } => clean::clean(&folder, cluster.as_deref()),
+        Command::Attach { command: AttachCommand::Init(args) } => attach::init(&args.into()),
+        Command::Attach { command: AttachCommand::Policy } => print(attach::POLICY.trim_end()),
+        Command::Blueprint { command } => blueprint::blueprint(command),
+        Command::Kube { .. }
+        | Command::KubeHook(_)
+        | Command::KubeRunner
+        | Command::KubeRelay { .. }
+        | Command::KubePack { .. } => kube::kube(command),
+        Command::RemoteRunner { cluster } => remote_runner::remote_runner(&cluster),
+        Command::Watchdog { run } => exit_of(vaultquake_run::watchdog::main(&run)),
+        Command::LinkAgent => exit_of(vaultquake_cluster::netns::main()),
+        Command::Server { command } => server::server(&command).unwrap_or_else(CommandError::report),
+        Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
+        Command::Completions { shell } => print(&completions::completions(shell)),
+        Command::Schema => print(&format!("{:#}", scenario::schema())),
+    }
+}
+
+fn print(text: &str) -> Exit {
+    outln!("{text}");
+    Exit::Pass
+}
+
+fn exit_of(code: ExitCode) -> Exit {
+    if code == ExitCode::SUCCESS { Exit::Pass } else { Exit::Trouble }
+}

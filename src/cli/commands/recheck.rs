@@ -1,0 +1,32 @@
+//! `vaultquake recheck` and `vaultquake report`: the verdict of a saved run.
+
+use std::path::Path;
+use vaultquake_driver::error::CommandError;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::{errln, outln, wants_colour};
+use vaultquake_driver::write_reports::{JudgedRun, ReportError};
+use vaultquake_model::record::RunFolder;
+use vaultquake_report::report;
+
+type Judge = fn(&RunFolder) -> Result<JudgedRun, ReportError>;
+
+pub fn print_verdict(run: &Path, judge: Judge) -> Exit {
+    let folder = RunFolder::at(run);
+    match judge(&folder) {
+        Ok(judged) => {
+            outln!("{}", report::terminal(&judged.result, wants_colour()));
+            if let Some(why) = &judged.harness_failed {
+                errln!("vaultquake: Vaultquake itself failed in this run: {why}");
+            }
+            if let Some(why) = &judged.unsaved {
+                errln!("vaultquake: this verdict was not saved: {why}");
+            }
+            judged.exit()
+        }
+        Err(error @ ReportError::Read(_)) => {
+            errln!("vaultquake: {error}");
+            Exit::Usage
+        }
+        Err(error) => CommandError::setup(error).report(),
+    }
+}

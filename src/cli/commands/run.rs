@@ -1,0 +1,74 @@
+//! `vaultquake run`.
+
+use super::kube;
+use crate::cli::args::RunArgs;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::errln;
+use vaultquake_driver::options::{Backend, RunOptions};
+use vaultquake_scenario::scenario::find_named;
+
+pub fn run(args: RunArgs) -> Exit {
+    let options = match find_named(&args.paths) {
+        Ok(paths) => RunOptions { paths, ..args.into() },
+        Err(errors) => {
+            errln!("{errors}");
+            return Exit::Usage;
+        }
+    };
+    match options.backend {
+        Backend::Kubernetes => kube::run(&options),
+        _ => vaultquake_driver::run::run(&options),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::args::{Cli, Command};
+    use clap::Parser;
+
+    #[test]
+    fn too_large_seeds_are_refused_before_anything_starts() {
+        let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/failover/leader-kill-fast.yaml");
+        let out = tempfile::tempdir().unwrap();
+        let typed = ["vaultquake", "run", scenario, "--repeat", "2", "--server", "openbao=/nowhere"];
+        let last = u64::MAX.to_string();
+        let with = ["--seed", &last, "--out", out.path().to_str().unwrap()];
+        let Command::Run(args) = Cli::parse_from(typed.into_iter().chain(with)).command else { panic!() };
+        assert_eq!(run(*args), Exit::Usage);
+        assert_eq!(std::fs::read_dir(out.path()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn without_a_file_no_fault_is_started_on_an_attached_cluster() {
+        let out = tempfile::tempdir().unwrap();
+        let typed = ["vaultquake", "run", "leader-kill", "--backend", "attach", "--out"];
+        let typed = typed.into_iter().chain([out.path().to_str().unwrap()]);
+        let Command::Run(args) = Cli::parse_from(typed).command else { panic!() };
+        assert_eq!(run(*args), Exit::Usage);
+        assert_eq!(std::fs::read_dir(out.path()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn options_that_contradict_the_suite_are_refused() {
+        let suite = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/nightly.yaml");
+        let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/failover/leader-kill.yaml");
+        let of = |more: &[&str]| {
+            let words = ["vaultquake", "run"].iter().chain(more);
+            let Command::Run(args) = Cli::parse_from(words).command else { panic!() };
+            run(*args)
+        };
+        for more in [
+            &[suite, scenario][..],
+            &[suite, "--backend", "docker"],
+            &[suite, "--from", "openbao@2.7.1"],
+            &[suite, "--tag", "ci"],
+            &[suite, "--repeat", "2"],
+            &[suite, "--jobs", "2"],
+            &[suite, "--server", "openbao@"],
+            &[scenario, "--date", "2026-11-23"],
+        ] {
+            assert_eq!(of(more), Exit::Usage, "{more:?}");
+        }
+    }
+}
