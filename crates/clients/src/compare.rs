@@ -19,6 +19,8 @@ pub struct Pair<'p> {
     pub after: &'p Response,
     /// Whether the policies of the new side allow the request. Needed only if a denial turned into another error.
     pub is_permitted_after: bool,
+    /// Whether other requests try the rules of the policies that a login gains or loses. They show whether access differs.
+    pub are_policies_tried: bool,
 }
 
 impl Pair<'_> {
@@ -63,10 +65,14 @@ impl Pair<'_> {
         let [before, after] =
             [self.before, self.after].map(|side| Content::of(self.request, self.is_of_kv, &side.body));
         let mut found = Vec::new();
-        let only_in =
-            |one: &Content, other: &Content| one.grants.difference(&other.grants).cloned().collect();
-        found.extend(listed(only_in(&before, &after)).map(|lost| (Lost, format!("loses {lost}"))));
-        found.extend(listed(only_in(&after, &before)).map(|gained| (Gained, format!("gains {gained}"))));
+        for (one, other, effect, verb) in
+            [(&before, &after, Lost, "loses"), (&after, &before, Gained, "gains")]
+        {
+            let grants: Vec<String> = one.grants.difference(&other.grants).cloned().collect();
+            let is_tried = self.are_policies_tried && grants.iter().all(|grant| one.policies.contains(grant));
+            let effect = if is_tried { Same } else { effect };
+            found.extend(listed(grants).map(|grants| (effect, format!("{verb} {grants}"))));
+        }
         if before.value != after.value {
             found.push((Lost, "gets another value".to_owned()));
         }
@@ -130,7 +136,15 @@ mod tests {
     fn differences(request: &Request, before: (u16, Value), after: (u16, Value)) -> Vec<(Effect, String)> {
         let [before, after] = [before, after].map(|(status, body)| Response { status, body });
         let is_of_kv = request.path.starts_with("kv/");
-        Pair { request, is_of_kv, before: &before, after: &after, is_permitted_after: false }.differences()
+        Pair {
+            request,
+            is_of_kv,
+            before: &before,
+            after: &after,
+            is_permitted_after: false,
+            are_policies_tried: false,
+        }
+        .differences()
     }
 
     fn effect(purpose: Purpose, operation: Operation, before: u16, after: u16) -> Option<Effect> {
@@ -182,6 +196,33 @@ mod tests {
         let valid = |valid: bool| (200, json!({ "data": { "valid": valid } }));
         assert_eq!(differences(&verify, valid(true), valid(false))[0].0, Lost);
         assert_eq!(differences(&verify, valid(false), valid(true))[0].0, Gained);
+    }
+
+    #[test]
+    fn changed_policies_do_not_hide_a_changed_mfa_requirement() {
+        let request = &Request::using(Operation::Login, "auth/userpass/login/a", Value::Null);
+        let login = |auth: Value| Response { status: 200, body: json!({ "auth": auth }) };
+        let token = |policy: &str| login(json!({ "client_token": "t", "policies": [policy] }));
+        let mfa = login(json!({ "client_token": "", "mfa_requirement": { "mfa_request_id": "r" } }));
+        let changes = |before, after| -> Vec<Effect> {
+            let pair = Pair {
+                request,
+                is_of_kv: false,
+                before,
+                after,
+                is_permitted_after: false,
+                are_policies_tried: true,
+            };
+            pair.differences()
+                .into_iter()
+                .map(|(effect, _)| effect)
+                .filter(|effect| *effect != Same)
+                .collect()
+        };
+        let (a, b) = (token("a"), token("b"));
+        assert_eq!(changes(&a, &b), []);
+        assert_eq!(changes(&a, &mfa), [Lost]);
+        assert_eq!(changes(&mfa, &b), [Gained]);
     }
 
     #[test]

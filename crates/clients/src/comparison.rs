@@ -9,7 +9,7 @@ use crate::progress::Counter;
 use crate::request::{MADE_UP, Operation, Purpose, Request};
 use crate::response::Response;
 use crate::server::AT_ONCE;
-use crate::sides::{Compared, Sides};
+use crate::sides::{Compared, Handling, Sides};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -139,13 +139,16 @@ impl<'c> Comparison<'c> {
             !self.rules.objects.uses(&probe.request.path).is_empty() && probe.request.before.is_none();
         let is_repeatable =
             !probe.request.operation.writes() || is_use && probe.request.operation == Operation::Update;
-        let mut compared = self.sides.compare(client, &probe.request, is_of_kv, is_repeatable).await;
+        let are_policies_tried = self.place(&probe.request).0 == Phase::Logins
+            && client.policies_in(self.rules.old) != client.policies_in(self.rules.new);
+        let how = Handling { is_of_kv, is_repeatable, are_policies_tried };
+        let mut compared = self.sides.compare(client, &probe.request, how).await;
         if let (Some(fallback), Compared::Both { before, differences, .. }) = (&probe.fallback, &compared)
             && before.status >= 400
             && differences.iter().all(|(effect, _)| *effect == Effect::Same)
             && before.status != 403
         {
-            compared = self.sides.compare(client, fallback, is_of_kv, is_repeatable).await;
+            compared = self.sides.compare(client, fallback, how).await;
         }
         let seen = &mut *self.seen.borrow_mut();
         let gap = match compared {
@@ -210,10 +213,6 @@ impl<'c> Comparison<'c> {
     ) {
         let (client, request) = (&self.clients[probe.client], &probe.request);
         let is_login = self.place(request).0 == Phase::Logins;
-        // The rules of policies that a change gives or takes are tried, and they show whether access differs.
-        let has_other_policies = || client.policies_in(self.rules.old) != client.policies_in(self.rules.new);
-        let is_tried = is_login && before.succeeded() && after.succeeded() && has_other_policies();
-        let effect = if is_tried { Effect::Same } else { effect };
         let (mut concerned, mut times, mut tried) = (std::slice::from_ref(&probe.client), 0, None);
         match probe.source {
             Source::Rule(place) => {

@@ -14,6 +14,8 @@ const DEPTH_MAX: usize = 3;
 pub struct Content {
     /// Having more or fewer of them is another access: policies, capabilities, the names in a certificate.
     pub grants: BTreeSet<String>,
+    /// Those of the grants that are policies of a token.
+    pub policies: BTreeSet<String>,
     /// A secret or a plaintext, which must stay the same and is never shown.
     pub value: Value,
     /// The parameters of the request that the server says it does not know.
@@ -67,7 +69,9 @@ impl Content {
             let prefix = token.split_once('.').map(|(prefix, _)| prefix).filter(|prefix| prefix.len() <= 3);
             self.traits.insert("the prefix of the token", json!(prefix));
             self.grants.insert("a token".to_owned());
-            self.grant("the policy", strings(&auth["policies"]));
+            self.policies =
+                strings(&auth["policies"]).iter().map(|name| format!("the policy `{name}`")).collect();
+            self.grants.extend(self.policies.clone());
             let traits = ["token_type", "renewable", "lease_duration", "num_uses", "orphan"];
             self.traits.extend(traits.map(|name| (name, auth[name].clone())));
         }

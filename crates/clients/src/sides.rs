@@ -16,6 +16,15 @@ pub struct Sides<'s> {
     pub new: &'s Server,
 }
 
+/// How a request is sent and its responses are compared.
+#[derive(Clone, Copy)]
+pub struct Handling {
+    pub is_of_kv: bool,
+    pub is_repeatable: bool,
+    /// See [`Pair::are_policies_tried`].
+    pub are_policies_tried: bool,
+}
+
 pub enum Compared {
     Both { before: Response, after: Response, differences: Vec<(Effect, String)> },
     NoResponseBefore,
@@ -24,22 +33,17 @@ pub enum Compared {
 
 impl Sides<'_> {
     /// What depends on the moment, such as a lease that ends, differs only once. So a request that can be repeated is.
-    pub async fn compare(
-        &self,
-        client: &Client,
-        request: &Request,
-        is_of_kv: bool,
-        is_repeatable: bool,
-    ) -> Compared {
-        match self.compare_once(client, request, is_of_kv).await {
-            Compared::Both { differences, .. } if !differences.is_empty() && is_repeatable => {
-                self.compare_once(client, request, is_of_kv).await
+    pub async fn compare(&self, client: &Client, request: &Request, how: Handling) -> Compared {
+        match self.compare_once(client, request, how).await {
+            Compared::Both { differences, .. } if !differences.is_empty() && how.is_repeatable => {
+                self.compare_once(client, request, how).await
             }
             first => first,
         }
     }
 
-    async fn compare_once(&self, client: &Client, request: &Request, is_of_kv: bool) -> Compared {
+    async fn compare_once(&self, client: &Client, request: &Request, how: Handling) -> Compared {
+        let Handling { is_of_kv, are_policies_tried, .. } = how;
         let Some(request) = &self.filled(request).await else { return Compared::NoResponseBefore };
         let new_token = client.new_token.as_deref().or(client.token.as_deref());
         let began = Instant::now();
@@ -66,8 +70,15 @@ impl Sides<'_> {
             };
             is_permitted_after = needed.iter().any(|capability| held.contains(*capability));
         }
-        let mut differences =
-            Pair { request, is_of_kv, before: &before, after: &after, is_permitted_after }.differences();
+        let mut differences = Pair {
+            request,
+            is_of_kv,
+            before: &before,
+            after: &after,
+            is_permitted_after,
+            are_policies_tried,
+        }
+        .differences();
         if request.operation == Operation::Exists
             && !matches!(after.outcome(), Outcome::Absent | Outcome::Unsupported)
         {
