@@ -155,6 +155,11 @@ impl CopiedCluster {
         self.seal.as_ref()?.opening()
     }
 
+    /// Why the KMS fails, if it does.
+    pub(crate) fn kms_failure(&self) -> Option<String> {
+        Some(self.seal.as_ref()?.failure()?.to_string())
+    }
+
     /// Makes the KMS the cause of what went wrong, if it has failed. To be called on complete facts.
     pub fn blame_kms(&self, facts: &mut CopyFacts) {
         self.seal.iter().for_each(|seal| seal::blame_kms(seal, facts));

@@ -76,13 +76,22 @@ pub async fn compare_sides(
     // The kernel kills a server when memory runs out.
     let new_end = sides.new.ground.cluster.ended_by_itself(&sides.new.store.node).await;
     let is_ours = seen.rehearsed == Rehearsed::Nothing || new_end.is_some_and(|end| end.killed);
-    seen.not_compared = compared.err().map(|failed| if is_ours { ours(failed.why) } else { failed });
+    seen.not_compared = compared.err().map(|failed| attribute(failed, is_ours, copied.kms_failure()));
     for side in [&sides.old, &sides.new] {
         side.ground.cluster.shut_down().await;
         // The upgrade needs the room. What cannot be removed now is tried again with the rest of the copy.
         let _ = side.store.wipe().await;
     }
     seen
+}
+
+/// A server exits if the KMS fails while it starts, which says nothing about its version.
+fn attribute(failed: BrokenOff, is_ours: bool, kms_failure: Option<String>) -> BrokenOff {
+    match kms_failure {
+        Some(failure) if failed.by == Cause::Server => ours(failure),
+        _ if is_ours => ours(failed.why),
+        _ => failed,
+    }
 }
 
 fn ours(why: impl Display) -> BrokenOff {
@@ -252,5 +261,18 @@ impl<'s> Sides<'s> {
         let compared = clients.compare(&server(&self.old)?, &server(&self.new)?, self.progress).await;
         seen.clients = Some(compared.map_err(ours)?);
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_that_exits_while_the_kms_fails_is_not_blamed() {
+        let exited = || of_the_server("n1 exited with 1");
+        assert_eq!(attribute(exited(), false, Some("the KMS is sealed".into())), ours("the KMS is sealed"));
+        assert_eq!(attribute(exited(), false, None), exited());
+        assert_eq!(attribute(exited(), true, None), ours("n1 exited with 1"));
     }
 }
