@@ -8,18 +8,15 @@ pub use ticker::longest_ramp;
 
 use super::certificates::Certificates;
 use super::ciphertexts::Ciphertexts;
-use super::database::DatabasePlan;
 use super::keyspace::Keyspace;
-use super::kv1_write;
-use super::kv2_write;
-use super::mounts::Mounts;
 use super::outcome::Done;
-use super::program::{self, ProgramPlan};
+use super::plan::LoadPlan;
 use super::ramp::StageMeter;
 use super::route::Router;
 use super::schedule::Schedule;
-use super::work::{DEADLINE, Work};
-use super::works::Works;
+use super::workload::work::{DEADLINE, Work};
+use super::workload::works::{Works, stock};
+use super::workload::{kv1_write, kv2_write, program};
 use crate::cluster::ClusterView;
 use crate::model::{
     Connections, ErrorKind, Event, Load, NodeId, Operation, Outcome, RatePlan, Route, Workload,
@@ -41,23 +38,6 @@ const CLIENTS: u64 = 8;
 
 /// The requests per second for which another thread is started. One thread can send twice as many.
 const PER_THREAD: f64 = 2_000.0;
-
-/// The parts of the run that the load needs to know.
-pub struct LoadPlan {
-    pub loads: Vec<Load>,
-    pub seed: u64,
-    /// The time from the start of the load to the first stage of a ramp.
-    pub warm_up: Duration,
-    /// The promised p99, with which a ramp is compared while it runs.
-    pub ramp_objective_us: u64,
-    pub mounts: Mounts,
-    /// Always present when a load uses the database.
-    pub database: Option<DatabasePlan>,
-    /// Always present when a load runs programs.
-    pub programs: Option<ProgramPlan>,
-    /// The services that loads can go through, by name.
-    pub services: Vec<(String, Arc<Wire>)>,
-}
 
 /// The part that the loads and the failover probe share.
 pub struct LoadEngine {
@@ -453,27 +433,6 @@ fn is_unusual(operation: &Operation) -> bool {
         Some(ErrorKind::ConnectRefused | ErrorKind::ConnectTimeout | ErrorKind::Connect | ErrorKind::NoNode)
     );
     before_sending || operation.outcome == Outcome::Unknown
-}
-
-/// What has to exist before the load begins, and how many of it. Revocations continue during an outage in
-/// which no certificate can be issued, and each needs one certificate.
-fn stock(loads: &[Load]) -> Vec<(Workload, u64)> {
-    const CIPHERTEXTS: u64 = 8;
-    const OUTAGE_S: f64 = 20.0;
-    let rate_of = |op| -> f64 {
-        let of_op = loads.iter().filter(|load| load.workload == op);
-        of_op.map(|load| load.rate.highest()).sum()
-    };
-    let opened = rate_of(Workload::TransitDecrypt) + rate_of(Workload::TransitRewrap);
-    let revoked = rate_of(Workload::PkiRevoke);
-    let mut stock = Vec::new();
-    if opened > 0.0 {
-        stock.push((Workload::TransitEncrypt, CIPHERTEXTS));
-    }
-    if revoked > 0.0 {
-        stock.push((Workload::PkiIssue, (revoked * OUTAGE_S).ceil() as u64));
-    }
-    stock
 }
 
 #[cfg(test)]

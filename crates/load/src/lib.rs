@@ -58,39 +58,21 @@
 //!   only it knows how many requests it made. What it wrote is not read back, and the audit trail is not
 //!   joined with it.
 
-mod approle_login;
 mod certificates;
 mod ciphertexts;
-mod database;
 mod engine;
 mod failover_probe;
-mod isolation_probe;
 mod keyspace;
-mod kv1_read;
-mod kv1_write;
-mod kv2_cas;
-mod kv2_read;
-mod kv2_remove;
-mod kv2_rivals;
-mod kv2_write;
 mod leases;
 mod mounts;
 mod outcome;
 mod own_thread;
-mod pki_issue;
-mod pki_revoke;
-mod program;
+mod plan;
 mod ramp;
 mod route;
 mod schedule;
 mod timer;
-mod transit;
-mod transit_decrypt;
-mod transit_encrypt;
-mod transit_rewrap;
-mod transit_rotate;
-mod work;
-mod works;
+mod workload;
 
 use vaultquake_client::vault;
 use vaultquake_cluster::{cluster, helper, machine};
@@ -100,18 +82,19 @@ use vaultquake_model::{model, record};
 
 pub use certificates::{Certificate, Certificates};
 pub use ciphertexts::{Ciphertext, Ciphertexts};
-pub use database::DatabasePlan;
-pub use engine::{LoadEngine, LoadPlan, RemoteRunner, RunningLoad, longest_ramp, serve_run};
+pub use engine::{LoadEngine, RemoteRunner, RunningLoad, longest_ramp, serve_run};
 pub use failover_probe::FailoverProbe;
-pub use isolation_probe::verb_of_probe;
 pub use keyspace::{Keyspace, KeyspacePlan, key_of_path, key_of_value_path};
-pub use kv1_read::read_value;
-pub use kv2_read::read_secret;
 pub use leases::Leases;
 pub use mounts::{KvMount, Mounts, PkiMount, TransitMount};
 pub use own_thread::OwnThread;
-pub use program::ProgramPlan;
+pub use plan::LoadPlan;
 pub use schedule::Schedule;
+pub use workload::database::DatabasePlan;
+pub use workload::isolation_probe::verb_of_probe;
+pub use workload::kv1_read::read_value;
+pub use workload::kv2_read::read_secret;
+pub use workload::program::ProgramPlan;
 
 /// [`record::HistoryWriter::create`], compiled in this crate, which is optimised in every profile.
 #[inline(never)]

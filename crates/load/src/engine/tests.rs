@@ -6,7 +6,7 @@ use crate::cluster::certificates::RunCa;
 use crate::model::{Arrivals, NodeId, Rate, Role};
 use crate::vault::Endpoint;
 use crate::vault::testing::{Scripted, Showing};
-use crate::{FailoverProbe, KeyspacePlan};
+use crate::{FailoverProbe, KeyspacePlan, Mounts};
 use serde_json::json;
 use std::net::Ipv4Addr;
 

@@ -1,6 +1,6 @@
 //! A documented deployment: topology, seal, TLS, engines, policies, auth, audit, objectives.
 
-use super::{AlertRule, Bound, Objective, Span, Unit, Workload};
+use super::{AlertRule, Bound, KvEffect, Objective, Span, Unit, Workload};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -168,11 +168,11 @@ impl Blueprint {
 
     /// The 99th percentile that the blueprint promises for this kind of operation, in µs.
     pub fn promised_p99_us(&self, workload: Workload) -> Option<Bound> {
-        let id = match workload {
-            Workload::Kv1Read | Workload::Kv2Read => "read.p99",
-            Workload::Kv1Write | Workload::Kv2Write | Workload::Kv2Cas => "write.p99",
+        let id = match workload.kv_effect()? {
+            KvEffect::Read => "read.p99",
+            KvEffect::Write => "write.p99",
             // There is no promise for other operations.
-            _ => return None,
+            KvEffect::Delete | KvEffect::Undelete | KvEffect::Destroy => return None,
         };
         let objective = self.objectives.iter().find(|objective| objective.id == id)?;
         let us_per_unit = match objective.target.unit {

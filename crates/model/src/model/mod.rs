@@ -42,6 +42,7 @@ mod setting;
 mod strain;
 mod suite;
 mod verdict;
+mod workload;
 
 pub use action::*;
 pub use agreement::*;
@@ -85,3 +86,4 @@ pub use setting::*;
 pub use strain::*;
 pub use suite::*;
 pub use verdict::*;
+pub use workload::*;

@@ -3,7 +3,8 @@
 use super::register::{Access, AccessKind};
 use super::step::{Kind, OPEN, Step};
 use crate::facts::KeyOp;
-use crate::model::{ErrorKind, Outcome, Workload};
+use crate::model::KvEffect::{self, Delete, Destroy, Read, Undelete, Write};
+use crate::model::{ErrorKind, Outcome};
 
 /// Makes the steps, and counts them and what was left out.
 #[derive(Default)]
@@ -37,13 +38,13 @@ impl History {
     }
 
     fn access_kind(&mut self, op: &KeyOp) -> Option<AccessKind> {
-        match (op.op, op.outcome) {
-            (Workload::Kv1Write, Outcome::Failed) => Some(AccessKind::Refused(op.value()?)),
-            (Workload::Kv1Write, outcome) => {
+        match (effect_in(1, op)?, op.outcome) {
+            (Write, Outcome::Failed) => Some(AccessKind::Refused(op.value()?)),
+            (Write, outcome) => {
                 self.writes += u64::from(outcome == Outcome::Ok);
                 Some(AccessKind::Write(op.value()?))
             }
-            (Workload::Kv1Read, Outcome::Ok | Outcome::Failed) => {
+            (Read, Outcome::Ok | Outcome::Failed) => {
                 let found = match op.value() {
                     Some(value) if op.is_ok() => AccessKind::Read(value),
                     _ if op.error == Some(ErrorKind::NotFound) => AccessKind::ReadNone,
@@ -65,9 +66,9 @@ impl History {
 
     fn kind(&mut self, op: &KeyOp) -> Option<Kind> {
         let digest = op.value();
-        match (op.op, op.outcome) {
-            (Workload::Kv2Read, Outcome::Unknown) => None,
-            (Workload::Kv2Read, outcome) => {
+        match (effect_in(2, op)?, op.outcome) {
+            (Read, Outcome::Unknown) => None,
+            (Read, outcome) => {
                 let found = match (outcome, op.version(), digest) {
                     (Outcome::Ok, Some(version), Some(value)) => Kind::Read { version, value },
                     (Outcome::Ok, Some(version), None) => Kind::ReadDeleted { version },
@@ -76,42 +77,27 @@ impl History {
                 };
                 self.counts(op).then_some(found)
             }
-            (Workload::Kv2Write | Workload::Kv2Cas, Outcome::Failed) => {
+            (Write, Outcome::Failed) => {
                 // A standby refuses a check-and-set by its own, perhaps old, data.
                 let is_conflict = op.error == Some(ErrorKind::CasConflict) && op.is_by_leader();
                 self.observations += u64::from(is_conflict);
                 let conflict = op.expected().filter(|_| is_conflict);
                 Some(Kind::Refused { value: digest?, conflict })
             }
-            (Workload::Kv2Write | Workload::Kv2Cas, outcome) => {
+            (Write, outcome) => {
                 let acknowledged = outcome == Outcome::Ok;
                 self.writes += u64::from(acknowledged);
                 let version = op.version().filter(|_| acknowledged);
                 Some(Kind::Write { value: digest?, version, expected: op.expected() })
             }
-            (Workload::Kv2Delete | Workload::Kv2Undelete | Workload::Kv2Destroy, Outcome::Failed)
-            | (
-                // `access` has them.
-                Workload::Kv1Read
-                | Workload::Kv1Write
-                | Workload::ApproleLogin
-                | Workload::IsolationProbe
-                | Workload::DatabaseCreds
-                | Workload::DatabaseRenew
-                | Workload::DatabaseRevoke
-                | Workload::DatabaseRevokePrefix
-                | Workload::TransitEncrypt
-                | Workload::TransitDecrypt
-                | Workload::TransitRewrap
-                | Workload::TransitRotate
-                | Workload::PkiIssue
-                | Workload::PkiRevoke
-                | Workload::Program,
-                _,
-            ) => None,
-            (Workload::Kv2Delete, _) => Some(Kind::Delete),
-            (Workload::Kv2Undelete, _) => Some(Kind::Undelete { version: op.version()? }),
-            (Workload::Kv2Destroy, _) => Some(Kind::Destroy { version: op.version()? }),
+            (Delete | Undelete | Destroy, Outcome::Failed) => None,
+            (Delete, _) => Some(Kind::Delete),
+            (Undelete, _) => Some(Kind::Undelete { version: op.version()? }),
+            (Destroy, _) => Some(Kind::Destroy { version: op.version()? }),
         }
     }
+}
+
+fn effect_in(kv_version: u8, op: &KeyOp) -> Option<KvEffect> {
+    op.op.kv_effect().filter(|_| op.op.kv_version() == Some(kv_version))
 }

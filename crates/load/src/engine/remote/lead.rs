@@ -2,8 +2,9 @@
 
 use super::channel::{Briefing, Channel, Input, News, Order, Output};
 use super::clock::RemoteClock;
-use crate::engine::{Lane, LoadEngine, LoadPlan};
+use crate::engine::{Lane, LoadEngine};
 use crate::model::{Event, Operation, Rate};
+use crate::plan::LoadPlan;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};

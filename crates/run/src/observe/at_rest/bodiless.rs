@@ -2,7 +2,7 @@
 //! entry to the same value.
 
 use crate::load::{key_of_path, key_of_value_path, verb_of_probe};
-use crate::model::{Operation, Probe, Verb, Workload};
+use crate::model::{AuditMatch, Operation, Probe, Verb, Workload};
 
 /// Requests with the same value cannot be told apart.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -21,17 +21,13 @@ pub(super) enum Bodiless {
 impl Bodiless {
     pub fn of_operation(operation: &Operation) -> Option<Self> {
         let subject = || operation.subject.as_deref();
-        match operation.op {
-            Workload::Kv2Delete | Workload::Kv2Undelete | Workload::Kv2Destroy => {
-                Some(Self::Removal(operation.op, operation.key?))
-            }
-            Workload::Kv1Write => Some(Self::Write(operation.key?)),
-            Workload::DatabaseRevoke => Some(Self::Revocation),
-            Workload::DatabaseRevokePrefix => {
-                Some(Self::RevocationOfRole(subject()?.trim_end_matches('/').into()))
-            }
-            Workload::IsolationProbe => Some(Self::Probe(subject()?.parse::<Probe>().ok()?.verb)),
-            _ => None,
+        match operation.op.audit_match() {
+            AuditMatch::RequestId => None,
+            AuditMatch::Removal => Some(Self::Removal(operation.op, operation.key?)),
+            AuditMatch::WrittenKey => Some(Self::Write(operation.key?)),
+            AuditMatch::Revocation => Some(Self::Revocation),
+            AuditMatch::RevokedRole => Some(Self::RevocationOfRole(subject()?.trim_end_matches('/').into())),
+            AuditMatch::ProbeVerb => Some(Self::Probe(subject()?.parse::<Probe>().ok()?.verb)),
         }
     }
 

@@ -1,11 +1,6 @@
 //! Creates the object that sends the requests of a workload.
 
-use super::certificates::Certificates;
-use super::ciphertexts::Ciphertexts;
 use super::database::{DatabasePlan, DatabaseWork};
-use super::engine::LoadPlan;
-use super::keyspace::Keyspace;
-use super::mounts::Mounts;
 use super::pki_issue::PkiIssue;
 use super::pki_revoke::PkiRevoke;
 use super::program::{ProgramPlan, ProgramWork};
@@ -17,12 +12,17 @@ use super::transit_rotate::TransitRotate;
 use super::work::Work;
 use super::{approle_login, isolation_probe};
 use super::{kv1_read, kv1_write, kv2_cas, kv2_read, kv2_remove, kv2_rivals, kv2_write};
+use crate::certificates::Certificates;
+use crate::ciphertexts::Ciphertexts;
+use crate::keyspace::Keyspace;
 use crate::model::{Load, Workload};
+use crate::mounts::Mounts;
+use crate::plan::LoadPlan;
 use crate::record::Journal;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-pub(super) struct Works {
+pub struct Works {
     keys: Arc<Keyspace>,
     /// Shared by all loads, because two tables of the same keys would cause conflicts.
     kv2_cas: Arc<kv2_cas::Kv2Cas>,
@@ -110,4 +110,25 @@ impl Works {
             }
         }
     }
+}
+
+/// What has to exist before the load begins, and how many of it. Revocations continue during an outage in
+/// which no certificate can be issued, and each needs one certificate.
+pub fn stock(loads: &[Load]) -> Vec<(Workload, u64)> {
+    const CIPHERTEXTS: u64 = 8;
+    const OUTAGE_S: f64 = 20.0;
+    let rate_of = |op| -> f64 {
+        let of_op = loads.iter().filter(|load| load.workload == op);
+        of_op.map(|load| load.rate.highest()).sum()
+    };
+    let opened = rate_of(Workload::TransitDecrypt) + rate_of(Workload::TransitRewrap);
+    let revoked = rate_of(Workload::PkiRevoke);
+    let mut stock = Vec::new();
+    if opened > 0.0 {
+        stock.push((Workload::TransitEncrypt, CIPHERTEXTS));
+    }
+    if revoked > 0.0 {
+        stock.push((Workload::PkiIssue, (revoked * OUTAGE_S).ceil() as u64));
+    }
+    stock
 }

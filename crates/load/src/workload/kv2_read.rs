@@ -1,9 +1,9 @@
 //! `kv2.read`: the newest version of a tenant's credential.
 
-use super::keyspace::Keyspace;
-use super::outcome::{Done, malformed, of_failure, of_missing, of_status};
 use super::work::Work;
+use crate::keyspace::Keyspace;
 use crate::model::Outcome;
+use crate::outcome::{Done, malformed, of_failure, of_missing, of_status};
 use crate::vault::{RawAnswer, Wire};
 use async_trait::async_trait;
 use serde::Deserialize;

@@ -1,8 +1,8 @@
 //! `kv1.read`: a tenant's credential in a mount of KV version 1. The answer contains only the value.
 
-use super::keyspace::Keyspace;
-use super::outcome::{Done, malformed, of_failure, of_missing, of_status};
 use super::work::Work;
+use crate::keyspace::Keyspace;
+use crate::outcome::{Done, malformed, of_failure, of_missing, of_status};
 use crate::vault::{RawAnswer, Wire};
 use async_trait::async_trait;
 use serde::Deserialize;

@@ -1,9 +1,9 @@
 //! `kv2.write`: a new version of a tenant's credential, with a value that was never used before.
 
-use super::keyspace::Keyspace;
-use super::outcome::{Done, malformed, of_failure, of_status};
 use super::work::Work;
+use crate::keyspace::Keyspace;
 use crate::model::ErrorKind;
+use crate::outcome::{Done, malformed, of_failure, of_status};
 use crate::vault::Wire;
 use async_trait::async_trait;
 use serde::Deserialize;

@@ -1,8 +1,8 @@
 //! `transit.rotate`: creates a new version of the key.
 
-use super::outcome::{Done, malformed};
 use super::transit::Transit;
 use super::work::Work;
+use crate::outcome::{Done, malformed};
 use crate::vault::Wire;
 use async_trait::async_trait;
 use serde::Deserialize;

@@ -1,9 +1,9 @@
 //! `transit.decrypt`: decrypts a ciphertext that was acknowledged before. The history holds the digest of the
 //! result.
 
-use super::outcome::{Done, malformed};
 use super::transit::Transit;
 use super::work::Work;
+use crate::outcome::{Done, malformed};
 use crate::vault::Wire;
 use async_trait::async_trait;
 use serde::Deserialize;

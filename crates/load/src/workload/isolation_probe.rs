@@ -4,10 +4,10 @@
 //! Requests that change something are sent only for secrets of the probe's own. A server that wrongly allows
 //! them harms no load. Only reads are sent for a secret of the load.
 
-use super::keyspace::Keyspace;
-use super::outcome::{Done, of_failure, of_status};
 use super::work::Work;
+use crate::keyspace::Keyspace;
 use crate::model::{Asker, ErrorKind, Probe, Verb};
+use crate::outcome::{Done, of_failure, of_status};
 use crate::vault::{Wire, request};
 use async_trait::async_trait;
 use bytes::Bytes;

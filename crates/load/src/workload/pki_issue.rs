@@ -1,11 +1,11 @@
 //! `pki.issue`: requests a certificate for the role's name. Its private key is dropped together with the
 //! answer.
 
-use super::certificates::Certificates;
-use super::keyspace::Keyspace;
-use super::mounts::PkiMount;
-use super::outcome::{Done, malformed, of_failure, of_status};
 use super::work::Work;
+use crate::certificates::Certificates;
+use crate::keyspace::Keyspace;
+use crate::mounts::PkiMount;
+use crate::outcome::{Done, malformed, of_failure, of_status};
 use crate::vault::Wire;
 use async_trait::async_trait;
 use rustls::pki_types::CertificateDer;

@@ -1,9 +1,9 @@
 //! `kv1.write`: a new value for a tenant's credential in a mount of KV version 1. The answer has no body, and the
 //! old value is gone.
 
-use super::keyspace::Keyspace;
-use super::outcome::{Done, concluded};
 use super::work::Work;
+use crate::keyspace::Keyspace;
+use crate::outcome::{Done, concluded};
 use crate::vault::Wire;
 use async_trait::async_trait;
 use serde_json::json;

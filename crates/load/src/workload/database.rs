@@ -4,12 +4,12 @@
 //! Passwords and lease ids stay in memory. User names are not secret. By them the watch of the database knows
 //! to which run a role belongs.
 
-use super::keyspace::Keyspace;
-use super::leases::{Lease, Leases};
-use super::outcome::{Done, concluded, malformed, of_failure, of_status};
 use super::work::Work;
 use crate::helper::{Database, Login};
+use crate::keyspace::Keyspace;
+use crate::leases::{Lease, Leases};
 use crate::model::{Event, Outcome, Workload};
+use crate::outcome::{Done, concluded, malformed, of_failure, of_status};
 use crate::record::Journal;
 use crate::vault::{Failure, RawAnswer, Wire};
 use async_trait::async_trait;

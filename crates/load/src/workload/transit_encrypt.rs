@@ -1,8 +1,8 @@
 //! `transit.encrypt`: encrypts a plaintext that was never used before.
 
-use super::outcome::{Done, malformed};
 use super::transit::{Sealed, Transit};
 use super::work::Work;
+use crate::outcome::{Done, malformed};
 use crate::vault::Wire;
 use async_trait::async_trait;
 use base64::Engine;

@@ -1,11 +1,11 @@
 //! `pki.revoke`: revokes a certificate that was issued before. Only one request is sent for each, so that its
 //! result is clear.
 
-use super::certificates::Certificates;
-use super::keyspace::Keyspace;
-use super::mounts::PkiMount;
-use super::outcome::{Done, malformed, of_failure, of_status};
 use super::work::Work;
+use crate::certificates::Certificates;
+use crate::keyspace::Keyspace;
+use crate::mounts::PkiMount;
+use crate::outcome::{Done, malformed, of_failure, of_status};
 use crate::vault::Wire;
 use async_trait::async_trait;
 use serde::Deserialize;

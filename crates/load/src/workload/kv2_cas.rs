@@ -1,11 +1,11 @@
 //! `kv2.cas`: a check-and-set write on the newest version that this client knows. Only one operation of all
 //! loads uses a key at a time, so the load itself never causes a conflict.
 
-use super::keyspace::Keyspace;
 use super::kv2_write::write;
-use super::outcome::{Done, of_failure, of_status};
 use super::work::Work;
+use crate::keyspace::Keyspace;
 use crate::model::{ErrorKind, Outcome};
+use crate::outcome::{Done, of_failure, of_status};
 use crate::vault::Wire;
 use async_trait::async_trait;
 use serde::Deserialize;

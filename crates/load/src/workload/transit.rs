@@ -1,9 +1,9 @@
 //! The common part of `transit.encrypt`, `.decrypt` and `.rewrap`, which send a text and get a text back.
 
-use super::ciphertexts::Ciphertexts;
-use super::keyspace::Keyspace;
-use super::mounts::TransitMount;
-use super::outcome::{Done, of_failure, of_status};
+use crate::ciphertexts::Ciphertexts;
+use crate::keyspace::Keyspace;
+use crate::mounts::TransitMount;
+use crate::outcome::{Done, of_failure, of_status};
 use crate::vault::Wire;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

@@ -5,11 +5,11 @@
 //! data to write is on its standard input. Its output may contain secrets, so a limited part of it is saved
 //! in the private folder.
 
-use super::keyspace::Keyspace;
-use super::outcome::{Done, concluded};
 use super::work::Work;
+use crate::keyspace::Keyspace;
 use crate::machine::{ProgramEnd, run_program};
 use crate::model::{ErrorKind, Event, Outcome, Program};
+use crate::outcome::{Done, concluded};
 use crate::record::Journal;
 use crate::vault::Wire;
 use async_trait::async_trait;

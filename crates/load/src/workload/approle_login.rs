@@ -1,8 +1,8 @@
 //! `approle.login`: a tenant's application logs in and gets a token.
 
-use super::keyspace::Keyspace;
-use super::outcome::{Done, malformed, of_failure, of_status};
 use super::work::Work;
+use crate::keyspace::Keyspace;
+use crate::outcome::{Done, malformed, of_failure, of_status};
 use crate::vault::Wire;
 use async_trait::async_trait;
 use serde::Deserialize;

@@ -1,6 +1,6 @@
 //! The request of a workload. Each workload implements it in a file of its own.
 
-use super::outcome::Done;
+use crate::outcome::Done;
 use crate::vault::Wire;
 use async_trait::async_trait;
 use std::time::Duration;

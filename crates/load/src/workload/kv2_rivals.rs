@@ -2,11 +2,11 @@
 //! check-and-set on it. Several may do so at once, and at most one of those with the same version may
 //! succeed.
 
-use super::keyspace::Keyspace;
 use super::kv2_cas::current_version;
 use super::kv2_write::write;
-use super::outcome::Done;
 use super::work::Work;
+use crate::keyspace::Keyspace;
+use crate::outcome::Done;
 use crate::vault::Wire;
 use async_trait::async_trait;
 use std::sync::Arc;
