@@ -1,7 +1,7 @@
 //! What each backend can do by design. This one table is behind `doctor` and behind the reason why a scenario is
 //! unsupported.
 
-use super::Ability;
+use super::Ability::{self, *};
 use super::process::CANNOT_LOSE;
 
 const NO_PODS: &str = "only Kubernetes evicts pods";
@@ -34,62 +34,59 @@ impl Capability {
 /// `process`: child processes, with TCP proxies between them if the scenario disturbs the network.
 pub fn of_process(ability: Ability) -> Capability {
     match ability {
-        Ability::LosePackets => Capability::No(CANNOT_LOSE),
-        Ability::FillDisk => Capability::AsRoot,
-        Ability::SlowDisk | Ability::LimitCpu | Ability::LimitMemory => {
-            Capability::No("only a container can have its own limit")
-        }
-        Ability::Disconnect => Capability::No("child processes share this machine's network"),
-        Ability::ShiftClock => Capability::No(ONE_CLOCK),
-        Ability::Evict | Ability::Drain => Capability::No(NO_PODS),
-        Ability::LoseHost => Capability::No(ONE_HOST),
-        _ => Capability::Yes,
+        LosePackets => Capability::No(CANNOT_LOSE),
+        FillDisk => Capability::AsRoot,
+        SlowDisk | LimitCpu | LimitMemory => Capability::No("only a container can have its own limit"),
+        Disconnect => Capability::No("child processes share this machine's network"),
+        ShiftClock => Capability::No(ONE_CLOCK),
+        Evict | Drain => Capability::No(NO_PODS),
+        LoseHost => Capability::No(ONE_HOST),
+        Kill | Stop | Pause | Start | Unseal | Operate | Isolate | CutPeers | CutClients | SlowPeers
+        | RotateAudit | StopDatabase | Replace | DisturbKms | ReplaceKeys | Wipe | DisturbCollector
+        | Certify => Capability::Yes,
     }
 }
 
 /// `docker`: containers on their own bridge, whose network namespaces we can enter.
 pub fn of_docker(ability: Ability) -> Capability {
     match ability {
-        Ability::FillDisk | Ability::SlowDisk => Capability::AsRoot,
-        Ability::ShiftClock => Capability::No(ONE_CLOCK),
-        Ability::Evict | Ability::Drain => Capability::No(NO_PODS),
-        Ability::LoseHost => Capability::No(ONE_HOST),
-        _ => Capability::Yes,
+        FillDisk | SlowDisk => Capability::AsRoot,
+        ShiftClock => Capability::No(ONE_CLOCK),
+        Evict | Drain => Capability::No(NO_PODS),
+        LoseHost => Capability::No(ONE_HOST),
+        Kill | Stop | Pause | Start | Unseal | Operate | Isolate | CutPeers | CutClients | SlowPeers
+        | RotateAudit | StopDatabase | Replace | DisturbKms | ReplaceKeys | Wipe | DisturbCollector
+        | Certify | LosePackets | LimitCpu | LimitMemory | Disconnect => Capability::Yes,
     }
 }
 
 /// `attach`: what the hooks and files of an attach file allow on somebody else's cluster.
 pub fn of_attach(ability: Ability) -> Capability {
     match ability {
-        Ability::Kill => Capability::With("hook kill"),
-        Ability::Stop => Capability::With("hook stop"),
-        Ability::Pause => Capability::With("hooks pause, resume"),
-        Ability::Start => Capability::With("hook start"),
-        Ability::Isolate => Capability::With("hook isolate"),
-        Ability::ShiftClock => Capability::With("hook shift-clock"),
-        Ability::Evict => Capability::With("hook evict"),
-        Ability::Drain => Capability::With("hook drain"),
-        Ability::LoseHost => Capability::With("hook lose-host"),
+        Kill => Capability::With("hook kill"),
+        Stop => Capability::With("hook stop"),
+        Pause => Capability::With("hooks pause, resume"),
+        Start => Capability::With("hook start"),
+        Isolate => Capability::With("hook isolate"),
+        ShiftClock => Capability::With("hook shift-clock"),
+        Evict => Capability::With("hook evict"),
+        Drain => Capability::With("hook drain"),
+        LoseHost => Capability::With("hook lose-host"),
         // A restarted node is sealed, unless it unseals itself.
-        Ability::Unseal => Capability::With("unseal_keys_file"),
-        Ability::Operate => Capability::With("token_file"),
-        Ability::CutPeers | Ability::CutClients | Ability::SlowPeers | Ability::LosePackets => {
+        Unseal => Capability::With("unseal_keys_file"),
+        Operate => Capability::With("token_file"),
+        CutPeers | CutClients | SlowPeers | LosePackets => {
             Capability::No("a hook can only cut a whole node off from all others")
         }
-        Ability::FillDisk
-        | Ability::SlowDisk
-        | Ability::LimitCpu
-        | Ability::LimitMemory
-        | Ability::Disconnect
-        | Ability::RotateAudit => Capability::No("there is no hook for it"),
-        Ability::Replace => Capability::With("hook upgrade"),
-        Ability::DisturbKms => Capability::No("the seal of an attached cluster cannot be changed"),
-        Ability::ReplaceKeys => Capability::No("the keys of an attached cluster are never replaced"),
-        Ability::Wipe => Capability::With("--delete-volumes"),
-        Ability::DisturbCollector => {
-            Capability::No("the audit devices of an attached cluster cannot be changed")
+        FillDisk | SlowDisk | LimitCpu | LimitMemory | Disconnect | RotateAudit => {
+            Capability::No("there is no hook for it")
         }
-        Ability::Certify => Capability::No("the certificates of an attached cluster are never replaced"),
-        Ability::StopDatabase => Capability::No("the database of an attach file is never stopped"),
+        Replace => Capability::With("hook upgrade"),
+        DisturbKms => Capability::No("the seal of an attached cluster cannot be changed"),
+        ReplaceKeys => Capability::No("the keys of an attached cluster are never replaced"),
+        Wipe => Capability::With("--delete-volumes"),
+        DisturbCollector => Capability::No("the audit devices of an attached cluster cannot be changed"),
+        Certify => Capability::No("the certificates of an attached cluster are never replaced"),
+        StopDatabase => Capability::No("the database of an attach file is never stopped"),
     }
 }
