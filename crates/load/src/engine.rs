@@ -14,8 +14,8 @@ use super::plan::LoadPlan;
 use super::ramp::StageMeter;
 use super::route::Router;
 use super::schedule::Schedule;
-use super::workload::work::{DEADLINE, Work};
-use super::workload::works::{Works, stock};
+use super::workload::driver::{DEADLINE, Work};
+use super::workload::factory::{Works, stock};
 use super::workload::{kv1_write, kv2_write, program};
 use crate::cluster::ClusterView;
 use crate::model::{

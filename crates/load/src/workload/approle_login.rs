@@ -1,6 +1,6 @@
 //! `approle.login`: a tenant's application logs in and gets a token.
 
-use super::work::Work;
+use super::driver::Work;
 use crate::keyspace::Keyspace;
 use crate::outcome::{Done, malformed, of_failure, of_status};
 use crate::vault::Wire;

@@ -4,7 +4,7 @@
 //! Passwords and lease ids stay in memory. User names are not secret. By them the watch of the database knows
 //! to which run a role belongs.
 
-use super::work::Work;
+use super::driver::Work;
 use crate::helper::{Database, Login};
 use crate::keyspace::Keyspace;
 use crate::leases::{Lease, Leases};

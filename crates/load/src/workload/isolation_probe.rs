@@ -4,7 +4,7 @@
 //! Requests that change something are sent only for secrets of the probe's own. A server that wrongly allows
 //! them harms no load. Only reads are sent for a secret of the load.
 
-use super::work::Work;
+use super::driver::Work;
 use crate::keyspace::Keyspace;
 use crate::model::{Asker, ErrorKind, Probe, Verb};
 use crate::outcome::{Done, of_failure, of_status};

@@ -1,6 +1,6 @@
 //! `kv1.read`: a tenant's credential in a mount of KV version 1. The answer contains only the value.
 
-use super::work::Work;
+use super::driver::Work;
 use crate::keyspace::Keyspace;
 use crate::outcome::{Done, malformed, of_failure, of_missing, of_status};
 use crate::vault::{RawAnswer, Wire};

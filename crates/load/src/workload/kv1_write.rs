@@ -1,7 +1,7 @@
 //! `kv1.write`: a new value for a tenant's credential in a mount of KV version 1. The answer has no body, and the
 //! old value is gone.
 
-use super::work::Work;
+use super::driver::Work;
 use crate::keyspace::Keyspace;
 use crate::outcome::{Done, concluded};
 use crate::vault::Wire;

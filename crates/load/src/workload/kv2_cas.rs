@@ -1,8 +1,8 @@
 //! `kv2.cas`: a check-and-set write on the newest version that this client knows. Only one operation of all
 //! loads uses a key at a time, so the load itself never causes a conflict.
 
+use super::driver::Work;
 use super::kv2_write::write;
-use super::work::Work;
 use crate::keyspace::Keyspace;
 use crate::model::{ErrorKind, Outcome};
 use crate::outcome::{Done, of_failure, of_status};

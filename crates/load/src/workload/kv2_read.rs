@@ -1,6 +1,6 @@
 //! `kv2.read`: the newest version of a tenant's credential.
 
-use super::work::Work;
+use super::driver::Work;
 use crate::keyspace::Keyspace;
 use crate::model::Outcome;
 use crate::outcome::{Done, malformed, of_failure, of_missing, of_status};

@@ -1,8 +1,8 @@
 //! `kv2.delete` soft-deletes the newest version at that time. `kv2.undelete` restores the version that was
 //! the newest before it was sent, and `kv2.destroy` permanently destroys that version.
 
+use super::driver::Work;
 use super::kv2_cas::current_version;
-use super::work::Work;
 use crate::keyspace::Keyspace;
 use crate::model::Workload;
 use crate::outcome::{Done, concluded};

@@ -1,6 +1,6 @@
 //! `kv2.write`: a new version of a tenant's credential, with a value that was never used before.
 
-use super::work::Work;
+use super::driver::Work;
 use crate::keyspace::Keyspace;
 use crate::model::ErrorKind;
 use crate::outcome::{Done, malformed, of_failure, of_status};

@@ -1,14 +1,16 @@
-//! The requests of the workloads, one file for each. `works` says which file sends which workload.
+//! The requests of the workloads, one file for each. `factory` says which file sends which workload.
 
 mod approle_login;
 pub mod database;
+pub mod driver;
+pub mod factory;
 pub mod isolation_probe;
 pub mod kv1_read;
 pub mod kv1_write;
 mod kv2_cas;
+mod kv2_contended_cas;
 pub mod kv2_read;
 mod kv2_remove;
-mod kv2_rivals;
 pub mod kv2_write;
 mod pki_issue;
 mod pki_revoke;
@@ -18,5 +20,3 @@ mod transit_decrypt;
 mod transit_encrypt;
 mod transit_rewrap;
 mod transit_rotate;
-pub mod work;
-pub mod works;

@@ -1,7 +1,7 @@
 //! `pki.issue`: requests a certificate for the role's name. Its private key is dropped together with the
 //! answer.
 
-use super::work::Work;
+use super::driver::Work;
 use crate::certificates::Certificates;
 use crate::keyspace::Keyspace;
 use crate::mounts::PkiMount;

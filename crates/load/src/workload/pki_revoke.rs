@@ -1,7 +1,7 @@
 //! `pki.revoke`: revokes a certificate that was issued before. Only one request is sent for each, so that its
 //! result is clear.
 
-use super::work::Work;
+use super::driver::Work;
 use crate::certificates::Certificates;
 use crate::keyspace::Keyspace;
 use crate::mounts::PkiMount;

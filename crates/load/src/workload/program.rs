@@ -5,7 +5,7 @@
 //! data to write is on its standard input. Its output may contain secrets, so a limited part of it is saved
 //! in the private folder.
 
-use super::work::Work;
+use super::driver::Work;
 use crate::keyspace::Keyspace;
 use crate::machine::{ProgramEnd, run_program};
 use crate::model::{ErrorKind, Event, Outcome, Program};

@@ -1,8 +1,8 @@
 //! `transit.decrypt`: decrypts a ciphertext that was acknowledged before. The history holds the digest of the
 //! result.
 
+use super::driver::Work;
 use super::transit::Transit;
-use super::work::Work;
 use crate::outcome::{Done, malformed};
 use crate::vault::Wire;
 use async_trait::async_trait;

@@ -1,7 +1,7 @@
 //! `transit.encrypt`: encrypts a plaintext that was never used before.
 
+use super::driver::Work;
 use super::transit::{Sealed, Transit};
-use super::work::Work;
 use crate::outcome::{Done, malformed};
 use crate::vault::Wire;
 use async_trait::async_trait;

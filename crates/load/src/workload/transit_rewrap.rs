@@ -1,8 +1,8 @@
 //! `transit.rewrap`: encrypts an acknowledged ciphertext again with the newest version of the key. The result
 //! is another ciphertext of the same plaintext.
 
+use super::driver::Work;
 use super::transit::{Sealed, Transit};
-use super::work::Work;
 use crate::outcome::{Done, malformed};
 use crate::vault::Wire;
 use async_trait::async_trait;

@@ -1,7 +1,7 @@
 //! `transit.rotate`: creates a new version of the key.
 
+use super::driver::Work;
 use super::transit::Transit;
-use super::work::Work;
 use crate::outcome::{Done, malformed};
 use crate::vault::Wire;
 use async_trait::async_trait;

@@ -2,9 +2,9 @@
 //! check-and-set on it. Several may do so at once, and at most one of those with the same version may
 //! succeed.
 
+use super::driver::Work;
 use super::kv2_cas::current_version;
 use super::kv2_write::write;
-use super::work::Work;
 use crate::keyspace::Keyspace;
 use crate::outcome::Done;
 use crate::vault::Wire;

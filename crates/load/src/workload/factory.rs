@@ -1,6 +1,7 @@
 //! Creates the object that sends the requests of a workload.
 
 use super::database::{DatabasePlan, DatabaseWork};
+use super::driver::Work;
 use super::pki_issue::PkiIssue;
 use super::pki_revoke::PkiRevoke;
 use super::program::{ProgramPlan, ProgramWork};
@@ -9,9 +10,8 @@ use super::transit_decrypt::TransitDecrypt;
 use super::transit_encrypt::TransitEncrypt;
 use super::transit_rewrap::TransitRewrap;
 use super::transit_rotate::TransitRotate;
-use super::work::Work;
 use super::{approle_login, isolation_probe};
-use super::{kv1_read, kv1_write, kv2_cas, kv2_read, kv2_remove, kv2_rivals, kv2_write};
+use super::{kv1_read, kv1_write, kv2_cas, kv2_contended_cas, kv2_read, kv2_remove, kv2_write};
 use crate::certificates::Certificates;
 use crate::ciphertexts::Ciphertexts;
 use crate::keyspace::Keyspace;
@@ -78,7 +78,7 @@ impl Works {
             Workload::Kv1Write => Arc::new(kv1_write::Kv1Write::new(keys)),
             Workload::Kv2Read => Arc::new(kv2_read::Kv2Read { keys }),
             Workload::Kv2Write => Arc::new(kv2_write::Kv2Write::new(keys)),
-            Workload::Kv2Cas if keys.cas().is_empty() => Arc::new(kv2_rivals::Kv2Rivals { keys }),
+            Workload::Kv2Cas if keys.cas().is_empty() => Arc::new(kv2_contended_cas::Kv2Rivals { keys }),
             Workload::Kv2Cas => self.kv2_cas.clone(),
             how @ (Workload::Kv2Delete | Workload::Kv2Undelete | Workload::Kv2Destroy) => {
                 Arc::new(kv2_remove::Kv2Remove { keys, how })
