@@ -5,6 +5,7 @@ pub mod cluster;
 pub mod docker;
 pub mod helper;
 pub mod laboratory;
+pub mod launch;
 pub mod machine;
 pub mod netns;
 pub mod proxy;

@@ -4,13 +4,12 @@ use super::config_service::{Behind, ServiceChoice, ServiceUnderTest};
 use super::spare::SpareServers;
 use super::{Checked, Stop};
 use crate::bootstrap::{self, BootstrapError, Made, MadeLog, Progress, made_file, prefix_of};
-use crate::cluster::docker::{DockerCluster, DockerOptions};
-use crate::cluster::process::{ProcessCluster, ProcessOptions};
+use crate::cluster::docker::DockerCluster;
 use crate::cluster::{Access, Cluster, LinkNeeds, Node};
 use crate::docker::Owner;
 use crate::helper::{AwsKms, Database, Installation, Kubernetes};
 use crate::machine::drawn_mark;
-use crate::machine::ports::{self, ReservedPort};
+use crate::machine::ports::ReservedPort;
 use crate::model::{Blueprint, NodeId, Server, ServerTuning};
 use crate::record::RunFolder;
 use crate::vault::{Client, Endpoint, wait_until};
@@ -20,6 +19,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::OnceCell;
+use vaultquake_cluster::launch::{self, NodeSetup, StartOptions};
 
 /// Which server to start, or where it runs.
 pub enum SubjectChoice {
@@ -65,7 +65,6 @@ pub struct Subject {
     labs: AtomicUsize,
     docker: Option<Arc<DockerCluster>>,
     /// Reserved until the servers are gone.
-    #[expect(dead_code, reason = "held, never read")]
     ports: Vec<ReservedPort>,
 }
 
@@ -106,81 +105,32 @@ impl Subject {
         let made = MadeLog::open(&made_file(&private)).map_err(failed)?;
         // No case measures a failover, so elections can use the fastest timing.
         let tuning = ServerTuning { performance_multiplier: Some(1), ..ServerTuning::default() };
-        let mut ports = Vec::new();
-        let (mut docker, mut ca_file, mut gateway) = (None, None, None);
-        let cluster: Option<Arc<dyn Cluster>>;
-        let (backend, binary);
-        match &choice {
-            SubjectChoice::Process { binary: program } => {
-                ports = ports::reserve(usize::from(blueprint.nodes) * 2).map_err(failed)?;
-                let pairs: Vec<_> = ports.chunks(2).map(|pair| (pair[0].port(), pair[1].port())).collect();
-                let processes = ProcessCluster::prepare(ProcessOptions {
-                    binary: program.clone(),
-                    upgrade_to: None,
-                    blueprint,
-                    tuning: &tuning,
-                    folder: &private.join("nodes"),
-                    logs: &logs,
-                    ports: &pairs,
-                    links: LinkNeeds::default(),
-                    disks: &[],
-                    seal: None,
-                    collector: None,
-                })
-                .map_err(failed)?;
-                ca_file = processes.ca_file().map(Path::to_owned);
-                cluster = Some(Arc::new(processes));
-                (backend, binary) = ("process".to_owned(), Some(program.clone()));
+        let setup = NodeSetup::new(blueprint, &tuning, &private, &logs);
+        let mut subject = Self { server, postgres, ..Self::without_servers(private.clone(), made, &run_id) };
+        let binary = match choice {
+            SubjectChoice::Process { binary } => {
+                let (cluster, ports) =
+                    setup.processes(&binary, None, LinkNeeds::default()).map_err(failed)?;
+                subject.ports = ports;
+                subject.own(Arc::new(cluster));
+                Some(binary)
             }
-            SubjectChoice::Docker { image, program, binary: program_here } => {
-                let lock = std::path::absolute(folder.lock()).map_err(failed)?;
-                let containers = DockerCluster::prepare(DockerOptions {
-                    owner: Owner { run_id: run_id.clone(), lock },
-                    image,
-                    upgrade_to: None,
-                    program,
-                    blueprint,
-                    tuning: &tuning,
-                    private: &private,
-                    logs: &logs,
-                    disks: &[],
-                    seal: None,
-                    collector: None,
-                })
-                .await
-                .map_err(failed)?;
-                let containers = Arc::new(containers);
-                ca_file = containers.ca_file().map(Path::to_owned);
-                gateway = Some(containers.gateway());
-                docker = Some(containers.clone());
-                cluster = Some(containers);
-                (backend, binary) = ("docker".to_owned(), program_here.clone());
+            SubjectChoice::Docker { image, program, binary } => {
+                let owner = Owner { run_id, lock: std::path::absolute(folder.lock()).map_err(failed)? };
+                let cluster =
+                    Arc::new(setup.containers(owner, (&image, &program), None).await.map_err(failed)?);
+                (subject.gateway, subject.docker) = (Some(cluster.gateway()), Some(cluster.clone()));
+                subject.own(cluster);
+                binary
             }
-            SubjectChoice::Address { endpoint, .. } => {
-                cluster = None;
-                (backend, binary) = (endpoint.url.clone(), None);
+            SubjectChoice::Address { endpoint, token, destructive } => {
+                subject.backend = endpoint.url.clone();
+                subject.nodes = vec![Node { id: NodeId::new("n1"), endpoint }];
+                (subject.operator_token, subject.may_disturb) = (token, destructive);
+                None
             }
-        }
-        let cluster_is_ours = cluster.is_some();
-        let mut subject = Self {
-            server,
-            backend,
-            nodes: cluster.as_ref().map(|cluster| cluster.nodes().to_vec()).unwrap_or_default(),
-            may_disturb: cluster_is_ours,
-            cluster,
-            ca_file,
-            spares: SpareServers::new(binary, private.join("spares"), logs),
-            postgres,
-            gateway,
-            docker,
-            ports,
-            ..Self::without_servers(private, made, &run_id)
         };
-        if let SubjectChoice::Address { endpoint, token, destructive } = choice {
-            subject.nodes = vec![Node { id: NodeId::new("n1"), endpoint }];
-            subject.operator_token = token;
-            subject.may_disturb = destructive;
-        }
+        subject.spares = SpareServers::new(binary, private.join("spares"), logs);
         let up = tokio::select! {
             up = subject.bring_up(blueprint, progress) => up,
             () = interrupted => Err(SubjectError::Interrupted),
@@ -191,16 +141,20 @@ impl Subject {
         }
     }
 
+    fn own(&mut self, cluster: Arc<dyn Cluster>) {
+        self.backend = cluster.backend().to_owned();
+        self.nodes = cluster.nodes().to_vec();
+        self.ca_file = cluster.ca_file().map(Path::to_owned);
+        self.cluster = Some(cluster);
+    }
+
     /// Forms the cluster, if Vaultquake started it, and waits until it responds.
     async fn bring_up(&mut self, blueprint: &Blueprint, progress: &dyn Progress) -> Result<(), SubjectError> {
         if let Some(cluster) = &self.cluster {
-            let (seal, ca_file) = (&blueprint.seal, self.ca_file.as_deref());
-            let formed = bootstrap::form(cluster.as_ref(), seal, ca_file, None, progress).await?;
-            self.operator_token = formed.access.root_token.clone();
-            let operator =
-                Client::new(&self.nodes[0].endpoint).map_err(failed)?.with_token(&self.operator_token);
-            bootstrap::enable_audit(&operator, blueprint, None, progress).await?;
-            self.access = Some(formed.access);
+            let (access, _) =
+                launch::start(cluster.as_ref(), blueprint, StartOptions::default(), progress).await?;
+            self.operator_token = access.root_token.clone();
+            self.access = Some(access);
         }
         let clients = self.nodes.iter().map(|node| Client::new(&node.endpoint));
         self.clients = clients.collect::<Result<_, _>>().map_err(failed)?;

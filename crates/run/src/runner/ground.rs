@@ -5,15 +5,14 @@ use super::attached::Attached;
 use super::key_keeper::KeyKeeper;
 use super::{Progress, RunError};
 use crate::bootstrap::{self, BootstrapError, Formed, Made, SavedState};
-use crate::cluster::docker::{DockerCluster, DockerOptions, LinkOptions};
-use crate::cluster::process::{ProcessCluster, ProcessOptions};
+use crate::cluster::docker::{DockerCluster, LinkOptions};
 use crate::cluster::{Access, Cluster};
 use crate::copied::CopiedCluster;
 use crate::docker::Owner;
 use crate::fault::{disk_needs, link_needs};
-use crate::helper::{Collector, CollectorError, Database, Installation, PostgresError, SealKms};
+use crate::helper::{Collector, Database, Installation, SealKms};
 use crate::load::Mounts;
-use crate::machine::ports::{self, ReservedPort};
+use crate::machine::ports::ReservedPort;
 use crate::model::{AttachFile, Blueprint, Event, Scenario, Seal, Server, ServerTuning};
 use crate::record::{Journal, RecordError, RunFolder};
 use crate::vault::Client;
@@ -23,6 +22,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use vaultquake_cluster::launch::{self, NodeSetup, StartOptions};
 
 /// The time to find the leader of a cluster that nothing has disturbed.
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
@@ -125,66 +125,20 @@ impl Ground {
             }
             BackendChoice::Attach { file, exe, upgrade_to } => {
                 let attached = Attached::prepare(file, exe, upgrade_to.clone(), scenario, folder).await?;
+                let ground = Self::new(attached.cluster.clone(), folder)?;
                 Ok(Self {
-                    kms: None,
-                    collector: None,
-                    cluster: attached.cluster.clone(),
                     ca_file: None,
                     prefix: bootstrap::prefix_of(run_id),
                     attached: Some(attached),
-                    copied: None,
-                    docker: None,
-                    saved: None,
-                    private: absolute(folder.private())?,
-                    _ports: Vec::new(),
+                    ..ground
                 })
             }
             BackendChoice::Docker { image, program, upgrade_to, here } => {
                 let seal = KeyKeeper::start(scenario, "docker", server, here.as_deref(), folder).await?;
-                let collector = reserve_collector(&scenario.blueprint)?;
-                let cluster = DockerCluster::prepare(DockerOptions {
-                    owner: Owner { run_id: run_id.to_owned(), lock: absolute(folder.lock())? },
-                    image,
-                    upgrade_to: upgrade_to
-                        .as_ref()
-                        .map(|(image, program)| (image.as_str(), program.as_str())),
-                    program,
-                    blueprint: &scenario.blueprint,
-                    tuning: &tuning,
-                    private: &absolute(folder.private())?,
-                    logs: &absolute(folder.logs())?,
-                    disks: &disk_needs(&scenario.timeline),
-                    seal: seal.stanza.as_ref(),
-                    collector: collector.as_ref().map(Collector::port),
-                })
-                .await
-                .map_err(|error| RunError::SetUp(error.to_string()))?;
-                let host = cluster.gateway();
-                let opened = seal.open_at(host).and_then(|kms| Ok((kms, open_collector(collector, host)?)));
-                let (kms, collector) = match opened {
-                    Ok(opened) => opened,
-                    Err(error) => {
-                        let _ = cluster.tear_down().await;
-                        return Err(error);
-                    }
-                };
-                let exe = std::env::current_exe()
-                    .map_err(|error| RunError::SetUp(format!("cannot find this program: {error}")))?;
-                let needs = link_needs(&scenario.timeline);
-                let cluster = Arc::new(cluster.with_links(LinkOptions { needs, exe, always_beside: false }));
-                Ok(Self {
-                    kms,
-                    collector,
-                    ca_file: cluster.ca_file().map(PathBuf::from),
-                    cluster: cluster.clone(),
-                    prefix: String::new(),
-                    attached: None,
-                    copied: None,
-                    docker: Some(cluster),
-                    saved: None,
-                    private: absolute(folder.private())?,
-                    _ports: Vec::new(),
-                })
+                let upgrade_to =
+                    upgrade_to.as_ref().map(|(image, program)| (image.as_str(), program.as_str()));
+                Self::of_containers(((image, program), upgrade_to), seal, scenario, folder, &tuning, run_id)
+                    .await
             }
             BackendChoice::Process { binary, upgrade_to } => {
                 let program = (binary.as_path(), upgrade_to.as_deref());
@@ -200,34 +154,76 @@ impl Ground {
         }
     }
 
-    /// `program` is the server's, and that of upgraded nodes.
+    fn new(cluster: Arc<dyn Cluster>, folder: &RunFolder) -> Result<Self, RunError> {
+        Ok(Self {
+            ca_file: cluster.ca_file().map(PathBuf::from),
+            cluster,
+            prefix: String::new(),
+            kms: None,
+            collector: None,
+            attached: None,
+            copied: None,
+            docker: None,
+            saved: None,
+            private: absolute(folder.private())?,
+            _ports: Vec::new(),
+        })
+    }
+
+    /// `image` and `upgrade_to` are an image each, and the name of the server's program in it.
+    async fn of_containers(
+        (image, upgrade_to): ((&str, &str), Option<(&str, &str)>),
+        seal: KeyKeeper,
+        scenario: &Scenario,
+        folder: &RunFolder,
+        tuning: &ServerTuning,
+        run_id: &str,
+    ) -> Result<Self, RunError> {
+        let collector = reserve_collector(&scenario.blueprint)?;
+        let (private, logs) = (absolute(folder.private())?, absolute(folder.logs())?);
+        let setup = NodeSetup {
+            disks: &disk_needs(&scenario.timeline),
+            seal: seal.stanza.as_ref(),
+            collector_port: collector.as_ref().map(Collector::port),
+            ..NodeSetup::new(&scenario.blueprint, tuning, &private, &logs)
+        };
+        let owner = Owner { run_id: run_id.to_owned(), lock: absolute(folder.lock())? };
+        let cluster = setup.containers(owner, image, upgrade_to).await.map_err(setup_failed)?;
+        let host = cluster.gateway();
+        let opened = seal.open_at(host).and_then(|kms| Ok((kms, open_collector(collector, host)?)));
+        let (kms, collector) = match opened {
+            Ok(opened) => opened,
+            Err(error) => {
+                let _ = cluster.tear_down().await;
+                return Err(error);
+            }
+        };
+        let exe = std::env::current_exe()
+            .map_err(|error| RunError::SetUp(format!("cannot find this program: {error}")))?;
+        let needs = link_needs(&scenario.timeline);
+        let cluster = Arc::new(cluster.with_links(LinkOptions { needs, exe, always_beside: false }));
+        Ok(Self { kms, collector, docker: Some(cluster.clone()), ..Self::new(cluster, folder)? })
+    }
+
     async fn of_processes(
-        program: (&Path, Option<&Path>),
+        (binary, upgrade_to): (&Path, Option<&Path>),
         server: &Server,
         scenario: &Scenario,
         folder: &RunFolder,
         tuning: &ServerTuning,
         copied: Option<&Arc<CopiedCluster>>,
     ) -> Result<Self, RunError> {
-        let seal = KeyKeeper::start(scenario, "process", server, Some(program.0), folder).await?;
+        let seal = KeyKeeper::start(scenario, "process", server, Some(binary), folder).await?;
         let collector = reserve_collector(&scenario.blueprint)?;
-        let ports = ports::reserve(usize::from(scenario.blueprint.nodes) * 2)
-            .map_err(|error| RunError::SetUp(error.to_string()))?;
-        let pairs: Vec<_> = ports.chunks(2).map(|pair| (pair[0].port(), pair[1].port())).collect();
-        let cluster = ProcessCluster::prepare(ProcessOptions {
-            binary: program.0.to_owned(),
-            upgrade_to: program.1.map(Path::to_owned),
-            blueprint: &scenario.blueprint,
-            tuning,
-            folder: &absolute(folder.private().join("nodes"))?,
-            logs: &absolute(folder.logs())?,
-            ports: &pairs,
-            links: link_needs(&scenario.timeline),
+        let (private, logs) = (absolute(folder.private())?, absolute(folder.logs())?);
+        let setup = NodeSetup {
             disks: &disk_needs(&scenario.timeline),
             seal: seal.stanza.as_ref(),
-            collector: collector.as_ref().map(Collector::port),
-        })
-        .map_err(|error| RunError::SetUp(format!("cannot prepare the nodes: {error}")))?;
+            collector_port: collector.as_ref().map(Collector::port),
+            ..NodeSetup::new(&scenario.blueprint, tuning, &private, &logs)
+        };
+        let (cluster, ports) =
+            setup.processes(binary, upgrade_to, link_needs(&scenario.timeline)).map_err(setup_failed)?;
         if let Some(stanza) = copied.and_then(|copied| copied.seal_stanza()) {
             cluster
                 .configure(stanza)
@@ -239,20 +235,7 @@ impl Ground {
         };
         let kms = seal.open_at(Ipv4Addr::LOCALHOST)?;
         let collector = open_collector(collector, Ipv4Addr::LOCALHOST)?;
-        let ca_file = cluster.ca_file().map(PathBuf::from);
-        Ok(Self {
-            kms,
-            collector,
-            cluster: Arc::new(cluster),
-            ca_file,
-            prefix: String::new(),
-            attached: None,
-            copied: None,
-            docker: None,
-            saved: None,
-            private: absolute(folder.private())?,
-            _ports: ports,
-        })
+        Ok(Self { kms, collector, _ports: ports, ..Self::new(Arc::new(cluster), folder)? })
     }
 
     /// Lets the first node start with a store that an earlier run has saved below `root`, or saves its store
@@ -297,12 +280,12 @@ impl Ground {
             return Ok((access, None));
         }
         let began = Instant::now();
-        let failed = |error: PostgresError| RunError::SetUp(error.to_string());
         let (database, step) = match (&self.attached, postgres) {
             (Some(attached), _) => (attached.database().await?, "PostgreSQL of the attach file".to_owned()),
             (None, Some(installation)) => {
                 let gateway = self.docker.as_ref().map(|docker| docker.gateway());
-                let started = Database::start(installation, &self.private, gateway).await.map_err(failed)?;
+                let started =
+                    Database::start(installation, &self.private, gateway).await.map_err(setup_failed)?;
                 (started, format!("PostgreSQL from {installation}"))
             }
             (None, None) => return Err(RunError::SetUp("no PostgreSQL was looked for".to_owned())),
@@ -334,20 +317,18 @@ impl Ground {
             bootstrap::apply(&operator, blueprint, &self.prefix, None, &mut access, steps).await?;
             return Ok(access);
         }
-        let formed = self.form(&blueprint.seal, steps).await?;
-        for (node, asked, voter) in formed.joins {
-            let (requested_ms, voter_ms) = (journal.ms_of(asked), journal.ms_of(voter));
-            journal.write(Event::NodeJoined { node, requested_ms, voter_ms });
-        }
-        let took_ms = (formed.ready_at - began).as_secs_f64() * 1e3;
-        journal.write(Event::ClusterReady { took_ms, reused_state: formed.reused_state });
-        let mut access = formed.access;
-        // The initialised node is the leader, and nothing has disturbed the cluster since.
-        let client = Client::new(&self.cluster.nodes()[0].endpoint).map_err(BootstrapError::from)?;
-        let operator = client.with_token(&access.root_token);
+        let on_formed = |formed: &Formed| {
+            for (node, asked, voter) in formed.joins.iter().cloned() {
+                let (requested_ms, voter_ms) = (journal.ms_of(asked), journal.ms_of(voter));
+                journal.write(Event::NodeJoined { node, requested_ms, voter_ms });
+            }
+            let took_ms = (formed.ready_at - began).as_secs_f64() * 1e3;
+            journal.write(Event::ClusterReady { took_ms, reused_state: formed.reused_state });
+        };
         let host = self.docker.as_ref().map_or(Ipv4Addr::LOCALHOST, |docker| docker.gateway());
         let collector = self.collector.as_ref().map(|collector| SocketAddr::from((host, collector.port())));
-        bootstrap::enable_audit(&operator, blueprint, collector, steps).await?;
+        let options = StartOptions { saved: self.saved.as_ref(), collector, on_formed: Some(&on_formed) };
+        let (mut access, operator) = launch::start(self.cluster.as_ref(), blueprint, options, steps).await?;
         bootstrap::apply(&operator, blueprint, &self.prefix, None, &mut access, steps).await?;
         if scenario.revokes_root() {
             let token = bootstrap::make_operator(&operator).await?;
@@ -441,17 +422,17 @@ fn absolute(path: PathBuf) -> Result<PathBuf, RunError> {
 
 /// Called before the nodes are prepared, because their configurations contain the port.
 fn reserve_collector(blueprint: &Blueprint) -> Result<Option<Collector>, RunError> {
-    blueprint.has_collector().then(Collector::reserve).transpose().map_err(no_collector)
+    blueprint.has_collector().then(Collector::reserve).transpose().map_err(setup_failed)
 }
 
 /// Called before the nodes are started. If nothing answers at an audit device, the first node does not start.
 fn open_collector(collector: Option<Collector>, host: Ipv4Addr) -> Result<Option<Arc<Collector>>, RunError> {
     let Some(collector) = collector else { return Ok(None) };
-    collector.open_at(host).map_err(no_collector)?;
+    collector.open_at(host).map_err(setup_failed)?;
     Ok(Some(Arc::new(collector)))
 }
 
-fn no_collector(error: CollectorError) -> RunError {
+fn setup_failed(error: impl std::fmt::Display) -> RunError {
     RunError::SetUp(error.to_string())
 }
 

@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use vaultquake_client::vault::Client;
 use vaultquake_cluster::bootstrap::{self, BootstrapError, Progress};
-use vaultquake_cluster::cluster::process::{ProcessCluster, ProcessOptions};
+use vaultquake_cluster::cluster::process::ProcessCluster;
 use vaultquake_cluster::cluster::{Cluster, LinkNeeds};
-use vaultquake_cluster::machine::{FileLock, ports};
+use vaultquake_cluster::launch::{self, NodeSetup, StartOptions};
+use vaultquake_cluster::machine::FileLock;
 use vaultquake_run::runner::Stop;
 
 /// How often the owner checks for nodes that ended and for requests to start one.
@@ -62,24 +62,10 @@ async fn keep(
     ready: &(dyn Fn(&UpCluster) + Sync),
     stop: &Stop,
 ) -> Result<(), UpError> {
-    let failed = |error: &dyn std::fmt::Display| UpError::Failed(error.to_string());
-    let count = usize::from(request.blueprint.nodes) * 2;
-    let ports = ports::reserve(count).map_err(|error| failed(&error))?;
-    let pairs: Vec<_> = ports.chunks(2).map(|pair| (pair[0].port(), pair[1].port())).collect();
-    let cluster = ProcessCluster::prepare(ProcessOptions {
-        binary: request.binary.clone(),
-        upgrade_to: None,
-        blueprint: &request.blueprint,
-        tuning: &request.tuning,
-        folder: &folder.nodes(),
-        logs: &folder.logs(),
-        ports: &pairs,
-        links: LinkNeeds::default(),
-        disks: &[],
-        seal: None,
-        collector: None,
-    })
-    .map_err(|error| UpError::Failed(format!("cannot prepare the nodes: {error}")))?;
+    let logs = folder.logs();
+    let (cluster, _ports) = NodeSetup::new(&request.blueprint, &request.tuning, folder.root(), &logs)
+        .processes(&request.binary, None, LinkNeeds::default())
+        .map_err(|error| UpError::Failed(error.to_string()))?;
     let cluster = Arc::new(cluster);
     let brought_up = tokio::select! {
         brought_up = bring_up(request, folder, &cluster, progress) => brought_up,
@@ -104,14 +90,10 @@ async fn bring_up(
 ) -> Result<UpCluster, UpError> {
     let blueprint = &request.blueprint;
     let ca_file = cluster.ca_file();
-    let formed = bootstrap::form(cluster.as_ref(), &blueprint.seal, ca_file, None, progress).await?;
-    let mut access = formed.access;
-    let api = |error| UpError::Bootstrap(BootstrapError::Api(error));
-    let client = Client::new(&cluster.nodes()[0].endpoint).map_err(api)?;
-    let operator = client.with_token(&access.root_token);
-    bootstrap::enable_audit(&operator, blueprint, None, progress).await?;
+    let (mut access, operator) =
+        launch::start(cluster.as_ref(), blueprint, StartOptions::default(), progress).await?;
     bootstrap::apply(&operator, blueprint, "", None, &mut access, progress).await?;
-    let health = client.get("sys/health").await.map_err(api)?;
+    let health = operator.get("sys/health").await.map_err(BootstrapError::Api)?;
     let cluster_id = health.body["cluster_id"].as_str().unwrap_or_default().to_owned();
 
     folder.write(&folder.token_file(), access.root_token.as_bytes())?;
