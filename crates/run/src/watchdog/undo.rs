@@ -84,10 +84,9 @@ async fn try_undo(
     undone: &mut Undone,
     say: &mut (dyn FnMut(&str) + Send),
 ) -> Result<(), String> {
-    let text = |error: &dyn std::fmt::Display| error.to_string();
     let private = folder.private();
-    let open = open_intents(&intents_file(&private)).map_err(|error| text(&error))?;
-    let made: Vec<Made> = MadeLog::read(&made_file(&private)).map_err(|error| text(&error))?;
+    let open = open_intents(&intents_file(&private)).map_err(|error| error.to_string())?;
+    let made: Vec<Made> = MadeLog::read(&made_file(&private)).map_err(|error| error.to_string())?;
     if open.is_empty() && made.is_empty() {
         return Ok(());
     }
@@ -104,7 +103,7 @@ async fn try_undo(
     }
     let cluster = AttachCluster::attach(&record.file, &private, &record.hooks_in, record.cluster_id.clone())
         .await
-        .map_err(|error| text(&error))?;
+        .map_err(|error| error.to_string())?;
     if let (Some(recorded), Some(now)) = (&record.cluster_id, cluster.cluster_id())
         && recorded != now
     {
@@ -116,16 +115,35 @@ async fn try_undo(
     if !open.is_empty() && answering.iter().all(|(_, id)| id.is_none()) {
         say("no node reports its cluster id: using the id that the run recorded");
     }
+    heal_all(&cluster, open, undone, say).await;
+    if made.is_empty() {
+        return Ok(());
+    }
+    remove_created(&cluster, &made, undone, say).await?;
+    if undone.trouble.is_empty() {
+        // The list is no longer needed. It is renamed, so that there is a record of it.
+        let (from, to) = (made_file(&private), private.join("made.removed.jsonl"));
+        std::fs::rename(&from, to).map_err(|error| format!("cannot rename {}: {error}", from.display()))?;
+    }
+    Ok(())
+}
+
+async fn heal_all(
+    cluster: &AttachCluster,
+    open: Vec<OpenIntent>,
+    undone: &mut Undone,
+    say: &mut (dyn FnMut(&str) + Send),
+) {
     // Starting and resuming a node need no keys, and unsealing needs no token. So an unreadable file must not
     // keep nodes down.
-    let keys = cluster.unseal_keys().map_err(|error| text(&error));
+    let keys = cluster.unseal_keys().map_err(|error| error.to_string());
     for left in open {
         let node = left.intent.node.clone();
-        let did = match heal(&cluster, &left, &keys).await {
+        let did = match heal(cluster, &left, &keys).await {
             Ok(how) => format!("healed {} of {node}: {how}", left.intent.fault.name()),
             Err(error) => {
                 let fault = left.intent.fault.name();
-                let by_hand = manual_steps(&cluster, &node).await;
+                let by_hand = manual_steps(cluster, &node).await;
                 let problem = format!("{fault} of {node} could not be healed: {error}{by_hand}");
                 say(&problem);
                 undone.trouble.push(problem);
@@ -135,17 +153,22 @@ async fn try_undo(
         say(&did);
         undone.did.push(did);
     }
-    if made.is_empty() {
-        return Ok(());
-    }
-    let access = cluster.access().map_err(|error| text(&error))?;
+}
+
+async fn remove_created(
+    cluster: &AttachCluster,
+    made: &[Made],
+    undone: &mut Undone,
+    say: &mut (dyn FnMut(&str) + Send),
+) -> Result<(), String> {
+    let access = cluster.access().map_err(|error| error.to_string())?;
     let (mut removed, mut trouble) = (Vec::new(), Vec::new());
     // Repeated until nothing is found, because a last request of the dead harness may have created something
     // in between.
     for _ in 0..ATTEMPTS {
-        let leader = active_node(cluster.nodes(), LEADER_WITHIN).await.map_err(|error| text(&error))?;
-        let operator = Client::new(&leader.endpoint).map_err(|error| text(&error))?;
-        let (now_removed, now_trouble) = remove(&operator.with_token(&access.root_token), &made).await;
+        let leader = active_node(cluster.nodes(), LEADER_WITHIN).await.map_err(|error| error.to_string())?;
+        let operator = Client::new(&leader.endpoint).map_err(|error| error.to_string())?;
+        let (now_removed, now_trouble) = remove(&operator.with_token(&access.root_token), made).await;
         let found_none = now_removed.is_empty();
         removed.extend(now_removed);
         trouble = now_trouble;
@@ -164,11 +187,6 @@ async fn try_undo(
     for problem in trouble {
         say(&problem);
         undone.trouble.push(problem);
-    }
-    if undone.trouble.is_empty() {
-        // The list is no longer needed. It is renamed, so that there is a record of it.
-        let (from, to) = (made_file(&private), private.join("made.removed.jsonl"));
-        std::fs::rename(&from, to).map_err(|error| format!("cannot rename {}: {error}", from.display()))?;
     }
     Ok(())
 }
@@ -241,16 +259,16 @@ async fn after_host(cluster: &AttachCluster, id: &NodeId, how: HostFault) -> Res
 
 /// Lets a node with an empty store join the cluster again, in the place of its old self.
 async fn take_in(cluster: &AttachCluster, node: &Node) -> Result<String, String> {
-    let text = |error: &dyn std::fmt::Display| error.to_string();
-    let access = cluster.access().map_err(|error| text(&error))?;
-    let leader = active_node(cluster.nodes(), LEADER_WITHIN).await.map_err(|error| text(&error))?;
+    let access = cluster.access().map_err(|error| error.to_string())?;
+    let leader = active_node(cluster.nodes(), LEADER_WITHIN).await.map_err(|error| error.to_string())?;
     let operator =
-        Client::new(&leader.endpoint).map_err(|error| text(&error))?.with_token(&access.root_token);
+        Client::new(&leader.endpoint).map_err(|error| error.to_string())?.with_token(&access.root_token);
     let body = serde_json::json!({ "server_id": node.id });
-    operator.post("sys/storage/raft/remove-peer", body).await.map_err(|error| text(&error))?;
-    let ca_text = cluster.ca_file().map(std::fs::read_to_string).transpose().map_err(|error| text(&error))?;
+    operator.post("sys/storage/raft/remove-peer", body).await.map_err(|error| error.to_string())?;
+    let ca_text =
+        cluster.ca_file().map(std::fs::read_to_string).transpose().map_err(|error| error.to_string())?;
     let joined = join(node, &leader.endpoint.url, ca_text.as_deref(), &access, &operator).await;
-    joined.map_err(|error| text(&error))?;
+    joined.map_err(|error| error.to_string())?;
     Ok("; joined again with an empty store".to_owned())
 }
 

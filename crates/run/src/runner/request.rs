@@ -1,0 +1,39 @@
+//! What the caller of a run decides.
+
+use super::ground::{BackendChoice, Ground};
+use crate::cluster::Siblings;
+use crate::helper::Installation;
+use crate::model::{KnownFinding, Scenario, Server};
+use std::path::PathBuf;
+
+pub struct RunRequest {
+    pub scenario: Scenario,
+    pub overrides: Vec<String>,
+    pub seed: u64,
+    pub backend: BackendChoice,
+    pub server: Server,
+    /// The version that nodes are upgraded to, if any.
+    pub upgraded_to: Option<Server>,
+    pub out: PathBuf,
+    pub command: String,
+    pub known_findings: Vec<KnownFinding>,
+    /// The folder for saved stores of first nodes; `None` to start from nothing.
+    pub saved_states: Option<PathBuf>,
+    /// The runs that share the machine with this one.
+    pub siblings: Siblings,
+    /// For scenarios that need a database from Vaultquake.
+    pub postgres: Option<Installation>,
+    /// The program, for scenarios with alerts.
+    pub prometheus: Option<PathBuf>,
+}
+
+impl RunRequest {
+    /// The first version of the nodes. An attached cluster reports its own.
+    pub(super) fn first_server(&self, ground: &Ground) -> Server {
+        let Server { product, version } = &self.server;
+        Server {
+            product: ground.server_product().unwrap_or(product).to_owned(),
+            version: ground.server_version().unwrap_or(version).to_owned(),
+        }
+    }
+}

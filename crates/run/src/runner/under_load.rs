@@ -1,0 +1,361 @@
+//! The part of a run between the setup and the teardown: observers, load, faults, recovery and the read-back.
+
+use super::collect::{Collecting, read_configuration};
+use super::extent::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};
+use super::key_keeper::{keep_in, keep_nowhere};
+use super::load_plan::{database_plan, program_plan, service_wires};
+use super::recovery::{end_of_watches, hold, redundant_again};
+use super::remote::remote_runners;
+use super::renewal::keep_alive;
+use super::restore::{Restoring, take_snapshot};
+use super::snapshot_first::snapshot_first;
+use super::timeline::Timeline;
+use super::trouble::watch_for_trouble;
+use super::{Ground, Progress, RunError, RunRequest, Stop, StopReason, actions, alerts};
+use crate::action::Acting;
+use crate::cluster::{Access, ClusterView};
+use crate::fault::{BACK_WITHIN, FaultContext, KeepKeys};
+use crate::helper::Database;
+use crate::load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
+use crate::model::{Event, FaultKind, Phase, Scenario, Versions};
+use crate::observe::{self, Configuration, Observers};
+use crate::record::{HistoryWriter, Journal, RunFolder};
+use crate::vault::{Client, Wire};
+use rand::RngExt;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// How long a cluster may be without a leader before the load.
+const LED_WITHIN: Duration = Duration::from_secs(60);
+const SNAPSHOT_EQUAL: &str = "snapshot-equal";
+
+/// What every phase of a run works with.
+pub(super) struct Run<'r> {
+    pub request: &'r RunRequest,
+    pub folder: &'r RunFolder,
+    pub journal: &'r Journal,
+    pub history: &'r HistoryWriter,
+    pub ground: &'r Ground,
+    pub progress: &'r Arc<dyn Progress>,
+    pub stop: &'r Stop,
+}
+
+/// A load that is ready to start.
+struct Prepared {
+    engine: Arc<LoadEngine>,
+    plan: LoadPlan,
+    wires: Vec<Arc<Wire>>,
+    /// The configuration before an upgrade.
+    configured: Option<Configuration>,
+}
+
+impl Run<'_> {
+    /// From the first request of the load to the end of the read-back.
+    pub async fn run_load(&self, access: Access, database: Option<Arc<Database>>) -> Result<(), RunError> {
+        let Self { request, folder, journal, ground, stop, .. } = *self;
+        let (scenario, cluster) = (&request.scenario, &ground.cluster);
+        let canary = format!("vqc{:012x}", rand::rng().random_range(0..1u64 << 48));
+        let keep_keys = if ground.copied.is_some() { keep_nowhere() } else { keep_in(folder, &canary) };
+        keep_keys(&access).map_err(RunError::SetUp)?;
+
+        let (view, observers) = self.start_observers(&access, database.clone())?;
+        let Some(prepared) = self.prepare_load(&view, &access, database.clone(), canary).await? else {
+            return Ok(());
+        };
+        let Prepared { engine, plan, wires, configured } = prepared;
+        let alerts = alerts::watch(request, ground, folder, &access.root_token, journal).await?;
+        let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
+        let mut load = engine.start_with(&plan, remote);
+        let watching = watch_for_trouble(
+            scenario.clone(),
+            cluster.clone(),
+            engine.clone(),
+            journal.clone(),
+            stop.clone(),
+        );
+        let guard = tokio::spawn(watching);
+        let (tenants, ttl) = (access.tenants.clone(), scenario.blueprint.approle.token_ttl.0);
+        let renewal = tokio::spawn(keep_alive(cluster.clone(), view.clone(), tenants, ttl, journal.clone()));
+        let faults = self.fault_context(&view, access, database, &plan, keep_keys);
+        let acting = actions::acting(scenario, ground, faults.clone(), plan.programs.clone(), folder);
+
+        self.warm_up_and_steady(&mut load).await;
+        self.inject_faults(&faults, &engine, &acting).await;
+        let snapshot = self.recover(&faults, &engine, &acting).await;
+
+        if let Some(alerts) = alerts {
+            alerts.end(journal).await;
+        }
+        load.stop();
+        // No write has to be acknowledged from here on.
+        guard.abort();
+        self.phase(Phase::Collect, None);
+        let collecting = Collecting {
+            scenario,
+            nodes: cluster.nodes(),
+            view: &view,
+            wires: &wires,
+            engine: &engine,
+            mounts: &plan.mounts,
+            operator_token: &faults.access.root_token,
+            leases: plan.database.as_ref(),
+            configured,
+            journal,
+            stop,
+        };
+        collecting.collect().await;
+        renewal.abort();
+        engine.close();
+        observers.stop().await;
+        match snapshot {
+            Some(snapshot) => self.restore(snapshot, &faults, &engine).await,
+            None => Ok(()),
+        }
+    }
+
+    fn phase(&self, phase: Phase, about: Option<Duration>) {
+        self.journal.write(Event::Phase { phase });
+        self.progress.phase(phase, about);
+    }
+
+    fn start_observers(
+        &self,
+        access: &Access,
+        database: Option<Arc<Database>>,
+    ) -> Result<(Arc<ClusterView>, Observers), RunError> {
+        let Self { request, journal, ground, .. } = *self;
+        let cluster = &ground.cluster;
+        let view = Arc::new(ClusterView::new(cluster.nodes().iter().map(|node| node.id.clone()).collect()));
+        if ground.copied.is_some() {
+            view.be_patient();
+        }
+        let (siblings, token) = (request.siblings.clone(), Some(access.root_token.as_str()));
+        let observers =
+            Observers::start(cluster.clone(), siblings, view.clone(), journal.clone(), token, database)
+                .map_err(|error| RunError::SetUp(format!("TLS of the observers: {error}")))?;
+        Ok((view, observers))
+    }
+
+    /// Writes to the journal what the checkers need to know about the cluster before the load.
+    async fn note_cluster(
+        &self,
+        view: &ClusterView,
+        access: &Access,
+        wires: &[Arc<Wire>],
+        mounts: &Mounts,
+    ) -> Result<(), RunError> {
+        let (cluster, journal) = (&self.ground.cluster, self.journal);
+        for node in cluster.nodes() {
+            observe::probe_tls(node, journal).await;
+        }
+        let leader = wait_for_leader(view).await?;
+        observe::note_forwarding(cluster.nodes(), leader, &access.root_token, journal).await?;
+        if let Some(tenant) = access.tenants.first() {
+            let client = Client::new(&cluster.nodes()[leader].endpoint)?;
+            observe::look_up_token(&client, &tenant.token, journal).await?;
+        }
+        if !mounts.pki.path.is_empty() {
+            let noted = observe::note_authority(&wires[leader], &mounts.pki, journal).await;
+            noted.map_err(|why| RunError::SetUp(format!("the certificate authority: {why}")))?;
+        }
+        Ok(())
+    }
+
+    /// Creates what the first requests need. `None` if the run was stopped meanwhile.
+    async fn prepare_load(
+        &self,
+        view: &Arc<ClusterView>,
+        access: &Access,
+        database: Option<Arc<Database>>,
+        canary: String,
+    ) -> Result<Option<Prepared>, RunError> {
+        let Self { request, folder, journal, history, ground, stop, .. } = *self;
+        let (scenario, cluster) = (&request.scenario, &ground.cluster);
+        let wires = cluster.nodes().iter().map(|node| Wire::new(&node.endpoint).map(Arc::new));
+        let wires: Vec<_> = wires
+            .collect::<Result<_, _>>()
+            .map_err(|error| RunError::SetUp(format!("TLS of the load: {error}")))?;
+        let mounts = Mounts::of(&scenario.blueprint, &ground.prefix);
+        self.note_cluster(view, access, &wires, &mounts).await?;
+        let keyspace =
+            Keyspace::new(keyspace_plan(scenario), mounts.kv.clone(), access.tenants.clone(), canary);
+        let keys = Arc::new(keyspace.with_operator(&access.root_token));
+        let engine = LoadEngine::new(view.clone(), keys, journal.clone(), wires.clone(), history.sender());
+        let unwritten = tokio::select! {
+            unwritten = engine.seed_keys(LED_WITHIN) => unwritten,
+            () = stop.asked() => return Ok(None),
+        };
+        if unwritten > 0 {
+            return Err(RunError::SetUp(format!("{unwritten} keys could not be written before the load")));
+        }
+
+        let plan = LoadPlan {
+            loads: scenario.load.clone(),
+            seed: request.seed,
+            warm_up: scenario.warm_up.0,
+            ramp_objective_us: ramp_objective_us(scenario),
+            mounts,
+            database: database.and_then(|database| database_plan(scenario, ground, database, access)),
+            programs: program_plan(scenario, ground, folder)?,
+            services: service_wires(cluster.as_ref())?,
+        };
+        // On a busy machine there may be a new leader.
+        let leader = wait_for_leader(view).await?;
+        let unmade = tokio::select! {
+            unmade = engine.seed_stock(&plan, leader) => unmade,
+            () = stop.asked() => return Ok(None),
+        };
+        if unmade > 0 {
+            let what = format!("{unmade} ciphertexts or certificates could not be created before the load");
+            return Err(RunError::SetUp(what));
+        }
+        // Read before the load, because what the load creates is not configuration.
+        // Of a copied cluster there are inventories.
+        let configured = match scenario.replaces_versions() && ground.copied.is_none() {
+            true => tokio::select! {
+                read = read_configuration(&cluster.nodes()[leader], &access.root_token, journal) => read,
+                () = stop.asked() => return Ok(None),
+            },
+            false => None,
+        };
+        Ok(Some(Prepared { engine, plan, wires, configured }))
+    }
+
+    fn fault_context(
+        &self,
+        view: &Arc<ClusterView>,
+        access: Access,
+        database: Option<Arc<Database>>,
+        plan: &LoadPlan,
+        keep_keys: KeepKeys,
+    ) -> Arc<FaultContext> {
+        let Self { request, journal, ground, .. } = *self;
+        let scenario = &request.scenario;
+        Arc::new(FaultContext {
+            cluster: ground.cluster.clone(),
+            view: view.clone(),
+            access: Arc::new(access),
+            journal: journal.clone(),
+            prefix: ground.prefix.clone(),
+            approle_mount: plan.mounts.approle.clone(),
+            token_ttl: scenario.blueprint.approle.token_ttl,
+            database,
+            kms: ground.kms.clone(),
+            collector: ground.collector.clone(),
+            rekeyed: Default::default(),
+            keep_keys,
+            versions: request
+                .upgraded_to
+                .clone()
+                .map(|to| Versions { from: request.first_server(ground), to }),
+            upgraded: Default::default(),
+            back_within: scenario.recovery.within.0.max(BACK_WITHIN),
+            background: Default::default(),
+        })
+    }
+
+    async fn warm_up_and_steady(&self, load: &mut RunningLoad) {
+        let (scenario, stop) = (&self.request.scenario, self.stop);
+        self.phase(Phase::WarmUp, Some(scenario.warm_up.0));
+        stop.wait(scenario.warm_up.0).await;
+        if !stop.is_asked() {
+            self.phase(Phase::Steady, Some(steady_for(scenario)));
+            steady(scenario, load, stop).await;
+        }
+    }
+
+    async fn inject_faults(&self, faults: &Arc<FaultContext>, engine: &Arc<LoadEngine>, acting: &Acting) {
+        let Self { request, folder, progress, stop, .. } = *self;
+        let scenario = &request.scenario;
+        if !stop.is_asked() && scenario.replaces_versions() {
+            snapshot_first(faults, folder, stop).await;
+        }
+        let has_timeline = !scenario.timeline.is_empty() || !scenario.actions.is_empty();
+        if !stop.is_asked() && has_timeline {
+            faults.view.expect_faults();
+            self.phase(Phase::Fault, faults_for(scenario));
+            let timeline = Arc::new(Timeline {
+                faults: faults.clone(),
+                engine: engine.clone(),
+                stop: stop.clone(),
+                progress: progress.clone(),
+                settle_within: scenario.recovery.within.0,
+            });
+            tokio::join!(
+                timeline.run(&scenario.timeline, request.seed),
+                actions::run(acting, &scenario.actions, stop, progress.as_ref()),
+            );
+        }
+        if let Some(StopReason::Aborted(why) | StopReason::Trouble(why)) = stop.reason() {
+            progress.note(&format!("stopping early: {why}"));
+        }
+    }
+
+    /// Waits until the cluster has recovered. Returns the snapshot that `snapshot-equal` needs.
+    async fn recover(
+        &self,
+        faults: &Arc<FaultContext>,
+        engine: &Arc<LoadEngine>,
+        acting: &Acting,
+    ) -> Option<Vec<u8>> {
+        let Self { request, folder, journal, ground, stop, .. } = *self;
+        let (scenario, view) = (&request.scenario, &faults.view);
+        self.phase(Phase::Recovery, Some(scenario.recovery.hold.0));
+        // Until the last lease of a storm is gone, followers are sometimes behind.
+        if scenario.timeline.iter().any(|step| step.fault == FaultKind::Storm) {
+            end_of_watches(faults, stop).await;
+        }
+        redundant_again(scenario, faults, view, stop).await;
+        actions::ask(acting, &scenario.own_expectations, false, stop).await;
+        let mut snapshot = None;
+        if scenario.expects(SNAPSHOT_EQUAL) && !stop.is_asked() {
+            let token = &faults.access.root_token;
+            snapshot = take_snapshot(ground.cluster.nodes(), view, token, folder, journal).await;
+        }
+        hold(scenario, engine, stop).await;
+        redundant_again(scenario, faults, view, stop).await;
+        end_of_watches(faults, stop).await;
+        actions::ask(acting, &scenario.own_expectations, true, stop).await;
+        snapshot
+    }
+
+    async fn restore(
+        &self,
+        snapshot: Vec<u8>,
+        faults: &FaultContext,
+        engine: &LoadEngine,
+    ) -> Result<(), RunError> {
+        let Self { request, folder, journal, ground, stop, .. } = *self;
+        ground.end_nodes().await?;
+        let restoring = Restoring {
+            server: &request.server,
+            backend: &request.backend,
+            scenario: &request.scenario,
+            folder,
+            access: &faults.keys(),
+            keys: &engine.keys,
+            written: &engine.written_keys(),
+            journal,
+            stop,
+        };
+        restoring.run(snapshot).await
+    }
+}
+
+async fn wait_for_leader(view: &ClusterView) -> Result<usize, RunError> {
+    let leader = crate::vault::wait_until("a node is active", LED_WITHIN, Duration::from_millis(10), || {
+        std::future::ready(view.leader().ok_or_else(|| "no node claims to be the leader".to_owned()))
+    });
+    Ok(leader.await?)
+}
+
+async fn steady(scenario: &Scenario, load: &mut RunningLoad, stop: &Stop) {
+    if scenario.load.iter().any(is_ramp) {
+        tokio::select! {
+            () = load.ramp_ended() => {}
+            () = stop.asked() => {}
+        }
+    } else {
+        stop.wait(scenario.steady.0).await;
+    }
+}
