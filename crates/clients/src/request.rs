@@ -4,6 +4,7 @@ use serde_json::Value;
 use std::net::IpAddr;
 use std::sync::Arc;
 use tempfile::TempPath;
+use vaultquake_client::url_path::percent_encode;
 
 /// The name of whatever is made up: paths, values, users.
 pub const MADE_UP: &str = "vaultquake-probe";
@@ -141,29 +142,19 @@ impl Request {
             {
                 let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
                 query.extend(
-                    values.iter().map(|value| format!("{}={}", escaped(name), escaped(&text(value)))),
+                    values
+                        .iter()
+                        .map(|value| format!("{}={}", percent_encode(name), percent_encode(&text(value)))),
                 );
             }
         }
         let separator = if query.is_empty() { "" } else { "?" };
-        format!("{}{separator}{}", escaped(&self.path), query.join("&"))
+        format!("{}{separator}{}", percent_encode(&self.path), query.join("&"))
     }
 
     pub fn has_body(&self) -> bool {
         matches!(self.operation, Operation::Update | Operation::Patch | Operation::Login)
     }
-}
-
-/// Keeps `.` and `..`, because the server's reaction to them is compared.
-fn escaped(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        match byte.is_ascii_alphanumeric() || b"/-_.~".contains(&byte) {
-            true => escaped.push(byte.into()),
-            false => escaped += &format!("%{byte:02X}"),
-        }
-    }
-    escaped
 }
 
 /// A string without its quotes, anything else as JSON.

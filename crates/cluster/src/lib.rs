@@ -4,6 +4,7 @@ pub mod bootstrap;
 pub mod cluster;
 pub mod docker;
 pub mod helper;
+pub mod jwt;
 pub mod laboratory;
 pub mod launch;
 pub mod machine;

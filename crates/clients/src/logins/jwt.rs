@@ -3,29 +3,21 @@
 use super::{VALID_S, login};
 use crate::request::{MADE_UP, Request, filled, strings};
 use crate::survey::Role;
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rcgen::KeyPair;
-use ring::rand::SystemRandom;
-use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair};
 use serde_json::{Value, json};
+use vaultquake_cluster::jwt::JwtKey;
 
 const OTHER: &str = "another-value";
 
 pub(super) struct Issuer {
     public_pem: String,
-    key: EcdsaKeyPair,
+    key: JwtKey,
 }
 
 impl Issuer {
     pub fn new() -> Result<Self, String> {
         let pair = KeyPair::generate().map_err(|error| error.to_string())?;
-        let key = EcdsaKeyPair::from_pkcs8(
-            &ECDSA_P256_SHA256_FIXED_SIGNING,
-            pair.serialized_der(),
-            &SystemRandom::new(),
-        );
-        Ok(Self { public_pem: pair.public_key_pem(), key: key.map_err(|error| error.to_string())? })
+        Ok(Self { public_pem: pair.public_key_pem(), key: JwtKey::from_pkcs8(pair.serialized_der())? })
     }
 
     /// The settings by which an auth method trusts our key.
@@ -37,8 +29,8 @@ impl Issuer {
     pub fn logins(&self, role: &Role, config: &Value) -> Option<Vec<Request>> {
         let settings = Some(&role.settings).filter(|settings| settings["role_type"] == "jwt")?;
         let claims = claims(role, config);
-        let right = login(role, json!({ "role": role.name, "jwt": self.sign(&claims)? }));
-        let forged = Self::new().ok()?.sign(&claims)?;
+        let right = login(role, json!({ "role": role.name, "jwt": self.key.sign(&claims).ok()? }));
+        let forged = JwtKey::generate().ok()?.sign(&claims).ok()?;
         let mut logins =
             vec![right.clone(), right.varied("with a foreign signature", json!({ "jwt": forged }))];
         let mut wrong = vec![
@@ -59,16 +51,9 @@ impl Issuer {
             let mut claims = claims.clone();
             *claim(&mut claims, name) = value;
             claims.as_object_mut()?.retain(|_, value| !value.is_null());
-            logins.push(right.varied(variant, json!({ "jwt": self.sign(&claims)? })));
+            logins.push(right.varied(variant, json!({ "jwt": self.key.sign(&claims).ok()? })));
         }
         Some(logins)
-    }
-
-    fn sign(&self, claims: &Value) -> Option<String> {
-        let encode = |value: &Value| URL_SAFE_NO_PAD.encode(value.to_string());
-        let signed = format!("{}.{}", encode(&json!({ "alg": "ES256", "typ": "JWT" })), encode(claims));
-        let signature = self.key.sign(&SystemRandom::new(), signed.as_bytes()).ok()?;
-        Some(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
     }
 }
 

@@ -1,11 +1,8 @@
 //! Tokens of service accounts: JSON Web Tokens, signed with ES256.
 
+use crate::jwt::JwtKey;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use ring::rand::SystemRandom;
-use ring::signature::{
-    ECDSA_P256_SHA256_FIXED, ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair, UnparsedPublicKey,
-};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -14,10 +11,7 @@ const ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
 pub(super) const AUDIENCE: &str = "https://kubernetes.default.svc.cluster.local";
 
 /// The key with which one cluster signs its tokens.
-pub(super) struct Signer {
-    key: EcdsaKeyPair,
-    random: SystemRandom,
-}
+pub(super) struct Signer(JwtKey);
 
 /// The claims in a token of Kubernetes 1.24 or later.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -90,19 +84,11 @@ impl Claims {
 
 impl Signer {
     pub fn generate() -> Result<Self, String> {
-        let random = SystemRandom::new();
-        let key = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &random)
-            .map_err(|error| error.to_string())?;
-        let key = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, key.as_ref(), &random);
-        Ok(Self { key: key.map_err(|error| error.to_string())?, random })
+        JwtKey::generate().map(Self)
     }
 
     pub fn sign(&self, claims: &Claims) -> Result<String, String> {
-        let header = json!({ "alg": "ES256", "typ": "JWT" });
-        let claims = serde_json::to_value(claims).map_err(|error| error.to_string())?;
-        let signed = format!("{}.{}", encode(&header), encode(&claims));
-        let signature = self.key.sign(&self.random, signed.as_bytes()).map_err(|error| error.to_string())?;
-        Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
+        self.0.sign(&json!(claims))
     }
 
     /// The claims of a token, if this key signed it, its time has begun and not ended, and this cluster is its
@@ -113,8 +99,7 @@ impl Signer {
         let (header, claims) = signed.split_once('.').ok_or_else(malformed)?;
         let header: Value = decode(header).ok_or_else(malformed)?;
         let signature = URL_SAFE_NO_PAD.decode(signature).map_err(|_| malformed())?;
-        let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, self.key.public_key().as_ref());
-        if header["alg"] != "ES256" || key.verify(signed.as_bytes(), &signature).is_err() {
+        if header["alg"] != "ES256" || !self.0.has_signed(signed, &signature) {
             return Err("[invalid bearer token, invalid signature]".to_owned());
         }
         let claims: Claims = decode(claims).ok_or_else(malformed)?;
@@ -128,10 +113,6 @@ impl Signer {
     }
 }
 
-fn encode(value: &Value) -> String {
-    URL_SAFE_NO_PAD.encode(value.to_string())
-}
-
 fn decode<T: serde::de::DeserializeOwned>(part: &str) -> Option<T> {
     serde_json::from_slice(&URL_SAFE_NO_PAD.decode(part).ok()?).ok()
 }
@@ -139,6 +120,7 @@ fn decode<T: serde::de::DeserializeOwned>(part: &str) -> Option<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::jwt::encode;
 
     #[test]
     fn a_token_needs_the_right_signature_and_the_right_time() {

@@ -1,20 +1,11 @@
 //! Names of a server as a part of a URL.
 
+use vaultquake_client::url_path::percent_encode;
+
 /// Escapes everything that has a meaning in a URL. Slashes stay. `None` for a name that no URL can contain, because
 /// `.` and `..` are resolved before the request is sent.
 pub fn escaped(path: &str) -> Option<String> {
-    if path.split('/').any(|part| matches!(part, "." | "..")) {
-        return None;
-    }
-    let mut text = String::with_capacity(path.len() + 8);
-    for byte in path.bytes() {
-        match byte {
-            b'/' | b'-' | b'_' | b'.' | b'~' => text.push(byte.into()),
-            byte if byte.is_ascii_alphanumeric() => text.push(byte.into()),
-            byte => text.push_str(&format!("%{byte:02X}")),
-        }
-    }
-    Some(text)
+    path.split('/').all(|part| !matches!(part, "." | "..")).then(|| percent_encode(path))
 }
 
 #[cfg(test)]

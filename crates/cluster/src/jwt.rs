@@ -1,0 +1,41 @@
+//! Signs JSON Web Tokens with ES256.
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use ring::rand::SystemRandom;
+use ring::signature::{
+    self, ECDSA_P256_SHA256_FIXED_SIGNING as ES256, EcdsaKeyPair, KeyPair, UnparsedPublicKey,
+};
+use serde_json::{Value, json};
+
+pub struct JwtKey(EcdsaKeyPair);
+
+impl JwtKey {
+    pub fn generate() -> Result<Self, String> {
+        let key =
+            EcdsaKeyPair::generate_pkcs8(&ES256, &SystemRandom::new()).map_err(|error| error.to_string())?;
+        Self::from_pkcs8(key.as_ref())
+    }
+
+    pub fn from_pkcs8(der: &[u8]) -> Result<Self, String> {
+        EcdsaKeyPair::from_pkcs8(&ES256, der, &SystemRandom::new())
+            .map(Self)
+            .map_err(|error| error.to_string())
+    }
+
+    pub fn sign(&self, claims: &Value) -> Result<String, String> {
+        let signed = format!("{}.{}", encode(&json!({ "alg": "ES256", "typ": "JWT" })), encode(claims));
+        let signature =
+            self.0.sign(&SystemRandom::new(), signed.as_bytes()).map_err(|error| error.to_string())?;
+        Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
+    }
+
+    pub(crate) fn has_signed(&self, text: &str, signature: &[u8]) -> bool {
+        let key = UnparsedPublicKey::new(&signature::ECDSA_P256_SHA256_FIXED, self.0.public_key());
+        key.verify(text.as_bytes(), signature).is_ok()
+    }
+}
+
+pub(crate) fn encode(value: &Value) -> String {
+    URL_SAFE_NO_PAD.encode(value.to_string())
+}
