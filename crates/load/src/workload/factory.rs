@@ -11,7 +11,7 @@ use super::transit_encrypt::TransitEncrypt;
 use super::transit_rewrap::TransitRewrap;
 use super::transit_rotate::TransitRotate;
 use super::{approle_login, isolation_probe};
-use super::{kv1_read, kv1_write, kv2_cas, kv2_contended_cas, kv2_read, kv2_remove, kv2_write};
+use super::{kv1_read, kv1_write, kv2_cas, kv2_contended_cas, kv2_metadata, kv2_read, kv2_remove, kv2_write};
 use crate::certificates::Certificates;
 use crate::ciphertexts::Ciphertexts;
 use crate::keyspace::Keyspace;
@@ -77,6 +77,7 @@ impl Works {
             Workload::Kv1Read => Arc::new(kv1_read::Kv1Read { keys }),
             Workload::Kv1Write => Arc::new(kv1_write::Kv1Write::new(keys)),
             Workload::Kv2Read => Arc::new(kv2_read::Kv2Read { keys }),
+            Workload::Kv2Metadata => Arc::new(kv2_metadata::Kv2Metadata { keys }),
             Workload::Kv2Write => Arc::new(kv2_write::Kv2Write::new(keys)),
             Workload::Kv2Cas if keys.cas().is_empty() => Arc::new(kv2_contended_cas::Kv2Rivals { keys }),
             Workload::Kv2Cas => self.kv2_cas.clone(),

@@ -9,6 +9,7 @@ pub mod kv1_read;
 pub mod kv1_write;
 mod kv2_cas;
 mod kv2_contended_cas;
+mod kv2_metadata;
 pub mod kv2_read;
 mod kv2_remove;
 pub mod kv2_write;

@@ -78,6 +78,8 @@ workloads! {
     PkiRevoke("pki.revoke") => engine("pki"),
     /// Runs an external client program once; the history's `subject` names the secret that it gets.
     Program("program") => ANY_BLUEPRINT,
+    /// Reads the metadata of a secret, without its value.
+    Kv2Metadata("kv2.metadata") => Descriptor { kv_version: Some(2), ..engine("kv") },
 }
 
 struct Descriptor {
