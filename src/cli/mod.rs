@@ -2,6 +2,7 @@
 
 mod args;
 mod commands;
+mod logging;
 pub mod server;
 mod signals;
 mod terminal;
@@ -38,6 +39,7 @@ pub fn main() -> ExitCode {
             return if error.use_stderr() { Exit::Usage } else { Exit::Pass }.into();
         }
     };
+    logging::init(cli.verbose);
     // A bug of the harness must not look like a verdict on the server. The message of the panic is already on stderr.
     let exit = std::panic::catch_unwind(|| commands::dispatch(cli.command)).unwrap_or_else(|_| {
         errln!("vaultquake: this is a bug in Vaultquake, not a finding about the server");

@@ -79,6 +79,7 @@ impl vaultquake_cluster::bootstrap::Progress for TaskConsole {
 
 impl Progress for TaskConsole {
     fn phase(&self, phase: Phase, about: Option<Duration>) {
+        tracing::info!("beginning the phase {}", phase.name());
         *self.phase.lock().unwrap() = phase;
         if let Some(bar) = self.bar.lock().unwrap().as_ref() {
             bar.begin(phase.name(), about);

@@ -1,13 +1,13 @@
 //! One run of one scenario, from its folder to its printed verdict.
 
-use crate::console::Console;
+use crate::console::{Console, TaskConsole};
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
 use crate::jobs::Job;
 use crate::options::{Backend, RunOptions};
 use crate::server_under_test::ServerUnderTest;
 use crate::shell::shell_quote;
-use crate::write_reports::judge_and_report;
+use crate::write_reports::{JudgedRun, judge_and_report};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
@@ -90,6 +90,10 @@ pub fn execute_run(
             return trouble(format!("{cause}\n  files of the run: {folder}"));
         }
     };
+    print_verdict(judged, &folder, &lines, stop)
+}
+
+fn print_verdict(judged: JudgedRun, folder: &RunFolder, lines: &TaskConsole, stop: &Stop) -> RunOutcome {
     if judged.exit() == Exit::Pass {
         // Raft data and raw audit files are kept as evidence of a failure. After a pass they would only use up disk space.
         let _ = std::fs::remove_dir_all(folder.private().join("nodes"));

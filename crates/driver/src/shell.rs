@@ -1,4 +1,6 @@
-//! Quoting for the commands that reports and messages suggest.
+//! Builds command lines: those that messages suggest, and those that start this program again.
+
+use tracing::Level;
 
 /// Quoted for a shell if it contains special characters.
 pub fn shell_quote(word: &str) -> String {
@@ -7,4 +9,9 @@ pub fn shell_quote(word: &str) -> String {
         return word.to_owned();
     }
     format!("'{}'", word.replace('\'', r"'\''"))
+}
+
+/// The flag that makes another process of this program as verbose as this one.
+pub fn verbosity_flag() -> Option<&'static str> {
+    if tracing::enabled!(Level::DEBUG) { Some("-vv") } else { tracing::enabled!(Level::INFO).then_some("-v") }
 }

@@ -57,6 +57,7 @@ impl JudgedRun {
 
 /// Judges the folder and writes `result.json` and every report.
 pub fn judge_and_report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
+    tracing::info!("judging {}", folder.root().display());
     let run = read_run(folder)?;
     let (result, picture) = judge_and_picture(&run);
     folder.write_whole("result.json", &json_of(&result))?;

@@ -10,7 +10,7 @@ pub use rehearse::{FromSnapshotArgs, RehearseArgs};
 pub use scenarios::{ExportArgs, ScenariosArgs, ScenariosCommand};
 
 use clap::builder::{PathBufValueParser, PossibleValuesParser, TypedValueParser};
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use std::path::PathBuf;
 use vaultquake_model::input::at_home;
@@ -31,6 +31,9 @@ pub(super) fn path_parser() -> impl TypedValueParser<Value = PathBuf> {
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
+    /// Show each step when it begins, on standard error; -vv also shows requests, without secrets
+    #[arg(short, long, global = true, action = ArgAction::Count, display_order = 900)]
+    pub verbose: u8,
 }
 
 #[derive(Subcommand)]
@@ -508,7 +511,7 @@ mod tests {
     fn down_takes_the_same_name_as_up() {
         for words in [["down", "play", ""], ["down", "--name", "play"]] {
             let words = ["vaultquake"].into_iter().chain(words).filter(|word| !word.is_empty());
-            let Ok(Cli { command: Command::Down { name, named } }) = Cli::try_parse_from(words) else {
+            let Ok(Cli { command: Command::Down { name, named }, .. }) = Cli::try_parse_from(words) else {
                 panic!("it is not understood")
             };
             assert_eq!(name.or(named).as_deref(), Some("play"));

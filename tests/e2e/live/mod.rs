@@ -37,7 +37,7 @@ const WEEKLY: [&str; 10] = [
 pub fn run_all(group: &mut Group) {
     // Runs wait for the machine anyway, and a test that searches files would disturb measurements.
     group.prefer_threads(1);
-    let on_servers: [(&str, fn()); 26] = [
+    let on_servers: [(&str, fn()); 27] = [
         ("audit::values_written_down_as_they_are", audit::values_written_down_as_they_are),
         ("audit::entries_that_were_taken_away", audit::entries_that_were_taken_away),
         ("copied::reaches_nothing_and_leaves_nothing", copied::reaches_nothing_and_leaves_nothing),
@@ -49,6 +49,7 @@ pub fn run_all(group: &mut Group) {
         ("reused::from_the_second_run_on", reused::from_the_second_run_on),
         ("secrets::stay_private_in_a_run_that_passes", secrets::stay_private_in_a_run_that_passes),
         ("secrets::stay_private_in_a_run_that_does_not", secrets::stay_private_in_a_run_that_does_not),
+        ("secrets::stay_out_of_verbose_output", secrets::stay_out_of_verbose_output),
         ("secrets::planted_ones_are_found", secrets::planted_ones_are_found),
         ("saved::recheck_gives_the_same_bytes", saved::recheck_gives_the_same_bytes),
         ("measurement_accuracy::tells_multiplier_1_from_5", measurement_accuracy::tells_multiplier_1_from_5),

@@ -1,7 +1,7 @@
 //! No file that may be shared contains a secret of the run, in any common encoding.
 
 use super::runs;
-use crate::harness::{Finished, place};
+use crate::harness::{Finished, Running, fast, finish, place, vaultquake};
 use base64::Engine;
 use base64::alphabet::URL_SAFE;
 use base64::engine::general_purpose::{GeneralPurpose, NO_PAD, STANDARD as PADDED};
@@ -134,4 +134,24 @@ pub fn planted_ones_are_found() {
     }
     let clean = |leak: &&String| !planted.iter().any(|(name, _)| leak.starts_with(&format!("{name}: ")));
     assert_eq!(leaks.iter().filter(clean).count(), 0, "found where nothing was planted");
+}
+
+pub fn stay_out_of_verbose_output() {
+    let place = place("verbose");
+    let file = place.join("scenario.yaml");
+    fs::write(&file, fast("{ at: 0s, kill: leader, heal_after: 2s }")).unwrap();
+    let mut command = vaultquake();
+    command.args(["run", "-vv"]).arg(file).arg("--out").arg(place.join("out"));
+    let run = finish(Running::start(&place, &mut command));
+    run.ended.expect_stderr(&[
+        "INFO taking the machine-wide lock",
+        "INFO initialising n1",
+        "INFO waiting until n2 is a voter",
+        "INFO injecting f1: kill",
+        "INFO healing f1",
+        " sys/init: 200 in ",
+        "; last status: ",
+    ]);
+    assert!(!run.ended.stdout.contains("INFO"), "{}", run.ended.stdout);
+    check(&run);
 }

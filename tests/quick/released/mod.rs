@@ -1,6 +1,6 @@
 //! Commit 6fb018e counts as released: files, saved runs and calls of the library that worked there must keep working. The
 //! data next to this file shows what that commit accepted and returned, so it is never renewed. Starts no server. The
-//! command lines are tested in `src/cli/args.rs`.
+//! command lines are tested in `src/cli/args/mod.rs`.
 
 mod files;
 mod library;

@@ -2,7 +2,7 @@
 
 use super::addresses::Resolver;
 use super::handshake::judged_as;
-use super::{Carried, Endpoint, TlsMaterial, TlsVersions};
+use super::{Carried, Endpoint, TlsMaterial, TlsVersions, trace};
 use crate::web::reason;
 use futures_util::future::BoxFuture;
 use reqwest::Method;
@@ -202,7 +202,7 @@ pub(super) fn receive(
     let no_answer =
         |error: reqwest::Error| ClientError::NoAnswer { what: what.to_owned(), why: reason(&error) };
     Box::pin(async move {
-        let response = request.send().await.map_err(no_answer)?;
+        let response = trace::send(request).await.map_err(no_answer)?;
         let status = response.status().as_u16();
         let headers = response.headers().clone();
         let bytes = response.bytes().await.map_err(no_answer)?;
@@ -223,7 +223,8 @@ where
     F: FnMut() -> P,
     P: Future<Output = Result<T, String>>,
 {
-    let began = Instant::now();
+    tracing::info!("waiting until {what}, at most {:.0} s", within.as_secs_f64());
+    let (began, mut logged) = (Instant::now(), String::new());
     loop {
         let left = within.saturating_sub(began.elapsed());
         let last = match tokio::time::timeout(left.max(every), probe()).await {
@@ -231,6 +232,10 @@ where
             Ok(Err(last)) => last,
             Err(_) => "no answer in time".to_owned(),
         };
+        if last != logged {
+            tracing::debug!("waiting until {what}; last status: {}", trace::redact_status(&last));
+            logged.clone_from(&last);
+        }
         if began.elapsed() >= within {
             return Err(ClientError::TimedOut { what: what.to_owned(), waited: began.elapsed(), last });
         }

@@ -22,6 +22,7 @@ mod endpoint;
 mod files;
 mod handshake;
 pub mod testing;
+mod trace;
 mod wire;
 
 pub use carried::Carried;

@@ -27,6 +27,7 @@ pub async fn enable_audit(
             continue;
         }
         let began = Instant::now();
+        tracing::info!("enabling the audit device {}", device.name);
         enable(operator, &device.name, json!({ "type": device.kind.name(), "options": { option: value } }))
             .await?;
         progress.step(&format!("audit {}", device.name), began.elapsed());

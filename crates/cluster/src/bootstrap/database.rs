@@ -21,6 +21,7 @@ pub async fn set_up_database(
     let Some((path, engine)) = blueprint.database() else { return Ok(()) };
     let began = Instant::now();
     let mount = format!("{prefix}{path}");
+    tracing::info!("connecting the database engine at {mount}/");
     let access = database.server_access();
     let names: Vec<&str> = engine.roles.iter().map(|role| role.name.as_str()).collect();
     let connection = json!({

@@ -34,6 +34,7 @@ pub async fn apply(
     for mount in &blueprint.mounts {
         let began = Instant::now();
         let path = format!("{prefix}{}", mount.path);
+        tracing::info!("enabling the {} engine at {path}/", mount.engine.name());
         about_to_make(made, Made::Mount { path: path.clone() })?;
         let done = match mount.empty {
             true => engines::enable_empty(operator, &path, &mount.engine).await?,
@@ -43,12 +44,14 @@ pub async fn apply(
     }
     let began = Instant::now();
     let approle = format!("{prefix}{}", blueprint.approle.mount);
+    tracing::info!("enabling AppRole at {approle}/");
     about_to_make(made, Made::Auth { path: approle.clone() })?;
     let done = enable_auth(operator, &approle).await?;
     progress.step(&format!("auth {approle}/{done}"), began.elapsed());
 
     let began = Instant::now();
     let tenants: Vec<_> = (1..=blueprint.tenants).map(tenant_id).collect();
+    tracing::info!("writing the policies");
     let mut written = 0;
     for policy in &blueprint.policies {
         let per_tenant = policy.name.contains(TENANT) || policy.rules.contains(TENANT);
@@ -73,6 +76,7 @@ pub async fn apply(
     progress.step(&format!("{written} policies"), began.elapsed());
 
     let began = Instant::now();
+    tracing::info!("logging in {} tenants", tenants.len());
     let made = tenants.iter().map(|tenant| make_tenant(operator, blueprint, prefix, &approle, tenant));
     access.tenants = futures_util::future::try_join_all(made).await?;
     progress.step(&format!("{} tenants with AppRole tokens", tenants.len()), began.elapsed());

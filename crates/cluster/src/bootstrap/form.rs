@@ -38,6 +38,7 @@ pub async fn form(
     let reused = match &saved {
         Some((saved, place)) if saved.exists() => {
             let began = Instant::now();
+            tracing::info!("restoring the saved storage of {}", place.node);
             let access = saved.restore(place).await?;
             progress.step(&format!("start {} with saved storage", place.node), began.elapsed());
             Some(access)
@@ -66,6 +67,7 @@ async fn form_with(
 ) -> Result<Formed, BootstrapError> {
     let nodes = cluster.nodes();
     let began = Instant::now();
+    tracing::info!("starting {} nodes", nodes.len());
     let starts = nodes.iter().map(|node| cluster.start(&node.id));
     futures_util::future::try_join_all(starts).await?;
     progress.step(&format!("start {} nodes", nodes.len()), began.elapsed());
@@ -143,6 +145,7 @@ async fn join_all(
     let first_addr = first_addr.unwrap_or(&first.endpoint.url);
     let leader = Client::new(&first.endpoint)?;
     let began = Instant::now();
+    tracing::info!("unsealing {}", first.id);
     unseal(&leader, &access, INIT_WITHIN).await?;
     let operator = leader.with_token(&access.root_token);
     wait_until_active(&operator).await?;
@@ -171,6 +174,7 @@ async fn join_all(
 async fn initialise(first: &Node, seal: &Seal, progress: &dyn Progress) -> Result<Access, BootstrapError> {
     let began = Instant::now();
     let client = Client::new(&first.endpoint)?;
+    tracing::info!("initialising {}", first.id);
     let opens_itself = seal.kind.opens_itself();
     let body = match opens_itself {
         false => json!({ "secret_shares": seal.shares, "secret_threshold": seal.threshold }),
@@ -239,6 +243,7 @@ pub async fn join_within(
     within: Duration,
 ) -> Result<(NodeId, Instant, Instant), BootstrapError> {
     let client = Client::new(&node.endpoint)?;
+    tracing::info!("joining {} to the cluster", node.id);
     let asked = Instant::now();
     let mut body = json!({ "leader_api_addr": first_addr });
     if let Some(text) = ca_text {

@@ -57,6 +57,7 @@ fn failed(why: impl std::fmt::Display) -> KmsError {
 impl AwsKms {
     /// Starts the program with one key. Its output goes to the private folder.
     pub async fn start(private: &Path) -> Result<Self, KmsError> {
+        tracing::info!("starting the substitute for AWS KMS");
         let options = ProvisionOptions::from_env().map_err(failed)?;
         let program = find_kms(&options).ok_or(KmsError::Missing)?;
         let port = ports::reserve(1).map_err(failed)?.remove(0);

@@ -55,6 +55,7 @@ impl Database {
         private: &Path,
         gateway: Option<Ipv4Addr>,
     ) -> Result<Self, PostgresError> {
+        tracing::info!("starting PostgreSQL");
         let (password, server_password) = (secret(), secret());
         let instance = Instance::make(installation, private, gateway, &password).await?;
         let port = instance.port();

@@ -92,6 +92,7 @@ impl Prometheus {
         private: &Path,
         watched: &Watched<'_>,
     ) -> Result<Self, PrometheusError> {
+        tracing::info!("starting Prometheus");
         let folder = private.join("prometheus");
         let make = failed("make its folder");
         DirBuilder::new().mode(0o700).create(&folder).map_err(|error| make(&error))?;

@@ -41,6 +41,7 @@ impl TransitServer {
     /// # Errors
     /// The server does not start, or cannot be set up.
     pub async fn start(binary: &Path, folder: &Path, log: &Path) -> Done<Self> {
+        tracing::info!("starting the server of the Transit seal");
         let ports = ports::reserve(2).map_err(failed)?;
         let (api, cluster) = (ports[0].addr(), ports[1].addr());
         let data = folder.join("data");

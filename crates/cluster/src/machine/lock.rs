@@ -20,6 +20,7 @@ pub struct MachineLock {
 /// Waits until no other run uses the machine, for two hours at most. `waiting` receives the holder's name at once and
 /// then every five seconds. Blocks the calling thread.
 pub fn exclusive(waiting: &mut dyn FnMut(&str)) -> Result<MachineLock, LockError> {
+    tracing::info!("taking the machine-wide lock {PATH}");
     Ok(MachineLock { _lock: FileLock::acquire(Path::new(PATH), WAIT_MAX, waiting)? })
 }
 

@@ -101,6 +101,7 @@ pub fn provision(
     options: &ProvisionOptions,
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerBinary, ServerError> {
+    tracing::info!("looking for the server on PATH and in {}", options.cache.display());
     unmarked(find(spec, options, progress)?, &options.cache, progress)
 }
 

@@ -11,6 +11,7 @@ use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::options::KubeOptions;
 use crate::options::RunOptions;
 use crate::preflight::check_out;
+use crate::shell::verbosity_flag;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -269,6 +270,7 @@ fn arguments(args: &RunOptions, paths: &[String]) -> Vec<String> {
     add("seed", args.seed.map(|seed| seed.to_string()));
     add("repeat", Some(args.repeat.to_string()));
     words.extend(args.kube.words());
+    words.extend(verbosity_flag().map(str::to_owned));
     if args.deny_skips {
         words.push("--deny-skips".to_owned());
     }

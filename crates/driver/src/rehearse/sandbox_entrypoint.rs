@@ -5,6 +5,7 @@ use super::job::{Job, STOP, Task};
 use super::upgrade::upgrade;
 use crate::exit::Exit;
 use crate::frontend::errln;
+use crate::shell::verbosity_flag;
 use std::io;
 use std::path::PathBuf;
 use std::process::Command;
@@ -27,7 +28,7 @@ pub fn laboratory(inside: bool) -> Exit {
 fn enter_and_wait() -> Result<Exit, String> {
     let exe = std::env::current_exe().map_err(|error| format!("cannot find this program: {error}"))?;
     let mut command = Command::new(exe);
-    command.args(["laboratory", "--inside"]);
+    command.args(["laboratory", "--inside"]).args(verbosity_flag());
     let status = enter(command).map_err(|error| error.to_string())?;
     let exit = status.code().and_then(Exit::of_code);
     exit.ok_or_else(|| format!("the laboratory broke down: {status}"))

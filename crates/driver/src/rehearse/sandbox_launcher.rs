@@ -12,6 +12,7 @@ use crate::options::ServerChoice;
 use crate::options::SnapshotOptions;
 use crate::preflight::check_out;
 use crate::server_under_test::{ServerUnderTest, as_process};
+use crate::shell::verbosity_flag;
 use rustix::process::Signal;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -152,10 +153,11 @@ fn run_job(job: &Job, seal: Option<AutoSeal>, interrupts: &Interrupts) -> Result
     let stop = Stop::default();
     let Some(_registered) = interrupts.register(&stop) else { return Ok(Exit::Interrupted) };
     let mut command = Command::new(exe);
-    command.arg("laboratory").stdout(Stdio::inherit()).stderr(Stdio::inherit());
+    command.arg("laboratory").args(verbosity_flag()).stdout(Stdio::inherit()).stderr(Stdio::inherit());
     for name in seal.iter().flat_map(|seal| &seal.secret_variables) {
         command.env_remove(name);
     }
+    tracing::info!("starting the sandbox");
     let mut child = ChildProcess::spawn_fed(command, reader.into(), Signal::KILL).map_err(failed)?;
     let mut line = serde_json::to_vec(job).expect("model types serialise");
     line.push(b'\n');

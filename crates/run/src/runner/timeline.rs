@@ -220,6 +220,7 @@ impl Timeline {
 
     /// Returns whether every node was healed.
     async fn heal(&self, fault: &dyn Fault, id: &str, nodes: &[NodeId]) -> bool {
+        tracing::info!("healing {id}");
         self.faults.journal.write(Event::HealRequested { fault: id.to_owned() });
         let healed = fault.heal(&self.faults, id, nodes).await;
         let fault = id.to_owned();
@@ -289,6 +290,7 @@ impl Timeline {
 
     fn request(&self, id: &str, step: &Step, nodes: Vec<NodeId>) {
         let names: Vec<_> = nodes.iter().map(NodeId::as_str).collect();
+        tracing::info!("injecting {id}: {}", step.fault);
         self.progress.note(&format!("{id}: {} {} {}", step.fault, step.target, names.join(" ")));
         self.faults.journal.write(Event::FaultRequested {
             fault: id.to_owned(),

@@ -104,6 +104,7 @@ impl HookRunner {
         }
         let where_output = format!("its output is in {}", path.display());
         let within = if hook.heals() { self.within * HEALS_LONGER } else { self.within };
+        tracing::info!("running {name}, at most {:.0} s", within.as_secs_f64());
         match tokio::time::timeout(within, child.wait()).await {
             Ok(Ok(status)) if status.success() => Ok(began.elapsed()),
             Ok(Ok(status)) => Err(format!("{name} failed with {status}; {where_output}")),

@@ -30,6 +30,7 @@ pub struct Redis {
 impl Redis {
     /// Creates an instance below `private` and waits until it responds.
     pub async fn start(program: &Path, private: &Path) -> Result<Self, RedisError> {
+        tracing::info!("starting Redis");
         let folder = private.join("redis");
         let failed = |error: io::Error| RedisError::failed("make its folder", error);
         DirBuilder::new().mode(0o700).create(&folder).map_err(failed)?;

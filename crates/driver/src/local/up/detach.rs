@@ -2,6 +2,7 @@
 
 use super::supervisor::run_locked;
 use super::{UpCluster, UpError, UpFolder, UpRequest, UpState};
+use crate::shell::verbosity_flag;
 use std::fs::OpenOptions;
 use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::process::CommandExt;
@@ -39,6 +40,7 @@ pub fn detach(exe: &Path, folder: &UpFolder, request: &UpRequest, stop: &Stop) -
     let mut command = Command::new(exe);
     command
         .args(["up", "--owner", folder.name()])
+        .args(verbosity_flag())
         .stdin(Stdio::null())
         .stdout(log.try_clone().map_err(|error| io("cannot write", &path, error))?)
         .stderr(log);
