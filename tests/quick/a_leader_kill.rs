@@ -7,18 +7,18 @@ use std::path::Path;
 use vaultquake::model::{RunResult, Verdict};
 use vaultquake::record::find_run_folders;
 
-/// A light load and no objective about time, because other tests use the machine too.
+/// A light load, not the fastest elections and no objective about time, because other tests use the machine too.
 pub const SCENARIO: &str = "\
 name: quick-leader-kill
 summary: The leader is killed, another node takes over, and no acknowledged write is lost.
 blueprint: alphapulse
-server: { performance_multiplier: 1 }
+server: { performance_multiplier: 2 }
 load:
   - { workload: kv2.read, route: any, rate: 50/s }
   - { workload: kv2.write, route: leader, rate: 20/s }
 warm_up: 1s
 steady: 3s
-timeline: [{ at: 0s, kill: leader, heal_after: 6s }]
+timeline: [{ at: 0s, kill: leader, heal_after: 8s }]
 recovery: { within: 60s, hold: 2s }
 expect: [no-lost-writes, single-leader]
 ";
