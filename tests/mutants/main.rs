@@ -188,5 +188,13 @@ fn judging(judged: &Judged) -> Vec<Trial> {
         }
         Ok(())
     });
-    saved.chain([sheet]).collect()
+    let plan = Trial::test("validate_lists_the_rows_that_a_run_judges", || {
+        let mut wrong = Vec::new();
+        for Mutant { name, .. } in mutants().filter(|mutant| mutant.name.starts_with("clean-")) {
+            let differences = matrix::differences_from_plan(&saved::read(name)?);
+            wrong.extend(differences.into_iter().map(|difference| format!("{name}: {difference}")));
+        }
+        if wrong.is_empty() { Ok(()) } else { Err(wrong.join("\n").into()) }
+    });
+    saved.chain([sheet, plan]).collect()
 }

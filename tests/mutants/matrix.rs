@@ -4,9 +4,9 @@ use crate::catalogue::{Mutant, mutants};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use vaultquake::analyse::judge;
-use vaultquake::check::CHECKERS;
-use vaultquake::model::{ACTIONS_ROW, RunResult, Verdict};
+use vaultquake::model::{ACTIONS_ROW, InvariantId, RunResult, Verdict};
 use vaultquake::record::SavedRun;
+use vaultquake::scenario::plan;
 
 /// The verdict of each checker. Checkers that had nothing to judge are missing.
 pub type Verdicts = BTreeMap<String, Verdict>;
@@ -47,10 +47,34 @@ pub fn wrong(mutant: &Mutant, verdicts: &Verdicts, result: &RunResult) -> Option
     Some(wrong.join("\n"))
 }
 
+/// The rows that only the plan of `validate` lists, or only the report of the run.
+pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
+    use InvariantId::*;
+    let (scenario, result) = (&run.info.scenario, judge(run));
+    let objectives = result.objectives.iter().filter(|row| row.exercised && !row.gating).map(|row| &row.id);
+    let invariants = result.invariants.iter().filter(|row| !row.gating).map(|row| &row.id);
+    let judged: Vec<&String> = objectives.chain(invariants).collect();
+    let planned = plan::also_judged(scenario);
+    // Many saved runs are older than the evidence for these.
+    let is_too_new =
+        |id: &str| matches!(InvariantId::from_name(id), Some(ServerSound | AuditComplete | NoPlaintext));
+    // Timing decides whether a read may have missed the leader, and how long a restarted node is sealed.
+    let is_chance = |id: &str| matches!(InvariantId::from_name(id), Some(Session | SealedSilent));
+    let unjudged = planned
+        .iter()
+        .filter(|id| !judged.contains(id) && !is_too_new(id))
+        .map(|id| format!("{id} is not judged"));
+    let unplanned = judged
+        .iter()
+        .filter(|id| !planned.contains(id) && !is_chance(id))
+        .map(|id| format!("{id} is not planned"));
+    unjudged.chain(unplanned).collect()
+}
+
 /// The checkers that must report at least one mutant, in their usual order.
 fn columns() -> Vec<&'static str> {
     let is_meant = |id: &&str| mutants().any(|mutant| mutant.caught_by.contains(id));
-    CHECKERS.iter().map(|checker| checker.id).chain([ACTIONS_ROW]).filter(is_meant).collect()
+    InvariantId::ALL.map(InvariantId::name).into_iter().chain([ACTIONS_ROW]).filter(is_meant).collect()
 }
 
 /// The table of mutants and verdicts.

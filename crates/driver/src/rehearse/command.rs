@@ -8,7 +8,7 @@ use crate::exit::Exit;
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::options::RehearseOptions;
 use crate::shell::shell_quote;
-use vaultquake_model::model::{AbortWhen, Span};
+use vaultquake_model::model::{AbortWhen, InvariantId, ObjectiveId, Span};
 use vaultquake_scenario::scenario::find_named;
 
 pub fn rehearse(options: &RehearseOptions) -> Exit {
@@ -65,7 +65,9 @@ fn planned(from: &Installed, to: &Installed, bytes: u64) -> Result<LoadedScenari
     scenario.blueprint.audit.clear();
     // The inventories compare what the copy holds, and `node-agreement` would ask every node for every path of it. The
     // promise behind `failover.mttr` is that of another cluster.
-    scenario.expect.retain(|id| !["node-agreement", "failover.mttr"].contains(&id.as_str()));
+    scenario.expect.retain(|id| {
+        ![InvariantId::NodeAgreement.name(), ObjectiveId::FailoverMttr.name()].contains(&id.as_str())
+    });
     let patience = patience(bytes);
     scenario.recovery.within = patience;
     scenario.abort_when = Some(AbortWhen { outage: Span(patience.0 + patience.0 / 2) });

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_judge::sheet::judge_rehearsal;
 use vaultquake_model::model::{
-    BrokenOff, Cause, CopyLoad, CopyStage, CopyStep, Event, NodeId, RehearsalFacts, Role, RunResult,
-    ServerDefect, UpgradeStep, Verdict,
+    BrokenOff, Cause, CopyLoad, CopyStage, CopyStep, Event, InvariantId, NodeId, RehearsalFacts, Role,
+    RunResult, ServerDefect, UpgradeStep, Verdict,
 };
 use vaultquake_model::record::{RunFolder, SavedRun, read_run};
 use vaultquake_report::report;
@@ -155,13 +155,17 @@ fn fails_by_old_defects(result: &RunResult, run: &SavedRun) -> bool {
         .count();
     let failed: Vec<_> =
         result.invariants.iter().filter(|row| row.gating && row.verdict == Verdict::Fail).collect();
-    matches!(failed[..], [only] if only.id == "server-sound" && only.violations.len() == old)
+    matches!(failed[..], [only] if only.id == InvariantId::ServerSound.name() && only.violations.len() == old)
         && !result.objectives.iter().any(|row| row.gating && row.verdict == Verdict::Fail)
 }
 
 /// The load on mounts of our own, and the reads of what was there.
 fn load(result: &RunResult, read: ReadSoFar) -> CopyLoad {
-    let kept = result.invariants.iter().find(|row| row.id == "no-lost-writes").map_or(0, |row| row.checked);
+    let kept = result
+        .invariants
+        .iter()
+        .find(|row| row.id == InvariantId::NoLostWrites.name())
+        .map_or(0, |row| row.checked);
     let mut said = match result.verdict {
         Verdict::Pass => format!("Clients were served, and none of {kept} acknowledged writes was lost."),
         _ => format!("{}.", result.reasons.join("; ")),

@@ -2,29 +2,16 @@
 
 use super::{excuse, excuse_the_server};
 use crate::facts::Facts;
-use crate::model::{InvariantRow, ObjectiveRow, OwnExpectation, ServiceLevel, needs_the_whole_machine};
-
-/// Objectives that depend on the speed of the servers.
-const OF_TIME: [&str; 8] = [
-    "availability",
-    "auth.success",
-    "failover.rto",
-    "failover.mttr",
-    "recovery.redundancy",
-    "upgrade.rolling",
-    "cluster.init",
-    "node.join",
-];
+use crate::model::{
+    Criterion, InvariantRow, ObjectiveRow, OwnExpectation, ServiceLevel, needs_the_whole_machine,
+};
 
 /// Shares of requests depend on it too, because a slow server misses deadlines. Latencies are excused where they are
 /// judged.
-fn is_of_time(id: &str) -> bool {
-    OF_TIME.contains(&id) || ServiceLevel::of(id).is_some_and(|level| !level.is_latency())
+fn depends_on_host_speed(id: &str) -> bool {
+    Criterion::find(id).is_some_and(|criterion| criterion.depends_on_host_speed)
+        || ServiceLevel::of(id).is_some_and(|level| !level.is_latency())
 }
-
-/// Invariants that depend on the speed of the servers.
-const OF_SERVICE: [&str; 4] =
-    ["served-through-every-node", "renewal-unnoticed", "clients-recover", "settings-kept"];
 
 /// A missed promise about time or service proves nothing if other processes used most of the machine.
 pub(super) fn excuse_for_busy_machine(
@@ -33,13 +20,13 @@ pub(super) fn excuse_for_busy_machine(
     invariants: &mut [InvariantRow],
 ) {
     let Some(why) = facts.others_had_the_machine().map(|why| format!("missed, but {why}")) else { return };
-    for row in objectives.iter_mut().filter(|row| is_of_time(&row.id)) {
+    for row in objectives.iter_mut().filter(|row| depends_on_host_speed(&row.id)) {
         excuse_the_server(row, &why);
     }
     // Expectations of the scenario's own have a time limit.
     let own: Vec<String> =
         facts.run.info.scenario.own_expectations.iter().map(OwnExpectation::words).collect();
-    let of_service = |id: &String| OF_SERVICE.contains(&id.as_str()) || own.contains(id);
+    let of_service = |id: &String| depends_on_host_speed(id) || own.contains(id);
     for row in invariants.iter_mut().filter(|row| of_service(&row.id)) {
         excuse(&mut row.verdict, &mut row.note, &why);
     }

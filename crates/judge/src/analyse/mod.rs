@@ -22,12 +22,11 @@ mod validity;
 
 pub use picture::picture;
 
-use crate::check::{
-    CHECKERS, Knowledge, SERVER_SOUND, is_spoilt_by_a_restore, judged, of_the_scenario, unjudged,
-};
+use crate::check::{Checker, Knowledge, SERVER_SOUND, judged, of_the_scenario, unjudged};
 use crate::facts::{Facts, stale_reads};
 use crate::model::{
-    Control, CpuSeconds, Event, InvariantRow, ObjectiveRow, PhaseRow, Picture, Rehearsal, RunResult, Verdict,
+    Control, CpuSeconds, Event, InvariantId, InvariantRow, ObjectiveRow, PhaseRow, Picture, Rehearsal,
+    RunResult, Verdict, is_exercised, is_invalidated_by_restore,
 };
 use crate::record::SavedRun;
 use crate::slo::{self, LostWrites};
@@ -36,6 +35,7 @@ use rayon::prelude::*;
 use validity::Reason;
 
 const RESULT_VERSION: u32 = 1;
+const AFTER_A_RESTORE: &str = "not judged: a restore takes back what was acknowledged after the snapshot";
 
 /// Judges a saved run. If something cannot be judged, its row is inconclusive and says why.
 pub fn judge(run: &SavedRun) -> RunResult {
@@ -53,9 +53,7 @@ fn result(facts: &Facts) -> RunResult {
     let ((mut invariants, lost), load) =
         rayon::join(|| invariants(facts, validity.is_empty()), || load_rows::load_rows(facts));
     let mut objectives = objectives(facts, &invariants, lost);
-    if is_spoilt_by_a_restore(facts, "no-lost-writes") {
-        objectives.retain(|row| !matches!(row.id.as_str(), "failover.rpo" | "staleness"));
-    }
+    objectives.retain(|row| !is_invalidated_by_restore(&facts.run.info.scenario, &row.id));
     if validity.iter().any(|reason| reason.ours) {
         let why = "missed, but Vaultquake itself had a problem";
         objectives.iter_mut().for_each(|row| excuse_the_server(row, why));
@@ -118,22 +116,26 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
     let knowledge = Knowledge::in_run(facts, valid);
     let mut rows = Vec::new();
     let mut lost = 0;
-    let checked = CHECKERS.par_iter().with_max_len(1).filter_map(|checker| {
-        let gating = facts.run.info.scenario.expects(checker.id);
-        let applies = gating || (checker.has_data)(facts) && !is_spoilt_by_a_restore(facts, checker.id);
-        applies.then(|| (checker, gating, guarded(|| (checker.check)(facts))))
+    let scenario = &facts.run.info.scenario;
+    let checked = InvariantId::ALL.into_par_iter().with_max_len(1).filter_map(|id| {
+        let (checker, gating) = (Checker::new(id), scenario.expects(id.name()));
+        let check = || match !gating && is_invalidated_by_restore(scenario, checker.id) {
+            true => Err(AFTER_A_RESTORE.to_owned()),
+            false => guarded(|| (checker.check)(facts)),
+        };
+        (gating || (checker.has_data)(facts)).then(|| (id, gating, check()))
     });
-    for (checker, gating, found) in checked.collect::<Vec<_>>() {
+    for (id, gating, found) in checked.collect::<Vec<_>>() {
         rows.push(match found {
             Ok(found) => {
-                let (mut row, unknown) = judged(checker.id, gating, found, &knowledge);
-                row.gating |= checker.id == SERVER_SOUND && unknown > 0;
-                if checker.id == "no-lost-writes" {
+                let (mut row, unknown) = judged(id.name(), gating, found, &knowledge);
+                row.gating |= id == InvariantId::ServerSound && unknown > 0;
+                if id == InvariantId::NoLostWrites {
                     lost = unknown;
                 }
                 row
             }
-            Err(why) => unjudged(checker.id, gating, why),
+            Err(why) => unjudged(id.name(), gating, why),
         });
     }
     match guarded(|| of_the_scenario(facts)) {
@@ -145,10 +147,10 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
 
 fn objectives(facts: &Facts, invariants: &[InvariantRow], lost: u64) -> Vec<ObjectiveRow> {
     let unchecked;
-    let row = match invariants.iter().find(|row| row.id == "no-lost-writes") {
+    let row = match invariants.iter().find(|row| row.id == InvariantId::NoLostWrites.name()) {
         Some(row) => row,
         None => {
-            unchecked = unjudged("no-lost-writes", false, "no write was acknowledged".into());
+            unchecked = unjudged(InvariantId::NoLostWrites.name(), false, "no write was acknowledged".into());
             &unchecked
         }
     };
@@ -159,7 +161,7 @@ fn objectives(facts: &Facts, invariants: &[InvariantRow], lost: u64) -> Vec<Obje
             let row = guarded(|| slo::judge(facts, promise, &lost));
             let row = row.unwrap_or_else(|why| slo::unjudged(promise, why));
             let info = &facts.run.info;
-            ObjectiveRow { exercised: slo::exercises(&info.scenario, &info.backend, &row.id), ..row }
+            ObjectiveRow { exercised: is_exercised(&info.scenario, info.backend_kind(), &row.id), ..row }
         })
         .collect()
 }

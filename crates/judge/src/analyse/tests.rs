@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::model::{
-    ErrorKind, FaultKind, KnownFinding, LogsRead, NodeEnded, Operation, Outcome, Phase, SnapshotFirst,
-    Workload,
+    Action, Actor, Deed, ErrorKind, FaultKind, KnownFinding, LogsRead, NodeEnded, Operation, Outcome, Phase,
+    SnapshotFirst, Span, Whom, Workload,
 };
 use crate::testing::*;
 
@@ -26,6 +26,27 @@ fn without(mut run: SavedRun, unwanted: impl Fn(&Event) -> bool) -> SavedRun {
 fn with(mut run: SavedRun, t_ms: f64, event: Event) -> SavedRun {
     run.journal.push(crate::model::Entry { t_ms, event });
     run
+}
+
+#[test]
+fn after_a_restore_leases_and_writes_are_not_judged_and_the_rows_say_why() {
+    let mut run = passing();
+    let creds = Operation { op: Workload::DatabaseCreds, key: None, ..run.history.last().unwrap().clone() };
+    run.history.push(creds);
+    run.info.scenario.expect = vec!["single-leader".into()];
+    let unjudged = |run: &SavedRun| -> Vec<String> {
+        let rows = judge(run).invariants.into_iter();
+        rows.filter(|row| row.note == AFTER_A_RESTORE && row.verdict == Verdict::Inconclusive)
+            .map(|row| row.id)
+            .collect()
+    };
+    assert_eq!(unjudged(&run), [""; 0]);
+    let (at, deed) = (Span::default(), Deed::Restore { name: "before".into() });
+    let action = Action { at, deed, node: Whom::Leader, actor: Actor::Operator, status: None, within: None };
+    run.info.scenario.actions.push(action);
+    let rows = unjudged(&run);
+    assert!(["lease-expiry", "no-lost-writes"].iter().all(|id| rows.iter().any(|row| row == id)), "{rows:?}");
+    assert!(judge(&run).objectives.iter().all(|row| row.id != "failover.rpo"));
 }
 
 #[test]

@@ -10,23 +10,6 @@ use crate::model::{Action, ActionEnded, Deed, Entry, Event, Verdict};
 
 /// The effects of a fault can show this long after its heal.
 const FELT_FOR_MS: f64 = 5_000.0;
-/// Invariants that compare the data with the history. A restore takes back what was acknowledged.
-const OF_DATA: [&str; 8] = [
-    "no-lost-writes",
-    "linearizable",
-    "session",
-    "cas-exclusive",
-    "snapshot-equal",
-    "lost-only-newest",
-    "transit-decrypts",
-    "pki-valid",
-];
-
-/// Whether an action restored a snapshot, so that the invariant says nothing about this run.
-pub fn is_spoilt_by_a_restore(facts: &Facts, id: &str) -> bool {
-    let actions = &facts.run.info.scenario.actions;
-    OF_DATA.contains(&id) && actions.iter().any(|action| matches!(action.deed, Deed::Restore { .. }))
-}
 
 pub fn check(facts: &Facts) -> Checked {
     let actions = &facts.run.info.scenario.actions;

@@ -49,11 +49,12 @@ mod token_expiry;
 mod transit_decrypts;
 mod unserved;
 
-pub use actions::is_spoilt_by_a_restore;
 pub use known::{Knowledge, judged};
 
 use crate::facts::Facts;
-use crate::model::{ACTIONS_ROW, Event, InvariantRow, Operation, Verdict, Violation};
+use crate::model::{
+    ACTIONS_ROW, Event, InvariantId, InvariantRow, Operation, Verdict, Violation, is_invalidated_by_restore,
+};
 
 /// The result of one checker.
 #[derive(Clone, Debug, PartialEq)]
@@ -73,45 +74,65 @@ pub struct Checker {
     pub check: fn(&Facts) -> Checked,
 }
 
-/// A violation of this invariant fails every run, whatever the scenario tests.
-pub const SERVER_SOUND: &str = "server-sound";
+/// Matches each invariant with the module that has its `has_data` and `check`.
+macro_rules! checkers {
+    ($($id:ident => $module:ident,)*) => {
+        impl Checker {
+            pub const fn new(id: InvariantId) -> Self {
+                match id {
+                    $(InvariantId::$id => Self { id: id.name(), has_data: $module::has_data, check: $module::check },)*
+                }
+            }
+        }
+    };
+}
 
-pub const CHECKERS: [Checker; 26] = [
-    Checker { id: SERVER_SOUND, has_data: server_sound::has_data, check: server_sound::check },
-    Checker { id: "no-lost-writes", has_data: no_lost_writes::has_data, check: no_lost_writes::check },
-    Checker { id: "linearizable", has_data: linearizable::has_data, check: linearizable::check },
-    Checker { id: "session", has_data: session::has_data, check: session::check },
-    Checker { id: "cas-exclusive", has_data: cas_exclusive::has_data, check: cas_exclusive::check },
-    Checker { id: "single-leader", has_data: single_leader::has_data, check: single_leader::check },
-    Checker { id: "minority-silent", has_data: minority_silent::has_data, check: minority_silent::check },
-    Checker { id: "node-agreement", has_data: node_agreement::has_data, check: node_agreement::check },
-    Checker { id: "isolation", has_data: isolation::has_data, check: isolation::check },
-    Checker { id: "sealed-silent", has_data: sealed_silent::has_data, check: sealed_silent::check },
-    Checker { id: "snapshot-equal", has_data: snapshot_equal::has_data, check: snapshot_equal::check },
-    Checker { id: "audit-or-nothing", has_data: audit_or_nothing::has_data, check: audit_or_nothing::check },
-    Checker { id: "audit-complete", has_data: audit_complete::has_data, check: audit_complete::check },
-    Checker { id: "no-plaintext", has_data: no_plaintext::has_data, check: no_plaintext::check },
-    Checker { id: "token-expiry", has_data: token_expiry::has_data, check: token_expiry::check },
-    Checker { id: "lease-expiry", has_data: lease_expiry::has_data, check: lease_expiry::check },
-    Checker { id: "transit-decrypts", has_data: transit_decrypts::has_data, check: transit_decrypts::check },
-    Checker { id: "clients-recover", has_data: clients_recover::has_data, check: clients_recover::check },
-    Checker { id: "storm-over", has_data: storm_over::has_data, check: storm_over::check },
-    Checker { id: "pki-valid", has_data: pki_valid::has_data, check: pki_valid::check },
-    Checker {
-        id: "served-through-every-node",
-        has_data: served_through_every_node::has_data,
-        check: served_through_every_node::check,
-    },
-    Checker { id: "retired-refused", has_data: retired_refused::has_data, check: retired_refused::check },
-    Checker { id: "lost-only-newest", has_data: lost_only_newest::has_data, check: lost_only_newest::check },
-    Checker {
-        id: "renewal-unnoticed",
-        has_data: renewal_unnoticed::has_data,
-        check: renewal_unnoticed::check,
-    },
-    Checker { id: "expired-refused", has_data: expired_refused::has_data, check: expired_refused::check },
-    Checker { id: "settings-kept", has_data: settings_kept::has_data, check: settings_kept::check },
-];
+checkers! {
+    ServerSound => server_sound,
+    NoLostWrites => no_lost_writes,
+    Linearizable => linearizable,
+    Session => session,
+    CasExclusive => cas_exclusive,
+    SingleLeader => single_leader,
+    MinoritySilent => minority_silent,
+    NodeAgreement => node_agreement,
+    Isolation => isolation,
+    SealedSilent => sealed_silent,
+    SnapshotEqual => snapshot_equal,
+    AuditOrNothing => audit_or_nothing,
+    AuditComplete => audit_complete,
+    NoPlaintext => no_plaintext,
+    TokenExpiry => token_expiry,
+    LeaseExpiry => lease_expiry,
+    TransitDecrypts => transit_decrypts,
+    ClientsRecover => clients_recover,
+    StormOver => storm_over,
+    PkiValid => pki_valid,
+    ServedThroughEveryNode => served_through_every_node,
+    RetiredRefused => retired_refused,
+    LostOnlyNewest => lost_only_newest,
+    RenewalUnnoticed => renewal_unnoticed,
+    ExpiredRefused => expired_refused,
+    SettingsKept => settings_kept,
+}
+
+/// A violation of this invariant fails every run, whatever the scenario tests.
+pub const SERVER_SOUND: &str = InvariantId::ServerSound.name();
+
+/// The length is part of the type, so the checkers of newer invariants are only available from [`Checker::new`].
+pub const CHECKERS: [Checker; 26] = {
+    let (mut checkers, mut index) = ([const { Checker::new(InvariantId::ServerSound) }; 26], 0);
+    while index < checkers.len() {
+        checkers[index] = Checker::new(InvariantId::ALL[index]);
+        index += 1;
+    }
+    checkers
+};
+
+/// Whether an action restored a snapshot, so that the invariant says nothing about this run.
+pub fn is_spoilt_by_a_restore(facts: &Facts, id: &str) -> bool {
+    is_invalidated_by_restore(&facts.run.info.scenario, id)
+}
 
 /// The rows that only this scenario has: one for its actions, and one for each expectation of its own. They decide the
 /// verdict.
@@ -169,20 +190,4 @@ fn why_incomplete(facts: &Facts) -> Option<&'static str> {
 /// Joins the sentences of a note and leaves out empty ones.
 fn sentences(parts: impl IntoIterator<Item = String>) -> String {
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::model::INVARIANT_IDS;
-
-    /// An invariant without a checker would get no row, and a run that expects it would pass.
-    #[test]
-    fn every_invariant_has_a_checker_and_every_checker_an_invariant() {
-        let mut checked: Vec<_> = CHECKERS.iter().map(|checker| checker.id).collect();
-        let mut documented: Vec<_> = INVARIANT_IDS.iter().map(|(id, _)| *id).collect();
-        checked.sort_unstable();
-        documented.sort_unstable();
-        assert_eq!(checked, documented);
-    }
 }

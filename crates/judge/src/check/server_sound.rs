@@ -166,7 +166,7 @@ fn excuse(facts: &Facts, (entry, not_back): Told<NotBack>, is_another_gone: bool
     if is_another_gone {
         return Some("and neither did another node".to_owned());
     }
-    if facts.run.info.backend == "attach" {
+    if !facts.run.info.backend_kind().owns_nodes() {
         return Some("but its owner is responsible for starting it".to_owned());
     }
     let of_node = facts.faults.iter().rev().filter(|fault| fault.nodes.contains(&not_back.node));

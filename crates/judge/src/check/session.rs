@@ -7,7 +7,7 @@
 
 use super::{Checked, line, sentences, through, violation};
 use crate::facts::Facts;
-use crate::model::{Bound, Operation, Unit, Verdict};
+use crate::model::{Bound, ObjectiveId, Operation, Unit, Verdict};
 
 pub fn has_data(facts: &Facts) -> bool {
     facts.writes.iter().any(|op| op.is_ok()) && facts.sessions().reads > 0
@@ -15,8 +15,7 @@ pub fn has_data(facts: &Facts) -> bool {
 
 pub fn check(facts: &Facts) -> Checked {
     let sessions = facts.sessions();
-    let objectives = &facts.run.info.scenario.blueprint.objectives;
-    let bound = objectives.iter().find(|objective| objective.id == "staleness").map(|o| o.target);
+    let bound = facts.run.info.scenario.blueprint.objective(ObjectiveId::Staleness).map(|o| o.target);
     let mut violations: Vec<_> = sessions
         .backwards
         .iter()

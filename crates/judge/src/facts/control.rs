@@ -1,6 +1,6 @@
 //! The control probe: how long the machine held up timers and a simple echo, in windows of time.
 
-use crate::model::{Bound, Event, Unit};
+use crate::model::{Bound, Event, ObjectiveId, Unit};
 use crate::record::SavedRun;
 use std::ops::Add;
 
@@ -58,7 +58,12 @@ pub(super) fn strictest_p99_ms(run: &SavedRun) -> f64 {
     let objectives = &run.info.scenario.blueprint.objectives;
     objectives
         .iter()
-        .filter(|objective| matches!(objective.id.as_str(), "read.p99" | "write.p99"))
+        .filter(|objective| {
+            matches!(
+                ObjectiveId::from_name(&objective.id),
+                Some(ObjectiveId::ReadP99 | ObjectiveId::WriteP99)
+            )
+        })
         .filter_map(|objective| in_ms(&objective.target))
         .min_by(f64::total_cmp)
         .unwrap_or(DEFAULT_CONTAMINATION_MS)

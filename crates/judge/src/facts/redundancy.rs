@@ -23,7 +23,7 @@ fn voters(run: &SavedRun) -> usize {
         Event::Redundancy { voters, .. } => Some(usize::from(voters)),
         _ => None,
     });
-    first.filter(|_| run.info.backend == "attach").unwrap_or(run.info.nodes.len())
+    first.filter(|_| !run.info.backend_kind().owns_nodes()).unwrap_or(run.info.nodes.len())
 }
 
 impl Redundancy {

@@ -17,9 +17,9 @@ pub fn init(facts: &Facts, bound: Bound) -> Judged {
         _ => None,
     });
     let Some((took_ms, reused_state)) = ready else {
-        let why = match facts.run.info.backend.as_str() {
-            "attach" => "the cluster was started before this run",
-            _ => "the cluster never had all its voters",
+        let why = match facts.run.info.backend_kind().owns_nodes() {
+            false => "the cluster was started before this run",
+            true => "the cluster never had all its voters",
         };
         return Figure::unknown(why).into();
     };

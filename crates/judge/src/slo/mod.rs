@@ -3,8 +3,7 @@
 //! row says what would decide it. This module uses no clock, files or network.
 //!
 //! * **Some promises cannot be measured by a run**, such as how often backups are made or how long files are
-//!   kept. That is up to people. The row says so, and names the test of the part that can be tested
-//!   (`exercise`).
+//!   kept. That is up to people. The row says so, and names the test of the part that can be tested.
 //! * **An alert can have two expressions:** the documented one, and a working one where the documented one
 //!   does not work. Prometheus loads both, and the working one is judged. If the documented one fires after
 //!   all, the row fails, so that the blueprint stays true.
@@ -14,7 +13,6 @@ mod alerts;
 mod audit;
 mod cluster;
 mod engines;
-mod exercise;
 mod failover;
 mod figure;
 mod latency;
@@ -27,15 +25,14 @@ mod tests;
 mod throughput;
 mod unseal;
 
-pub use exercise::exercises;
 pub use failover::LostWrites;
 pub use figure::Figure;
 pub use ratio::budget;
 
 use crate::facts::Facts;
 use crate::model::{
-    Bound, Comparison, INVARIANT_IDS, Objective, ObjectiveRow, ServiceLevel, Unit, Verdict, Workload,
-    needs_the_whole_machine,
+    BackendKind, Bound, Comparison, InvariantId, Objective, ObjectiveId, ObjectiveRow, Scenario,
+    ServiceLevel, Unit, Verdict, Workload, is_exercised, needs_the_whole_machine,
 };
 use figure::Judged;
 
@@ -76,16 +73,16 @@ pub fn promises(facts: &Facts) -> Vec<Promise> {
             promises.push(Promise { id: id.into(), gating: expected(id), source, target, shown, words });
         }
     };
-    if expected("recovery.redundancy") || facts.disturbing_faults().next().is_some() {
+    if expected(ObjectiveId::RecoveryRedundancy.name()) || facts.disturbing_faults().next().is_some() {
         let bound = recovery_bound(facts);
-        add("recovery.redundancy", Some(bound), bound.to_string());
+        add(ObjectiveId::RecoveryRedundancy.name(), Some(bound), bound.to_string());
     }
-    if expected("throughput.knee") || !facts.stages.is_empty() {
+    if expected(ObjectiveId::ThroughputKnee.name()) || !facts.stages.is_empty() {
         let bound = Bound { comparison: Comparison::More, value: 0.0, unit: Unit::PerSecond };
-        add("throughput.knee", Some(bound), "found".into());
+        add(ObjectiveId::ThroughputKnee.name(), Some(bound), "found".into());
     }
     for id in &scenario.expect {
-        if !INVARIANT_IDS.iter().any(|(invariant, _)| invariant == id) {
+        if InvariantId::from_name(id).is_none() {
             add(id, None, "nothing promised".into());
         }
     }
@@ -101,39 +98,53 @@ pub fn judge(facts: &Facts, promise: &Promise, lost: &LostWrites) -> ObjectiveRo
     let Some(bound) = promise.target else {
         return unjudged(promise, "the scenario expects it and its blueprint promises nothing".into());
     };
-    let judged = match promise.id.as_str() {
-        "throughput.node" => throughput::node(facts, bound),
-        "throughput.cluster" => throughput::cluster(facts, bound),
-        "throughput.knee" => throughput::knee(facts, bound),
-        "availability" => ratio::judge(facts, bound, None),
-        "staleness" => staleness::judge(facts, bound),
-        "auth.success" => ratio::judge(facts, bound, Some(Workload::ApproleLogin)),
-        "failover.rto" => failover::rto(facts, bound),
-        "failover.mttr" => failover::mttr(facts, bound),
-        "failover.rpo" => failover::rpo(lost, bound),
-        "recovery.redundancy" => recovery(facts).into(),
-        "upgrade.rolling" => failover::upgrade(facts, bound),
-        "cluster.init" => cluster::init(facts, bound),
-        "node.join" => cluster::join(facts, bound),
-        "health.latency" => cluster::health(facts, bound),
-        "token.ttl" => cluster::token_ttl(facts, bound, &promise.words),
-        "db.ttl" => engines::credentials_ttl(facts, bound),
-        "pki.ttl" => engines::certificate_ttl(facts, bound),
-        "rotation" => engines::rotation(facts, bound),
-        "tls.min" => cluster::tls_min(facts, bound),
-        "unseal.auto" => unseal::auto(facts, bound),
-        "audit.coverage" => audit::coverage(facts, bound),
-        "audit.secrecy" => audit::secrecy(facts, bound),
-        "audit.fields" => audit::fields(facts, bound),
-        "alerts" => alerts::judge(facts, bound),
-        "quorum" => quorum::judge(facts, bound),
-        "backup.encrypted" => audit::backups(facts, bound),
-        id => match ServiceLevel::of(id) {
-            Some(level) => level::judge(facts, bound, &level),
-            None => Figure::unknown(exercise::elsewhere(id)).into(),
-        },
+    let judged = match (ServiceLevel::of(&promise.id), ObjectiveId::from_name(&promise.id)) {
+        (Some(level), _) => level::judge(facts, bound, &level),
+        (None, Some(id)) => measure(facts, id, bound, promise, lost),
+        (None, None) => Figure::unknown("").into(),
     };
     row(promise, unless_disturbed(facts, promise, judged))
+}
+
+fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost: &LostWrites) -> Judged {
+    match id {
+        ObjectiveId::ThroughputNode => throughput::node(facts, bound),
+        ObjectiveId::ThroughputCluster => throughput::cluster(facts, bound),
+        ObjectiveId::ThroughputKnee => throughput::knee(facts, bound),
+        ObjectiveId::Availability => ratio::judge(facts, bound, None),
+        ObjectiveId::Staleness => staleness::judge(facts, bound),
+        ObjectiveId::AuthSuccess => ratio::judge(facts, bound, Some(Workload::ApproleLogin)),
+        ObjectiveId::FailoverRto => failover::rto(facts, bound),
+        ObjectiveId::FailoverMttr => failover::mttr(facts, bound),
+        ObjectiveId::FailoverRpo => failover::rpo(lost, bound),
+        ObjectiveId::RecoveryRedundancy => recovery(facts).into(),
+        ObjectiveId::UpgradeRolling => failover::upgrade(facts, bound),
+        ObjectiveId::ClusterInit => cluster::init(facts, bound),
+        ObjectiveId::NodeJoin => cluster::join(facts, bound),
+        ObjectiveId::HealthLatency => cluster::health(facts, bound),
+        ObjectiveId::TokenTtl => cluster::token_ttl(facts, bound, &promise.words),
+        ObjectiveId::DbTtl => engines::credentials_ttl(facts, bound),
+        ObjectiveId::PkiTtl => engines::certificate_ttl(facts, bound),
+        ObjectiveId::Rotation => engines::rotation(facts, bound),
+        ObjectiveId::TlsMin => cluster::tls_min(facts, bound),
+        ObjectiveId::UnsealAuto => unseal::auto(facts, bound),
+        ObjectiveId::AuditCoverage => audit::coverage(facts, bound),
+        ObjectiveId::AuditSecrecy => audit::secrecy(facts, bound),
+        ObjectiveId::AuditFields => audit::fields(facts, bound),
+        ObjectiveId::Alerts => alerts::judge(facts, bound),
+        ObjectiveId::Quorum => quorum::judge(facts, bound),
+        ObjectiveId::BackupEncrypted => audit::backups(facts, bound),
+        // `level` judges these.
+        ObjectiveId::ReadP50 | ObjectiveId::ReadP99 | ObjectiveId::WriteP99
+        // No run can measure these.
+        | ObjectiveId::TokenRenewal | ObjectiveId::AuditRetention | ObjectiveId::BackupInterval | ObjectiveId::UnsealKeys
+        | ObjectiveId::Resources | ObjectiveId::Metrics => Figure::unknown(id.criterion().tested_by()).into(),
+    }
+}
+
+/// Whether a run of the scenario on the backend with this name should produce data for an objective.
+pub fn exercises(scenario: &Scenario, backend: &str, id: &str) -> bool {
+    is_exercised(scenario, BackendKind::from_name(backend), id)
 }
 
 /// Figures that need the whole machine get no verdict if other runs shared it.

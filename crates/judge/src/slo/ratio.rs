@@ -4,7 +4,7 @@ use super::figure::{Figure, Judged};
 use super::{undecided, verdict_of};
 use crate::facts::interval::{samples_for_ratio, wilson};
 use crate::facts::{Facts, Part, Timing, timings_within};
-use crate::model::{Bound, Budget, LevelFigure, Phase, ServiceLevel, Unit, Verdict, Workload};
+use crate::model::{Bound, Budget, LevelFigure, ObjectiveId, Phase, ServiceLevel, Unit, Verdict, Workload};
 
 const MONTH_MS: f64 = 30.0 * 86.4e6;
 
@@ -104,7 +104,7 @@ fn share(ops: &[Timing], bound: &Bound, counts: Counts, seconds: f64) -> Figure 
 /// undisturbed run says nothing about failures.
 pub fn budget(facts: &Facts) -> Option<Budget> {
     let blueprint = &facts.run.info.scenario.blueprint;
-    let objective = blueprint.objectives.iter().find(|objective| objective.id == "availability")?;
+    let objective = blueprint.objective(ObjectiveId::Availability)?;
     if objective.target.unit != Unit::Percent || facts.parts.is_empty() {
         return None;
     }

@@ -1,6 +1,6 @@
 //! A documented deployment: topology, seal, TLS, engines, policies, auth, audit, objectives.
 
-use super::{AlertRule, Bound, KvEffect, Objective, Span, Unit, Workload};
+use super::{AlertRule, Objective, Span};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -164,23 +164,6 @@ impl Blueprint {
             Engine::Database(database) => Some(database),
             _ => None,
         })
-    }
-
-    /// The 99th percentile that the blueprint promises for this kind of operation, in µs.
-    pub fn promised_p99_us(&self, workload: Workload) -> Option<Bound> {
-        let id = match workload.kv_effect()? {
-            KvEffect::Read => "read.p99",
-            KvEffect::Write => "write.p99",
-            // There is no promise for other operations.
-            KvEffect::Delete | KvEffect::Undelete | KvEffect::Destroy => return None,
-        };
-        let objective = self.objectives.iter().find(|objective| objective.id == id)?;
-        let us_per_unit = match objective.target.unit {
-            Unit::Ms => 1e3,
-            Unit::S => 1e6,
-            _ => return None,
-        };
-        Some(Bound { value: objective.target.value * us_per_unit, ..objective.target })
     }
 }
 

@@ -49,6 +49,8 @@ pub enum Unit {
 }
 
 impl Unit {
+    pub const TIMES: [Unit; 4] = [Unit::Ms, Unit::S, Unit::Minutes, Unit::Hours];
+
     pub fn name(self) -> &'static str {
         match self {
             Unit::Ms => "ms",
@@ -134,7 +136,7 @@ impl<'de> Deserialize<'de> for Bound {
 /// One promise of a blueprint.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Objective {
-    /// Which figure: one of [`OBJECTIVE_IDS`].
+    /// Which figure: the name of an [`ObjectiveId`](super::ObjectiveId), or a service level.
     pub id: String,
     pub target: Bound,
     /// The document that promises it.
@@ -143,94 +145,6 @@ pub struct Objective {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub words: Option<String>,
 }
-
-/// Every objective that a blueprint may carry, with what is measured for it. What this version cannot measure is
-/// carried all the same: a report must not look as if it had not been promised.
-pub const OBJECTIVE_IDS: [(&str, &str); 35] = [
-    ("read.p50", "median latency of kv2.read in the steady phase, from the intended start"),
-    ("read.p99", "99th percentile of kv2.read in the steady phase, from the intended start"),
-    ("write.p99", "99th percentile of kv2.write in the steady phase, from the intended start"),
-    ("throughput.node", "highest rate at which one node still met the latency and error objectives"),
-    (
-        "throughput.cluster",
-        "highest rate at which all nodes together still met the latency and error objectives",
-    ),
-    ("throughput.knee", "whether the ramp reached a rate at which an objective was missed"),
-    ("availability", "acknowledged / attempted over the whole run"),
-    ("staleness", "maximum staleness of follower reads"),
-    ("auth.success", "acknowledged / attempted logins over the whole run"),
-    ("failover.rto", "longest time without a successful request, for the worst workload and route"),
-    ("failover.mttr", "time from the fault to the first acknowledged write through a surviving node"),
-    ("failover.rpo", "acknowledged writes that are missing after recovery"),
-    ("recovery.redundancy", "time from the end of the timeline until every voter is healthy again"),
-    ("cluster.init", "time from the start of the first server until every voter is healthy"),
-    ("node.join", "time from a node's join request until it is a voter; the slowest node counts"),
-    ("health.latency", "99th percentile of sys/health?standbyok=true on the worst node while it ran"),
-    ("token.ttl", "TTL of a fresh AppRole token, as looked up"),
-    ("token.renewal", "requests rejected because a token had expired although its owner renews it"),
-    ("db.ttl", "TTL of the database credentials that the server issues"),
-    ("pki.ttl", "validity of a new certificate"),
-    ("rotation", "longest time between two rotations of the encryption key under load"),
-    ("tls.min", "the oldest TLS version that a node accepts"),
-    ("quorum", "number of nodes that must store a write before it is acknowledged"),
-    ("audit.coverage", "share of acknowledged requests that are in an audit file"),
-    ("audit.secrecy", "secret values found in plaintext in audit files, server logs and stored data"),
-    (
-        "audit.fields",
-        "audit entries of tenants' requests with time, operation, path, remote address and tenant_id",
-    ),
-    ("audit.retention", "how long audit entries are kept"),
-    ("backup.interval", "time between two snapshots that can be restored"),
-    ("backup.encrypted", "secret values found in plaintext in snapshots"),
-    ("unseal.keys", "number of key shares that unseal a node; one fewer never does"),
-    ("unseal.auto", "manual unseal requests after a restart"),
-    ("upgrade.rolling", "longest time without a successful request during a rolling upgrade"),
-    ("resources", "nodes killed for lack of memory under the documented limits"),
-    ("alerts", "documented alerts that fire when their condition occurs, and only then"),
-    ("metrics", "documented metrics that the server exports under that name"),
-];
-
-/// Invariants that a scenario may expect, with what each says.
-pub const INVARIANT_IDS: [(&str, &str); 26] = [
-    (
-        "server-sound",
-        "no server panics or exits on its own, and every server serves requests again after a fault",
-    ),
-    ("no-lost-writes", "every acknowledged write can be read after recovery"),
-    (
-        "linearizable",
-        "requests to the leader behave as if they ran one after another (linearizability per key)",
-    ),
-    ("session", "a client always reads its own writes and never an older value than before, on any node"),
-    ("cas-exclusive", "at most one check-and-set succeeds for each version of a secret"),
-    ("single-leader", "two nodes never act as leader at the same time"),
-    ("minority-silent", "a node that is cut off from the majority acknowledges no write"),
-    ("node-agreement", "all nodes return the same data once replication has caught up"),
-    ("isolation", "no tenant can access another tenant's secrets, and each can access its own"),
-    ("sealed-silent", "a sealed node serves no request"),
-    ("snapshot-equal", "a snapshot taken under load contains exactly what was acknowledged before it"),
-    ("audit-or-nothing", "a node that cannot write audit entries rejects every request"),
-    ("audit-complete", "every acknowledged request is in an audit file, with its request and its response"),
-    ("no-plaintext", "audit files, server logs and stored data contain no secret in plaintext"),
-    ("token-expiry", "tokens expire neither early nor late"),
-    ("lease-expiry", "database credentials exist exactly as long as their lease"),
-    ("transit-decrypts", "every ciphertext can be decrypted on every node and gives the original plaintext"),
-    ("clients-recover", "every client program that worked before the faults works again after them"),
-    (
-        "storm-over",
-        "all leases of a storm end when they expire or are revoked, and no other lease does; logins keep working",
-    ),
-    ("pki-valid", "every certificate matches its role, and every node knows every revocation"),
-    (
-        "served-through-every-node",
-        "during an upgrade, every node serves every kind of request whenever all nodes are up",
-    ),
-    ("retired-refused", "replaced key shares unseal no node, and a revoked root token is rejected"),
-    ("lost-only-newest", "after the permanent loss of a majority, only the most recent writes may be lost"),
-    ("renewal-unnoticed", "no request fails while a node's certificate is renewed"),
-    ("expired-refused", "clients reject nodes with expired certificates and can connect to all others"),
-    ("settings-kept", "every node learns of every changed setting, and keeps it until it is changed again"),
-];
 
 #[cfg(test)]
 mod tests {

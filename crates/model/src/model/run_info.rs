@@ -32,7 +32,38 @@ pub struct RunInfo {
     pub side_by_side: u16,
 }
 
+/// What provided the cluster of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BackendKind {
+    Process,
+    Docker,
+    Attach,
+}
+
+impl BackendKind {
+    /// The kind for the name in a run folder. A backend that a caller of the library wrote counts as `Process`.
+    pub fn from_name(name: &str) -> Self {
+        match name {
+            "attach" => Self::Attach,
+            "docker" => Self::Docker,
+            _ => Self::Process,
+        }
+    }
+
+    /// Whether Vaultquake starts the nodes on this machine. Otherwise they ran before, and may run elsewhere.
+    pub fn owns_nodes(self) -> bool {
+        match self {
+            Self::Process | Self::Docker => true,
+            Self::Attach => false,
+        }
+    }
+}
+
 impl RunInfo {
+    pub fn backend_kind(&self) -> BackendKind {
+        BackendKind::from_name(&self.backend)
+    }
+
     pub fn servers(&self) -> Servers {
         match &self.upgraded_to {
             None => Servers::One(self.server.clone()),

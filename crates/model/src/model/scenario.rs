@@ -2,7 +2,7 @@
 
 use super::{
     Action, AlertWatch, Blueprint, Deed, FaultKind, HandOver, LinkFault, OwnExpectation, RandomFaults, Rate,
-    Replaced, Route, Span, Strain, Target, Workload, needs_the_whole_machine,
+    Replaced, Route, Span, Strain, Target, Workload,
 };
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -110,11 +110,6 @@ impl Scenario {
     /// Whether this objective or invariant decides the verdict.
     pub fn expects(&self, id: &str) -> bool {
         self.expect.iter().any(|expected| expected == id)
-    }
-
-    /// Whether the verdict depends on figures that another run on this machine would disturb.
-    pub fn asks_for_exclusive_use(&self) -> bool {
-        self.expect.iter().any(|id| needs_the_whole_machine(id))
     }
 }
 
@@ -370,15 +365,3 @@ pub struct AbortWhen {
 
 /// How many reads and how many writes must succeed before the first fault and after the last one.
 pub const SUCCESSES_MIN: usize = 20;
-
-/// Objectives that need the whole machine for the run. Percentiles that people name themselves need it too: see
-/// [`needs_the_whole_machine`].
-pub const LATENCY_OBJECTIVES: [&str; 7] = [
-    "read.p50",
-    "read.p99",
-    "write.p99",
-    "health.latency",
-    "throughput.node",
-    "throughput.cluster",
-    "throughput.knee",
-];

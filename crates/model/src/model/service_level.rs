@@ -1,7 +1,7 @@
 //! Service levels: objectives whose id names an operation and a figure, such as `read.p95`, `write.leader.p99.9` or
 //! `login.fault.errors`.
 
-use super::{LATENCY_OBJECTIVES, Phase, Route, Workload};
+use super::{Phase, Route, Workload};
 use std::fmt;
 
 /// Workloads with a short name. All others have the name that they have in `load`. The names of KV version 2 include
@@ -136,15 +136,10 @@ impl fmt::Display for ServiceLevel {
     }
 }
 
-/// Whether an objective needs the whole machine for the run.
-pub fn needs_the_whole_machine(id: &str) -> bool {
-    LATENCY_OBJECTIVES.contains(&id) || ServiceLevel::of(id).is_some_and(|level| level.is_latency())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::OBJECTIVE_IDS;
+    use crate::model::{OBJECTIVE_IDS, needs_the_whole_machine};
 
     #[test]
     fn an_id_names_an_operation_a_route_a_phase_and_a_figure() {

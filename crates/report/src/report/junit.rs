@@ -3,7 +3,7 @@
 
 use super::violations::kinds;
 use super::{rows, summary, words};
-use crate::model::{InvariantRow, RunResult, Verdict};
+use crate::model::{InvariantRow, RunResult, SuiteBackend, Verdict};
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 use std::time::Duration;
 
@@ -70,7 +70,7 @@ fn name(result: &RunResult) -> String {
         [from, to] => Some(format!("{} → {}", words::server_name(from), words::server_name(to))),
         _ => None,
     };
-    let backend = Some(result.backend.clone()).filter(|backend| backend != "process");
+    let backend = Some(result.backend.clone()).filter(|backend| backend != SuiteBackend::Process.name());
     let apart: Vec<_> = backend.into_iter().chain(pair).collect();
     match apart.is_empty() {
         true => result.scenario.clone(),

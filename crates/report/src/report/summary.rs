@@ -1,7 +1,7 @@
 //! The run in one sentence, based only on the result. It claims nothing that was not measured.
 
 use super::{figure, network, violations, words};
-use crate::model::{FaultRow, InvariantRow, Outage, RunResult, Verdict};
+use crate::model::{FaultRow, InvariantId, InvariantRow, ObjectiveId, Outage, RunResult, Verdict};
 
 /// For example `OpenBao 2.7.2, 3 nodes, leader n2 killed: writes stopped for 11.3 s, reads did not stop; none of
 /// 1,234 acknowledged writes was lost.` `nodes` is the number of watched nodes, if known.
@@ -32,8 +32,10 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
 }
 
 fn broke_down(result: &RunResult) -> Option<String> {
-    let row =
-        result.invariants.iter().find(|row| row.id == "server-sound" && row.verdict == Verdict::Fail)?;
+    let row = result
+        .invariants
+        .iter()
+        .find(|row| row.id == InvariantId::ServerSound.name() && row.verdict == Verdict::Fail)?;
     violations::headline(row)
 }
 
@@ -106,18 +108,16 @@ fn latency(result: &RunResult) -> Option<String> {
     if !result.faults.is_empty() {
         return None;
     }
-    let figures: Vec<String> = ["read.p99", "write.p99", "throughput.node"]
-        .iter()
-        .filter_map(|id| result.objectives.iter().find(|row| row.id == *id))
-        .filter_map(|row| {
-            row.measured?;
-            let measured = super::rows::objective(row).measured;
-            let name = match row.id.as_str() {
-                "read.p99" => "read p99",
-                "write.p99" => "write p99",
-                _ => "highest sustained rate",
-            };
-            Some(format!("{name} {measured}"))
+    let shown = [
+        (ObjectiveId::ReadP99, "read p99"),
+        (ObjectiveId::WriteP99, "write p99"),
+        (ObjectiveId::ThroughputNode, "highest sustained rate"),
+    ];
+    let figures: Vec<String> = shown
+        .into_iter()
+        .filter_map(|(id, name)| {
+            let row = result.objectives.iter().find(|row| row.id == id.name() && row.measured.is_some())?;
+            Some(format!("{name} {}", super::rows::objective(row).measured))
         })
         .collect();
     (!figures.is_empty()).then(|| figures.join(", "))
@@ -125,7 +125,8 @@ fn latency(result: &RunResult) -> Option<String> {
 
 /// Says that a snapshot was restored completely. If it was not, the reasons say so.
 fn restored(result: &RunResult) -> Option<String> {
-    let is_whole = |row: &&InvariantRow| row.id == "snapshot-equal" && row.verdict == Verdict::Pass;
+    let is_whole =
+        |row: &&InvariantRow| row.id == InvariantId::SnapshotEqual.name() && row.verdict == Verdict::Pass;
     let row = result.invariants.iter().find(is_whole)?;
     let after = row.note.split("; ").find(|part| part.starts_with("served"));
     let after = after.map(|served| format!("; the cluster restored from it {served}")).unwrap_or_default();
@@ -133,7 +134,8 @@ fn restored(result: &RunResult) -> Option<String> {
 }
 
 fn lost_writes(result: &RunResult) -> Option<String> {
-    let row = result.invariants.iter().find(|row| row.id == "no-lost-writes" && row.checked > 0)?;
+    let row =
+        result.invariants.iter().find(|row| row.id == InvariantId::NoLostWrites.name() && row.checked > 0)?;
     let of = figure::counted(row.checked, "acknowledged write");
     if row.violations.is_empty() {
         return Some(match row.verdict {
@@ -141,7 +143,11 @@ fn lost_writes(result: &RunResult) -> Option<String> {
             _ => format!("{of} checked, without a clear answer"),
         });
     }
-    let counted = result.objectives.iter().find(|row| row.id == "failover.rpo").and_then(|row| row.measured);
+    let counted = result
+        .objectives
+        .iter()
+        .find(|row| row.id == ObjectiveId::FailoverRpo.name())
+        .and_then(|row| row.measured);
     let (new, known) = (violations::count(row, false), violations::count(row, true));
     let (lost, remark) = match counted {
         Some(lost) if lost >= 1.0 => (lost as u64, ""),

@@ -1,79 +1,19 @@
 //! Plain words for ids, verdicts, faults and products. Nothing is judged here.
 
-use crate::model::{FaultKind, FaultRow, INVARIANT_IDS, OBJECTIVE_IDS, Server, Servers, Target, Verdict};
+use crate::model::{ACTIONS_ROW, Criterion, FaultKind, FaultRow, Server, Servers, Target, Verdict};
 
 /// The heading for an objective or invariant, or the id itself if it is unknown.
 pub fn title(id: &str) -> &str {
-    match id {
-        "read.p50" => "Read latency, median",
-        "read.p99" => "Read latency, 99th percentile",
-        "write.p99" => "Write latency, 99th percentile",
-        "throughput.node" => "Throughput of one node",
-        "throughput.cluster" => "Throughput of the cluster",
-        "throughput.knee" => "Capacity limit found",
-        "availability" => "Availability over this run",
-        "staleness" => "Maximum staleness of follower reads",
-        "auth.success" => "Successful logins",
-        "failover.rto" => "Longest outage",
-        "failover.mttr" => "Time until writes work again",
-        "failover.rpo" => "Acknowledged writes lost",
-        "recovery.redundancy" => "Every voter healthy again",
-        "cluster.init" => "Cluster ready from nothing",
-        "node.join" => "Slowest node to join",
-        "health.latency" => "Health check latency, 99th percentile",
-        "token.ttl" => "TTL of a token",
-        "token.renewal" => "Requests rejected: token expired",
-        "db.ttl" => "TTL of database credentials",
-        "pki.ttl" => "Validity of a certificate",
-        "rotation" => "Interval of key rotation",
-        "tls.min" => "Oldest TLS version accepted",
-        "quorum" => "Quorum for a write",
-        "audit.coverage" => "Audit log coverage",
-        "audit.secrecy" => "Secrets found in plaintext",
-        "audit.fields" => "Complete audit entries",
-        "audit.retention" => "Retention of audit entries",
-        "backup.interval" => "Time between snapshots",
-        "backup.encrypted" => "Secrets found in snapshots",
-        "unseal.keys" => "Key shares that unseal a node",
-        "unseal.auto" => "Manual unseals after a restart",
-        "upgrade.rolling" => "Longest outage during an upgrade",
-        "resources" => "Nodes killed for lack of memory",
-        "alerts" => "Alerts that fire when they should",
-        "metrics" => "Documented metrics that exist",
-        "no-lost-writes" => "No acknowledged write is lost",
-        "linearizable" => "Requests are linearizable",
-        "session" => "Clients never read older data",
-        "cas-exclusive" => "One check-and-set wins",
-        "server-sound" => "No server crashes",
-        "single-leader" => "Never two leaders at once",
-        "minority-silent" => "A minority accepts no writes",
-        "node-agreement" => "All nodes return the same data",
-        "isolation" => "Tenants are isolated",
-        "sealed-silent" => "A sealed node serves nothing",
-        "snapshot-equal" => "Snapshots are complete",
-        "audit-or-nothing" => "Requests without an audit entry are rejected",
-        "audit-complete" => "Every request is in the audit log",
-        "no-plaintext" => "No secret in plaintext",
-        "token-expiry" => "Tokens expire on time",
-        "lease-expiry" => "Database credentials expire on time",
-        "transit-decrypts" => "Encrypted data can be decrypted",
-        "served-through-every-node" => "Every node serves every request",
-        "retired-refused" => "Replaced keys and tokens are rejected",
-        "lost-only-newest" => "Only the most recent writes are lost",
-        "renewal-unnoticed" => "Certificates are renewed without an outage",
-        "expired-refused" => "Expired certificates are rejected",
-        "clients-recover" => "Client programs recover",
-        "storm-over" => "Lease storms are cleaned up",
-        "pki-valid" => "Certificates are correct",
-        "settings-kept" => "Changed settings are kept",
-        "actions" => "Every action succeeds",
-        other => other,
+    match Criterion::find(id) {
+        Some(criterion) => criterion.title,
+        None if id == ACTIONS_ROW => "Every action succeeds",
+        None => id,
     }
 }
 
 /// How the figure is measured, or what the invariant says. Empty for an unknown id.
 pub fn meaning(id: &str) -> &'static str {
-    OBJECTIVE_IDS.iter().chain(&INVARIANT_IDS).find(|(known, _)| *known == id).map_or("", |(_, words)| words)
+    Criterion::find(id).map_or("", |criterion| criterion.meaning)
 }
 
 /// `PASS`, `FAIL`, `INCONCLUSIVE`.
@@ -207,11 +147,8 @@ mod tests {
     }
 
     #[test]
-    fn every_id_that_can_be_judged_has_a_title_and_a_meaning() {
-        for (id, _) in OBJECTIVE_IDS.iter().chain(&INVARIANT_IDS) {
-            assert_ne!(title(id), *id, "{id} has no title");
-            assert!(!meaning(id).is_empty(), "{id} has no meaning");
-        }
+    fn an_unknown_id_is_its_own_title() {
+        assert_eq!(title("session"), "Clients never read older data");
         assert_eq!((title("brand.new"), meaning("brand.new")), ("brand.new", ""));
     }
 }

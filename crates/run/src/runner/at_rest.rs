@@ -1,14 +1,15 @@
 //! After the teardown: checks the files that are left, which nobody writes to any more.
 
 use super::{Ground, Stop, StopReason};
-use crate::model::Scenario;
+use crate::model::{InvariantId, ObjectiveId, Scenario};
 use crate::observe::{self, Asked, NodeRemains, Remains};
 use crate::record::{Journal, RunFolder};
 use std::io;
 
 /// The objectives and invariants that need the audit files, and those that need the search for secrets.
-const OF_AUDIT: [&str; 3] = ["audit-complete", "audit.coverage", "audit.fields"];
-const OF_SECRECY: [&str; 2] = ["no-plaintext", "audit.secrecy"];
+const OF_AUDIT: [&str; 3] =
+    [InvariantId::AuditComplete.name(), ObjectiveId::AuditCoverage.name(), ObjectiveId::AuditFields.name()];
+const OF_SECRECY: [&str; 2] = [InvariantId::NoPlaintext.name(), ObjectiveId::AuditSecrecy.name()];
 
 /// Must be called before the teardown, while the nodes are known.
 pub(super) fn remains(ground: &Ground, scenario: &Scenario) -> Remains {

@@ -4,7 +4,7 @@
 use super::Stop;
 use crate::cluster::{ClusterView, Node};
 use crate::load::{DatabasePlan, LoadEngine, Mounts};
-use crate::model::{Event, RestoreInto, Scenario};
+use crate::model::{Event, InvariantId, RestoreInto, Scenario};
 use crate::observe::{self, Configuration, Holder};
 use crate::record::Journal;
 use crate::vault::Wire;
@@ -23,7 +23,7 @@ const READ_AGAIN_FOR: Duration = Duration::from_secs(30);
 /// The shorter limit after an interruption, because a person is waiting.
 const READ_AGAIN_AFTER_STOP_FOR: Duration = Duration::from_secs(5);
 const READ_AFTER_STOP_WITHIN: Duration = Duration::from_secs(30);
-pub(super) const NODE_AGREEMENT: &str = "node-agreement";
+pub(super) const NODE_AGREEMENT: &str = InvariantId::NodeAgreement.name();
 
 pub(super) struct Collecting<'a> {
     pub scenario: &'a Scenario,

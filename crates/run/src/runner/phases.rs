@@ -9,7 +9,7 @@ use crate::cluster::Cluster;
 use crate::fault::of_step;
 use crate::load::history_writer;
 use crate::machine::{self, FileLock, drawn_mark};
-use crate::model::{Deed, Event, NodeInfo, Phase, Route, RunInfo, Scenario, Span};
+use crate::model::{Deed, Event, NodeInfo, ObjectiveId, Phase, Route, RunInfo, Scenario, Span};
 use crate::observe::Remains;
 use crate::record::{HistoryWriter, Journal, RunFolder};
 use std::sync::Arc;
@@ -26,7 +26,7 @@ const SPARE_TOKEN_LIFE: Duration = Duration::from_secs(60);
 /// Setting up a healthy cluster takes a second or two.
 const UNFINISHED_WITHIN: Duration = Duration::from_secs(10);
 /// The objective that a saved store would falsify.
-const FROM_NOTHING: &str = "cluster.init";
+const FROM_NOTHING: &str = ObjectiveId::ClusterInit.name();
 
 /// Runs one scenario. An error means that the setup failed. The folder is kept in any case.
 pub async fn run(

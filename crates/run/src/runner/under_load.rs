@@ -17,7 +17,7 @@ use crate::cluster::{Access, ClusterView};
 use crate::fault::{BACK_WITHIN, FaultContext, KeepKeys};
 use crate::helper::Database;
 use crate::load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
-use crate::model::{Event, FaultKind, Phase, Scenario, Versions};
+use crate::model::{Event, FaultKind, InvariantId, Phase, Scenario, Versions};
 use crate::observe::{self, Configuration, Observers};
 use crate::record::{HistoryWriter, Journal, RunFolder};
 use crate::vault::{Client, Wire};
@@ -27,7 +27,7 @@ use std::time::Duration;
 
 /// How long a cluster may be without a leader before the load.
 const LED_WITHIN: Duration = Duration::from_secs(60);
-const SNAPSHOT_EQUAL: &str = "snapshot-equal";
+const SNAPSHOT_EQUAL: &str = InvariantId::SnapshotEqual.name();
 
 /// What every phase of a run works with.
 pub(super) struct Run<'r> {

@@ -5,7 +5,7 @@ use super::checker::{Checker, node_ids, words_or_nodes};
 use super::program_rules::{command, folder_of, only_known_places};
 use super::raw_action::RawAction;
 use super::yaml::{Text, shorten};
-use crate::model::{Action, Actor, Deed, Program, SettingsStep, Span, Whom};
+use crate::model::{Action, Actor, Criterion, Deed, Program, SettingsStep, Span, Whom};
 use serde_json::Value;
 use serde_saphyr::{Location, Spanned};
 
@@ -17,20 +17,6 @@ const LEARNT_WITHIN: Span = Span::from_secs(5);
 /// What is replaced in paths, names, data and rules.
 pub(super) const PLACES: [&str; 3] = ["{mount}", "{prefix}", "{tenant}"];
 const PLACES_OF_COMMANDS: [&str; 4] = ["{server}", "{mount}", "{prefix}", "{tenant}"];
-/// A restore takes back acknowledged changes, which these would report.
-const SPOILT_BY_A_RESTORE: [&str; 11] = [
-    "no-lost-writes",
-    "failover.rpo",
-    "linearizable",
-    "session",
-    "staleness",
-    "cas-exclusive",
-    "snapshot-equal",
-    "lost-only-newest",
-    "transit-decrypts",
-    "pki-valid",
-    "lease-expiry",
-];
 
 /// Returns the actions sorted by time. Those with the same time keep the order of the file. `named` are the names that
 /// the scenario expects.
@@ -284,7 +270,9 @@ fn restores_fit(
         }
     }
     let restores = placed.iter().any(|(_, action)| matches!(action.deed, Deed::Restore { .. }));
-    for text in named.iter().filter(|text| restores && SPOILT_BY_A_RESTORE.contains(&text.value.as_str())) {
+    let is_invalidated =
+        |id: &str| Criterion::find(id).is_some_and(|criterion| criterion.invalidated_by_restore);
+    for text in named.iter().filter(|text| restores && is_invalidated(&text.value)) {
         let help = "`restore` takes back what was acknowledged after the snapshot; remove one of the two";
         checker.error(text, format!("`{}` cannot be judged after a restore", text.value), help);
         fine = false;

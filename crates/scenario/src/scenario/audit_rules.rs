@@ -5,7 +5,7 @@ use super::checker::Checker;
 use super::raw_blueprint::RawAudit;
 use super::raw_step::RawStep;
 use super::yaml::Text;
-use crate::model::{AuditDevice, AuditKind, Blueprint, FaultKind};
+use crate::model::{AuditDevice, AuditKind, Blueprint, FaultKind, InvariantId};
 use serde_saphyr::Spanned;
 
 /// `None`: an error was found.
@@ -59,7 +59,7 @@ pub(super) fn fits(
 ) {
     let Some(blueprint) = blueprint else { return };
     if blueprint.has_collector() {
-        let restored = expect.iter().find(|text| text.value == "snapshot-equal");
+        let restored = expect.iter().find(|text| text.value == InvariantId::SnapshotEqual.name());
         if let Some(text) = restored {
             let help = "the snapshot contains the address of the collector, which differs where it is restored; use only `file` devices";
             checker.error(

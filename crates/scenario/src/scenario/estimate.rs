@@ -2,7 +2,7 @@
 //! too short, because a run that has started is not cut off.
 
 use super::timeline_rules;
-use crate::model::{RestoreInto, Scenario, Span, SuiteBackend, Target};
+use crate::model::{InvariantId, RestoreInto, Scenario, Span, SuiteBackend, Target};
 use std::time::Duration;
 
 /// Until the cluster has voters, engines and keys. The first election alone takes 5 to 10 s at the server's default timing.
@@ -40,8 +40,8 @@ pub fn about(scenario: &Scenario, backend: SuiteBackend) -> Span {
     let faults = faults.max(scenario.actions_over().0);
     let drawn = scenario.random.as_ref().map_or(Duration::ZERO, |random| random.lasting.0 + SETTLE);
     let extra = [
-        (scenario.expects("node-agreement") || scenario.replaces_versions(), WALK),
-        (scenario.expects("snapshot-equal"), RESTORE),
+        (scenario.expects(InvariantId::NodeAgreement.name()) || scenario.replaces_versions(), WALK),
+        (scenario.expects(InvariantId::SnapshotEqual.name()), RESTORE),
         (scenario.recovery.restore_into == RestoreInto::All, SET_UP),
         (scenario.uses_a_database(), DATABASE),
         (backend == SuiteBackend::Docker, CONTAINERS),

@@ -7,7 +7,7 @@ use super::source::Source;
 use super::words::{FaultText, InvariantText, NameText, NodePartText, PhaseText};
 use super::yaml::{self, Text, shorten};
 use crate::model::{
-    ACTIONS_ROW, Circumstances, FaultKind, INVARIANT_IDS, KnownFinding, NodePart, OwnExpectation, PRODUCTS,
+    ACTIONS_ROW, Circumstances, FaultKind, InvariantId, KnownFinding, NodePart, OwnExpectation, PRODUCTS,
     Phase,
 };
 use schemars::JsonSchema;
@@ -158,7 +158,7 @@ fn row(checker: &mut Checker, text: &Text) -> Option<String> {
     if OwnExpectation::is_sentence(sentence) {
         return Some(sentence.to_owned());
     }
-    let ids = INVARIANT_IDS.map(|(id, _)| id).into_iter().chain([ACTIONS_ROW]);
+    let ids = InvariantId::ALL.map(InvariantId::name).into_iter().chain([ACTIONS_ROW]);
     checker.one_of(text, "invariant", ids.map(|id| (id, id))).map(str::to_owned)
 }
 

@@ -4,7 +4,7 @@ use super::checker::Checker;
 use super::nearest::list;
 use super::raw_blueprint::RawObjective;
 use super::yaml::{Text, shorten};
-use crate::model::{Bound, Comparison, LevelFigure, OBJECTIVE_IDS, Objective, ServiceLevel, Unit};
+use crate::model::{Bound, Comparison, LevelFigure, Objective, ObjectiveId, ServiceLevel, Unit};
 use serde_saphyr::Spanned;
 
 /// `source` is the source of objectives that name none.
@@ -27,7 +27,7 @@ pub(super) fn check(
 
 fn objective(checker: &mut Checker, raw: &RawObjective, document: &str) -> Option<Objective> {
     let id = with_point(&raw.id);
-    let is_known = is_known(checker, &id, "objective", &OBJECTIVE_IDS.map(|(id, _)| id));
+    let is_known = is_known(checker, &id, "objective", &ObjectiveId::ALL.map(ObjectiveId::name));
     let target = checker.quantity::<Bound>(&raw.target);
     let source = match &raw.source {
         None => Some(document.to_string()),
@@ -104,15 +104,10 @@ fn undecidable(level: &ServiceLevel, target: &Bound) -> Option<&'static str> {
 
 /// The units in which an objective can be promised.
 fn fitting_units(id: &str) -> &'static [Unit] {
-    match id {
-        "availability" | "auth.success" | "audit.coverage" | "audit.fields" | "alerts" | "metrics" => {
-            &[Unit::Percent]
-        }
-        "throughput.node" | "throughput.cluster" | "throughput.knee" => &[Unit::PerSecond],
-        "failover.rpo" | "tls.min" | "quorum" | "audit.secrecy" | "backup.encrypted" => &[Unit::Count],
-        "token.renewal" | "unseal.keys" | "unseal.auto" | "resources" => &[Unit::Count],
-        id if ServiceLevel::of(id).is_some_and(|level| !level.is_latency()) => &[Unit::Percent],
-        _ => &[Unit::Ms, Unit::S, Unit::Minutes, Unit::Hours],
+    match ObjectiveId::from_name(id) {
+        Some(objective) => objective.criterion().units,
+        None if ServiceLevel::of(id).is_some_and(|level| !level.is_latency()) => &[Unit::Percent],
+        None => &Unit::TIMES,
     }
 }
 

@@ -2,9 +2,9 @@
 
 use super::{drawn, overrides, timeline_rules};
 use crate::model::{
-    ACTIONS_ROW, Action, Actor, Arrivals, Blueprint, Connections, Deed, FaultKind, HandOver, INVARIANT_IDS,
-    Load, OBJECTIVE_IDS, OwnExpectation, Quorum, RandomFaults, RatePlan, Scenario, Seal, SealKind, Span,
-    SpanRange, Step, Target, When,
+    ACTIONS_ROW, Action, Actor, Arrivals, BackendKind, Blueprint, Connections, Criterion, Deed, FaultKind,
+    HandOver, InvariantId, Load, ObjectiveId, OwnExpectation, Quorum, RandomFaults, RatePlan, Scenario, Seal,
+    SealKind, Span, SpanRange, Step, Target, When, is_exercised, is_invalidated_by_restore,
 };
 use std::fmt::Write;
 
@@ -243,13 +243,24 @@ fn judged(scenario: &Scenario) -> (Vec<String>, Vec<String>) {
     });
     let own = scenario.own_expectations.iter().map(OwnExpectation::words);
     let gating = scenario.expect.iter().map(|id| promise(scenario, id)).chain(actions).chain(own).collect();
+    (gating, also_judged(scenario).iter().map(|id| promise(scenario, id)).collect())
+}
+
+/// The ids of the rows that a run is designed to judge although the scenario does not expect them. Chance can add one:
+/// a node that happens to be sealed when requests arrive is judged by `sealed-silent`.
+pub fn also_judged(scenario: &Scenario) -> Vec<String> {
+    let timeline = scenario.random.as_ref().map_or_else(|| scenario.timeline.clone(), drawn::possible);
+    let scenario = Scenario { timeline, ..scenario.clone() };
     let promised = scenario.blueprint.objectives.iter().map(|objective| objective.id.as_str());
-    let shown = promised
-        .chain(INVARIANT_IDS.iter().map(|(id, _)| *id))
-        .filter(|id| !scenario.expects(id))
-        .map(|id| promise(scenario, id))
-        .collect();
-    (gating, shown)
+    let is_unpromised =
+        |id: &ObjectiveId| id.criterion().limit_from_scenario && scenario.blueprint.objective(*id).is_none();
+    promised
+        .chain(ObjectiveId::ALL.into_iter().filter(is_unpromised).map(|id| id.name()))
+        .chain(InvariantId::ALL.map(|id| id.name()))
+        .filter(|id| !scenario.expects(id) && !is_invalidated_by_restore(&scenario, id))
+        .filter(|id| is_exercised(&scenario, BackendKind::Process, id))
+        .map(str::to_owned)
+        .collect()
 }
 
 fn promise(scenario: &Scenario, id: &str) -> String {
@@ -257,10 +268,11 @@ fn promise(scenario: &Scenario, id: &str) -> String {
         let words = objective.words.as_ref().map(|words| format!(": \"{words}\"")).unwrap_or_default();
         return format!("{id:<19} {:<11} {}{words}", objective.target.to_string(), objective.source);
     }
-    let meaning = OBJECTIVE_IDS.iter().chain(&INVARIANT_IDS).find(|(known, _)| *known == id);
-    let meaning = meaning.map(|(_, meaning)| *meaning).unwrap_or_default();
-    match id {
-        "recovery.redundancy" => format!("{id:<19} ≤ {:<9} {meaning}", scenario.recovery.within),
+    let meaning = Criterion::find(id).map_or("", |criterion| criterion.meaning);
+    match ObjectiveId::from_name(id) {
+        Some(ObjectiveId::RecoveryRedundancy) => {
+            format!("{id:<19} ≤ {:<9} {meaning}", scenario.recovery.within)
+        }
         _ => format!("{id:<19} {meaning}"),
     }
 }

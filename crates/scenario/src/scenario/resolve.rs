@@ -11,7 +11,9 @@ use super::{
     load_rules, override_rules, own_expect_rules, random_rules, seal_rules, server_config, timeline_rules,
     yaml,
 };
-use crate::model::{AbortWhen, Deed, Load, Recovery, RestoreInto, Scenario, ServerTuning, Span};
+use crate::model::{
+    AbortWhen, Deed, InvariantId, Load, Recovery, RestoreInto, Scenario, ScenarioFeatures, ServerTuning, Span,
+};
 use serde_saphyr::Spanned;
 use std::path::{Path, PathBuf};
 
@@ -113,7 +115,7 @@ fn check(checker: &mut Checker, raw: &RawScenario) -> Option<Scenario> {
     let recovery = recovery(checker, raw.recovery.as_ref());
     let abort_when = abort_when(checker, raw.abort_when.as_ref(), load.as_deref());
     let alerts = alert_rules::of_scenario(checker, raw.alerts.as_ref(), blueprint.as_ref());
-    let offer = expect_rules::Offer {
+    let features = ScenarioFeatures {
         blueprint: tested,
         load: load.as_deref(),
         timeline: possible.as_deref(),
@@ -131,7 +133,7 @@ fn check(checker: &mut Checker, raw: &RawScenario) -> Option<Scenario> {
     let seal = sealed.and(blueprint.as_ref()).map(|blueprint| blueprint.seal.kind);
     seal_rules::fits(checker, seal, raw_steps, &raw.expect.value.named);
     audit_rules::fits(checker, audited.and(blueprint.as_ref()), raw_steps, &raw.expect.value.named);
-    let expect = expect_rules::check(checker, &raw.expect, &offer);
+    let expect = expect_rules::check(checker, &raw.expect, &features);
     let own_expectations = own_expect_rules::check(checker, &raw.expect.value.own, nodes);
     check_restore_into(checker, raw.recovery.as_ref(), expect.as_deref());
     let tags = tags(checker, raw);
@@ -243,7 +245,7 @@ fn recovery(checker: &mut Checker, raw: Option<&RawRecovery>) -> Option<Recovery
 
 fn check_restore_into(checker: &mut Checker, raw: Option<&RawRecovery>, expect: Option<&[String]>) {
     let restored = raw.and_then(|raw| raw.restore_into.as_ref());
-    let is_expected = |expect: &[String]| expect.iter().any(|id| id == "snapshot-equal");
+    let is_expected = |expect: &[String]| expect.iter().any(|id| id == InvariantId::SnapshotEqual.name());
     if let (Some(text), Some(expect)) = (restored, expect)
         && !is_expected(expect)
     {

@@ -3,7 +3,7 @@
 use super::checker::Checker;
 use super::raw_step::RawStep;
 use super::yaml::Text;
-use crate::model::{Blueprint, Deviation, FaultKind, SealKind};
+use crate::model::{Blueprint, Deviation, FaultKind, InvariantId, SealKind};
 use serde_saphyr::Spanned;
 
 /// The name of the seal in the documents. Blueprints test it with a Shamir seal.
@@ -71,7 +71,7 @@ pub(super) fn fits(
             checker.error(sealed, message, help);
         }
     }
-    let restored = expect.iter().find(|text| text.value == "snapshot-equal");
+    let restored = expect.iter().find(|text| text.value == InvariantId::SnapshotEqual.name());
     if let Some(text) = restored.filter(|_| kind.opens_itself()) {
         let help = "the snapshot is restored into a cluster with another key; use a Shamir seal";
         checker.error(text, format!("`snapshot-equal` cannot be judged with a {} seal", kind.name()), help);

@@ -4,7 +4,7 @@ use super::attach_hooks::READY;
 use super::level_rules;
 use super::random_rules::AIMS;
 use crate::model::{
-    ACTIONS_ROW, FaultKind, INVARIANT_IDS, NodePart, OBJECTIVE_IDS, Phase, RandomFaults, SuiteBackend,
+    ACTIONS_ROW, Criterion, FaultKind, InvariantId, NodePart, ObjectiveId, Phase, RandomFaults, SuiteBackend,
     Workload,
 };
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -106,7 +106,7 @@ word!(
     ObjectiveText,
     "objective-id",
     json_schema!({ "anyOf": [
-            { "enum": OBJECTIVE_IDS.map(|(id, _)| id).to_vec() },
+            { "enum": ObjectiveId::ALL.map(ObjectiveId::name).to_vec() },
             { "type": "string", "pattern": level_rules::pattern() },
         ],
         "description": "The promised objective." })
@@ -148,12 +148,12 @@ word!(
 
 /// Every id that `expect` accepts.
 pub(super) fn expectations() -> Vec<&'static str> {
-    OBJECTIVE_IDS.iter().chain(&INVARIANT_IDS).map(|(id, _)| *id).collect()
+    Criterion::all().map(|criterion| criterion.id).collect()
 }
 
 /// Every id of a row that can be violated.
 fn rows() -> Vec<&'static str> {
-    INVARIANT_IDS.iter().map(|(id, _)| *id).chain([ACTIONS_ROW]).collect()
+    InvariantId::ALL.into_iter().map(InvariantId::name).chain([ACTIONS_ROW]).collect()
 }
 
 /// An example of a key with its value; `None` for keys that need none.

@@ -1,13 +1,13 @@
 //! The promised latency for a load, so that charts can show it next to the measured one.
 
-use crate::model::{Bound, RunResult, Unit};
+use crate::model::{Bound, ObjectiveId, RunResult, Unit};
 
 /// The promised 99th percentile for the operation of a load in microseconds, and a label for it.
 pub fn promised_p99_us(result: &RunResult, load: &str) -> Option<(f64, String)> {
     let (operation, _) = operation_and_route(result, load);
     let id = match operation.as_str() {
-        "kv1.read" | "kv2.read" => "read.p99",
-        "kv1.write" | "kv2.write" => "write.p99",
+        "kv1.read" | "kv2.read" => ObjectiveId::ReadP99.name(),
+        "kv1.write" | "kv2.write" => ObjectiveId::WriteP99.name(),
         _ => return None,
     };
     let row = result.objectives.iter().find(|row| row.id == id)?;

@@ -1,7 +1,7 @@
 //! The parts of the page that have a chart, with their texts and numbers.
 
 use super::{Table, table};
-use crate::model::{Failover, Operation, Picture, RampStage, RunResult, Violation};
+use crate::model::{Failover, ObjectiveId, Operation, Picture, RampStage, RunResult, Violation};
 use crate::report::chart::{self, Size};
 use crate::report::{figure, words};
 use minijinja::Value;
@@ -136,7 +136,7 @@ pub fn ramps(result: &RunResult, picture: &Picture) -> Vec<Ramp> {
 
 pub fn budget(result: &RunResult) -> Option<BudgetView> {
     let budget = result.budget.as_ref()?;
-    let availability = result.objectives.iter().find(|row| row.id == "availability");
+    let availability = result.objectives.iter().find(|row| row.id == ObjectiveId::Availability.name());
     let missed =
         availability.and_then(|row| row.measured).is_some_and(|measured| measured < budget.target_percent);
     Some(BudgetView {

@@ -1,0 +1,192 @@
+//! The descriptor of each invariant. Its checker is in the crate `judge`.
+
+use super::descriptor::{Applies, Criterion, criteria};
+use super::features::divides;
+use super::preconditions::*;
+
+criteria! {
+    /// What must hold in a run. Results list invariants in this order. New ones go to the end.
+    InvariantId:
+
+    ServerSound {
+        id: "server-sound",
+        title: "No server crashes",
+        meaning: "no server panics or exits on its own, and every server serves requests again after a \
+                  fault",
+    }
+    NoLostWrites {
+        id: "no-lost-writes",
+        title: "No acknowledged write is lost",
+        meaning: "every acknowledged write can be read after recovery",
+        requires: &[WRITE_LOAD],
+        invalidated_by_restore: true,
+    }
+    Linearizable {
+        id: "linearizable",
+        title: "Requests are linearizable",
+        meaning: "requests to the leader behave as if they ran one after another (linearizability per key)",
+        requires: &[READ_LOAD, WRITE_LOAD, LEADER_READS],
+        applies: Applies::With(&[READ_LOAD, WRITE_LOAD]),
+        invalidated_by_restore: true,
+    }
+    Session {
+        id: "session",
+        title: "Clients never read older data",
+        meaning: "a client always reads its own writes and never an older value than before, on any node",
+        requires: &[READ_LOAD, WRITE_LOAD, FOLLOWER_READS],
+        invalidated_by_restore: true,
+    }
+    CasExclusive {
+        id: "cas-exclusive",
+        title: "One check-and-set wins",
+        meaning: "at most one check-and-set succeeds for each version of a secret",
+        requires: &[KV_VERSION_2, CAS_LOAD, SHARED_KEYS],
+        applies: Applies::With(&[CAS_LOAD]),
+        invalidated_by_restore: true,
+    }
+    SingleLeader {
+        id: "single-leader",
+        title: "Never two leaders at once",
+        meaning: "two nodes never act as leader at the same time",
+        applies: Applies::With(&[WRITE_LOAD]),
+    }
+    MinoritySilent {
+        id: "minority-silent",
+        title: "A minority accepts no writes",
+        meaning: "a node that is cut off from the majority acknowledges no write",
+        requires: &[WRITE_LOAD, PARTITION],
+        applies: Applies::When(|scenario, _| scenario.timeline.iter().any(divides)),
+    }
+    NodeAgreement {
+        id: "node-agreement",
+        title: "All nodes return the same data",
+        meaning: "all nodes return the same data once replication has caught up",
+        applies: Applies::IfExpected,
+    }
+    Isolation {
+        id: "isolation",
+        title: "Tenants are isolated",
+        meaning: "no tenant can access another tenant's secrets, and each can access its own",
+        requires: &[KV_VERSION_2, ISOLATION_PROBES, TENANT_FOLDERS, TWO_TENANTS],
+        applies: Applies::With(&[ISOLATION_PROBES]),
+    }
+    SealedSilent {
+        id: "sealed-silent",
+        title: "A sealed node serves nothing",
+        meaning: "a sealed node serves no request",
+        requires: &[SEAL],
+    }
+    SnapshotEqual {
+        id: "snapshot-equal",
+        title: "Snapshots are complete",
+        meaning: "a snapshot taken under load contains exactly what was acknowledged before it",
+        requires: &[WRITE_LOAD],
+        applies: Applies::IfExpected,
+        invalidated_by_restore: true,
+    }
+    AuditOrNothing {
+        id: "audit-or-nothing",
+        title: "Requests without an audit entry are rejected",
+        meaning: "a node that cannot write audit entries rejects every request",
+        requires: &[AUDIT_FAULT],
+    }
+    AuditComplete {
+        id: "audit-complete",
+        title: "Every request is in the audit log",
+        meaning: "every acknowledged request is in an audit file, with its request and its response",
+        requires: &[AUDIT_FILE],
+        applies: Applies::With(&[]),
+    }
+    NoPlaintext {
+        id: "no-plaintext",
+        title: "No secret in plaintext",
+        meaning: "audit files, server logs and stored data contain no secret in plaintext",
+        requires: &[SECRET_WRITES],
+        applies: Applies::With(&[]),
+    }
+    TokenExpiry {
+        id: "token-expiry",
+        title: "Tokens expire on time",
+        meaning: "tokens expire neither early nor late",
+        requires: &[EXPIRY],
+    }
+    LeaseExpiry {
+        id: "lease-expiry",
+        title: "Database credentials expire on time",
+        meaning: "database credentials exist exactly as long as their lease",
+        requires: &[DATABASE_LOAD, SHORT_LEASE_TTL],
+        applies: Applies::With(&[DATABASE_LOAD]),
+        invalidated_by_restore: true,
+    }
+    TransitDecrypts {
+        id: "transit-decrypts",
+        title: "Encrypted data can be decrypted",
+        meaning: "every ciphertext can be decrypted on every node and gives the original plaintext",
+        requires: &[ENCRYPT_LOAD],
+        invalidated_by_restore: true,
+    }
+    ClientsRecover {
+        id: "clients-recover",
+        title: "Client programs recover",
+        meaning: "every client program that worked before the faults works again after them",
+        requires: &[PROGRAM_LOAD, NODE_FAULT],
+        depends_on_host_speed: true,
+    }
+    StormOver {
+        id: "storm-over",
+        title: "Lease storms are cleaned up",
+        meaning: "all leases of a storm end when they expire or are revoked, and no other lease does; \
+                  logins keep working",
+        requires: &[STORM],
+    }
+    PkiValid {
+        id: "pki-valid",
+        title: "Certificates are correct",
+        meaning: "every certificate matches its role, and every node knows every revocation",
+        requires: &[ISSUE_LOAD, REVOKE_LOAD],
+        applies: Applies::With(&[ISSUE_LOAD]),
+        invalidated_by_restore: true,
+    }
+    ServedThroughEveryNode {
+        id: "served-through-every-node",
+        title: "Every node serves every request",
+        meaning: "during an upgrade, every node serves every kind of request whenever all nodes are up",
+        requires: &[UPGRADE],
+        depends_on_host_speed: true,
+    }
+    RetiredRefused {
+        id: "retired-refused",
+        title: "Replaced keys and tokens are rejected",
+        meaning: "replaced key shares unseal no node, and a revoked root token is rejected",
+        requires: &[KEY_REPLACEMENT, RESTART_AFTER_REKEY],
+    }
+    LostOnlyNewest {
+        id: "lost-only-newest",
+        title: "Only the most recent writes are lost",
+        meaning: "after the permanent loss of a majority, only the most recent writes may be lost",
+        requires: &[WRITE_LOAD, MAJORITY_LOSS],
+        invalidated_by_restore: true,
+    }
+    RenewalUnnoticed {
+        id: "renewal-unnoticed",
+        title: "Certificates are renewed without an outage",
+        meaning: "no request fails while a node's certificate is renewed",
+        requires: &[CERTIFICATE_RENEWAL, FRESH_CONNECTIONS],
+        applies: Applies::With(&[CERTIFICATE_RENEWAL]),
+        depends_on_host_speed: true,
+    }
+    ExpiredRefused {
+        id: "expired-refused",
+        title: "Expired certificates are rejected",
+        meaning: "clients reject nodes with expired certificates and can connect to all others",
+        requires: &[CERTIFICATE_EXPIRY, FRESH_CONNECTIONS],
+        applies: Applies::With(&[CERTIFICATE_EXPIRY]),
+    }
+    SettingsKept {
+        id: "settings-kept",
+        title: "Changed settings are kept",
+        meaning: "every node learns of every changed setting, and keeps it until it is changed again",
+        requires: &[SETTINGS_CHANGE],
+        depends_on_host_speed: true,
+    }
+}
