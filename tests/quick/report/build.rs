@@ -105,7 +105,7 @@ pub fn invariant(
     checked: u64,
     violations: Vec<Violation>,
 ) -> InvariantRow {
-    InvariantRow { id: id.into(), gating, verdict, checked, note: String::new(), violations }
+    InvariantRow { id: id.into(), gating, verdict, checked, note: String::new(), violations, metrics: None }
 }
 
 pub fn phases(starts: &[(&str, f64)], end_ms: f64) -> Vec<PhaseRow> {

@@ -169,6 +169,7 @@ fn the_longest_name_of_an_invariant_is_shown_in_full() {
         checked: 836,
         note: String::new(),
         violations: vec![],
+        metrics: None,
     });
     let text = report::terminal(&result, false);
     assert!(text.contains("* served-through-every-node  always"), "{text}");
@@ -184,6 +185,7 @@ fn a_snapshot_that_came_back_whole_is_in_the_sentence_with_its_time() {
         checked: 10_760,
         note: "served requests 9.7 s after the upload; a restore would lose 601 writes".into(),
         violations: vec![],
+        metrics: None,
     };
     result.invariants.push(row(Verdict::Pass));
     let said = "a snapshot contained all 10,760 versions; the cluster restored from it served requests 9.7 s after the \

@@ -22,7 +22,7 @@ mod validity;
 
 pub use picture::picture;
 
-use crate::check::{Checker, Knowledge, SERVER_SOUND, judged, of_the_scenario, unjudged};
+use crate::check::{Checker, Knowledge, SERVER_SOUND, add_metrics, judged, of_the_scenario, unjudged};
 use crate::facts::{Facts, stale_reads};
 use crate::model::{
     Control, CpuSeconds, Event, InvariantId, InvariantRow, ObjectiveRow, PhaseRow, Picture, Rehearsal,
@@ -129,6 +129,7 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
         rows.push(match found {
             Ok(found) => {
                 let (mut row, unknown) = judged(id.name(), gating, found, &knowledge);
+                add_metrics(id, facts, &mut row);
                 row.gating |= id == InvariantId::ServerSound && unknown > 0;
                 if id == InvariantId::NoLostWrites {
                     lost = unknown;

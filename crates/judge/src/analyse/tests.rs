@@ -212,6 +212,7 @@ fn a_promise_of_time_is_inconclusive_on_a_busy_machine() {
         checked: 9,
         note: String::new(),
         violations: vec![],
+        metrics: None,
     };
     let mut rows = ["served-through-every-node", "settings-kept", "no-lost-writes"].map(failed);
     super::company::excuse_for_busy_machine(&Facts::of(&used(1.3)), &mut [], &mut rows);

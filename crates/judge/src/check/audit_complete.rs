@@ -35,13 +35,17 @@ pub fn check(facts: &Facts) -> Checked {
         doubts.push(format!("{} acknowledged requests have no unique id to search for", read.unjoinable));
     }
     let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    let more = match missing.len() {
-        0 => None,
-        listed => not_listed("violations", (read.missing_total as usize).saturating_sub(listed)),
-    };
+    let more = not_listed("violations", unlisted(facts));
     let violations = missing.into_iter().chain(repeated(facts)).collect();
     let note = sentences(doubts.into_iter().chain(more).chain([broken(read), lacking(read)]));
     Checked { checked, coverage, note, violations }
+}
+
+/// How many missing requests the run counted without listing them.
+pub fn unlisted(facts: &Facts) -> usize {
+    let read =
+        facts.audit_read().filter(|read| !read.missing.is_empty() && audit_doubts(facts, read).is_empty());
+    read.map_or(0, |read| (read.missing_total as usize).saturating_sub(read.missing.len()))
 }
 
 fn describe(facts: &Facts, missing: &Unaudited) -> Violation {

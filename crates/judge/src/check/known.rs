@@ -4,7 +4,9 @@
 
 use super::{Checked, circumstances};
 use crate::facts::Facts;
-use crate::model::{Circumstances, InvariantRow, KnownFinding, RunInfo, Verdict, Violation};
+use crate::model::{
+    Circumstances, InvariantMetrics, InvariantRow, KnownFinding, RunInfo, Verdict, Violation,
+};
 use std::collections::BTreeMap;
 
 /// A longer list is cut, and the note says by how much. This keeps reports readable and results small.
@@ -82,10 +84,12 @@ pub fn judged(id: &str, mut gating: bool, mut found: Checked, knowledge: &Knowle
         }
     }
 
+    let mut metrics = InvariantMetrics::default();
     if found.violations.len() > LISTED_VIOLATIONS_MAX {
         found.violations.sort_by_key(|violation| violation.known.is_some());
         let cut = found.violations.split_off(LISTED_VIOLATIONS_MAX);
         let known = cut.iter().filter(|violation| violation.known.is_some()).count();
+        (metrics.unlisted_violations, metrics.unlisted_known) = ((cut.len() - known) as u64, known as u64);
         notes.extend(super::not_listed("violations", cut.len() - known));
         notes.extend(super::not_listed("known findings", known));
     }
@@ -96,6 +100,7 @@ pub fn judged(id: &str, mut gating: bool, mut found: Checked, knowledge: &Knowle
         checked: found.checked,
         note: super::sentences(notes),
         violations: found.violations,
+        metrics: Some(metrics),
     };
     (row, unknown as u64)
 }
@@ -207,6 +212,10 @@ mod tests {
         let (cut, unknown) = row(&many, finding(false), Verdict::Pass);
         assert_eq!((cut.violations.len(), unknown, cut.verdict), (100, 1, Verdict::Fail));
         assert_eq!(cut.note, "known findings: K1 excuses 150; known findings not listed: 51");
+        assert_eq!(
+            cut.metrics.as_ref().map(|metrics| (metrics.unlisted_violations, metrics.unlisted_known)),
+            Some((0, 51))
+        );
         assert_eq!(cut.violations[0].known, None);
     }
 }

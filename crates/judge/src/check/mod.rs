@@ -53,7 +53,8 @@ pub use known::{Knowledge, judged};
 
 use crate::facts::Facts;
 use crate::model::{
-    ACTIONS_ROW, Event, InvariantId, InvariantRow, Operation, Verdict, Violation, is_invalidated_by_restore,
+    ACTIONS_ROW, Event, InvariantId, InvariantMetrics, InvariantRow, Operation, Verdict, Violation,
+    is_invalidated_by_restore,
 };
 
 /// The result of one checker.
@@ -154,10 +155,21 @@ pub fn unjudged(id: &str, gating: bool, note: String) -> InvariantRow {
         checked: 0,
         note,
         violations: Vec::new(),
+        metrics: Some(InvariantMetrics::default()),
     }
 }
 
-/// How many violations a cut list lacks. Reports read this number, so the words must stay.
+/// Adds the numbers of a row that only its checker knows.
+pub(crate) fn add_metrics(id: InvariantId, facts: &Facts, row: &mut InvariantRow) {
+    let metrics = row.metrics.get_or_insert_default();
+    if id == InvariantId::AuditComplete {
+        metrics.unlisted_violations += audit_complete::unlisted(facts) as u64;
+    } else if id == InvariantId::SnapshotEqual {
+        metrics.restore_ms = snapshot_equal::restore_ms(facts);
+    }
+}
+
+/// How many violations a cut list lacks.
 fn not_listed(what: &str, count: usize) -> Option<String> {
     (count > 0).then(|| format!("{what} not listed: {count}"))
 }

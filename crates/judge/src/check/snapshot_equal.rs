@@ -32,6 +32,14 @@ pub fn has_data(facts: &Facts) -> bool {
         .any(|(_, event)| matches!(event, Event::SnapshotTaken { .. } | Event::SnapshotFailed { .. }))
 }
 
+/// The time from the upload until the restored cluster served requests, if all its data was read.
+pub fn restore_ms(facts: &Facts) -> Option<f64> {
+    facts.events().find_map(|(_, event)| match event {
+        Event::RestoredAll { took_ms, .. } => Some(*took_ms),
+        _ => None,
+    })
+}
+
 pub fn check(facts: &Facts) -> Checked {
     let taken = facts.events().find_map(|(t_ms, event)| match event {
         Event::SnapshotTaken { asked_ms, .. } => {
@@ -43,10 +51,7 @@ pub fn check(facts: &Facts) -> Checked {
         Event::SnapshotFailed { reason } => Some(reason.clone()),
         _ => None,
     });
-    let whole = facts.events().find_map(|(_, event)| match event {
-        Event::RestoredAll { took_ms, .. } => Some(*took_ms),
-        _ => None,
-    });
+    let whole = restore_ms(facts);
     let Some(taken) = taken else {
         let note = failed.unwrap_or_else(|| "no snapshot was taken".into());
         return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: Vec::new() };

@@ -88,6 +88,23 @@ pub struct InvariantRow {
     pub checked: u64,
     pub note: String,
     pub violations: Vec<Violation>,
+    /// Absent in older results, which have these numbers only in `note`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub metrics: Option<InvariantMetrics>,
+}
+
+/// The numbers of an invariant's row that reports need.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct InvariantMetrics {
+    /// How many violations that are no known finding were cut from the list.
+    pub unlisted_violations: u64,
+    /// How many known findings were cut from the list.
+    pub unlisted_known: u64,
+    /// For `snapshot-equal`: the time from the upload until the restored cluster served requests.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restore_ms: Option<f64>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

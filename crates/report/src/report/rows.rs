@@ -183,6 +183,7 @@ mod tests {
             checked: 1_234,
             note: String::new(),
             violations: vec![violation; 4],
+            metrics: None,
         }
     }
 

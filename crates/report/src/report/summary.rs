@@ -128,7 +128,13 @@ fn restored(result: &RunResult) -> Option<String> {
     let is_whole =
         |row: &&InvariantRow| row.id == InvariantId::SnapshotEqual.name() && row.verdict == Verdict::Pass;
     let row = result.invariants.iter().find(is_whole)?;
-    let after = row.note.split("; ").find(|part| part.starts_with("served"));
+    let after = match &row.metrics {
+        Some(metrics) => {
+            metrics.restore_ms.map(|ms| format!("served requests {:.1} s after the upload", ms / 1e3))
+        }
+        // Older results have the number only in the note.
+        None => row.note.split("; ").find(|part| part.starts_with("served")).map(str::to_owned),
+    };
     let after = after.map(|served| format!("; the cluster restored from it {served}")).unwrap_or_default();
     Some(format!("a snapshot contained all {} versions{after}", figure::count(row.checked)))
 }

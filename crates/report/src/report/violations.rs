@@ -68,9 +68,17 @@ pub fn count(row: &InvariantRow, known: bool) -> u64 {
     listed as u64 + unlisted(row, known)
 }
 
-/// A long list is cut. The judge then adds to the note how many violations are missing from it. Older results call known
-/// findings differences.
+/// How many violations were cut from a long list.
 fn unlisted(row: &InvariantRow, known: bool) -> u64 {
+    match &row.metrics {
+        Some(metrics) if known => metrics.unlisted_known,
+        Some(metrics) => metrics.unlisted_violations,
+        None => unlisted_in_old_note(row, known),
+    }
+}
+
+/// The oldest results call known findings differences.
+fn unlisted_in_old_note(row: &InvariantRow, known: bool) -> u64 {
     let starts: &[&str] = match known {
         true => &["known findings not listed: ", "known differences not listed: "],
         false => &["violations not listed: "],
@@ -183,7 +191,15 @@ mod tests {
 
     fn row(verdict: Verdict, violations: Vec<Violation>) -> InvariantRow {
         let note = String::new();
-        InvariantRow { id: "isolation".into(), gating: true, verdict, checked: 900, note, violations }
+        InvariantRow {
+            id: "isolation".into(),
+            gating: true,
+            verdict,
+            checked: 900,
+            note,
+            violations,
+            metrics: None,
+        }
     }
 
     fn sentences(row: &InvariantRow) -> Vec<String> {
@@ -237,6 +253,12 @@ mod tests {
         };
         assert_eq!(headline(&cut).as_deref(), Some("n2 lies, first at 12.10 s; 645 violations in all"));
         assert_eq!(counted(&cut), "645 violations, 3 known findings");
+        let mut metrics = crate::model::InvariantMetrics::default();
+        (metrics.unlisted_violations, metrics.unlisted_known) = (7, 2);
+        assert_eq!(
+            counted(&InvariantRow { metrics: Some(metrics), ..cut }),
+            "107 violations, 2 known findings"
+        );
     }
 
     #[test]
