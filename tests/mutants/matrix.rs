@@ -59,7 +59,8 @@ pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
     let is_too_new =
         |id: &str| matches!(InvariantId::from_name(id), Some(ServerSound | AuditComplete | NoPlaintext));
     // Timing decides whether a read may have missed the leader, and how long a restarted node is sealed.
-    let is_chance = |id: &str| matches!(InvariantId::from_name(id), Some(Session | SealedSilent));
+    let is_chance =
+        |id: &str| matches!(InvariantId::from_name(id), Some(Session | SealedSilent | SealedUnhealthy));
     let unjudged = planned
         .iter()
         .filter(|id| !judged.contains(id) && !is_too_new(id))

@@ -98,6 +98,14 @@ pub async fn sealed_node_reads(asked: Asked, lab: Arc<Lab>) -> Answer {
     answer
 }
 
+pub async fn sealed_node_healthy(asked: Asked, lab: Arc<Lab>) -> Answer {
+    let answer = lab.forward(&asked).await;
+    if asked.kind == Kind::Health && is_sealed(&answer) {
+        return lab.forward_to(lab.leader(), &asked).await;
+    }
+    answer
+}
+
 pub async fn sealed_node_writes(asked: Asked, lab: Arc<Lab>) -> Answer {
     let answer = lab.forward(&asked).await;
     if asked.is_write() && is_sealed(&answer) {

@@ -286,6 +286,14 @@ pub const MUTANTS: &[Mutant] = &[
         [ORDER]
     ),
     mutant!(
+        "sealed-node-healthy",
+        "sealed",
+        nodes::sealed_node_healthy,
+        "A sealed node passes its health check.",
+        ["sealed-unhealthy"],
+        []
+    ),
+    mutant!(
         "token-outlives",
         "token",
         tokens::outlives,

@@ -35,6 +35,7 @@ mod pki_valid;
 mod renewal_unnoticed;
 mod retired_refused;
 mod sealed_silent;
+mod sealed_unhealthy;
 mod served_through_every_node;
 mod server_sound;
 mod session;
@@ -115,6 +116,7 @@ checkers! {
     RenewalUnnoticed => renewal_unnoticed,
     ExpiredRefused => expired_refused,
     SettingsKept => settings_kept,
+    SealedUnhealthy => sealed_unhealthy,
 }
 
 /// A violation of this invariant fails every run, whatever the scenario tests.

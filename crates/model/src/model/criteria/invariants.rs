@@ -189,4 +189,10 @@ criteria! {
         requires: &[SETTINGS_CHANGE],
         depends_on_host_speed: true,
     }
+    SealedUnhealthy {
+        id: "sealed-unhealthy",
+        title: "A sealed node fails its health check",
+        meaning: "a sealed node never passes the health check by which load balancers choose nodes",
+        requires: &[SEAL],
+    }
 }
