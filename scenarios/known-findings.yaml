@@ -7,7 +7,8 @@
 #       server: openbao                        # the product
 #       versions: ["2.6.2", "2.7.2"]           # exactly the versions it was seen on
 #       invariant: single-leader               # what it violates: an invariant, `actions`, or the sentence of an expectation
-#       match: "answers health 200 after"      # part of the violation's summary, as narrow as possible
+#       code: two-leaders-claimed              # the kind of violation, as reports show it
+#       match: "n1 and n2"                     # optional with a code: part of the violation's summary
 #       command: vaultquake run scenarios/…    # reproduces it
 #       always: true                           # a run without it fails too, because this file is then outdated
 #       scenarios: [leader-pause]              # where an `always` finding must occur
@@ -24,7 +25,8 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2"]
     invariant: node-agreement
-    match: "nodes do not agree about identity/oidc/"
+    code: nodes-disagree
+    match: "about identity/oidc/"
     command: vaultquake run scenarios/consistency/nodes-agree.yaml
     always: true
     scenarios: [nodes-agree, nodes-agree-after-partition]
@@ -33,6 +35,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.0"]
     invariant: token-expiry
+    code: accepted-after-expiry
     match: "-secret-id was alive on n"
     command: vaultquake run scenarios/expiry/secret-id.yaml --server openbao@2.7.0
     always: true
@@ -41,6 +44,7 @@ findings:
     server: vault
     versions: ["1.21.0-beta1"]
     invariant: token-expiry
+    code: accepted-after-expiry
     match: "-secret-id was alive on n"
     command: vaultquake run scenarios/expiry/secret-id.yaml --server vault=/path/to/vault
     always: true
@@ -50,7 +54,8 @@ findings:
     server: openbao
     versions: ["2.6.1"]
     invariant: token-expiry
-    match: "-lease could not be revoked through n"
+    code: revocation-failed
+    match: "-lease could"
     node: standby
     command: vaultquake run scenarios/expiry/revoked.yaml --server openbao@2.6.1
     always: true
@@ -60,7 +65,7 @@ findings:
     server: openbao
     versions: ["2.7.2"]
     invariant: token-expiry
-    match: "after its revocation, cut off or down since"
+    code: accepted-after-missed-revocation
     during: [isolate, cannot-hear, bridge, ring, partition, disconnect]
     node: hit
     command: vaultquake run scenarios/expiry/every-end-under-partition.yaml
@@ -72,7 +77,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.7.2"]
     invariant: transit-decrypts
-    match: "which no acknowledged rotation had brought"
+    code: unacknowledged-key-version
     during: [isolate, cannot-hear, cannot-speak, bridge, ring, partition, disconnect]
     node: hit
     command: vaultquake run scenarios/transit/transit-partition.yaml
@@ -84,7 +89,7 @@ findings:
     server: openbao
     versions: ["2.7.2"]
     invariant: lease-expiry
-    match: "before its time, after a renewal that was granted as it ran out"
+    code: database-user-removed-after-late-renewal
     command: vaultquake run scenarios/leases/lease-partition.yaml --backend docker
     always: false
   # Followers read these three settings only when they start.
@@ -92,6 +97,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.1", "2.7.2"]
     invariant: settings-kept
+    code: setting-not-replicated
     match: "sys/config/cors did not reach n"
     node: standby
     command: vaultquake run scenarios/changes/every-setting.yaml
@@ -101,6 +107,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.1", "2.7.2"]
     invariant: settings-kept
+    code: setting-not-replicated
     match: "sys/config/auditing/request-headers/X-Settings did not reach n"
     node: standby
     command: vaultquake run scenarios/changes/every-setting.yaml
@@ -110,6 +117,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.1", "2.7.2"]
     invariant: settings-kept
+    code: setting-not-replicated
     match: "sys/rotate/config did not reach n"
     node: standby
     command: vaultquake run scenarios/changes/every-setting.yaml
@@ -120,6 +128,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2"]
     invariant: settings-kept
+    code: setting-not-replicated
     match: "/tuned-settings did not reach n"
     node: standby
     command: vaultquake run scenarios/changes/every-setting.yaml --server openbao@2.6.2
@@ -131,6 +140,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.1", "2.7.2"]
     invariant: shared/a answers 403 for a tenant on each node within 10s
+    code: expectation-not-met
     match: "of asking: 200"
     node: standby
     command: vaultquake run scenarios/changes/snapshot-restored.yaml
@@ -150,6 +160,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.1", "2.7.2"]
     invariant: shared/a answers 403 for a tenant on each node within 5s
+    code: expectation-not-met
     match: "of asking: 200"
     node: standby
     command: vaultquake run scenarios/changes/follower-away.yaml
@@ -160,6 +171,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.1", "2.7.2"]
     invariant: actions
+    code: action-wrong-status
     match: "(write auth/people/login/ann) got 200 instead of 403"
     node: leader
     command: vaultquake run scenarios/changes/user-locked-out.yaml
@@ -169,6 +181,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.1", "2.7.2"]
     invariant: actions
+    code: action-wrong-status
     match: "(write auth/people/login/ann) got 403 instead of 200"
     node: standby
     command: vaultquake run scenarios/changes/user-locked-out.yaml
@@ -179,6 +192,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.1", "2.7.2"]
     invariant: actions
+    code: action-wrong-status
     match: "totp/code/ann) got 200 instead of 400"
     node: standby
     command: vaultquake run scenarios/changes/one-time-code.yaml
@@ -189,6 +203,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.1", "2.7.2"]
     invariant: new/a answers 200 on each node within 5s, with data.ttl > 0
+    code: expectation-not-met
     match: "of asking: 404"
     node: standby
     command: vaultquake run scenarios/changes/mount-moved.yaml
@@ -198,6 +213,7 @@ findings:
     server: openbao
     versions: ["2.6.1", "2.6.2", "2.7.1", "2.7.2"]
     invariant: old/a answers 404 on each node within 5s
+    code: expectation-not-met
     match: "of asking: 200"
     node: standby
     command: vaultquake run scenarios/changes/mount-moved.yaml

@@ -6,7 +6,7 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use crate::model::{Action, ActionEnded, Deed, Entry, Event, Verdict};
+use crate::model::{Action, ActionEnded, Deed, Entry, Event, Verdict, ViolationCode as Code};
 
 /// The effects of a fault can show this long after its heal.
 const FELT_FOR_MS: f64 = 5_000.0;
@@ -27,16 +27,18 @@ pub fn check(facts: &Facts) -> Checked {
         }
         let through = ended.node.as_ref().map(|node| format!(" through {node}")).unwrap_or_default();
         let seconds = ended.sent_ms / 1e3;
-        let summary = match action.status.zip(ended.status) {
+        let (code, summary) = match action.status.zip(ended.status) {
             Some((expected, status)) => {
                 let wrong = format!("{what} got {status} instead of {expected}{through} at {seconds:.1} s");
-                sentences([wrong, ended.said.join("; ")])
+                (Code::ActionWrongStatus, sentences([wrong, ended.said.join("; ")]))
             }
-            None => format!("{what} failed{through} at {seconds:.1} s: {}", ended.words()),
+            None => {
+                (Code::ActionFailed, format!("{what} failed{through} at {seconds:.1} s: {}", ended.words()))
+            }
         };
         match excuse(facts, action, ended, entry.t_ms) {
             Some(excuse) => doubts.push(format!("{summary}; {excuse}")),
-            None => violations.push(violation(summary, vec![line(entry)])),
+            None => violations.push(violation(code, summary, vec![line(entry)])),
         }
     }
     let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };

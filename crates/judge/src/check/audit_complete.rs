@@ -7,7 +7,7 @@
 
 use super::{Checked, line, not_listed, sentences, through, violation};
 use crate::facts::{Facts, audit_doubts};
-use crate::model::{AuditRead, Operation, Unaudited, Verdict, Violation};
+use crate::model::{AuditRead, Operation, Unaudited, Verdict, Violation, ViolationCode as Code};
 use std::collections::HashMap;
 
 pub fn has_data(facts: &Facts) -> bool {
@@ -64,7 +64,7 @@ fn describe(facts: &Facts, missing: &Unaudited) -> Violation {
             "{acknowledged} {what} on one path were acknowledged, but only {whole} are in the audit files"
         ),
     };
-    violation(summary, ops.into_iter().map(line).chain([line(missing)]).collect())
+    violation(Code::AuditEntryMissing, summary, ops.into_iter().map(line).chain([line(missing)]).collect())
 }
 
 /// Two answers with the same request id.
@@ -77,7 +77,7 @@ fn repeated(facts: &Facts) -> Vec<Violation> {
         if earlier.id != op.id {
             let (one, other) = (earlier.op.name(), op.op.name());
             let summary = format!("the answers to a {one} and to a {other} have the same request id");
-            found.push(violation(summary, vec![line(earlier), line(op)]));
+            found.push(violation(Code::RequestIdReused, summary, vec![line(earlier), line(op)]));
         }
     }
     found

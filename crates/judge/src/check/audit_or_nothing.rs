@@ -6,9 +6,10 @@
 use super::Checked;
 use super::silence::{self, Silenced, Words};
 use crate::facts::{Facts, FaultFact};
-use crate::model::{Disk, Strain};
+use crate::model::{Disk, Strain, ViolationCode as Code};
 
 const WORDS: Words = Words {
+    code: Code::AcknowledgedWithoutAudit,
     what: "a request",
     whom: "a node that could not audit",
     nobody: "no node was prevented from auditing",

@@ -6,7 +6,7 @@
 
 use super::{Checked, line, sentences, through, violation};
 use crate::facts::{Facts, KeyOp, Secret};
-use crate::model::{ErrorKind, Outcome, Verdict, Violation, Workload};
+use crate::model::{ErrorKind, Outcome, Verdict, Violation, ViolationCode as Code, Workload};
 use foldhash::HashMap;
 
 pub fn has_data(facts: &Facts) -> bool {
@@ -43,14 +43,15 @@ impl Found {
                 let summary = format!(
                     "a check-and-set{through} on version {expected} of key {key} became version {version}"
                 );
-                self.violations.push((op.at, violation(summary, vec![line(whole)])));
+                self.violations.push((op.at, violation(Code::CasSkippedVersion, summary, vec![line(whole)])));
             }
             if let Some(first) = winner.replace(whole) {
                 let summary = format!(
                     "two check-and-sets on version {expected} of key {key} were acknowledged, the second{}",
                     through(whole)
                 );
-                self.violations.push((op.at, violation(summary, vec![line(first), line(whole)])));
+                self.violations
+                    .push((op.at, violation(Code::CasTwoWinners, summary, vec![line(first), line(whole)])));
             }
         }
         self.acknowledged += u64::from(winner.is_some());
@@ -66,7 +67,10 @@ impl Found {
                     "a check-and-set{} on key {key} was rejected, but its value was read",
                     through(op)
                 );
-                self.violations.push((read.at, violation(summary, vec![line(op), line(facts.whole(read))])));
+                self.violations.push((
+                    read.at,
+                    violation(Code::RejectedCasRead, summary, vec![line(op), line(facts.whole(read))]),
+                ));
             }
         }
     }

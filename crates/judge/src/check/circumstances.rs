@@ -10,7 +10,11 @@ const FELT_FOR_MS: f64 = 5_000.0;
 
 pub fn fit(facts: &Facts, when: &Circumstances, violation: &Violation) -> bool {
     *when == Circumstances::default()
-        || violation.evidence.iter().filter_map(|line| Occasion::of(line)).any(|it| it.fits(facts, when))
+        || violation
+            .evidence_lines()
+            .iter()
+            .filter_map(|line| Occasion::of(line))
+            .any(|it| it.fits(facts, when))
 }
 
 /// Time and node of an event, read from a line of the journal or history.
@@ -76,6 +80,7 @@ impl Occasion {
 mod tests {
     use super::*;
     use crate::check::{line, violation};
+    use crate::model::ViolationCode as Code;
     use crate::model::{FaultKind, Operation, Phase};
     use crate::testing::*;
 
@@ -85,7 +90,11 @@ mod tests {
         let sent_us = (sent_ms * 1e3) as u64;
         let op =
             Operation { node: Some(node(name)), sent_us, done_us: sent_us + 900, ..run.history[0].clone() };
-        fit(&Facts::of(&run), &when, &violation(String::new(), vec!["digest 7".into(), line(&op)]))
+        fit(
+            &Facts::of(&run),
+            &when,
+            &violation(Code::StaleRead, String::new(), vec!["digest 7".into(), line(&op)]),
+        )
     }
 
     #[test]

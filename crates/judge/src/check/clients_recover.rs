@@ -6,7 +6,7 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, LoadOps, due_within, is_served, longest_outage_ms};
-use crate::model::{Operation, Phase, Verdict, Workload};
+use crate::model::{Operation, Phase, Verdict, ViolationCode as Code, Workload};
 
 /// A program may fail now and then, so fewer runs of it show nothing.
 const INVOCATIONS_MIN: usize = 3;
@@ -51,7 +51,11 @@ pub fn check(facts: &Facts) -> Checked {
             ));
         } else if served(after) == 0 {
             let summary = format!("{name} was never served again: {} times after the faults", after.len());
-            violations.push(violation(summary, after.iter().take(EVIDENCE_MAX).map(line).collect()));
+            violations.push(violation(
+                Code::ClientNotRecovered,
+                summary,
+                after.iter().take(EVIDENCE_MAX).map(line).collect(),
+            ));
         } else {
             notes.push(format!("{name}: {}", gone(facts, load)));
         }
@@ -115,7 +119,7 @@ mod tests {
         let (failed, found) = verdict(check, &killed(|_| Answer::refused(300.0)));
         assert_eq!(failed, Verdict::Fail);
         assert!(found.violations[0].summary.contains("never served again"), "{:?}", found.violations);
-        assert_eq!(found.violations[0].evidence.len(), EVIDENCE_MAX);
+        assert_eq!(found.violations[0].evidence_lines().len(), EVIDENCE_MAX);
     }
 
     #[test]

@@ -11,10 +11,13 @@ use super::silence::{self, Silenced, Words};
 use super::unserved::unserved;
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, FaultFact, is_served};
-use crate::model::{Connections, ErrorKind, FaultKind, NodeId, Operation, Verdict, Violation, Workload};
+use crate::model::{
+    Connections, ErrorKind, FaultKind, NodeId, Operation, Verdict, Violation, ViolationCode as Code, Workload,
+};
 use std::collections::BTreeMap;
 
 const WORDS: Words = Words {
+    code: Code::ExpiredCertificateAccepted,
     what: "a request over a connection of its own",
     whom: "a node with an expired certificate",
     nobody: "no certificate had expired",
@@ -80,7 +83,11 @@ fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
     let told = |(node, ops): (&NodeId, Vec<&Operation>)| {
         let summary =
             format!("{} handshakes with {node} were refused while its certificate was good", ops.len());
-        violation(summary, ops.iter().take(EVIDENCE_MAX).map(|op| line(*op)).collect())
+        violation(
+            Code::ValidCertificateRefused,
+            summary,
+            ops.iter().take(EVIDENCE_MAX).map(|op| line(*op)).collect(),
+        )
     };
     refused.into_iter().map(told).collect()
 }
@@ -113,7 +120,12 @@ fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation>
     }
     let whose: Vec<_> = fault.nodes.iter().map(NodeId::as_str).collect();
     let when = format!("while the certificate of {} had expired", whose.join(", "));
-    asked.into_iter().filter_map(|((node, workload), ops)| unserved(node, workload, &ops, &when)).collect()
+    asked
+        .into_iter()
+        .filter_map(|((node, workload), ops)| {
+            unserved(Code::OtherNodeNotServing, node, workload, &ops, &when)
+        })
+        .collect()
 }
 
 /// What the run does not show about the time after the heal.

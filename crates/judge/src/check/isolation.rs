@@ -9,7 +9,9 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, FaultFact};
-use crate::model::{Asker, NodeId, Operation, Outcome, Probe, Verb, Verdict, Violation, Workload};
+use crate::model::{
+    Asker, NodeId, Operation, Outcome, Probe, Verb, Verdict, Violation, ViolationCode as Code, Workload,
+};
 use std::collections::BTreeSet;
 
 /// If fewer of all combinations were answered before, during or after the faults, the row is inconclusive.
@@ -65,16 +67,23 @@ fn broken(op: &Operation, probe: Probe, is_granted: bool) -> Option<Violation> {
         Asker::Invented => "a client with an invented token".to_owned(),
     };
     let does = in_words(verb);
-    let summary = match (probe.is_own(), op.status) {
-        (true, Some(403)) if is_granted => format!("node {node} did not let {asker} {does} its own secret"),
+    let (code, summary) = match (probe.is_own(), op.status) {
+        (true, Some(403)) if is_granted => {
+            (Code::OwnSecretDenied, format!("node {node} did not let {asker} {does} its own secret"))
+        }
         (true, _) => return None,
-        (false, _) if op.is_ok() => format!("node {node} let {asker} {does} tenant t{owner}'s secret"),
-        (false, Some(status @ (404 | 405))) => format!(
-            "node {node} answered {status} instead of 403 when {asker} tried to {does} tenant t{owner}'s secret"
+        (false, _) if op.is_ok() => {
+            (Code::ForeignSecretAllowed, format!("node {node} let {asker} {does} tenant t{owner}'s secret"))
+        }
+        (false, Some(status @ (404 | 405))) => (
+            Code::ForeignSecretNotDenied,
+            format!(
+                "node {node} answered {status} instead of 403 when {asker} tried to {does} tenant t{owner}'s secret"
+            ),
         ),
         (false, _) => return None,
     };
-    Some(violation(summary, vec![line(op)]))
+    Some(violation(code, summary, vec![line(op)]))
 }
 
 /// The verb as it stands before `tenant t1's secret`.

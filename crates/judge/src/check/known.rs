@@ -43,7 +43,7 @@ impl<'a> Knowledge<'a> {
     }
 
     fn excuses(&self, finding: &KnownFinding, violation: &Violation) -> bool {
-        violation.summary.contains(&finding.matches) && (self.fits)(&finding.when, violation)
+        finding.describes(violation) && (self.fits)(&finding.when, violation)
     }
 }
 
@@ -110,6 +110,7 @@ mod tests {
     use super::*;
     use crate::check::violation;
     use crate::model::FaultKind;
+    use crate::model::ViolationCode as Code;
     use crate::testing::steady_run;
 
     fn finding(always: bool) -> KnownFinding {
@@ -138,7 +139,10 @@ mod tests {
     ) -> (InvariantRow, u64) {
         let mut run = steady_run().build();
         run.info.known_findings = findings;
-        let violations = summaries.iter().map(|text| violation(text.to_string(), vec![])).collect();
+        let violations = summaries
+            .iter()
+            .map(|text| violation(Code::TwoLeadersClaimed, text.to_string(), vec![]))
+            .collect();
         let found = Checked { checked: 9, coverage, note: String::new(), violations };
         judged("single-leader", false, found, &Knowledge::in_run(&Facts::of(&run), valid))
     }
@@ -150,6 +154,20 @@ mod tests {
         assert_eq!(known.violations[0].known.as_deref(), Some("K1"));
         let (mixed, unknown) = row(&["both answer", "something else"], finding(false), Verdict::Pass);
         assert_eq!((mixed.verdict, unknown), (Verdict::Fail, 1));
+    }
+
+    #[test]
+    fn a_code_excuses_its_kind_in_any_wording_and_a_text_narrows_it() {
+        for (code, text, verdict) in [
+            (Code::TwoLeadersClaimed, "", Verdict::Pass),
+            (Code::TwoLeadersClaimed, "n1", Verdict::Pass),
+            (Code::TwoLeadersClaimed, "n3", Verdict::Fail),
+            (Code::TwoLeadersActive, "", Verdict::Fail),
+            (Code::TwoLeadersActive, "n1", Verdict::Fail),
+        ] {
+            let finding = KnownFinding { matches: KnownFinding::pattern(Some(code), text), ..finding(false) };
+            assert_eq!(row(&["n1, reworded"], finding, Verdict::Pass).0.verdict, verdict, "{code:?} {text}");
+        }
     }
 
     #[test]

@@ -8,7 +8,7 @@
 use super::no_lost_writes::{self, Loss};
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, FaultFact};
-use crate::model::{FaultKind, Operation, Verdict, Violation};
+use crate::model::{FaultKind, Operation, Verdict, Violation, ViolationCode as Code};
 
 /// The faults that left no majority.
 fn losses_of_quorum<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f FaultFact> {
@@ -69,8 +69,8 @@ fn from_the_middle(loss: &Loss, newer: &Operation) -> Violation {
         loss.violation.summary
     );
     let mut evidence = vec![line(newer)];
-    evidence.extend(loss.violation.evidence.iter().cloned());
-    violation(summary, evidence)
+    evidence.extend(loss.violation.evidence_lines().iter().cloned());
+    violation(Code::OlderWriteLost, summary, evidence)
 }
 
 fn in_words(lost: &[(&Operation, &FaultFact)]) -> String {
@@ -147,7 +147,7 @@ mod tests {
             summary.ends_with("but a write that was sent 98 ms after its acknowledgement still exists"),
             "{summary}"
         );
-        assert_eq!(found.violations[0].evidence.len(), 3);
+        assert_eq!(found.violations[0].evidence_lines().len(), 3);
     }
 
     #[test]

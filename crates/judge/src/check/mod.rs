@@ -54,7 +54,7 @@ pub use known::{Knowledge, judged};
 
 use crate::facts::Facts;
 use crate::model::{
-    ACTIONS_ROW, Event, InvariantId, InvariantMetrics, InvariantRow, Operation, Verdict, Violation,
+    ACTIONS_ROW, Event, InvariantId, InvariantMetrics, InvariantRow, Operation, Verdict, Violation, ViolationCode,
     is_invalidated_by_restore,
 };
 
@@ -181,8 +181,8 @@ fn through(op: &Operation) -> String {
     op.node.as_ref().map(|node| format!(" through {node}")).unwrap_or_default()
 }
 
-fn violation(summary: String, evidence: Vec<String>) -> Violation {
-    Violation { summary, known: None, evidence }
+fn violation(code: ViolationCode, summary: String, evidence: Vec<String>) -> Violation {
+    Violation::new(code, summary, evidence)
 }
 
 /// A line of the journal or history, as in the run folder.

@@ -17,7 +17,7 @@
 use super::newest_value::{Fate, Foreign, fate, foreign};
 use super::{Checked, line, sentences, violation, why_incomplete};
 use crate::facts::{Duplicate, Facts, RoleTrack, Values};
-use crate::model::{Entry, Event, Operation, Outcome, Verdict, Violation, Workload};
+use crate::model::{Entry, Event, Operation, Outcome, Verdict, Violation, ViolationCode as Code, Workload};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// KV v2 keeps this many versions of a key by default, and no blueprint changes that.
@@ -74,14 +74,39 @@ pub(super) struct Found<'a> {
     pub note: String,
 }
 
+/// Counts of acknowledged writes, by what could be said about them.
+#[derive(Default)]
+struct Tally {
+    checked: u64,
+    trimmed: u64,
+    emptied: u64,
+    unread: u64,
+    disputed: u64,
+    replaced: u64,
+    unclear: u64,
+    /// Keys with a value that no recorded request wrote, in an incomplete history.
+    unexplained: u64,
+}
+
 pub(super) fn find<'a>(facts: &Facts<'a>) -> Found<'a> {
-    let reads = read_back(facts);
-    let (mut lost, mut kept): (Vec<Loss>, Vec<&Operation>) = Default::default();
-    let (mut checked, mut trimmed, mut emptied, mut unread) = (0, 0, 0, 0);
-    let (mut disputed, mut replaced) = (0, 0);
-    let removed = removed(facts);
-    let acks = facts.contents.acknowledged_writes;
-    let mut unclear = acks;
+    let (reads, removed) = (read_back(facts), removed(facts));
+    let mut tally = Tally { unclear: facts.contents.acknowledged_writes, ..Tally::default() };
+    let (mut lost, kept) = compare_writes(facts, &reads, &removed, &mut tally);
+    lost.extend(overwritten(facts, &lost));
+    lost.sort_by_key(|loss| (loss.op.sent_us, loss.op.id));
+    let misread = misread(facts, &reads, &removed, &mut tally);
+    let (coverage, note) = coverage(facts, &tally);
+    Found { lost, misread, kept, checked: tally.checked, coverage, note }
+}
+
+/// The acknowledged writes that some node lacks, and those that every node returned.
+fn compare_writes<'a>(
+    facts: &Facts<'a>,
+    reads: &BTreeMap<u32, Vec<Read>>,
+    removed: &BTreeSet<u32>,
+    tally: &mut Tally,
+) -> (Vec<Loss<'a>>, Vec<&'a Operation>) {
+    let (mut lost, mut kept) = (Vec::new(), Vec::new());
     let writes = facts.secrets().flat_map(|secret| {
         let (is_emptied, reads) = (removed.contains(&secret.key), reads.get(&secret.key));
         secret.acknowledged_writes().map(move |write| (write, secret.key, is_emptied, reads))
@@ -91,13 +116,13 @@ pub(super) fn find<'a>(facts: &Facts<'a>) -> Found<'a> {
         if version.is_none() && write.op.kv_version() != Some(1) {
             continue;
         }
-        unclear -= 1;
+        tally.unclear -= 1;
         if is_emptied {
-            emptied += 1;
+            tally.emptied += 1;
             continue;
         }
         let Some(reads) = reads else {
-            unread += 1;
+            tally.unread += 1;
             continue;
         };
         let (mut compared, mut everywhere) = (false, true);
@@ -107,13 +132,15 @@ pub(super) fn find<'a>(facts: &Facts<'a>) -> Found<'a> {
                 Held::Value(held) => look_at_value(facts.values(), op, key, read.node, *held),
             };
             everywhere &= matches!(seen, Seen::Kept);
+            let is_behind = matches!(seen, Seen::Behind(_));
             match seen {
                 Seen::Kept => compared = true,
                 Seen::Trimmed => {}
-                Seen::Behind(_) if is_disputed(facts, read) => disputed += 1,
+                Seen::Behind(_) if is_disputed(facts, read) => tally.disputed += 1,
                 Seen::Behind(summary) | Seen::Lost(summary) => {
+                    let code = if is_behind { Code::WriteMissing } else { Code::WriteLost };
                     compared = true;
-                    let violation = violation(summary, vec![line(op), line(read.entry)]);
+                    let violation = violation(code, summary, vec![line(op), line(read.entry)]);
                     lost.push(Loss { op, violation });
                 }
             }
@@ -122,17 +149,23 @@ pub(super) fn find<'a>(facts: &Facts<'a>) -> Found<'a> {
             kept.push(op);
         }
         match (compared, version) {
-            (true, _) => checked += 1,
-            (false, Some(_)) => trimmed += 1,
+            (true, _) => tally.checked += 1,
+            (false, Some(_)) => tally.trimmed += 1,
             // The values from before the load are there to be replaced.
-            (false, None) => replaced += u64::from(op.load.is_some()),
+            (false, None) => tally.replaced += u64::from(op.load.is_some()),
         }
     }
-    lost.extend(overwritten(facts, &lost));
-    lost.sort_by_key(|loss| (loss.op.sent_us, loss.op.id));
+    (lost, kept)
+}
 
+fn misread(
+    facts: &Facts,
+    reads: &BTreeMap<u32, Vec<Read>>,
+    removed: &BTreeSet<u32>,
+    tally: &mut Tally,
+) -> Vec<Violation> {
     let mut misread = Vec::new();
-    let (incomplete, mut unexplained) = (why_incomplete(facts), 0);
+    let is_incomplete = why_incomplete(facts).is_some();
     for (key, read) in reads.iter().flat_map(|(key, reads)| reads.iter().map(move |read| (*key, read))) {
         match &read.held {
             Held::Versions(held) => {
@@ -141,24 +174,35 @@ pub(super) fn find<'a>(facts: &Facts<'a>) -> Found<'a> {
                         facts.secret(key).acknowledged_writes().any(|op| op.version() == Some(asked));
                     if !is_acknowledged || removed.contains(&key) {
                         let what = answered_instead(read.node, key, asked, answered);
-                        misread.push(violation(what, vec![line(read.entry)]));
+                        misread.push(violation(Code::WrongVersionReturned, what, vec![line(read.entry)]));
                     }
                 }
             }
             Held::Value(held) => match held.and_then(|held| foreign(facts.values(), key, held)) {
                 None => {}
-                Some(Foreign::Unsent) if incomplete.is_some() => unexplained += 1,
+                Some(Foreign::Unsent) if is_incomplete => tally.unexplained += 1,
                 Some(Foreign::Unsent) => {
                     let what = format!("key {key} holds a value on {} that no request sent", read.node);
-                    misread.push(violation(what, vec![line(read.entry)]));
+                    misread.push(violation(Code::UnwrittenValueStored, what, vec![line(read.entry)]));
                 }
                 Some(Foreign::Rejected(op)) => {
                     let what = format!("key {key} holds the value of a rejected write on {}", read.node);
-                    misread.push(violation(what, vec![line(op), line(read.entry)]));
+                    misread.push(violation(
+                        Code::RejectedWriteStored,
+                        what,
+                        vec![line(op), line(read.entry)],
+                    ));
                 }
             },
         }
     }
+    misread
+}
+
+/// The verdict without violations, and the note that explains it.
+fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
+    let Tally { checked, trimmed, emptied, unread, disputed, replaced, unclear, unexplained } = *tally;
+    let (acks, incomplete) = (facts.contents.acknowledged_writes, why_incomplete(facts));
     let failed: BTreeSet<u32> = facts
         .events()
         .filter_map(|(_, event)| match event {
@@ -207,8 +251,7 @@ pub(super) fn find<'a>(facts: &Facts<'a>) -> Found<'a> {
             ),
         ),
     ]);
-    let coverage = if complete { Verdict::Pass } else { Verdict::Inconclusive };
-    Found { lost, misread, kept, checked, coverage, note }
+    (if complete { Verdict::Pass } else { Verdict::Inconclusive }, note)
 }
 
 /// Writes whose version was acknowledged again for another value, unless they are already known to be `missing`.
@@ -220,7 +263,10 @@ fn overwritten<'a>(facts: &Facts<'a>, missing: &[Loss]) -> Vec<Loss<'a>> {
             if op.digest != next.digest && !missing.contains(&op.id) {
                 let what =
                     format!("version {version} of key {key} was acknowledged for two different values");
-                lost.push(Loss { op, violation: violation(what, vec![line(op), line(next)]) });
+                lost.push(Loss {
+                    op,
+                    violation: violation(Code::VersionReused, what, vec![line(op), line(next)]),
+                });
             }
         }
     }
@@ -376,7 +422,7 @@ mod tests {
             let (verdict, found) = verdict(&run);
             assert_eq!(verdict, Verdict::Fail, "{why}");
             assert!(found.violations[0].summary.contains(why), "{}", found.violations[0].summary);
-            assert_eq!(found.violations[0].evidence.len(), 2);
+            assert_eq!(found.violations[0].evidence_lines().len(), 2);
         }
     }
 

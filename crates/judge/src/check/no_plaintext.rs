@@ -6,7 +6,7 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use crate::model::{PlaceKind, PlaintextHit, Verdict};
+use crate::model::{PlaceKind, PlaintextHit, Verdict, ViolationCode as Code};
 
 pub fn has_data(facts: &Facts) -> bool {
     facts.plaintext_search().is_some()
@@ -33,7 +33,10 @@ pub fn check(facts: &Facts) -> Checked {
     let more = search.hits_total.saturating_sub(told);
     let more = if more > 0 { format!("{more} more were found") } else { String::new() };
     let note = sentences(doubts.into_iter().chain([more, extent]));
-    let violations = of_servers.into_iter().map(|hit| violation(describe(hit), vec![line(hit)])).collect();
+    let violations = of_servers
+        .into_iter()
+        .map(|hit| violation(Code::PlaintextFound, describe(hit), vec![line(hit)]))
+        .collect();
     Checked { checked: files, coverage, note, violations }
 }
 

@@ -12,6 +12,7 @@ use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, Followed};
 use crate::model::{
     ComparisonDetails, Event, LateAgreement, NodeDifference, Operation, Role, ShortList, Verdict, Violation,
+    ViolationCode as Code,
 };
 use std::collections::BTreeMap;
 
@@ -73,7 +74,7 @@ const FORWARDED: &str = "followers forwarded every request to the leader, so the
 fn lagging(Followed { node, goal, applied }: &Followed) -> Option<Violation> {
     let applied = (*applied)?;
     let summary = format!("{node} applied Raft index {applied}, but the leader had committed {goal}");
-    (applied < *goal).then(|| violation(summary, Vec::new()))
+    (applied < *goal).then(|| violation(Code::RaftIndexBehind, summary, Vec::new()))
 }
 
 fn about(difference: &NodeDifference) -> String {
@@ -81,7 +82,11 @@ fn about(difference: &NodeDifference) -> String {
 }
 
 fn lasting_difference(difference: &NodeDifference) -> Violation {
-    violation(format!("nodes do not agree about {}", about(difference)), vec![line(difference)])
+    violation(
+        Code::NodesDisagree,
+        format!("nodes do not agree about {}", about(difference)),
+        vec![line(difference)],
+    )
 }
 
 /// Names the answers that agreed late, with the time that it took.
@@ -112,14 +117,17 @@ fn late_difference(facts: &Facts, t_ms: f64, late: &LateAgreement) -> Option<Vio
         })
     });
     let (about, seconds) = (about(&late.first), late.at_least_ms / 1e3);
-    let summary = match led {
-        Some(leader) => format!("the leader {leader} was behind other nodes about {about}"),
-        None if late.at_least_ms > BEHIND_MAX_MS => {
-            format!("nodes did not agree about {about} for {seconds:.1} s after all had settled")
+    let (code, summary) = match led {
+        Some(leader) => {
+            (Code::LeaderBehind, format!("the leader {leader} was behind other nodes about {about}"))
         }
+        None if late.at_least_ms > BEHIND_MAX_MS => (
+            Code::NodesAgreedLate,
+            format!("nodes did not agree about {about} for {seconds:.1} s after all had settled"),
+        ),
         None => return None,
     };
-    Some(violation(summary, vec![line(late)]))
+    Some(violation(code, summary, vec![line(late)]))
 }
 
 /// A list without a key that had been acknowledged long before.
@@ -136,7 +144,7 @@ fn short_list(facts: &Facts, list: &ShortList) -> Option<Violation> {
     let (_, op) = missing.first()?;
     let (node, keys, before_s) = (&list.node, missing.len(), before_ms(op) / 1e3);
     let summary = format!("{node} does not list {keys} keys, the first acknowledged {before_s:.1} s before");
-    Some(violation(summary, vec![line(op), line(list)]))
+    Some(violation(Code::KeysNotListed, summary, vec![line(op), line(list)]))
 }
 
 #[cfg(test)]

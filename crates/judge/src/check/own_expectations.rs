@@ -5,7 +5,9 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use crate::model::{Entry, Event, NodeAnswered, NodeId, OwnExpectation, Verdict, Whom};
+use crate::model::{
+    Entry, Event, NodeAnswered, NodeId, OwnExpectation, Verdict, ViolationCode as Code, Whom,
+};
 use std::collections::BTreeMap;
 
 type Answers<'f> = BTreeMap<&'f NodeId, (&'f Entry, &'f NodeAnswered)>;
@@ -38,7 +40,7 @@ pub fn check(facts: &Facts, number: usize, expected: &OwnExpectation) -> Checked
             let (node, at_s, for_s) = (&answer.node, answer.sent_ms / 1e3, answer.asked_for_ms / 1e3);
             let came = expected.what_came(answer);
             let summary = format!("{node} answered at {at_s:.1} s, after {for_s:.1} s of asking: {came}");
-            violations.push(violation(summary, vec![line(entry)]));
+            violations.push(violation(Code::ExpectationNotMet, summary, vec![line(entry)]));
         }
     }
     for (node, (entry, answer)) in &last {
@@ -52,7 +54,7 @@ pub fn check(facts: &Facts, number: usize, expected: &OwnExpectation) -> Checked
             let summary = format!(
                 "{node} no longer answered as expected at the end of the run, at {at_s:.1} s: {came}"
             );
-            violations.push(violation(summary, vec![line(entry)]));
+            violations.push(violation(Code::ExpectationNoLongerMet, summary, vec![line(entry)]));
         }
     }
     let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };

@@ -8,7 +8,8 @@
 use super::{Checked, line, sentences, through, violation};
 use crate::facts::Facts;
 use crate::model::{
-    Certificate, Engine, Event, NodeId, Operation, Outcome, Pki, RevocationList, Verdict, Violation, Workload,
+    Certificate, Engine, Event, NodeId, Operation, Outcome, Pki, RevocationList, Verdict, Violation,
+    ViolationCode as Code, Workload,
 };
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -73,7 +74,7 @@ pub fn check(facts: &Facts) -> Checked {
         if let Some(first) = issued.insert(serial, op) {
             let summary =
                 format!("the serial number {serial} was issued twice, the second time{}", through(op));
-            violations.push(violation(summary, vec![line(first), line(op)]));
+            violations.push(violation(Code::SerialReused, summary, vec![line(first), line(op)]));
             continue;
         }
         let Some(der) = found.certificates.get(serial) else {
@@ -82,7 +83,11 @@ pub fn check(facts: &Facts) -> Checked {
         };
         checked += 1;
         for why in faults_of(facts, op, serial, der, authority, role) {
-            violations.push(violation(format!("certificate {serial} {why}"), vec![line(op)]));
+            violations.push(violation(
+                Code::CertificateInvalid,
+                format!("certificate {serial} {why}"),
+                vec![line(op)],
+            ));
         }
     }
     let revocations = Revocations::of(facts);
@@ -180,7 +185,7 @@ impl<'f> Revocations<'f> {
         if let Err(error) = RevocationList::verify(der, authority) {
             let summary =
                 format!("the list of revoked certificates of {node} is not signed by the authority: {error}");
-            violations.push(violation(summary, vec![]));
+            violations.push(violation(Code::CrlSignatureInvalid, summary, vec![]));
             return;
         }
         let Ok(list) = RevocationList::parse(der) else { return };
@@ -188,14 +193,14 @@ impl<'f> Revocations<'f> {
             if !list.serials.contains(*serial) {
                 let summary =
                     format!("the revocation of {serial} was acknowledged, but {node} does not list it");
-                violations.push(violation(summary, vec![line(op)]));
+                violations.push(violation(Code::CrlLacksRevocation, summary, vec![line(op)]));
             }
         }
         for serial in &list.serials {
             let serial = serial.as_str();
             if !self.acknowledged.contains_key(serial) && !self.possible.contains(serial) {
                 let summary = format!("{node} lists {serial} as revoked, but nobody requested that");
-                violations.push(violation(summary, vec![]));
+                violations.push(violation(Code::CrlHasUnrequestedRevocation, summary, vec![]));
             }
         }
     }

@@ -6,7 +6,7 @@
 
 use super::{Checked, line, sentences, silence, violation};
 use crate::facts::{Facts, is_served};
-use crate::model::{Connections, FaultKind, Operation, Verdict};
+use crate::model::{Connections, FaultKind, Operation, Verdict, ViolationCode as Code};
 
 /// Failures up to this long after the signal are attributed to the renewal.
 const AFTERWARDS_MS: f64 = 2_000.0;
@@ -37,7 +37,7 @@ pub fn check(facts: &Facts) -> Checked {
                     let why = op.error.map_or("no answer", |error| error.name());
                     let summary =
                         format!("{node} did not serve {} while it got another certificate: {why}", op.op);
-                    violations.push(violation(summary, vec![line(op)]));
+                    violations.push(violation(Code::FailedDuringRenewal, summary, vec![line(op)]));
                 }
             }
             let fresh = silence::over(facts, Connections::Fresh).filter(on_its_way).count();

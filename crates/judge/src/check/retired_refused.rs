@@ -3,7 +3,7 @@
 
 use super::{Checked, line, violation};
 use crate::facts::Facts;
-use crate::model::{Event, FaultKind, Verdict};
+use crate::model::{Event, FaultKind, Verdict, ViolationCode as Code};
 
 /// The names that the journal uses for what a fault replaces.
 const REPLACED: [(FaultKind, &str); 2] =
@@ -20,7 +20,7 @@ pub fn check(facts: &Facts) -> Checked {
         match accepted {
             Some(true) => {
                 let summary = format!("{node} accepted the replaced {what} ({said})");
-                violations.push(violation(summary, vec![line(event)]));
+                violations.push(violation(Code::RetiredKeyAccepted, summary, vec![line(event)]));
             }
             Some(false) => refused.push(what.as_str()),
             None => continue,

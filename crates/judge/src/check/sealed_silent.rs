@@ -6,10 +6,14 @@
 use super::Checked;
 use super::silence::{self, Silenced, Words};
 use crate::facts::Facts;
-use crate::model::{Role, Verdict};
+use crate::model::{Role, Verdict, ViolationCode as Code};
 
-const WORDS: Words =
-    Words { what: "a request", whom: "a node that was sealed", nobody: "no node was seen sealed" };
+const WORDS: Words = Words {
+    code: Code::AcknowledgedWhileSealed,
+    what: "a request",
+    whom: "a node that was sealed",
+    nobody: "no node was seen sealed",
+};
 
 /// Every restarted node is sealed for a moment. That moment alone is too short for a row.
 pub fn has_data(facts: &Facts) -> bool {

@@ -6,7 +6,7 @@
 
 use super::{Checked, line, violation};
 use crate::facts::{Facts, RoleTrack};
-use crate::model::{Entry, Event, Role, Verdict};
+use crate::model::{Entry, Event, Role, Verdict, ViolationCode as Code};
 
 /// One second of health checks.
 const RESPONSES_MIN: u64 = 4;
@@ -24,7 +24,7 @@ pub fn check(facts: &Facts) -> Checked {
             checked += 1;
             if status == 200 {
                 let summary = format!("{} passed its health check while it was sealed", track.node);
-                violations.push(violation(summary, vec![line(entry)]));
+                violations.push(violation(Code::HealthyWhileSealed, summary, vec![line(entry)]));
             }
         }
     }

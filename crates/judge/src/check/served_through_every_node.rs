@@ -7,7 +7,7 @@
 use super::unserved::unserved;
 use super::{Checked, sentences, silence};
 use crate::facts::{Facts, Rest};
-use crate::model::{NodeId, Operation, Verdict, Workload};
+use crate::model::{NodeId, Operation, Verdict, ViolationCode as Code, Workload};
 use std::collections::BTreeMap;
 
 /// Fewer requests of one kind say nothing about a node.
@@ -34,7 +34,7 @@ pub fn check(facts: &Facts) -> Checked {
                     continue;
                 }
                 checked += ops.len() as u64;
-                violations.extend(unserved(node, *workload, ops, &rest.when));
+                violations.extend(unserved(Code::NodeNotServing, node, *workload, ops, &rest.when));
             }
         }
     }

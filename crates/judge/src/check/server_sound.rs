@@ -9,7 +9,7 @@ use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, FaultFact, not_read};
 use crate::model::{
     DefectKind, Disk, Entry, Event, LogsRead, NodeEnded, NodeId, NotBack, Role, ServerDefect, Strain, Target,
-    Verdict, Violation, gist,
+    Verdict, Violation, ViolationCode as Code, gist,
 };
 
 /// A change of role longer ago than this has nothing to do with the end of the server.
@@ -140,7 +140,11 @@ fn describe_end(facts: &Facts, end: End, defects: &mut Vec<Told<ServerDefect>>) 
     let why = defect.and_then(|(_, defect)| defect.lines.first().map(String::as_str)).or(gist(said));
     evidence.extend(defect.map(|(entry, _)| line(entry)));
     let changed = changed_before(facts, node, t_ms).unwrap_or_default();
-    violation(format!("{node} exited on its own{changed}: {}", why.unwrap_or(how)), evidence)
+    violation(
+        Code::ServerExited,
+        format!("{node} exited on its own{changed}: {}", why.unwrap_or(how)),
+        evidence,
+    )
 }
 
 /// For example ` 60 ms after it became a follower`, if the change was recent.
@@ -182,7 +186,11 @@ fn excuse(facts: &Facts, (entry, not_back): Told<NotBack>, is_another_gone: bool
 fn describe_silence((entry, not_back): Told<NotBack>) -> Violation {
     let NotBack { node, why, said, .. } = not_back;
     let said = gist(said).map(|said| format!("; it last said: {said}")).unwrap_or_default();
-    violation(format!("{node} serves no requests although its fault is over: {why}{said}"), vec![line(entry)])
+    violation(
+        Code::ServerNotBack,
+        format!("{node} serves no requests although its fault is over: {why}{said}"),
+        vec![line(entry)],
+    )
 }
 
 fn describe_defect((entry, defect): Told<ServerDefect>) -> Violation {
@@ -190,7 +198,11 @@ fn describe_defect((entry, defect): Told<ServerDefect>) -> Violation {
     let often = if *times > 1 { format!(", {times} times") } else { String::new() };
     // The first line of a data race only says that it is one.
     let says = lines.iter().find(|line| *line != "WARNING: DATA RACE").map_or("", String::as_str);
-    violation(format!("{node} {}{often}: {}", kind.words(), says.trim()), vec![line(entry)])
+    violation(
+        Code::ServerDefect,
+        format!("{node} {}{often}: {}", kind.words(), says.trim()),
+        vec![line(entry)],
+    )
 }
 
 #[cfg(test)]
@@ -259,7 +271,7 @@ mod tests {
             violation.summary,
             "n2 exited on its own 60 ms after it became a follower: panic: failed to store data"
         );
-        assert_eq!(violation.evidence.len(), 3, "{:?}", violation.evidence);
+        assert_eq!(violation.evidence_lines().len(), 3, "{:?}", violation.evidence);
         let silent = only(stepped_down().event(31_000.0, ended(false)));
         assert_eq!(silent.summary, "n2 exited on its own 60 ms after it became a follower: exit status 2");
     }

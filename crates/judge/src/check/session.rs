@@ -7,7 +7,7 @@
 
 use super::{Checked, line, sentences, through, violation};
 use crate::facts::Facts;
-use crate::model::{Bound, ObjectiveId, Operation, Unit, Verdict};
+use crate::model::{Bound, ObjectiveId, Operation, Unit, Verdict, ViolationCode as Code};
 
 pub fn has_data(facts: &Facts) -> bool {
     facts.writes.iter().any(|op| op.is_ok()) && facts.sessions().reads > 0
@@ -25,7 +25,7 @@ pub fn check(facts: &Facts) -> Checked {
                 later.key.unwrap_or_default(),
                 through(later)
             );
-            violation(summary, vec![line(earlier), line(later)])
+            violation(Code::WritesReordered, summary, vec![line(earlier), line(later)])
         })
         .collect();
     let mut beyond: Vec<_> = sessions
@@ -50,7 +50,7 @@ pub fn check(facts: &Facts) -> Checked {
             stale.by_us as f64 / 1e3,
             bound.map(|bound| bound.to_string()).unwrap_or_default(),
         );
-        violation(summary, vec![line(missed), line(stale.newer), line(stale.read)])
+        violation(Code::StaleRead, summary, vec![line(missed), line(stale.newer), line(stale.read)])
     }));
 
     let unbounded = bound.is_none() && sessions.noticed().next().is_some();

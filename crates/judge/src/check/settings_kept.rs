@@ -10,7 +10,7 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use crate::model::{Event, NodeId, SettingsRead, Verdict, Violation, WrongSetting};
+use crate::model::{Event, NodeId, SettingsRead, Verdict, Violation, ViolationCode as Code, WrongSetting};
 use std::collections::BTreeMap;
 
 /// The note names this many paths of each kind.
@@ -23,6 +23,17 @@ enum Defect {
     StillThere,
     NotKept,
     NotReached,
+}
+
+impl Defect {
+    fn code(self) -> Code {
+        match self {
+            Defect::Lost => Code::SettingLost,
+            Defect::StillThere => Code::SettingNotRemoved,
+            Defect::NotKept => Code::SettingNotKept,
+            Defect::NotReached => Code::SettingNotReplicated,
+        }
+    }
 }
 
 pub fn has_data(facts: &Facts) -> bool {
@@ -93,7 +104,7 @@ fn violations<'f>(found: impl Iterator<Item = Vec<(Defect, &'f WrongSetting)>>) 
     let worst = found.filter_map(|answers| {
         let (defect, wrong) = *answers.iter().min_by_key(|(defect, _)| *defect)?;
         let evidence = answers.iter().map(|(_, wrong)| line(wrong)).collect();
-        Some((defect, violation(words(defect, wrong), evidence)))
+        Some((defect, violation(defect.code(), words(defect, wrong), evidence)))
     });
     let mut worst: Vec<(Defect, Violation)> = worst.collect();
     worst.sort_by_key(|(defect, _)| *defect);

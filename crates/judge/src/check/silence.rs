@@ -5,7 +5,7 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, LoadOps};
-use crate::model::{Connections, ErrorKind, NodeId, Operation, Verdict, Workload};
+use crate::model::{Connections, ErrorKind, NodeId, Operation, Verdict, ViolationCode as Code, Workload};
 
 /// Fewer attempts do not show that a node acknowledges nothing.
 const ATTEMPTS_MIN: u64 = 10;
@@ -20,6 +20,7 @@ pub struct Silenced<'f> {
 
 /// The words for messages about such nodes.
 pub struct Words {
+    pub code: Code,
     /// For example `a write`.
     pub what: &'static str,
     /// For example `a node that was cut off`.
@@ -65,6 +66,7 @@ pub fn check<'o>(
                 let after_ms = op.done_ms() - from_ms;
                 let what = words.what;
                 violations.push(violation(
+                    words.code,
                     format!("{node} acknowledged {what} {after_ms:.0} ms after {because}"),
                     vec![line(op)],
                 ));

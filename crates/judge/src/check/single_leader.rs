@@ -12,7 +12,7 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Duplicate, Facts, RoleTrack};
-use crate::model::{Entry, Event, NodeId, Operation, Role, Verdict, Violation};
+use crate::model::{Entry, Event, NodeId, Operation, Role, Verdict, Violation, ViolationCode as Code};
 use std::collections::BTreeMap;
 
 /// A change of leaders can make two nodes look active for a moment. Above this limit, several polls have seen both of
@@ -100,6 +100,7 @@ fn claimed(facts: &Facts, a: &NodeId, b: &NodeId, start_ms: f64, end_ms: f64) ->
     };
     let evidence = facts.run.journal.iter().filter(is_claim).map(line);
     violation(
+        Code::TwoLeadersClaimed,
         format!("{a} and {b} both claimed to lead for {length_s:.1} s from {:.1} s on", start_ms / 1e3),
         evidence.collect(),
     )
@@ -148,6 +149,7 @@ fn judge_overlap(
         None => ([first_a, first_b], "and both acknowledged writes"),
     };
     Some(violation(
+        Code::TwoLeadersActive,
         format!("{a} and {b} were both active for {length_ms:.0} ms from {start_ms:.0} ms on, {how}"),
         evidence.map(line).to_vec(),
     ))
@@ -203,7 +205,10 @@ fn doubly_acknowledged(facts: &Facts) -> Vec<Violation> {
                 && one != other
             {
                 let summary = format!("{one} and {other} both acknowledged version {version} of key {key}");
-                found.push(((op.sent_us, op.id), violation(summary, vec![line(writes[0]), line(op)])));
+                found.push((
+                    (op.sent_us, op.id),
+                    violation(Code::TwoLeadersSameVersion, summary, vec![line(writes[0]), line(op)]),
+                ));
             }
         }
     }
@@ -278,7 +283,7 @@ mod tests {
         assert_eq!((verdict, found.violations.len()), (Verdict::Fail, 1));
         let summary = &found.violations[0].summary;
         assert_eq!(summary, "n1 and n2 both claimed to lead for 3.9 s from 1.0 s on");
-        assert_eq!(found.violations[0].evidence.len(), 2);
+        assert_eq!(found.violations[0].evidence_lines().len(), 2);
     }
 
     #[test]

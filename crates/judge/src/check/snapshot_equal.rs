@@ -10,7 +10,7 @@ use super::newest_value::{Fate, Foreign, fate, foreign};
 use super::no_lost_writes::{RETAINED_VERSIONS, removed};
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use crate::model::{Entry, Event, Operation, Outcome, Verdict, Violation};
+use crate::model::{Entry, Event, Operation, Outcome, Verdict, Violation, ViolationCode as Code};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 struct Taken {
@@ -110,6 +110,7 @@ fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
         let is_trimmed = held.newest >= version + RETAINED_VERSIONS;
         if held.newest < version || !is_trimmed && held.versions.get(&version) != Some(&digest) {
             violations.push(violation(
+                Code::SnapshotLacksWrite,
                 format!(
                     "version {version} of key {key} was acknowledged {:.1} ms before the snapshot was requested, but \
                      is not in it",
@@ -124,17 +125,20 @@ fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
         for (version, digest) in &held.versions {
             match written.get(&(*key, *digest)) {
                 Some(op) if op.version.is_some_and(|wrote| wrote != *version) => violations.push(violation(
+                    Code::SnapshotHasWrongValue,
                     format!(
                         "version {version} of key {key} in the snapshot holds the value of another version"
                     ),
                     vec![line(op), line(held.entry)],
                 )),
                 Some(op) if op.sent_us > taken.whole_us => violations.push(violation(
+                    Code::SnapshotHasLaterWrite,
                     format!("version {version} of key {key} is in the snapshot and was written after it"),
                     vec![line(op), line(held.entry)],
                 )),
                 Some(_) => {}
                 None => violations.push(violation(
+                    Code::SnapshotHasWrongValue,
                     format!("version {version} of key {key} in the snapshot holds a value that nobody wrote"),
                     vec![line(held.entry)],
                 )),
@@ -159,6 +163,7 @@ fn compare_values(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
             Fate::Replaced => continue,
             Fate::Kept => {}
             Fate::Gone | Fate::Undone => violations.push(violation(
+                Code::SnapshotLacksWrite,
                 format!(
                     "a write to key {} was acknowledged {:.1} ms before the snapshot was requested, but is not in it",
                     op.key.unwrap_or_default(),
@@ -172,14 +177,18 @@ fn compare_values(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
     for (key, (entry, held)) in &restored {
         let Some(held) = held else { continue };
         let late = values.get(*key, held).filter(|value| value.write.sent_us > taken.whole_us);
-        let (what, write) = match (foreign(values, *key, held), late) {
-            (Some(Foreign::Unsent), _) => ("that nobody wrote", None),
-            (Some(Foreign::Rejected(write)), _) => ("of a rejected write", Some(write)),
-            (None, Some(late)) => ("that was written after it", Some(late.write)),
+        let (code, what, write) = match (foreign(values, *key, held), late) {
+            (Some(Foreign::Unsent), _) => (Code::SnapshotHasWrongValue, "that nobody wrote", None),
+            (Some(Foreign::Rejected(write)), _) => {
+                (Code::SnapshotHasWrongValue, "of a rejected write", Some(write))
+            }
+            (None, Some(late)) => {
+                (Code::SnapshotHasLaterWrite, "that was written after it", Some(late.write))
+            }
             (None, None) => continue,
         };
         let evidence = write.map(line).into_iter().chain([line(entry)]).collect();
-        violations.push(violation(format!("key {key} in the snapshot holds a value {what}"), evidence));
+        violations.push(violation(code, format!("key {key} in the snapshot holds a value {what}"), evidence));
     }
     (checked, violations)
 }

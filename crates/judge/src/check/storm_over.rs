@@ -3,7 +3,7 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use crate::model::{Event, Verdict};
+use crate::model::{Event, Verdict, ViolationCode as Code};
 
 /// The server counts in whole seconds.
 const GRACE_MS: f64 = 2_000.0;
@@ -44,7 +44,7 @@ fn of_logins(made: &Event, found: &mut Checked) -> String {
     };
     if served < asked {
         let summary = format!("{} of {asked} logins were never served", asked - served);
-        found.violations.push(violation(summary, vec![line(made)]));
+        found.violations.push(violation(Code::StormLoginsUnserved, summary, vec![line(made)]));
     }
     let at = |ms: &Option<f64>| ms.map_or_else(|| "never".to_owned(), seconds);
     format!(
@@ -78,14 +78,16 @@ fn of_leases(facts: &Facts, storm: &Event, found: &mut Checked) -> String {
         let gone = u64::from(*made) - inside;
         let early =
             over_ms.map_or(String::new(), |ms| format!(" {} before they expired", seconds(ms - sent_ms)));
-        found
-            .violations
-            .push(violation(format!("{gone} of {made} leases were gone{early}"), vec![line(event)]));
+        found.violations.push(violation(
+            Code::StormLeasesEndedEarly,
+            format!("{gone} of {made} leases were gone{early}"),
+            vec![line(event)],
+        ));
     }
     if let Some((event, _, _, outside)) = counts().find(|(.., outside)| *outside < u64::from(*kept)) {
         let summary =
             format!("{} leases that are not part of the storm are gone", u64::from(*kept) - outside);
-        found.violations.push(violation(summary, vec![line(event)]));
+        found.violations.push(violation(Code::OtherLeasesEnded, summary, vec![line(event)]));
     }
     let made_in = format!("{made} leases created in {}", seconds(*took_ms));
     let after = over_ms.and_then(|over_ms| counts().filter(|(_, sent_ms, ..)| *sent_ms >= over_ms).last());
@@ -97,7 +99,7 @@ fn of_leases(facts: &Facts, storm: &Event, found: &mut Checked) -> String {
     if inside > 0 {
         let after = seconds(sent_ms - over_ms);
         let summary = format!("{inside} of {made} leases are still there {after} after {how}");
-        found.violations.push(violation(summary, vec![line(event)]));
+        found.violations.push(violation(Code::StormLeasesRemain, summary, vec![line(event)]));
         return made_in;
     }
     format!(

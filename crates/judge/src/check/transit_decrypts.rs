@@ -7,7 +7,7 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use crate::model::{Event, NodeId, Operation, Outcome, Verdict, Violation, Workload};
+use crate::model::{Event, NodeId, Operation, Outcome, Verdict, Violation, ViolationCode as Code, Workload};
 use std::collections::BTreeMap;
 
 /// Fewer ciphertexts say little about the effect of a fault.
@@ -53,7 +53,11 @@ pub fn check(facts: &Facts) -> Checked {
                 let summary = format!(
                     "{node} knows only version {known} of the key, but version {highest}{doubt} was acknowledged"
                 );
-                violations.push(violation(summary, vec![line(newest)]));
+                violations.push(violation(
+                    code_for(facts, newest, Code::KeyVersionLost),
+                    summary,
+                    vec![line(newest)],
+                ));
             }
         }
     }
@@ -139,6 +143,11 @@ fn doubt(facts: &Facts, op: &Operation) -> &'static str {
     if by_a_rotation { "" } else { ", which no acknowledged rotation had brought" }
 }
 
+/// A version that no rotation brought has a code of its own, because it explains every kind of violation.
+fn code_for(facts: &Facts, op: &Operation, otherwise: Code) -> Code {
+    if doubt(facts, op).is_empty() { otherwise } else { Code::UnacknowledgedKeyVersion }
+}
+
 /// Names a ciphertext for people.
 fn named(facts: &Facts, number: u32, op: &Operation) -> String {
     let version = op.version.unwrap_or_default();
@@ -161,7 +170,11 @@ fn at_the_end(
                 if op.digest.as_deref() != Some(digest) {
                     let what = named(facts, *number, op);
                     let summary = format!("{node} decrypts {what} to another plaintext");
-                    violations.push(violation(summary, vec![line(op), format!("digest {digest}")]));
+                    violations.push(violation(
+                        code_for(facts, op, Code::WrongPlaintext),
+                        summary,
+                        vec![line(op), format!("digest {digest}")],
+                    ));
                 }
             } else if let Some(why) = said.refused.get(number) {
                 compared += 1;
@@ -171,7 +184,11 @@ fn at_the_end(
         for (why, nodes) in refusing {
             let what = named(facts, *number, op);
             let summary = format!("{what} was acknowledged and is rejected by {}: {why}", nodes.join(", "));
-            violations.push(violation(summary, vec![line(op)]));
+            violations.push(violation(
+                code_for(facts, op, Code::CiphertextRejected),
+                summary,
+                vec![line(op)],
+            ));
         }
     }
     compared
@@ -195,13 +212,21 @@ fn during_the_load(
             if op.digest != made.digest {
                 let what = named(facts, number, made);
                 let summary = format!("{what} was decrypted to another plaintext by {node}");
-                violations.push(violation(summary, vec![line(made), line(op)]));
+                violations.push(violation(
+                    code_for(facts, made, Code::WrongPlaintext),
+                    summary,
+                    vec![line(made), line(op)],
+                ));
             }
         } else if is_refused(op) && facts.leadership().answered(op) {
             compared += 1;
             let what = named(facts, number, made);
             let summary = format!("{node} led and did not decrypt {what}");
-            violations.push(violation(summary, vec![line(made), line(op)]));
+            violations.push(violation(
+                code_for(facts, made, Code::CiphertextRejected),
+                summary,
+                vec![line(made), line(op)],
+            ));
         }
     }
     compared
@@ -230,7 +255,11 @@ fn versions_through_the_leader(facts: &Facts, violations: &mut Vec<Violation>) {
                 "the leader used version {version} of the key after version {newest}{} was acknowledged",
                 doubt(facts, earlier)
             );
-            violations.push(violation(summary, vec![line(earlier), line(op)]));
+            violations.push(violation(
+                code_for(facts, earlier, Code::OldKeyVersionUsed),
+                summary,
+                vec![line(earlier), line(op)],
+            ));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{line, violation};
 use crate::facts::is_served;
-use crate::model::{NodeId, Operation, Violation, Workload};
+use crate::model::{NodeId, Operation, Violation, ViolationCode as Code, Workload};
 
 /// Fewer failures, or a smaller share of them, can be accidents.
 const UNSERVED_MIN: usize = 3;
@@ -10,11 +10,17 @@ const UNSERVED_SHARE: f64 = 0.1;
 const EVIDENCE_MAX: usize = 3;
 
 /// `when` ends the sentence, for example `after f1`.
-pub fn unserved(node: &NodeId, workload: Workload, ops: &[&Operation], when: &str) -> Option<Violation> {
+pub fn unserved(
+    code: Code,
+    node: &NodeId,
+    workload: Workload,
+    ops: &[&Operation],
+    when: &str,
+) -> Option<Violation> {
     let in_vain: Vec<_> = ops.iter().filter(|op| !is_served(op)).collect();
     let (bad, all) = (in_vain.len(), ops.len());
     (bad >= UNSERVED_MIN && bad as f64 > UNSERVED_SHARE * all as f64).then(|| {
         let evidence = in_vain.iter().take(EVIDENCE_MAX).map(|op| line(**op));
-        violation(format!("{node} did not serve {bad} of {all} {workload} {when}"), evidence.collect())
+        violation(code, format!("{node} did not serve {bad} of {all} {workload} {when}"), evidence.collect())
     })
 }

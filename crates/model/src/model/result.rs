@@ -1,6 +1,9 @@
 //! `result.json`, version 1: a public contract. Fields may be added, never renamed.
 
-use super::{AlertRow, DelayMs, FaultKind, Impairment, NodeId, Rehearsal, Servers, Target, Verdict};
+use super::code_field;
+use super::{
+    AlertRow, DelayMs, FaultKind, Impairment, NodeId, Rehearsal, Servers, Target, Verdict,
+};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -112,7 +115,8 @@ pub struct Violation {
     pub summary: String,
     /// The id of the known finding that matches.
     pub known: Option<String>,
-    /// Lines of the journal or history that prove it.
+    /// Lines of the journal or history that prove it. A last line may hold the code: see [`Self::evidence_lines`].
+    #[serde(flatten, with = "code_field::evidence")]
     pub evidence: Vec<String>,
 }
 

@@ -1,5 +1,6 @@
 //! `run.json`: the settings of the run and the server under test. It is written before the cluster starts.
 
+use super::code_field;
 use super::{FaultKind, NodeId, Phase, Scenario};
 use serde::{Deserialize, Serialize};
 
@@ -145,8 +146,8 @@ pub struct KnownFinding {
     /// The versions on which it was seen. `1.21` means every release of that series.
     pub versions: Vec<String>,
     pub invariant: String,
-    /// A violation is this finding when its summary contains this text.
-    #[serde(rename = "match")]
+    /// A violation is this finding when its summary contains this text. [`Self::pattern`] adds a code.
+    #[serde(flatten, with = "code_field::pattern")]
     pub matches: String,
     /// The command that reproduces it.
     pub command: String,

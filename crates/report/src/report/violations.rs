@@ -26,7 +26,10 @@ pub fn kinds(row: &InvariantRow) -> Vec<Kind<'_>> {
     for violation in &row.violations {
         let (pattern, node) = pattern(violation, &nodes);
         let same = groups.iter().position(|group| {
-            group.pattern == pattern && group.node == node && group.alike[0].known == violation.known
+            group.pattern == pattern
+                && group.node == node
+                && group.alike[0].known == violation.known
+                && group.alike[0].code() == violation.code()
         });
         if let Some(index) = same {
             groups[index].alike.push(violation);
@@ -165,7 +168,7 @@ struct Occasion {
 }
 
 fn occasions(violation: &Violation) -> impl DoubleEndedIterator<Item = Occasion> {
-    violation.evidence.iter().filter_map(|line| serde_json::from_str::<Occasion>(line).ok())
+    violation.evidence_lines().iter().filter_map(|line| serde_json::from_str::<Occasion>(line).ok())
 }
 
 /// The time of the last piece of evidence. Data that was read after the load only shows what had happened before.

@@ -4,11 +4,11 @@ use super::checker::Checker;
 use super::diagnostic::FileErrors;
 use super::shipped::{shipped_name, shipped_text};
 use super::source::Source;
-use super::words::{FaultText, InvariantText, NameText, NodePartText, PhaseText};
+use super::words::{FaultText, InvariantText, NameText, NodePartText, PhaseText, ViolationCodeText};
 use super::yaml::{self, Text, shorten};
 use crate::model::{
     ACTIONS_ROW, Circumstances, FaultKind, InvariantId, KnownFinding, NodePart, OwnExpectation, PRODUCTS,
-    Phase,
+    Phase, ViolationCode,
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -30,7 +30,7 @@ pub(super) struct RawKnownFindings {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(
     deny_unknown_fields,
-    expecting = "a mapping with `id`, `server`, `versions`, `invariant`, `match` and so on"
+    expecting = "a mapping with `id`, `server`, `versions`, `invariant`, `code` and so on"
 )]
 #[schemars(rename = "finding")]
 struct RawFinding {
@@ -46,10 +46,14 @@ struct RawFinding {
     /// What it violates: an invariant, `actions`, or the sentence of an expectation as the report shows it.
     #[schemars(with = "InvariantText")]
     invariant: Text,
-    /// A violation matches the finding if its summary contains this text. Keep the text as specific as possible.
-    #[serde(rename = "match")]
-    #[schemars(with = "String")]
-    matches: Text,
+    /// Accept only violations with this code, which reports show. A finding needs `code`, `match` or both.
+    #[serde(default)]
+    #[schemars(with = "Option<ViolationCodeText>")]
+    code: Option<Text>,
+    /// Accept only violations whose summary contains this text. Keep the text as specific as possible.
+    #[serde(default, rename = "match")]
+    #[schemars(with = "Option<String>")]
+    matches: Option<Text>,
     /// Command that reproduces it.
     #[schemars(with = "String")]
     command: Text,
@@ -116,7 +120,7 @@ fn finding(checker: &mut Checker, raw: &RawFinding) -> Option<KnownFinding> {
     let versions: Vec<Option<String>> =
         raw.versions.value.iter().map(|text| version(checker, text)).collect();
     let invariant = row(checker, &raw.invariant);
-    let matches = checker.not_blank(&raw.matches, "match");
+    let matches = pattern(checker, raw, invariant.as_deref());
     let command = checker.not_blank(&raw.command, "command");
     let scenarios: Vec<Option<String>> =
         raw.scenarios.iter().flatten().map(|text| checker.kebab_case(text, "scenario's name")).collect();
@@ -149,6 +153,34 @@ fn finding(checker: &mut Checker, raw: &RawFinding) -> Option<KnownFinding> {
             node: node.map_or(Some(None), |node| node.map(Some))?,
         },
     })
+}
+
+/// The code and the text by which the finding recognises its violations.
+fn pattern(checker: &mut Checker, raw: &RawFinding, row: Option<&str>) -> Option<String> {
+    if raw.code.is_none() && raw.matches.is_none() {
+        let help = "add the `code` that the report shows for the violation";
+        checker.error(&raw.id, "the finding has neither `code` nor `match`", help);
+        return None;
+    }
+    let text = raw.matches.as_ref().map_or(Some(String::new()), |text| checker.not_blank(text, "match"));
+    let code = match &raw.code {
+        Some(code) => Some(violation_code(checker, code, row?)?),
+        None => None,
+    };
+    Some(KnownFinding::pattern(code, &text?))
+}
+
+/// A code of another row would never match.
+fn violation_code(checker: &mut Checker, text: &Text, row: &str) -> Option<ViolationCode> {
+    let of_row: Vec<_> = ViolationCode::of_row(row).map(|code| (code.name(), code)).collect();
+    let named = ViolationCode::ALL.iter().find(|code| code.name() == text.value);
+    if let Some(code) = named.filter(|code| of_row.iter().all(|(_, own)| own != *code)) {
+        let names: Vec<_> = of_row.iter().map(|(name, _)| format!("`{name}`")).collect();
+        let message = format!("the code `{}` belongs to {}", code.name(), code.row());
+        checker.error(text, message, format!("the codes of `{}` are {}", shorten(row), names.join(", ")));
+        return None;
+    }
+    checker.one_of(text, "code", of_row)
 }
 
 /// The row of the report that the finding violates. Each scenario has its own expectations, so only the form of a
@@ -206,6 +238,24 @@ mod tests {
         assert_eq!(parse("findings: []\n").unwrap(), []);
         let tagged = parse(&STALE.replace("2.6.2", "v2.6.2").replace("2.7.2", "2.7.2-beta1+x")).unwrap();
         assert_eq!(tagged[0].versions, ["2.6.2", "2.7.2-beta1+x"]);
+    }
+
+    #[test]
+    fn a_finding_names_a_code_of_its_invariant_a_text_or_both() {
+        let with = |keys: &str| parse(&STALE.replace("match: \"two nodes answered health 200\"", keys));
+        let code = Some(ViolationCode::TwoLeadersActive);
+        assert_eq!(with("code: two-leaders-active").unwrap()[0].matches, KnownFinding::pattern(code, ""));
+        let both = with("code: two-leaders-active\n    match: n1").unwrap();
+        assert_eq!(both[0].matches, KnownFinding::pattern(code, "n1"));
+        for (keys, words) in [
+            ("", "neither `code` nor `match`"),
+            ("code: two-leader-active", "did you mean `two-leaders-active`"),
+            ("code: stale-read", "the code `stale-read` belongs to session"),
+            ("code: two-leaders-active\n    match: \"\"", "the match is empty"),
+        ] {
+            let errors = with(keys).unwrap_err().to_string();
+            assert!(errors.contains(words), "{errors}");
+        }
     }
 
     #[test]

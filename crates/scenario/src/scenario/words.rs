@@ -127,6 +127,11 @@ word!(
     "phase",
     json_schema!({ "enum": Phase::ALL.map(Phase::name), "description": "A part of a run." })
 );
+word!(ViolationCodeText, "violation-code", {
+    let codes = crate::model::ViolationCode::ALL.iter();
+    let codes = codes.map(|code| serde_json::json!({ "const": code.name(), "description": format!("{}: {}", code.row(), code.meaning()) }));
+    json_schema!({ "oneOf": codes.collect::<Vec<_>>(), "description": "A kind of violation." })
+});
 word!(
     NodePartText,
     "node-part",

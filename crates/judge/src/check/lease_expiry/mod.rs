@@ -23,7 +23,9 @@ use self::leases::{How, Lease, leases};
 use self::watch::{Track, Watch};
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use crate::model::{Event, Operation, Outcome, Span, Verdict, Violation, Workload};
+use crate::model::{
+    Entry, Event, Operation, Outcome, Span, Verdict, Violation, ViolationCode as Code, Workload,
+};
 use std::collections::BTreeSet;
 
 /// The server partly counts in whole seconds, and times are measured at both ends.
@@ -93,6 +95,20 @@ pub fn check(facts: &Facts) -> Checked {
     Checked { checked: ended as u64, coverage, note, violations }
 }
 
+fn removed_early(lease: &Lease, gone_ms: f64, entry: &Entry) -> Option<Violation> {
+    let early_ms = lease.certain_until_ms() - gone_ms;
+    let ran_out = lease.renewed_at_the_end_of_ms().is_some_and(|end_ms| gone_ms >= end_ms);
+    let (code, after) = match ran_out {
+        true => {
+            (Code::DatabaseUserRemovedAfterLateRenewal, ", after a renewal that was granted as it ran out")
+        }
+        false => (Code::DatabaseUserRemovedEarly, ""),
+    };
+    let summary =
+        format!("the database user of {} was removed {early_ms:.0} ms before its time{after}", lease.subject);
+    (early_ms > EARLY_MARGIN_MS).then(|| violation(code, summary, lease.evidence([line(entry)])))
+}
+
 /// Compares one lease with what the database showed of its role.
 fn check_lease(lease: &Lease, watch: &Watch, grace: &Grace, tally: &mut Tally) -> Vec<Violation> {
     let mut violations = Vec::new();
@@ -101,6 +117,7 @@ fn check_lease(lease: &Lease, watch: &Watch, grace: &Grace, tally: &mut Tally) -
         let looked = watch.reachable_within(lease.given_ms, lease.certain_until_ms());
         match could_be_seen_ms >= SEEN_WITHIN_MS && looked {
             true => violations.push(violation(
+                Code::DatabaseUserNeverCreated,
                 format!("{} was issued, but the database never had such a user", lease.subject),
                 vec![line(lease.given)],
             )),
@@ -108,18 +125,7 @@ fn check_lease(lease: &Lease, watch: &Watch, grace: &Grace, tally: &mut Tally) -
         }
         return violations;
     };
-    if let Some(gone) = &track.gone
-        && gone.t_ms < lease.certain_until_ms() - EARLY_MARGIN_MS
-    {
-        let early_ms = lease.certain_until_ms() - gone.t_ms;
-        let ran_out = lease.renewed_at_the_end_of_ms().is_some_and(|end_ms| gone.t_ms >= end_ms);
-        let after = if ran_out { ", after a renewal that was granted as it ran out" } else { "" };
-        let summary = format!(
-            "the database user of {} was removed {early_ms:.0} ms before its time{after}",
-            lease.subject
-        );
-        violations.push(violation(summary, lease.evidence([line(gone.entry)])));
-    }
+    violations.extend(track.gone.as_ref().and_then(|gone| removed_early(lease, gone.t_ms, gone.entry)));
     let Some(alive_ms) = watch.last_alive_ms(track) else {
         tally.unseen += 1;
         return violations;
@@ -135,7 +141,11 @@ fn check_lease(lease: &Lease, watch: &Watch, grace: &Grace, tally: &mut Tally) -
             lease.subject,
             lease.end_word()
         );
-        violations.push(violation(summary, lease.evidence(watch.line_of_end(track))));
+        violations.push(violation(
+            Code::DatabaseUserOutlivedLease,
+            summary,
+            lease.evidence(watch.line_of_end(track)),
+        ));
     }
     if track.gone.is_none() {
         tally.unfinished += 1;
@@ -183,6 +193,7 @@ fn check_refusals(facts: &Facts, leases: &[Lease], watch: &Watch) -> Vec<Violati
         if was_alive && watch.reachable_within(sent_ms, done_ms) {
             let status = op.status.unwrap_or_default();
             violations.push(violation(
+                Code::LeaseRequestRejected,
                 format!("the {what} of {subject} through {node} was rejected with status {status}"),
                 of_lease.map_or_else(|| vec![line(op)], |lease| lease.evidence([line(op)])),
             ));
@@ -207,7 +218,7 @@ fn check_credentials(facts: &Facts, leases: &[Lease]) -> Vec<Violation> {
             && entry.t_ms < lease.certain_until_ms() - EARLY_MARGIN_MS
         {
             let summary = format!("the database rejected the credentials of {subject} before they expired");
-            violations.push(violation(summary, lease.evidence([line(entry)])));
+            violations.push(violation(Code::CredentialsRejected, summary, lease.evidence([line(entry)])));
         }
     }
     violations
@@ -240,6 +251,7 @@ fn check_orphans(facts: &Facts, leases: &[Lease], watch: &Watch, grace: &Grace) 
         match causes.get(explained).is_some_and(|sent_ms| *sent_ms <= born_ms) {
             true => explained += 1,
             false => violations.push(violation(
+                Code::DatabaseUserUnexplained,
                 format!("the database has the user {user}, but no request can have created it"),
                 vec![line(track.appeared.entry)],
             )),
@@ -254,7 +266,7 @@ fn check_orphans(facts: &Facts, leases: &[Lease], watch: &Watch, grace: &Grace) 
                  its time"
             );
             let seen = [line(track.appeared.entry)].into_iter().chain(watch.line_of_end(track));
-            violations.push(violation(summary, seen.collect()));
+            violations.push(violation(Code::DatabaseUserOrphaned, summary, seen.collect()));
         }
     }
     let note = match (orphans.len(), causes.len()) {

@@ -39,39 +39,7 @@ struct Bound {
 
 pub fn solve(key: &Key) -> Chain {
     let newest = key.newest();
-    let mut earliest: Vec<Option<Bound>> = (0..=newest + 1).map(|_| None).collect();
-    let mut latest: Vec<Option<Bound>> = (0..=newest + 1).map(|_| None).collect();
-    let mut conflicts: Vec<Conflict> = Vec::new();
-    let raise = |bounds: &mut Vec<Option<Bound>>, n: usize, us: u64, by: usize| {
-        if bounds[n].as_ref().is_none_or(|bound| bound.us < us) {
-            bounds[n] = Some(Bound { us, by });
-        }
-    };
-    let lower = |bounds: &mut Vec<Option<Bound>>, n: usize, us: u64, by: usize| {
-        if us != OPEN && bounds[n].as_ref().is_none_or(|bound| bound.us > us) {
-            bounds[n] = Some(Bound { us, by });
-        }
-    };
-    for version in 1..=newest {
-        if let Some(maker) = key.maker(version) {
-            raise(&mut earliest, version, key.steps[maker].sent_us, maker);
-            lower(&mut latest, version, key.steps[maker].done_us, maker);
-        }
-    }
-    for (i, step) in key.steps.iter().enumerate() {
-        match step.kind {
-            Kind::Read { version, .. } => {
-                lower(&mut latest, version as usize, step.done_us, i);
-                raise(&mut earliest, version as usize + 1, step.sent_us, i);
-            }
-            Kind::ReadNone => raise(&mut earliest, 1, step.sent_us, i),
-            Kind::Refused { conflict: Some(expected), .. } => {
-                let (sent_us, done_us) = (step.sent_us, step.done_us);
-                conflicts.push(Conflict { expected: expected as usize, sent_us, done_us });
-            }
-            _ => {}
-        }
-    }
+    let (mut earliest, latest, mut conflicts) = bounds(key);
 
     // The latest moment of each version, which is also limited by all later versions.
     let mut until = vec![OPEN; newest + 2];
@@ -122,6 +90,50 @@ pub fn solve(key: &Key) -> Chain {
         true => Chain::Linearizable,
         false if competing => Chain::Ambiguous,
         false => Chain::Violation(None),
+    }
+}
+
+/// One bound for each version.
+type Bounds = Vec<Option<Bound>>;
+
+/// The earliest and latest moment of each version, as the responses show them, and the rejected check-and-sets.
+fn bounds(key: &Key) -> (Bounds, Bounds, Vec<Conflict>) {
+    let newest = key.newest();
+    let mut earliest: Bounds = (0..=newest + 1).map(|_| None).collect();
+    let mut latest: Bounds = (0..=newest + 1).map(|_| None).collect();
+    let mut conflicts: Vec<Conflict> = Vec::new();
+    for version in 1..=newest {
+        if let Some(maker) = key.maker(version) {
+            raise(&mut earliest, version, key.steps[maker].sent_us, maker);
+            lower(&mut latest, version, key.steps[maker].done_us, maker);
+        }
+    }
+    for (i, step) in key.steps.iter().enumerate() {
+        match step.kind {
+            Kind::Read { version, .. } => {
+                lower(&mut latest, version as usize, step.done_us, i);
+                raise(&mut earliest, version as usize + 1, step.sent_us, i);
+            }
+            Kind::ReadNone => raise(&mut earliest, 1, step.sent_us, i),
+            Kind::Refused { conflict: Some(expected), .. } => {
+                let (sent_us, done_us) = (step.sent_us, step.done_us);
+                conflicts.push(Conflict { expected: expected as usize, sent_us, done_us });
+            }
+            _ => {}
+        }
+    }
+    (earliest, latest, conflicts)
+}
+
+fn raise(bounds: &mut Bounds, n: usize, us: u64, by: usize) {
+    if bounds[n].as_ref().is_none_or(|bound| bound.us < us) {
+        bounds[n] = Some(Bound { us, by });
+    }
+}
+
+fn lower(bounds: &mut Bounds, n: usize, us: u64, by: usize) {
+    if us != OPEN && bounds[n].as_ref().is_none_or(|bound| bound.us > us) {
+        bounds[n] = Some(Bound { us, by });
     }
 }
 

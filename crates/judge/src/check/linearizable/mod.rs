@@ -38,7 +38,7 @@ mod words;
 
 use super::{Checked, line, sentences, violation, why_incomplete};
 use crate::facts::{Facts, Secret};
-use crate::model::{Operation, Verdict, Violation};
+use crate::model::{Operation, Verdict, Violation, ViolationCode as Code};
 use decide::{Broken, Decision, decide};
 use history::History;
 use register::{Access, clash};
@@ -81,8 +81,11 @@ pub fn check(facts: &Facts) -> Checked {
             Some(clash) => {
                 let line = |&place: &usize| line(&facts.run.history[accesses[place].at as usize]);
                 let evidence = clash.proof(&accesses).iter().map(line).collect();
-                violations
-                    .push(violation(words::clash(&facts.run.history, key, &accesses, &clash), evidence));
+                violations.push(violation(
+                    Code::NotLinearizable,
+                    words::clash(&facts.run.history, key, &accesses, &clash),
+                    evidence,
+                ));
             }
         }
     }
@@ -123,5 +126,5 @@ fn proof(operations: &[Operation], key: u32, steps: &[Step], broken: &Broken) ->
     kept.sort_by_key(|&i| steps[i].sent_us);
     kept.truncate(EVIDENCE_MAX);
     let evidence = kept.iter().map(|&i| line(&operations[steps[i].at as usize])).collect();
-    violation(words::summary(operations, key, steps, broken, &kept, whole), evidence)
+    violation(Code::NotLinearizable, words::summary(operations, key, steps, broken, &kept, whole), evidence)
 }

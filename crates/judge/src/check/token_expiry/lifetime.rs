@@ -4,7 +4,7 @@
 use super::{Acted, Found, Subject, names, was_down};
 use crate::check::{Checked, line, violation};
 use crate::facts::Facts;
-use crate::model::{Act, EndRule, NodeId, Verdict, Violation};
+use crate::model::{Act, EndRule, NodeId, Verdict, Violation, ViolationCode as Code};
 use std::collections::BTreeSet;
 
 /// A token that works longer than this after its end is a violation. Below that, the note gives the delay.
@@ -38,46 +38,8 @@ struct Lifetime {
 
 pub fn check(facts: &Facts, subject: &Subject) -> Found {
     let lifetime = Lifetime::of(subject);
-    let mut violations: Vec<Violation> = Vec::new();
-    let mut late_ms: f64 = 0.0;
+    let (mut violations, late_ms) = sightings(facts, subject, &lifetime);
     let ends_ms = lifetime.dead_from_ms;
-    for sighting in &subject.sightings {
-        let (node, name) = (sighting.node, subject.name);
-        let evidence = || vec![line(subject.minted), line(sighting.entry)];
-        match sighting.alive {
-            Some(false) => {
-                if let Some(early_ms) =
-                    lifetime.early_ms(facts, subject, node, sighting.sent_ms, sighting.entry.t_ms)
-                {
-                    violations.push(violation(
-                        format!("{name} was dead on {node} {early_ms:.0} ms before its time"),
-                        evidence(),
-                    ));
-                }
-            }
-            Some(true) => {
-                let over_ms = ends_ms.map_or(f64::NEG_INFINITY, |end_ms| sighting.sent_ms - end_ms);
-                if over_ms >= ALIVE_GRACE_MS {
-                    let end = match subject.end {
-                        EndRule::RevokedWith(_) => "its revocation",
-                        _ => "its time",
-                    };
-                    // The violation counts all the same, but a node that could not hear of the end is another case
-                    // than one that did.
-                    let unheard = match was_down(facts, node, sighting.sent_ms - over_ms, sighting.sent_ms) {
-                        true => ", cut off or down since",
-                        false => "",
-                    };
-                    violations.push(violation(
-                        format!("{name} was alive on {node} {over_ms:.0} ms after {end}{unheard}"),
-                        evidence(),
-                    ));
-                }
-                late_ms = late_ms.max(over_ms);
-            }
-            None => {}
-        }
-    }
     violations.extend(renewals(facts, subject, &lifetime));
     let unrevoked = unrevoked(facts, subject);
     let was_ignored = unrevoked.is_some();
@@ -203,25 +165,81 @@ impl Lifetime {
     }
 }
 
+/// Nodes that rejected it too early or accepted it too late, and for how long after its end it was accepted.
+fn sightings(facts: &Facts, subject: &Subject, lifetime: &Lifetime) -> (Vec<Violation>, f64) {
+    let mut violations: Vec<Violation> = Vec::new();
+    let mut late_ms: f64 = 0.0;
+    let ends_ms = lifetime.dead_from_ms;
+    for sighting in &subject.sightings {
+        let (node, name) = (sighting.node, subject.name);
+        let evidence = || vec![line(subject.minted), line(sighting.entry)];
+        match sighting.alive {
+            Some(false) => {
+                if let Some(early_ms) =
+                    lifetime.early_ms(facts, subject, node, sighting.sent_ms, sighting.entry.t_ms)
+                {
+                    violations.push(violation(
+                        Code::RejectedBeforeExpiry,
+                        format!("{name} was dead on {node} {early_ms:.0} ms before its time"),
+                        evidence(),
+                    ));
+                }
+            }
+            Some(true) => {
+                let over_ms = ends_ms.map_or(f64::NEG_INFINITY, |end_ms| sighting.sent_ms - end_ms);
+                if over_ms >= ALIVE_GRACE_MS {
+                    // The violation counts all the same, but a node that could not hear of the end is another case
+                    // than one that did.
+                    let was_away = was_down(facts, node, sighting.sent_ms - over_ms, sighting.sent_ms);
+                    let (code, end) = match subject.end {
+                        EndRule::RevokedWith(_) if was_away => {
+                            (Code::AcceptedAfterMissedRevocation, "its revocation")
+                        }
+                        EndRule::RevokedWith(_) => (Code::AcceptedAfterRevocation, "its revocation"),
+                        _ => (Code::AcceptedAfterExpiry, "its time"),
+                    };
+                    let unheard = if was_away { ", cut off or down since" } else { "" };
+                    violations.push(violation(
+                        code,
+                        format!("{name} was alive on {node} {over_ms:.0} ms after {end}{unheard}"),
+                        evidence(),
+                    ));
+                }
+                late_ms = late_ms.max(over_ms);
+            }
+            None => {}
+        }
+    }
+    (violations, late_ms)
+}
+
 /// Renewals that were refused too early or granted too late.
 fn renewals(facts: &Facts, subject: &Subject, lifetime: &Lifetime) -> Vec<Violation> {
     let judge = |acted: &Acted| {
         let (name, node) = (subject.name, acted.node);
-        let summary = match (acted.granted, subject.end) {
+        let found = match (acted.granted, subject.end) {
             (Some(true), EndRule::RenewedUntil { max_ttl_ms }) => {
                 let over_ms = acted.sent_ms - (subject.minted.t_ms + max_ttl_ms);
                 (over_ms >= ALIVE_GRACE_MS).then(|| {
-                    format!("{name} was renewed through {node} {over_ms:.0} ms after its maximum TTL")
+                    (
+                        Code::RenewedPastMaxTtl,
+                        format!("{name} was renewed through {node} {over_ms:.0} ms after its maximum TTL"),
+                    )
                 })
             }
             (Some(false), _) => {
                 lifetime.early_ms(facts, subject, node, acted.sent_ms, acted.entry.t_ms).map(|early_ms| {
-                    format!("{name} could not be renewed through {node} {early_ms:.0} ms before it expired")
+                    (
+                        Code::RenewalRejected,
+                        format!(
+                            "{name} could not be renewed through {node} {early_ms:.0} ms before it expired"
+                        ),
+                    )
                 })
             }
             _ => None,
         };
-        Some(violation(summary?, vec![line(subject.minted), line(acted.entry)]))
+        found.map(|(code, summary)| violation(code, summary, vec![line(subject.minted), line(acted.entry)]))
     };
     subject.acts.iter().filter(|acted| acted.act == Act::Renew).filter_map(judge).collect()
 }
@@ -246,7 +264,7 @@ fn unrevoked(facts: &Facts, subject: &Subject) -> Option<Violation> {
         first.node,
         subject.acts.len()
     );
-    Some(violation(summary, vec![line(subject.minted), line(last.entry)]))
+    Some(violation(Code::RevocationFailed, summary, vec![line(subject.minted), line(last.entry)]))
 }
 
 /// The nodes that were up at the end of the token, and did not clearly accept it before and reject it after. If the

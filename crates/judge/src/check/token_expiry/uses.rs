@@ -6,7 +6,7 @@
 use super::{Found, Subject, names, was_down};
 use crate::check::{Checked, line, violation};
 use crate::facts::Facts;
-use crate::model::{Credential, NodeId, Verdict};
+use crate::model::{Credential, NodeId, Verdict, ViolationCode as Code};
 use std::collections::BTreeSet;
 
 pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Found {
@@ -25,7 +25,7 @@ pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Found {
                 if granted > uses {
                     let summary =
                         format!("{name} allows {uses} {what}, but {node} granted one more ({granted})");
-                    violations.push(violation(summary, evidence()));
+                    violations.push(violation(Code::TooManyUses, summary, evidence()));
                 }
             }
             Some(false) => {
@@ -34,7 +34,7 @@ pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Found {
                 if granted + unclear < uses && !unheard {
                     let summary =
                         format!("{name} allows {uses} {what}, but {node} rejected it after {granted}");
-                    violations.push(violation(summary, evidence()));
+                    violations.push(violation(Code::TooFewUses, summary, evidence()));
                 }
             }
             None => unclear += 1,

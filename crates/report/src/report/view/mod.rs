@@ -101,6 +101,7 @@ struct Invariant {
 struct ViolationView {
     /// Empty for the headline, which is above the list.
     summary: String,
+    code: Option<String>,
     known: Option<String>,
     /// Set if the evidence is several operations on one secret.
     chart: Option<Chart>,
@@ -225,12 +226,13 @@ fn invariant(row: &InvariantRow) -> Invariant {
     let more = kinds.len().saturating_sub(ROWS_MAX);
     let violations = kinds.into_iter().take(ROWS_MAX).enumerate().map(|(i, kind)| ViolationView {
         summary: if kind.is_headline { String::new() } else { kind.sentence },
+        code: kind.example.code().map(str::to_owned),
         known: kind.example.known.clone(),
         chart: (i < DRAWN_KINDS_MAX)
             .then(|| drawn::violation(kind.example, &format!("{}-{i}", row.id)))
             .flatten(),
-        evidence: kind.example.evidence.iter().take(EVIDENCE_LINES_MAX).cloned().collect(),
-        more: kind.example.evidence.len().saturating_sub(EVIDENCE_LINES_MAX),
+        evidence: kind.example.evidence_lines().iter().take(EVIDENCE_LINES_MAX).cloned().collect(),
+        more: kind.example.evidence_lines().len().saturating_sub(EVIDENCE_LINES_MAX),
     });
     Invariant {
         id: row.id.clone(),
