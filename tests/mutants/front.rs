@@ -27,7 +27,7 @@ pub fn front(mutant: &'static Mutant) -> Front {
                 Some(first) => lab.of_operator(&first.operator_token()).restored(),
                 None => lab,
             };
-            let lab = Arc::new(lab);
+            let lab = Arc::new(lab.owning(cluster.clone()));
             first.get_or_init(|| lab.clone());
             let certificates = match mutant.shows {
                 Some(_) => {

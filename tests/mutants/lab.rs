@@ -6,9 +6,9 @@ use hyper::header::{CONNECTION, CONTENT_LENGTH, DATE, TRANSFER_ENCODING};
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
-use vaultquake::cluster::{Node, Signal};
+use vaultquake::cluster::{Cluster, Node, Signal};
 use vaultquake::vault::{RawAnswer, Wire};
 
 /// `None` closes the connection without an answer.
@@ -37,6 +37,8 @@ pub struct Lab {
     /// For each node: whether the certificate that it shows has expired.
     expired: Vec<AtomicBool>,
     seen: Mutex<Seen>,
+    /// Set if the cluster was started for this run alone.
+    own_cluster: Option<Arc<dyn Cluster>>,
 }
 
 #[derive(Default)]
@@ -69,6 +71,7 @@ impl Lab {
             paused: AtomicBool::new(false),
             lost_its_leader: AtomicBool::new(false),
             seen: Mutex::default(),
+            own_cluster: None,
         })
     }
 
@@ -79,6 +82,21 @@ impl Lab {
     /// For the cluster into which a snapshot is restored. It has no load.
     pub fn restored(self) -> Self {
         Self { is_restored: true, armed: AtomicBool::new(true), ..self }
+    }
+
+    pub fn owning(self, cluster: Arc<dyn Cluster>) -> Self {
+        Self { own_cluster: Some(cluster), ..self }
+    }
+
+    /// Ends a follower in a way that the run did not ask for.
+    pub fn abort_a_server(&self) {
+        let pids = self.own_cluster.as_ref().expect("only a run's own servers are aborted").pids();
+        let pid = rustix::process::Pid::from_raw(pids[self.culprit()].cast_signed()).expect("a process id");
+        rustix::process::kill_process(pid, rustix::process::Signal::ABORT).expect("the server is running");
+    }
+
+    pub fn was_paused(&self) -> bool {
+        self.paused.load(Ordering::Relaxed)
     }
 
     pub fn is_restored(&self) -> bool {

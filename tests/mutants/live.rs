@@ -31,6 +31,10 @@ pub fn scenario(name: &str) -> Result<Scenario, String> {
     if !scenario.timeline.is_empty() || scenario.random.is_some() {
         scenario.blueprint.objectives.clear();
     }
+    // The command line looks programs up before a run. These scenarios name them by their full paths.
+    for program in scenario.load.iter_mut().filter_map(|load| load.program.as_mut()) {
+        program.found = program.command.first().map(PathBuf::from);
+    }
     Ok(scenario)
 }
 
@@ -47,13 +51,16 @@ pub fn takes_its_own(mutant: &Mutant) -> Result<bool, String> {
     let needs = scenario.timeline.iter().flat_map(|step| of_step(step).needs());
     let changes_settings = scenario.actions.iter().any(|action| matches!(action.deed, Deed::Settings(_)));
     // The shared cluster must not be upgraded.
-    let is_alone = scenario.expects("snapshot-equal") || scenario.replaces_versions() || changes_settings;
+    let is_alone = ["snapshot-equal", "storm-over", "server-sound"].iter().any(|id| scenario.expects(id))
+        || scenario.replaces_versions()
+        || changes_settings;
     Ok(is_alone || needs.into_iter().any(is_beyond))
 }
 
 /// Runs the mutant on the shared cluster and reads the run folder back.
 pub fn run(ground: &Ground, mutant: &Mutant) -> Result<(RunFolder, SavedRun), String> {
-    run_with(mutant, &ground.runs(), None, async |folder| {
+    let server = Server { product: "openbao".into(), version: "unknown".into() };
+    run_with(mutant, &ground.runs(), server, None, async |folder| {
         let exe = std::env::current_exe().map_err(|error| error.to_string())?;
         let file = behind_proxies(&ground.file, mutant, &folder.private()).await?;
         Ok(BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None })
@@ -73,7 +80,9 @@ pub fn run_alone(
         false => (server.path.clone(), None),
     };
     let backend = Box::new(BackendChoice::Process { binary, upgrade_to });
-    run_with(mutant, out, is_upgraded.then(|| about(server)), async |_| {
+    // Known findings apply only if the run names the version.
+    let first = about(if is_upgraded { before } else { server });
+    run_with(mutant, out, first, is_upgraded.then(|| about(server)), async |_| {
         Ok(BackendChoice::Behind { backend, front: front(mutant) })
     })
 }
@@ -85,6 +94,7 @@ fn about(server: &ServerBinary) -> Server {
 fn run_with(
     mutant: &Mutant,
     out: &Path,
+    server: Server,
     upgraded_to: Option<Server>,
     backend: impl AsyncFnOnce(&RunFolder) -> Result<BackendChoice, String>,
 ) -> Result<(RunFolder, SavedRun), String> {
@@ -98,7 +108,7 @@ fn run_with(
             overrides: vec![],
             seed: 1,
             backend: backend(&folder).await?,
-            server: Server { product: "openbao".into(), version: "unknown".into() },
+            server,
             upgraded_to,
             out: out.to_owned(),
             command: "VQ_MUTANTS=live cargo test --test mutants".into(),

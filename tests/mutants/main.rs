@@ -16,6 +16,7 @@ mod proxy;
 mod request;
 mod saved;
 mod soak;
+mod wording;
 
 use catalogue::{Mutant, mutants};
 use fixture::Ground;
@@ -127,7 +128,7 @@ fn shake(shared: &Shared, means: &Means, mutant: &'static Mutant, mode: Mode) ->
     bench.turn = Some(Turn::again(bench.turn.take())?);
     let place = tempfile::tempdir()?;
     let slot = &mut bench.ground;
-    let (folder, run) = match run_on(slot, means, mutant, &place) {
+    let (folder, mut run) = match run_on(slot, means, mutant, &place) {
         Ok(ran) => ran,
         // On a busy machine, a node once hung forever.
         Err(why) => {
@@ -138,6 +139,8 @@ fn shake(shared: &Shared, means: &Means, mutant: &'static Mutant, mode: Mode) ->
             run_on(slot, means, mutant, &place)?
         }
     };
+    // As in a saved run, so that a busy machine does not excuse the bug.
+    run.info.machine.cores = 0;
     let (verdicts, result) = matrix::verdicts(&run);
     if let Some(wrong) = matrix::wrong(mutant, &verdicts, &result) {
         // Printed at once, because all runs together take minutes.
@@ -175,6 +178,8 @@ fn judging(judged: &Judged) -> Vec<Trial> {
             let (verdicts, result) = matrix::verdicts(&saved::read(mutant.name)?);
             let wrong = matrix::wrong(mutant, &verdicts, &result);
             judged.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).insert(mutant.name, verdicts);
+            wording::check_summaries(mutant.name, &result)?;
+            wording::check_codes(&result)?;
             wrong.map_or(Ok(()), |wrong| Err(wrong.into()))
         })
     });
@@ -196,5 +201,10 @@ fn judging(judged: &Judged) -> Vec<Trial> {
         }
         if wrong.is_empty() { Ok(()) } else { Err(wrong.join("\n").into()) }
     });
-    saved.chain([sheet, plan]).collect()
+    let complete =
+        Trial::test("every_checker_has_a_planted_bug", || match &matrix::without_a_planted_bug()[..] {
+            [] => Ok(()),
+            checkers => Err(format!("no planted bug for {}", checkers.join(", ")).into()),
+        });
+    saved.chain([sheet, plan, complete]).collect()
 }

@@ -72,10 +72,14 @@ pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
     unjudged.chain(unplanned).collect()
 }
 
-/// The checkers that must report at least one mutant, in their usual order.
+/// All checkers, in their usual order.
 fn columns() -> Vec<&'static str> {
-    let is_meant = |id: &&str| mutants().any(|mutant| mutant.caught_by.contains(id));
-    InvariantId::ALL.map(InvariantId::name).into_iter().chain([ACTIONS_ROW]).filter(is_meant).collect()
+    InvariantId::ALL.map(InvariantId::name).into_iter().chain([ACTIONS_ROW]).collect()
+}
+
+/// Nothing shows that these checkers can fail on a real cluster.
+pub fn without_a_planted_bug() -> Vec<&'static str> {
+    columns().into_iter().filter(|id| !mutants().any(|mutant| mutant.caught_by.contains(id))).collect()
 }
 
 /// The table of mutants and verdicts.

@@ -8,6 +8,7 @@ pub mod kv1;
 pub mod leases;
 pub mod legal;
 pub mod nodes;
+pub mod operations;
 pub mod random_faults;
 pub mod read_back;
 pub mod reads;

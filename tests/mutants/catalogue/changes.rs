@@ -1,5 +1,4 @@
-//! Mutants of an operator's actions. Changed settings have none: on an unchanged server `settings-kept` fails already, because of
-//! known differences between its nodes.
+//! Mutants of an operator's actions.
 
 use super::{ACTIONS, Mutant};
 use crate::bugs::{changes, legal};

@@ -77,6 +77,7 @@ mod changes;
 mod engines;
 mod kv1;
 mod leases;
+mod operations;
 mod secrets;
 mod under_faults;
 
@@ -84,7 +85,7 @@ mod under_faults;
 pub fn mutants() -> impl Iterator<Item = &'static Mutant> {
     let of_secrets = secrets::MUTANTS.iter().chain(kv1::MUTANTS);
     let undisturbed = of_secrets.chain(engines::MUTANTS).chain(leases::MUTANTS).chain(changes::MUTANTS);
-    undisturbed.chain(under_faults::MUTANTS)
+    undisturbed.chain(under_faults::MUTANTS).chain(operations::MUTANTS)
 }
 
 const LOST: &str = "no-lost-writes";
@@ -108,4 +109,9 @@ const SERVED: &str = "served-through-every-node";
 const NEWEST: &str = "lost-only-newest";
 const RENEWED: &str = "renewal-unnoticed";
 const EXPIRED: &str = "expired-refused";
+const RETIRED: &str = "retired-refused";
+const STORM: &str = "storm-over";
+const SETTINGS: &str = "settings-kept";
+const CLIENTS: &str = "clients-recover";
+const SOUND: &str = "server-sound";
 const ACTIONS: &str = ACTIONS_ROW;

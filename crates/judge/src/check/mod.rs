@@ -54,8 +54,8 @@ pub use known::{Knowledge, judged};
 
 use crate::facts::Facts;
 use crate::model::{
-    ACTIONS_ROW, Event, InvariantId, InvariantMetrics, InvariantRow, Operation, Verdict, Violation, ViolationCode,
-    is_invalidated_by_restore,
+    ACTIONS_ROW, Event, InvariantId, InvariantMetrics, InvariantRow, Operation, Verdict, Violation,
+    ViolationCode, is_invalidated_by_restore,
 };
 
 /// The result of one checker.

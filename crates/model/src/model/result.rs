@@ -1,9 +1,7 @@
 //! `result.json`, version 1: a public contract. Fields may be added, never renamed.
 
 use super::code_field;
-use super::{
-    AlertRow, DelayMs, FaultKind, Impairment, NodeId, Rehearsal, Servers, Target, Verdict,
-};
+use super::{AlertRow, DelayMs, FaultKind, Impairment, NodeId, Rehearsal, Servers, Target, Verdict};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -344,7 +344,8 @@ mod tests {
 
     #[test]
     fn every_row_has_codes_and_every_code_a_row() {
-        let rows = InvariantId::ALL.map(InvariantId::name)
+        let rows = InvariantId::ALL
+            .map(InvariantId::name)
             .into_iter()
             .chain([ACTIONS_ROW, "a answers 200 on each node within 5s"]);
         let counts: Vec<_> = rows.map(|row| (row, ViolationCode::of_row(row).count())).collect();
