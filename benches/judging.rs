@@ -13,10 +13,10 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Instant;
 use synthetic::{Shape, run_of};
-use vaultquake::analyse::judge_and_picture;
-use vaultquake::model::Verdict;
-use vaultquake::record::{RunFolder, read_run};
-use vaultquake::report;
+use vaultquake_judge::verdict::judge_and_picture;
+use vaultquake_model::Verdict;
+use vaultquake_model::record::{RunFolder, read_run};
+use vaultquake_report as report;
 
 fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();

@@ -10,9 +10,9 @@ mod synthetic;
 use memory::{peak_mb, reset_peak, resident_mb};
 use std::time::Instant;
 use synthetic::{Shape, keys, run_of};
-use vaultquake::check::{CHECKERS, Checker};
-use vaultquake::facts::Facts;
-use vaultquake::model::Verdict;
+use vaultquake_judge::facts::Facts;
+use vaultquake_judge::invariants::{CHECKERS, Checker};
+use vaultquake_model::Verdict;
 
 const SCENARIO: &str = "scenarios/consistency/leader-kill-contended.yaml";
 

@@ -12,8 +12,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
-use vaultquake::machine::cpu;
-use vaultquake::vault::{Endpoint, Wire};
+use vaultquake_client::{Endpoint, LoadClient};
+use vaultquake_cluster::machine::cpu;
 
 const CONNECTIONS: usize = 32;
 const LASTS: Duration = Duration::from_secs(1);
@@ -97,13 +97,13 @@ where
 
 async fn wire(address: &str) -> Row {
     let endpoint = Endpoint::new(&format!("http://{address}"), None).unwrap();
-    let wire = Arc::new(Wire::new(&endpoint).unwrap());
+    let wire = Arc::new(LoadClient::new(&endpoint).unwrap());
     closed_loop(move || {
         let wire = wire.clone();
         async move {
             wire.get(PATH, Some("token"), Duration::from_secs(5))
                 .await
-                .is_ok_and(|answer| answer.status == 200)
+                .is_ok_and(|response| response.status == 200)
         }
     })
     .await
@@ -123,7 +123,7 @@ async fn plain_reqwest(address: &str) -> Row {
         let asked = client.get(&url).header("x-vault-token", "token");
         async move {
             match asked.send().await {
-                Ok(answer) => answer.bytes().await.is_ok(),
+                Ok(response) => response.bytes().await.is_ok(),
                 Err(_) => false,
             }
         }
@@ -177,14 +177,14 @@ fn serve() {
     println!("{}", listener.local_addr().unwrap());
     let body =
         format!(r#"{{"data":{{"data":{{"api_secret":"{}"}},"metadata":{{"version":1}}}}}}"#, "x".repeat(200));
-    let answer = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+    let response = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len());
     for stream in listener.incoming().flatten() {
-        let answer = answer.clone();
-        std::thread::spawn(move || answer_all(stream, answer.as_bytes()));
+        let response = response.clone();
+        std::thread::spawn(move || answer_all(stream, response.as_bytes()));
     }
 }
 
-fn answer_all(mut stream: TcpStream, answer: &[u8]) {
+fn answer_all(mut stream: TcpStream, response: &[u8]) {
     let _ = stream.set_nodelay(true);
     let mut buffer = [0; 4096];
     let mut held = Vec::new();
@@ -192,7 +192,7 @@ fn answer_all(mut stream: TcpStream, answer: &[u8]) {
         held.extend_from_slice(&buffer[..length]);
         while let Some(end) = held.windows(4).position(|four| four == b"\r\n\r\n") {
             held.drain(..end + 4);
-            if stream.write_all(answer).is_err() {
+            if stream.write_all(response).is_err() {
                 return;
             }
         }

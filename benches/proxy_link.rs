@@ -4,8 +4,8 @@
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::{Duration, Instant};
-use vaultquake::model::{NodeId, Party};
-use vaultquake::proxy::{Dialers, Front, Proxy};
+use vaultquake_cluster::proxy::{Dialers, Front, Proxy};
+use vaultquake_model::{NodeId, Party};
 
 const ROUND_TRIPS: usize = 5_000;
 /// About the rate at which nodes of a busy cluster exchange messages.
@@ -36,13 +36,13 @@ fn main() {
 fn round_trips(address: SocketAddr) -> Vec<f64> {
     let mut stream = TcpStream::connect(address).unwrap();
     stream.set_nodelay(true).unwrap();
-    let (message, mut answer) = ([7; BYTES], [0; BYTES]);
+    let (message, mut response) = ([7; BYTES], [0; BYTES]);
     let mut us: Vec<f64> = (0..ROUND_TRIPS)
         .map(|_| {
             std::thread::sleep(EVERY);
             let began = Instant::now();
             stream.write_all(&message).unwrap();
-            stream.read_exact(&mut answer).unwrap();
+            stream.read_exact(&mut response).unwrap();
             began.elapsed().as_secs_f64() * 1e6
         })
         .collect();

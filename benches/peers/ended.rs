@@ -3,7 +3,7 @@
 use std::io::Read;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
-use vaultquake::machine::cpu;
+use vaultquake_cluster::machine::cpu;
 
 /// The standard output of the program and its CPU time in seconds. `None` if it cannot be started.
 pub fn run_to_end(command: &mut Command) -> Option<(String, f64)> {

@@ -4,10 +4,10 @@ use crate::{LASTS_S, Row};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use vaultquake::model::{Event, Phase, RunResult};
-use vaultquake::record::{SavedRun, find_run_folders, read_run};
-use vaultquake::up::{UpCluster, UpFolder, UpState};
-use vaultquake::vault::{Client, Endpoint, TlsMaterial};
+use vaultquake_client::{Client, Endpoint, TlsMaterial};
+use vaultquake_driver::local::up::{UpCluster, UpFolder, UpState};
+use vaultquake_model::record::{SavedRun, find_run_folders, read_run};
+use vaultquake_model::{Event, Phase, RunResult};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_vaultquake");
 const BLUEPRINT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/benches/run_cost/light.yaml");
@@ -49,8 +49,8 @@ impl Up {
         });
         let (url, client) = clients
             .find(|(_, client)| {
-                let answer = runtime.block_on(client.get("sys/leader"));
-                answer.is_ok_and(|answer| answer.body["is_self"] == true)
+                let response = runtime.block_on(client.get("sys/leader"));
+                response.is_ok_and(|response| response.body["is_self"] == true)
             })
             .expect("one node leads");
         let made = runtime.block_on(async {
@@ -143,8 +143,8 @@ pub struct Leader {
 impl Leader {
     /// How long the server itself took for a request, on average over its last complete interval of ten seconds.
     pub fn own_ms(&self) -> Option<f64> {
-        let answer = self.runtime.block_on(self.client.get("sys/metrics")).ok()?;
-        let samples = answer.body["Samples"].as_array()?;
+        let response = self.runtime.block_on(self.client.get("sys/metrics")).ok()?;
+        let samples = response.body["Samples"].as_array()?;
         let is_it = |sample: &&Value| {
             sample["Name"].as_str().is_some_and(|name| name.ends_with("core.handle_request"))
         };

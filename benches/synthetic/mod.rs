@@ -4,8 +4,8 @@
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::collections::VecDeque;
-use vaultquake::model::*;
-use vaultquake::record::SavedRun;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::*;
 
 /// Average number of operations for each secret.
 const PER_KEY: usize = 1_000;
@@ -120,7 +120,7 @@ fn journal(end_ms: f64, stored: &[VecDeque<(u64, u64)>]) -> Vec<Entry> {
 }
 
 fn info(scenario: &str) -> RunInfo {
-    let scenario = vaultquake::scenario::load_scenario(scenario.as_ref()).expect("a scenario that ships");
+    let scenario = vaultquake_scenario::load_scenario(scenario.as_ref()).expect("a scenario that ships");
     let nodes = vec![NodeInfo { id: NodeId::new("n1"), api_addr: "https://n1".into() }];
     RunInfo {
         version: 1,

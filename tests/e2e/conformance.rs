@@ -6,19 +6,21 @@ use libtest_mimic::Failed;
 use std::path::Path;
 use std::sync::{Arc, Mutex, RwLock};
 use tokio::runtime::Runtime;
-use vaultquake::bootstrap::Quiet;
-use vaultquake::conformance::{self, Case, Company, Divergences, Limits, Subject, SubjectChoice};
-use vaultquake::model::{CaseOutcome, CaseResult, Server, Standing};
-use vaultquake::record::RunFolder;
-use vaultquake::server::{ProvisionOptions, ServerBinary};
-use vaultquake::{helper, machine, scenario};
+use vaultquake_cluster::bootstrap::Quiet;
+use vaultquake_cluster::server::{ProvisionOptions, ServerBinary};
+use vaultquake_cluster::{machine, services};
+use vaultquake_conformance as conformance;
+use vaultquake_conformance::{Case, Concurrency, Divergences, Limits, ServerUnderTest, SubjectChoice};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{CaseOutcome, CaseResult, CaseStatus, Server};
+use vaultquake_scenario as scenario;
 use vaultquake_test_support::Unmet;
 use vaultquake_test_support::default_server;
 
 /// One cluster for all tests.
 struct Bench {
     runtime: Runtime,
-    subject: Arc<Subject>,
+    subject: Arc<ServerUnderTest>,
     divergences: Divergences,
     /// A case that disturbs all users waits until no other case is active.
     company: RwLock<()>,
@@ -39,7 +41,7 @@ pub fn run_all(group: &mut Group) {
         }
     }
     // A case that waits to run alone keeps others from starting, so these cases come last.
-    groups.sort_by_key(|(_, cases)| cases.iter().any(|case| case.company == Company::Alone));
+    groups.sort_by_key(|(_, cases)| cases.iter().any(|case| case.company == Concurrency::Alone));
     let trials = groups.into_iter().map(|(name, cases)| {
         let shared = shared.clone();
         // Only an attempt shows what a case lacks.
@@ -71,7 +73,7 @@ impl Bench {
             let run = conformance::run(&self.subject, cases, &self.divergences, Limits::default(), &|_| {});
             self.runtime.block_on(run)
         };
-        let results = if cases.iter().any(|case| case.company == Company::Alone) {
+        let results = if cases.iter().any(|case| case.company == Concurrency::Alone) {
             let _alone = self.company.write().unwrap_or_else(|poisoned| poisoned.into_inner());
             run(cases)
         } else {
@@ -93,11 +95,11 @@ impl Bench {
         let folder = RunFolder::create(&out, jiff::Timestamp::now(), "conform", 0)?;
         let blueprint = scenario::find_blueprint("alphapulse").map_err(|error| error.to_string())?;
         let options = ProvisionOptions::from_env()?;
-        let postgres = helper::fetch_or_find(&options, &mut |_| {}).map_err(|error| error.to_string());
+        let postgres = services::fetch_or_find(&options, &mut |_| {}).map_err(|error| error.to_string());
         let about = Server { product: server.product.to_string(), version: server.version };
         let choice = SubjectChoice::Process { binary: server.path };
         let never = std::future::pending();
-        let subject = Subject::prepare(choice, about, &blueprint, postgres, &folder, &Quiet, never);
+        let subject = ServerUnderTest::prepare(choice, about, &blueprint, postgres, &folder, &Quiet, never);
         let subject = Arc::new(runtime.block_on(subject)?);
         let divergences = Divergences::committed()?;
         Ok(Self { runtime, subject, divergences, company: RwLock::default(), _lock: lock })
@@ -109,7 +111,10 @@ fn problem(case: &CaseResult) -> Option<String> {
     let words = case.standing().words();
     match (case.standing(), &case.outcome) {
         (
-            Standing::Conforms | Standing::KnownDivergence | Standing::NotApplicable | Standing::NotJudged,
+            CaseStatus::Conforms
+            | CaseStatus::KnownDivergence
+            | CaseStatus::NotApplicable
+            | CaseStatus::NotJudged,
             _,
         ) => None,
         (_, CaseOutcome::Differs { documented, observed }) => {

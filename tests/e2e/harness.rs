@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
-use vaultquake::model::{Event, RunResult};
-use vaultquake::record::{RunFolder, find_run_folders};
+use vaultquake_model::record::{RunFolder, find_run_folders};
+use vaultquake_model::{Event, RunResult};
 
 /// Other runs may be using the machine, and their queue can be long.
 const MACHINE_WITHIN: Duration = Duration::from_secs(30 * 60);
@@ -217,7 +217,7 @@ pub fn find_runs(place: &Path) -> Vec<RunFolder> {
 pub fn events(folder: &RunFolder) -> Vec<Event> {
     let text = fs::read_to_string(folder.journal()).unwrap_or_default();
     let whole = text.rfind('\n').map_or("", |end| &text[..end]);
-    let entries = whole.lines().map(serde_json::from_str::<vaultquake::model::Entry>);
+    let entries = whole.lines().map(serde_json::from_str::<vaultquake_model::Entry>);
     entries.map(|entry| entry.expect("whole lines can be read").event).collect()
 }
 

@@ -5,8 +5,8 @@ use libtest_mimic::Failed;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use vaultquake::helper::{ActiveAlert, Prometheus, Watched, find_prometheus};
-use vaultquake::model::{AlertForm, LoadedRule};
+use vaultquake_cluster::services::{ActiveAlert, Prometheus, Watched, find_prometheus};
+use vaultquake_model::{AlertForm, LoadedRule};
 
 pub fn run_all(group: &mut Group) {
     let trials = vec![
@@ -46,9 +46,9 @@ async fn node() -> String {
             let status = if asked.contains("authorization: bearer t0k3n") { "200 OK" } else { "403 No" };
             let body = "# TYPE vault_core_unsealed gauge\nvault_core_unsealed 0\n";
             let head = "Content-Type: text/plain; version=0.0.4\r\nConnection: close";
-            let answer =
+            let response =
                 format!("HTTP/1.1 {status}\r\n{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
-            let _ = stream.write_all(answer.as_bytes()).await;
+            let _ = stream.write_all(response.as_bytes()).await;
         }
     });
     format!("http://{address}")

@@ -7,7 +7,7 @@ use crate::group::Group;
 use libtest_mimic::Failed;
 use std::path::Path;
 use std::process::Command;
-use vaultquake::scenario::{find_scenarios, load_scenario};
+use vaultquake_scenario::{find_scenarios, load_scenario};
 use vaultquake_test_support::default_server;
 
 const TAG: &str = "ci";

@@ -5,7 +5,7 @@ use crate::group::Group;
 use libtest_mimic::Failed;
 use std::process::Command;
 use tempfile::TempDir;
-use vaultquake::server::{
+use vaultquake_cluster::server::{
     OFFICIAL, Origin, ProvisionOptions, ServerBinary, ServerError, ServerSpec, platform, provision,
 };
 use vaultquake_test_support::Unmet;

@@ -14,14 +14,14 @@ pub type Line = fn(&str, &Lab) -> String;
 const EVERY: Duration = Duration::from_millis(20);
 
 /// Copies everything that is written from now on, until the runtime ends.
-pub fn copy(from: &Path, to: &Path, line: Line, lab: Arc<Lab>) -> io::Result<()> {
+pub fn copy(from: &Path, to: &Path, line: Line, ctx: Arc<Lab>) -> io::Result<()> {
     let mut from = File::open(from)?;
     from.seek(SeekFrom::End(0))?;
     // The copy contains the same confidential data as the audit files.
     let mut to = OpenOptions::new().create(true).append(true).mode(0o600).open(to)?;
     tokio::spawn(async move {
         let mut rest = Vec::new();
-        while pass_on(&mut from, &mut rest, &mut to, line, &lab).is_ok() {
+        while pass_on(&mut from, &mut rest, &mut to, line, &ctx).is_ok() {
             tokio::time::sleep(EVERY).await;
         }
     });
@@ -29,22 +29,22 @@ pub fn copy(from: &Path, to: &Path, line: Line, lab: Arc<Lab>) -> io::Result<()>
 }
 
 /// Copies complete lines; `rest` keeps the start of the next one.
-fn pass_on(from: &mut File, rest: &mut Vec<u8>, to: &mut File, line: Line, lab: &Lab) -> io::Result<()> {
+fn pass_on(from: &mut File, rest: &mut Vec<u8>, to: &mut File, line: Line, ctx: &Lab) -> io::Result<()> {
     from.read_to_end(rest)?;
     let whole = rest.iter().rposition(|&byte| byte == b'\n').map_or(0, |last| last + 1);
     let lines: Vec<u8> = rest.drain(..whole).collect();
-    let changed: String = String::from_utf8_lossy(&lines).lines().map(|text| line(text, lab)).collect();
+    let changed: String = String::from_utf8_lossy(&lines).lines().map(|text| line(text, ctx)).collect();
     to.write_all(changed.as_bytes())
 }
 
-pub fn one_dropped(text: &str, lab: &Lab) -> String {
-    let is_hit = lab.is_armed() && text.contains("/data/tenants/") && lab.one_in(10);
+pub fn one_dropped(text: &str, ctx: &Lab) -> String {
+    let is_hit = ctx.is_armed() && text.contains("/data/tenants/") && ctx.one_in(10);
     if is_hit { String::new() } else { format!("{text}\n") }
 }
 
 /// Adds the plaintext value to the entry.
-pub fn value_in_plain(text: &str, lab: &Lab) -> String {
-    match lab.last_value().filter(|_| lab.one_in(20)) {
+pub fn value_in_plain(text: &str, ctx: &Lab) -> String {
+    match ctx.last_value().filter(|_| ctx.one_in(20)) {
         Some(value) => format!("{{\"type\":\"debug\",\"value\":\"{value}\"}}\n{text}\n"),
         None => format!("{text}\n"),
     }

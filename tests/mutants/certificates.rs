@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use tempfile::TempDir;
-use vaultquake::cluster::certificates::{NodeCertificate, RunCa, Validity};
+use vaultquake_client::certificates::{NodeCertificate, RunCa, Validity};
 
 /// The certificate that a proxy shows while the current one has expired: the current one or the previous one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

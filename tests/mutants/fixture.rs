@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, mpsc};
 use std::thread::JoinHandle;
 use tempfile::TempDir;
-use vaultquake::bootstrap::Quiet;
-use vaultquake::helper::{Database, Installation};
-use vaultquake::model::{AttachFile, AttachPostgres, ServerTuning};
-use vaultquake::runner::{Stop, StopReason};
-use vaultquake::up::{UpFolder, UpRequest};
+use vaultquake_cluster::bootstrap::Quiet;
+use vaultquake_cluster::services::{Database, Installation};
+use vaultquake_driver::local::up::{UpFolder, UpRequest};
+use vaultquake_model::{AttachFile, AttachPostgres, ServerTuning};
+use vaultquake_run::runner::{Stop, StopReason};
 
 pub struct Ground {
     pub file: AttachFile,
@@ -43,7 +43,7 @@ impl Ground {
                 let ready = |_: &_| {
                     let _ = sender.lock().unwrap().send(());
                 };
-                let up = vaultquake::up::run(&request, &up, &Quiet, &ready, &stop);
+                let up = vaultquake_driver::local::up::run(&request, &up, &Quiet, &ready, &stop);
                 runtime().map_err(|error| error.to_string())?.block_on(up).map_err(|error| error.to_string())
             }
         });

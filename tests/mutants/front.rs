@@ -7,13 +7,13 @@ use crate::proxy;
 use async_trait::async_trait;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
-use vaultquake::cluster::certificates::Validity;
-use vaultquake::cluster::{
-    Ability, Cluster, ClusterError, Links, Node, NodeFiles, OwnEnd, Signal, StorePlace, Took,
+use vaultquake_client::certificates::Validity;
+use vaultquake_client::{Endpoint, TlsMaterial};
+use vaultquake_cluster::backend::{
+    Ability, Cluster, ClusterError, DataDir, FaultEvidence, Links, Node, NodeFiles, Signal, UnexpectedExit,
 };
-use vaultquake::model::{Edition, NodeId, Strain};
-use vaultquake::runner::Front;
-use vaultquake::vault::{Endpoint, TlsMaterial};
+use vaultquake_model::{NodeId, ResourceFault, UpgradeSide};
+use vaultquake_run::runner::Front;
 
 /// Proxies for the nodes of the run's cluster, and for the cluster into which its snapshot is restored.
 pub fn front(mutant: &'static Mutant) -> Front {
@@ -86,7 +86,7 @@ impl Cluster for Behind {
         self.cluster.lacks(ability)
     }
 
-    async fn signal(&self, node: &NodeId, signal: Signal) -> Result<Took, ClusterError> {
+    async fn signal(&self, node: &NodeId, signal: Signal) -> Result<FaultEvidence, ClusterError> {
         let index = self.index_of(node);
         self.lab.note_signal(index, signal);
         if let (Some(certificates), Some(index), Signal::Reopen) = (&self.certificates, index, signal) {
@@ -96,7 +96,7 @@ impl Cluster for Behind {
         self.cluster.signal(node, signal).await
     }
 
-    async fn replace(&self, node: &NodeId, edition: Edition) -> Result<Took, ClusterError> {
+    async fn replace(&self, node: &NodeId, edition: UpgradeSide) -> Result<FaultEvidence, ClusterError> {
         self.cluster.replace(node, edition).await
     }
 
@@ -117,7 +117,7 @@ impl Cluster for Behind {
         self.cluster.files(node)
     }
 
-    fn store(&self, node: &NodeId) -> Option<StorePlace> {
+    fn store(&self, node: &NodeId) -> Option<DataDir> {
         self.cluster.store(node)
     }
 
@@ -129,15 +129,15 @@ impl Cluster for Behind {
         self.cluster.ended(node).await
     }
 
-    async fn ended_by_itself(&self, node: &NodeId) -> Option<OwnEnd> {
+    async fn ended_by_itself(&self, node: &NodeId) -> Option<UnexpectedExit> {
         self.cluster.ended_by_itself(node).await
     }
 
-    async fn strain(&self, node: &NodeId, strain: &Strain) -> Result<Took, ClusterError> {
+    async fn strain(&self, node: &NodeId, strain: &ResourceFault) -> Result<FaultEvidence, ClusterError> {
         self.cluster.strain(node, strain).await
     }
 
-    async fn relieve(&self, node: &NodeId, strain: &Strain) -> Result<String, ClusterError> {
+    async fn relieve(&self, node: &NodeId, strain: &ResourceFault) -> Result<String, ClusterError> {
         self.cluster.relieve(node, strain).await
     }
 

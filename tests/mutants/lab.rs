@@ -8,11 +8,11 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
-use vaultquake::cluster::{Cluster, Node, Signal};
-use vaultquake::vault::{RawAnswer, Wire};
+use vaultquake_client::{LoadClient, RawResponse};
+use vaultquake_cluster::backend::{Cluster, Node, Signal};
 
 /// `None` closes the connection without an answer.
-pub type Answer = Option<RawAnswer>;
+pub type Answer = Option<RawResponse>;
 
 /// Longer than any client waits.
 const WITHIN: Duration = Duration::from_secs(30);
@@ -20,7 +20,7 @@ const WITHIN: Duration = Duration::from_secs(30);
 const KEPT_MAX: usize = 2_000;
 
 pub struct Lab {
-    wires: Vec<Wire>,
+    wires: Vec<LoadClient>,
     /// Known from the start for an existing cluster, otherwise after its initialisation.
     operator_token: OnceLock<String>,
     /// Whether this is the cluster into which a snapshot is restored.
@@ -44,12 +44,12 @@ pub struct Lab {
 #[derive(Default)]
 struct Seen {
     /// By path of the secret: the answers to reads, oldest first.
-    reads: HashMap<String, Vec<(Instant, RawAnswer)>>,
+    reads: HashMap<String, Vec<(Instant, RawResponse)>>,
     /// By path: the newest acknowledged version.
     newest: HashMap<String, u64>,
     /// Moments and answers that a bug needs later.
     moments: HashMap<String, Instant>,
-    kept: HashMap<String, RawAnswer>,
+    kept: HashMap<String, RawResponse>,
     /// The last value that was written.
     last_value: Option<String>,
     /// By path: the value of a rejected write, and the version that it expected.
@@ -58,7 +58,7 @@ struct Seen {
 
 impl Lab {
     pub fn new(nodes: &[Node]) -> Result<Self, rustls::Error> {
-        let wires = nodes.iter().map(|node| Wire::new(&node.endpoint));
+        let wires = nodes.iter().map(|node| LoadClient::new(&node.endpoint));
         Ok(Self {
             expired: nodes.iter().map(|_| AtomicBool::new(false)).collect(),
             wires: wires.collect::<Result<_, _>>()?,
@@ -179,40 +179,40 @@ impl Lab {
 
     /// Forwards the request to the real node and returns its answer.
     pub async fn forward_to(&self, node: usize, asked: &Asked) -> Answer {
-        let mut answer = self.wires[node].send(asked.request(), WITHIN).await.ok()?;
+        let mut response = self.wires[node].send(asked.request(), WITHIN).await.ok()?;
         for name in [CONNECTION, CONTENT_LENGTH, DATE, TRANSFER_ENCODING] {
-            answer.headers.remove(name);
+            response.headers.remove(name);
         }
-        self.note(node, asked, &answer);
-        Some(answer)
+        self.note(node, asked, &response);
+        Some(response)
     }
 
-    fn note(&self, node: usize, asked: &Asked, answer: &RawAnswer) {
+    fn note(&self, node: usize, asked: &Asked, response: &RawResponse) {
         let mut seen = self.seen.lock().unwrap();
         match asked.kind {
-            Kind::Leader if body(answer)["is_self"] == true => {
+            Kind::Leader if body(response)["is_self"] == true => {
                 self.leader.store(node, Ordering::Relaxed);
                 self.first_leader.get_or_init(|| node);
             }
             Kind::Other if asked.path == "sys/init" => {
-                if let Some(token) = body(answer)["root_token"].as_str() {
+                if let Some(token) = body(response)["root_token"].as_str() {
                     self.operator_token.get_or_init(|| token.to_owned());
                 }
             }
             Kind::Read => {
                 self.armed.store(true, Ordering::Relaxed);
                 let reads = seen.reads.entry(asked.path.clone()).or_default();
-                if answer.status == 200 && reads.len() < KEPT_MAX {
-                    reads.push((Instant::now(), answer.clone()));
+                if response.status == 200 && reads.len() < KEPT_MAX {
+                    reads.push((Instant::now(), response.clone()));
                 }
             }
-            Kind::Write | Kind::Cas if answer.status == 200 => {
-                let version = body(answer)["data"]["version"].as_u64().unwrap_or(0);
+            Kind::Write | Kind::Cas if response.status == 200 => {
+                let version = body(response)["data"]["version"].as_u64().unwrap_or(0);
                 seen.last_value = asked.json()["data"]["api_secret"].as_str().map(str::to_owned);
                 let newest = seen.newest.entry(asked.path.clone()).or_default();
                 *newest = version.max(*newest);
             }
-            Kind::Cas if answer.status == 400 => {
+            Kind::Cas if response.status == 400 => {
                 let asked_for = asked.json();
                 let expected = asked_for["options"]["cas"].as_u64().unwrap_or(0);
                 seen.refused.insert(asked.path.clone(), (asked_for["data"].clone(), expected));
@@ -225,7 +225,7 @@ impl Lab {
     pub fn read_before(&self, path: &str, age: Duration) -> Answer {
         let seen = self.seen.lock().unwrap();
         let reads = seen.reads.get(path)?;
-        reads.iter().rev().find(|(at, _)| at.elapsed() >= age).map(|(_, answer)| answer.clone())
+        reads.iter().rev().find(|(at, _)| at.elapsed() >= age).map(|(_, response)| response.clone())
     }
 
     pub fn newest(&self, path: &str) -> u64 {
@@ -258,8 +258,8 @@ impl Lab {
         self.seen.lock().unwrap().moments.insert(what.to_owned(), Instant::now()).is_none()
     }
 
-    pub fn keep(&self, what: &str, answer: &RawAnswer) {
-        self.seen.lock().unwrap().kept.insert(what.to_owned(), answer.clone());
+    pub fn keep(&self, what: &str, response: &RawResponse) {
+        self.seen.lock().unwrap().kept.insert(what.to_owned(), response.clone());
     }
 
     pub fn kept(&self, what: &str) -> Answer {
@@ -267,38 +267,38 @@ impl Lab {
     }
 }
 
-pub fn body(answer: &RawAnswer) -> Value {
-    serde_json::from_slice(&answer.body).unwrap_or_default()
+pub fn body(response: &RawResponse) -> Value {
+    serde_json::from_slice(&response.body).unwrap_or_default()
 }
 
-pub fn told(status: u16, body: Value) -> RawAnswer {
+pub fn told(status: u16, body: Value) -> RawResponse {
     let mut headers = HeaderMap::new();
     headers.insert("content-type", "application/json".parse().expect("it is a word"));
-    RawAnswer { status, headers, body: body.to_string().into() }
+    RawResponse { status, headers, body: body.to_string().into() }
 }
 
 /// The answer with a changed body.
-pub fn changed(answer: &RawAnswer, change: impl FnOnce(&mut Value)) -> RawAnswer {
-    let mut text = body(answer);
+pub fn changed(response: &RawResponse, change: impl FnOnce(&mut Value)) -> RawResponse {
+    let mut text = body(response);
     change(&mut text);
-    RawAnswer { body: text.to_string().into(), ..answer.clone() }
+    RawResponse { body: text.to_string().into(), ..response.clone() }
 }
 
 /// The server's answer to a successful write.
-pub fn stored(version: u64) -> RawAnswer {
+pub fn stored(version: u64) -> RawResponse {
     let data = json!({ "version": version, "created_time": "2026-01-01T00:00:00Z", "deletion_time": "",
         "destroyed": false, "custom_metadata": null });
     static REQUESTS: AtomicU64 = AtomicU64::new(0);
     let request = REQUESTS.fetch_add(1, Ordering::Relaxed);
     // The fields have the same order as in the server's answers.
     let body = format!(r#"{{"request_id":"00000000-0000-4000-8000-{request:012}","data":{data}}}"#);
-    RawAnswer { body: body.into(), ..told(200, json!({})) }
+    RawResponse { body: body.into(), ..told(200, json!({})) }
 }
 
-pub fn no_content() -> RawAnswer {
-    RawAnswer { status: 204, headers: HeaderMap::new(), body: Default::default() }
+pub fn no_content() -> RawResponse {
+    RawResponse { status: 204, headers: HeaderMap::new(), body: Default::default() }
 }
 
-pub fn refused(status: u16, why: &str) -> RawAnswer {
+pub fn refused(status: u16, why: &str) -> RawResponse {
     told(status, json!({ "errors": [why] }))
 }

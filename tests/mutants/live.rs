@@ -10,15 +10,15 @@ use jiff::Timestamp;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
-use vaultquake::bootstrap::Quiet;
-use vaultquake::cluster::attach::nodes_of;
-use vaultquake::cluster::capabilities::{Capability, of_attach};
-use vaultquake::fault::of_step;
-use vaultquake::model::{AttachFile, Deed, KnownFinding, Scenario, Server};
-use vaultquake::record::{RunFolder, SavedRun, read_run};
-use vaultquake::runner::{self, BackendChoice, RunRequest, Siblings, Stop};
-use vaultquake::scenario::{load_known_findings, load_scenario};
-use vaultquake::server::ServerBinary;
+use vaultquake_cluster::backend::attach::nodes_of;
+use vaultquake_cluster::backend::capabilities::{Capability, of_attach};
+use vaultquake_cluster::bootstrap::Quiet;
+use vaultquake_cluster::server::ServerBinary;
+use vaultquake_model::record::{RunFolder, SavedRun, read_run};
+use vaultquake_model::{ActionKind, AttachFile, KnownFinding, Scenario, Server};
+use vaultquake_run::fault::of_step;
+use vaultquake_run::runner::{self, BackendChoice, ParallelRuns, RunRequest, Stop};
+use vaultquake_scenario::{load_known_findings, load_scenario};
 
 pub fn here() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/mutants")
@@ -49,7 +49,8 @@ pub fn takes_its_own(mutant: &Mutant) -> Result<bool, String> {
     let scenario = scenario(mutant.scenario)?;
     let is_beyond = |ability| matches!(of_attach(ability), Capability::No(_));
     let needs = scenario.timeline.iter().flat_map(|step| of_step(step).needs());
-    let changes_settings = scenario.actions.iter().any(|action| matches!(action.deed, Deed::Settings(_)));
+    let changes_settings =
+        scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Settings(_)));
     // The shared cluster must not be upgraded.
     let is_alone = ["snapshot-equal", "storm-over", "server-sound"].iter().any(|id| scenario.expects(id))
         || scenario.replaces_versions()
@@ -58,11 +59,11 @@ pub fn takes_its_own(mutant: &Mutant) -> Result<bool, String> {
 }
 
 /// Runs the mutant on the shared cluster and reads the run folder back.
-pub fn run(ground: &Ground, mutant: &Mutant) -> Result<(RunFolder, SavedRun), String> {
+pub fn run(testbed: &Ground, mutant: &Mutant) -> Result<(RunFolder, SavedRun), String> {
     let server = Server { product: "openbao".into(), version: "unknown".into() };
-    run_with(mutant, &ground.runs(), server, None, async |folder| {
+    run_with(mutant, &testbed.runs(), server, None, async |folder| {
         let exe = std::env::current_exe().map_err(|error| error.to_string())?;
-        let file = behind_proxies(&ground.file, mutant, &folder.private()).await?;
+        let file = behind_proxies(&testbed.file, mutant, &folder.private()).await?;
         Ok(BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None })
     })
 }
@@ -114,7 +115,7 @@ fn run_with(
             command: "VQ_MUTANTS=live cargo test --test mutants".into(),
             known_findings: known_findings()?,
             saved_states: None,
-            siblings: Siblings::none(),
+            siblings: ParallelRuns::none(),
             prometheus: None,
             postgres: None,
         };
@@ -131,15 +132,15 @@ fn run_with(
 async fn behind_proxies(file: &AttachFile, mutant: &Mutant, private: &Path) -> Result<AttachFile, String> {
     let nodes = nodes_of(file).map_err(|error| error.to_string())?;
     let token = std::fs::read_to_string(&file.token_file).map_err(|error| error.to_string())?;
-    let lab = Lab::new(&nodes).map_err(|error| error.to_string())?;
-    let lab = Arc::new(lab.of_operator(token.trim()));
+    let ctx = Lab::new(&nodes).map_err(|error| error.to_string())?;
+    let ctx = Arc::new(ctx.of_operator(token.trim()));
     let mut behind = AttachFile { ca_cert: None, ..file.clone() };
     for (index, node) in behind.nodes.iter_mut().enumerate() {
-        let url = proxy::start(index, lab.clone(), mutant.play).await;
+        let url = proxy::start(index, ctx.clone(), mutant.play).await;
         node.api_addr = url.map_err(|error| error.to_string())?;
         if let (Some(line), Some(original)) = (mutant.audit, &node.audit_file) {
             let copy = private.join(format!("audit-{}.log", node.id));
-            audit::copy(original, &copy, line, lab.clone()).map_err(|error| error.to_string())?;
+            audit::copy(original, &copy, line, ctx.clone()).map_err(|error| error.to_string())?;
             node.audit_file = Some(copy);
         }
     }

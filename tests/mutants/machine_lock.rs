@@ -1,8 +1,8 @@
 //! Shares the machine with other runs: all mutants together take most of an hour.
 
 use std::time::{Duration, Instant};
-use vaultquake::machine::LockError;
-use vaultquake::machine::lock::{self, MachineLock};
+use vaultquake_cluster::machine::LockError;
+use vaultquake_cluster::machine::lock::{self, MachineLock};
 
 /// Long enough for several runs. Then other processes get the machine first.
 const AT_MOST: Duration = Duration::from_secs(120);

@@ -28,10 +28,10 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
 use tempfile::TempDir;
-use vaultquake::helper::Installation;
-use vaultquake::record::{RunFolder, SavedRun};
-use vaultquake::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
-use vaultquake::watchdog;
+use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
+use vaultquake_cluster::services::Installation;
+use vaultquake_model::record::{RunFolder, SavedRun};
+use vaultquake_run::watchdog;
 use vaultquake_test_support::Unmet;
 use vaultquake_test_support::{default_postgres, default_server};
 
@@ -82,8 +82,8 @@ fn main() -> ExitCode {
     let shared: Shared = Arc::default();
     let conclusion = libtest_mimic::run(&arguments, live(&shared, mode));
     let bench = std::mem::take(&mut *shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner()));
-    if let Some(mut ground) = bench.ground {
-        ground.down();
+    if let Some(mut testbed) = bench.ground {
+        testbed.down();
     }
     conclusion.exit_code()
 }
@@ -133,8 +133,8 @@ fn shake(shared: &Shared, means: &Means, mutant: &'static Mutant, mode: Mode) ->
         // On a busy machine, a node once hung forever.
         Err(why) => {
             eprintln!("{}: {why}; trying again on a new cluster", mutant.name);
-            if let Some(mut ground) = slot.take() {
-                ground.down();
+            if let Some(mut testbed) = slot.take() {
+                testbed.down();
             }
             run_on(slot, means, mutant, &place)?
         }
@@ -165,7 +165,7 @@ fn run_on(
     if slot.is_none() {
         *slot = Some(Ground::up(&server.path, postgres)?);
     }
-    slot.as_ref().map_or(Err("there is no cluster".into()), |ground| live::run(ground, mutant))
+    slot.as_ref().map_or(Err("there is no cluster".into()), |testbed| live::run(testbed, mutant))
 }
 
 /// The verdicts on each saved run, for the table.

@@ -3,10 +3,10 @@
 use crate::catalogue::{Mutant, mutants};
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use vaultquake::analyse::judge;
-use vaultquake::model::{ACTIONS_ROW, InvariantId, RunResult, Verdict};
-use vaultquake::record::SavedRun;
-use vaultquake::scenario::plan;
+use vaultquake_judge::verdict::judge;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::{ACTIONS_ROW, InvariantId, RunResult, Verdict};
+use vaultquake_scenario::plan;
 
 /// The verdict of each checker. Checkers that had nothing to judge are missing.
 pub type Verdicts = BTreeMap<String, Verdict>;

@@ -19,14 +19,14 @@ use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
 /// Starts a proxy for a node and returns its address. It stops with the runtime.
-pub async fn start(node: usize, lab: Arc<Lab>, play: Play) -> io::Result<String> {
+pub async fn start(node: usize, ctx: Arc<Lab>, play: Play) -> io::Result<String> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let url = format!("http://{}", listener.local_addr()?);
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let _ = stream.set_nodelay(true);
-            let lab = lab.clone();
-            tokio::spawn(serve(stream, node, lab, play));
+            let ctx = ctx.clone();
+            tokio::spawn(serve(stream, node, ctx, play));
         }
     });
     Ok(url)
@@ -37,7 +37,7 @@ pub async fn start_with(
     certificates: Arc<Certificates>,
     shows: Shows,
     node: usize,
-    lab: Arc<Lab>,
+    ctx: Arc<Lab>,
     play: Play,
 ) -> io::Result<String> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
@@ -46,11 +46,11 @@ pub async fn start_with(
         while let Ok((stream, _)) = listener.accept().await {
             let _ = stream.set_nodelay(true);
             let acceptor = TlsAcceptor::from(certificates.for_one(node, shows));
-            let lab = lab.clone();
+            let ctx = ctx.clone();
             tokio::spawn(async move {
                 // Clients that reject the certificate close the connection.
                 if let Ok(stream) = acceptor.accept(stream).await {
-                    serve(stream, node, lab, play).await;
+                    serve(stream, node, ctx, play).await;
                 }
             });
         }
@@ -61,10 +61,10 @@ pub async fn start_with(
 async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     node: usize,
-    lab: Arc<Lab>,
+    ctx: Arc<Lab>,
     play: Play,
 ) {
-    let service = service_fn(|request| answer(request, node, lab.clone(), play));
+    let service = service_fn(|request| answer(request, node, ctx.clone(), play));
     // An error here means that a bug closed the connection.
     let _ = http1::Builder::new().serve_connection(TokioIo::new(stream), service).await;
 }
@@ -73,14 +73,14 @@ async fn serve(
 async fn answer(
     request: Request<Incoming>,
     node: usize,
-    lab: Arc<Lab>,
+    ctx: Arc<Lab>,
     play: Play,
 ) -> Result<Response<Full<Bytes>>, io::Error> {
     let (head, body) = request.into_parts();
     let body = body.collect().await.map_err(io::Error::other)?.to_bytes();
-    let asked = Asked::new(node, &head, body, &lab.operator_token());
-    let is_due = lab.is_armed() || asked.kind == Kind::Read;
-    let answer: Answer = if is_due { play(asked, lab).await } else { lab.forward(&asked).await };
+    let asked = Asked::new(node, &head, body, &ctx.operator_token());
+    let is_due = ctx.is_armed() || asked.kind == Kind::Read;
+    let answer: Answer = if is_due { play(asked, ctx).await } else { ctx.forward(&asked).await };
     let answer = answer.ok_or(io::ErrorKind::ConnectionReset)?;
     let mut response = Response::new(Full::new(answer.body));
     *response.status_mut() = hyper::StatusCode::from_u16(answer.status).map_err(io::Error::other)?;

@@ -3,8 +3,8 @@
 use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
-use vaultquake::model::{Machine, Operation, RunInfo};
-use vaultquake::record::{RunFolder, SavedRun, read_run};
+use vaultquake_model::record::{RunFolder, SavedRun, read_run};
+use vaultquake_model::{Machine, Operation, RunInfo};
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
 

@@ -13,15 +13,15 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
-use vaultquake::analyse::judge;
-use vaultquake::bootstrap::Quiet;
-use vaultquake::machine::lock;
-use vaultquake::model::{FaultKind, RunResult, Scenario, Server, Step, Target};
-use vaultquake::record::{RunFolder, SavedRun, read_run};
-use vaultquake::runner::{self, BackendChoice, RunRequest, Siblings, Stop};
-use vaultquake::scenario::{load_scenario, with_faults_drawn};
-use vaultquake::server::ServerBinary;
-use vaultquake::soak::{Outcome, failed_rows, outcome, save_schedule, save_smallest, shrink};
+use vaultquake_cluster::bootstrap::Quiet;
+use vaultquake_cluster::machine::lock;
+use vaultquake_cluster::server::ServerBinary;
+use vaultquake_judge::verdict::judge;
+use vaultquake_model::record::{RunFolder, SavedRun, read_run};
+use vaultquake_model::{FaultKind, RunResult, Scenario, Server, Step, Target};
+use vaultquake_run::runner::{self, BackendChoice, ParallelRuns, RunRequest, Stop};
+use vaultquake_scenario::shrink::{Outcome, failed_rows, outcome, save_schedule, save_smallest, shrink};
+use vaultquake_scenario::{load_scenario, with_faults_drawn};
 
 const SEEDS: std::ops::RangeInclusive<u64> = 1..=20;
 const TRIES: u32 = 3;
@@ -150,7 +150,7 @@ fn once(
         command: "VQ_MUTANTS=soak cargo test --test mutants".into(),
         known_findings: vec![],
         saved_states: None,
-        siblings: Siblings::none(),
+        siblings: ParallelRuns::none(),
         postgres: None,
         prometheus: None,
     };

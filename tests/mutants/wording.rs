@@ -1,6 +1,6 @@
 //! Users' known findings match on the text of violations, so a released summary keeps its words.
 
-use vaultquake::model::RunResult;
+use vaultquake_model::RunResult;
 
 /// Mutant, row and summary, as the last version without codes judged the saved runs. Never renewed.
 const RELEASED: &str = include_str!("released-summaries.tsv");
@@ -29,7 +29,7 @@ pub fn check_summaries(mutant: &str, result: &RunResult) -> Result<(), String> {
 pub fn check_codes(result: &RunResult) -> Result<(), String> {
     for row in &result.invariants {
         let is_of_row =
-            |name| vaultquake::model::ViolationCode::of_row(&row.id).any(|code| code.name() == name);
+            |name| vaultquake_model::ViolationCode::of_row(&row.id).any(|code| code.name() == name);
         if let Some(violation) =
             row.violations.iter().find(|violation| !violation.code().is_some_and(is_of_row))
         {

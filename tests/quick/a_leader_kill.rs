@@ -4,8 +4,8 @@
 use crate::program::{assert_exit, run};
 use std::fs;
 use std::path::Path;
-use vaultquake::model::{RunResult, Verdict};
-use vaultquake::record::find_run_folders;
+use vaultquake_model::record::find_run_folders;
+use vaultquake_model::{RunResult, Verdict};
 
 /// A light load, not the fastest elections and no objective about time, because other tests use the machine too.
 pub const SCENARIO: &str = "\

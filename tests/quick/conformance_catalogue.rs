@@ -3,7 +3,8 @@
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::error::Error;
-use vaultquake::conformance::{self, Case, Divergences};
+use vaultquake_conformance as conformance;
+use vaultquake_conformance::{Case, Divergences};
 
 /// The cases about servers, and those about configuration services.
 fn all() -> Vec<Case> {

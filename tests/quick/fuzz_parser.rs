@@ -7,7 +7,7 @@ use proptest::test_runner::{Config, FileFailurePersistence, TestCaseError, TestR
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use vaultquake::scenario::{
+use vaultquake_scenario::{
     attach_file_from_text, blueprint_from_text, find_scenarios, known_findings_from_text, plan,
     scenario_from_text, suite_from_text,
 };

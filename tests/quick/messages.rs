@@ -2,7 +2,7 @@
 
 use crate::program::{assert_exit, run};
 use std::fs;
-use vaultquake::record::find_run_folders;
+use vaultquake_model::record::find_run_folders;
 
 const SCENARIO: &str = "scenarios/failover/leader-kill-fast.yaml";
 

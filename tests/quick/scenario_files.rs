@@ -5,8 +5,8 @@ use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use vaultquake::model::{Blueprint, OwnExpectation, Scenario};
-use vaultquake::scenario::{
+use vaultquake_model::{Assertion, Blueprint, Scenario};
+use vaultquake_scenario::{
     attach_file_from_text, blueprint_from_text, built_in_blueprints, find_blueprint, find_scenarios,
     load_known_findings, load_scenario, load_suite, plan,
 };
@@ -156,13 +156,13 @@ fn known_findings_name_expectations_that_their_scenarios_have() {
     let expected: Vec<(String, String)> = shipped()
         .into_iter()
         .flat_map(|(_, scenario)| {
-            let words: Vec<_> = scenario.own_expectations.iter().map(OwnExpectation::words).collect();
+            let words: Vec<_> = scenario.own_expectations.iter().map(Assertion::words).collect();
             words.into_iter().map(move |words| (scenario.name.clone(), words))
         })
         .collect();
     let findings = load_known_findings(Path::new("scenarios/known-findings.yaml"))
         .unwrap_or_else(|errors| panic!("{errors}"));
-    for finding in findings.iter().filter(|finding| OwnExpectation::is_sentence(&finding.invariant)) {
+    for finding in findings.iter().filter(|finding| Assertion::is_sentence(&finding.invariant)) {
         for scenario in &finding.scenarios {
             let wanted = (scenario.clone(), finding.invariant.clone());
             assert!(expected.contains(&wanted), "{}: {wanted:?}", finding.id);
@@ -172,7 +172,7 @@ fn known_findings_name_expectations_that_their_scenarios_have() {
 
 #[test]
 fn the_committed_schema_is_current() {
-    let current = serde_json::to_string_pretty(&vaultquake::scenario::schema()).unwrap() + "\n";
+    let current = serde_json::to_string_pretty(&vaultquake_scenario::schema()).unwrap() + "\n";
     let committed = fs::read_to_string("docs/schema.json").unwrap_or_default();
     assert!(
         current == committed,

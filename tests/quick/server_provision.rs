@@ -10,7 +10,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
-use vaultquake::server::{
+use vaultquake_cluster::server::{
     Origin, Pin, Product, ProvisionOptions, ServerBinary, ServerError, ServerSpec, VaultReleases, platform,
     provision,
 };

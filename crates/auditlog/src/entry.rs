@@ -1,6 +1,6 @@
 //! The fields of an audit entry that matter, and what they mean. All other fields are skipped without being copied.
 
-use crate::traffic::{Identity, Operation, Outcome};
+use crate::summary::{Identity, Operation, Outcome};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use std::borrow::Cow;
@@ -29,8 +29,8 @@ pub(crate) struct Entry<'a> {
     /// Collectors may replace it with a number.
     time: Option<&'a RawValue>,
     auth: Option<Auth<'a>>,
-    request: Asked<'a>,
-    response: Option<Answer<'a>>,
+    request: RequestEntry<'a>,
+    response: Option<ResponseEntry<'a>>,
     error: Option<Text<'a>>,
 }
 
@@ -62,7 +62,7 @@ struct PolicyResults {
 
 #[derive(Deserialize)]
 #[serde(bound(deserialize = "'de: 'a"))]
-struct Asked<'a> {
+struct RequestEntry<'a> {
     operation: Text<'a>,
     namespace: Option<Namespace<'a>>,
     path: Option<Text<'a>>,
@@ -80,7 +80,7 @@ struct Namespace<'a> {
 
 #[derive(Deserialize)]
 #[serde(bound(deserialize = "'de: 'a"))]
-struct Answer<'a> {
+struct ResponseEntry<'a> {
     data: Option<&'a RawValue>,
 }
 

@@ -2,21 +2,23 @@
 //!
 //! A file passes through `source` (compression, encoding), `lines`, `wrappers` (prefixes, container logs) and `entry` (what the
 //! fields mean). `tally` counts the requests, with what `data` keeps of their parameters.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
-mod data;
+mod decompress;
 mod entry;
 mod error;
-mod files;
+mod line_formats;
 mod lines;
-mod source;
-mod tally;
+mod reader;
+mod request_body;
+mod request_counter;
+mod summary;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
 mod tests;
-mod traffic;
-mod wrappers;
 
 pub use error::{Cause, LogError};
-pub use files::{check, read};
-pub use traffic::{DISTINCT_MAX, ITEMS_MAX, Identity, Operation, Outcome, Request, Traffic, UNKNOWN};
+pub use reader::{check, read};
+pub use summary::{DISTINCT_MAX, ITEMS_MAX, Identity, Operation, Outcome, Request, Traffic, UNKNOWN};

@@ -1,8 +1,7 @@
 //! A certificate authority for one run. Its private key is never written to disk, so nobody can sign with it
 //! later.
 
-use crate::record::put_whole;
-use crate::vault::fingerprint;
+use crate::fingerprint;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, KeyUsagePurpose,
     date_time_ymd,
@@ -12,6 +11,7 @@ use std::io;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
+use vaultquake_model::record::put_whole;
 
 pub struct RunCa {
     issuer: CertifiedIssuer<'static, KeyPair>,

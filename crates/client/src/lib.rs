@@ -1,8 +1,41 @@
 //! HTTP clients of a server's API, and certificates that they trust.
+//!
+//! There are two clients on purpose:
+//!
+//! * [`Client`] (reqwest) is for set-up and control, where convenience counts.
+//! * [`LoadClient`] (HTTP/1.1 directly on the socket) is for load and observers, where CPU time counts.
+//!   `cargo bench --bench load_client` measures it beside reqwest and `wrk`. It also reports how far a
+//!   request got, which decides between failed and unknown. reqwest hides that.
+//!
+//! No request is sent twice.
+//!
+//! Both clients box the future of an exchange where it leaves this crate. Otherwise every calling crate would
+//! compile the exchange again.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
 pub mod certificates;
+mod client;
+mod default_headers;
+mod diagnosis;
+mod endpoint;
+mod endpoint_error;
+pub mod external_http;
+mod file_transfer;
+mod handshake;
+mod hosts_file;
+mod load_client;
+pub mod testing;
+mod tls_material;
+mod trace;
 pub mod url_path;
-pub mod vault;
-pub mod web;
 
-use vaultquake_model::{input, record};
+pub use client::{Body, Client, ClientError, Exchange, Response, wait_until};
+pub use default_headers::DefaultHeaders;
+pub use diagnosis::{ConnectProblem, diagnose};
+pub use endpoint::Endpoint;
+pub use endpoint_error::EndpointError;
+pub use file_transfer::ProgressCallback;
+pub use handshake::{Handshake, HandshakeOutcome, fingerprint, tls_handshake};
+pub use load_client::{Failure, LoadClient, RawResponse, is_exhaustion, request};
+pub use tls_material::{TlsMaterial, TlsVersions};

@@ -2,13 +2,13 @@
 //!
 //! A client is an entity with the role by which it logs in, a role, or a token with a policy that nobody else has.
 
+use crate::access_config::{Alias, Entity, Role, Survey};
 use crate::request::{MADE_UP, strings};
 use crate::server::{Server, for_each};
-use crate::survey::{Alias, Entity, Role, Survey};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_auditlog::Identity;
-use vaultquake_model::model::{ClientName, fits_glob};
+use vaultquake_model::{ClientName, fits_glob};
 
 pub const OPERATOR: usize = 0;
 pub const ANONYMOUS: usize = 1;

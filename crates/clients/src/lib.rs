@@ -5,46 +5,48 @@
 //! * **Side by side.** Each request goes to both at once, so a difference can be tried again right away.
 //! * **The servers decide.** Policies only choose the requests. No table of versions takes part.
 //! * **Only for copies.** It overwrites passwords, trusted keys and secrets.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
+mod access_config;
+mod access_diff;
+mod audit_replay;
 mod client;
-mod compare;
-mod comparison;
-mod content;
-mod derive;
-mod habits;
-mod logged;
+mod client_quirks;
+mod executor;
 mod logins;
 mod objects;
-mod parameters;
+mod paired_request;
+mod parameter_constraints;
 mod phase;
 mod plan;
 mod policy;
+mod policy_requests;
 mod progress;
 mod request;
 mod response;
+mod response_content;
 mod server;
-mod sides;
-mod survey;
 
 pub use server::Server;
 
+use access_config::Survey;
+use audit_replay::Logged;
 use client::{ANONYMOUS, Client};
-use comparison::Comparison;
-use derive::Rules;
-use logged::Logged;
+use executor::Comparison;
 use logins::Logins;
 use objects::Objects;
+use paired_request::Sides;
 use plan::Plan;
+use policy_requests::Rules;
 use progress::Counter;
 use request::{MADE_UP, Operation, Request, text};
 use server::for_each;
-use sides::Sides;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Instant;
-use survey::Survey;
 use vaultquake_cluster::bootstrap::Progress;
-use vaultquake_model::model::{ClientFacts, Gap, LogShare};
+use vaultquake_model::{ClientFacts, Gap, LogShare};
 
 /// The clients of a copy, ready to send their requests.
 pub struct Clients {
@@ -77,8 +79,8 @@ impl Clients {
         progress.step(&step, began.elapsed());
         let mut traffic = None;
         if !audit_logs.is_empty() {
-            let known = logged::hashes(old, &survey, &objects).await;
-            traffic = Some(logged::read(audit_logs, known, progress).await?);
+            let known = audit_replay::hashes(old, &survey, &objects).await;
+            traffic = Some(audit_replay::read(audit_logs, known, progress).await?);
         }
         let began = Instant::now();
         let logins = Logins::prepare(old, &mut survey).await?;
@@ -92,7 +94,7 @@ impl Clients {
             });
             clients.push(Client::of_entity(&id, &survey.entities[&id], survey.roles.get(&role)));
         }
-        let log = traffic.map(|traffic| logged::assign(traffic, &survey, &mut clients));
+        let log = traffic.map(|traffic| audit_replay::assign(traffic, &survey, &mut clients));
         let counter = Counter::new("make a token for each client", clients.len() - ANONYMOUS - 1, progress);
         client::make_tokens(old, &survey, &mut clients, &|| counter.add(1)).await;
         Ok(Self { survey, objects, logins, clients, log })
@@ -195,7 +197,7 @@ async fn log_in_for_templates(
             survey
                 .entities
                 .entry(id.clone())
-                .or_insert_with(|| survey::entity(&namespace, &data, &BTreeMap::new()));
+                .or_insert_with(|| access_config::entity(&namespace, &data, &BTreeMap::new()));
             made.push((id, path.clone()));
         }
     }

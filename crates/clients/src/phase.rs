@@ -1,8 +1,8 @@
 //! The order of the requests, so that what one of them writes does not decide the response to another.
 
+use crate::access_config::Survey;
 use crate::objects::Objects;
 use crate::request::{Operation, Request};
-use crate::survey::Survey;
 
 /// Reads that never end, take long, or work only in the copy.
 const NEVER_READ: [&str; 5] =

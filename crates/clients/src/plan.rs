@@ -3,17 +3,17 @@
 //! Of the clients that hold a rule under the same circumstances, one or two try all of it. The others send one request for each
 //! templated rule, or else one at all. Where those lose or gain access, the others are asked too.
 
+use crate::audit_replay::{self, Logged, Sender};
 use crate::client::{ANONYMOUS, Client, OPERATOR};
-use crate::derive::{Held, Rules};
-use crate::habits;
-use crate::logged::{self, Logged, Sender};
+use crate::client_quirks;
 use crate::logins::Logins;
 use crate::phase::is_never_sent;
 use crate::policy::Rule;
+use crate::policy_requests::{ClientRule, Rules};
 use crate::request::{Operation, Request};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use vaultquake_auditlog as auditlog;
-use vaultquake_model::model::{LogFate, LogShare};
+use vaultquake_model::{LogFate, LogShare};
 
 /// With more groups than this, one client tries each.
 const TRIED_TWICE_MAX: usize = 1_000;
@@ -48,7 +48,7 @@ pub enum Source {
 
 /// The clients that hold a rule under the same circumstances.
 pub struct Group<'s> {
-    pub rule: Held<'s>,
+    pub rule: ClientRule<'s>,
     /// Those that did not try all of it, each with the rule's path for it.
     pub others: Vec<(usize, String)>,
     /// The number of requests that try it.
@@ -80,7 +80,7 @@ impl<'s> Plan<'s> {
             let (held, class) = (rules.held_by(client), rules.class_of(client));
             unusual[number] = class.unusual.len();
             // One request shows whether its token works as a whole.
-            let mut is_checked = held.iter().any(Held::is_personal);
+            let mut is_checked = held.iter().any(ClientRule::is_personal);
             // Comparing each rule with all others takes long, and is the same for clients with the same rules.
             let key: Vec<_> = held
                 .iter()
@@ -160,8 +160,8 @@ impl<'s> Plan<'s> {
     }
 
     pub fn add_habits(&mut self, rules: &Rules) {
-        self.add(OPERATOR, Source::Other, habits::with_token(rules.old, rules.objects));
-        self.add(ANONYMOUS, Source::Other, habits::without_token());
+        self.add(OPERATOR, Source::Other, client_quirks::with_token(rules.old, rules.objects));
+        self.add(ANONYMOUS, Source::Other, client_quirks::without_token());
     }
 
     /// Also adds the logins, because those of the logs count for ours.
@@ -184,9 +184,9 @@ impl<'s> Plan<'s> {
             };
             let has_token = number == ANONYMOUS || clients[number].token.is_some();
             let Some((mut request, fallback)) =
-                logged::to_send(&logged, &clients[number], rules).filter(|_| has_token)
+                audit_replay::to_send(&logged, &clients[number], rules).filter(|_| has_token)
             else {
-                logged::count(share, LogFate::UnknownClient, logged.times);
+                audit_replay::count(share, LogFate::UnknownClient, logged.times);
                 continue;
             };
             let ends_the_operator = number == OPERATOR && request.path.ends_with("token/revoke-self");
@@ -226,6 +226,10 @@ impl Group<'_> {
         clients: &[Client],
         rules: &Rules,
     ) -> Vec<Request> {
-        rules.requests(*number, &clients[*number], &Held { pattern: pattern.clone(), ..self.rule.clone() })
+        rules.requests(
+            *number,
+            &clients[*number],
+            &ClientRule { pattern: pattern.clone(), ..self.rule.clone() },
+        )
     }
 }

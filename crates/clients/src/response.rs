@@ -1,7 +1,7 @@
 //! One response, and what it means for the client.
 
 use serde_json::Value;
-use vaultquake_model::model::ResponseSeen;
+use vaultquake_model::ResponseSeen;
 
 const ERROR_CHARS_MAX: usize = 300;
 

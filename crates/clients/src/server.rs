@@ -7,7 +7,7 @@ use futures_util::{StreamExt, stream};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use vaultquake_client::vault::{Endpoint, Failure, RawAnswer, TlsMaterial, Wire, request};
+use vaultquake_client::{Endpoint, Failure, LoadClient, RawResponse, TlsMaterial, request};
 
 /// The number of concurrent requests to each side.
 pub const AT_ONCE: usize = 12;
@@ -22,14 +22,14 @@ const TARGET_BYTES_MAX: usize = 32 << 10;
 pub struct Server {
     url: String,
     ca_file: PathBuf,
-    wire: Wire,
+    wire: LoadClient,
     root_token: String,
 }
 
 impl Server {
     /// `ca_file` is the authority of its certificate.
     pub fn new(endpoint: &Endpoint, ca_file: &Path, root_token: &str) -> Result<Self, String> {
-        let wire = Wire::new(endpoint).map_err(|error| error.to_string())?;
+        let wire = LoadClient::new(endpoint).map_err(|error| error.to_string())?;
         Ok(Self {
             url: endpoint.url.clone(),
             ca_file: ca_file.to_owned(),
@@ -61,12 +61,15 @@ impl Server {
 
     /// Follows one redirect to a cleaned path, as the client libraries do. It stays on this node.
     async fn exchange(&self, sent: &Request, token: Option<&str>) -> Result<Response, Failure> {
-        let mut answer = self.exchange_at(&sent.target(), sent, token).await?;
-        let location = answer.headers.get("location").and_then(|location| location.to_str().ok());
+        let mut response = self.exchange_at(&sent.target(), sent, token).await?;
+        let location = response.headers.get("location").and_then(|location| location.to_str().ok());
         if let Some(target) = location.and_then(|location| location.strip_prefix("/v1/")).map(str::to_owned) {
-            answer = self.exchange_at(&target, sent, token).await?;
+            response = self.exchange_at(&target, sent, token).await?;
         }
-        Ok(Response { status: answer.status, body: serde_json::from_slice(&answer.body).unwrap_or_default() })
+        Ok(Response {
+            status: response.status,
+            body: serde_json::from_slice(&response.body).unwrap_or_default(),
+        })
     }
 
     async fn exchange_at(
@@ -74,7 +77,7 @@ impl Server {
         target: &str,
         sent: &Request,
         token: Option<&str>,
-    ) -> Result<RawAnswer, Failure> {
+    ) -> Result<RawResponse, Failure> {
         if target.len() > TARGET_BYTES_MAX {
             return Err(Failure::Connect);
         }
@@ -103,7 +106,7 @@ impl Server {
         };
         let tls = TlsMaterial::from_files(&self.ca_file, Some((certificate, key)));
         let endpoint = tls.and_then(|tls| Endpoint::new(&self.url, Some(&tls))).map_err(|_| Failure::Tls)?;
-        Wire::new(&endpoint).map_err(|_| Failure::Tls)?.send(request, WITHIN).await
+        LoadClient::new(&endpoint).map_err(|_| Failure::Tls)?.send(request, WITHIN).await
     }
 
     pub(crate) async fn as_root(&self, request: &Request) -> Option<Response> {

@@ -2,16 +2,16 @@
 //!
 //! [`NodeSetup`] writes the nodes' files. [`start`] then starts the nodes and forms the cluster.
 
+use crate::backend::docker::{DockerCluster, DockerOptions};
+use crate::backend::process::{ProcessCluster, ProcessOptions};
+use crate::backend::{Cluster, ClusterError, Credentials, LinkNeeds, SealStanza};
 use crate::bootstrap::{self, BootstrapError, Formed, Progress, SavedState};
-use crate::cluster::docker::{DockerCluster, DockerOptions};
-use crate::cluster::process::{ProcessCluster, ProcessOptions};
-use crate::cluster::{Access, Cluster, ClusterError, LinkNeeds, SealStanza};
 use crate::docker::Owner;
 use crate::machine::ports::{self, ReservedPort};
-use crate::model::{Blueprint, Disk, ServerTuning};
-use crate::vault::Client;
 use std::net::SocketAddr;
 use std::path::Path;
+use vaultquake_client::Client;
+use vaultquake_model::{Blueprint, Disk, ServerTuning};
 
 /// What nodes need on any backend. The paths are absolute.
 pub struct NodeSetup<'a> {
@@ -105,7 +105,7 @@ pub async fn start(
     blueprint: &Blueprint,
     options: StartOptions<'_>,
     progress: &dyn Progress,
-) -> Result<(Access, Client), BootstrapError> {
+) -> Result<(Credentials, Client), BootstrapError> {
     let formed =
         bootstrap::form(cluster, &blueprint.seal, cluster.ca_file(), options.saved, progress).await?;
     if let Some(on_formed) = options.on_formed {

@@ -5,10 +5,10 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
-use vaultquake_cluster::helper::{KmsError, find_kms, find_prometheus};
 use vaultquake_cluster::machine::{describe, find_program, run_program};
 use vaultquake_cluster::server::{ProvisionOptions, cache_folder};
-use vaultquake_model::model::{Program, Requirement, Scenario, SealKind};
+use vaultquake_cluster::services::{KmsError, find_kms, find_prometheus};
+use vaultquake_model::{Program, Requirement, Scenario, SealKind};
 
 const CHECKED_WITHIN: Duration = Duration::from_secs(20);
 const SAID_BYTES: usize = 400;
@@ -114,7 +114,7 @@ pub fn check_requirement(program: &Path, arguments: &[String], folder: &Path) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_scenario::scenario::scenario_from_text;
+    use vaultquake_scenario::scenario_from_text;
 
     fn found(command: &str, requires: &str, server: Option<&Path>) -> Result<Scenario, String> {
         let text = format!(

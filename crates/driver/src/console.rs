@@ -5,7 +5,7 @@ use crate::frontend::{self, PhaseBar, errln};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::machine::lock::{self, MachineLock};
-use vaultquake_model::model::Phase;
+use vaultquake_model::Phase;
 use vaultquake_run::runner::Progress;
 
 /// Shared by everything that a command prints while it runs.

@@ -11,14 +11,14 @@ use crate::write_reports::{JudgedRun, judge_and_report};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
-use vaultquake_cluster::helper::find_prometheus;
 use vaultquake_cluster::machine::priority;
 use vaultquake_cluster::server::cache_folder;
-use vaultquake_model::model::{RunResult, Scenario};
+use vaultquake_cluster::services::find_prometheus;
 use vaultquake_model::record::RunFolder;
-use vaultquake_report::report;
-use vaultquake_run::runner::{self, Progress, RunError, RunRequest, Siblings, Stop, StopReason};
-use vaultquake_scenario::scenario::{as_typed, overrides, with_faults_drawn};
+use vaultquake_model::{RunResult, Scenario};
+use vaultquake_report as report;
+use vaultquake_run::runner::{self, ParallelRuns, Progress, RunError, RunRequest, Stop, StopReason};
+use vaultquake_scenario::{as_typed, overrides, with_faults_drawn};
 
 /// The outcome of one run.
 pub enum RunOutcome {
@@ -38,7 +38,7 @@ pub fn execute_run(
     job: &Job,
     target: &ServerUnderTest,
     terminal: &Arc<Console>,
-    siblings: &Siblings,
+    siblings: &ParallelRuns,
     stop: &Stop,
 ) -> RunOutcome {
     let Job { planned, seed, .. } = *job;
@@ -99,23 +99,23 @@ fn print_verdict(judged: JudgedRun, folder: &RunFolder, lines: &TaskConsole, sto
         let _ = std::fs::remove_dir_all(folder.private().join("nodes"));
     }
     // The journal may lack the reason for the stop, for example if the disk was full.
-    let trouble = match stop.reason() {
+    let error = match stop.reason() {
         Some(StopReason::Trouble(why)) => Some(why),
         _ => judged.harness_failed.clone(),
     };
-    let exit = if trouble.is_some() { Exit::Trouble } else { judged.exit() };
+    let exit = if error.is_some() { Exit::Trouble } else { judged.exit() };
     lines.last(|| {
         outln!("{}", report::terminal(&judged.result, wants_colour()));
         outln!("report: {}", folder.root().join("report.html").display());
-        if let Some(why) = &trouble {
+        if let Some(why) = &error {
             errln!("vaultquake: Vaultquake itself failed in this run: {why}");
         }
     });
     let folder = folder.root().to_path_buf();
-    RunOutcome::Judged { result: Box::new(judged.result), exit, folder, harness_failed: trouble }
+    RunOutcome::Judged { result: Box::new(judged.result), exit, folder, harness_failed: error }
 }
 
-fn request(options: &RunOptions, job: &Job, target: &ServerUnderTest, siblings: &Siblings) -> RunRequest {
+fn request(options: &RunOptions, job: &Job, target: &ServerUnderTest, siblings: &ParallelRuns) -> RunRequest {
     let Job { planned, seed, .. } = *job;
     let mut drawn = Scenario { seed: None, ..with_faults_drawn(&planned.scenario, seed) };
     if options.backend == Backend::Attach {
@@ -146,8 +146,10 @@ pub fn run_blocking(
     progress: Arc<dyn Progress>,
     stop: &Stop,
 ) -> Result<(), RunError> {
-    let runtime =
-        tokio::runtime::Builder::new_multi_thread().enable_all().on_thread_start(priority::be_prompt).build();
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .on_thread_start(priority::raise_thread_priority)
+        .build();
     let runtime = runtime.map_err(|error| RunError::SetUp(format!("cannot start the runtime: {error}")))?;
     runtime.block_on(async {
         runner::run(request, folder.clone(), started_at, zero, progress, stop.clone()).await.map(|_| ())
@@ -190,7 +192,7 @@ fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
 mod tests {
     use super::*;
     use crate::options::ServerChoice;
-    use vaultquake_scenario::scenario::find_named;
+    use vaultquake_scenario::find_named;
 
     #[test]
     fn the_command_that_repeats_a_run_parses_to_the_same_arguments() {

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 use vaultquake_cluster::server::ServerError;
-use vaultquake_model::model::Verdict;
+use vaultquake_model::Verdict;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {

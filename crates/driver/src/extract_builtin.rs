@@ -8,8 +8,8 @@ use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use vaultquake_cluster::server::cache_folder;
-use vaultquake_model::model::Scenario;
-use vaultquake_scenario::scenario::{shipped_files, shipped_name};
+use vaultquake_model::Scenario;
+use vaultquake_scenario::{shipped_files, shipped_name};
 
 /// Gives an included scenario paths on disk. Any other scenario stays as it is.
 pub fn unpack(scenario: &mut Scenario) -> Result<(), String> {
@@ -70,7 +70,7 @@ pub fn mode_of(text: &str) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_scenario::scenario::{find_named, load_scenario};
+    use vaultquake_scenario::{find_named, load_scenario};
 
     #[test]
     fn programs_run_in_a_folder_on_disk_and_changed_files_are_restored() {

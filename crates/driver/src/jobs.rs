@@ -58,7 +58,7 @@ impl<'a> Round<'a> {
                 let next = waiting.lock().unwrap().pop_front();
                 let Some(job) = next else { return };
                 match work(job) {
-                    Some(answer) => done.lock().unwrap().push((job.place, answer)),
+                    Some(response) => done.lock().unwrap().push((job.place, response)),
                     None => waiting.lock().unwrap().clear(),
                 }
             }
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
     use std::path::Path;
     use std::sync::Barrier;
-    use vaultquake_scenario::scenario::load_scenario;
+    use vaultquake_scenario::load_scenario;
 
     fn planned(expect: &[&str]) -> LoadedScenario {
         let path =

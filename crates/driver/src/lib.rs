@@ -1,5 +1,7 @@
 //! Carries out the commands of Vaultquake: runs, suites, shrinking, conformance, rehearsals and local clusters. It parses no
 //! arguments, and reaches the terminal only through [`frontend`]. This crate is internal; the library is `vaultquake`.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
 pub mod attach;
 mod client_programs;

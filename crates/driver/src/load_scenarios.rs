@@ -1,10 +1,8 @@
 //! Reads and checks the scenario files of a command line before anything is started.
 
 use std::path::PathBuf;
-use vaultquake_model::model::{KnownFinding, Scenario};
-use vaultquake_scenario::scenario::{
-    find_known_findings, find_scenarios, load_known_findings, load_scenario,
-};
+use vaultquake_model::{KnownFinding, Scenario};
+use vaultquake_scenario::{find_known_findings, find_scenarios, load_known_findings, load_scenario};
 
 #[derive(Clone)]
 pub struct LoadedScenario {

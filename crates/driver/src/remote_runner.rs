@@ -7,9 +7,9 @@ use std::io::{IsTerminal, stdin, stdout};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::path::Path;
 use tokio::fs::File;
-use vaultquake_cluster::cluster::attach::{nodes_of, services_of};
+use vaultquake_cluster::backend::attach::{nodes_of, services_of};
 use vaultquake_load::serve_run;
-use vaultquake_scenario::scenario::load_attach_file;
+use vaultquake_scenario::load_attach_file;
 
 pub fn remote_runner(cluster: &Path) -> Exit {
     on_standard_streams(async |input, output| {

@@ -17,9 +17,9 @@ use crate::upgrade_versions::resolve_versions;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use vaultquake_judge::compare;
-use vaultquake_model::model::{RunResult, Scenario};
-use vaultquake_report::report;
-use vaultquake_run::runner::{Siblings, Stop};
+use vaultquake_model::{RunResult, Scenario};
+use vaultquake_report as report;
+use vaultquake_run::runner::{ParallelRuns, Stop};
 
 /// Runs the scenarios or the suite of `args`, whose paths must be resolved. Kubernetes has a `run` of its own.
 pub fn run(options: &RunOptions) -> Exit {
@@ -153,7 +153,7 @@ fn run_rounds(
     let unsupported = Mutex::new(BTreeSet::new());
     let mut ended = Vec::new();
     for round in rounds {
-        let siblings = Siblings::at_once(round.at_once);
+        let siblings = ParallelRuns::at_once(round.at_once);
         ended.extend(round.run_all(|job| {
             let path = &job.planned.path;
             if unsupported.lock().unwrap().contains(path) {

@@ -1,9 +1,9 @@
 //! The index page of a folder of runs.
 
 use vaultquake_judge::compare;
-use vaultquake_model::model::SuiteReport;
+use vaultquake_model::SuiteReport;
 use vaultquake_model::record::{RecordError, RunFolder, find_past_runs};
-use vaultquake_report::report;
+use vaultquake_report as report;
 
 /// File name of the index page in a folder of runs.
 pub const INDEX: &str = "index.html";

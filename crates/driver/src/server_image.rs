@@ -2,9 +2,9 @@
 
 use crate::error::CommandError;
 use vaultquake_cluster::docker::{DockerError, Engine, Image, ImageSource, Owner};
-use vaultquake_cluster::machine::drawn_mark;
+use vaultquake_cluster::machine::random_run_id;
 use vaultquake_cluster::server::{Product, ServerBinary, read_version};
-use vaultquake_model::model::Server;
+use vaultquake_model::Server;
 
 /// An image and the server that it contains.
 pub struct ServerImage {
@@ -43,7 +43,7 @@ pub fn image_named(reference: &str, progress: &mut dyn FnMut(&str)) -> Result<Se
         let engine = Engine::connect().await?;
         let image = engine.named_image(reference, progress).await?;
         let scratch = tempfile::tempdir().map_err(CommandError::setup)?;
-        let run_id = drawn_mark();
+        let run_id = random_run_id();
         // There is no run folder with a lock here. `clean` sees from the process id that this command is alive.
         let owner = Owner { run_id, lock: scratch.path().join("lock") };
         for product in Product::ALL {

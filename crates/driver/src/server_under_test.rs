@@ -7,12 +7,12 @@ use crate::options::{Backend, RunOptions, ServerChoice};
 use crate::preflight::add_cache_hint;
 use crate::server_image::{image_named, image_of};
 use std::path::PathBuf;
-use vaultquake_cluster::helper::{self, Installation, PostgresError};
 use vaultquake_cluster::machine::own_program;
 use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
-use vaultquake_model::model::Server;
+use vaultquake_cluster::services::{self, Installation, PostgresError};
+use vaultquake_model::Server;
 use vaultquake_run::runner::BackendChoice;
-use vaultquake_scenario::scenario::load_attach_file;
+use vaultquake_scenario::load_attach_file;
 
 pub struct ServerUnderTest {
     pub backend: BackendChoice,
@@ -105,7 +105,7 @@ impl ServerUnderTest {
             let missing = || CommandError { exit: Exit::Trouble, why: why.to_owned(), missing: true };
             return file.postgres.as_ref().map(drop).ok_or_else(missing);
         }
-        let found = helper::fetch_or_find(&ProvisionOptions::from_env()?, progress).map_err(|error| {
+        let found = services::fetch_or_find(&ProvisionOptions::from_env()?, progress).map_err(|error| {
             CommandError {
                 exit: Exit::Trouble,
                 missing: matches!(error, PostgresError::Missing { .. }),

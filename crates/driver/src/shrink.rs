@@ -16,11 +16,11 @@ use std::sync::Arc;
 use std::time::Instant;
 use vaultquake_cluster::bootstrap::Quiet;
 use vaultquake_cluster::server::cache_folder;
-use vaultquake_model::model::{PastRun, Step};
 use vaultquake_model::record::{RecordError, RunFolder, find_past_runs};
-use vaultquake_run::runner::{RunRequest, Siblings, Stop};
-use vaultquake_scenario::scenario::overrides;
-use vaultquake_scenario::soak::{self, Outcome, Shrunk, Smallest};
+use vaultquake_model::{PastRun, Step};
+use vaultquake_run::runner::{ParallelRuns, RunRequest, Stop};
+use vaultquake_scenario::overrides;
+use vaultquake_scenario::shrink::{self, Outcome, Shrunk, Smallest};
 
 /// Folder for the runs of the search, inside the folder of the failed run.
 const RUNS: &str = "shrink";
@@ -31,7 +31,7 @@ type Save<'a> = dyn Fn(&Smallest, Option<&Shrunk>) -> Result<PathBuf, RecordErro
 pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
     let folder = RunFolder::at(&options.run);
     let (past, rows) = failed_run(&folder)?;
-    let planned = match load_scenarios(&[folder.root().join(soak::SCHEDULE)], None) {
+    let planned = match load_scenarios(&[folder.root().join(shrink::SCHEDULE)], None) {
         Ok(mut planned) => planned.remove(0),
         Err(errors) => {
             errln!("{errors}");
@@ -57,7 +57,7 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
         terminal: &terminal,
     };
     let keep = |smallest: &Smallest, shrunk: Option<&Shrunk>| {
-        soak::save_smallest(&folder, &planned.scenario, smallest, &rows, shrunk)
+        shrink::save_smallest(&folder, &planned.scenario, smallest, &rows, shrunk)
     };
     let mut unwritten = None;
     let mut keep_found = |smallest: &Smallest, how: &str| {
@@ -70,7 +70,7 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
         unwritten = keep(smallest, None).err();
     };
     let steps = &planned.scenario.timeline;
-    let shrunk = soak::shrink(steps, options.tries, &mut |steps| search.once(steps), &mut keep_found);
+    let shrunk = shrink::shrink(steps, options.tries, &mut |steps| search.once(steps), &mut keep_found);
     if let Some(error) = unwritten {
         return Err(CommandError::setup(error));
     }
@@ -83,11 +83,11 @@ fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), Command
     let shown = folder.root().display();
     let past = find_past_runs(folder.root()).0.pop().filter(|_| folder.run_json().is_file());
     let past = past.ok_or_else(|| usage(format!("{shown} is not the folder of a judged run")))?;
-    let rows = soak::failed_rows(&past.result);
+    let rows = shrink::failed_rows(&past.result);
     if rows.is_empty() {
         return Err(usage(format!("nothing failed in this run, which is {}", past.result.verdict)));
     }
-    if !folder.root().join(soak::SCHEDULE).is_file() {
+    if !folder.root().join(shrink::SCHEDULE).is_file() {
         let why = "it has no schedule.yaml: only runs with random faults (`random`) can be shrunk";
         return Err(usage(format!("{shown}: {why}")));
     }
@@ -207,7 +207,7 @@ impl Search<'_> {
     }
 
     fn run(&self, steps: &[Step], stop: &Stop) -> Result<Outcome, String> {
-        let scenario = vaultquake_model::model::Scenario {
+        let scenario = vaultquake_model::Scenario {
             timeline: steps.to_vec(),
             seed: None,
             ..self.planned.scenario.clone()
@@ -224,10 +224,10 @@ impl Search<'_> {
             server: self.target.server.clone(),
             upgraded_to: None,
             out: self.options.out.clone(),
-            command: format!("vaultquake run {}", soak::SCHEDULE),
+            command: format!("vaultquake run {}", shrink::SCHEDULE),
             known_findings: self.planned.known_findings.clone(),
             saved_states: saved_states.map(|cache| cache.join("states")),
-            siblings: Siblings::none(),
+            siblings: ParallelRuns::none(),
             postgres: self.target.postgres.clone(),
             prometheus: None,
         };
@@ -237,7 +237,7 @@ impl Search<'_> {
         let judged = judge_and_report(&folder).map_err(|error| error.to_string())?;
         let outcome = match &judged.harness_failed {
             Some(why) => return Err(why.clone()),
-            None => soak::outcome(&judged.result, self.rows),
+            None => shrink::outcome(&judged.result, self.rows),
         };
         // Only failed runs are kept.
         if outcome == Outcome::Holds {

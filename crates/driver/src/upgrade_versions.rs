@@ -5,7 +5,7 @@ use crate::options::DEFAULT_SERVER;
 use crate::options::{Backend, RunOptions, ServerChoice};
 use crate::server_under_test::{ServerUnderTest, as_process, in_containers, resolve_server};
 use vaultquake_cluster::server::{OFFICIAL, Product, ServerSpec, platform};
-use vaultquake_model::model::Server;
+use vaultquake_model::Server;
 use vaultquake_run::runner::BackendChoice;
 
 /// Finds or downloads both versions.

@@ -2,12 +2,12 @@
 
 use crate::exit::Exit;
 use std::io;
-use vaultquake_judge::analyse::{harness_failed, judge, judge_and_picture, picture};
-use vaultquake_model::model::{Picture, RunResult};
+use vaultquake_judge::verdict::{harness_failed, judge, judge_and_picture, picture};
 use vaultquake_model::record::{ReadError, RecordError, RunFolder, SavedRun, read_run};
-use vaultquake_model::secrecy::{RunSecrets, Search};
-use vaultquake_report::report;
-use vaultquake_scenario::soak;
+use vaultquake_model::secret_scan::{RunSecrets, Search};
+use vaultquake_model::{ChartData, RunResult};
+use vaultquake_report as report;
+use vaultquake_scenario::shrink;
 
 #[derive(Debug, thiserror::Error)]
 pub enum ReportError {
@@ -21,7 +21,7 @@ pub enum ReportError {
 
 /// Files that are made from a run. Users may share them like the rest of the folder.
 const RENDERED: [&str; 6] =
-    ["result.json", "recheck.json", "report.html", "junit.xml", "summary.md", soak::SCHEDULE];
+    ["result.json", "recheck.json", "report.html", "junit.xml", "summary.md", shrink::SCHEDULE];
 
 fn json_of(result: &RunResult) -> Vec<u8> {
     let mut json = serde_json::to_vec_pretty(result).expect("model types serialise");
@@ -61,7 +61,7 @@ pub fn judge_and_report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     let run = read_run(folder)?;
     let (result, picture) = judge_and_picture(&run);
     folder.write_whole("result.json", &json_of(&result))?;
-    soak::save_schedule(folder, &run)?;
+    shrink::save_schedule(folder, &run)?;
     write_reports(folder, &picture, &result)?;
     JudgedRun::of(&run, result).without_secrets(folder)
 }
@@ -109,7 +109,7 @@ fn leak(folder: &RunFolder) -> io::Result<Option<String>> {
     Ok(None)
 }
 
-fn write_reports(folder: &RunFolder, picture: &Picture, result: &RunResult) -> Result<(), RecordError> {
+fn write_reports(folder: &RunFolder, picture: &ChartData, result: &RunResult) -> Result<(), RecordError> {
     folder.write_whole("report.html", report::html(result, picture).as_bytes())?;
     folder.write_whole("junit.xml", report::junit(result).as_bytes())?;
     folder.write_whole("summary.md", report::markdown(result).as_bytes())?;
@@ -119,8 +119,8 @@ fn write_reports(folder: &RunFolder, picture: &Picture, result: &RunResult) -> R
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::model::Event;
-    use vaultquake_model::model::Verdict;
+    use vaultquake_model::Event;
+    use vaultquake_model::Verdict;
     use vaultquake_model::testing::kill_run;
 
     #[test]

@@ -1,8 +1,7 @@
 //! What a cluster holds, read without changing it, and the meaning of its log messages.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
-pub mod inventory;
+pub mod collect;
+pub mod crawl;
 pub mod logs;
-pub mod readable;
-
-use vaultquake_client::vault;
-use vaultquake_model::model;

@@ -1,12 +1,10 @@
 //! Judges run folders.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
-pub mod analyse;
-pub mod check;
 pub mod compare;
 pub mod facts;
-pub mod sheet;
-pub mod slo;
-
-#[cfg(test)]
-use vaultquake_model::testing;
-use vaultquake_model::{model, record};
+pub mod invariants;
+pub mod objectives;
+pub mod upgrade_check;
+pub mod verdict;

@@ -74,7 +74,7 @@ pub struct KubeApi {
 }
 
 /// The output of a command in a container.
-pub struct Ran {
+pub struct ExecOutput {
     pub stdout: Vec<u8>,
     pub stderr: String,
     /// `None` if it succeeded, otherwise the reason as Kubernetes says it.
@@ -129,8 +129,9 @@ impl KubeApi {
         let failed = |why: String| KubeError::Failed { what: what.to_owned(), why };
         let request = request.body(body).map_err(|error| failed(error.to_string()))?;
         let asked = tokio::time::timeout(ANSWER_WITHIN, self.client.request::<Value>(request)).await;
-        let answer = asked.map_err(|_| failed(format!("no answer within {} s", ANSWER_WITHIN.as_secs())))?;
-        answer.map_err(|error| KubeError::of(what, error))
+        let response =
+            asked.map_err(|_| failed(format!("no answer within {} s", ANSWER_WITHIN.as_secs())))?;
+        response.map_err(|error| KubeError::of(what, error))
     }
 
     pub async fn get(&self, path: &str) -> Result<Value, KubeError> {
@@ -208,7 +209,7 @@ impl KubeApi {
         command: &[&str],
         input: Option<&[u8]>,
         within: Duration,
-    ) -> Result<Ran, KubeError> {
+    ) -> Result<ExecOutput, KubeError> {
         let what = format!("a command in {pod}");
         let running = self.run_to_the_end(pod, container, command, input, &what);
         let done = tokio::time::timeout(within, running).await;
@@ -268,7 +269,7 @@ impl KubeApi {
         command: &[&str],
         input: Option<&[u8]>,
         what: &str,
-    ) -> Result<Ran, KubeError> {
+    ) -> Result<ExecOutput, KubeError> {
         let failed = |why: String| KubeError::Failed { what: what.to_owned(), why };
         let mut process = self.start_in(pod, container, command, input.is_some(), what).await?;
         let (mut stdout, mut stderr) = (process.stdout(), process.stderr());
@@ -308,7 +309,7 @@ impl KubeApi {
         };
         let is_success = status.status.as_deref() == Some("Success");
         let failed = (!is_success).then(|| status.message.unwrap_or_else(|| "it failed".to_owned()));
-        Ok(Ran { stdout: out, stderr, failed })
+        Ok(ExecOutput { stdout: out, stderr, failed })
     }
 
     /// A connection to a port of a pod, through the API server.

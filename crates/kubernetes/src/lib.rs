@@ -4,6 +4,8 @@
 //! * **The context and the namespace are always named.** The current context of a kubeconfig is never used: it may be
 //!   production.
 //! * **Whatever is created carries a label,** by which it is found and removed.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
 pub mod addresses;
 pub mod api;

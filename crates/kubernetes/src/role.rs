@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 /// What a run does through the API of Kubernetes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Deed {
+pub enum ApiAction {
     /// Find the pods and their addresses.
     Look,
     /// Remove the runner pod when nobody else does.
@@ -76,45 +76,45 @@ fn rule(group: &str, resources: &[&str], verbs: &[&str], names: &[String]) -> Va
 }
 
 /// The rules within the namespace, and those for the whole cluster.
-fn rules(scope: &Scope, deeds: &BTreeSet<Deed>) -> (Rules, Rules) {
+fn rules(scope: &Scope, deeds: &BTreeSet<ApiAction>) -> (Rules, Rules) {
     let (mut inside, mut outside) = (Vec::new(), Vec::new());
     let pods = scope.pods;
-    for deed in deeds {
-        match deed {
-            Deed::Look => {
+    for kind in deeds {
+        match kind {
+            ApiAction::Look => {
                 inside.push(rule("", &["pods"], &["get", "list"], &[]));
                 inside.push(rule("apps", &["statefulsets"], &["get"], &[scope.set.to_owned()]));
                 inside.push(rule("", &["namespaces"], &["get"], &[scope.namespace.to_owned()]));
             }
-            Deed::End => inside.push(rule("", &["pods"], &["delete"], &[RUNNER.to_owned()])),
+            ApiAction::End => inside.push(rule("", &["pods"], &["delete"], &[RUNNER.to_owned()])),
             // Kubernetes checks commands in a container by the verb of the request, which depends on the client.
-            Deed::Signal => inside.push(rule("", &["pods/exec"], &["create", "get"], pods)),
+            ApiAction::Signal => inside.push(rule("", &["pods/exec"], &["create", "get"], pods)),
             // A rule without names would be for all pods.
-            Deed::Share(0 | 1) => {}
-            Deed::Share(runners) => {
+            ApiAction::Share(0 | 1) => {}
+            ApiAction::Share(runners) => {
                 inside.push(rule("", &["pods/exec"], &["create", "get"], &further_runners(*runners)))
             }
-            Deed::Delete => inside.push(rule("", &["pods"], &["delete"], pods)),
-            Deed::Evict => inside.push(rule("", &["pods/eviction"], &["create"], pods)),
-            Deed::Cut => {
+            ApiAction::Delete => inside.push(rule("", &["pods"], &["delete"], pods)),
+            ApiAction::Evict => inside.push(rule("", &["pods/eviction"], &["create"], pods)),
+            ApiAction::Cut => {
                 let names: Vec<String> = pods.iter().flat_map(|pod| policy_names(pod)).collect();
                 inside.push(rule("networking.k8s.io", &["networkpolicies"], &["create", "list"], &[]));
                 inside.push(rule("networking.k8s.io", &["networkpolicies"], &["delete"], &names));
             }
-            Deed::CutByChaosMesh => {
+            ApiAction::CutByChaosMesh => {
                 let names: Vec<String> = pods.iter().map(|pod| cut_name(pod)).collect();
                 inside.push(rule("chaos-mesh.org", &["networkchaos"], &["create"], &[]));
                 inside.push(rule("chaos-mesh.org", &["networkchaos"], &["get", "delete"], &names));
             }
-            Deed::Upgrade => {
+            ApiAction::Upgrade => {
                 inside.push(rule("apps", &["statefulsets"], &["patch"], &[scope.set.to_owned()]));
                 inside.push(rule("", &["pods"], &["delete"], pods));
             }
-            Deed::LoseVolume => {
+            ApiAction::LoseVolume => {
                 inside.push(rule("", &["persistentvolumeclaims"], &["get", "list", "delete"], &[]));
                 inside.push(rule("", &["pods"], &["delete"], pods));
             }
-            Deed::Drain => {
+            ApiAction::Drain => {
                 outside.push(rule("", &["nodes"], &["get", "patch"], scope.nodes));
                 outside.push(rule("", &["pods"], &["list"], &[]));
                 outside.push(rule("", &["pods/eviction"], &["create"], &[]));
@@ -131,7 +131,7 @@ fn rules(scope: &Scope, deeds: &BTreeSet<Deed>) -> (Rules, Rules) {
 }
 
 /// The objects to create: an account, its role and their binding, and the same for the whole cluster if a deed needs it.
-pub fn objects(scope: &Scope, deeds: &BTreeSet<Deed>) -> Vec<Value> {
+pub fn objects(scope: &Scope, deeds: &BTreeSet<ApiAction>) -> Vec<Value> {
     let (inside, outside) = rules(scope, deeds);
     let (namespace, group) = (scope.namespace, "rbac.authorization.k8s.io");
     let api = format!("{group}/v1");
@@ -159,7 +159,7 @@ pub fn objects(scope: &Scope, deeds: &BTreeSet<Deed>) -> Vec<Value> {
 }
 
 /// For `kubectl apply -f -`. Cluster-wide rules come last, under a line that says so.
-pub fn manifest(scope: &Scope, deeds: &BTreeSet<Deed>) -> String {
+pub fn manifest(scope: &Scope, deeds: &BTreeSet<ApiAction>) -> String {
     let mut text = String::new();
     let mut is_outside = false;
     for object in objects(scope, deeds) {
@@ -209,7 +209,7 @@ mod tests {
     fn the_manifest_can_be_read_and_names_every_pod() {
         let (pods, nodes) = (["vault-0".to_owned(), "vault-1".to_owned()], ["node-1".to_owned()]);
         let scope = scope(&pods, &nodes);
-        let text = manifest(&scope, &[Deed::Look, Deed::Delete, Deed::Drain].into());
+        let text = manifest(&scope, &[ApiAction::Look, ApiAction::Delete, ApiAction::Drain].into());
         let read = Objects::parse(&text).unwrap();
         let role = read.find("Role", ACCOUNT).unwrap();
         let deletes =
@@ -225,7 +225,7 @@ mod tests {
 
     #[test]
     fn looking_needs_nothing_that_changes_anything() {
-        let text = manifest(&scope(&[], &[]), &[Deed::Look, Deed::Share(1)].into());
+        let text = manifest(&scope(&[], &[]), &[ApiAction::Look, ApiAction::Share(1)].into());
         for verb in ["create", "delete", "patch", "update", "ClusterRole"] {
             assert!(!text.contains(verb), "{text}");
         }

@@ -3,12 +3,12 @@
 //! just before the fault and ends when a write that was sent after the fault is acknowledged.
 
 use super::engine::LoadEngine;
-use crate::model::ErrorKind;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 use tokio::time::{MissedTickBehavior, interval};
+use vaultquake_model::ErrorKind;
 
 pub struct FailoverProbe {
     task: JoinHandle<()>,

@@ -5,14 +5,14 @@
 //! generator, never from the run's seed, because the seed is in shareable files.
 
 use super::mounts::KvMount;
-use crate::cluster::TenantAccess;
-use crate::model::Writer;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use rand::RngExt;
 use ring::digest::{Context, SHA256};
 use std::collections::BTreeMap;
 use std::ops::Range;
+use vaultquake_cluster::backend::TenantAccess;
+use vaultquake_model::Writer;
 
 /// The number of keys for each purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -57,47 +57,44 @@
 //! * No checker attributes its operations to the node that it was given: it may have followed a redirect, and
 //!   only it knows how many requests it made. What it wrote is not read back, and the audit trail is not
 //!   joined with it.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
 mod certificates;
 mod ciphertexts;
+mod dedicated_runtime;
 mod engine;
 mod failover_probe;
 mod keyspace;
 mod leases;
 mod mounts;
 mod outcome;
-mod own_thread;
-mod plan;
 mod ramp;
 mod route;
 mod schedule;
 mod timer;
 mod workload;
 
-use vaultquake_client::vault;
-use vaultquake_cluster::{cluster, helper, machine};
-#[cfg(test)]
-use vaultquake_model::testing;
-use vaultquake_model::{model, record};
-
 pub use certificates::{Certificate, Certificates};
 pub use ciphertexts::{Ciphertext, Ciphertexts};
+pub use dedicated_runtime::DedicatedRuntime;
 pub use engine::{LoadEngine, RemoteRunner, RunningLoad, longest_ramp, serve_run};
 pub use failover_probe::FailoverProbe;
 pub use keyspace::{Keyspace, KeyspacePlan, key_of_path, key_of_value_path};
 pub use leases::Leases;
 pub use mounts::{KvMount, Mounts, PkiMount, TransitMount};
-pub use own_thread::OwnThread;
-pub use plan::LoadPlan;
 pub use schedule::Schedule;
 pub use workload::database::DatabasePlan;
 pub use workload::isolation_probe::verb_of_probe;
 pub use workload::kv1_read::read_value;
 pub use workload::kv2_read::read_secret;
+pub use workload::plan::LoadPlan;
 pub use workload::program::ProgramPlan;
 
 /// [`record::HistoryWriter::create`], compiled in this crate, which is optimised in every profile.
 #[inline(never)]
-pub fn history_writer(path: &std::path::Path) -> Result<record::HistoryWriter, record::RecordError> {
-    record::HistoryWriter::create(path)
+pub fn history_writer(
+    path: &std::path::Path,
+) -> Result<vaultquake_model::record::HistoryWriter, vaultquake_model::record::RecordError> {
+    vaultquake_model::record::HistoryWriter::create(path)
 }

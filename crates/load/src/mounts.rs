@@ -1,7 +1,7 @@
 //! Where the engines and logins that the load talks to are mounted.
 
-use crate::model::{Blueprint, Engine, Kv, Span, Writer};
 use serde::{Deserialize, Serialize};
+use vaultquake_model::{Blueprint, Engine, Kv, Span, Writer};
 
 /// What a blueprint does not have is empty here. No load uses it, because the validation of the scenario
 /// rejects that.

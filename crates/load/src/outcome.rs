@@ -1,15 +1,15 @@
 //! What a client may conclude from an answer, or from none.
 
-use crate::model::{ErrorKind, Outcome};
-use crate::vault::{Failure, RawAnswer};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use serde::Deserialize;
 use std::borrow::Cow;
+use vaultquake_client::{Failure, RawResponse};
+use vaultquake_model::{ErrorKind, Outcome};
 
 /// The part of an operation that depends on its answer.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Done {
+pub struct OperationResult {
     pub outcome: Outcome,
     pub error: Option<ErrorKind>,
     pub status: Option<u16>,
@@ -23,7 +23,7 @@ pub struct Done {
     pub ttl_s: Option<u64>,
 }
 
-impl Done {
+impl OperationResult {
     pub fn new(outcome: Outcome, error: Option<ErrorKind>) -> Self {
         Self {
             outcome,
@@ -46,7 +46,7 @@ impl Done {
 }
 
 /// A timeout or a reset after sending is unknown: the request may still take effect.
-pub fn of_failure(failure: Failure) -> Done {
+pub fn of_failure(failure: Failure) -> OperationResult {
     let (outcome, error) = match failure {
         Failure::ConnectRefused => (Outcome::Failed, ErrorKind::ConnectRefused),
         Failure::ConnectTimeout => (Outcome::Failed, ErrorKind::ConnectTimeout),
@@ -56,73 +56,73 @@ pub fn of_failure(failure: Failure) -> Done {
         Failure::Reset => (Outcome::Unknown, ErrorKind::Reset),
         Failure::Timeout => (Outcome::Unknown, ErrorKind::Timeout),
     };
-    Done::new(outcome, Some(error))
+    OperationResult::new(outcome, Some(error))
 }
 
 /// The outcome by status alone. A 4xx rejects the request before anything is done. Any 5xx may have been
 /// applied: of 14 requests with a 500 because their audit entry could not be written, 13 had been applied. A
 /// redirect is a forward that failed, perhaps after the leader had received the request.
-pub fn of_status(answer: &RawAnswer) -> Done {
-    let (outcome, error) = match answer.status {
+pub fn of_status(response: &RawResponse) -> OperationResult {
+    let (outcome, error) = match response.status {
         200..=299 => (Outcome::Ok, None),
         300..=399 => (Outcome::Unknown, Some(ErrorKind::Redirect)),
         400..=499 => (Outcome::Failed, Some(ErrorKind::Status)),
         _ => (Outcome::Unknown, Some(ErrorKind::Status)),
     };
-    Done {
-        status: Some(answer.status),
-        index: index_of(answer),
-        request: request_of(answer),
-        ..Done::new(outcome, error)
+    OperationResult {
+        status: Some(response.status),
+        index: index_of(response),
+        request: request_of(response),
+        ..OperationResult::new(outcome, error)
     }
 }
 
 /// The outcome of a request when only the status matters.
-pub fn concluded(answer: Result<RawAnswer, Failure>) -> Done {
-    answer.map_or_else(of_failure, |answer| of_status(&answer))
+pub fn concluded(response: Result<RawResponse, Failure>) -> OperationResult {
+    response.map_or_else(of_failure, |response| of_status(&response))
 }
 
 /// A 404 to the read of a secret: there is no such secret. With another text it has another cause, such as a path
 /// without a mount.
-pub fn of_missing(answer: &RawAnswer, done: Done) -> Done {
+pub fn of_missing(response: &RawResponse, done: OperationResult) -> OperationResult {
     #[derive(Deserialize)]
     struct NoSecret {
         errors: [String; 0],
     }
-    match serde_json::from_slice::<NoSecret>(&answer.body) {
-        Ok(NoSecret { errors: [] }) => Done { error: Some(ErrorKind::NotFound), ..done },
+    match serde_json::from_slice::<NoSecret>(&response.body) {
+        Ok(NoSecret { errors: [] }) => OperationResult { error: Some(ErrorKind::NotFound), ..done },
         Err(_) => done,
     }
 }
 
 /// A 2xx answer that lacks the documented fields. It is acknowledged, but nobody knows what was.
-pub fn malformed(done: Done) -> Done {
-    Done { outcome: Outcome::Unknown, error: Some(ErrorKind::Malformed), ..done }
+pub fn malformed(done: OperationResult) -> OperationResult {
+    OperationResult { outcome: Outcome::Unknown, error: Some(ErrorKind::Malformed), ..done }
 }
 
 /// The raft index in `X-Vault-Index`: base64 of `{"cluster":"…","value":"32"}`.
-fn index_of(answer: &RawAnswer) -> Option<u64> {
+fn index_of(response: &RawResponse) -> Option<u64> {
     #[derive(Deserialize)]
     struct Index {
         value: String,
     }
-    let text = answer.headers.get("x-vault-index")?.as_bytes();
+    let text = response.headers.get("x-vault-index")?.as_bytes();
     let json = STANDARD.decode(text).or_else(|_| URL_SAFE_NO_PAD.decode(text)).ok()?;
     serde_json::from_slice::<Index>(&json).ok()?.value.parse().ok()
 }
 
 /// The server's id of the request. Its audit entries have the same id.
-fn request_of(answer: &RawAnswer) -> Option<Box<str>> {
+fn request_of(response: &RawResponse) -> Option<Box<str>> {
     #[derive(Deserialize)]
     struct Body<'a> {
         #[serde(borrow)]
         request_id: Cow<'a, str>,
     }
-    let id = match first_string(&answer.body) {
+    let id = match first_string(&response.body) {
         Some(id) => Cow::Borrowed(id),
         // Skips all other fields without storing them.
-        None if answer.body.trim_ascii_start().starts_with(b"{") => {
-            serde_json::from_slice::<Body>(&answer.body).ok()?.request_id
+        None if response.body.trim_ascii_start().starts_with(b"{") => {
+            serde_json::from_slice::<Body>(&response.body).ok()?.request_id
         }
         // Without this check a JSON list would be read as the fields in their order.
         None => return None,
@@ -141,11 +141,11 @@ fn first_string(body: &[u8]) -> Option<&str> {
 mod tests {
     use super::*;
 
-    fn answer(status: u16) -> RawAnswer {
+    fn answer(status: u16) -> RawResponse {
         let mut headers = hyper::HeaderMap::new();
         let index = STANDARD.encode(r#"{"cluster":"c","value":"4711"}"#);
         headers.insert("x-vault-index", index.parse().unwrap());
-        RawAnswer { status, headers, body: Default::default() }
+        RawResponse { status, headers, body: Default::default() }
     }
 
     #[test]
@@ -177,7 +177,7 @@ mod tests {
 
     #[test]
     fn the_request_id_is_read_however_the_body_is_written() {
-        let of_body = |body: &'static str| request_of(&RawAnswer { body: body.into(), ..answer(200) });
+        let of_body = |body: &'static str| request_of(&RawResponse { body: body.into(), ..answer(200) });
         for written in [
             r#"{"request_id":"8f2c-1","data":{}}"#,
             r#"{ "request_id": "8f2c-1", "data": {} }"#,

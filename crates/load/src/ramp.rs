@@ -9,10 +9,10 @@
 //! at most as long as promised. Without a limit, a pause of the server's garbage collector opens hundreds of connections.
 //! They overload the server for the rest of the stage, at a rate that it could sustain. The wait counts as latency.
 
-use crate::model::{Operation, Rate};
 use hdrhistogram::Histogram;
 use std::sync::{Arc, Mutex};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use vaultquake_model::{Operation, Rate};
 
 /// A stage has clearly failed when its p99 is this many times the objective. Noise cannot explain that.
 const BROKEN_FACTOR: u64 = 5;
@@ -148,7 +148,7 @@ fn between(held: Rate, missed: Rate) -> Vec<Rate> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::steady_run;
+    use vaultquake_model::testing::steady_run;
 
     /// Runs a stage in which every request takes this long.
     fn stage(meter: &StageMeter, rate: f64, ms: u64, in_flight: usize) -> Next {

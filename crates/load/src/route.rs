@@ -1,9 +1,9 @@
 //! Chooses the node for a request with the knowledge that a real client or load balancer of that kind has.
 
-use crate::cluster::ClusterView;
-use crate::model::{Role, Route};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use vaultquake_cluster::backend::ClusterView;
+use vaultquake_model::{Role, Route};
 
 pub struct Router {
     route: Route,
@@ -41,7 +41,7 @@ impl Router {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::NodeId;
+    use vaultquake_model::NodeId;
 
     fn view() -> Arc<ClusterView> {
         let view = ClusterView::new(["n1", "n2", "n3"].map(NodeId::new).to_vec());

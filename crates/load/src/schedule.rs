@@ -1,9 +1,9 @@
 //! The times at which requests are due: offsets from the start of the load, from a seeded generator.
 
-use crate::model::{Arrivals, Rate, RatePlan};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::time::Duration;
+use vaultquake_model::{Arrivals, Rate, RatePlan};
 
 /// Endless for a fixed rate. For a ramp it ends after the last stage.
 pub struct Schedule {
@@ -108,7 +108,7 @@ impl Iterator for Schedule {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::Span;
+    use vaultquake_model::Span;
 
     #[test]
     fn a_seed_gives_the_same_schedule_and_another_seed_another() {
@@ -172,7 +172,7 @@ mod tests {
 
     #[test]
     fn a_stage_after_a_rest_has_its_whole_length() {
-        let plan = RatePlan::Ramp { stages: vec![Rate(4.0); 3], every: crate::model::Span::from_secs(1) };
+        let plan = RatePlan::Ramp { stages: vec![Rate(4.0); 3], every: vaultquake_model::Span::from_secs(1) };
         let mut schedule = Schedule::new(&plan, Arrivals::Constant, Duration::ZERO, 1);
         schedule.find(|due| due.stage == 2).unwrap();
         schedule.go_on_with(&[Rate(2.0)]);

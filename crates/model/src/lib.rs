@@ -1,7 +1,63 @@
 //! Plain data, the input files of users, the run folder, and the search for secrets in it.
+//!
+//! Only `input`, `record` and `secret_scan` use files. Nothing here uses a clock or the network.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
+mod criteria;
+mod evidence;
+mod fault;
 pub mod input;
-pub mod model;
+mod plural;
 pub mod record;
-pub mod secrecy;
+mod result;
+pub mod secret_scan;
+mod spec;
 pub mod testing;
+mod upgrade_check;
+
+pub use criteria::*;
+pub use evidence::certificate::*;
+pub use evidence::crash_log::*;
+pub use evidence::credential::*;
+pub use evidence::file_scan::*;
+pub use evidence::isolation::*;
+pub use evidence::journal::*;
+pub use evidence::node::*;
+pub use evidence::node_agreement::*;
+pub use evidence::node_exit::*;
+pub use evidence::operation::*;
+pub use evidence::run_info::*;
+pub use evidence::setting::*;
+pub use fault::link::*;
+pub use fault::link_fault::*;
+pub use fault::resource_fault::*;
+pub use fault::*;
+pub use plural::*;
+pub use result::chart_data::*;
+pub use result::comparison::*;
+pub use result::conformance::*;
+pub use result::upgrade_steps::*;
+pub use result::verdict::*;
+pub use result::violation_code::*;
+pub use result::*;
+pub use spec::action::*;
+pub use spec::alert::*;
+pub use spec::assertion::*;
+pub use spec::attach::*;
+pub use spec::blueprint::*;
+pub use spec::blueprint_overrides::*;
+pub use spec::link_quantity::*;
+pub use spec::objective::*;
+pub use spec::quantity::*;
+pub use spec::random_faults::*;
+pub use spec::scenario::*;
+pub use spec::service_level::*;
+pub use spec::suite::*;
+pub use spec::workload::*;
+pub use upgrade_check::client_observations::*;
+pub use upgrade_check::client_report::*;
+pub use upgrade_check::inventory::*;
+pub use upgrade_check::kms_tunnel::*;
+pub use upgrade_check::observations::*;
+pub use upgrade_check::report::*;

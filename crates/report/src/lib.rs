@@ -1,5 +1,37 @@
 //! Reports from results: text, HTML and charts.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
-pub mod report;
+mod actions;
+mod alerts;
+mod chart;
+mod compare;
+pub mod conformance;
+mod html;
+mod junit;
+mod labels;
+mod markdown;
+mod network;
+mod number_format;
+mod rehearsal;
+mod rows;
+mod sanitize;
+mod slo_labels;
+mod suite;
+mod summary;
+mod terminal;
+mod trend;
+mod upgrade_check;
+mod view;
+mod violations;
 
-use vaultquake_model::model;
+pub use compare::{comparison, spreads};
+pub use html::html;
+pub use junit::junit;
+pub use markdown::markdown;
+pub use suite::{said, suite_markdown, suite_terminal};
+pub use terminal::{terminal, terminal_many};
+pub use trend::{index, trends};
+pub use upgrade_check::{
+    copy_html, copy_markdown, copy_terminal, sheet_html, sheet_markdown, sheet_terminal,
+};

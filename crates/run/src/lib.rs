@@ -1,18 +1,12 @@
 //! Runs: faults, actions and observers beside the load, and undoing what a run did.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
 pub mod action;
-pub mod cleaning;
-pub mod copied;
+pub mod cleanup;
 pub mod fault;
 pub mod observe;
 pub mod runner;
 mod snapshot;
+pub mod snapshot_copy;
 pub mod watchdog;
-
-use vaultquake_client::vault;
-use vaultquake_cluster::{bootstrap, cluster, docker, helper, laboratory, machine};
-use vaultquake_inventory::{inventory, logs, readable};
-use vaultquake_load as load;
-#[cfg(test)]
-use vaultquake_model::testing;
-use vaultquake_model::{input, model, record, secrecy};

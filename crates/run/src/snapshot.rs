@@ -1,17 +1,17 @@
 //! Takes snapshots of a running cluster and keeps them in the private folder of the run.
 
-use crate::record::RunFolder;
-use crate::vault::{Answer, Body, Client, Exchange};
 use reqwest::Method;
+use vaultquake_client::{Body, Client, Exchange, Response};
+use vaultquake_model::record::RunFolder;
 
 pub const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
 /// Downloads a snapshot and saves it as `name`. If the server refuses, nothing is saved, and the answer says why.
-pub async fn save(client: &Client, folder: &RunFolder, name: &str) -> Result<(Answer, Vec<u8>), String> {
+pub async fn save(client: &Client, folder: &RunFolder, name: &str) -> Result<(Response, Vec<u8>), String> {
     let download = Exchange { method: Method::GET, path: SNAPSHOT, headers: &[], body: Body::None };
-    let (answer, bytes) = client.exchange(download).await.map_err(|error| error.to_string())?;
-    if answer.is_success() {
+    let (response, bytes) = client.exchange(download).await.map_err(|error| error.to_string())?;
+    if response.is_success() {
         folder.write_snapshot(name, &bytes).map_err(|error| error.to_string())?;
     }
-    Ok((answer, bytes))
+    Ok((response, bytes))
 }

@@ -1,8 +1,60 @@
 //! Reads scenario files and other files of users, and creates random schedules.
+//!
+//! * **The included scenarios are part of the program.** A build script embeds them, and the path of an embedded file
+//!   begins with `vaultquake:`. A scenario finds its blueprint and known findings next to it, embedded or on disk
+//!   alike. Files are written to the cache only for scenarios that need them on disk: programs run in the scenario's
+//!   folder, and a blueprint file is kept with the run.
+//! * **Blueprints follow their documents.** Each document has its own secret paths (`tenants/…`, `config`,
+//!   `production/asr-service`), and in two of them applications may only read. A KV mount therefore has `folders`, used
+//!   in turn, and a `writer`. Policies are copied word for word and are not widened for the load. An engine that a
+//!   document names but does not configure is mounted `empty`, and no load can use it. Promises that this version
+//!   cannot measure are objectives too. A test compares the blueprints with the list of promises.
+//! * **Random faults are drawn before the run.** The seed gives an ordinary timeline. Only the start of each step
+//!   depends on the cluster. A step waits until every voter is healthy (`when: whole`), which keeps the quorum; with
+//!   `quorum: may-break` it waits only for a leader.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
-pub mod scenario;
-pub mod soak;
+mod attach;
+mod blueprint_file;
+mod builtin;
+mod deviations;
+mod diagnostic;
+mod emit;
+mod error_collector;
+mod estimate;
+mod export;
+mod find;
+mod known_findings;
+mod lookup;
+pub mod plan;
+mod random_timeline;
+mod raw;
+mod resolve;
+mod schema;
+mod schema_values;
+mod server_config;
+pub mod shrink;
+mod source;
+mod suggest;
+mod suite_file;
+mod validate;
+mod yaml;
 
-#[cfg(test)]
-use vaultquake_model::testing;
-use vaultquake_model::{input, model, record};
+pub use attach::hooks::fits_into_a_command;
+pub use attach::{attach_file_from_text, load_attach_file};
+pub use blueprint_file::{blueprint_from_text, built_in_blueprints, find_blueprint};
+pub use builtin::{shipped_files, shipped_name};
+pub use deviations::overrides;
+pub use diagnostic::{Diagnostic, FileErrors, ScenarioErrors};
+pub use emit::blueprint::write_blueprint;
+pub use emit::{Notes, as_file};
+pub use estimate::estimated_duration;
+pub use export::{Copied, copy_to_edit};
+pub use find::{find_scenarios, shipped_scenarios};
+pub use known_findings::{find_known_findings, known_findings_from_text, load_known_findings};
+pub use lookup::{as_typed, find_named};
+pub use random_timeline::with_faults_drawn;
+pub use resolve::{load_scenario, scenario_from_text};
+pub use schema::schema;
+pub use suite_file::{is_suite, load_suite, shipped_suites, suite_from_text};

@@ -3,7 +3,7 @@
 use super::path_parser;
 use clap::{Args, Subcommand, ValueEnum, value_parser};
 use std::path::PathBuf;
-use vaultquake_model::model::AttachFile;
+use vaultquake_model::AttachFile;
 
 /// Where the cluster is.
 #[derive(Args, Clone, Debug, Default)]

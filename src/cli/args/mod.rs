@@ -13,8 +13,8 @@ use clap::builder::{PathBufValueParser, PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use std::path::PathBuf;
+use vaultquake_model::Span;
 use vaultquake_model::input::at_home;
-use vaultquake_model::model::Span;
 
 /// A path. With `--out=~/x` the program receives the `~`, because most shells expand it only at the start of a word.
 pub(super) fn path_parser() -> impl TypedValueParser<Value = PathBuf> {

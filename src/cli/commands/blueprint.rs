@@ -11,9 +11,9 @@ use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::rehearse::blueprint_of_snapshot;
 use vaultquake_driver::runtime::runtime;
-use vaultquake_inventory::inventory::{Options, take};
+use vaultquake_inventory::collect::{Options, take};
 use vaultquake_model::input::shown;
-use vaultquake_scenario::scenario::{blueprint_from_text, write_blueprint};
+use vaultquake_scenario::{blueprint_from_text, write_blueprint};
 
 pub fn blueprint(command: BlueprintCommand) -> Exit {
     let out = &match &command {

@@ -5,8 +5,8 @@ use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::runtime::runtime;
 use vaultquake_model::record::RunFolder;
-use vaultquake_run::cleaning::{CleanError, Cleaned, clean_cluster, clean_engine, clean_out, clean_run};
-use vaultquake_scenario::scenario::load_attach_file;
+use vaultquake_run::cleanup::{CleanError, Cleaned, clean_cluster, clean_engine, clean_out, clean_run};
+use vaultquake_scenario::load_attach_file;
 
 pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
     let runtime = match runtime() {

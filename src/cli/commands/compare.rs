@@ -5,9 +5,9 @@ use std::path::Path;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_judge::compare;
-use vaultquake_model::model::{Change, PastRun};
 use vaultquake_model::record::find_past_runs;
-use vaultquake_report::report;
+use vaultquake_model::{Change, PastRun};
+use vaultquake_report as report;
 
 pub fn compare_runs(args: &CompareArgs) -> Exit {
     let (Some(a), Some(b)) = (runs(&args.a), runs(&args.b)) else { return Exit::Usage };
@@ -38,7 +38,7 @@ pub fn compare_runs(args: &CompareArgs) -> Exit {
     }
     if compared.any(Change::Worse) {
         Exit::Failed
-    } else if compared.tells_something() {
+    } else if compared.has_enough_runs() {
         Exit::Pass
     } else {
         Exit::Inconclusive
@@ -65,7 +65,7 @@ mod tests {
     use crate::cli::commands::trend::trend;
     use clap::Parser;
     use vaultquake_driver::run_index::INDEX;
-    use vaultquake_judge::analyse::judge;
+    use vaultquake_judge::verdict::judge;
     use vaultquake_model::record::RunFolder;
     use vaultquake_model::testing::kill_run;
 
@@ -123,10 +123,10 @@ mod tests {
         assert_eq!(compared(&before, &after, &[]), Exit::Failed);
         for number in 4..24 {
             let place = RunFolder::at(after.path().join(format!("run-{number}")));
-            let mut result: vaultquake_model::model::RunResult =
+            let mut result: vaultquake_model::RunResult =
                 serde_json::from_slice(&std::fs::read(place.result_json()).unwrap()).unwrap();
             for row in result.objectives.iter_mut().filter(|row| row.id == "failover.mttr") {
-                row.verdict = vaultquake_model::model::Verdict::Inconclusive;
+                row.verdict = vaultquake_model::Verdict::Inconclusive;
             }
             place.write_whole("result.json", &serde_json::to_vec(&result).unwrap()).unwrap();
         }

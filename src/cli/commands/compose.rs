@@ -7,8 +7,8 @@ use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::local::compose::{self, COMPOSE_FILE, ComposeError};
 use vaultquake_driver::runtime::runtime;
-use vaultquake_model::model::Blueprint;
-use vaultquake_scenario::scenario::find_blueprint;
+use vaultquake_model::Blueprint;
+use vaultquake_scenario::find_blueprint;
 
 /// The only argument that is not a blueprint.
 const HELPERS: &str = "helpers";

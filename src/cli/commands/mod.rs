@@ -22,7 +22,7 @@ use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::outln;
 use vaultquake_driver::{attach, conform, rehearse, remote_runner, shrink, write_reports};
-use vaultquake_scenario::scenario;
+use vaultquake_scenario as scenario;
 
 pub fn dispatch(command: Command) -> Exit {
     if let Command::Run(_)

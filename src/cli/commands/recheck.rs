@@ -6,7 +6,7 @@ use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln, wants_colour};
 use vaultquake_driver::write_reports::{JudgedRun, ReportError};
 use vaultquake_model::record::RunFolder;
-use vaultquake_report::report;
+use vaultquake_report as report;
 
 type Judge = fn(&RunFolder) -> Result<JudgedRun, ReportError>;
 

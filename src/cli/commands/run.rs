@@ -5,7 +5,7 @@ use crate::cli::args::RunArgs;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::errln;
 use vaultquake_driver::options::{Backend, RunOptions};
-use vaultquake_scenario::scenario::find_named;
+use vaultquake_scenario::find_named;
 
 pub fn run(args: RunArgs) -> Exit {
     let options = match find_named(&args.paths) {

@@ -7,7 +7,7 @@ use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::run_index::INDEX;
 use vaultquake_judge::compare;
 use vaultquake_model::record::{RunFolder, read_suite};
-use vaultquake_report::report;
+use vaultquake_report as report;
 
 pub fn trend(folder: &Path) -> Exit {
     let Some(runs) = runs(folder) else { return Exit::Usage };

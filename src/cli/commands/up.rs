@@ -8,9 +8,9 @@ use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::local::up::{self, Down, UpError, UpFolder, UpRequest, state_root};
 use vaultquake_driver::runtime::runtime;
 use vaultquake_driver::server_under_test::server_binary;
-use vaultquake_model::model::ServerTuning;
+use vaultquake_model::ServerTuning;
 use vaultquake_run::runner::Stop;
-use vaultquake_scenario::scenario::find_blueprint;
+use vaultquake_scenario::find_blueprint;
 
 pub fn up(args: &UpArgs) -> Exit {
     let folder = match UpFolder::at(&state_root(), args.owner.as_ref().unwrap_or(&args.name)) {

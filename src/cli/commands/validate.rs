@@ -4,7 +4,7 @@ use crate::cli::args::ValidateArgs;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::suite;
-use vaultquake_scenario::scenario;
+use vaultquake_scenario as scenario;
 
 pub fn validate(args: &ValidateArgs) -> Exit {
     let found = scenario::find_named(&args.paths).and_then(|paths| scenario::find_scenarios(&paths));

@@ -5,19 +5,19 @@ use libtest_mimic::Failed;
 use rustix::process::{Pid, Signal, kill_process};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
-use vaultquake::cleaning::clean_run;
-use vaultquake::machine::FileLock;
-use vaultquake::model::{Event, FaultKind, HookName, Step, When};
-use vaultquake::record::RunFolder;
+use vaultquake_cluster::machine::FileLock;
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{Event, FaultKind, HookName, Step, When};
+use vaultquake_run::cleanup::clean_run;
 
-pub fn disturbed_leader(ground: &Ground) -> Result<(), Failed> {
-    let before = ground.snapshot()?;
+pub fn disturbed_leader(testbed: &Ground) -> Result<(), Failed> {
+    let before = testbed.snapshot()?;
     let mut scenario = scenario(FaultKind::Kill, 4);
     // Each fault waits until the cluster has recovered from the one before.
     let next = [FaultKind::Pause, FaultKind::Seal].map(|fault| Step { when: When::Whole, ..step(fault, 4) });
     scenario.timeline.extend(next);
-    let folder = ground.run_folder();
-    run(&ground.file, scenario, folder.clone()).map_err(|error| error.to_string())?;
+    let folder = testbed.run_folder();
+    run(&testbed.file, scenario, folder.clone()).map_err(|error| error.to_string())?;
     let seen = events(&folder);
     let count = |fits: fn(&Event) -> bool| seen.iter().filter(|event| fits(event)).count();
     let applied = count(|event| matches!(event, Event::FaultApplied { .. }));
@@ -27,20 +27,20 @@ pub fn disturbed_leader(ground: &Ground) -> Result<(), Failed> {
     // The harness did not start this cluster.
     let made = |event: &Event| matches!(event, Event::ClusterReady { .. } | Event::NodeJoined { .. });
     check(!seen.iter().any(made), || "the run says that it made the cluster".into())?;
-    ground.is_whole()?;
-    let after = ground.snapshot()?;
+    testbed.is_whole()?;
+    let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))?;
     let log = std::fs::read_to_string(folder.private().join("watchdog.log"))?;
     check(log.is_empty(), || format!("the watchdog did something after an orderly end: {log}"))
 }
 
-pub fn idle_hook(ground: &Ground) -> Result<(), Failed> {
-    let mut file = ground.file.clone();
+pub fn idle_hook(testbed: &Ground) -> Result<(), Failed> {
+    let mut file = testbed.file.clone();
     for node in &mut file.nodes {
         node.hooks.insert(HookName::Kill, "true".into());
     }
-    let before = ground.snapshot()?;
-    let folder = ground.run_folder();
+    let before = testbed.snapshot()?;
+    let folder = testbed.run_folder();
     // A follower shows it before the load.
     let why = match run(&file, scenario(FaultKind::Kill, 1), folder.clone()) {
         Ok(_) => return Err("the run went on".into()),
@@ -49,14 +49,14 @@ pub fn idle_hook(ground: &Ground) -> Result<(), Failed> {
     check(why.contains("hook `kill` exited 0 but") && why.contains("still answers"), || why.clone())?;
     let requested = |event: &Event| matches!(event, Event::FaultRequested { .. });
     check(!events(&folder).iter().any(requested), || "a fault was started".into())?;
-    let after = ground.snapshot()?;
+    let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))
 }
 
 /// Starts a harness in its own process and waits until its fault is active.
-fn harness_in_fault(ground: &Ground, target: &str, folder: &RunFolder) -> Result<Child, Failed> {
-    let file = ground.private_file("attach.json");
-    std::fs::write(&file, serde_json::to_string(&ground.file).unwrap())?;
+fn harness_in_fault(testbed: &Ground, target: &str, folder: &RunFolder) -> Result<Child, Failed> {
+    let file = testbed.private_file("attach.json");
+    std::fs::write(&file, serde_json::to_string(&testbed.file).unwrap())?;
     let mut harness = Command::new(std::env::current_exe()?)
         .arg("harness")
         .arg(&file)
@@ -79,15 +79,15 @@ fn harness_in_fault(ground: &Ground, target: &str, folder: &RunFolder) -> Result
 
 /// Kills the harness with SIGKILL while the leader is down. The watchdog starts the leader again and removes what the run
 /// created.
-pub fn killed_harness(ground: &Ground) -> Result<(), Failed> {
-    let before = ground.snapshot()?;
-    let folder = ground.run_folder();
-    let mut harness = harness_in_fault(ground, "leader", &folder)?;
-    let during = ground.snapshot()?;
+pub fn killed_harness(testbed: &Ground) -> Result<(), Failed> {
+    let before = testbed.snapshot()?;
+    let folder = testbed.run_folder();
+    let mut harness = harness_in_fault(testbed, "leader", &folder)?;
+    let during = testbed.snapshot()?;
     check(during.iter().any(|name| name.contains(" vq-")), || "nothing was made under our names".into())?;
     harness.kill()?;
     harness.wait()?;
-    ground.is_whole()?;
+    testbed.is_whole()?;
     let log = folder.private().join("watchdog.log");
     let said = || std::fs::read_to_string(&log).unwrap_or_default();
     let until = Instant::now() + Duration::from_secs(120);
@@ -96,16 +96,16 @@ pub fn killed_harness(ground: &Ground) -> Result<(), Failed> {
         std::thread::sleep(Duration::from_millis(100));
     }
     check(said().contains("healed kill of") && said().contains("removed vq-"), said)?;
-    let after = ground.snapshot()?;
+    let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))
 }
 
 /// Kills the harness and the watchdog while every node is down. No node can tell which cluster it belongs to, so
 /// `clean` uses the id that the run recorded.
-pub fn killed_watchdog(ground: &Ground) -> Result<(), Failed> {
-    let before = ground.snapshot()?;
-    let folder = ground.run_folder();
-    let mut harness = harness_in_fault(ground, "all", &folder)?;
+pub fn killed_watchdog(testbed: &Ground) -> Result<(), Failed> {
+    let before = testbed.snapshot()?;
+    let folder = testbed.run_folder();
+    let mut harness = harness_in_fault(testbed, "all", &folder)?;
     let alive = runtime().block_on(clean_run(&folder, &mut |_| {}))?;
     check(alive.alive && alive.did.is_empty(), || format!("a living run was cleaned: {alive:?}"))?;
     let watchdog = watchdog_of(harness.id()).ok_or("the harness has no watchdog")?;
@@ -118,8 +118,8 @@ pub fn killed_watchdog(ground: &Ground) -> Result<(), Failed> {
     let healed = cleaned.did.iter().filter(|did| did.contains("healed kill of")).count();
     check(healed == 3, || format!("{cleaned:?}"))?;
     check(said.iter().any(|text| text.contains("using the id that the run recorded")), || said.join("; "))?;
-    ground.is_whole()?;
-    let after = ground.snapshot()?;
+    testbed.is_whole()?;
+    let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))?;
     let again = runtime().block_on(clean_run(&folder, &mut |_| {}))?;
     check(again.did.is_empty() && again.trouble.is_empty(), || format!("not done at once: {again:?}"))
@@ -138,14 +138,14 @@ fn watchdog_of(harness: u32) -> Option<Pid> {
     Pid::from_raw(children.find(is_one)?)
 }
 
-pub fn clean_cluster(ground: &Ground) -> Result<(), Failed> {
-    let before = ground.snapshot()?;
-    ground.make_policies(&["vq-0a1b2c-left", "vq-notes", "team-vq-0a1b2c-x"])?;
-    let cleaned = runtime().block_on(vaultquake::cleaning::clean_cluster(&ground.file))?;
+pub fn clean_cluster(testbed: &Ground) -> Result<(), Failed> {
+    let before = testbed.snapshot()?;
+    testbed.make_policies(&["vq-0a1b2c-left", "vq-notes", "team-vq-0a1b2c-x"])?;
+    let cleaned = runtime().block_on(vaultquake_run::cleanup::clean_cluster(&testbed.file))?;
     check(cleaned.did == ["removed vq-0a1b2c-left"] && cleaned.trouble.is_empty(), || {
         format!("{cleaned:?}")
     })?;
-    let after = ground.snapshot()?;
+    let after = testbed.snapshot()?;
     let kept: Vec<_> =
         after.difference(&before).map(|name| name.rsplit(' ').next().unwrap_or_default()).collect();
     check(kept == ["team-vq-0a1b2c-x", "vq-notes"], || format!("{kept:?}"))

@@ -9,11 +9,11 @@ use std::time::{Duration, Instant};
 /// Enough cases that some are active when the signal arrives.
 const CASES: &str = "kv2";
 
-fn conform(ground: &Ground, addr: &str, out: &Path) -> Command {
+fn conform(testbed: &Ground, addr: &str, out: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_vaultquake"));
     command.args(["conform", CASES, "--addr", addr]);
-    command.arg("--token-file").arg(&ground.file.token_file).arg("--out").arg(out);
-    if let Some(ca) = &ground.file.ca_cert {
+    command.arg("--token-file").arg(&testbed.file.token_file).arg("--out").arg(out);
+    if let Some(ca) = &testbed.file.ca_cert {
         command.arg("--ca-cert").arg(ca);
     }
     command
@@ -25,26 +25,26 @@ fn told(output: &Output) -> String {
 
 /// A full run through the address of a standby, which has older data than the active node. No file that
 /// can be shared contains the token.
-pub fn leaves_nothing(ground: &Ground) -> Result<(), Failed> {
-    let before = ground.snapshot()?;
+pub fn leaves_nothing(testbed: &Ground) -> Result<(), Failed> {
+    let before = testbed.snapshot()?;
     let out = tempfile::tempdir()?;
-    let output = conform(ground, &ground.standby()?, out.path()).args(["--format", "json"]).output()?;
+    let output = conform(testbed, &testbed.standby()?, out.path()).args(["--format", "json"]).output()?;
     check(output.status.code() == Some(0), || told(&output))?;
     let result: serde_json::Value = serde_json::from_slice(&output.stdout)?;
     let asked = result["servers"][0]["cases"].as_array().map_or(0, Vec::len);
     check(asked >= 4, || told(&output))?;
-    let after = ground.snapshot()?;
+    let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))?;
-    let token = std::fs::read_to_string(&ground.file.token_file)?;
+    let token = std::fs::read_to_string(&testbed.file.token_file)?;
     check(!told(&output).contains(token.trim()), || "the token was printed".into())
 }
 
 /// Sends SIGINT while cases are active: exit code 130, and nothing is left behind.
-pub fn interrupted(ground: &Ground) -> Result<(), Failed> {
-    let before = ground.snapshot()?;
+pub fn interrupted(testbed: &Ground) -> Result<(), Failed> {
+    let before = testbed.snapshot()?;
     let out = tempfile::tempdir()?;
-    let addr = ground.file.nodes[0].api_addr.as_str();
-    let mut child = conform(ground, addr, out.path()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
+    let addr = testbed.file.nodes[0].api_addr.as_str();
+    let mut child = conform(testbed, addr, out.path()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
     let until = Instant::now() + Duration::from_secs(30);
     // The program lists on disk what it is about to create.
     while !made_something(out.path()) {
@@ -54,7 +54,7 @@ pub fn interrupted(ground: &Ground) -> Result<(), Failed> {
     interrupt(&child)?;
     let status = child.wait()?;
     check(status.code() == Some(130), || format!("it ended with {status}"))?;
-    let after = ground.snapshot()?;
+    let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))
 }
 
@@ -70,9 +70,9 @@ fn interrupt(child: &Child) -> Result<(), Failed> {
 }
 
 /// Invalid arguments are reported before any request is sent.
-pub fn invalid_arguments(ground: &Ground) -> Result<(), Failed> {
+pub fn invalid_arguments(testbed: &Ground) -> Result<(), Failed> {
     let program = env!("CARGO_BIN_EXE_vaultquake");
-    let addr = ground.file.nodes[0].api_addr.as_str();
+    let addr = testbed.file.nodes[0].api_addr.as_str();
     for (words, why) in [
         (vec!["no-such-engine"], "--list"),
         (vec!["--addr", addr], "--token-file"),
@@ -86,6 +86,6 @@ pub fn invalid_arguments(ground: &Ground) -> Result<(), Failed> {
     }
     let mut command = Command::new(program);
     command.args(["conform", "--addr", addr, "--token-file", "/nowhere/token", "--ca-cert"]);
-    let output = command.arg(ground.file.ca_cert.as_deref().unwrap_or(Path::new(""))).output()?;
+    let output = command.arg(testbed.file.ca_cert.as_deref().unwrap_or(Path::new(""))).output()?;
     check(output.status.code() == Some(64) && told(&output).contains("/nowhere"), || told(&output))
 }

@@ -8,14 +8,16 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, mpsc};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
-use vaultquake::bootstrap::Quiet;
-use vaultquake::cluster::attach::nodes_of;
-use vaultquake::model::*;
-use vaultquake::record::RunFolder;
-use vaultquake::runner::{self, BackendChoice, RunEnd, RunError, RunRequest, Siblings, Stop, StopReason};
-use vaultquake::up::{UpFolder, UpRequest};
-use vaultquake::vault::Client;
-use vaultquake::watchdog::active_node;
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::attach::nodes_of;
+use vaultquake_cluster::bootstrap::Quiet;
+use vaultquake_driver::local::up::{UpFolder, UpRequest};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::*;
+use vaultquake_run::runner::{
+    self, BackendChoice, ParallelRuns, RunEnd, RunError, RunRequest, Stop, StopReason,
+};
+use vaultquake_run::watchdog::active_node;
 
 pub struct Ground {
     pub file: AttachFile,
@@ -140,7 +142,7 @@ pub fn run_upgrading(
         command: "cargo e2e attach::".into(),
         known_findings: vec![],
         saved_states: None,
-        siblings: Siblings::none(),
+        siblings: ParallelRuns::none(),
         prometheus: None,
         postgres: None,
     };
@@ -162,7 +164,7 @@ impl Ground {
                     let _ = sender.lock().unwrap().send(());
                 };
                 runtime()
-                    .block_on(vaultquake::up::run(&request, &up, &Quiet, &ready, &stop))
+                    .block_on(vaultquake_driver::local::up::run(&request, &up, &Quiet, &ready, &stop))
                     .map_err(|error| error.to_string())
             }
         });
@@ -199,13 +201,14 @@ impl Ground {
             let operator = Client::new(&leader.endpoint)?.with_token(token.trim());
             let mut found = BTreeSet::new();
             for path in ["sys/mounts", "sys/auth"] {
-                let answer = operator.get(path).await?;
-                let mounts = answer.body["data"].as_object().ok_or("no mounts")?;
+                let response = operator.get(path).await?;
+                let mounts = response.body["data"].as_object().ok_or("no mounts")?;
                 found.extend(mounts.keys().map(|mount| format!("{path} {mount}")));
             }
             for path in ["sys/policies/acl", "identity/entity/id"] {
-                let answer = operator.call(reqwest::Method::GET, &format!("{path}?list=true"), None).await?;
-                let keys = answer.body["data"]["keys"].as_array().cloned().unwrap_or_default();
+                let response =
+                    operator.call(reqwest::Method::GET, &format!("{path}?list=true"), None).await?;
+                let keys = response.body["data"]["keys"].as_array().cloned().unwrap_or_default();
                 found.extend(keys.iter().filter_map(Value::as_str).map(|key| format!("{path} {key}")));
             }
             let autopilot = operator.get("sys/storage/raft/autopilot/configuration").await?;
@@ -219,9 +222,9 @@ impl Ground {
         let nodes = nodes_of(&self.file).map_err(|error| error.to_string())?;
         runtime().block_on(async {
             for node in &nodes {
-                let answer =
+                let response =
                     Client::new(&node.endpoint)?.call(reqwest::Method::GET, "sys/health", None).await?;
-                if answer.body["standby"] == true {
+                if response.body["standby"] == true {
                     return Ok(node.endpoint.url.clone());
                 }
             }
@@ -252,7 +255,7 @@ impl Ground {
                     let client = Client::new(&node.endpoint)?;
                     let asked =
                         tokio::time::timeout(Duration::from_secs(2), client.get("sys/seal-status")).await;
-                    if matches!(asked, Ok(Ok(answer)) if answer.body["sealed"] == false) {
+                    if matches!(asked, Ok(Ok(response)) if response.body["sealed"] == false) {
                         break;
                     }
                     if Instant::now() > until {

@@ -13,7 +13,7 @@ use fixture::Ground;
 use libtest_mimic::Failed;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use vaultquake::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
+use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
 use vaultquake_test_support::Unmet;
 use vaultquake_test_support::default_server;
 
@@ -39,11 +39,11 @@ pub fn run_all(group: &mut Group) {
         let shared = shared.clone();
         // The first test starts the cluster.
         let on_ground = move |binary: PathBuf| {
-            let mut ground = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
-            if ground.is_none() {
-                *ground = Some(Ground::up(&binary)?);
+            let mut testbed = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
+            if testbed.is_none() {
+                *testbed = Some(Ground::up(&binary)?);
             }
-            ground.as_ref().map_or(Ok(()), test)
+            testbed.as_ref().map_or(Ok(()), test)
         };
         group.trial(name, server, on_ground)
     };
@@ -54,8 +54,8 @@ pub fn run_all(group: &mut Group) {
         group.trial("attached_nodes_are_upgraded_by_their_hook", two_servers, upgraded),
     ]);
     group.run(trials.collect());
-    if let Some(mut ground) = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).take() {
-        ground.down();
+    if let Some(mut testbed) = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).take() {
+        testbed.down();
     }
 }
 

@@ -2,18 +2,18 @@
 
 use super::fixture::{Ground, check, events, run, runtime, scenario};
 use libtest_mimic::Failed;
-use vaultquake::cleaning::{CleanError, clean_cluster};
-use vaultquake::cluster::attach::AttachCluster;
-use vaultquake::cluster::{Ability, Cluster, Signal};
-use vaultquake::model::{AttachFile, FaultKind};
-use vaultquake::runner::RunError;
+use vaultquake_cluster::backend::attach::AttachCluster;
+use vaultquake_cluster::backend::{Ability, Cluster, Signal};
+use vaultquake_model::{AttachFile, FaultKind};
+use vaultquake_run::cleanup::{CleanError, clean_cluster};
+use vaultquake_run::runner::RunError;
 
 const ABILITIES: [Ability; 6] =
     [Ability::Kill, Ability::Stop, Ability::Pause, Ability::Start, Ability::Unseal, Ability::Operate];
 
 /// The guard grants no ability and runs no hook, even if called directly, and nothing changes.
-fn nothing_destructive(ground: &Ground, file: &AttachFile, word: &str) -> Result<(), Failed> {
-    let folder = ground.run_folder();
+fn nothing_destructive(testbed: &Ground, file: &AttachFile, word: &str) -> Result<(), Failed> {
+    let folder = testbed.run_folder();
     let node = file.nodes[0].id.clone();
     runtime().block_on(async {
         let cluster = AttachCluster::attach(file, &folder.private(), folder.root(), None).await?;
@@ -35,41 +35,41 @@ fn nothing_destructive(ground: &Ground, file: &AttachFile, word: &str) -> Result
     }
 }
 
-pub fn without_disposable(ground: &Ground) -> Result<(), Failed> {
-    let before = ground.snapshot()?;
-    let file = AttachFile { disposable: None, ..ground.file.clone() };
-    let id = ground.file.disposable.clone().unwrap();
-    nothing_destructive(ground, &file, &format!("write `disposable: {id}`"))?;
-    let folder = ground.run_folder();
+pub fn without_disposable(testbed: &Ground) -> Result<(), Failed> {
+    let before = testbed.snapshot()?;
+    let file = AttachFile { disposable: None, ..testbed.file.clone() };
+    let id = testbed.file.disposable.clone().unwrap();
+    nothing_destructive(testbed, &file, &format!("write `disposable: {id}`"))?;
+    let folder = testbed.run_folder();
     match run(&file, scenario(FaultKind::Kill, 1), folder.clone()) {
         Err(RunError::Unsupported { backend: "attach", .. }) => {}
         other => return Err(format!("the run was not refused: {:?}", other.err()).into()),
     }
-    check(before == ground.snapshot()?, || "a refused run changed the cluster".into())?;
+    check(before == testbed.snapshot()?, || "a refused run changed the cluster".into())?;
     // A load without a fault is allowed, and leaves nothing behind.
     let mut harmless = scenario(FaultKind::Kill, 1);
     harmless.timeline.clear();
-    let folder = ground.run_folder();
+    let folder = testbed.run_folder();
     run(&file, harmless, folder.clone()).map_err(|error| error.to_string())?;
     check(events(&folder).len() > 10, || "the run without a fault did nothing".into())?;
-    let after = ground.snapshot()?;
+    let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))
 }
 
-pub fn with_another_id(ground: &Ground) -> Result<(), Failed> {
-    let before = ground.snapshot()?;
-    let right = ground.file.disposable.clone().unwrap();
+pub fn with_another_id(testbed: &Ground) -> Result<(), Failed> {
+    let before = testbed.snapshot()?;
+    let right = testbed.file.disposable.clone().unwrap();
     // A difference in upper and lower case is enough.
     for wrong in ["00000000-0000-0000-0000-000000000000".to_owned(), right.to_uppercase()] {
-        let file = AttachFile { disposable: Some(wrong.clone()), ..ground.file.clone() };
-        nothing_destructive(ground, &file, &format!("write `disposable: {right}`"))?;
+        let file = AttachFile { disposable: Some(wrong.clone()), ..testbed.file.clone() };
+        nothing_destructive(testbed, &file, &format!("write `disposable: {right}`"))?;
         let mut harmless = scenario(FaultKind::Kill, 1);
         harmless.timeline.clear();
-        match run(&file, harmless, ground.run_folder()) {
+        match run(&file, harmless, testbed.run_folder()) {
             Err(RunError::SetUp(why)) if why.contains(&wrong) && why.contains(&right) => {}
             other => return Err(format!("not refused as it should be: {:?}", other.err()).into()),
         }
     }
-    let after = ground.snapshot()?;
+    let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))
 }

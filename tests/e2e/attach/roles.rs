@@ -6,13 +6,13 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
-use vaultquake::bootstrap::Quiet;
-use vaultquake::model::{AttachFile, FaultKind, Target};
-use vaultquake::record::RunFolder;
-use vaultquake::runner::Stop;
-use vaultquake::up::{Down, UpFolder, detach, down, own, state_root};
-use vaultquake::vault::{Client, Endpoint, TlsMaterial};
-use vaultquake::watchdog;
+use vaultquake_client::{Client, Endpoint, TlsMaterial};
+use vaultquake_cluster::bootstrap::Quiet;
+use vaultquake_driver::local::up::{Down, UpFolder, detach, down, own, state_root};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{AttachFile, FaultKind, Target};
+use vaultquake_run::runner::Stop;
+use vaultquake_run::watchdog;
 
 /// `None` if the program was started to run the tests.
 pub fn play(words: &[String]) -> Option<ExitCode> {
@@ -85,8 +85,8 @@ pub fn detached_starts_and_stops(binary: &Path) -> Result<(), Failed> {
     let gone = down(&root, None)?;
     check(gone == ("play".to_owned(), Down::Ended), || format!("{gone:?}"))?;
     check(!folder.root().exists(), || "its folder is still there".into())?;
-    let answers = runtime().block_on(async {
+    let responses = runtime().block_on(async {
         tokio::time::timeout(Duration::from_secs(2), client.get("sys/seal-status")).await
     });
-    check(!matches!(answers, Ok(Ok(_))), || "a node still answers".into())
+    check(!matches!(responses, Ok(Ok(_))), || "a node still answers".into())
 }

@@ -4,34 +4,34 @@ use super::fixture::{Ground, check, events, run_upgrading, runtime, scenario};
 use libtest_mimic::Failed;
 use std::collections::BTreeSet;
 use std::os::unix::fs::symlink;
-use vaultquake::cluster::attach::nodes_of;
-use vaultquake::model::{Event, FaultKind, HookName, Server, Span, Target};
-use vaultquake::server::ServerBinary;
-use vaultquake::vault::Client;
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::attach::nodes_of;
+use vaultquake_cluster::server::ServerBinary;
+use vaultquake_model::{Event, FaultKind, HookName, Server, Span, Target};
 
 pub fn by_their_hook(from: &ServerBinary, to: &ServerBinary) -> Result<(), Failed> {
     let place = tempfile::tempdir()?;
     let program = place.path().join("server");
     symlink(&from.path, &program)?;
-    let mut ground = Ground::up(&program)?;
+    let mut testbed = Ground::up(&program)?;
     let upgraded = || {
-        let mut file = ground.file.clone();
+        let mut file = testbed.file.clone();
         for node in &mut file.nodes {
             let stop = &node.hooks[&HookName::Stop];
             // Every node starts once after this, so a single symbolic link is enough for all of them.
             let hook = format!("ln -sfn '{}' '{}' && {stop}", to.path.display(), program.display());
             node.hooks.insert(HookName::Upgrade, hook);
         }
-        check(versions(&ground)? == BTreeSet::from([from.version.clone()]), || {
+        check(versions(&testbed)? == BTreeSet::from([from.version.clone()]), || {
             "it is not the old one".into()
         })?;
-        let before = ground.snapshot()?;
+        let before = testbed.snapshot()?;
         // No pause before the restart: a server closes its port within milliseconds, but a leader's process ends up to a
         // second later.
         let mut scenario = scenario(FaultKind::Upgrade, 0);
         let step = &mut scenario.timeline[0];
         (step.target, step.rest) = (Target::Each, Some(Span::from_secs(1)));
-        let folder = ground.run_folder();
+        let folder = testbed.run_folder();
         let to_server = Server { product: to.product.to_string(), version: to.version.clone() };
         run_upgrading(&file, scenario, folder.clone(), Some(to_server)).map_err(|error| error.to_string())?;
         let seen = events(&folder);
@@ -40,24 +40,26 @@ pub fn by_their_hook(from: &ServerBinary, to: &ServerBinary) -> Result<(), Faile
         let healed = count(|event| matches!(event, Event::Healed { .. }));
         let lost = count(|event| matches!(event, Event::HarnessError { .. }));
         check((applied, healed, lost) == (3, 3, 0), || format!("{applied}, {healed}, {lost}: {seen:?}"))?;
-        check(versions(&ground)? == BTreeSet::from([to.version.clone()]), || "it is not the new one".into())?;
-        ground.is_whole()?;
-        let after = ground.snapshot()?;
+        check(versions(&testbed)? == BTreeSet::from([to.version.clone()]), || {
+            "it is not the new one".into()
+        })?;
+        testbed.is_whole()?;
+        let after = testbed.snapshot()?;
         check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))
     };
     let result = upgraded();
-    ground.down();
+    testbed.down();
     result
 }
 
 /// The versions that the nodes report.
-fn versions(ground: &Ground) -> Result<BTreeSet<String>, Failed> {
-    let nodes = nodes_of(&ground.file).map_err(|error| error.to_string())?;
+fn versions(testbed: &Ground) -> Result<BTreeSet<String>, Failed> {
+    let nodes = nodes_of(&testbed.file).map_err(|error| error.to_string())?;
     runtime().block_on(async {
         let mut versions = BTreeSet::new();
         for node in &nodes {
-            let answer = Client::new(&node.endpoint)?.get("sys/seal-status").await?;
-            versions.extend(answer.body["version"].as_str().map(str::to_owned));
+            let response = Client::new(&node.endpoint)?.get("sys/seal-status").await?;
+            versions.extend(response.body["version"].as_str().map(str::to_owned));
         }
         Ok(versions)
     })

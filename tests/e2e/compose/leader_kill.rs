@@ -7,8 +7,8 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
-use vaultquake::model::{RunResult, Verdict};
-use vaultquake::record::find_run_folders;
+use vaultquake_model::record::find_run_folders;
+use vaultquake_model::{RunResult, Verdict};
 use vaultquake_test_support::Unmet;
 
 /// Uses every ability for which the attach file has hooks, once.

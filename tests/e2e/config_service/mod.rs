@@ -27,7 +27,7 @@ pub fn run_all(group: &mut Group) {
     // Each test has its own cluster and needs the whole machine.
     group.prefer_threads(1);
     let variants = variants::ALL.iter().map(|variant| {
-        let judge = move |ground| variants::judge(variant, ground);
+        let judge = move |testbed| variants::judge(variant, testbed);
         group
             .trial(format!("variants::{}", variant.name), variants::ground, judge)
             .with_ignored_flag(variant.name != ALWAYS)

@@ -7,14 +7,16 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::runtime::Runtime;
-use vaultquake::bootstrap::Quiet;
-use vaultquake::conformance::config_service::{self, ServiceChoice};
-use vaultquake::conformance::{self, Case, Company, Divergences, Limits, Subject, SubjectChoice};
-use vaultquake::helper::{RedisError, find_redis};
-use vaultquake::model::{CaseOutcome, Server, Standing};
-use vaultquake::record::RunFolder;
-use vaultquake::server::{ProvisionOptions, ServerBinary};
-use vaultquake::{machine, scenario};
+use vaultquake_cluster::bootstrap::Quiet;
+use vaultquake_cluster::machine;
+use vaultquake_cluster::server::{ProvisionOptions, ServerBinary};
+use vaultquake_cluster::services::{RedisError, find_redis};
+use vaultquake_conformance as conformance;
+use vaultquake_conformance::config_service::{self, ServiceChoice};
+use vaultquake_conformance::{Case, Concurrency, Divergences, Limits, ServerUnderTest, SubjectChoice};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{CaseOutcome, CaseStatus, Server};
+use vaultquake_scenario as scenario;
 use vaultquake_test_support::Unmet;
 use vaultquake_test_support::default_server;
 
@@ -117,28 +119,28 @@ pub fn judge(variant: &Variant, ground: Ground) -> Result<(), Failed> {
         conformance::run(subject, &cases, &divergences, LIMITS, &|_| {}).await
     })?;
     let mut failed = BTreeSet::new();
-    let mut trouble = Vec::new();
+    let mut error = Vec::new();
     for case in &results {
         match (case.standing(), &case.outcome) {
-            (Standing::Conforms | Standing::KnownDivergence, _) => {}
-            (Standing::NotApplicable, _) if case.id == "config-service/document/history-in-postgresql" => {}
+            (CaseStatus::Conforms | CaseStatus::KnownDivergence, _) => {}
+            (CaseStatus::NotApplicable, _) if case.id == "config-service/document/history-in-postgresql" => {}
             (_, CaseOutcome::Differs { documented, observed }) => {
                 failed.insert(case.id.as_str());
                 println!("{}: {}: documented {documented}; observed {observed}", variant.name, case.id);
             }
-            (standing, outcome) => trouble.push(format!("{}: {}: {outcome:?}", case.id, standing.words())),
+            (standing, outcome) => error.push(format!("{}: {}: {outcome:?}", case.id, standing.words())),
         }
     }
     let expected: BTreeSet<_> = variant.fails.iter().copied().collect();
     let may: BTreeSet<_> = variant.may_fail.iter().copied().collect();
-    trouble.extend(expected.difference(&failed).map(|case| format!("{case}: not noticed")));
-    trouble.extend(
+    error.extend(expected.difference(&failed).map(|case| format!("{case}: not noticed")));
+    error.extend(
         failed
             .difference(&expected)
             .filter(|case| !may.contains(*case))
             .map(|case| format!("{case}: failed")),
     );
-    if trouble.is_empty() { Ok(()) } else { Err(trouble.join("\n").into()) }
+    if error.is_empty() { Ok(()) } else { Err(error.join("\n").into()) }
 }
 
 /// Changes one answer that a case reads in each run. The case must then fail.
@@ -147,7 +149,7 @@ pub fn prove(ground: Ground) -> Result<(), Failed> {
     let limits = Limits { at_once: 4, ..LIMITS };
     let proofs = in_front_of_a_cluster("proof", ground, async |subject| {
         let (alone, beside): (Vec<_>, Vec<_>) =
-            cases.iter().cloned().partition(|case| case.company == Company::Alone);
+            cases.iter().cloned().partition(|case| case.company == Concurrency::Alone);
         let mut proofs = conformance::prove(subject, &beside, limits, &|_| {}).await;
         proofs.extend(conformance::prove(subject, &alone, limits, &|_| {}).await);
         proofs
@@ -156,19 +158,19 @@ pub fn prove(ground: Ground) -> Result<(), Failed> {
     println!("{} cases, {edits} edited runs", proofs.len());
     // Known differences and cases that cannot be tested have no answers to change.
     let has_nothing = |case: &str| case.starts_with("config-service/document/");
-    let trouble = proofs.iter().flat_map(|proof| {
+    let error = proofs.iter().flat_map(|proof| {
         let skipped = proof.skipped.iter().filter(|_| !has_nothing(proof.case)).cloned();
         proof.missed.iter().cloned().chain(skipped).map(|why| format!("{}: {why}", proof.case))
     });
-    let trouble: Vec<_> = trouble.collect();
-    if trouble.is_empty() { Ok(()) } else { Err(trouble.join("\n").into()) }
+    let error: Vec<_> = error.collect();
+    if error.is_empty() { Ok(()) } else { Err(error.join("\n").into()) }
 }
 
 /// Starts a cluster, a Redis and the service, calls `ask`, and stops everything.
 fn in_front_of_a_cluster<T>(
     name: &str,
     ground: Ground,
-    ask: impl AsyncFnOnce(&Arc<Subject>) -> T,
+    ask: impl AsyncFnOnce(&Arc<ServerUnderTest>) -> T,
 ) -> Result<T, Failed> {
     let _machine = machine::lock::exclusive(&mut |_| {})?;
     let runtime = Runtime::new()?;
@@ -186,9 +188,16 @@ fn in_front_of_a_cluster<T>(
     let service = ServiceChoice::Command { command, redis: ground.redis };
     let answered: Result<T, Failed> = runtime.block_on(async {
         let no_database = Err("a case that needs one".to_owned());
-        let subject =
-            Subject::prepare(choice, about, &blueprint, no_database, &folder, &Quiet, std::future::pending())
-                .await?;
+        let subject = ServerUnderTest::prepare(
+            choice,
+            about,
+            &blueprint,
+            no_database,
+            &folder,
+            &Quiet,
+            std::future::pending(),
+        )
+        .await?;
         let subject = match subject.with_service(service).await {
             Ok(subject) => Arc::new(subject),
             Err((subject, why)) => {

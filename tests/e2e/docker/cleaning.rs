@@ -5,9 +5,9 @@ use crate::harness::{Running, long_kill, place, signal, vaultquake};
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
-use vaultquake::docker::{MadeList, made_file};
-use vaultquake::record::RunFolder;
-use vaultquake::server::ServerBinary;
+use vaultquake_cluster::docker::{MadeList, made_file};
+use vaultquake_cluster::server::ServerBinary;
+use vaultquake_model::record::RunFolder;
 
 const HEALED_WITHIN: Duration = Duration::from_secs(90);
 

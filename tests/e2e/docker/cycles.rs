@@ -12,8 +12,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
-use vaultquake::model::Event;
-use vaultquake::server::ServerBinary;
+use vaultquake_cluster::server::ServerBinary;
+use vaultquake_model::Event;
 
 const CYCLES_DEFAULT: u32 = 2;
 /// Each fault, and whether the process backend supports it.
@@ -92,8 +92,8 @@ fn machine() -> BTreeSet<String> {
     let mounts = fs::read_to_string("/proc/self/mountinfo").unwrap();
     let of_ours = mounts.lines().filter(|line| line.contains("vaultquake"));
     all.extend(of_ours.map(|line| format!("mount {}", line.split(' ').nth(4).unwrap_or_default())));
-    let ground = crate::harness::group_folder().display().to_string();
-    for text in [" link-agent", &ground] {
+    let testbed = crate::harness::group_folder().display().to_string();
+    for text in [" link-agent", &testbed] {
         all.extend(processes_with(text).into_iter().map(|(pid, line)| format!("process {pid} {line}")));
     }
     all

@@ -4,9 +4,9 @@ use super::fixture::{Theirs, block_on, client, image, owner, source};
 use bollard::query_parameters::{CreateImageOptions, RemoveImageOptions};
 use futures_util::TryStreamExt;
 use std::time::Instant;
-use vaultquake::docker::{Engine, ImageSource};
-use vaultquake::server::{Product, ServerBinary, read_version};
-use vaultquake::vault::{Client, Endpoint};
+use vaultquake_client::{Client, Endpoint};
+use vaultquake_cluster::docker::{Engine, ImageSource};
+use vaultquake_cluster::server::{Product, ServerBinary, read_version};
 use vaultquake_test_support::Unmet;
 
 pub fn has_the_same_id_whenever_it_is_made(binary: &ServerBinary) {

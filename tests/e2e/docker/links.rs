@@ -3,13 +3,13 @@
 use super::fixture::{block_on, image, of_run, owner};
 use super::nodes::private;
 use std::time::{Duration, Instant};
-use vaultquake::bootstrap::{self, Quiet};
-use vaultquake::cluster::docker::{DockerCluster, DockerOptions, LinkOptions};
-use vaultquake::cluster::{Cluster, LinkNeeds, Signal};
-use vaultquake::model::{Cut, Grudge, LinkMap, NodeId, ServerTuning};
-use vaultquake::scenario::find_blueprint;
-use vaultquake::server::ServerBinary;
-use vaultquake::vault::{Client, wait_until};
+use vaultquake_client::{Client, wait_until};
+use vaultquake_cluster::backend::docker::{DockerCluster, DockerOptions, LinkOptions};
+use vaultquake_cluster::backend::{Cluster, LinkNeeds, Signal};
+use vaultquake_cluster::bootstrap::{self, Quiet};
+use vaultquake_cluster::server::ServerBinary;
+use vaultquake_model::{Cut, Grudge, LinkMap, NodeId, ServerTuning};
+use vaultquake_scenario::find_blueprint;
 
 const EVERY: Duration = Duration::from_millis(50);
 const WITHIN: Duration = Duration::from_secs(60);
@@ -18,9 +18,9 @@ const WITHIN: Duration = Duration::from_secs(60);
 async fn active(cluster: &DockerCluster, asked: &[NodeId]) -> Option<NodeId> {
     for id in asked {
         let client = Client::new(&cluster.node(id)?.endpoint).ok()?;
-        let answer = tokio::time::timeout(Duration::from_secs(1), client.get("sys/leader")).await;
-        if let Ok(Ok(answer)) = answer
-            && answer.body["is_self"] == true
+        let response = tokio::time::timeout(Duration::from_secs(1), client.get("sys/leader")).await;
+        if let Ok(Ok(response)) = response
+            && response.body["is_self"] == true
         {
             return Some(id.clone());
         }

@@ -15,7 +15,7 @@ mod strain;
 use crate::group::Group;
 use engine::docker_engine;
 use libtest_mimic::Trial;
-use vaultquake::server::ServerBinary;
+use vaultquake_cluster::server::ServerBinary;
 use vaultquake_test_support::default_server;
 
 /// They need two minutes.

@@ -5,13 +5,13 @@ use crate::harness::place;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use vaultquake::cluster::docker::{DockerCluster, DockerClusterError, DockerOptions};
-use vaultquake::cluster::{Cluster, ClusterError, Signal};
-use vaultquake::docker::Owner;
-use vaultquake::model::{NodeId, ServerTuning};
-use vaultquake::scenario::find_blueprint;
-use vaultquake::server::ServerBinary;
-use vaultquake::vault::{Client, wait_until};
+use vaultquake_client::{Client, wait_until};
+use vaultquake_cluster::backend::docker::{DockerCluster, DockerClusterError, DockerOptions};
+use vaultquake_cluster::backend::{Cluster, ClusterError, Signal};
+use vaultquake_cluster::docker::Owner;
+use vaultquake_cluster::server::ServerBinary;
+use vaultquake_model::{NodeId, ServerTuning};
+use vaultquake_scenario::find_blueprint;
 
 /// A folder like that of a run.
 pub fn private(name: &str) -> PathBuf {
@@ -54,7 +54,9 @@ pub fn are_killed_paused_stopped_and_started(binary: &ServerBinary) {
         let client = Client::new(&cluster.nodes()[0].endpoint).unwrap();
         let answers = || async {
             let asked = client.get("sys/seal-status");
-            tokio::time::timeout(Duration::from_millis(500), asked).await.is_ok_and(|answer| answer.is_ok())
+            tokio::time::timeout(Duration::from_millis(500), asked)
+                .await
+                .is_ok_and(|response| response.is_ok())
         };
         let not_applicable = |result: Result<_, ClusterError>| {
             assert!(matches!(result, Err(ClusterError::NotApplicable(_))), "{result:?}");

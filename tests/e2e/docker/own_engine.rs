@@ -7,9 +7,9 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
-use vaultquake::machine::{SmallDisk, unmount_left};
-use vaultquake::model::{Event, Phase};
-use vaultquake::server::ServerBinary;
+use vaultquake_cluster::machine::{SmallDisk, unmount_left};
+use vaultquake_cluster::server::ServerBinary;
+use vaultquake_model::{Event, Phase};
 use vaultquake_test_support::Unmet;
 
 const UP_WITHIN: Duration = Duration::from_secs(30);

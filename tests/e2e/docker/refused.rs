@@ -5,9 +5,9 @@ use super::nodes::{prepare, private};
 use crate::harness::{RUN_WITHIN, Running, place, vaultquake};
 use bollard::models::{ContainerCreateBody, Ipam, IpamConfig, NetworkCreateRequest};
 use bollard::query_parameters::{CreateContainerOptions, RemoveContainerOptions};
-use vaultquake::cluster::docker::DockerClusterError;
-use vaultquake::docker::{DockerError, Engine, candidates};
-use vaultquake::server::ServerBinary;
+use vaultquake_cluster::backend::docker::DockerClusterError;
+use vaultquake_cluster::docker::{DockerError, Engine, candidates};
+use vaultquake_cluster::server::ServerBinary;
 
 const SCENARIO: &str = "scenarios/failover/leader-kill-fast.yaml";
 
@@ -75,10 +75,10 @@ pub fn no_free_subnet(_: &ServerBinary) {
         let refused = engine.create_network(&ours, &ours.name("net"), &[first]).await;
         let made = engine.create_network(&ours, &ours.name("net"), &[first, second]).await;
         client().remove_network(&theirs.name("taken")).await.unwrap();
-        let (removed, trouble) = engine.remove_run(&ours.run_id).await;
+        let (removed, error) = engine.remove_run(&ours.run_id).await;
         assert!(matches!(refused, Err(DockerError::NoSubnet { tried: 1 })), "{refused:?}");
         assert_eq!(made.unwrap(), second);
-        assert_eq!((removed.len(), trouble.len()), (1, 0), "{trouble:?}");
+        assert_eq!((removed.len(), error.len()), (1, 0), "{error:?}");
         assert_eq!(of_run(&ours.run_id).await, [""; 0]);
     });
 }

@@ -6,12 +6,12 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::time::{Duration, Instant};
-use vaultquake::cluster::docker::{DockerCluster, DockerOptions};
-use vaultquake::cluster::{Cluster, ClusterError, Signal};
-use vaultquake::model::{ByteCount, Disk, NodeId, Rate, ServerTuning, Strain};
-use vaultquake::scenario::find_blueprint;
-use vaultquake::server::ServerBinary;
-use vaultquake::vault::Client;
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::docker::{DockerCluster, DockerOptions};
+use vaultquake_cluster::backend::{Cluster, ClusterError, Signal};
+use vaultquake_cluster::server::ServerBinary;
+use vaultquake_model::{ByteCount, Disk, NodeId, Rate, ResourceFault, ServerTuning};
+use vaultquake_scenario::find_blueprint;
 use vaultquake_test_support::Unmet;
 
 /// Needed for disks. The engine does everything else.
@@ -62,7 +62,7 @@ pub fn is_taken_away_and_given_back(binary: &ServerBinary) {
         slow_disk(&cluster).await;
         full_disk(&cluster, &private).await;
         memory(&cluster).await;
-        not_applicable(cluster.strain(&n1, &Strain::Cpu { cores: 0.5 }).await);
+        not_applicable(cluster.strain(&n1, &ResourceFault::Cpu { cores: 0.5 }).await);
         cluster.tear_down().await.unwrap();
         assert_eq!(of_run(&run_id).await, [""; 0]);
     });
@@ -77,7 +77,7 @@ async fn processor(cluster: &DockerCluster, run_id: &str) {
         let seen = client().inspect_container(&format!("vq-{run_id}-n1"), None).await.unwrap();
         seen.host_config.unwrap().cpu_quota.unwrap()
     };
-    let little = Strain::Cpu { cores: 0.05 };
+    let little = ResourceFault::Cpu { cores: 0.05 };
     let took = cluster.strain(&n1(), &little).await.unwrap();
     assert!(took.evidence.contains("of a core and was throttled in"), "{}", took.evidence);
     assert_eq!(quota_us().await, 5_000);
@@ -89,18 +89,18 @@ async fn network(cluster: &DockerCluster) {
     let client = Client::new(&cluster.nodes()[0].endpoint).unwrap();
     let answers = || async {
         let asked = client.get("sys/seal-status");
-        tokio::time::timeout(Duration::from_millis(500), asked).await.is_ok_and(|answer| answer.is_ok())
+        tokio::time::timeout(Duration::from_millis(500), asked).await.is_ok_and(|response| response.is_ok())
     };
     assert!(answers().await);
-    cluster.strain(&n1(), &Strain::NoNetwork).await.unwrap();
+    cluster.strain(&n1(), &ResourceFault::NoNetwork).await.unwrap();
     assert!(!answers().await);
-    let back = cluster.relieve(&n1(), &Strain::NoNetwork).await.unwrap();
+    let back = cluster.relieve(&n1(), &ResourceFault::NoNetwork).await.unwrap();
     assert!(back.contains("accepts connections"), "{back}");
     assert!(answers().await, "it has its address again");
 }
 
 async fn slow_disk(cluster: &DockerCluster) {
-    let slow = Strain::SlowDisk { writes: Rate(20.0) };
+    let slow = ResourceFault::SlowDisk { writes: Rate(20.0) };
     let took = cluster.strain(&n1(), &slow).await.unwrap();
     let ms = |text: &str| -> f64 {
         let number = text.split("takes ").nth(1).and_then(|rest| rest.split(' ').next());
@@ -112,10 +112,10 @@ async fn slow_disk(cluster: &DockerCluster) {
 }
 
 async fn full_disk(cluster: &DockerCluster, private: &Path) {
-    not_applicable(cluster.strain(&n1(), &Strain::FullDisk(Disk::Data)).await);
+    not_applicable(cluster.strain(&n1(), &ResourceFault::FullDisk(Disk::Data)).await);
     let audit = private.join("nodes/n1/audit");
     fs::write(audit.join("kept"), "kept").unwrap();
-    let full = Strain::FullDisk(Disk::Audit);
+    let full = ResourceFault::FullDisk(Disk::Audit);
     cluster.strain(&n1(), &full).await.unwrap();
     let refused = fs::write(audit.join("more"), "more").unwrap_err();
     assert_eq!(refused.kind(), ErrorKind::StorageFull);
@@ -125,7 +125,7 @@ async fn full_disk(cluster: &DockerCluster, private: &Path) {
 }
 
 async fn memory(cluster: &DockerCluster) {
-    cluster.strain(&n1(), &Strain::Memory { limit: ByteCount(8 << 20) }).await.unwrap();
+    cluster.strain(&n1(), &ResourceFault::Memory { limit: ByteCount(8 << 20) }).await.unwrap();
     let client = Client::new(&cluster.nodes()[0].endpoint).unwrap();
     let began = Instant::now();
     let ended = loop {
@@ -137,7 +137,7 @@ async fn memory(cluster: &DockerCluster) {
         }
     };
     assert!(ended.contains("out of memory"), "{ended}");
-    cluster.relieve(&n1(), &Strain::Memory { limit: ByteCount(8 << 20) }).await.unwrap();
+    cluster.relieve(&n1(), &ResourceFault::Memory { limit: ByteCount(8 << 20) }).await.unwrap();
     cluster.start(&n1()).await.unwrap();
     cluster.signal(&n1(), Signal::Kill).await.unwrap();
 }

@@ -12,8 +12,8 @@ use fixture::{Ground, Layout};
 use std::fs;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
-use vaultquake::model::Verdict;
-use vaultquake::record::read_run;
+use vaultquake_model::Verdict;
+use vaultquake_model::record::read_run;
 use vaultquake_test_support::default_server;
 
 type Test = fn(&mut Ground);
@@ -32,8 +32,8 @@ pub fn run_all(group: &mut Group) {
         ("a_killed_harness_leaves_nothing", killed_harness),
         ("a_killed_runner_pod_leaves_nothing", killed_runner),
         ("a_lost_further_runner_pod_is_no_failure_of_the_servers", lost_further_runner),
-        ("a_server_without_its_volume_is_joined_again", |ground| lost_volume(ground, Layout::NodeIds)),
-        ("a_server_without_its_volume_joins_by_itself", |ground| lost_volume(ground, Layout::Mended)),
+        ("a_server_without_its_volume_is_joined_again", |testbed| lost_volume(testbed, Layout::NodeIds)),
+        ("a_server_without_its_volume_joins_by_itself", |testbed| lost_volume(testbed, Layout::Mended)),
         ("check_is_quiet_once_its_advice_is_followed", the_mended_chart_is_checked),
     ];
     let shared: Arc<Mutex<Option<Ground>>> = Arc::default();
@@ -41,8 +41,8 @@ pub fn run_all(group: &mut Group) {
         let shared = shared.clone();
         group
             .trial(name, default_server, move |server| {
-                let mut ground = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
-                test(ground.get_or_insert_with(|| Ground::up(&server.path)));
+                let mut testbed = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
+                test(testbed.get_or_insert_with(|| Ground::up(&server.path)));
                 Ok(())
             })
             .with_ignored_flag(number >= wanted)
@@ -51,9 +51,10 @@ pub fn run_all(group: &mut Group) {
     drop(shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).take());
 }
 
-fn the_chart_is_checked(ground: &mut Ground) {
-    ground.install(Layout::Chart);
-    let checked = Running::start(&place("check"), &mut ground.vaultquake(&["kube", "check"])).end(RUN_WITHIN);
+fn the_chart_is_checked(testbed: &mut Ground) {
+    testbed.install(Layout::Chart);
+    let checked =
+        Running::start(&place("check"), &mut testbed.vaultquake(&["kube", "check"])).end(RUN_WITHIN);
     checked.expect_code(1);
     for advice in
         ["publishNotReadyAddresses: false", "resources: { requests: { memory", "`seal` stanza", "retry_join"]
@@ -62,20 +63,20 @@ fn the_chart_is_checked(ground: &mut Ground) {
     }
 }
 
-fn the_mended_chart_is_checked(ground: &mut Ground) {
-    ground.install(Layout::Mended);
+fn the_mended_chart_is_checked(testbed: &mut Ground) {
+    testbed.install(Layout::Mended);
     let checked =
-        Running::start(&place("check-mended"), &mut ground.vaultquake(&["kube", "check"])).end(RUN_WITHIN);
+        Running::start(&place("check-mended"), &mut testbed.vaultquake(&["kube", "check"])).end(RUN_WITHIN);
     checked.expect_code(0);
     let is_quiet = !["(outage)", "(risk)", "not checked"].iter().any(|words| checked.stdout.contains(words));
     assert!(is_quiet, "{}", checked.all());
 }
 
-fn leader_kill(ground: &mut Ground) {
-    ground.install(Layout::Chart);
-    let before = ground.before();
+fn leader_kill(testbed: &mut Ground) {
+    testbed.install(Layout::Chart);
+    let before = testbed.before();
     let place = place("leader-kill");
-    let ended = run(ground, &place, "{ at: 0s, kill: leader, heal_after: 5s }").end(RUN_WITHIN);
+    let ended = run(testbed, &place, "{ at: 0s, kill: leader, heal_after: 5s }").end(RUN_WITHIN);
     ended.expect_code(0);
     let folder = find_runs(&place).pop().expect("a run folder");
     assert_eq!(result(&folder).verdict, Verdict::Pass, "{}", ended.all());
@@ -86,61 +87,64 @@ fn leader_kill(ground: &mut Ground) {
     assert!(first.abs_diff(second) < first / 4, "each sends half of the reads: {first} and {second}");
     assert!(reads(Some(2)).any(|op| !op.is_ok()), "the second pod saw the kill too");
     assert!(reads(Some(2)).rev().take(9).all(|op| op.is_ok()), "and all servers again after it");
-    ground.wait_until_as(&before);
+    testbed.wait_until_as(&before);
 }
 
-fn killed_harness(ground: &mut Ground) {
-    ground.install(Layout::Chart);
-    let before = ground.before();
-    let run = run_until_fault(ground, &place("killed"), 120);
+fn killed_harness(testbed: &mut Ground) {
+    testbed.install(Layout::Chart);
+    let before = testbed.before();
+    let run = run_until_fault(testbed, &place("killed"), 120);
     signal(run.pid(), "KILL");
-    ground.wait_until_as(&before);
+    testbed.wait_until_as(&before);
 }
 
-fn killed_runner(ground: &mut Ground) {
-    ground.install(Layout::Chart);
-    let before = ground.before();
-    let run = run_until_fault(ground, &place("runner-killed"), 120);
-    ground.kill_pod("vaultquake-runner");
+fn killed_runner(testbed: &mut Ground) {
+    testbed.install(Layout::Chart);
+    let before = testbed.before();
+    let run = run_until_fault(testbed, &place("runner-killed"), 120);
+    testbed.kill_pod("vaultquake-runner");
     run.end(RUN_WITHIN).expect_code(3);
-    ground.wait_until_as(&before);
+    testbed.wait_until_as(&before);
 }
 
-fn lost_further_runner(ground: &mut Ground) {
-    ground.install(Layout::Chart);
-    let before = ground.before();
+fn lost_further_runner(testbed: &mut Ground) {
+    testbed.install(Layout::Chart);
+    let before = testbed.before();
     let place = place("further-runner-lost");
-    let run = run_until_fault(ground, &place, 20);
-    ground.kill_pod("vaultquake-runner-2");
+    let run = run_until_fault(testbed, &place, 20);
+    testbed.kill_pod("vaultquake-runner-2");
     let ended = run.end(RUN_WITHIN);
     ended.expect_code(3);
     assert!(ended.all().contains("runner 2 was lost"), "{}", ended.all());
     assert_eq!(result(&find_runs(&place).pop().unwrap()).verdict, Verdict::Inconclusive);
-    ground.wait_until_as(&before);
+    testbed.wait_until_as(&before);
 }
 
-fn lost_volume(ground: &mut Ground, layout: Layout) {
-    ground.install(layout);
-    let before = ground.before();
-    let ended =
-        run(ground, &place(&format!("volume-lost-{layout:?}")), "{ at: 0s, lose: follower, heal_after: 5s }")
-            .end(RUN_WITHIN);
+fn lost_volume(testbed: &mut Ground, layout: Layout) {
+    testbed.install(layout);
+    let before = testbed.before();
+    let ended = run(
+        testbed,
+        &place(&format!("volume-lost-{layout:?}")),
+        "{ at: 0s, lose: follower, heal_after: 5s }",
+    )
+    .end(RUN_WITHIN);
     ended.expect_code(0);
-    ground.wait_until_as(&before);
+    testbed.wait_until_as(&before);
 }
 
-fn run(ground: &Ground, place: &Path, timeline: &str) -> Running {
+fn run(testbed: &Ground, place: &Path, timeline: &str) -> Running {
     // Nobody can change the timing of servers that already run, and at their own they need longer.
     let text = fast(timeline).replace("server: { performance_multiplier: 1 }\n", "");
     let text = text.replace("within: 30s", "within: 60s");
     let scenario = place.join("scenario.yaml");
     fs::write(&scenario, text).unwrap();
-    Running::start(place, &mut ground.run(&scenario, &place.join("out")))
+    Running::start(place, &mut testbed.run(&scenario, &place.join("out")))
 }
 
 /// Cuts the leader off for so many seconds.
-fn run_until_fault(ground: &Ground, place: &Path, seconds: u32) -> Running {
-    let run = run(ground, place, &format!("{{ at: 0s, isolate: leader, heal_after: {seconds}s }}"));
+fn run_until_fault(testbed: &Ground, place: &Path, seconds: u32) -> Running {
+    let run = run(testbed, place, &format!("{{ at: 0s, isolate: leader, heal_after: {seconds}s }}"));
     wait_for("the fault", RUN_WITHIN, || {
         let said = fs::read_to_string(place.join("stdout")).unwrap() + &run.stderr();
         said.contains(" f1: ").then_some(())

@@ -2,10 +2,10 @@
 
 use super::fixture::{Ground, multiplier, node};
 use std::time::Duration;
-use vaultquake::bootstrap::unseal;
-use vaultquake::cluster::{Cluster, Signal};
-use vaultquake::model::{Cut, Grudge, Impairment, LinkMap, NodeId, Party, Span};
-use vaultquake::vault::wait_until;
+use vaultquake_client::wait_until;
+use vaultquake_cluster::backend::{Cluster, Signal};
+use vaultquake_cluster::bootstrap::unseal;
+use vaultquake_model::{Cut, Grudge, Impairment, LinkMap, NodeId, Party, Span};
 
 /// Autopilot waits for ten seconds without contact.
 const GIVEN_UP_WITHIN: Duration = Duration::from_secs(30);
@@ -25,23 +25,23 @@ fn cut(deaf_and_silenced: &[(&NodeId, &NodeId)]) -> LinkMap {
 }
 
 /// Cuts off the leader in the given way, and waits for a new leader and for the recovery of all nodes.
-fn replaced(ground: &Ground, what: &str, map: impl Fn(&NodeId, &[NodeId]) -> LinkMap) {
-    let (old, others) = ground.roles();
-    ground.runtime.block_on(async {
+fn replaced(testbed: &Ground, what: &str, map: impl Fn(&NodeId, &[NodeId]) -> LinkMap) {
+    let (old, others) = testbed.roles();
+    testbed.runtime.block_on(async {
         let all = [std::slice::from_ref(&old), &others[..]].concat();
         for (from, to) in all.iter().flat_map(|from| all.iter().map(move |to| (from, to))) {
             if from != to {
-                let sighting = ground.links().probe(from, to).await.unwrap();
+                let sighting = testbed.links().probe(from, to).await.unwrap();
                 assert_eq!((sighting.arrived, sighting.sent), (20, 20), "{from} to {to}");
             }
         }
         let map = map(&old, &others);
-        let took = ground.links().set(&map).await.unwrap();
+        let took = testbed.links().set(&map).await.unwrap();
         eprintln!("{what}: {}", took.evidence);
         let (stepped_down, (new, elected), written) = tokio::join!(
-            ground.steps_down(&old, soon()),
-            ground.leader_among(&others, soon()),
-            ground.writable(&others, soon() * 2),
+            testbed.steps_down(&old, soon()),
+            testbed.leader_among(&others, soon()),
+            testbed.writable(&others, soon() * 2),
         );
         eprintln!(
             "{what}, multiplier {}: {old} stepped down after {:.2} s, {new} led after {:.2} s, writes after {:.2} s",
@@ -53,50 +53,50 @@ fn replaced(ground: &Ground, what: &str, map: impl Fn(&NodeId, &[NodeId]) -> Lin
         for (from, to) in [(&old, &new), (&new, &old)] {
             let is_cut = !map.between(&node(from), &node(to)).is_none();
             let expected = if is_cut { 0 } else { 20 };
-            assert_eq!(ground.arrived(from, to).await, (expected, 20), "{from} to {to}");
+            assert_eq!(testbed.arrived(from, to).await, (expected, 20), "{from} to {to}");
         }
-        assert_eq!(ground.leads(&old).await, Ok(false));
-        ground.heal().await;
-        assert_eq!(ground.arrived(&old, &new).await, (20, 20));
+        assert_eq!(testbed.leads(&old).await, Ok(false));
+        testbed.heal().await;
+        assert_eq!(testbed.arrived(&old, &new).await, (20, 20));
     });
 }
 
-pub fn isolated_leader(ground: &Ground) {
-    replaced(ground, "isolated", |old, others| {
+pub fn isolated_leader(testbed: &Ground) {
+    replaced(testbed, "isolated", |old, others| {
         cut(&others.iter().flat_map(|other| [(old, other), (other, old)]).collect::<Vec<_>>())
     });
 }
 
-pub fn deaf_leader(ground: &Ground) {
-    replaced(ground, "cannot hear", |old, others| {
+pub fn deaf_leader(testbed: &Ground) {
+    replaced(testbed, "cannot hear", |old, others| {
         cut(&others.iter().map(|other| (old, other)).collect::<Vec<_>>())
     });
 }
 
-pub fn mute_leader(ground: &Ground) {
-    replaced(ground, "cannot speak", |old, others| {
+pub fn mute_leader(testbed: &Ground) {
+    replaced(testbed, "cannot speak", |old, others| {
         cut(&others.iter().map(|other| (other, old)).collect::<Vec<_>>())
     });
 }
 
 /// The restarted node has a new process, but the links still treat it as the same node.
-pub fn restarted_while_cut(ground: &Ground) {
-    let (leader, followers) = ground.roles();
-    ground.runtime.block_on(async {
+pub fn restarted_while_cut(testbed: &Ground) {
+    let (leader, followers) = testbed.roles();
+    testbed.runtime.block_on(async {
         let follower = followers[1].clone();
         let others = [leader, followers[0].clone()];
         let pairs: Vec<_> =
             others.iter().flat_map(|other| [(&follower, other), (other, &follower)]).collect();
-        ground.links().set(&cut(&pairs)).await.unwrap();
-        ground.cluster.signal(&follower, Signal::Kill).await.unwrap();
-        ground.cluster.start(&follower).await.unwrap();
-        unseal(&ground.client(&follower), &ground.access, soon()).await.unwrap();
-        let written = ground.writable(&others, soon()).await;
+        testbed.links().set(&cut(&pairs)).await.unwrap();
+        testbed.cluster.signal(&follower, Signal::Kill).await.unwrap();
+        testbed.cluster.start(&follower).await.unwrap();
+        unseal(&testbed.client(&follower), &testbed.access, soon()).await.unwrap();
+        let written = testbed.writable(&others, soon()).await;
         assert!(written < Duration::from_secs(1), "a follower away is no outage: {written:?}");
         // The new process connects to the others. The cut never saw this process.
-        assert_eq!(ground.arrived(&follower, &others[0]).await, (0, 20));
+        assert_eq!(testbed.arrived(&follower, &others[0]).await, (0, 20));
         // Autopilot marks a silent node as unhealthy after a while, but not a node that has just restarted.
-        let operator = ground.client(&others[0]);
+        let operator = testbed.client(&others[0]);
         wait_until("it is given up", GIVEN_UP_WITHIN, Duration::from_millis(100), || async {
             let state =
                 operator.get("sys/storage/raft/autopilot/state").await.map_err(|error| error.to_string())?;
@@ -107,26 +107,26 @@ pub fn restarted_while_cut(ground: &Ground) {
         })
         .await
         .unwrap();
-        ground.heal().await;
+        testbed.heal().await;
     });
 }
 
 /// Cutting off the clients does not disturb the cluster.
-pub fn clients(ground: &Ground) {
-    let (leader, others) = ground.roles();
-    ground.runtime.block_on(async {
+pub fn clients(testbed: &Ground) {
+    let (leader, others) = testbed.roles();
+    testbed.runtime.block_on(async {
         let cut = Impairment { cut: Some(Cut::Reject), ..Impairment::default() };
         let map = LinkMap([((Party::Clients, node(&leader)), cut)].into());
-        ground.links().set(&map).await.unwrap();
-        assert!(ground.client(&leader).get("sys/leader").await.is_err());
-        let answer = ground.client(&others[0]).get("sys/leader").await.unwrap();
-        let api = &ground.cluster.node(&leader).unwrap().endpoint.url;
-        assert_eq!(answer.body["leader_address"].as_str(), Some(api.as_str()));
-        assert!(ground.writable(&others, soon()).await < Duration::from_secs(1), "followers forward it");
-        ground.heal().await;
+        testbed.links().set(&map).await.unwrap();
+        assert!(testbed.client(&leader).get("sys/leader").await.is_err());
+        let response = testbed.client(&others[0]).get("sys/leader").await.unwrap();
+        let api = &testbed.cluster.node(&leader).unwrap().endpoint.url;
+        assert_eq!(response.body["leader_address"].as_str(), Some(api.as_str()));
+        assert!(testbed.writable(&others, soon()).await < Duration::from_secs(1), "followers forward it");
+        testbed.heal().await;
         let lossy = Impairment { loss: 0.1, delay: Span::from_ms(1), ..Impairment::default() };
         let map = LinkMap([((node(&leader), node(&others[0])), lossy)].into());
-        let refused = ground.links().set(&map).await.unwrap_err().to_string();
+        let refused = testbed.links().set(&map).await.unwrap_err().to_string();
         assert!(refused.contains("cannot lose packets"), "{refused}");
     });
 }

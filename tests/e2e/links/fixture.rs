@@ -4,19 +4,19 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
-use vaultquake::bootstrap::{self, Quiet};
-use vaultquake::cluster::process::{ProcessCluster, ProcessOptions};
-use vaultquake::cluster::{Access, Cluster, LinkNeeds, Links};
-use vaultquake::machine::lock::{self, MachineLock};
-use vaultquake::machine::ports::{self, ReservedPort};
-use vaultquake::model::{LinkMap, NodeId, Party, ServerTuning};
-use vaultquake::scenario::find_blueprint;
-use vaultquake::vault::{Client, wait_until};
+use vaultquake_client::{Client, wait_until};
+use vaultquake_cluster::backend::process::{ProcessCluster, ProcessOptions};
+use vaultquake_cluster::backend::{Cluster, Credentials, LinkNeeds, Links};
+use vaultquake_cluster::bootstrap::{self, Quiet};
+use vaultquake_cluster::machine::lock::{self, MachineLock};
+use vaultquake_cluster::machine::ports::{self, ReservedPort};
+use vaultquake_model::{LinkMap, NodeId, Party, ServerTuning};
+use vaultquake_scenario::find_blueprint;
 
 pub struct Ground {
     pub runtime: Runtime,
     pub cluster: ProcessCluster,
-    pub access: Access,
+    pub access: Credentials,
     _folder: TempDir,
     _ports: Vec<ReservedPort>,
     _machine: MachineLock,
@@ -86,7 +86,7 @@ impl Ground {
     pub async fn leads(&self, id: &NodeId) -> Result<bool, String> {
         let asked = tokio::time::timeout(ANSWERS_WITHIN, async { self.client(id).get("sys/leader").await });
         match asked.await {
-            Ok(Ok(answer)) => Ok(answer.body["is_self"] == true),
+            Ok(Ok(response)) => Ok(response.body["is_self"] == true),
             Ok(Err(error)) => Err(error.to_string()),
             Err(_) => Err(format!("{id} does not answer")),
         }

@@ -19,9 +19,9 @@ pub fn run_all(group: &mut Group) {
         group.trial(name, default_server, move |server| {
             // A test returns the cluster only if it succeeded, and then all links are healed.
             let kept = shared.lock().unwrap().take();
-            let ground = kept.unwrap_or_else(|| Ground::up(&server.path));
-            test(&ground);
-            *shared.lock().unwrap() = Some(ground);
+            let testbed = kept.unwrap_or_else(|| Ground::up(&server.path));
+            test(&testbed);
+            *shared.lock().unwrap() = Some(testbed);
             Ok(())
         })
     };

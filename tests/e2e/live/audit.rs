@@ -3,8 +3,8 @@
 use crate::harness::{FAST_STEADY, Finished, Running, finish, place, result, vaultquake};
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::PermissionsExt;
-use vaultquake::model::{Event, InvariantRow, Phase, Verdict};
-use vaultquake::record::RunFolder;
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{Event, InvariantRow, Phase, Verdict};
 use vaultquake_test_support::default_server;
 
 fn scenario() -> String {

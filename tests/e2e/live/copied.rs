@@ -7,15 +7,15 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use tokio::runtime::Runtime;
-use vaultquake::bootstrap::{self, Quiet};
-use vaultquake::cluster::process::{ProcessCluster, ProcessOptions};
-use vaultquake::cluster::{Access, Cluster, LinkNeeds, SealStanza, Signal};
-use vaultquake::helper::{self, Database};
-use vaultquake::machine::{lock, ports};
-use vaultquake::model::{Blueprint, CopySheet, SealKind, ServerTuning, Span};
-use vaultquake::scenario::find_blueprint;
-use vaultquake::server::{ProvisionOptions, ServerSpec, provision};
-use vaultquake::vault::Client;
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::process::{ProcessCluster, ProcessOptions};
+use vaultquake_cluster::backend::{Cluster, Credentials, LinkNeeds, SealStanza, Signal};
+use vaultquake_cluster::bootstrap::{self, Quiet};
+use vaultquake_cluster::machine::{lock, ports};
+use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, provision};
+use vaultquake_cluster::services::{self, Database};
+use vaultquake_model::{Blueprint, SealKind, ServerTuning, Span, UpgradeReport};
+use vaultquake_scenario::find_blueprint;
 
 pub const FROM: &str = "openbao@2.7.1";
 pub const TO: &str = "openbao@2.7.2";
@@ -37,7 +37,7 @@ pub async fn one_node(
     place: &Path,
     server: &str,
     seal: Option<&SealStanza>,
-) -> (ProcessCluster, Access, Blueprint, Vec<ports::ReservedPort>) {
+) -> (ProcessCluster, Credentials, Blueprint, Vec<ports::ReservedPort>) {
     let options = ProvisionOptions::from_env().unwrap();
     let spec: ServerSpec = server.parse().unwrap();
     let binary = provision(&spec, &options, &mut |text| eprintln!("{text}")).unwrap().path;
@@ -70,7 +70,7 @@ pub async fn one_node(
 /// Makes a cluster with every engine of the blueprint, takes a snapshot, and kills it before the lease ends.
 pub async fn original(place: &Path, seal: Option<&SealStanza>) -> Original {
     let options = ProvisionOptions::from_env().unwrap();
-    let installation = helper::fetch_or_find(&options, &mut |text| eprintln!("{text}")).unwrap();
+    let installation = services::fetch_or_find(&options, &mut |text| eprintln!("{text}")).unwrap();
     let database = Database::start(&installation, place, None).await.unwrap();
     let session = database.session().await.unwrap();
     session.execute("ALTER SYSTEM SET log_connections = on").await.unwrap();
@@ -136,7 +136,8 @@ pub fn reaches_nothing_and_leaves_nothing() {
     ended.expect_code(0);
 
     let run = find_runs(&place).pop().unwrap();
-    let sheet: CopySheet = serde_json::from_slice(&fs::read(run.root().join("copy.json")).unwrap()).unwrap();
+    let sheet: UpgradeReport =
+        serde_json::from_slice(&fs::read(run.root().join("copy.json")).unwrap()).unwrap();
     assert!(
         sheet.attempts.iter().any(|attempt| attempt.what.contains("expired lease")),
         "{:?}",

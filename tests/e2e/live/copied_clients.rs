@@ -7,10 +7,10 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use tokio::runtime::Runtime;
-use vaultquake::cluster::Cluster;
-use vaultquake::machine::lock;
-use vaultquake::model::Sheet;
-use vaultquake::vault::Client;
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::machine::lock;
+use vaultquake_model::Sheet;
 
 const SECRET: &str = "hunter2-of-the-shop";
 const SHOP: &str = r#"path "kv/{{identity.entity.metadata.team}}/*" { capabilities = ["read"] }

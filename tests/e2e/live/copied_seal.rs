@@ -6,11 +6,11 @@ use crate::harness::{RUN_WITHIN, Running, find_runs, place, vaultquake};
 use std::fs;
 use std::net::Ipv4Addr;
 use tokio::runtime::Runtime;
-use vaultquake::cluster::SealStanza;
-use vaultquake::helper::SealKms;
-use vaultquake::machine::lock;
-use vaultquake::model::CopySheet;
-use vaultquake::server::{ProvisionOptions, provision};
+use vaultquake_cluster::backend::SealStanza;
+use vaultquake_cluster::machine::lock;
+use vaultquake_cluster::server::{ProvisionOptions, provision};
+use vaultquake_cluster::services::SealKms;
+use vaultquake_model::UpgradeReport;
 
 pub fn reaches_its_kms_and_nothing_else() {
     let place = place("copied-seal");
@@ -46,7 +46,8 @@ pub fn reaches_its_kms_and_nothing_else() {
     assert_eq!(connections(&original), before, "the copy reached the database");
 
     let run = find_runs(&place).pop().unwrap();
-    let sheet: CopySheet = serde_json::from_slice(&fs::read(run.root().join("copy.json")).unwrap()).unwrap();
+    let sheet: UpgradeReport =
+        serde_json::from_slice(&fs::read(run.root().join("copy.json")).unwrap()).unwrap();
     assert!(
         sheet.attempts.iter().any(|attempt| attempt.what.contains("expired lease")),
         "{:?}",

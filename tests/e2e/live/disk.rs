@@ -7,8 +7,8 @@ use std::io::{ErrorKind, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
-use vaultquake::model::{Event, Phase, Verdict};
-use vaultquake::record::{RunFolder, find_run_folders, read_run};
+use vaultquake_model::record::{RunFolder, find_run_folders, read_run};
+use vaultquake_model::{Event, Phase, Verdict};
 use vaultquake_test_support::Unmet;
 
 const DISK_MIB: u32 = 32;

@@ -3,9 +3,9 @@
 
 use super::runs;
 use crate::harness::{Finished, Running, finish, place, result};
-use vaultquake::analyse::picture;
-use vaultquake::model::{Event, Operation, Role, Workload};
-use vaultquake::record::read_run;
+use vaultquake_judge::verdict::picture;
+use vaultquake_model::record::read_run;
+use vaultquake_model::{Event, Operation, Role, Workload};
 
 fn mttr_s(run: &Finished) -> f64 {
     run.ended.expect_code(0);

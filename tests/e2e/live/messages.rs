@@ -9,7 +9,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use vaultquake::machine::lock;
+use vaultquake_cluster::machine::lock;
 
 const SCENARIO: &str = "scenarios/failover/leader-kill-fast.yaml";
 

@@ -4,8 +4,8 @@ use crate::harness::{FAST_STEADY, Finished, Running, events, finish, place, vaul
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
-use vaultquake::model::Event;
-use vaultquake::server::cache_folder;
+use vaultquake_cluster::server::cache_folder;
+use vaultquake_model::Event;
 
 /// A separate cache with the installed servers.
 fn cache() -> PathBuf {

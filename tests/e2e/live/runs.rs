@@ -7,7 +7,7 @@ use crate::harness::{
 use std::path::Path;
 use std::sync::OnceLock;
 use std::time::Duration;
-use vaultquake::model::{Event, Phase};
+use vaultquake_model::{Event, Phase};
 
 fn shipped(name: &str) -> Finished {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios/failover").join(format!("{name}.yaml"));

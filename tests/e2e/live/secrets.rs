@@ -8,8 +8,8 @@ use base64::engine::general_purpose::{GeneralPurpose, NO_PAD, STANDARD as PADDED
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use vaultquake::record::{PRIVATE_DIR, RunFolder};
-use vaultquake::secrecy::{RunSecrets, Search, Secret};
+use vaultquake_model::record::{PRIVATE_DIR, RunFolder};
+use vaultquake_model::secret_scan::{RunSecrets, Search, Secret};
 
 fn secrets(folder: &RunFolder) -> Vec<Secret> {
     let found =

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
-use vaultquake::model::{Event, Phase, RunInfo, Verdict};
-use vaultquake::record::{RunFolder, read_run};
+use vaultquake_model::record::{RunFolder, read_run};
+use vaultquake_model::{Event, Phase, RunInfo, Verdict};
 
 const GONE_WITHIN: Duration = Duration::from_secs(5);
 const HEALED_WITHIN: Duration = Duration::from_secs(90);

@@ -5,9 +5,9 @@ use crate::harness::{
     Running, events, finish, no_server_within, place, recheck, result, servers_of, signal, wait_for,
 };
 use std::time::{Duration, Instant};
-use vaultquake::machine::{FileLock, lock};
-use vaultquake::model::{Event, Phase, Verdict};
-use vaultquake::record::read_run;
+use vaultquake_cluster::machine::{FileLock, lock};
+use vaultquake_model::record::read_run;
+use vaultquake_model::{Event, Phase, Verdict};
 
 const GONE_WITHIN: Duration = Duration::from_secs(5);
 /// Healing restarts a server and waits for it. The load needs up to 12 s to finish.

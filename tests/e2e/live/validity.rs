@@ -3,7 +3,7 @@
 use super::runs;
 use crate::harness::{Running, find_runs, finish, place, result, vaultquake};
 use std::fs;
-use vaultquake::model::Verdict;
+use vaultquake_model::Verdict;
 
 pub fn a_victim_that_is_dead_already() {
     let run = runs::victim_already_dead();

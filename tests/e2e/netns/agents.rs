@@ -5,7 +5,7 @@ use super::links::on_runtime;
 use libtest_mimic::Failed;
 use std::collections::BTreeSet;
 use std::process::Command;
-use vaultquake::model::{Cut, Grudge, LinkMap, NodeId};
+use vaultquake_model::{Cut, Grudge, LinkMap, NodeId};
 
 /// n1 receives nothing.
 fn deaf() -> LinkMap {
@@ -17,15 +17,15 @@ fn signal(name: &str, pid: u32) -> Result<(), Failed> {
     printed("kill", Command::new("kill").args([format!("-{name}"), pid.to_string()]).output()?).map(drop)
 }
 
-async fn hears(controller: &vaultquake::netns::Controller) -> Result<bool, Failed> {
+async fn hears(controller: &vaultquake_cluster::netns::Controller) -> Result<bool, Failed> {
     Ok(controller.probe(&NodeId::new("n2"), &NodeId::new("n1")).await?.arrived > 0)
 }
 
-pub fn killed(lab: Lab) -> Result<(), Failed> {
+pub fn killed(ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let controller = lab.controller().await?;
+        let controller = ctx.controller().await?;
         controller.set(&deaf()).await?;
-        let n1 = lab.at("n1");
+        let n1 = ctx.at("n1");
         let [agent] = n1.agents()[..] else { return Err(format!("agents: {:?}", n1.agents()).into()) };
         signal("KILL", agent)?;
         eventually("it is gone", || n1.agents().is_empty());
@@ -44,17 +44,17 @@ pub fn killed(lab: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn gone(lab: Lab) -> Result<(), Failed> {
+pub fn gone(ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let rules = |name: &str| lab.at(name).run("nft list ruleset");
+        let rules = |name: &str| ctx.at(name).run("nft list ruleset");
         // Other programs may change the rules of the host meanwhile, but only Vaultquake creates this table.
         let host = || printed("nft", Command::new("nft").args(["list", "tables"]).output()?);
-        lab.at("n1").run("nft add table inet filter")?;
-        lab.at("n1").run("nft add chain inet filter input { type filter hook input priority 0 ; }")?;
-        lab.at("n1").run("nft add rule inet filter input tcp dport 9 drop")?;
+        ctx.at("n1").run("nft add table inet filter")?;
+        ctx.at("n1").run("nft add chain inet filter input { type filter hook input priority 0 ; }")?;
+        ctx.at("n1").run("nft add rule inet filter input tcp dport 9 drop")?;
         let (ours, theirs) = (rules("n1")?, host()?);
 
-        let controller = lab.controller().await?;
+        let controller = ctx.controller().await?;
         controller.set(&deaf()).await?;
         let disturbed = rules("n1")?;
         assert!(disturbed.contains(ours.trim()), "{disturbed}");
@@ -62,26 +62,26 @@ pub fn gone(lab: Lab) -> Result<(), Failed> {
         assert_eq!(host()?, theirs);
         // As if the harness was killed: the agents receive no command to stop.
         drop(controller);
-        eventually("the agents are gone", || NODES.iter().all(|name| lab.at(name).agents().is_empty()));
+        eventually("the agents are gone", || NODES.iter().all(|name| ctx.at(name).agents().is_empty()));
         assert_eq!((rules("n1")?, rules("n2")?, host()?), (ours.clone(), String::new(), theirs));
 
-        let controller = lab.controller().await?;
+        let controller = ctx.controller().await?;
         controller.set(&deaf()).await?;
-        signal("TERM", lab.at("n1").agents()[0])?;
-        eventually("it is gone", || lab.at("n1").agents().is_empty());
+        signal("TERM", ctx.at("n1").agents()[0])?;
+        eventually("it is gone", || ctx.at("n1").agents().is_empty());
         assert_eq!(rules("n1")?, ours);
         controller.leave().await;
         Ok(())
     })
 }
 
-pub fn restarted(mut lab: Lab) -> Result<(), Failed> {
+pub fn restarted(mut ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let controller = lab.controller().await?;
+        let controller = ctx.controller().await?;
         controller.set(&deaf()).await?;
-        lab.restart("n1")?;
+        ctx.restart("n1")?;
         let began = std::time::Instant::now();
-        let at = controller.attend(&NodeId::new("n1"), lab.at("n1").entrance()).await?;
+        let at = controller.attend(&NodeId::new("n1"), ctx.at("n1").entrance()).await?;
         eprintln!("cut off again {:.1} ms after it was there", (at - began).as_secs_f64() * 1e3);
         assert!(!hears(&controller).await?);
         controller.set(&LinkMap::default()).await?;

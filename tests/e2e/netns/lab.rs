@@ -11,9 +11,9 @@ use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use vaultquake::machine::children::die_with_parent;
-use vaultquake::model::NodeId;
-use vaultquake::netns::{Controller, Member, NamespaceOf};
+use vaultquake_cluster::machine::children::die_with_parent;
+use vaultquake_cluster::netns::{Controller, Member, NamespaceOf};
+use vaultquake_model::NodeId;
 
 /// The program under test.
 pub const EXE: &str = env!("CARGO_BIN_EXE_vaultquake");
@@ -99,11 +99,11 @@ impl Lab {
         let hub = Place::new(Ipv4Addr::UNSPECIFIED.into())?;
         hub.run("ip link add br0 type bridge")?;
         hub.run("ip link set br0 up")?;
-        let mut lab = Self { hub, places: BTreeMap::new() };
+        let mut ctx = Self { hub, places: BTreeMap::new() };
         for (name, last) in NODES.into_iter().zip(1u8..).chain([(CLIENT, 100)]) {
-            lab.place(name, last)?;
+            ctx.place(name, last)?;
         }
-        Ok(lab)
+        Ok(ctx)
     }
 
     /// Adds a node to the bridge. It replaces a node of the same name, as when a node restarts.

@@ -5,8 +5,8 @@ use libtest_mimic::Failed;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::{Duration, Instant};
-use vaultquake::model::{Cut, Grudge, Impairment, LinkMap, NodeId, Party, Span};
-use vaultquake::netns::{Controller, Effect, Seen};
+use vaultquake_cluster::netns::{Controller, Effect, Seen};
+use vaultquake_model::{Cut, Grudge, Impairment, LinkMap, NodeId, Party, Span};
 
 const PORT: u16 = 8201;
 /// Long enough for a packet on a busy machine, and short enough to wait for packets that never arrive.
@@ -63,10 +63,10 @@ async fn arrived(controller: &Controller, from: &str, to: &str) -> Result<u32, F
     Ok(controller.probe(&id(from), &id(to)).await?.arrived)
 }
 
-pub fn black_hole(lab: Lab) -> Result<(), Failed> {
+pub fn black_hole(ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let controller = lab.controller().await?;
-        let (mut one, mut two) = connection(lab.at("n1"), lab.at("n2"));
+        let controller = ctx.controller().await?;
+        let (mut one, mut two) = connection(ctx.at("n1"), ctx.at("n2"));
         assert!(arrives(&mut one, &mut two) && arrives(&mut two, &mut one));
         assert_eq!(arrived(&controller, "n2", "n1").await?, SENT);
 
@@ -78,9 +78,9 @@ pub fn black_hole(lab: Lab) -> Result<(), Failed> {
         }
         assert!(arrives(&mut one, &mut two), "the open way of the old connection");
         assert!(!arrives(&mut two, &mut one), "the cut way of the old connection");
-        let _listener = listen(lab.at("n1"));
-        assert_eq!(connect(lab.at("n2"), lab.at("n1")).unwrap_err().kind(), ErrorKind::TimedOut);
-        connect(lab.at(CLIENT), lab.at("n1"))?;
+        let _listener = listen(ctx.at("n1"));
+        assert_eq!(connect(ctx.at("n2"), ctx.at("n1")).unwrap_err().kind(), ErrorKind::TimedOut);
+        connect(ctx.at(CLIENT), ctx.at("n1"))?;
 
         controller.set(&LinkMap::default()).await?;
         assert_eq!(arrived(&controller, "n2", "n1").await?, SENT);
@@ -91,17 +91,17 @@ pub fn black_hole(lab: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn refusal(lab: Lab) -> Result<(), Failed> {
+pub fn refusal(ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let controller = lab.controller().await?;
-        let (mut one, _two) = connection(lab.at("n1"), lab.at("n2"));
+        let controller = ctx.controller().await?;
+        let (mut one, _two) = connection(ctx.at("n1"), ctx.at("n2"));
         let map = links([(node("n1"), node("n2"), cut(Cut::Reject))]);
         controller.set(&map).await?;
         let began = Instant::now();
         let _ = one.write_all(b"x");
         assert_eq!(one.read(&mut [0; 8]).unwrap_err().kind(), ErrorKind::ConnectionReset);
-        let _listener = lab.at("n2").inside(|| TcpListener::bind((lab.at("n2").address, PORT + 1)));
-        assert_eq!(connect(lab.at("n1"), lab.at("n2")).unwrap_err().kind(), ErrorKind::ConnectionRefused);
+        let _listener = ctx.at("n2").inside(|| TcpListener::bind((ctx.at("n2").address, PORT + 1)));
+        assert_eq!(connect(ctx.at("n1"), ctx.at("n2")).unwrap_err().kind(), ErrorKind::ConnectionRefused);
         assert!(began.elapsed() < PATIENCE / 2, "at once");
         assert_eq!(arrived(&controller, "n1", "n2").await?, 0);
         assert_eq!(arrived(&controller, "n2", "n1").await?, SENT);
@@ -110,23 +110,23 @@ pub fn refusal(lab: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn clients(lab: Lab) -> Result<(), Failed> {
+pub fn clients(ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let controller = lab.controller().await?;
-        let (mut client, mut served) = connection(lab.at(CLIENT), lab.at("n1"));
+        let controller = ctx.controller().await?;
+        let (mut client, mut served) = connection(ctx.at(CLIENT), ctx.at("n1"));
         let both =
             |how| links([(Party::Clients, node("n1"), cut(how)), (node("n1"), Party::Clients, cut(how))]);
         controller.set(&both(Cut::BlackHole)).await?;
         assert!(!arrives(&mut client, &mut served) && !arrives(&mut served, &mut client));
-        let _listener = listen(lab.at("n1"));
-        assert_eq!(connect(lab.at(CLIENT), lab.at("n1")).unwrap_err().kind(), ErrorKind::TimedOut);
-        connect(lab.at("n2"), lab.at("n1"))?;
+        let _listener = listen(ctx.at("n1"));
+        assert_eq!(connect(ctx.at(CLIENT), ctx.at("n1")).unwrap_err().kind(), ErrorKind::TimedOut);
+        connect(ctx.at("n2"), ctx.at("n1"))?;
         assert_eq!(arrived(&controller, "n1", "n2").await?, SENT);
 
         // One direction only: the node receives its clients' requests, but they do not receive its answers.
         let silent = links([(node("n1"), Party::Clients, cut(Cut::BlackHole))]);
         controller.set(&LinkMap::default()).await?;
-        let (mut client, mut served) = connection(lab.at(CLIENT), lab.at("n2"));
+        let (mut client, mut served) = connection(ctx.at(CLIENT), ctx.at("n2"));
         assert!(arrives(&mut client, &mut served));
         let silent_two =
             LinkMap(silent.0.into_values().map(|way| ((node("n2"), Party::Clients), way)).collect());
@@ -138,28 +138,28 @@ pub fn clients(lab: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn clients_refused(lab: Lab) -> Result<(), Failed> {
+pub fn clients_refused(ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let controller = lab.controller().await?;
-        let (mut client, _served) = connection(lab.at(CLIENT), lab.at("n1"));
+        let controller = ctx.controller().await?;
+        let (mut client, _served) = connection(ctx.at(CLIENT), ctx.at("n1"));
         let map = links([
             (Party::Clients, node("n1"), cut(Cut::Reject)),
             (node("n1"), Party::Clients, cut(Cut::Reject)),
         ]);
         controller.set(&map).await?;
-        let _listener = listen(lab.at("n1"));
-        assert_eq!(connect(lab.at(CLIENT), lab.at("n1")).unwrap_err().kind(), ErrorKind::ConnectionRefused);
+        let _listener = listen(ctx.at("n1"));
+        assert_eq!(connect(ctx.at(CLIENT), ctx.at("n1")).unwrap_err().kind(), ErrorKind::ConnectionRefused);
         let _ = client.write_all(b"x");
         assert_eq!(client.read(&mut [0; 8]).unwrap_err().kind(), ErrorKind::ConnectionReset);
-        connect(lab.at("n2"), lab.at("n1"))?;
+        connect(ctx.at("n2"), ctx.at("n1"))?;
         controller.leave().await;
         Ok(())
     })
 }
 
-pub fn loss(lab: Lab) -> Result<(), Failed> {
+pub fn loss(ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let controller = lab.controller().await?;
+        let controller = ctx.controller().await?;
         for slow in [Span::default(), Span::from_ms(5)] {
             let lossy = Impairment { loss: 0.3, delay: slow, ..Impairment::default() };
             controller.set(&links([(node("n1"), node("n2"), lossy)])).await?;
@@ -178,9 +178,9 @@ pub fn loss(lab: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn delay(lab: Lab) -> Result<(), Failed> {
+pub fn delay(ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let controller = lab.controller().await?;
+        let controller = ctx.controller().await?;
         eprintln!("packets are held back by {}", controller.holds().await?);
         let before = controller.probe(&id("n1"), &id("n2")).await?;
         let slow = Impairment { delay: Span::from_ms(50), ..Impairment::default() };
@@ -199,7 +199,7 @@ pub fn delay(lab: Lab) -> Result<(), Failed> {
         let back = controller.probe(&id("n2"), &id("n1")).await?;
         assert!(middle(&back) < 20.0, "the other way: {back:?}");
 
-        let (mut one, mut two) = connection(lab.at("n1"), lab.at("n2"));
+        let (mut one, mut two) = connection(ctx.at("n1"), ctx.at("n2"));
         let began = Instant::now();
         assert!(arrives(&mut one, &mut two));
         assert!(began.elapsed() >= Duration::from_millis(49), "{:?}", began.elapsed());
@@ -216,10 +216,10 @@ pub fn delay(lab: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn delay_to_clients(lab: Lab) -> Result<(), Failed> {
+pub fn delay_to_clients(ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let controller = lab.controller().await?;
-        let (mut client, mut served) = connection(lab.at(CLIENT), lab.at("n1"));
+        let controller = ctx.controller().await?;
+        let (mut client, mut served) = connection(ctx.at(CLIENT), ctx.at("n1"));
         let slow = Impairment { delay: Span::from_ms(60), ..Impairment::default() };
         controller.set(&links([(node("n1"), Party::Clients, slow)])).await?;
         let mut there = Vec::new();
@@ -239,12 +239,12 @@ pub fn delay_to_clients(lab: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn bandwidth(lab: Lab) -> Result<(), Failed> {
+pub fn bandwidth(ctx: Lab) -> Result<(), Failed> {
     const BYTES: usize = 600_000;
     const PER_S: u64 = 400_000;
     on_runtime(async {
-        let controller = lab.controller().await?;
-        let (mut one, mut two) = connection(lab.at("n1"), lab.at("n2"));
+        let controller = ctx.controller().await?;
+        let (mut one, mut two) = connection(ctx.at("n1"), ctx.at("n2"));
         let narrow = Impairment { bytes_per_s: Some(PER_S), ..Impairment::default() };
         controller.set(&links([(node("n1"), node("n2"), narrow)])).await?;
         two.set_read_timeout(Some(Duration::from_secs(20)))?;
@@ -262,9 +262,9 @@ pub fn bandwidth(lab: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn effect(lab: Lab) -> Result<(), Failed> {
+pub fn effect(ctx: Lab) -> Result<(), Failed> {
     on_runtime(async {
-        let controller = lab.controller().await?;
+        let controller = ctx.controller().await?;
         let isolated = Grudge::from([
             (id("n1"), [id("n2"), id("n3")].into()),
             (id("n2"), [id("n1")].into()),

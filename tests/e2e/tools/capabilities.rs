@@ -5,7 +5,7 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use tempfile::TempDir;
-use vaultquake::server::{ProvisionOptions, provision, sha256_of};
+use vaultquake_cluster::server::{ProvisionOptions, provision, sha256_of};
 use vaultquake_test_support::Unmet;
 
 const ATTRIBUTE: &str = "security.capability";

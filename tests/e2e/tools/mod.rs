@@ -9,7 +9,7 @@ use crate::group::Group;
 use libtest_mimic::{Failed, Trial};
 use signatures::Mirror;
 use std::path::PathBuf;
-use vaultquake::helper::find_redis;
+use vaultquake_cluster::services::find_redis;
 use vaultquake_test_support::{Unmet, default_postgres};
 
 pub fn run_all(group: &mut Group) {

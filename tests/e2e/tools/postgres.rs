@@ -1,6 +1,6 @@
 //! A real PostgreSQL is started, killed and brought back.
 
-use vaultquake::helper::{Database, Installation, Login, Ran, RoleFacts};
+use vaultquake_cluster::services::{Database, Installation, Login, RoleFacts, SqlResult};
 
 pub async fn comes_goes_and_comes_back(installation: &Installation) {
     let private = tempfile::tempdir().unwrap();
@@ -29,9 +29,9 @@ async fn uses_a_scratch_database(database: &Database) {
     let scratch = database.scratch().await.unwrap();
     let access = scratch.server_access();
     let read = "SELECT * FROM orders";
-    assert_eq!(scratch.run_as(&access.username, &access.password, read).await, Ran::Done);
+    assert_eq!(scratch.run_as(&access.username, &access.password, read).await, SqlResult::Done);
     let wrong = scratch.run_as(&access.username, "wrong", read).await;
-    assert_eq!(wrong, Ran::NoLogin("28P01".to_owned()));
+    assert_eq!(wrong, SqlResult::NoLogin("28P01".to_owned()));
     let guest = "CREATE ROLE guest LOGIN PASSWORD 'g' VALID UNTIL '1970-01-01 00:01:00Z'";
     scratch.execute(guest).await.unwrap();
     assert_eq!(scratch.guests().await.unwrap(), [""; 0]);
@@ -41,7 +41,7 @@ async fn uses_a_scratch_database(database: &Database) {
     assert_eq!(facts, Some(RoleFacts { valid_until_s: Some(60.0) }));
     scratch.execute("ALTER ROLE guest VALID UNTIL 'infinity'").await.unwrap();
     let write = "INSERT INTO orders VALUES (1, 'x')";
-    assert_eq!(scratch.run_as("guest", "g", write).await, Ran::Refused("42501".to_owned()));
+    assert_eq!(scratch.run_as("guest", "g", write).await, SqlResult::Refused("42501".to_owned()));
     let username = access.username.clone();
     scratch.give_back().await;
     assert_eq!(scratch.execute(read).await.map_err(drop), Err(()));

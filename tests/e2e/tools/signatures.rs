@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
-use vaultquake::server::{
+use vaultquake_cluster::server::{
     Origin, ProvisionOptions, ReleaseError, ServerBinary, ServerError, VaultReleases, find_in_path, provision,
 };
 use vaultquake_test_support::Unmet;

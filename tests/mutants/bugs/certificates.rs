@@ -20,18 +20,18 @@ pub fn sometimes_the_one_before(connection: u64) -> Which {
 }
 
 /// After the signal, the node refuses all requests for a moment.
-pub async fn busy_after_the_signal(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if asked.is_load() && lab.reopened(asked.node).is_some_and(|since| since < BUSY_FOR) {
+pub async fn busy_after_the_signal(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if asked.is_load() && ctx.reopened(asked.node).is_some_and(|since| since < BUSY_FOR) {
         return Some(refused(503, "listeners are being reloaded"));
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }
 
 /// Standbys forward requests to the leader with the certificate that clients see.
-pub async fn not_handed_on_to_an_expired_leader(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let leader = lab.leader();
-    if asked.is_write() && asked.node != leader && lab.has_expired(leader) {
+pub async fn not_handed_on_to_an_expired_leader(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let leader = ctx.leader();
+    if asked.is_write() && asked.node != leader && ctx.has_expired(leader) {
         return Some(refused(500, "cannot forward: certificate has expired"));
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }

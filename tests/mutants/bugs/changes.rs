@@ -13,17 +13,17 @@ fn reads(asked: &Asked, path: &str) -> bool {
 }
 
 /// Nodes are busy from time to time. They must be asked again.
-pub async fn sometimes_busy(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if reads(&asked, SECRET) && lab.one_in(3) {
+pub async fn sometimes_busy(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if reads(&asked, SECRET) && ctx.one_in(3) {
         return Some(refused(503, "not now"));
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }
 
 /// A deletion is acknowledged but not done.
-pub async fn deletion_forgotten(asked: Asked, lab: Arc<Lab>) -> Answer {
+pub async fn deletion_forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
     if asked.method == Method::DELETE && asked.path.ends_with(SECRET) {
         return Some(no_content());
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }

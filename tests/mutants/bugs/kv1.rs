@@ -9,19 +9,19 @@ use std::time::Duration;
 /// Old enough that the secret was written again since.
 const AGE: Duration = Duration::from_secs(2);
 
-pub async fn dropped(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if asked.is_write() && lab.one_in(5) {
+pub async fn dropped(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if asked.is_write() && ctx.one_in(5) {
         return Some(no_content());
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }
 
 /// The read-back finds an older value, as after restoring a slightly older state.
-pub async fn undone(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await?;
+pub async fn undone(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await?;
     let is_read_back = asked.kind == Kind::Operator && asked.method == Method::GET;
     match is_read_back && asked.is_of_key(2) {
-        true => lab.read_before(&asked.path, AGE).or(Some(answer)),
-        false => Some(answer),
+        true => ctx.read_before(&asked.path, AGE).or(Some(response)),
+        false => Some(response),
     }
 }

@@ -7,109 +7,109 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 
 /// One standby claims to be the leader.
-async fn with_a_claim(asked: &Asked, lab: &Lab) -> Answer {
-    let answer = lab.forward(asked).await?;
-    if asked.kind == Kind::Leader && asked.node == lab.culprit() && answer.status == 200 {
-        return Some(changed(&answer, |body| body["is_self"] = json!(true)));
+async fn with_a_claim(asked: &Asked, ctx: &Lab) -> Answer {
+    let response = ctx.forward(asked).await?;
+    if asked.kind == Kind::Leader && asked.node == ctx.culprit() && response.status == 200 {
+        return Some(changed(&response, |body| body["is_self"] = json!(true)));
     }
-    Some(answer)
+    Some(response)
 }
 
 /// The standby forwards writes to the leader as usual, but claims to be the leader.
-pub async fn two_leaders(asked: Asked, lab: Arc<Lab>) -> Answer {
-    with_a_claim(&asked, &lab).await
+pub async fn two_leaders(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    with_a_claim(&asked, &ctx).await
 }
 
 /// The standby claims to be the leader and stores writes itself.
-pub async fn split_brain(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if asked.is_write() && asked.node == lab.culprit() {
-        return Some(stored(lab.next_version(&asked.path)));
+pub async fn split_brain(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if asked.is_write() && asked.node == ctx.culprit() {
+        return Some(stored(ctx.next_version(&asked.path)));
     }
-    with_a_claim(&asked, &lab).await
+    with_a_claim(&asked, &ctx).await
 }
 
 /// The standby claims to be the leader but cannot store anything, like an old leader that never notices its loss.
-pub async fn only_a_claim(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if asked.is_write() && asked.node == lab.culprit() {
+pub async fn only_a_claim(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if asked.is_write() && asked.node == ctx.culprit() {
         return Some(refused(500, "node is not the leader"));
     }
-    with_a_claim(&asked, &lab).await
+    with_a_claim(&asked, &ctx).await
 }
 
-fn is_culprits(asked: &Asked, lab: &Lab, folder: &str) -> bool {
+fn is_culprits(asked: &Asked, ctx: &Lab, folder: &str) -> bool {
     let is_read = asked.kind == Kind::Operator && asked.method == Method::GET;
-    is_read && asked.node == lab.culprit() && asked.path.contains(folder)
+    is_read && asked.node == ctx.culprit() && asked.path.contains(folder)
 }
 
-pub async fn old_policy(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await?;
-    if is_culprits(&asked, &lab, "sys/policies/acl/vq-") && answer.status == 200 {
-        return Some(changed(&answer, |body| body["data"]["policy"] = json!("")));
+pub async fn old_policy(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await?;
+    if is_culprits(&asked, &ctx, "sys/policies/acl/vq-") && response.status == 200 {
+        return Some(changed(&response, |body| body["data"]["policy"] = json!("")));
     }
-    Some(answer)
+    Some(response)
 }
 
 /// Lasts one second. Then the node has the newest policy.
-pub async fn old_policy_for_a_second(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let is_asked = is_culprits(&asked, &lab, "sys/policies/acl/vq-");
-    if is_asked && lab.since("the policy").as_secs() == 0 {
-        return old_policy(asked, lab).await;
+pub async fn old_policy_for_a_second(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let is_asked = is_culprits(&asked, &ctx, "sys/policies/acl/vq-");
+    if is_asked && ctx.since("the policy").as_secs() == 0 {
+        return old_policy(asked, ctx).await;
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }
 
-pub async fn role_missing(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if is_culprits(&asked, &lab, "approle/role/") {
+pub async fn role_missing(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if is_culprits(&asked, &ctx, "approle/role/") {
         return Some(refused(404, "no such role"));
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }
 
-pub async fn shorter_list(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await?;
-    if is_culprits(&asked, &lab, "approle/role") && answer.status == 200 {
-        return Some(changed(&answer, |body| {
+pub async fn shorter_list(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await?;
+    if is_culprits(&asked, &ctx, "approle/role") && response.status == 200 {
+        return Some(changed(&response, |body| {
             if let Some(keys) = body["data"]["keys"].as_array_mut() {
                 keys.pop();
             }
         }));
     }
-    Some(answer)
+    Some(response)
 }
 
-pub async fn old_secret(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await?;
-    if is_culprits(&asked, &lab, "/data/tenants/") && asked.is_of_key(2) && answer.status == 200 {
-        return Some(changed(&answer, |body| body["data"]["data"] = Value::Null));
+pub async fn old_secret(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await?;
+    if is_culprits(&asked, &ctx, "/data/tenants/") && asked.is_of_key(2) && response.status == 200 {
+        return Some(changed(&response, |body| body["data"]["data"] = Value::Null));
     }
-    Some(answer)
+    Some(response)
 }
 
-fn is_sealed(answer: &Answer) -> bool {
-    answer.as_ref().is_some_and(|answer| answer.status == 503)
+fn is_sealed(response: &Answer) -> bool {
+    response.as_ref().is_some_and(|response| response.status == 503)
 }
 
 /// A sealed node answers reads with the data of another node.
-pub async fn sealed_node_reads(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await;
-    if asked.kind == Kind::Read && is_sealed(&answer) {
-        return lab.forward_to(lab.leader(), &asked).await;
+pub async fn sealed_node_reads(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await;
+    if asked.kind == Kind::Read && is_sealed(&response) {
+        return ctx.forward_to(ctx.leader(), &asked).await;
     }
-    answer
+    response
 }
 
-pub async fn sealed_node_healthy(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await;
-    if asked.kind == Kind::Health && is_sealed(&answer) {
-        return lab.forward_to(lab.leader(), &asked).await;
+pub async fn sealed_node_healthy(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await;
+    if asked.kind == Kind::Health && is_sealed(&response) {
+        return ctx.forward_to(ctx.leader(), &asked).await;
     }
-    answer
+    response
 }
 
-pub async fn sealed_node_writes(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await;
-    if asked.is_write() && is_sealed(&answer) {
-        return lab.forward_to(lab.leader(), &asked).await;
+pub async fn sealed_node_writes(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await;
+    if asked.is_write() && is_sealed(&response) {
+        return ctx.forward_to(ctx.leader(), &asked).await;
     }
-    answer
+    response
 }

@@ -5,9 +5,9 @@ use crate::request::Asked;
 use std::sync::Arc;
 
 /// After a node was paused and a leader killed, one in five writes is acknowledged but not stored.
-pub async fn dropped_after_pause_then_kill(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if asked.is_write() && lab.was_paused_then_lost_its_leader() && lab.one_in(5) {
-        return Some(stored(lab.newest(&asked.path) + 1));
+pub async fn dropped_after_pause_then_kill(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if asked.is_write() && ctx.was_paused_then_lost_its_leader() && ctx.one_in(5) {
+        return Some(stored(ctx.newest(&asked.path) + 1));
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }

@@ -26,12 +26,12 @@ fn is_metadata(asked: &Asked) -> bool {
 }
 
 /// As after restoring a slightly older state.
-pub async fn newest_undone(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await?;
+pub async fn newest_undone(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await?;
     if !is_metadata(&asked) {
-        return Some(answer);
+        return Some(response);
     }
-    Some(changed(&answer, |body| {
+    Some(changed(&response, |body| {
         if let [.., before, newest] = versions(body)[..] {
             without(body, newest);
             body["data"]["current_version"] = json!(before);
@@ -39,27 +39,27 @@ pub async fn newest_undone(asked: Asked, lab: Arc<Lab>) -> Answer {
     }))
 }
 
-pub async fn one_forgotten(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await?;
+pub async fn one_forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await?;
     if !is_metadata(&asked) {
-        return Some(answer);
+        return Some(response);
     }
-    Some(changed(&answer, |body| {
+    Some(changed(&response, |body| {
         if let [.., one, _, _] = versions(body)[..] {
             without(body, one);
         }
     }))
 }
 
-pub async fn secret_gone(asked: Asked, lab: Arc<Lab>) -> Answer {
+pub async fn secret_gone(asked: Asked, ctx: Arc<Lab>) -> Answer {
     if is_metadata(&asked) {
         return Some(told(404, json!({ "errors": [] })));
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }
 
-pub async fn corrupted_at_rest(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await?;
+pub async fn corrupted_at_rest(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let answer = ctx.forward(&asked).await?;
     let is_hit = asked.kind == Kind::ReadBack && asked.is_of_key(2) && answer.status == 200;
     Some(if is_hit { corrupted(&answer) } else { answer })
 }

@@ -8,71 +8,72 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// An operator's request that concerns a lease.
-fn to_lease(asked: &Asked, lab: &Lab, act: &str, lease: Value) -> Asked {
-    let act = asked.with_body(&lease).at(&format!("sys/leases/{act}")).by_operator(&lab.operator_token());
+fn to_lease(asked: &Asked, ctx: &Lab, act: &str, lease: Value) -> Asked {
+    let act = asked.with_body(&lease).at(&format!("sys/leases/{act}")).by_operator(&ctx.operator_token());
     act.by(Method::POST)
 }
 
 /// The lease of new credentials, for one in `n` requests.
-fn given(asked: &Asked, answer: &Answer, lab: &Lab, n: u64) -> Option<Value> {
-    let answer = answer.as_ref().filter(|answer| asked.kind == Kind::Creds && answer.status == 200)?;
-    lab.one_in(n).then(|| body(answer)["lease_id"].clone())
+fn given(asked: &Asked, response: &Answer, ctx: &Lab, n: u64) -> Option<Value> {
+    let response =
+        response.as_ref().filter(|response| asked.kind == Kind::Creds && response.status == 200)?;
+    ctx.one_in(n).then(|| body(response)["lease_id"].clone())
 }
 
 /// The server extends the lease without telling the client.
-pub async fn outlives_its_lease(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await;
-    if let Some(lease) = given(&asked, &answer, &lab, 3) {
+pub async fn outlives_its_lease(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await;
+    if let Some(lease) = given(&asked, &response, &ctx, 3) {
         let longer = json!({ "lease_id": lease, "increment": "9s" });
-        lab.forward(&to_lease(&asked, &lab, "renew", longer)).await?;
+        ctx.forward(&to_lease(&asked, &ctx, "renew", longer)).await?;
     }
-    answer
+    response
 }
 
-pub async fn dropped_early(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await;
-    if let Some(lease) = given(&asked, &answer, &lab, 3) {
-        let end = to_lease(&asked, &lab, "revoke", json!({ "lease_id": lease }));
+pub async fn dropped_early(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await;
+    if let Some(lease) = given(&asked, &response, &ctx, 3) {
+        let end = to_lease(&asked, &ctx, "revoke", json!({ "lease_id": lease }));
         tokio::spawn(async move {
             tokio::time::sleep(Duration::from_millis(1_500)).await;
-            lab.forward(&end).await
+            ctx.forward(&end).await
         });
     }
-    answer
+    response
 }
 
 /// The renewal is acknowledged, but the lease ends at its old time.
-pub async fn renewal_forgotten(asked: Asked, lab: Arc<Lab>) -> Answer {
+pub async fn renewal_forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
     if asked.kind != Kind::RenewLease {
-        return lab.forward(&asked).await;
+        return ctx.forward(&asked).await;
     }
     let lease = asked.json()["lease_id"].clone();
     Some(told(200, json!({ "lease_id": lease, "renewable": true, "lease_duration": 4 })))
 }
 
-pub async fn renewal_refused(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if asked.kind == Kind::RenewLease && lab.one_in(2) {
+pub async fn renewal_refused(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if asked.kind == Kind::RenewLease && ctx.one_in(2) {
         return Some(refused(400, "lease is not renewable"));
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }
 
 /// The revocation of all leases of a role is acknowledged, but the leases continue.
-pub async fn prefix_revocation_forgotten(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if asked.kind == Kind::RevokeLeases { Some(no_content()) } else { lab.forward(&asked).await }
+pub async fn prefix_revocation_forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if asked.kind == Kind::RevokeLeases { Some(no_content()) } else { ctx.forward(&asked).await }
 }
 
 /// Every other password is wrong.
-pub async fn other_password(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await?;
-    let is_hit = asked.kind == Kind::Creds && answer.status == 200 && lab.one_in(2);
+pub async fn other_password(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let answer = ctx.forward(&asked).await?;
+    let is_hit = asked.kind == Kind::Creds && answer.status == 200 && ctx.one_in(2);
     Some(if is_hit { changed(&answer, |body| body["data"]["password"] = json!("another")) } else { answer })
 }
 
 /// Some credentials name a user that was never created.
-pub async fn of_nobody(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await?;
-    let is_hit = asked.kind == Kind::Creds && answer.status == 200 && lab.one_in(4);
+pub async fn of_nobody(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let answer = ctx.forward(&asked).await?;
+    let is_hit = asked.kind == Kind::Creds && answer.status == 200 && ctx.one_in(4);
     Some(if is_hit {
         changed(&answer, |body| {
             let user = body["data"]["username"].as_str().unwrap_or_default();
@@ -84,36 +85,36 @@ pub async fn of_nobody(asked: Asked, lab: Arc<Lab>) -> Answer {
 }
 
 /// One in four requests creates two roles but returns only one.
-pub async fn made_twice(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if asked.kind == Kind::Creds && lab.one_in(4) {
-        lab.forward(&asked).await?;
+pub async fn made_twice(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if asked.kind == Kind::Creds && ctx.one_in(4) {
+        ctx.forward(&asked).await?;
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }
 
 /// The request takes effect, but the answer is 500 or missing.
-pub async fn done_and_unsaid(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await;
-    if asked.is_of_the_database() && lab.one_in(5) {
-        return if lab.one_in(2) { Some(refused(500, "internal error")) } else { None };
+pub async fn done_and_unsaid(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await;
+    if asked.is_of_the_database() && ctx.one_in(5) {
+        return if ctx.one_in(2) { Some(refused(500, "internal error")) } else { None };
     }
-    answer
+    response
 }
 
-pub async fn told_late(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await;
-    if asked.is_of_the_database() && lab.one_in(3) {
-        tokio::time::sleep(Duration::from_millis(lab.turn() * 37 % 15 * 100)).await;
+pub async fn told_late(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await;
+    if asked.is_of_the_database() && ctx.one_in(3) {
+        tokio::time::sleep(Duration::from_millis(ctx.turn() * 37 % 15 * 100)).await;
     }
-    answer
+    response
 }
 
 /// The request has no effect. The answer asks to try again later, or is missing.
-pub async fn unserved(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if asked.is_of_the_database() && lab.one_in(4) {
+pub async fn unserved(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if asked.is_of_the_database() && ctx.one_in(4) {
         let statuses = [429, 503, 502];
-        let status = statuses.get(lab.turn() as usize % 4);
+        let status = statuses.get(ctx.turn() as usize % 4);
         return status.map(|status| refused(*status, "not now"));
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }

@@ -7,66 +7,66 @@ use std::time::Duration;
 
 const ALIVE: &str = "the last answer of a living token";
 
-fn is_culprits(asked: &Asked, lab: &Lab) -> bool {
-    asked.kind == Kind::LookUpToken && asked.node == lab.culprit()
+fn is_culprits(asked: &Asked, ctx: &Lab) -> bool {
+    asked.kind == Kind::LookUpToken && asked.node == ctx.culprit()
 }
 
 /// How long the token has been expired on the faulty node; `None` while it is valid.
-async fn dead_for(asked: &Asked, lab: &Lab) -> (Answer, Option<Duration>) {
-    let answer = lab.forward(asked).await;
-    match &answer {
+async fn dead_for(asked: &Asked, ctx: &Lab) -> (Answer, Option<Duration>) {
+    let response = ctx.forward(asked).await;
+    match &response {
         Some(alive) if alive.status == 200 => {
-            lab.keep(ALIVE, alive);
-            (answer, None)
+            ctx.keep(ALIVE, alive);
+            (response, None)
         }
         // A standby that does not know the token yet gives the same answer as one on which it has expired.
-        Some(_) if lab.kept(ALIVE).is_some() => (answer, Some(lab.since("the token's end"))),
-        _ => (answer, None),
+        Some(_) if ctx.kept(ALIVE).is_some() => (response, Some(ctx.since("the token's end"))),
+        _ => (response, None),
     }
 }
 
-pub async fn outlives(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if !is_culprits(&asked, &lab) {
-        return lab.forward(&asked).await;
+pub async fn outlives(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if !is_culprits(&asked, &ctx) {
+        return ctx.forward(&asked).await;
     }
-    let (answer, dead_for) = dead_for(&asked, &lab).await;
-    if dead_for.is_some_and(|time| time < Duration::from_secs(3)) { lab.kept(ALIVE) } else { answer }
+    let (answer, dead_for) = dead_for(&asked, &ctx).await;
+    if dead_for.is_some_and(|time| time < Duration::from_secs(3)) { ctx.kept(ALIVE) } else { answer }
 }
 
-pub async fn comes_back(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if !is_culprits(&asked, &lab) {
-        return lab.forward(&asked).await;
+pub async fn comes_back(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if !is_culprits(&asked, &ctx) {
+        return ctx.forward(&asked).await;
     }
-    let (answer, dead_for) = dead_for(&asked, &lab).await;
+    let (answer, dead_for) = dead_for(&asked, &ctx).await;
     let is_back = |time: Duration| (1_400..1_700).contains(&time.as_millis());
-    if dead_for.is_some_and(is_back) { lab.kept(ALIVE) } else { answer }
+    if dead_for.is_some_and(is_back) { ctx.kept(ALIVE) } else { answer }
 }
 
-pub async fn dies_early(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if is_culprits(&asked, &lab) && lab.since("the token") > Duration::from_millis(2_500) {
+pub async fn dies_early(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if is_culprits(&asked, &ctx) && ctx.since("the token") > Duration::from_millis(2_500) {
         return Some(refused(403, "permission denied"));
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }
 
 /// A standby that does not know the new token yet.
-pub async fn not_heard_of_yet(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if is_culprits(&asked, &lab) && lab.since("the token") < Duration::from_millis(500) {
+pub async fn not_heard_of_yet(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if is_culprits(&asked, &ctx) && ctx.since("the token") < Duration::from_millis(500) {
         return Some(refused(403, "permission denied"));
     }
-    lab.forward(&asked).await
+    ctx.forward(&asked).await
 }
 
 /// The answer that a token is valid takes so long that the token has expired when it arrives.
-pub async fn slow_to_tell(asked: Asked, lab: Arc<Lab>) -> Answer {
-    let answer = lab.forward(&asked).await;
+pub async fn slow_to_tell(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    let response = ctx.forward(&asked).await;
     if asked.kind == Kind::LookUpToken {
         tokio::time::sleep(Duration::from_millis(700)).await;
     }
-    answer
+    response
 }
 
 /// The revocation is acknowledged, but the token stays valid.
-pub async fn revocation_forgotten(asked: Asked, lab: Arc<Lab>) -> Answer {
-    if asked.kind == Kind::RevokeToken { Some(no_content()) } else { lab.forward(&asked).await }
+pub async fn revocation_forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
+    if asked.kind == Kind::RevokeToken { Some(no_content()) } else { ctx.forward(&asked).await }
 }

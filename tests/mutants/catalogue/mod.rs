@@ -6,7 +6,7 @@ use crate::lab::{Answer, Lab};
 use crate::request::Asked;
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
-use vaultquake::model::ACTIONS_ROW;
+use vaultquake_model::ACTIONS_ROW;
 
 /// Handles a request instead of the proxy.
 pub type Play = fn(Asked, Arc<Lab>) -> BoxFuture<'static, Answer>;

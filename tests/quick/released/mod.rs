@@ -2,8 +2,9 @@
 //! data next to this file shows what that commit accepted and returned, so it is never renewed. Starts no server. The
 //! command lines are tested in `src/cli/args/mod.rs`.
 
+mod api;
+mod exit_codes;
 mod files;
-mod library;
 mod running;
 mod runs;
 

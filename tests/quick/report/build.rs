@@ -1,6 +1,6 @@
 //! The pieces that sample runs are put together from.
 
-use vaultquake::model::*;
+use vaultquake_model::*;
 
 const SOURCE: &str = "AlphaPulse: Deploy Vault HA Cluster";
 
@@ -41,8 +41,8 @@ pub fn base(scenario: &str, summary: &str) -> RunResult {
     }
 }
 
-pub fn picture(end_ms: f64) -> Picture {
-    Picture {
+pub fn picture(end_ms: f64) -> ChartData {
+    ChartData {
         end_ms,
         machine: Some(Machine {
             os: "Debian GNU/Linux 12".into(),
@@ -56,7 +56,7 @@ pub fn picture(end_ms: f64) -> Picture {
             tested: "Shamir, 5 shares, 3 needed".into(),
             why: "no cloud KMS is reachable from a test machine; restarts are unsealed by Vaultquake".into(),
         }],
-        ..Picture::default()
+        ..ChartData::default()
     }
 }
 

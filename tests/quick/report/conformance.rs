@@ -2,10 +2,10 @@
 
 use quick_junit::{Report, TestCaseStatus};
 use std::path::Path;
-use vaultquake::model::{
-    CaseOutcome, CaseResult, ConformanceResult, Server, ServerConformance, Standing, Verdict,
+use vaultquake_model::{
+    CaseOutcome, CaseResult, CaseStatus, ConformanceResult, Server, ServerConformance, Verdict,
 };
-use vaultquake::report::conformance;
+use vaultquake_report::conformance;
 
 fn case(id: &str, outcome: CaseOutcome, expected: Option<&str>) -> CaseResult {
     CaseResult {
@@ -50,7 +50,7 @@ fn sample() -> ConformanceResult {
 }
 
 /// Each case alone, with the verdict that it makes.
-fn verdict_of_each() -> Vec<(Standing, Verdict)> {
+fn verdict_of_each() -> Vec<(CaseStatus, Verdict)> {
     let verdict = |case: &CaseResult| {
         let server = ServerConformance { cases: vec![case.clone()], ..sample().servers[0].clone() };
         (case.standing(), ConformanceResult::verdict_of(&[server]))
@@ -62,13 +62,13 @@ fn verdict_of_each() -> Vec<(Standing, Verdict)> {
 fn surprises_fail_and_what_was_not_judged_is_no_pass() {
     use Verdict::{Fail, Inconclusive, Pass};
     let wanted = [
-        (Standing::Conforms, Pass),
-        (Standing::KnownDivergence, Pass),
-        (Standing::Unexpected, Fail),
-        (Standing::Vanished, Fail),
-        (Standing::NotApplicable, Pass),
-        (Standing::NotJudged, Inconclusive),
-        (Standing::Broken, Inconclusive),
+        (CaseStatus::Conforms, Pass),
+        (CaseStatus::KnownDivergence, Pass),
+        (CaseStatus::Unexpected, Fail),
+        (CaseStatus::Vanished, Fail),
+        (CaseStatus::NotApplicable, Pass),
+        (CaseStatus::NotJudged, Inconclusive),
+        (CaseStatus::Broken, Inconclusive),
     ];
     assert_eq!(verdict_of_each(), wanted);
     assert_eq!(ConformanceResult::verdict_of(&[]), Inconclusive);

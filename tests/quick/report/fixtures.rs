@@ -2,9 +2,9 @@
 //! ramp, an aborted run without data, a rolling restart with many faults, and a leader that was cut off.
 
 use super::build::*;
-use vaultquake::model::*;
+use vaultquake_model::*;
 
-pub fn all() -> Vec<(&'static str, RunResult, Picture)> {
+pub fn all() -> Vec<(&'static str, RunResult, ChartData)> {
     [
         ("leader-kill", leader_kill()),
         ("lost-writes", lost_writes()),
@@ -20,7 +20,7 @@ pub fn all() -> Vec<(&'static str, RunResult, Picture)> {
 }
 
 /// The leader is killed, another takes over after 11.3 s, nothing is lost.
-pub fn leader_kill() -> (RunResult, Picture) {
+pub fn leader_kill() -> (RunResult, ChartData) {
     let mut result = base("leader-kill", "The active node is killed under load; another takes over.");
     result.phases = phases(
         &[
@@ -199,7 +199,7 @@ pub fn leader_kill() -> (RunResult, Picture) {
 }
 
 /// Two acknowledged writes are gone, with hostile text in the evidence.
-pub fn lost_writes() -> (RunResult, Picture) {
+pub fn lost_writes() -> (RunResult, ChartData) {
     let (mut result, picture) = leader_kill();
     result.scenario = "leader-pause".into();
     result.summary = "The active node is frozen and comes back.".into();
@@ -243,7 +243,7 @@ pub fn lost_writes() -> (RunResult, Picture) {
 }
 
 /// A leader answered with what it should have forgotten.
-pub fn stale_read() -> (RunResult, Picture) {
+pub fn stale_read() -> (RunResult, ChartData) {
     let (mut result, picture) = leader_kill();
     result.scenario = "consistency-leader-kill".into();
     result.verdict = Verdict::Fail;
@@ -302,7 +302,7 @@ pub fn stale_read() -> (RunResult, Picture) {
 }
 
 /// The fault had no effect, so nothing follows from the run.
-pub fn no_effect() -> (RunResult, Picture) {
+pub fn no_effect() -> (RunResult, ChartData) {
     let (mut result, mut picture) = leader_kill();
     result.scenario = "follower-kill".into();
     result.summary = "A follower is killed under load; nobody should notice.".into();
@@ -347,7 +347,7 @@ pub fn no_effect() -> (RunResult, Picture) {
 }
 
 /// A ramp of reads on one node up to its knee.
-pub fn ramp() -> (RunResult, Picture) {
+pub fn ramp() -> (RunResult, ChartData) {
     let mut result = base("ramp", "The read rate grows until the promise breaks.");
     result.phases = phases(&[("setup", 0.0), ("warm-up", 13e3), ("steady", 16e3), ("recovery", 86e3)], 90e3);
     result.objectives = vec![
@@ -397,18 +397,18 @@ pub fn ramp() -> (RunResult, Picture) {
 }
 
 /// Stopped before anything was measured.
-pub fn aborted() -> (RunResult, Picture) {
+pub fn aborted() -> (RunResult, ChartData) {
     let mut result = base("total-restart", "Every node is restarted at once.");
     result.verdict = Verdict::Inconclusive;
     result.reasons = vec!["interrupted by SIGINT before the load began".into()];
     result.duration_ms = 1_900.0;
     result.overrides.clear();
     result.control = Control::default();
-    (result, Picture::default())
+    (result, ChartData::default())
 }
 
 /// Ten nodes' worth of faults: labels and tables must not run into each other.
-pub fn rolling_restart() -> (RunResult, Picture) {
+pub fn rolling_restart() -> (RunResult, ChartData) {
     let (mut result, mut picture) = leader_kill();
     result.scenario = "rolling-restart".into();
     result.summary = "Every node is restarted in turn, followers first.".into();
@@ -480,7 +480,7 @@ pub fn rolling_restart() -> (RunResult, Picture) {
 }
 
 /// The leader is cut off from the others and goes on answering reads.
-pub fn leader_isolated() -> (RunResult, Picture) {
+pub fn leader_isolated() -> (RunResult, ChartData) {
     let (mut result, picture) = leader_kill();
     result.scenario = "leader-isolated".into();
     result.summary = "The active node is cut off from the others while clients still reach it.".into();

@@ -2,11 +2,11 @@
 
 use super::fixtures;
 use std::path::Path;
-use vaultquake::model::{
-    ConfigurationChange, InVain, Lane, LoadRow, NodeId, Picture, Rehearsal, Role, RunResult, Server, Servers,
-    SnapshotFirst, UpgradeStep, Violation,
+use vaultquake_model::{
+    ChartData, ConfigurationChange, FailedRequests, Lane, LoadRow, NodeId, Rehearsal, Role, RunResult,
+    Server, Servers, SnapshotFirst, UpgradeStep, Violation,
 };
-use vaultquake::report;
+use vaultquake_report as report;
 
 #[test]
 fn every_page_names_everything_and_fetches_nothing() {
@@ -129,7 +129,7 @@ fn no_text_from_outside_becomes_markup() {
             whole_ms: None,
             outage_ms: 1.0,
             outage_of: Some(evil.into()),
-            unserved: vec![InVain { error: evil.into(), count: 1 }],
+            unserved: vec![FailedRequests { error: evil.into(), count: 1 }],
             rest: None,
         }],
         compared: Some(1),
@@ -247,7 +247,7 @@ fn figures_that_are_not_numbers_break_nothing() {
     assert!(!page.contains("NaN") && !page.contains("inf\""), "no picture is drawn at no place");
     let all = [report::junit(&result), report::markdown(&result), report::terminal(&result, false)];
     assert!(all.iter().all(|text| text.contains("leader-kill")));
-    assert!(!report::html(&result, &Picture::default()).is_empty());
+    assert!(!report::html(&result, &ChartData::default()).is_empty());
 }
 
 #[test]

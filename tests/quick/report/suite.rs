@@ -1,9 +1,9 @@
 //! The report of a whole night: what stands first, what a comment may hold, and that nothing in it formats or mentions.
 
-use vaultquake::model::{
+use vaultquake_model::{
     LeftOut, LeftOutFor, Span, SuiteBackend, SuiteEnd, SuiteItem, SuiteReport, SuiteRun, UpgradePair, Verdict,
 };
-use vaultquake::report;
+use vaultquake_report as report;
 
 fn item(scenario: &str, backend: SuiteBackend) -> SuiteItem {
     SuiteItem { group: "failover".into(), scenario: scenario.into(), backend, server: None, upgrade: None }

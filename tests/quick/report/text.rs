@@ -3,8 +3,8 @@
 use super::fixtures;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus};
 use unicode_width::UnicodeWidthStr;
-use vaultquake::model::{InvariantRow, NodeId, Rehearsal, RunResult, SnapshotFirst, Verdict, Violation};
-use vaultquake::report;
+use vaultquake_model::{InvariantRow, NodeId, Rehearsal, RunResult, SnapshotFirst, Verdict, Violation};
+use vaultquake_report as report;
 
 #[test]
 fn they_look_as_reviewed() {

@@ -2,8 +2,8 @@
 
 use crate::Unmet;
 use std::sync::Mutex;
-use vaultquake::helper::{Installation, PostgresError, fetch_or_find};
-use vaultquake::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
+use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
+use vaultquake_cluster::services::{Installation, PostgresError, fetch_or_find};
 
 /// Found once for all tests, because hashing the file takes as long as many a test.
 static FOUND: Mutex<Option<ServerBinary>> = Mutex::new(None);

@@ -2,7 +2,7 @@
 //! failure. A requirement that is broken, not missing, always fails the test.
 
 use libtest_mimic::{Completion, Failed, Trial};
-use vaultquake::server::ServerError;
+use vaultquake_cluster::server::ServerError;
 
 pub enum Unmet {
     /// This machine lacks the requirement.

@@ -6,9 +6,9 @@
 mod certificate;
 mod jwt;
 
+use crate::access_config::{Mount, Role, Survey};
 use crate::request::{MADE_UP, Operation, Purpose, Request, first_filled, strings};
 use crate::server::{Server, for_each};
-use crate::survey::{Mount, Role, Survey};
 use certificate::Authority;
 use ipnet::IpNet;
 use jwt::Issuer;
@@ -16,8 +16,8 @@ use serde_json::{Value, json};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
-use vaultquake_cluster::helper::Kubernetes;
-use vaultquake_model::model::Gap;
+use vaultquake_cluster::services::Kubernetes;
+use vaultquake_model::Gap;
 
 /// Hashing a password takes a server a tenth of a second, and each user needs nine.
 const PASSWORDS_MAX: usize = 200;

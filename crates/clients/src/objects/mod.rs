@@ -4,14 +4,14 @@ mod pki;
 mod ssh;
 mod transit;
 
+use crate::access_config::{Mount, Survey};
 use crate::policy::{covers, literal_prefix};
 use crate::request::{FROM_BEFORE, MADE_UP, Operation, Purpose, Request, spellings, strings};
 use crate::server::{Server, for_each};
-use crate::survey::{Mount, Survey};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Included, Unbounded};
-use vaultquake_model::model::Gap;
+use vaultquake_model::Gap;
 
 /// The paths of a versioned secret, besides `metadata`.
 const OF_A_VERSION: [&str; 5] = ["data", "subkeys", "delete", "undelete", "destroy"];

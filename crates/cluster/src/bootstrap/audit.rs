@@ -2,15 +2,15 @@
 //! ignores the `audit` stanza. OpenBao has created its devices from the configuration by then, and its API creates
 //! none.
 
-use super::{BootstrapError, Made, MadeLog, Progress};
-use crate::cluster::node_config::audit_option;
-use crate::model::Blueprint;
-use crate::vault::{Client, ClientError};
+use super::{BootstrapError, CreatedResource, Progress, ResourceLog};
+use crate::backend::node_config::audit_option;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
+use vaultquake_client::{Client, ClientError};
+use vaultquake_model::Blueprint;
 
 /// Creates the blueprint's devices that do not exist yet. `collector` is the address to which socket devices send
 /// entries.
@@ -38,27 +38,27 @@ pub async fn enable_audit(
 /// Creates an audit device on an attached cluster for the duration of a run, and returns the file that it writes. It
 /// is a file device, because a socket device that nobody answers blocks every request. The file is named after the
 /// device, so the one can be found from the other when both are removed.
-pub async fn lend_audit(
+pub async fn enable_temporary_audit(
     operator: &Client,
     folder: &Path,
     prefix: &str,
-    made: &MadeLog,
+    made: &ResourceLog,
 ) -> Result<PathBuf, BootstrapError> {
     let path = format!("{prefix}audit");
     let file = folder.join(format!("{path}.log"));
-    made.append(&Made::Audit { path: path.clone(), file: file.clone() })?;
+    made.append(&CreatedResource::Audit { path: path.clone(), file: file.clone() })?;
     enable(operator, &path, json!({ "type": "file", "options": { "file_path": file } })).await?;
     Ok(file)
 }
 
 async fn enable(operator: &Client, name: &str, device: Value) -> Result<(), ClientError> {
     let path = format!("sys/audit/{name}");
-    let answer = operator.call(Method::PUT, &path, Some(&device)).await?;
-    match answer.is_success() {
+    let response = operator.call(Method::PUT, &path, Some(&device)).await?;
+    match response.is_success() {
         true => Ok(()),
         false => {
             let what = format!("PUT {path}");
-            Err(ClientError::Refused { what, status: answer.status, errors: answer.errors() })
+            Err(ClientError::Refused { what, status: response.status, errors: response.errors() })
         }
     }
 }
@@ -67,9 +67,9 @@ async fn enable(operator: &Client, name: &str, device: Value) -> Result<(), Clie
 mod tests {
     use super::*;
     use crate::bootstrap::Quiet;
-    use crate::model::{AuditDevice, AuditKind};
-    use crate::testing::steady_run;
-    use crate::vault::testing::Scripted;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::testing::steady_run;
+    use vaultquake_model::{AuditDevice, AuditKind};
 
     #[tokio::test]
     async fn a_device_that_exists_is_not_created_again() {

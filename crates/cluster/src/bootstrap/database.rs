@@ -1,12 +1,12 @@
 //! Connects a database engine to its database and creates its roles, as the blueprint's document describes.
 
-use super::deployment::seconds;
+use super::engines::seconds;
 use super::{BootstrapError, Progress};
-use crate::helper::Database;
-use crate::model::{Blueprint, Span};
-use crate::vault::Client;
+use crate::services::Database;
 use serde_json::json;
 use std::time::Instant;
+use vaultquake_client::Client;
+use vaultquake_model::{Blueprint, Span};
 
 /// Connects the blueprint's database engine, if it has one, to `database`. `lease_ttl` replaces the documented time
 /// to live.

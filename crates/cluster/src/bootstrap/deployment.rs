@@ -1,13 +1,14 @@
 //! Creates the engines, policies, AppRole roles and tenants of a blueprint. Every step checks what exists before it
 //! writes, so applying a blueprint twice changes nothing.
 
-use super::made::about_to_make;
-use super::{BootstrapError, Made, MadeLog, Progress, engines};
-use crate::cluster::{Access, TenantAccess};
-use crate::model::{Blueprint, Span};
-use crate::vault::Client;
+use super::engines::seconds;
+use super::resource_log::record_before_create;
+use super::{BootstrapError, CreatedResource, Progress, ResourceLog, engines};
+use crate::backend::{Credentials, TenantAccess};
 use serde_json::{Value, json};
 use std::time::Instant;
+use vaultquake_client::Client;
+use vaultquake_model::Blueprint;
 
 const TENANT: &str = "{tenant_id}";
 
@@ -27,15 +28,15 @@ pub async fn apply(
     operator: &Client,
     blueprint: &Blueprint,
     prefix: &str,
-    made: Option<&MadeLog>,
-    access: &mut Access,
+    made: Option<&ResourceLog>,
+    access: &mut Credentials,
     progress: &dyn Progress,
 ) -> Result<(), BootstrapError> {
     for mount in &blueprint.mounts {
         let began = Instant::now();
         let path = format!("{prefix}{}", mount.path);
         tracing::info!("enabling the {} engine at {path}/", mount.engine.name());
-        about_to_make(made, Made::Mount { path: path.clone() })?;
+        record_before_create(made, CreatedResource::Mount { path: path.clone() })?;
         let done = match mount.empty {
             true => engines::enable_empty(operator, &path, &mount.engine).await?,
             false => engines::enable(operator, &path, &mount.engine).await?,
@@ -45,7 +46,7 @@ pub async fn apply(
     let began = Instant::now();
     let approle = format!("{prefix}{}", blueprint.approle.mount);
     tracing::info!("enabling AppRole at {approle}/");
-    about_to_make(made, Made::Auth { path: approle.clone() })?;
+    record_before_create(made, CreatedResource::Auth { path: approle.clone() })?;
     let done = enable_auth(operator, &approle).await?;
     progress.step(&format!("auth {approle}/{done}"), began.elapsed());
 
@@ -57,7 +58,7 @@ pub async fn apply(
         let per_tenant = policy.name.contains(TENANT) || policy.rules.contains(TENANT);
         for tenant in tenants.iter().take(if per_tenant { usize::MAX } else { 1 }) {
             let name = format!("{prefix}{}", policy_name(&policy.name, tenant));
-            about_to_make(made, Made::Policy { name: name.clone() })?;
+            record_before_create(made, CreatedResource::Policy { name: name.clone() })?;
             let mut rules = policy.rules.replace(TENANT, tenant);
             for mount in &blueprint.mounts {
                 rules = rules.replace(&format!("\"{}/", mount.path), &format!("\"{prefix}{}/", mount.path));
@@ -69,7 +70,7 @@ pub async fn apply(
                     Some(&json!({ "policy": rules })),
                 )
                 .await
-                .and_then(|answer| answer.expect_success("policy"))?;
+                .and_then(|response| response.expect_success("policy"))?;
             written += 1;
         }
     }
@@ -89,8 +90,8 @@ const OPERATOR: &str = "vaultquake-operator";
 pub async fn make_operator(root: &Client) -> Result<String, BootstrapError> {
     let rules = "path \"*\" {\n  capabilities = [\"create\", \"read\", \"update\", \"patch\", \"delete\", \"list\", \"sudo\"]\n}\n";
     let path = format!("sys/policies/acl/{OPERATOR}");
-    let answer = root.call(reqwest::Method::PUT, &path, Some(&json!({ "policy": rules }))).await?;
-    answer.expect_success("policy")?;
+    let response = root.call(reqwest::Method::PUT, &path, Some(&json!({ "policy": rules }))).await?;
+    response.expect_success("policy")?;
     let asked = json!({ "policies": [OPERATOR], "period": "24h", "display_name": OPERATOR });
     let made = root.post("auth/token/create-orphan", asked).await?;
     let token = made.body["auth"]["client_token"].as_str().map(str::to_owned);
@@ -142,10 +143,6 @@ async fn make_tenant(
     Ok(TenantAccess { tenant_id: tenant_id.to_owned(), role_id, secret_id, token })
 }
 
-pub(super) fn seconds(span: Span) -> Value {
-    format!("{}s", span.0.as_secs()).into()
-}
-
 /// Logs in and returns the token and its accessor.
 pub async fn login(
     client: &Client,
@@ -154,8 +151,8 @@ pub async fn login(
     secret_id: &str,
 ) -> Result<(String, String), BootstrapError> {
     let body = json!({ "role_id": role_id, "secret_id": secret_id });
-    let answer = client.post(&format!("auth/{mount}/login"), body).await?;
-    let auth = &answer.body["auth"];
+    let response = client.post(&format!("auth/{mount}/login"), body).await?;
+    let auth = &response.body["auth"];
     match (auth["client_token"].as_str(), auth["accessor"].as_str()) {
         (Some(token), Some(accessor)) => Ok((token.to_owned(), accessor.to_owned())),
         _ => Err(BootstrapError::Unexpected("the response to a login contains no token".into())),

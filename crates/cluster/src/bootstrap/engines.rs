@@ -1,12 +1,13 @@
 //! Creates the secret engines of a blueprint, and the keys, roles and authorities in them, where they are missing.
 
 use super::BootstrapError;
-use super::deployment::seconds;
-use crate::model::{Engine, Kv, Pki};
-use crate::vault::Client;
 use reqwest::Method;
+use serde_json::Value;
 use serde_json::json;
 use std::time::Duration;
+use vaultquake_client::Client;
+use vaultquake_model::Span;
+use vaultquake_model::{Engine, Kv, Pki};
 
 /// Enables the engine and sets it up. Returns a remark for the progress line if the engine existed before.
 pub(super) async fn enable(
@@ -65,7 +66,7 @@ async fn mount(operator: &Client, path: &str, engine: &Engine) -> Result<bool, B
 
 /// A new KV v2 mount answers 400 until it has upgraded itself.
 async fn wait_for_kv(operator: &Client, path: &str) -> Result<(), BootstrapError> {
-    crate::vault::wait_until(
+    vaultquake_client::wait_until(
         "the KV v2 mount is ready",
         Duration::from_secs(10),
         Duration::from_millis(10),
@@ -109,11 +110,15 @@ async fn make_authority(operator: &Client, path: &str, pki: &Pki) -> Result<(), 
     Ok(())
 }
 
+pub(super) fn seconds(span: Span) -> Value {
+    format!("{}s", span.0.as_secs()).into()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::Span;
-    use crate::vault::testing::Scripted;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::Span;
 
     #[tokio::test]
     async fn an_authority_that_exists_is_not_created_again() {

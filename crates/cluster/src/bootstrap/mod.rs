@@ -19,22 +19,22 @@ mod audit;
 mod database;
 mod deployment;
 mod engines;
-mod form;
-mod made;
-mod saved;
+mod raft_init;
+mod resource_log;
+mod store_cache;
 mod unseal;
 
-pub use audit::{enable_audit, lend_audit};
+pub use audit::{enable_audit, enable_temporary_audit};
 pub use database::set_up_database;
 pub use deployment::{apply, login, make_operator, policy_name, tenant_id};
-pub use form::{Formed, form, form_running, join, join_within, joins_by_itself, wait_for_redundancy};
-pub use made::{Made, MadeLog, find_ours, is_ours, made_file, prefix_of, remove};
-pub use saved::SavedState;
+pub use raft_init::{Formed, form, form_running, join, join_within, joins_by_itself, wait_for_redundancy};
+pub use resource_log::{CreatedResource, ResourceLog, find_ours, is_ours, made_file, prefix_of, remove};
+pub use store_cache::SavedState;
 pub use unseal::unseal;
 
-use crate::cluster::ClusterError;
-use crate::record::RecordError;
-use crate::vault::ClientError;
+use crate::backend::ClusterError;
+use vaultquake_client::ClientError;
+use vaultquake_model::record::RecordError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum BootstrapError {

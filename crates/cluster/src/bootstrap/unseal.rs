@@ -5,16 +5,16 @@
 //! missing or unclear, the node's seal status decides whether the key is posted again.
 
 use super::BootstrapError;
-use crate::cluster::Access;
-use crate::vault::{Client, wait_until};
+use crate::backend::Credentials;
 use serde_json::json;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use vaultquake_client::{Client, wait_until};
 
 const EVERY: Duration = Duration::from_millis(25);
 
 /// Posts the threshold of keys, then waits until the node says that it is unsealed.
-pub async fn unseal(client: &Client, access: &Access, within: Duration) -> Result<(), BootstrapError> {
+pub async fn unseal(client: &Client, access: &Credentials, within: Duration) -> Result<(), BootstrapError> {
     let is_doubtful = AtomicBool::new(false);
     for (before, key) in access.unseal_keys.iter().take(access.threshold).enumerate() {
         let refused = wait_until("the node accepts an unseal key", within, EVERY, || async {
@@ -26,12 +26,12 @@ pub async fn unseal(client: &Client, access: &Access, within: Duration) -> Resul
                 is_doubtful.store(false, Ordering::Relaxed);
             }
             match client.call(reqwest::Method::PUT, "sys/unseal", Some(&json!({ "key": key }))).await {
-                Ok(answer) if answer.is_success() => Ok(None),
-                Ok(answer) if is_final(&answer.errors()) => Ok(Some(answer.errors())),
-                Ok(answer) => {
+                Ok(response) if response.is_success() => Ok(None),
+                Ok(response) if is_final(&response.errors()) => Ok(Some(response.errors())),
+                Ok(response) => {
                     // 400 means that the node has not joined yet and knows no seal configuration.
-                    is_doubtful.store(answer.status != 400, Ordering::Relaxed);
-                    Err(format!("status {}: {}", answer.status, answer.errors()))
+                    is_doubtful.store(response.status != 400, Ordering::Relaxed);
+                    Err(format!("status {}: {}", response.status, response.errors()))
                 }
                 Err(error) => {
                     is_doubtful.store(true, Ordering::Relaxed);
@@ -48,7 +48,7 @@ pub async fn unseal(client: &Client, access: &Access, within: Duration) -> Resul
     }
     wait_until("the node is unsealed", within, EVERY, || async {
         match client.get("sys/seal-status").await {
-            Ok(answer) if answer.body["sealed"] == false => Ok(()),
+            Ok(response) if response.body["sealed"] == false => Ok(()),
             Ok(_) => Err("still sealed".to_owned()),
             Err(error) => Err(error.to_string()),
         }
@@ -89,11 +89,11 @@ async fn accepted_key(client: &Client, before: usize, threshold: usize) -> Resul
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::vault::testing::{Scripted, Told};
     use serde_json::Value;
+    use vaultquake_client::testing::{Scripted, ScriptedResponse};
 
     /// A node that needs `threshold` keys, accepts all of them, and answers the first post as `first` says.
-    async fn node(threshold: usize, takes_first: bool, first: Told) -> Scripted {
+    async fn node(threshold: usize, takes_first: bool, first: ScriptedResponse) -> Scripted {
         let (mut taken, mut posts) = (0, 0);
         Scripted::start(move |what, _: &Value| {
             if what == "GET sys/seal-status" {
@@ -106,10 +106,10 @@ mod tests {
         .await
     }
 
-    async fn posts(threshold: usize, takes_first: bool, first: Told) -> usize {
+    async fn posts(threshold: usize, takes_first: bool, first: ScriptedResponse) -> usize {
         let node = node(threshold, takes_first, first).await;
         let keys = (0..threshold).map(|number| format!("key-{number}")).collect();
-        let access = Access { unseal_keys: keys, threshold, ..Access::default() };
+        let access = Credentials { unseal_keys: keys, threshold, ..Credentials::default() };
         let client = Client::new(&node.endpoint).unwrap();
         unseal(&client, &access, Duration::from_secs(5)).await.unwrap();
         node.count("PUT sys/unseal")
@@ -129,7 +129,7 @@ mod tests {
             _ => Some((400, json!({ "errors": ["Unseal failed, invalid key"] }))),
         })
         .await;
-        let access = Access { unseal_keys: vec!["key".into()], threshold: 1, ..Access::default() };
+        let access = Credentials { unseal_keys: vec!["key".into()], threshold: 1, ..Credentials::default() };
         let client = Client::new(&node.endpoint).unwrap();
         let error = unseal(&client, &access, Duration::from_secs(60)).await.unwrap_err().to_string();
         assert!(error.contains("does not accept these unseal keys"), "{error}");

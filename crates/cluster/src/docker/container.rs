@@ -75,7 +75,7 @@ impl ContainerState {
 }
 
 /// The output of a container: standard output and standard error, in the order in which they were written.
-pub type Followed = Box<dyn Stream<Item = Result<Bytes, DockerError>> + Send + Unpin>;
+pub type LogStream = Box<dyn Stream<Item = Result<Bytes, DockerError>> + Send + Unpin>;
 
 impl Engine {
     /// Creates a container without starting it. Its memory and processors are not limited. The engine never restarts
@@ -157,7 +157,7 @@ impl Engine {
 
     /// Everything that the container has printed since it was created. With `follow`, also what it prints from now
     /// on, until it ends.
-    pub fn output(&self, name: &str, follow: bool) -> Followed {
+    pub fn output(&self, name: &str, follow: bool) -> LogStream {
         let options = LogsOptions { follow, stdout: true, stderr: true, ..LogsOptions::default() };
         let doing = format!("read the output of {name}");
         let output = self.api.logs(name, Some(options));

@@ -68,9 +68,9 @@ impl Engine {
         say(&format!("building the image {name}"));
         let archive = archive_stream(source.clone(), name.clone());
         let options = ImportImageOptions { quiet: true, ..ImportImageOptions::default() };
-        let answers = self.api.import_image(options, bollard::body_try_stream(archive), None);
-        let answers: Result<Vec<_>, _> = answers.try_collect().await;
-        answers.map_err(DockerError::failed(format!("load the image {name}")))?;
+        let responses = self.api.import_image(options, bollard::body_try_stream(archive), None);
+        let responses: Result<Vec<_>, _> = responses.try_collect().await;
+        responses.map_err(DockerError::failed(format!("load the image {name}")))?;
         let (id, _) = self.find_image(&name).await?.ok_or_else(|| DockerError::Failed {
             doing: format!("load the image {name}"),
             why: "the engine accepted it, but does not have it".to_owned(),
@@ -125,12 +125,12 @@ impl Engine {
         };
         self.create_container(owner, &plan).await?;
         let asked = tokio::time::timeout(ASKED_WITHIN, self.answer(&plan.name)).await;
-        let (_, trouble) = self.remove_run(&owner.run_id).await;
+        let (_, error) = self.remove_run(&owner.run_id).await;
         let asked = asked.unwrap_or_else(|_| {
             let why = format!("it did not end within {} s", ASKED_WITHIN.as_secs());
             Err(DockerError::Failed { doing: format!("run `{program} {argument}`"), why, status: None })
         })?;
-        match trouble.into_iter().next() {
+        match error.into_iter().next() {
             None => Ok(asked),
             Some(why) => Err(DockerError::Failed { doing: "clean up".to_owned(), why, status: None }),
         }

@@ -1,18 +1,18 @@
 //! Finds everything on the engine that has Vaultquake's label, and removes it. Nothing without the label is touched.
 
 use super::owner::{RUN, standing};
-use super::{DockerError, Engine, Standing};
-use crate::vault::wait_until;
+use super::{DockerError, Engine, OwnerState};
 use bollard::query_parameters::{
     ListContainersOptions, ListNetworksOptions, ListVolumesOptions, RemoveContainerOptions,
     RemoveVolumeOptions,
 };
 use std::collections::HashMap;
 use std::time::Duration;
+use vaultquake_client::wait_until;
 
 /// A container, volume or network with our label.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ours {
+pub struct LabelledObject {
     pub run_id: String,
     /// `container`, `volume` or `network`.
     pub kind: &'static str,
@@ -24,9 +24,9 @@ pub struct Ours {
 const GONE_WITHIN: Duration = Duration::from_secs(20);
 const EVERY: Duration = Duration::from_millis(50);
 
-impl Ours {
+impl LabelledObject {
     /// Whether the run that created it is still alive.
-    pub fn standing(&self) -> Standing {
+    pub fn standing(&self) -> OwnerState {
         standing(&self.labels)
     }
 }
@@ -34,10 +34,10 @@ impl Ours {
 impl Engine {
     /// Everything with our label, from one run or from all. The order is the order of removal: containers first,
     /// networks last.
-    pub async fn find_ours(&self, run_id: Option<&str>) -> Result<Vec<Ours>, DockerError> {
+    pub async fn find_ours(&self, run_id: Option<&str>) -> Result<Vec<LabelledObject>, DockerError> {
         let label = run_id.map_or(RUN.to_owned(), |run_id| format!("{RUN}={run_id}"));
         let filters = Some(HashMap::from([("label".to_owned(), vec![label])]));
-        let ours = |kind, name: &str, id: &str, labels: HashMap<String, String>| Ours {
+        let ours = |kind, name: &str, id: &str, labels: HashMap<String, String>| LabelledObject {
             run_id: labels.get(RUN).cloned().unwrap_or_default(),
             kind,
             name: name.trim_start_matches('/').to_owned(),
@@ -74,7 +74,7 @@ impl Engine {
 
     /// Removes these objects, even if they are running. Continues after a failure. Returns the names of the removed
     /// objects, and a sentence for each object that could not be removed.
-    pub async fn remove_ours(&self, all: &[Ours]) -> (Vec<String>, Vec<String>) {
+    pub async fn remove_ours(&self, all: &[LabelledObject]) -> (Vec<String>, Vec<String>) {
         let (mut removed, mut trouble) = (Vec::new(), Vec::new());
         // One kind after the other, because a network with a container cannot be removed.
         for kind in ["container", "volume", "network"] {

@@ -70,9 +70,9 @@ impl Engine {
     async fn stats(&self, name: &str) -> Result<ContainerStatsResponse, DockerError> {
         let doing = || format!("read the resource use of {name}");
         let once = StatsOptions { stream: false, one_shot: true };
-        let answer = self.api.stats(name, Some(once)).next().await;
+        let response = self.api.stats(name, Some(once)).next().await;
         let nothing = || DockerError::Failed { doing: doing(), why: "no answer".to_owned(), status: None };
-        answer.ok_or_else(nothing)?.map_err(DockerError::failed(doing()))
+        response.ok_or_else(nothing)?.map_err(DockerError::failed(doing()))
     }
 
     /// Disconnects a container from a network.

@@ -20,7 +20,7 @@ pub struct Owner {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum OwnerState {
     Dead,
     Alive,
     /// It cannot be decided from here, so the run counts as alive. The text is the reason.
@@ -47,25 +47,25 @@ impl Owner {
 }
 
 /// Whether the run is alive that created something with these labels.
-pub(super) fn standing(labels: &HashMap<String, String>) -> Standing {
+pub(super) fn standing(labels: &HashMap<String, String>) -> OwnerState {
     let label = |name: &str| labels.get(name).map(String::as_str).unwrap_or_default();
     // One engine may serve several machines or containers, each with its own files and process ids.
     if label(HOST) != host() {
-        return Standing::Unclear(format!("it was made on {}, and this is {}", label(HOST), host()));
+        return OwnerState::Unclear(format!("it was made on {}, and this is {}", label(HOST), host()));
     }
     let lock = Path::new(label(LOCK));
     // If the run folder is gone, checking must not create the lock file again.
     if lock.is_file() {
         return match FileLock::holder(lock) {
-            Ok(None) => Standing::Dead,
-            Ok(Some(_)) => Standing::Alive,
-            Err(error) => Standing::Unclear(error.to_string()),
+            Ok(None) => OwnerState::Dead,
+            Ok(Some(_)) => OwnerState::Alive,
+            Err(error) => OwnerState::Unclear(error.to_string()),
         };
     }
     let ticks = label(PID).parse().ok().and_then(|pid| started_ticks(pid).ok());
     match ticks {
-        Some(ticks) if ticks.to_string() == label(STARTED) => Standing::Alive,
-        _ => Standing::Dead,
+        Some(ticks) if ticks.to_string() == label(STARTED) => OwnerState::Alive,
+        _ => OwnerState::Dead,
     }
 }
 
@@ -85,16 +85,16 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let owner = Owner { run_id: "0a1b2c".into(), lock: folder.path().join("lock") };
         let mut labels = owner.labels();
-        assert_eq!(standing(&labels), Standing::Alive, "this process lives");
+        assert_eq!(standing(&labels), OwnerState::Alive, "this process lives");
         assert!(!owner.lock.exists(), "looking makes nothing");
         let held = FileLock::try_acquire(&owner.lock).unwrap().unwrap();
-        assert_eq!(standing(&labels), Standing::Alive);
+        assert_eq!(standing(&labels), OwnerState::Alive);
         drop(held);
-        assert_eq!(standing(&labels), Standing::Dead);
+        assert_eq!(standing(&labels), OwnerState::Dead);
         std::fs::remove_file(&owner.lock).unwrap();
         labels.insert(STARTED.into(), "1".into());
-        assert_eq!(standing(&labels), Standing::Dead, "the number was given to another process");
+        assert_eq!(standing(&labels), OwnerState::Dead, "the number was given to another process");
         labels.insert(HOST.into(), "elsewhere".into());
-        assert!(matches!(standing(&labels), Standing::Unclear(_)));
+        assert!(matches!(standing(&labels), OwnerState::Unclear(_)));
     }
 }

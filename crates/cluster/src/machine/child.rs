@@ -22,7 +22,7 @@ fn spawner() -> &'static mpsc::Sender<Job> {
         std::thread::Builder::new()
             .name("spawner".into())
             .spawn(move || {
-                super::priority::be_ordinary();
+                super::priority::reset_thread_priority();
                 for (mut command, reply) in receiver {
                     // If nobody waits for the child, the caller is gone, and the child must not outlive it.
                     if let Err(mpsc::SendError(Ok(mut child))) = reply.send(command.spawn()) {
@@ -56,9 +56,9 @@ impl ChildProcess {
             // A Ctrl-C at the terminal is for the harness, which then ends its children.
             .process_group(0);
         die_with_parent_by(&mut command, at_our_death);
-        let (reply, answer) = mpsc::channel();
+        let (reply, response) = mpsc::channel();
         spawner().send((command, reply)).map_err(|_| io::Error::other("the spawning thread ended"))?;
-        let child = answer.recv().map_err(|_| io::Error::other("the spawning thread ended"))??;
+        let child = response.recv().map_err(|_| io::Error::other("the spawning thread ended"))??;
         Ok(Self { child, ended: None })
     }
 

@@ -10,14 +10,14 @@ const SHORT_SLICE_NS: u64 = 100_000;
 /// Raises the priority of the calling thread, if the user may do so. In a real deployment, the client has a machine
 /// of its own, so its wait for a core is not part of the server's latency. Threads and processes that this thread
 /// starts inherit the priority.
-pub fn be_prompt() {
+pub fn raise_thread_priority() {
     let _ = rustix::process::setpriority_process(None, PROMPT);
     set_slice(SHORT_SLICE_NS);
 }
 
 /// Restores the ordinary priority of the calling thread and of what it starts, because servers must not run before
 /// other processes.
-pub fn be_ordinary() {
+pub fn reset_thread_priority() {
     let _ = rustix::process::setpriority_process(None, 0);
     set_slice(0);
 }
@@ -58,9 +58,9 @@ mod tests {
     #[test]
     fn a_thread_with_raised_priority_has_a_short_time_slice() {
         let Some(default) = slice_ns() else { return };
-        be_prompt();
+        raise_thread_priority();
         let short = slice_ns().unwrap();
-        be_ordinary();
+        reset_thread_priority();
         assert_eq!(slice_ns(), Some(default));
         assert!(short == SHORT_SLICE_NS || short == default, "{short}");
     }

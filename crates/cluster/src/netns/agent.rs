@@ -4,10 +4,10 @@
 //! The agent removes its rules when it ends: at the end of its input, at SIGTERM, or when nobody reads its responses.
 
 use super::clock::now_ns;
-use super::hold;
-use super::part::Part;
+use super::nfqueue_rule;
+use super::node_impairments::Part;
 use super::probes::Probes;
-use super::protocol::{Answer, Answered, Asked, Request};
+use super::protocol::{Request, RequestMessage, Response, ResponseMessage};
 use super::queue::Queue;
 use super::{rules, table};
 use crate::machine::priority;
@@ -20,18 +20,18 @@ use tokio::sync::mpsc;
 /// The hidden subcommand `link-agent`. It works in the network namespace in which it was started.
 pub fn main() -> ExitCode {
     // A packet that is due must not wait for a core. The agent needs little processor time.
-    priority::be_prompt();
+    priority::raise_thread_priority();
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
-            let _ = write_answer(0, Answer::Failed(format!("no runtime: {error}")));
+            let _ = write_response(0, Response::Failed(format!("no runtime: {error}")));
             return ExitCode::FAILURE;
         }
     };
     match runtime.block_on(run()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
-            let _ = write_answer(0, Answer::Failed(why));
+            let _ = write_response(0, Response::Failed(why));
             ExitCode::FAILURE
         }
     }
@@ -60,15 +60,15 @@ async fn serve() -> Result<(), String> {
         Err(why) => (Err(why.clone()), Err(why)),
     };
     let agent = Agent { queue, probes };
-    write_answer(0, Answer::Ready { probe_port: agent.probes.port(), holds })
+    write_response(0, Response::Ready { probe_port: agent.probes.port(), holds })
         .map_err(|error| error.to_string())?;
     let mut lines = input();
     while let Some(line) = lines.recv().await {
-        let (number, answer) = match serde_json::from_str::<Asked>(&line) {
-            Ok(Asked { number, request }) => (number, agent.answer(request).await),
-            Err(error) => (0, Answer::Failed(format!("this is not a valid request: {error}"))),
+        let (number, response) = match serde_json::from_str::<RequestMessage>(&line) {
+            Ok(RequestMessage { number, request }) => (number, agent.answer(request).await),
+            Err(error) => (0, Response::Failed(format!("this is not a valid request: {error}"))),
         };
-        if write_answer(number, answer).is_err() {
+        if write_response(number, response).is_err() {
             break;
         }
     }
@@ -92,28 +92,28 @@ fn input() -> mpsc::UnboundedReceiver<String> {
 /// The listener must start before the rule is written: packets pass while nobody listens.
 async fn start_holding() -> Result<(Queue, String), String> {
     let queue = Queue::start().map_err(|error| format!("packets cannot be held back here: {error}"))?;
-    Ok((queue, hold::fill().await?))
+    Ok((queue, nfqueue_rule::fill().await?))
 }
 
 impl Agent {
-    async fn answer(&self, request: Request) -> Answer {
-        let answer = match request {
+    async fn answer(&self, request: Request) -> Response {
+        let response = match request {
             Request::Set(part) => self.set(&part).await,
             Request::ProbeListen { probe } => {
                 self.probes.listen(probe);
-                Ok(Answer::Listening)
+                Ok(Response::Listening)
             }
             Request::ProbeSend { probe, to, packets, every_ms } => {
                 let sending = self.probes.send(probe, to, packets, Duration::from_millis(every_ms));
-                sending.map(|()| Answer::Sending).map_err(|error| error.to_string())
+                sending.map(|()| Response::Sending).map_err(|error| error.to_string())
             }
-            Request::ProbeSeen { probe } => Ok(Answer::Seen { packets: self.probes.seen(probe) }),
-            Request::Show => table::show().await.map(Answer::Table),
+            Request::ProbeSeen { probe } => Ok(Response::Seen { packets: self.probes.seen(probe) }),
+            Request::Show => table::show().await.map(Response::Table),
         };
-        answer.unwrap_or_else(Answer::Failed)
+        response.unwrap_or_else(Response::Failed)
     }
 
-    async fn set(&self, part: &Part) -> Result<Answer, String> {
+    async fn set(&self, part: &Part) -> Result<Response, String> {
         // The packet queue changes first, so that no packet is treated by the old map. Waiting packets are judged
         // again by the new one.
         match &self.queue {
@@ -125,12 +125,12 @@ impl Agent {
         let at_ns = now_ns();
         let stands = table::show().await?;
         let rules = stands.lines().filter(|line| line.contains("counter")).count();
-        Ok(Answer::Set { at_ns, rules })
+        Ok(Response::Set { at_ns, rules })
     }
 }
 
-fn write_answer(number: u64, answer: Answer) -> io::Result<()> {
-    let mut line = serde_json::to_vec(&Answered { number, answer })?;
+fn write_response(number: u64, answer: Response) -> io::Result<()> {
+    let mut line = serde_json::to_vec(&ResponseMessage { number, answer })?;
     line.push(b'\n');
     let mut out = io::stdout().lock();
     out.write_all(&line)?;

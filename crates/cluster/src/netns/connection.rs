@@ -1,6 +1,6 @@
 //! The connection to one link agent: starts the agent and sends it requests.
 
-use super::protocol::{Answer, Answered, Asked, Request};
+use super::protocol::{Request, RequestMessage, Response, ResponseMessage};
 use async_trait::async_trait;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -20,7 +20,7 @@ pub struct Pipe {
 
 /// A way to start an agent in one node's network namespace.
 #[async_trait]
-pub trait Entrance: Send + Sync {
+pub trait AgentLauncher: Send + Sync {
     /// Starts an agent in the namespace. The error says what is missing.
     async fn open(&self) -> Result<Pipe, String>;
 }
@@ -38,17 +38,17 @@ pub struct Connection {
     lost: AtomicBool,
 }
 
-enum Trouble {
+enum AgentError {
     /// The agent refused the request, for this reason.
     Refused(String),
     /// The agent can no longer be reached.
     Lost(String),
 }
 
-impl Trouble {
+impl AgentError {
     fn why(self) -> String {
         match self {
-            Trouble::Refused(why) | Trouble::Lost(why) => why,
+            AgentError::Refused(why) | AgentError::Lost(why) => why,
         }
     }
 }
@@ -61,11 +61,11 @@ struct Open {
 }
 
 impl Connection {
-    pub async fn open(entrance: &dyn Entrance) -> Result<(Self, Abilities), String> {
+    pub async fn open(entrance: &dyn AgentLauncher) -> Result<(Self, Abilities), String> {
         let Pipe { input, output, keep } = entrance.open().await?;
         let mut open = Open { input, lines: output.lines(), asked: 0, _keep: keep };
-        match open.answer(0).await.map_err(Trouble::why)? {
-            Answer::Ready { probe_port, holds } => Ok((
+        match open.answer(0).await.map_err(AgentError::why)? {
+            Response::Ready { probe_port, holds } => Ok((
                 Self { open: Mutex::new(Some(open)), lost: AtomicBool::new(false) },
                 Abilities { probe_port, holds },
             )),
@@ -74,24 +74,25 @@ impl Connection {
     }
 
     /// Sends one request and returns its response. A request may be given up without harm to the connection.
-    pub async fn ask(&self, request: Request) -> Result<Answer, String> {
+    pub async fn ask(&self, request: Request) -> Result<Response, String> {
         let mut open = self.open.lock().await;
         let Some(open) = open.as_mut() else { return Err("the link agent was ended".to_owned()) };
         open.asked += 1;
         let number = open.asked;
-        let asked = serde_json::to_vec(&Asked { number, request }).map_err(|error| error.to_string())?;
+        let asked =
+            serde_json::to_vec(&RequestMessage { number, request }).map_err(|error| error.to_string())?;
         let line = [asked, b"\n".to_vec()].concat();
         let written = tokio::time::timeout(WITHIN, async {
             open.input.write_all(&line).await?;
             open.input.flush().await
         });
-        let answer = match written.await {
+        let response = match written.await {
             Ok(Ok(())) => open.answer(number).await,
-            Ok(Err(error)) => Err(Trouble::Lost(format!("the link agent has ended: {error}"))),
-            Err(_) => Err(Trouble::Lost("the link agent does not read its requests".to_owned())),
+            Ok(Err(error)) => Err(AgentError::Lost(format!("the link agent has ended: {error}"))),
+            Err(_) => Err(AgentError::Lost("the link agent does not read its requests".to_owned())),
         };
-        answer.map_err(|trouble| {
-            if matches!(trouble, Trouble::Lost(_)) {
+        response.map_err(|trouble| {
+            if matches!(trouble, AgentError::Lost(_)) {
                 self.lost.store(true, Ordering::Relaxed);
             }
             trouble.why()
@@ -115,33 +116,35 @@ impl Connection {
 
 impl Open {
     /// Waits for the response with this number. Older responses belong to requests that were given up.
-    async fn answer(&mut self, number: u64) -> Result<Answer, Trouble> {
+    async fn answer(&mut self, number: u64) -> Result<Response, AgentError> {
         let wait = async {
             loop {
                 let line = match self.lines.next_line().await {
                     Ok(Some(line)) => line,
-                    Ok(None) => return Err(Trouble::Lost("the link agent has ended".to_owned())),
+                    Ok(None) => return Err(AgentError::Lost("the link agent has ended".to_owned())),
                     Err(error) => {
-                        return Err(Trouble::Lost(format!(
+                        return Err(AgentError::Lost(format!(
                             "the answers of the link agent cannot be read: {error}"
                         )));
                     }
                 };
-                let Answered { number: of, answer } = serde_json::from_str(&line).map_err(|error| {
-                    Trouble::Lost(format!("the link agent sent an invalid answer: {error}"))
-                })?;
+                let ResponseMessage { number: of, answer } =
+                    serde_json::from_str(&line).map_err(|error| {
+                        AgentError::Lost(format!("the link agent sent an invalid answer: {error}"))
+                    })?;
                 match answer {
-                    Answer::Failed(why) if of == number || of == 0 => return Err(Trouble::Refused(why)),
+                    Response::Failed(why) if of == number || of == 0 => return Err(AgentError::Refused(why)),
                     answer if of == number => return Ok(answer),
                     _ => {}
                 }
             }
         };
-        let late = || Trouble::Lost(format!("the link agent did not answer within {} s", WITHIN.as_secs()));
+        let late =
+            || AgentError::Lost(format!("the link agent did not answer within {} s", WITHIN.as_secs()));
         tokio::time::timeout(WITHIN, wait).await.unwrap_or_else(|_| Err(late()))
     }
 }
 
-pub fn unexpected(answer: &Answer) -> String {
-    format!("the link agent sent an unexpected answer: {answer:?}")
+pub fn unexpected(response: &Response) -> String {
+    format!("the link agent sent an unexpected answer: {response:?}")
 }

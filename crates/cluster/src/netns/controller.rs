@@ -1,10 +1,9 @@
 //! Controls the link agents of all nodes together, with one map of the links.
 
 use super::clock::instant_of;
-use super::connection::{Abilities, Connection, Entrance, unexpected};
-use super::part::Part;
-use super::protocol::{Answer, Request};
-use crate::model::{LinkMap, NodeId, Party};
+use super::connection::{Abilities, AgentLauncher, Connection, unexpected};
+use super::node_impairments::Part;
+use super::protocol::{Request, Response};
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -12,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
+use vaultquake_model::{LinkMap, NodeId, Party};
 
 /// Enough to tell a loss of 10 % from no loss, in less than half a second.
 const PROBE_PACKETS: u32 = 50;
@@ -58,7 +58,7 @@ pub struct Member {
 struct Agent {
     connection: Connection,
     abilities: Abilities,
-    entrance: Arc<dyn Entrance>,
+    entrance: Arc<dyn AgentLauncher>,
 }
 
 struct State {
@@ -86,7 +86,11 @@ impl Controller {
     /// Starts an agent in the node's namespace, in place of an earlier one, and applies the current map there. Must
     /// be called again after each restart of the node, because the node then has a new namespace. Returns the moment
     /// from which the map was in force.
-    pub async fn attend(&self, node: &NodeId, entrance: Arc<dyn Entrance>) -> Result<Instant, NetnsError> {
+    pub async fn attend(
+        &self,
+        node: &NodeId,
+        entrance: Arc<dyn AgentLauncher>,
+    ) -> Result<Instant, NetnsError> {
         let mut state = self.state.lock().await;
         // The old agent must end first: in the same namespace, it would remove the rules of the new one.
         if let Some(old) = state.agents.remove(node) {
@@ -149,7 +153,7 @@ impl Controller {
         let until = Instant::now() + sending + link.delay.0 + link.spread.0 + PROBE_GRACE;
         loop {
             let packets = match receiver.connection.ask(Request::ProbeSeen { probe }).await {
-                Ok(Answer::Seen { packets }) => packets,
+                Ok(Response::Seen { packets }) => packets,
                 Ok(other) => return Err(wrong(to)(unexpected(&other))),
                 Err(why) => return Err(wrong(to)(why)),
             };
@@ -165,7 +169,7 @@ impl Controller {
         let agent = self.state.lock().await.agents.get(node).cloned();
         let agent = agent.ok_or_else(|| wrong(node)("it has no link agent".to_owned()))?;
         match agent.connection.ask(Request::Show).await.map_err(wrong(node))? {
-            Answer::Table(text) => Ok(text),
+            Response::Table(text) => Ok(text),
             other => Err(wrong(node)(unexpected(&other))),
         }
     }
@@ -190,7 +194,7 @@ impl Controller {
     async fn begin(
         &self,
         node: &NodeId,
-        entrance: Arc<dyn Entrance>,
+        entrance: Arc<dyn AgentLauncher>,
         map: &LinkMap,
     ) -> Result<(Arc<Agent>, u64, usize), NetnsError> {
         let (connection, abilities) = Connection::open(&*entrance).await.map_err(wrong(node))?;
@@ -202,7 +206,7 @@ impl Controller {
     async fn tell(&self, node: &NodeId, agent: &Agent, map: &LinkMap) -> Result<(u64, usize), NetnsError> {
         let part = Part::of(map, node, &self.addresses);
         match agent.connection.ask(Request::Set(part)).await.map_err(wrong(node))? {
-            Answer::Set { at_ns, rules } => Ok((at_ns, rules)),
+            Response::Set { at_ns, rules } => Ok((at_ns, rules)),
             other => Err(wrong(node)(unexpected(&other))),
         }
     }

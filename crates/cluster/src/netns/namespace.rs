@@ -2,7 +2,7 @@
 //!
 //! It can also start an agent in a temporary namespace, to find out what agents can do on this machine.
 
-use super::connection::{Connection, Entrance, Pipe};
+use super::connection::{AgentLauncher, Connection, Pipe};
 use async_trait::async_trait;
 use rustix::thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space, unshare_unsafe};
 use std::fs::File;
@@ -42,7 +42,7 @@ impl NamespaceOf {
 }
 
 #[async_trait]
-impl Entrance for NamespaceOf {
+impl AgentLauncher for NamespaceOf {
     async fn open(&self) -> Result<Pipe, String> {
         let namespace = self.namespace.clone();
         start(&self.exe, move || {
@@ -54,7 +54,7 @@ impl Entrance for NamespaceOf {
 struct Fresh<'a>(&'a Path);
 
 #[async_trait]
-impl Entrance for Fresh<'_> {
+impl AgentLauncher for Fresh<'_> {
     async fn open(&self) -> Result<Pipe, String> {
         // SAFETY: the child only leaves its network namespace, and it shares no memory with another process.
         start(self.0, || unsafe { unshare_unsafe(UnshareFlags::NEWNET) })

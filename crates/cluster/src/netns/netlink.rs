@@ -114,11 +114,11 @@ impl Socket {
         let mut buffer = vec![0; 8192];
         loop {
             let (_, size) = rustix::net::recv(&self.0, &mut buffer[..], RecvFlags::empty())?;
-            if let Some(answer) = buffer.get(..size).into_iter().flat_map(split).find_map(|(kind, body)| {
+            if let Some(response) = buffer.get(..size).into_iter().flat_map(split).find_map(|(kind, body)| {
                 (kind == ERROR).then(|| i32::from_ne_bytes(body.get(..4)?.try_into().ok()?).into()).flatten()
             }) {
-                let answer: i32 = answer;
-                return if answer == 0 { Ok(()) } else { Err(io::Error::from_raw_os_error(-answer)) };
+                let response: i32 = response;
+                return if response == 0 { Ok(()) } else { Err(io::Error::from_raw_os_error(-response)) };
             }
         }
     }

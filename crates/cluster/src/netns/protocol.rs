@@ -1,11 +1,11 @@
 //! The messages between the controller and an agent: one JSON value on each line, and one response to each request.
 
-use super::part::Part;
+use super::node_impairments::Part;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Asked {
+pub struct RequestMessage {
     /// Increases with each request. The response has the same number, so that a late response is not taken for the next
     /// one.
     pub number: u64,
@@ -28,15 +28,15 @@ pub enum Request {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Answered {
+pub struct ResponseMessage {
     /// 0 for the message that an agent sends on its own when it is ready.
     pub number: u64,
-    pub answer: Answer,
+    pub answer: Response,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Answer {
+pub enum Response {
     /// The table exists and is empty. `holds` is the means by which packets can be held back, or the reason why they
     /// cannot be.
     Ready {

@@ -4,10 +4,10 @@
 //! packets pass and drops those that wait.
 
 use super::clock::now_ns;
-use super::held::{Held, Verdict};
-use super::hold::QUEUE;
+use super::delay_queue::{DelayQueue, Verdict};
 use super::netlink::{ACK, Messages, REQUEST, Received, Socket, attribute, attributes};
-use super::part::Part;
+use super::nfqueue_rule::QUEUE;
+use super::node_impairments::Part;
 use rand::RngExt;
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use std::io;
@@ -81,7 +81,7 @@ fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
 }
 
 fn hold(socket: &Socket, shared: &Shared, wake: &OwnedFd) -> io::Result<()> {
-    let mut held = Held::default();
+    let mut held = DelayQueue::default();
     let mut buffer = vec![0; 64 << 10];
     let mut came = Vec::new();
     loop {

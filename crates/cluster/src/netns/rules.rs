@@ -1,9 +1,9 @@
 //! Turns a node's part of the map into nftables rules: text for `nft -f`, which applies it as one transaction.
 
-use super::part::{Part, Peer};
-use crate::model::{Cut, Impairment};
+use super::node_impairments::{Part, Peer};
 use std::fmt::Write;
 use std::net::IpAddr;
+use vaultquake_model::{Cut, Impairment};
 
 /// Our own table. No other table is read or changed.
 pub const TABLE: &str = "inet vaultquake";
@@ -120,13 +120,14 @@ fn slowed(who: &str, way: &Impairment) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::part::Ways;
+    use super::super::node_impairments::Directions;
     use super::*;
-    use crate::model::Span;
+    use vaultquake_model::Span;
 
     fn peer(incoming: Impairment, outgoing: Impairment) -> Part {
-        let peers = vec![Peer { address: IpAddr::from([10, 0, 0, 2]), ways: Ways { incoming, outgoing } }];
-        Part { peers, clients: Ways::default() }
+        let peers =
+            vec![Peer { address: IpAddr::from([10, 0, 0, 2]), ways: Directions { incoming, outgoing } }];
+        Part { peers, clients: Directions::default() }
     }
 
     fn cut(cut: Cut) -> Impairment {
@@ -149,7 +150,7 @@ mod tests {
     #[test]
     fn peers_are_accepted_before_the_rules_for_clients() {
         let mut part = peer(Impairment::default(), Impairment::default());
-        part.clients = Ways { incoming: cut(Cut::BlackHole), outgoing: cut(Cut::BlackHole) };
+        part.clients = Directions { incoming: cut(Cut::BlackHole), outgoing: cut(Cut::BlackHole) };
         let text = set(&part, false);
         let at = |rule: &str| text.find(rule).unwrap_or_else(|| panic!("{rule} in {text}"));
         assert!(at("input ip saddr 10.0.0.2 accept") < at("input counter drop"));

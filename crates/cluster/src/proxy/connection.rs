@@ -1,12 +1,12 @@
 //! One connection through a proxy, from its handshake to its end.
 
-use super::network::{Network, Way};
-use super::pump::{Broken, Pump};
-use crate::model::Party;
+use super::network::{Direction, Network};
+use super::pump::{FailedEnd, Pump};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep_until};
+use vaultquake_model::Party;
 
 /// The two parties of a connection, and the address on which the dialled one really listens.
 pub struct Line {
@@ -24,12 +24,12 @@ enum End {
     Closed,
     Reset,
     /// One end is gone. The other end learns it once the direction towards it is open.
-    Gone(Box<Way>),
+    Gone(Box<Direction>),
 }
 
 pub async fn carry(line: Line, mut accepted: TcpStream) {
     let _counted = (!line.is_probe).then(|| line.network.count(&line.from, &line.to));
-    let way = Way::new(&line.network, &line.from, &line.to, line.is_probe);
+    let way = Direction::new(&line.network, &line.from, &line.to, line.is_probe);
     let mut there = Pump::new(way.clone());
     if !line.is_probe && !shake_hands(way.clone(), &mut there, &mut accepted).await {
         return reset(&[&accepted]);
@@ -54,7 +54,7 @@ pub async fn carry(line: Line, mut accepted: TcpStream) {
 
 /// Waits until a handshake would have succeeded: until both directions have been open for one round trip. Returns
 /// false if the connection was rejected, or if the dialler gave up.
-async fn shake_hands(mut way: Way, there: &mut Pump, accepted: &mut TcpStream) -> bool {
+async fn shake_hands(mut way: Direction, there: &mut Pump, accepted: &mut TcpStream) -> bool {
     let (source, _) = accepted.split();
     let mut shaken_at = None;
     loop {
@@ -86,7 +86,7 @@ async fn shake_hands(mut way: Way, there: &mut Pump, accepted: &mut TcpStream) -
     }
 }
 
-async fn exchange(way: Way, mut there: Pump, accepted: &mut TcpStream, dialled: &mut TcpStream) -> End {
+async fn exchange(way: Direction, mut there: Pump, accepted: &mut TcpStream, dialled: &mut TcpStream) -> End {
     let mut watched = way.clone();
     let reversed = way.reversed();
     let mut back = Pump::new(reversed.clone());
@@ -94,8 +94,8 @@ async fn exchange(way: Way, mut there: Pump, accepted: &mut TcpStream, dialled: 
     let (from_dialled, mut to_dialled) = dialled.split();
     let both = async {
         tokio::try_join!(
-            async { there.run(&from_dialler, &mut to_dialled).await.map_err(|end| end == Broken::Source) },
-            async { back.run(&from_dialled, &mut to_dialler).await.map_err(|end| end == Broken::Target) },
+            async { there.run(&from_dialler, &mut to_dialled).await.map_err(|end| end == FailedEnd::Source) },
+            async { back.run(&from_dialled, &mut to_dialler).await.map_err(|end| end == FailedEnd::Target) },
         )
     };
     let rejected = async {

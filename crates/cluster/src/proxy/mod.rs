@@ -28,18 +28,18 @@
 //! listener behind it. Like packets, they do not depend on the way back.
 
 mod connection;
-mod dialer;
-mod front;
+mod listener;
 mod network;
 mod pacer;
+mod peer_lookup;
 mod probe;
 mod pump;
 #[cfg(test)]
 mod tests;
 mod thread;
 
-pub use dialer::{Dialers, NodePids};
-pub use front::Front;
-pub use probe::Sighting;
+pub use listener::Front;
+pub use peer_lookup::{Dialers, NodePids};
+pub use probe::ProbeResult;
 pub use pump::{QUEUE_MAX, WINDOW};
 pub use thread::{Applied, Proxy};

@@ -1,11 +1,11 @@
 //! The current state of the network, and how it affects one direction of a connection.
 
 use super::pacer::Pacer;
-use super::probe::Registration;
-use crate::model::{Cut, Impairment, LinkMap, Party};
 use std::collections::{BTreeMap, HashMap};
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use tokio::sync::watch;
+use vaultquake_model::{Cut, Impairment, LinkMap, Party};
 
 type Link = (Party, Party);
 
@@ -78,9 +78,9 @@ impl Drop for Counted {
     }
 }
 
-/// The disturbance of a connection from one party to the other. It is a copy, which [`Way::refresh`] updates.
+/// The disturbance of a connection from one party to the other. It is a copy, which [`Direction::refresh`] updates.
 #[derive(Clone)]
-pub struct Way {
+pub struct Direction {
     network: Arc<Network>,
     seen: watch::Receiver<Arc<LinkMap>>,
     link: Link,
@@ -91,7 +91,7 @@ pub struct Way {
     pub is_one_way: bool,
 }
 
-impl Way {
+impl Direction {
     pub fn new(network: &Arc<Network>, from: &Party, to: &Party, is_one_way: bool) -> Self {
         let link = (from.clone(), to.clone());
         let mut way = Self {
@@ -150,4 +150,12 @@ impl Way {
     pub fn is_rejected(&self) -> bool {
         [self.there.cut, self.back.cut].contains(&Some(Cut::Reject))
     }
+}
+
+/// A probe connection that counts as one from the party `from`.
+#[derive(Clone)]
+pub struct Registration {
+    pub from: Party,
+    /// The address of the listener behind the proxy.
+    pub behind: SocketAddr,
 }

@@ -1,7 +1,7 @@
 //! Probes a link: sends small records that contain their own time to a listener behind the proxy.
 
 use super::network::Network;
-use crate::model::Party;
+use super::network::Registration;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -9,6 +9,7 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
+use vaultquake_model::Party;
 
 const RECORDS: u32 = 20;
 const EVERY: Duration = Duration::from_millis(10);
@@ -19,18 +20,10 @@ const RECORD_BYTES: usize = 8;
 
 /// The result of a probe.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Sighting {
+pub struct ProbeResult {
     pub sent: u32,
     /// The delays of the records that arrived, in one direction, in milliseconds, ascending.
     pub delays_ms: Vec<f64>,
-}
-
-/// A probe connection that counts as one from the party `from`.
-#[derive(Clone)]
-pub struct Registration {
-    pub from: Party,
-    /// The address of the listener behind the proxy.
-    pub behind: SocketAddr,
 }
 
 struct Registered {
@@ -50,7 +43,7 @@ pub async fn probe(
     from: &Party,
     to: &Party,
     listen: SocketAddr,
-) -> io::Result<Sighting> {
+) -> io::Result<ProbeResult> {
     let sink = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let socket = TcpSocket::new_v4()?;
     socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;
@@ -62,7 +55,7 @@ pub async fn probe(
         // The connection was rejected before it was established. So the attempt itself counts as the record that was
         // sent.
         Err(error) if error.kind() == io::ErrorKind::ConnectionReset => {
-            return Ok(Sighting { sent: 1, delays_ms: Vec::new() });
+            return Ok(ProbeResult { sent: 1, delays_ms: Vec::new() });
         }
         connected => connected?,
     };
@@ -77,7 +70,7 @@ pub async fn probe(
     let (sent, delays) = tokio::join!(send(stream, began, until), receive(sink, began, until));
     let mut delays_ms: Vec<f64> = delays.iter().map(|delay| delay.as_secs_f64() * 1e3).collect();
     delays_ms.sort_by(f64::total_cmp);
-    Ok(Sighting { sent, delays_ms })
+    Ok(ProbeResult { sent, delays_ms })
 }
 
 /// Returns the number of records sent. The connection stays open until the receiver is done, because closing it is

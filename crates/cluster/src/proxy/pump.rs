@@ -1,6 +1,6 @@
 //! Carries the bytes of one connection in one direction: reads them, holds them back and releases them.
 
-use super::network::Way;
+use super::network::Direction;
 use std::collections::VecDeque;
 use std::io;
 use std::time::Duration;
@@ -20,7 +20,7 @@ const SAME_MOMENT: Duration = Duration::from_micros(500);
 
 /// The end of the connection that failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Broken {
+pub enum FailedEnd {
     Source,
     Target,
 }
@@ -43,7 +43,7 @@ enum Wait {
 }
 
 pub struct Pump {
-    way: Way,
+    way: Direction,
     queue: VecDeque<Chunk>,
     queued: usize,
     has_ended: bool,
@@ -52,7 +52,7 @@ pub struct Pump {
 }
 
 impl Pump {
-    pub fn new(way: Way) -> Self {
+    pub fn new(way: Direction) -> Self {
         Self {
             way,
             queue: VecDeque::new(),
@@ -69,25 +69,25 @@ impl Pump {
     }
 
     /// Reads once, as soon as there is data and room for it. Safe to cancel.
-    pub async fn read(&mut self, source: &ReadHalf<'_>) -> Result<(), Broken> {
+    pub async fn read(&mut self, source: &ReadHalf<'_>) -> Result<(), FailedEnd> {
         if self.has_ended || self.queued >= QUEUE_MAX {
             std::future::pending::<()>().await;
         }
-        source.readable().await.map_err(|_| Broken::Source)?;
+        source.readable().await.map_err(|_| FailedEnd::Source)?;
         self.take(source)
     }
 
-    fn take(&mut self, source: &ReadHalf<'_>) -> Result<(), Broken> {
+    fn take(&mut self, source: &ReadHalf<'_>) -> Result<(), FailedEnd> {
         match source.try_read(&mut self.buffer) {
             Ok(length) => self.hold(length),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-            Err(_) => return Err(Broken::Source),
+            Err(_) => return Err(FailedEnd::Source),
         }
         Ok(())
     }
 
     /// Carries bytes until the source has ended and everything has been delivered.
-    pub async fn run(&mut self, source: &ReadHalf<'_>, target: &mut WriteHalf<'_>) -> Result<(), Broken> {
+    pub async fn run(&mut self, source: &ReadHalf<'_>, target: &mut WriteHalf<'_>) -> Result<(), FailedEnd> {
         loop {
             if self.way.refresh() {
                 self.hasten();
@@ -107,12 +107,12 @@ impl Pump {
             tokio::select! {
                 () = self.way.changed() => self.hasten(),
                 ready = source.readable(), if has_room => {
-                    ready.map_err(|_| Broken::Source)?;
+                    ready.map_err(|_| FailedEnd::Source)?;
                     self.take(source)?;
                 }
                 () = sleep_until(until.unwrap_or(later)), if until.is_some() => {}
                 ready = target.writable(), if matches!(wait, Wait::Room) => {
-                    ready.map_err(|_| Broken::Target)?;
+                    ready.map_err(|_| FailedEnd::Target)?;
                 }
             }
         }
@@ -150,7 +150,7 @@ impl Pump {
     }
 
     /// Sends everything that is due. The function never awaits, so the network cannot change while it runs.
-    fn release(&mut self, target: &WriteHalf<'_>) -> Result<Wait, Broken> {
+    fn release(&mut self, target: &WriteHalf<'_>) -> Result<Wait, FailedEnd> {
         if !self.way.is_cut_back() {
             self.unacknowledged = 0;
         }
@@ -182,7 +182,7 @@ impl Pump {
             let written = match target.try_write(&chunk.bytes[chunk.sent..chunk.sent + allowed]) {
                 Ok(written) => written,
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(Wait::Room),
-                Err(_) => return Err(Broken::Target),
+                Err(_) => return Err(FailedEnd::Target),
             };
             chunk.sent += written;
             self.queued -= written;

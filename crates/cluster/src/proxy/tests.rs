@@ -1,7 +1,6 @@
 //! Real connections between real sockets go through proxies, while links are cut, slowed and healed.
 
 use super::*;
-use crate::model::{Cut, Impairment, LinkMap, NodeId, Party, Span};
 use proptest::prelude::*;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -9,6 +8,7 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, timeout};
+use vaultquake_model::{Cut, Impairment, LinkMap, NodeId, Party, Span};
 
 /// Longer than anything takes here that is not held back.
 const SOON: Duration = Duration::from_secs(5);
@@ -244,7 +244,7 @@ async fn all_connections_of_a_link_share_its_bandwidth() {
     assert!((0.85..1.15).contains(&ratio), "{measured:.0} of {rate} bytes/s");
 }
 
-fn median(sighting: &Sighting) -> f64 {
+fn median(sighting: &ProbeResult) -> f64 {
     sighting.delays_ms[sighting.delays_ms.len() / 2]
 }
 

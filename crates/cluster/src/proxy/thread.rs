@@ -1,10 +1,9 @@
 //! The thread in which all proxies of a cluster run, and the functions to control it.
 
-use super::front::{Front, serve};
+use super::listener::{Front, serve};
 use super::network::Network;
-use super::probe::{Sighting, probe};
+use super::probe::{ProbeResult, probe};
 use crate::machine::priority;
-use crate::model::{LinkMap, Party};
 use std::collections::HashMap;
 use std::io;
 use std::net::SocketAddr;
@@ -13,6 +12,7 @@ use std::time::Instant;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
+use vaultquake_model::{LinkMap, Party};
 
 /// All proxies of a cluster. Dropping this closes them.
 pub struct Proxy {
@@ -40,7 +40,7 @@ impl Proxy {
         let handle = runtime.handle().clone();
         let (stop, stopped) = oneshot::channel();
         let thread = std::thread::Builder::new().name("proxy".into()).spawn(move || {
-            priority::be_prompt();
+            priority::raise_thread_priority();
             let _ = runtime.block_on(stopped);
         })?;
         Ok(Self {
@@ -84,8 +84,8 @@ impl Proxy {
     /// # Errors
     /// The parties of some connection are not known, or the thread has ended.
     pub async fn set(&self, map: LinkMap) -> io::Result<Applied> {
-        if let Some(trouble) = self.network.trouble.lock().unwrap().clone() {
-            return Err(io::Error::other(trouble));
+        if let Some(error) = self.network.trouble.lock().unwrap().clone() {
+            return Err(io::Error::other(error));
         }
         let network = self.network.clone();
         // This runs in the same thread as the pumps, so none of them runs at the same time.
@@ -97,7 +97,7 @@ impl Proxy {
     }
 
     /// Sends a probe from one party to the other, through the front at `listen`.
-    pub async fn probe(&self, from: &Party, to: &Party, listen: SocketAddr) -> io::Result<Sighting> {
+    pub async fn probe(&self, from: &Party, to: &Party, listen: SocketAddr) -> io::Result<ProbeResult> {
         probe(&self.network, from, to, listen).await
     }
 }

@@ -17,15 +17,6 @@ const WAIT_MAX: Duration = Duration::from_secs(45 * 60);
 /// The line after the hash of a program, if the hash came from a signed list.
 const SIGNED: &str = "signed";
 
-/// The free space that a download needs, for the package and the program. For OpenBao, pip also keeps a copy of the
-/// package.
-pub fn needed_mib(product: Product) -> u64 {
-    match product {
-        Product::OpenBao => 400,
-        Product::Vault => 800,
-    }
-}
-
 /// The condition that a program in the cache must meet.
 #[derive(Clone, Copy)]
 enum Expected {

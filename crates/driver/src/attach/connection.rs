@@ -5,7 +5,7 @@ use crate::error::{CommandError, usage};
 use crate::options::{AttachInitOptions, ConnectionOptions};
 use reqwest::Url;
 use std::path::{Path, PathBuf};
-use vaultquake_client::vault::{Endpoint, EndpointError, TlsMaterial};
+use vaultquake_client::{Endpoint, EndpointError, TlsMaterial};
 use vaultquake_model::input::{kind_of, read_token, shown};
 
 /// The options of a command. The environment says the rest.

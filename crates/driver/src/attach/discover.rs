@@ -7,8 +7,8 @@ use super::connection::{Connection, api_address};
 use crate::error::CommandError;
 use reqwest::{Method, Url};
 use serde_json::Value;
-use vaultquake_client::vault::{Client, ClientError, Endpoint, EndpointError, diagnose};
-use vaultquake_cluster::cluster::attach::product_of;
+use vaultquake_client::{Client, ClientError, Endpoint, EndpointError, diagnose};
+use vaultquake_cluster::backend::attach::product_of;
 
 pub(super) struct Discovery {
     pub product: &'static str,

@@ -6,7 +6,7 @@ use super::discover::{DiscoveredNode, discover};
 use crate::error::{CommandError, usage};
 use std::path::{Path, PathBuf};
 use vaultquake_model::input::read_token;
-use vaultquake_model::model::{AttachFile, AttachNode, HeaderText, NodeId};
+use vaultquake_model::{AttachFile, AttachNode, HeaderText, NodeId};
 
 /// Asks the cluster for its nodes. `notify` reports which variables are used.
 pub fn from_environment(notify: &mut dyn FnMut(&str)) -> Result<AttachFile, CommandError> {
@@ -85,7 +85,7 @@ fn measured(found: DiscoveredNode) -> AttachNode {
 mod tests {
     use super::*;
     use serde_json::json;
-    use vaultquake_client::vault::testing::Scripted;
+    use vaultquake_client::testing::Scripted;
 
     async fn with(variables: &[(&str, &str)]) -> (Result<AttachFile, String>, Vec<String>) {
         let variable = |name: &str| {

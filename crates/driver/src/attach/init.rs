@@ -13,7 +13,7 @@ use crate::shell::shell_quote;
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 use vaultquake_model::input::{read_unseal_keys, shown};
-use vaultquake_scenario::scenario::{attach_file_from_text, fits_into_a_command};
+use vaultquake_scenario::{attach_file_from_text, fits_into_a_command};
 
 pub fn init(options: &AttachInitOptions) -> Exit {
     let runtime = match runtime() {
@@ -74,8 +74,8 @@ mod tests {
     use serde_json::{Value, json};
     use std::fs;
     use std::path::Path;
-    use vaultquake_client::vault::testing::Scripted;
-    use vaultquake_model::model::HookName;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::HookName;
 
     const CLUSTER_ID: &str = "250d3a4c-ce36-a36c-2acc-a281c5ea78bc";
 

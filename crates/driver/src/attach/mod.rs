@@ -15,14 +15,14 @@ use crate::error::{CommandError, usage};
 use crate::options::ConnectionOptions;
 use connection::{Connection, Options, variable_of_this_process};
 use std::sync::Arc;
-use vaultquake_client::vault::{Carried, Client};
+use vaultquake_client::{Client, DefaultHeaders};
 
 /// A client with a token, for commands that only read. `notify` reports which variables are used.
 pub fn client(options: &ConnectionOptions, notify: &mut dyn FnMut(&str)) -> Result<Client, CommandError> {
     let connection = Connection::of(&Options::of_connection(options), &variable_of_this_process, notify)?;
     let token = connection.token.as_deref();
     let token = token.ok_or_else(|| usage("there is no token: add --token-file FILE, or set VAULT_TOKEN"))?;
-    let carried = Carried::new(connection.namespace.as_deref(), []).map_err(usage)?;
+    let carried = DefaultHeaders::new(connection.namespace.as_deref(), []).map_err(usage)?;
     let endpoint = connection.endpoint.carrying(Arc::new(carried));
     Ok(Client::new(&endpoint).map_err(CommandError::setup)?.with_token(token))
 }

@@ -4,11 +4,11 @@ use crate::error::{CommandError, usage};
 use crate::options::ConformOptions;
 use std::ffi::OsString;
 use std::path::PathBuf;
-use vaultquake_client::vault::{Client, Endpoint, EndpointError, TlsMaterial, diagnose};
-use vaultquake_cluster::cluster::attach::product_of;
-use vaultquake_conformance::conformance::SubjectChoice;
+use vaultquake_client::{Client, Endpoint, EndpointError, TlsMaterial, diagnose};
+use vaultquake_cluster::backend::attach::product_of;
+use vaultquake_conformance::SubjectChoice;
+use vaultquake_model::Server;
 use vaultquake_model::input::{read_token, shown};
-use vaultquake_model::model::Server;
 
 /// An existing server reports its own version.
 pub async fn connect(

@@ -13,20 +13,21 @@ use crate::preflight::check_out;
 use crate::server_under_test::{in_containers, server_binary};
 use std::sync::Arc;
 use std::time::Instant;
-use vaultquake_cluster::helper::{self, Installation};
 use vaultquake_cluster::machine::{self, FileLock};
 use vaultquake_cluster::server::ProvisionOptions;
-use vaultquake_conformance::conformance::config_service::ServiceChoice;
-use vaultquake_conformance::conformance::{
-    self, Case, Divergences, Limits, Proof, Subject, SubjectChoice, SubjectError, matching,
-};
-use vaultquake_model::model::{
-    Blueprint, CaseOutcome, CaseResult, ConformanceResult, Server, ServerConformance, Standing, Verdict,
+use vaultquake_cluster::services::{self, Installation};
+use vaultquake_conformance as conformance;
+use vaultquake_conformance::config_service::ServiceChoice;
+use vaultquake_conformance::{
+    Case, Divergences, Limits, Proof, ServerUnderTest, SubjectChoice, SubjectError, matching,
 };
 use vaultquake_model::record::RunFolder;
-use vaultquake_report::report;
+use vaultquake_model::{
+    Blueprint, CaseOutcome, CaseResult, CaseStatus, ConformanceResult, Server, ServerConformance, Verdict,
+};
+use vaultquake_report as report;
 use vaultquake_run::runner::{BackendChoice, Stop};
-use vaultquake_scenario::scenario::find_blueprint;
+use vaultquake_scenario::find_blueprint;
 
 /// The blueprint for topology, TLS and audit devices. Each case sets up its own engines and policies.
 const BLUEPRINT: &str = "alphapulse";
@@ -68,7 +69,7 @@ fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Resu
         _ if service::is_about_a_service(&args.service) => {
             Err("PostgreSQL, which cases for services do not use".to_owned())
         }
-        None => helper::fetch_or_find(&options, progress).map_err(|error| error.to_string()),
+        None => services::fetch_or_find(&options, progress).map_err(|error| error.to_string()),
         Some(_) => Err("PostgreSQL that the server can reach".to_owned()),
     };
     let divergences = Divergences::committed().map_err(CommandError::setup)?;
@@ -173,14 +174,15 @@ impl Request<'_> {
         place: &RunFolder,
         part: &TaskConsole,
         stop: &Stop,
-    ) -> Result<Option<Subject>, CommandError> {
+    ) -> Result<Option<ServerUnderTest>, CommandError> {
         let Some(choice) = column.choice else {
             let service =
                 service.ok_or_else(|| CommandError::setup("there is no server or service to test"))?;
-            return Subject::of_service(service, place).await.map(Some).map_err(CommandError::setup);
+            return ServerUnderTest::of_service(service, place).await.map(Some).map_err(CommandError::setup);
         };
         let (server, postgres) = (column.server, self.postgres.clone());
-        let prepared = Subject::prepare(choice, server, self.blueprint, postgres, place, part, stop.asked());
+        let prepared =
+            ServerUnderTest::prepare(choice, server, self.blueprint, postgres, place, part, stop.asked());
         let subject = match prepared.await {
             Ok(subject) => subject,
             Err(SubjectError::Interrupted) => return Ok(None),
@@ -198,7 +200,7 @@ impl Request<'_> {
 
     async fn run_cases(
         &self,
-        subject: &Arc<Subject>,
+        subject: &Arc<ServerUnderTest>,
         server: Server,
         part: &TaskConsole,
     ) -> (ServerConformance, Vec<Proof>) {
@@ -212,7 +214,7 @@ impl Request<'_> {
             return (ServerConformance { server, backend, cases: Vec::new() }, proofs);
         }
         let finished = |case: &CaseResult| match (case.standing(), &case.outcome) {
-            (Standing::Conforms | Standing::KnownDivergence | Standing::NotApplicable, _) => {}
+            (CaseStatus::Conforms | CaseStatus::KnownDivergence | CaseStatus::NotApplicable, _) => {}
             (standing, CaseOutcome::Differs { documented, observed }) => {
                 part.line(&format!(
                     "{}: {}: documented {documented}; observed {observed}",
@@ -290,13 +292,13 @@ fn write_reports(result: &ConformanceResult, folder: &RunFolder) -> Result<(), B
 
 fn exit_of(result: &ConformanceResult, deny_skips: bool) -> Exit {
     let any = |standing| result.servers.iter().any(|server| server.count(standing) > 0);
-    if any(Standing::Broken) || deny_skips && any(Standing::NotJudged) {
+    if any(CaseStatus::Broken) || deny_skips && any(CaseStatus::NotJudged) {
         return Exit::Trouble;
     }
     match result.verdict {
         Verdict::Fail => Exit::Failed,
         // What the machine lacks is reported, but is not a failure.
-        _ if result.servers.iter().any(|server| server.count(Standing::Conforms) > 0) => Exit::Pass,
+        _ if result.servers.iter().any(|server| server.count(CaseStatus::Conforms) > 0) => Exit::Pass,
         _ => Exit::Inconclusive,
     }
 }

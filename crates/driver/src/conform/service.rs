@@ -3,10 +3,10 @@
 use crate::error::{CommandError, usage};
 use crate::options::{ConformOptions, ServiceOptions};
 use std::time::Duration;
-use vaultquake_cluster::helper::{RedisAddress, find_redis};
 use vaultquake_cluster::server::ProvisionOptions;
-use vaultquake_conformance::conformance::config_service::{self, ServiceChoice};
-use vaultquake_conformance::conformance::{Case, all};
+use vaultquake_cluster::services::{RedisAddress, find_redis};
+use vaultquake_conformance::config_service::{self, ServiceChoice};
+use vaultquake_conformance::{Case, all};
 use vaultquake_model::input::{read_password, shown};
 
 /// The default in the document of the service.

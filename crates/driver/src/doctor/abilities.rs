@@ -2,7 +2,7 @@
 
 use super::diagnose::{DOCKER, PAUSING};
 use super::{Diagnosis, State};
-use vaultquake_cluster::cluster::{Ability, Capability, capabilities};
+use vaultquake_cluster::backend::{Ability, Capability, capabilities};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AbilityRow {

@@ -291,8 +291,8 @@ fn lock(probes: &Probes) -> Diagnosis {
 mod tests {
     use super::super::{AbilityRow, ability_table, exit_code};
     use super::*;
-    use vaultquake_cluster::cluster::Ability;
-    use vaultquake_model::model::Machine;
+    use vaultquake_cluster::backend::Ability;
+    use vaultquake_model::Machine;
 
     fn bare() -> Probes {
         Probes {

@@ -4,11 +4,11 @@ use crate::client_programs::{SearchPath, check_requirement};
 use crate::preflight::try_folder;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::docker::{DockerError, Engine, EngineInfo};
-use vaultquake_cluster::helper;
 use vaultquake_cluster::machine::{self, children, free_disk_mib, lock, ports};
 use vaultquake_cluster::netns;
 use vaultquake_cluster::server::{Listed, Pip, Product, ProvisionOptions, find_pip, list, on_path};
-use vaultquake_model::model::Machine;
+use vaultquake_cluster::services;
+use vaultquake_model::Machine;
 
 /// The results. An `Err` contains the reason as text.
 #[derive(Clone, Debug)]
@@ -66,12 +66,12 @@ pub fn probe(options: &ProvisionOptions, reports: &Path) -> Probes {
         ports: ports::reserve(3).map(drop).map_err(|error| error.to_string()),
         docker: docker(),
         links: try_links(),
-        postgres: helper::find(options).map(|found| found.to_string()),
+        postgres: services::find(options).map(|found| found.to_string()),
         clients: vec![("hvac", hvac()), ("vaultrs", vaultrs())],
         clients_folder: options.cache.join("clients"),
-        redis: helper::find_redis(path).map_err(|error| error.to_string()),
-        kms: helper::find_kms(options).map(|found| found.display().to_string()),
-        prometheus: helper::find_prometheus(&options.search_path).map_err(|error| error.to_string()),
+        redis: services::find_redis(path).map_err(|error| error.to_string()),
+        kms: services::find_kms(options).map(|found| found.display().to_string()),
+        prometheus: services::find_prometheus(&options.search_path).map_err(|error| error.to_string()),
         lock: lock::holder().map_err(|error| error.to_string()),
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{AbilityRow, Diagnosis, State, ability_table};
 use std::fmt::Write;
-use vaultquake_cluster::cluster::Capability;
+use vaultquake_cluster::backend::Capability;
 
 /// Plain text with one line per diagnosis. The way to install a missing program follows on the next line.
 pub fn render(diagnoses: &[Diagnosis]) -> String {

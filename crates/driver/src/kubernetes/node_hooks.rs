@@ -75,14 +75,14 @@ pub async fn host_hook(
 async fn ask(hook: &str, node: &str) -> Result<(), String> {
     let home = Path::new(HOME);
     let id = std::process::id().to_string();
-    let (asked, answer): (PathBuf, PathBuf) = (home.join(ASKS).join(&id), home.join(ANSWERS).join(&id));
+    let (asked, response): (PathBuf, PathBuf) = (home.join(ASKS).join(&id), home.join(ANSWERS).join(&id));
     let written = std::fs::create_dir_all(home.join(ASKS))
         .and_then(|()| std::fs::write(&asked, format!("{hook} {node}")));
     written.map_err(|error| error.to_string())?;
     let began = Instant::now();
     while began.elapsed() < done_within(hook) + Duration::from_secs(3) {
-        if let Ok(trouble) = std::fs::read_to_string(&answer) {
-            let _ = std::fs::remove_file(&answer);
+        if let Ok(trouble) = std::fs::read_to_string(&response) {
+            let _ = std::fs::remove_file(&response);
             return if trouble.is_empty() { Ok(()) } else { Err(trouble) };
         }
         tokio::time::sleep(POLL_INTERVAL).await;

@@ -21,7 +21,7 @@ use vaultquake_kubernetes::hook::{DISPOSABLE, evicted, pods_on};
 use vaultquake_kubernetes::layout::Layout;
 use vaultquake_kubernetes::role::{cluster_role, further_runners};
 use vaultquake_kubernetes::runner::{HOME, Placement, Runner, own_program, unpack};
-use vaultquake_scenario::scenario::as_typed;
+use vaultquake_scenario::as_typed;
 
 const NEWS_EVERY: Duration = Duration::from_secs(1);
 /// After this time without an answer, somebody looks whether the pod still exists.

@@ -6,15 +6,15 @@ use serde_json::{Value, json};
 use std::path::{Path, absolute};
 use std::time::Duration;
 use tokio::net::TcpListener;
-use vaultquake_client::vault::{Client, wait_until};
+use vaultquake_client::{Client, wait_until};
+use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::bootstrap::unseal;
-use vaultquake_cluster::cluster::attach::AttachCluster;
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::hook::{Order, run};
 use vaultquake_kubernetes::layout::Layout;
 use vaultquake_kubernetes::runner::remove_cuts;
-use vaultquake_run::cleaning::clean_cluster;
-use vaultquake_scenario::scenario::attach_file_from_text;
+use vaultquake_run::cleanup::clean_cluster;
+use vaultquake_scenario::attach_file_from_text;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(120);
 const UNSEALED_WITHIN: Duration = Duration::from_secs(60);
@@ -81,7 +81,7 @@ async fn open_and_clean(
     let file = attach_file_from_text(Path::new("cluster.yaml"), &file.to_string())
         .map_err(|errors| text(&errors))?;
     let scratch = tempfile::tempdir().map_err(|error| text(&error))?;
-    for node in vaultquake_cluster::cluster::attach::nodes_of(&file).map_err(|error| text(&error))? {
+    for node in vaultquake_cluster::backend::attach::nodes_of(&file).map_err(|error| text(&error))? {
         let client = Client::new(&node.endpoint).map_err(|error| text(&error))?;
         let what = format!("{} answers", node.id);
         let status = wait_until(&what, ANSWERS_WITHIN, POLL_INTERVAL, || async {

@@ -7,11 +7,11 @@ use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::options::{KubeFeatures, KubeLocation};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use vaultquake_cluster::cluster::Ability;
+use vaultquake_cluster::backend::Ability;
 use vaultquake_kubernetes::layout::Layout;
-use vaultquake_kubernetes::role::{Deed, Scope, manifest};
+use vaultquake_kubernetes::role::{ApiAction, Scope, manifest};
 use vaultquake_run::fault::of_step;
-use vaultquake_scenario::scenario::find_named;
+use vaultquake_scenario::find_named;
 
 pub fn role(scenarios: &[PathBuf], place: &KubeLocation, nodes: &[String], features: &KubeFeatures) -> Exit {
     match text(scenarios, place, nodes, features) {
@@ -42,7 +42,7 @@ fn text(
     };
     let mut actions = required_api_actions(&planned, features);
     if !nodes.is_empty() {
-        actions.insert(Deed::Drain);
+        actions.insert(ApiAction::Drain);
     }
     let (set, pods) = servers(place)?;
     let namespace =
@@ -64,18 +64,21 @@ fn servers(place: &KubeLocation) -> Result<(String, Vec<String>), KubeFailure> {
 }
 
 /// What a run of these scenarios does to pods.
-pub fn required_api_actions(planned: &[LoadedScenario], features: &KubeFeatures) -> BTreeSet<Deed> {
-    let deed = |ability: Ability| match ability {
-        Ability::Kill | Ability::Pause => Some(Deed::Signal),
-        Ability::Stop | Ability::Start => Some(Deed::Delete),
-        Ability::Wipe => Some(Deed::LoseVolume),
-        Ability::Evict => Some(Deed::Evict),
-        Ability::Isolate if features.chaos_mesh => Some(Deed::CutByChaosMesh),
-        Ability::Isolate => Some(Deed::Cut),
-        Ability::Replace => Some(Deed::Upgrade),
+pub fn required_api_actions(planned: &[LoadedScenario], features: &KubeFeatures) -> BTreeSet<ApiAction> {
+    let kind = |ability: Ability| match ability {
+        Ability::Kill | Ability::Pause => Some(ApiAction::Signal),
+        Ability::Stop | Ability::Start => Some(ApiAction::Delete),
+        Ability::Wipe => Some(ApiAction::LoseVolume),
+        Ability::Evict => Some(ApiAction::Evict),
+        Ability::Isolate if features.chaos_mesh => Some(ApiAction::CutByChaosMesh),
+        Ability::Isolate => Some(ApiAction::Cut),
+        Ability::Replace => Some(ApiAction::Upgrade),
         _ => None,
     };
     let steps = planned.iter().flat_map(|planned| planned.scenario.possible_steps());
     let needs = steps.flat_map(|step| of_step(&step).needs());
-    needs.filter_map(deed).chain([Deed::Look, Deed::End, Deed::Share(features.runners())]).collect()
+    needs
+        .filter_map(kind)
+        .chain([ApiAction::Look, ApiAction::End, ApiAction::Share(features.runners())])
+        .collect()
 }

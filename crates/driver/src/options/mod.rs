@@ -9,7 +9,7 @@ pub use kubernetes::{KubeFeatures, KubeHookOptions, KubeLocation, KubeOptions, L
 pub use rehearse::{RehearseOptions, SnapshotOptions};
 
 use std::path::PathBuf;
-use vaultquake_model::model::Span;
+use vaultquake_model::Span;
 
 /// The default of `--server`.
 pub const DEFAULT_SERVER: &str = "openbao@2.7.2";

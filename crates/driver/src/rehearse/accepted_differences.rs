@@ -5,7 +5,7 @@ use serde_json::json;
 use serde_saphyr::Spanned;
 use std::path::Path;
 use vaultquake_model::input::{InputError, read_text};
-use vaultquake_model::model::{Acceptance, Accepted, DifferenceRow, Effect, Sheet};
+use vaultquake_model::{Acceptance, Accepted, DifferenceRow, Effect, Sheet};
 
 /// Keeps the proposal below the size of a file that can be read.
 const PROPOSED_MAX: usize = 2_000;

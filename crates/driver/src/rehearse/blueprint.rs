@@ -13,11 +13,11 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 use vaultquake_cluster::bootstrap::BootstrapError;
-use vaultquake_model::model::Inventory;
+use vaultquake_model::Inventory;
 use vaultquake_model::record::RunFolder;
-use vaultquake_run::copied::CopiedCluster;
-use vaultquake_run::runner::{RunError, Stop, look_into_copy};
-use vaultquake_scenario::scenario::{find_named, write_blueprint};
+use vaultquake_run::runner::{RunError, Stop, inventory_of_snapshot};
+use vaultquake_run::snapshot_copy::CopiedCluster;
+use vaultquake_scenario::{find_named, write_blueprint};
 
 /// In the private folder, because it names what the cluster holds.
 const WRITTEN: &str = "blueprint.yaml";
@@ -62,7 +62,7 @@ pub(super) fn write_blueprint_of(
     let program = (job.from.binary.as_path(), &job.from.server);
     let looked = runtime.block_on(async {
         tokio::select! {
-            looked = look_into_copy(copied, program, &job.scenario, folder, &lines) => Some(looked),
+            looked = inventory_of_snapshot(copied, program, &job.scenario, folder, &lines) => Some(looked),
             () = stop.asked() => None,
         }
     });

@@ -8,8 +8,8 @@ use crate::exit::Exit;
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::options::RehearseOptions;
 use crate::shell::shell_quote;
-use vaultquake_model::model::{AbortWhen, InvariantId, ObjectiveId, Span};
-use vaultquake_scenario::scenario::find_named;
+use vaultquake_model::{AbortWhen, InvariantId, ObjectiveId, Span};
+use vaultquake_scenario::find_named;
 
 pub fn rehearse(options: &RehearseOptions) -> Exit {
     prepare_and_run(options).unwrap_or_else(CommandError::report)

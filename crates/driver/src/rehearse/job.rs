@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
-use vaultquake_cluster::laboratory::SealPlan;
-use vaultquake_model::model::{Acceptance, CopyServer, KnownFinding, Scenario, Server, SnapshotFacts};
-use vaultquake_run::copied::OPERATORS_FOLDER;
+use vaultquake_cluster::sandbox::SealPlan;
+use vaultquake_model::{Acceptance, CopyServer, KnownFinding, Scenario, Server, SnapshotFacts};
+use vaultquake_run::snapshot_copy::OPERATORS_FOLDER;
 
 /// Has no `Debug`, because it contains the keys. All paths are absolute.
 #[derive(Serialize, Deserialize)]

@@ -9,7 +9,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::machine::{free_disk_mib, free_memory_mib};
 use vaultquake_model::input::read_unseal_or_recovery_keys;
-use vaultquake_run::copied::{SealSeen, SnapshotSeen, look_into};
+use vaultquake_run::snapshot_copy::{SealSeen, SnapshotSeen, look_into};
 
 /// Operators save a snapshot with this command.
 const SAVE: &str = "`bao operator raft snapshot save prod.snap`, or the same with `vault`";

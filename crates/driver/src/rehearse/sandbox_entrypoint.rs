@@ -9,10 +9,10 @@ use crate::shell::verbosity_flag;
 use std::io;
 use std::path::PathBuf;
 use std::process::Command;
-use vaultquake_cluster::laboratory::{CopySeal, Room, enter, furnish_with};
+use vaultquake_cluster::sandbox::{CopySeal, SandboxSpec, enter, furnish_with};
 use vaultquake_model::record::RunFolder;
-use vaultquake_run::copied::{CopiedCluster, CopyPlan, ROOM};
 use vaultquake_run::runner::{Stop, StopReason};
+use vaultquake_run::snapshot_copy::{CopiedCluster, CopyPlan, ROOM};
 
 const NO_JOB: &str = "`laboratory` is started by `vaultquake rehearse`, not by people";
 
@@ -44,7 +44,7 @@ fn run_job() -> Result<Exit, String> {
     let folder = RunFolder::at(&job.run);
     let at = folder.private().join(ROOM);
     std::fs::create_dir_all(&at).map_err(|error| format!("cannot create {}: {error}", at.display()))?;
-    let room = Room { at, writable: vec![job.run.clone()], readable: readable(&job) };
+    let room = SandboxSpec { at, writable: vec![job.run.clone()], readable: readable(&job) };
     let shown = if let Task::Rehearse(rehearsal) = &job.task { rehearsal.shown() } else { Vec::new() };
     furnish_with(&room, &shown).map_err(|error| error.to_string())?;
     let stop = Stop::default();

@@ -19,12 +19,12 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
-use vaultquake_cluster::laboratory::keep_no_dumps;
 use vaultquake_cluster::machine::{ChildProcess, describe};
-use vaultquake_model::model::{Scenario, SnapshotFacts};
+use vaultquake_cluster::sandbox::keep_no_dumps;
 use vaultquake_model::record::RunFolder;
-use vaultquake_run::copied::{SnapshotSeen, expect_copy, remove_copy};
+use vaultquake_model::{Scenario, SnapshotFacts};
 use vaultquake_run::runner::{BackendChoice, Stop};
+use vaultquake_run::snapshot_copy::{SnapshotSeen, expect_copy, remove_copy};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 

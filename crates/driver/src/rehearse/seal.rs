@@ -3,7 +3,7 @@
 use crate::error::{CommandError, usage};
 use std::ffi::OsString;
 use std::path::Path;
-use vaultquake_cluster::laboratory::{KmsRelay, OperatorSeal};
+use vaultquake_cluster::sandbox::{KmsRelay, OperatorSeal};
 
 /// The seal of a cluster that unseals itself.
 pub struct AutoSeal {

@@ -10,10 +10,12 @@ use crate::write_reports::judge_and_report;
 use std::sync::Arc;
 use std::time::Instant;
 use vaultquake_cluster::machine::FileLock;
-use vaultquake_model::model::{Cause, CopyStage, RehearsalFacts, Rehearsed, RunResult};
 use vaultquake_model::record::RunFolder;
-use vaultquake_run::copied::CopiedCluster;
-use vaultquake_run::runner::{BackendChoice, Progress, RunRequest, Siblings, SidesPlan, Stop, compare_sides};
+use vaultquake_model::{Cause, CopyStage, RehearsalFacts, Rehearsed, RunResult};
+use vaultquake_run::runner::{
+    BackendChoice, ParallelRuns, Progress, RunRequest, SidesPlan, Stop, compare_sides,
+};
+use vaultquake_run::snapshot_copy::CopiedCluster;
 
 /// Rehearses, and writes the sheet.
 pub fn upgrade(
@@ -105,7 +107,7 @@ fn node_by_node(
         command: rehearsal.command.clone(),
         known_findings: rehearsal.known_findings.clone(),
         saved_states: None,
-        siblings: Siblings::at_once(1),
+        siblings: ParallelRuns::at_once(1),
         postgres: None,
         prometheus: None,
     };

@@ -6,15 +6,15 @@ use crate::exit::Exit;
 use crate::frontend::{outln, wants_colour};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
-use vaultquake_judge::sheet::judge_rehearsal;
-use vaultquake_model::model::{
-    BrokenOff, Cause, CopyLoad, CopyStage, CopyStep, Event, InvariantId, NodeId, RehearsalFacts, Role,
+use vaultquake_judge::upgrade_check::judge_rehearsal;
+use vaultquake_model::record::{RunFolder, SavedRun, read_run};
+use vaultquake_model::{
+    Aborted, Cause, CopyLoad, CopyStage, CopyStep, Event, InvariantId, NodeId, RehearsalFacts, Role,
     RunResult, ServerDefect, UpgradeStep, Verdict,
 };
-use vaultquake_model::record::{RunFolder, SavedRun, read_run};
-use vaultquake_report::report;
-use vaultquake_run::copied::{CopiedCluster, ReadSoFar};
+use vaultquake_report as report;
 use vaultquake_run::runner::{Stop, StopReason};
+use vaultquake_run::snapshot_copy::{CopiedCluster, ReadSoFar};
 
 const JSON: &str = "copy.json";
 const HTML: &str = "copy.html";
@@ -76,8 +76,8 @@ pub fn write_sheet(
     }
     Ok(match (interrupted, &facts.broken_off) {
         (Some(_), _) => Exit::Interrupted,
-        (None, Some(BrokenOff { by: Cause::Keys, .. })) => Exit::Usage,
-        (None, Some(BrokenOff { by: Cause::Other, .. })) => Exit::Trouble,
+        (None, Some(Aborted { by: Cause::Keys, .. })) => Exit::Usage,
+        (None, Some(Aborted { by: Cause::Other, .. })) => Exit::Trouble,
         _ if seen.not_compared.is_some() && sheet.copy.verdict != Verdict::Fail => Exit::Trouble,
         _ => sheet.copy.verdict.into(),
     })
@@ -185,9 +185,9 @@ fn load(result: &RunResult, read: ReadSoFar) -> CopyLoad {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_judge::analyse::judge as judge_run;
-    use vaultquake_model::model::{DefectKind, FaultKind};
+    use vaultquake_judge::verdict::judge as judge_run;
     use vaultquake_model::testing::{RunBuilder, node};
+    use vaultquake_model::{DefectKind, FaultKind};
 
     #[test]
     fn a_wrong_answer_fails_a_load_that_passed() {

@@ -19,8 +19,8 @@ use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
 use vaultquake_cluster::server::ServerSpec;
-use vaultquake_model::model::Span;
-use vaultquake_scenario::scenario::is_suite;
+use vaultquake_model::Span;
+use vaultquake_scenario::is_suite;
 
 /// Runs the suite that the command line names. `None` if it names no suite.
 pub fn run(options: &RunOptions) -> Option<Exit> {

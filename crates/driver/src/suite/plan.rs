@@ -5,8 +5,8 @@ use jiff::civil::Date;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
-use vaultquake_model::model::{Group, LeftOut, LeftOutFor, Suite, SuiteItem, UpgradePair};
-use vaultquake_scenario::scenario::{about, load_suite};
+use vaultquake_model::{Group, LeftOut, LeftOutFor, Suite, SuiteItem, UpgradePair};
+use vaultquake_scenario::{estimated_duration, load_suite};
 
 /// The night for which the rotation and the seeds are determined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,7 +80,7 @@ impl LoadedSuite {
             for (place, (item, planned)) in items.iter().enumerate() {
                 let why = match group.turn_in(place, count, night.number) {
                     0 => {
-                        let estimate = about(&planned.scenario, item.backend).0;
+                        let estimate = estimated_duration(&planned.scenario, item.backend).0;
                         tonight.extend((0..u64::from(group.repeat)).map(|one| SuiteEntry {
                             item: item.clone(),
                             planned: planned.clone(),
@@ -169,10 +169,10 @@ mod tests {
     use super::*;
     use std::path::PathBuf;
     use std::sync::LazyLock;
-    use vaultquake_cluster::cluster::{Capability, capabilities};
-    use vaultquake_model::model::SuiteBackend;
+    use vaultquake_cluster::backend::{Capability, capabilities};
+    use vaultquake_model::SuiteBackend;
     use vaultquake_run::fault::of_step;
-    use vaultquake_scenario::scenario::find_scenarios;
+    use vaultquake_scenario::find_scenarios;
 
     fn shipped(night: u64) -> Plan {
         static READ: LazyLock<LoadedSuite> = LazyLock::new(|| {
@@ -248,7 +248,7 @@ mod tests {
             |seconds| SuiteEntry { estimate: Duration::from_secs(seconds), ..plan.tonight[0].clone() };
         let entries = vec![entry(40), entry(90), entry(60)];
         plan.tonight = entries;
-        plan.suite.within = vaultquake_model::model::Span::from_secs(100);
+        plan.suite.within = vaultquake_model::Span::from_secs(100);
         let (run, left, takes) = plan.estimated_schedule();
         let starts: Vec<u64> = run.iter().map(|(start, _)| start.as_secs()).collect();
         assert_eq!((starts, left.len(), takes.as_secs()), (vec![0, 40], 1, 100));

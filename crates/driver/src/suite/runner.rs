@@ -18,12 +18,12 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use vaultquake_model::model::{
+use vaultquake_model::record::{RecordError, RunFolder, SUITE_JSON};
+use vaultquake_model::{
     LeftOut, LeftOutFor, SuiteBackend, SuiteEnd, SuiteItem, SuiteReport, SuiteRun, UpgradePair,
 };
-use vaultquake_model::record::{RecordError, RunFolder, SUITE_JSON};
-use vaultquake_report::report;
-use vaultquake_run::runner::{Siblings, Stop};
+use vaultquake_report as report;
+use vaultquake_run::runner::{ParallelRuns, Stop};
 
 /// What an entry runs against: the backend, the version, or the pair of versions, and whether the scenario needs a pair.
 type ServerKey = (SuiteBackend, Option<String>, Option<UpgradePair>, bool);
@@ -170,7 +170,7 @@ impl<'a> SuiteRunner<'a> {
             }
             Ready::Go(target) => {
                 let job = Job { place: number, planned: &entry.planned, seed: entry.seed };
-                execute_run(&options, &job, target, &terminal, &Siblings::at_once(1), stop)
+                execute_run(&options, &job, target, &terminal, &ParallelRuns::at_once(1), stop)
             }
         };
         let took_ms = began.elapsed().as_secs_f64() * 1e3;
@@ -195,7 +195,7 @@ impl<'a> SuiteRunner<'a> {
         &mut self,
         entry: SuiteEntry,
         exit: Exit,
-        verdict: Option<vaultquake_model::model::Verdict>,
+        verdict: Option<vaultquake_model::Verdict>,
         said: String,
         folder: Option<String>,
         took_ms: f64,
@@ -324,7 +324,7 @@ mod tests {
         let out = tempfile::tempdir().unwrap();
         let options = RunOptions { deny_skips, ..with_server("openbao=/nowhere/bao", out.path()) };
         let mut plan = expand_suite(Path::new(suite), Night { number: 1, first_seed: 1 }).unwrap();
-        plan.suite.within = vaultquake_model::model::Span::from_secs(within);
+        plan.suite.within = vaultquake_model::Span::from_secs(within);
         plan.tonight.retain(|entry| !entry.planned.scenario.replaces_versions());
         plan.tonight.truncate(3);
         let (mut runner, tonight) = SuiteRunner::begin(plan, &options, Console::new());

@@ -1,6 +1,6 @@
 //! One line of a server's log: its parts, and the same line without what varies and without credentials.
 
-use crate::model::LogLevel;
+use vaultquake_model::LogLevel;
 
 pub struct Line<'l> {
     pub level: LogLevel,

@@ -1,11 +1,11 @@
 //! Groups the warnings and errors in a server's log, and names the causes that are known.
 
-mod causes;
+mod known_messages;
 mod line;
 
-use crate::model::{CopyStage, LogGroup, LogLevel, WorldAttempt};
 use line::{Line, general, general_logger, parsed, without_credentials};
 use std::collections::BTreeMap;
+use vaultquake_model::{CopyStage, EgressAttempt, LogGroup, LogLevel};
 
 const EXAMPLE_CHARS_MAX: usize = 500;
 /// A server that logs more kinds of messages says nothing new with them.
@@ -27,7 +27,7 @@ pub fn group(text: &str) -> Vec<LogGroup> {
         } else if groups.len() < GROUPS_MAX {
             let (level, logger, message) = key.clone();
             let named = if logger.is_empty() { said.to_owned() } else { format!("{logger}: {said}") };
-            let cause = causes::known(&named);
+            let cause = known_messages::known(&named);
             let example = shortened(&without_credentials(&named));
             groups.insert(key, LogGroup { level, logger, message, times: 1, example, cause });
         }
@@ -38,7 +38,7 @@ pub fn group(text: &str) -> Vec<LogGroup> {
 }
 
 /// What a server tried to reach outside the sandbox, according to its log. Calls between the nodes do not count.
-pub fn attempts(stage: CopyStage, text: &str) -> Vec<WorldAttempt> {
+pub fn attempts(stage: CopyStage, text: &str) -> Vec<EgressAttempt> {
     let mut found: BTreeMap<(&str, String), u64> = BTreeMap::new();
     for entry in entries(text) {
         let Some(Line { logger, said, .. }) = parsed(&entry) else { continue };
@@ -58,8 +58,12 @@ pub fn attempts(stage: CopyStage, text: &str) -> Vec<WorldAttempt> {
         };
         *found.entry((what, by)).or_default() += 1;
     }
-    let attempt =
-        |((what, by), times): ((&str, String), u64)| WorldAttempt { stage, what: what.to_owned(), by, times };
+    let attempt = |((what, by), times): ((&str, String), u64)| EgressAttempt {
+        stage,
+        what: what.to_owned(),
+        by,
+        times,
+    };
     found.into_iter().map(attempt).collect()
 }
 
@@ -106,7 +110,7 @@ fn shortened(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::CauseEffect;
+    use vaultquake_model::CauseEffect;
 
     const LOG: &str = "==> OpenBao server started! Log data will stream in below:\n\
         2026-12-20T00:41:09.120Z [INFO]  core: post-unseal setup starting\n\
@@ -152,7 +156,7 @@ mod tests {
 
     #[test]
     fn only_calls_to_the_outside_are_attempts() {
-        let attempt = WorldAttempt {
+        let attempt = EgressAttempt {
             stage: CopyStage::Restore,
             what: "revoke an expired lease".into(),
             by: "database/creds/app".into(),

@@ -1,7 +1,7 @@
 //! The conditions of a run, apart from the server. They must be the same if two figures are compared.
 
-use crate::model::{PastRun, Replaced, RunInfo};
 use std::collections::BTreeSet;
+use vaultquake_model::{PastRun, Replaced, RunInfo};
 
 const SCENARIO: &str = "the scenario";
 
@@ -67,7 +67,7 @@ fn what_it_does(info: &RunInfo) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::steady_run;
+    use vaultquake_model::testing::steady_run;
 
     #[test]
     fn only_what_a_scenario_does_makes_it_another() {
@@ -76,7 +76,7 @@ mod tests {
         info.scenario.summary = "Better words".into();
         info.scenario.blueprint.source = "A better name".into();
         assert_eq!(what_it_does(&info), before);
-        info.scenario.recovery.hold = crate::model::Span::from_secs(77);
+        info.scenario.recovery.hold = vaultquake_model::Span::from_secs(77);
         assert_ne!(what_it_does(&info), before);
     }
 }

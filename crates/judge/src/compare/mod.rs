@@ -11,11 +11,11 @@
 //!   its interval. A figure from a disturbed machine is shown and does not count.
 
 mod conditions;
-mod figures;
-mod pairs;
-mod spreads;
+mod metric_ranges;
+mod metrics;
 mod trends;
+mod two_sample;
 
-pub use pairs::compare;
-pub use spreads::spreads;
+pub use metric_ranges::spreads;
 pub use trends::trends;
+pub use two_sample::compare;

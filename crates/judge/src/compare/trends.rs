@@ -1,9 +1,9 @@
 //! Runs in the order of time: whether the last one is within the range of the earlier ones.
 
 use super::conditions::line;
-use super::figures::{self, Figure, median, sorted};
-use crate::model::{Band, Change, Direction, FigureTrend, PastRun, ScenarioTrend, TrendPoint};
+use super::metrics::{self, Metric, median, sorted};
 use std::collections::BTreeMap;
+use vaultquake_model::{Band, Change, Direction, FigureTrend, PastRun, ScenarioTrend, TrendPoint};
 
 /// The number of earlier runs that are needed for a range.
 const EARLIER_MIN: usize = 5;
@@ -22,17 +22,17 @@ pub fn trends(runs: &[PastRun]) -> Vec<ScenarioTrend> {
         .into_iter()
         .map(|((scenario, conditions), mut runs)| {
             runs.sort_by_key(|run| run.result.started_at);
-            ScenarioTrend { scenario, conditions, figures: figures_of(&runs) }
+            ScenarioTrend { scenario, conditions, figures: metrics_of(&runs) }
         })
         .collect()
 }
 
-fn figures_of(runs: &[&PastRun]) -> Vec<FigureTrend> {
+fn metrics_of(runs: &[&PastRun]) -> Vec<FigureTrend> {
     let mut found: BTreeMap<&str, (&str, Direction, Vec<TrendPoint>)> = BTreeMap::new();
     for run in runs {
         let all = run.result.server.all();
         let server = all.iter().map(|server| server.version.as_str()).collect::<Vec<_>>().join(" → ");
-        for Figure { id, unit, direction, value, counts, verdict } in figures::of(&run.result) {
+        for Metric { id, unit, direction, value, counts, verdict } in metrics::of(&run.result) {
             let (started_at, server) = (run.result.started_at, server.clone());
             let point = TrendPoint { started_at, value, verdict, counts, server };
             found.entry(id).or_insert_with(|| (unit, direction, Vec::new())).2.push(point);
@@ -103,7 +103,7 @@ mod tests {
         let point = |value, counts| TrendPoint {
             started_at: jiff::Timestamp::UNIX_EPOCH,
             value,
-            verdict: crate::model::Verdict::Inconclusive,
+            verdict: vaultquake_model::Verdict::Inconclusive,
             counts,
             server: String::new(),
         };

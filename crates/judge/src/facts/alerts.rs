@@ -1,7 +1,7 @@
 //! What each alert did.
 
 use super::Facts;
-use crate::model::{AlertRow, AlertState, Event, LoadedRule, metrics_of};
+use vaultquake_model::{AlertRow, AlertState, Event, LoadedRule, metrics_of};
 
 /// How the alerts were watched.
 pub struct AlertsSeen {

@@ -1,7 +1,7 @@
 //! Sorts operations by a time. The history has the order in which they ended, so they are nearly sorted by every other
 //! time too. Only a few of them have to move, and not far.
 
-use crate::model::Operation;
+use vaultquake_model::Operation;
 
 /// The average distance up to which moving single operations is cheaper than sorting all of them.
 const MOVED_MAX: usize = 16;
@@ -36,7 +36,7 @@ pub fn sort_by_time<T: Copy>(ops: &mut [&Operation], timed: &mut [T], time: impl
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::steady_run;
+    use vaultquake_model::testing::steady_run;
 
     #[test]
     fn nearly_sorted_and_unsorted_operations_end_up_in_order() {

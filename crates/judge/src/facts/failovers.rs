@@ -2,7 +2,7 @@
 
 use super::server_log::{LogMark, Mark, marks};
 use super::{Facts, FaultFact, is_served};
-use crate::model::{Failover, FailoverPhases, FaultKind, NodeId, Operation, Role, Route};
+use vaultquake_model::{Failover, FailoverPhases, FaultKind, NodeId, Operation, Role, Route};
 
 /// A server's log has timestamps in whole milliseconds, so an event can seem this much too early.
 const LOG_SLACK_MS: f64 = 5.0;
@@ -19,7 +19,7 @@ pub(super) fn failovers(facts: &Facts) -> Vec<Failover> {
 
 fn hit_the_active_node(facts: &Facts, fault: &FaultFact) -> bool {
     match fault.kind {
-        kind if kind.disturbs_nobody() => false,
+        kind if kind.is_non_disruptive() => false,
         FaultKind::StepDown => true,
         // Look at the time of the request: a node that stops in good order has handed over before the evidence of the
         // fault is complete.

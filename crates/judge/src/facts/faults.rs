@@ -1,8 +1,8 @@
 //! Each requested fault, with its effect and its heal.
 
 use super::network::NetworkFact;
-use crate::model::{Event, FaultKind, FaultRow, NodeId, Strain, Target};
-use crate::record::SavedRun;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::{Event, FaultKind, FaultRow, NodeId, ResourceFault, Target};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct FaultFact {
@@ -20,7 +20,7 @@ pub struct FaultFact {
     /// Set for a network fault.
     pub network: Option<NetworkFact>,
     /// Set for a fault that limits a node's resources.
-    pub strain: Option<Strain>,
+    pub strain: Option<ResourceFault>,
 }
 
 impl FaultFact {
@@ -42,7 +42,7 @@ impl FaultFact {
     pub fn is_felt_in(&self, from_ms: f64, to_ms: f64) -> bool {
         let is_storm = self.kind == FaultKind::Storm;
         let is_over = !is_storm && self.over_ms().is_some_and(|over_ms| over_ms < from_ms);
-        (is_storm || !self.kind.disturbs_nobody()) && self.requested_ms <= to_ms && !is_over
+        (is_storm || !self.kind.is_non_disruptive()) && self.requested_ms <= to_ms && !is_over
     }
 
     /// The moment from which the cluster can recover: the fault is over, or the repair of the loss has begun.
@@ -55,14 +55,14 @@ impl FaultFact {
 
     /// Whether the fault took effect and left something to recover from. The end of a token disturbs nobody.
     pub fn disturbs(&self) -> bool {
-        self.applied.is_some() && !self.kind.disturbs_nobody()
+        self.applied.is_some() && !self.kind.is_non_disruptive()
     }
 
     /// The nodes that serve nothing during the fault.
     pub fn down(&self) -> &[NodeId] {
         match &self.network {
             Some(network) => &network.takes_out,
-            None if self.kind.is_one_shot() || self.kind.only_hampers() => &[],
+            None if self.kind.is_one_shot() || self.kind.is_degradation() => &[],
             None => &self.nodes,
         }
     }
@@ -98,7 +98,7 @@ impl FaultFact {
             evidence,
             healed_ms: self.healed_ms(),
             heal_evidence,
-            strain: self.strain.as_ref().map(Strain::words),
+            strain: self.strain.as_ref().map(ResourceFault::words),
             network: self.network.as_ref().and_then(NetworkFact::row),
             links: self.network.as_ref().map(NetworkFact::link_rows).unwrap_or_default(),
         }

@@ -2,11 +2,11 @@
 //! applied says something about their own data.
 
 use super::Facts;
-use crate::model::{Event, NodeId, Role};
+use vaultquake_model::{Event, NodeId, Role};
 
 /// How much of the log a standby had applied when the nodes were compared.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Followed {
+pub struct AppliedIndex {
     pub node: NodeId,
     /// The index that the leader had committed by then.
     pub goal: u64,
@@ -30,7 +30,7 @@ impl Facts<'_> {
     }
 
     /// For each of these standbys: whether it applied what the leader had committed at `at_ms`.
-    pub fn followed(&self, at_ms: f64) -> Vec<Followed> {
+    pub fn followed(&self, at_ms: f64) -> Vec<AppliedIndex> {
         let samples = |of: &NodeId| {
             let of = of.clone();
             self.events().filter_map(move |(_, event)| match event {
@@ -46,7 +46,7 @@ impl Facts<'_> {
         standbys
             .map(|node| {
                 let applied = samples(node).flatten().map(|sample| sample.1).max();
-                Followed { node: node.clone(), goal, applied }
+                AppliedIndex { node: node.clone(), goal, applied }
             })
             .collect()
     }

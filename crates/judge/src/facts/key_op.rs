@@ -1,6 +1,6 @@
 //! What an operation says about its secret, in a fifth of the memory of the whole operation.
 
-use crate::model::{ErrorKind, Operation, Outcome, Workload};
+use vaultquake_model::{ErrorKind, Operation, Outcome, Workload};
 
 #[derive(Clone, Copy, Debug)]
 pub struct KeyOp {

@@ -1,8 +1,8 @@
 //! Latency distributions as HDR histograms with three significant digits. Rows and charts use them, so both show the
 //! same figure.
 
-use crate::model::LatencySummary;
 use hdrhistogram::Histogram;
+use vaultquake_model::LatencySummary;
 
 /// No request takes longer than its deadline. Longer values count as this one.
 const HIGHEST_US: u64 = 3_600_000_000;

@@ -1,7 +1,7 @@
 //! When each node certainly led, and therefore which answers came from the leader.
 
 use super::{Facts, RoleTrack};
-use crate::model::{NodeId, Operation, Role};
+use vaultquake_model::{NodeId, Operation, Role};
 
 /// For each node, the times in which it certainly led.
 ///
@@ -56,7 +56,7 @@ fn without((start_ms, end_ms): (f64, f64), from_ms: f64, to_ms: f64) -> impl Ite
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::*;
+    use vaultquake_model::testing::*;
 
     fn read_from(name: &str, sent_ms: f64, done_ms: f64) -> Operation {
         let run = steady_run().build();

@@ -2,9 +2,9 @@
 
 use super::Timing;
 use super::by_time::sort_by_time;
-use crate::model::{Load, Operation, Route, Workload};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use vaultquake_model::{Load, Operation, Route, Workload};
 
 pub struct LoadOps<'a> {
     pub load: &'a Load,

@@ -11,18 +11,18 @@
 //! * **Stale reads** of such a node are compared with what had been acknowledged when the read was sent. They
 //!   are measured and are no violation: a standby may answer with the data that it has.
 
-mod age;
 mod alerts;
-mod at_rest;
 mod by_time;
-mod company;
-mod control;
+pub mod confidence_interval;
+mod control_probe;
+mod cpu_contention;
 #[cfg(test)]
 mod failover_tests;
 mod failovers;
 mod faults;
+mod file_scan;
 mod forwarding;
-pub mod interval;
+mod history_by_key;
 mod key_op;
 mod latency;
 mod leadership;
@@ -31,23 +31,23 @@ mod network;
 mod operations;
 mod outages;
 mod phases;
+mod quiet_periods;
 mod ramp;
 mod redundancy;
-mod rehearsal;
-mod rests;
 mod roles;
-mod secrets;
 mod server_log;
 mod sessions;
 mod stale_reads;
 mod timing;
+mod upgrade_steps;
+mod version_order;
 
-pub use age::{Age, Value, Values};
 pub use alerts::AlertsSeen;
-pub use at_rest::{audit_doubts, not_read, search_doubts};
-pub use control::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
+pub use control_probe::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
 pub use faults::FaultFact;
-pub use forwarding::Followed;
+pub use file_scan::{audit_doubts, not_read, search_doubts};
+pub use forwarding::AppliedIndex;
+pub use history_by_key::{Duplicate, Secret};
 pub use key_op::KeyOp;
 pub use latency::Latencies;
 pub use leadership::Leadership;
@@ -55,19 +55,19 @@ pub use loads::{LoadOps, Part, due_within, timings_within};
 pub use network::NetworkFact;
 pub use outages::{LISTED_OUTAGE_MS, longest_outage_ms};
 pub use phases::PhaseSpan;
+pub use quiet_periods::QuietPeriod;
 pub use ramp::{MIN_ACHIEVED_SHARE, STAGE_ERROR_PERCENT_MAX, StageFact, sent_too_late, sent_too_late_at};
 pub use redundancy::Redundancy;
-pub use rests::Rest;
 pub use roles::{RoleSegment, RoleTrack};
-pub use secrets::{Duplicate, Secret};
 pub use sessions::{Sessions, StaleRead};
 pub use stale_reads::stale_reads;
 pub use timing::{Timing, is_served};
+pub use version_order::{Age, Value, Values};
 
-use crate::model::{Entry, Event, Failover, FaultKind, Operation, Outage, Phase};
-use crate::record::SavedRun;
 use operations::Contents;
 use std::sync::OnceLock;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::{Entry, Event, Failover, FaultKind, Operation, Outage, Phase};
 
 pub struct Facts<'a> {
     pub run: &'a SavedRun,
@@ -95,7 +95,7 @@ pub struct Facts<'a> {
     /// When the last operation of a load was answered or given up.
     pub load_end_ms: f64,
     pub(crate) contents: Contents,
-    secrets: secrets::Secrets<'a>,
+    secrets: history_by_key::Secrets<'a>,
     leadership: Leadership,
     sessions: OnceLock<Sessions<'a>>,
     values: OnceLock<Values<'a>>,
@@ -110,15 +110,15 @@ impl<'a> Facts<'a> {
         let redundancy = Redundancy::of(run);
         let leadership = Leadership::of_roles(&roles);
         let by_load = || {
-            let (loads, writes, contents) = operations::sort_out(run);
+            let (loads, writes, contents) = operations::index_history(run);
             let parts = loads::parts(&loads);
             let within_ms = run.info.scenario.recovery.within.as_ms();
             let outages = outages::outages(&parts, &faults, within_ms);
             (loads, writes, contents, parts, outages)
         };
-        let by_secret = || secrets::Secrets::of(&run.history, &leadership);
+        let by_secret = || history_by_key::Secrets::of(&run.history, &leadership);
         let ((loads, writes, contents, parts, outages), secrets) = rayon::join(by_load, by_secret);
-        let control = control::windows(run);
+        let control = control_probe::windows(run);
         let stages = ramp::stages(run, &loads, &phases, &control, end_ms);
         let mut facts = Self {
             run,

@@ -1,7 +1,7 @@
 //! What a fault did to the network, according to the journal: when it was active, which nodes it cut off, and what
 //! probe packets showed.
 
-use crate::model::{Event, LinkFault, LinkRow, NetworkRow, NodeId, ProbeRow, ProbeWhen};
+use vaultquake_model::{Event, LinkFault, LinkRow, NetworkRow, NodeId, ProbeRow, ProbeWhen};
 
 /// One network fault.
 #[derive(Clone, Debug, PartialEq)]
@@ -24,7 +24,7 @@ impl NetworkFact {
         Self {
             asked: asked.clone(),
             without_quorum: asked.without_quorum(all, hit).into_iter().collect(),
-            takes_out: asked.takes_out(all, hit).into_iter().collect(),
+            takes_out: asked.unavailable_nodes(all, hit).into_iter().collect(),
             held_ms: Vec::new(),
             way: String::new(),
             effect_ms: 0.0,
@@ -96,8 +96,8 @@ impl NetworkFact {
 #[cfg(test)]
 mod tests {
     use crate::facts::Facts;
-    use crate::model::{Cut, DelayMs, Event, Impairment, ProbeWhen};
-    use crate::testing::*;
+    use vaultquake_model::testing::*;
+    use vaultquake_model::{Cut, DelayMs, Event, Impairment, ProbeWhen};
 
     #[test]
     fn a_network_that_flaps_cuts_off_only_while_it_is_cut() {

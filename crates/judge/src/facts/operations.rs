@@ -4,15 +4,15 @@
 use super::by_time::sort_by_time;
 use super::loads::Timed;
 use super::{Facts, LoadOps, Timing};
-use crate::model::{Operation, Workload};
-use crate::record::SavedRun;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::{Operation, Workload};
 
 /// What the history contains, and how much of it.
 #[derive(Default)]
 pub(crate) struct Contents {
     /// The kind of each operation, in the order of the history.
     kinds: Vec<Workload>,
-    has_kind: [bool; Workload::ALL.len()],
+    has_kind: [bool; Workload::VARIANTS.len()],
     pub acknowledged_writes: u64,
     /// The number of operations whose load is not in the scenario.
     pub of_unknown_loads: u64,
@@ -21,7 +21,7 @@ pub(crate) struct Contents {
 }
 
 /// The plain list is that of the writes, by the time at which they were sent.
-pub(super) fn sort_out(run: &SavedRun) -> (Vec<LoadOps<'_>>, Vec<&Operation>, Contents) {
+pub(super) fn index_history(run: &SavedRun) -> (Vec<LoadOps<'_>>, Vec<&Operation>, Contents) {
     let planned = &run.info.scenario.load;
     // A list that grows leaves its old memory behind, and room that is not used costs nothing.
     let room = run.history.len();
@@ -63,14 +63,14 @@ impl<'a> Facts<'a> {
     }
 
     pub fn has_operation(&self, is_wanted: impl Fn(Workload) -> bool) -> bool {
-        Workload::ALL.into_iter().any(|kind| self.contents.has_kind[kind as usize] && is_wanted(kind))
+        Workload::VARIANTS.into_iter().any(|kind| self.contents.has_kind[kind as usize] && is_wanted(kind))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::*;
+    use vaultquake_model::testing::*;
 
     #[test]
     fn operations_keep_the_order_of_the_history() {

@@ -10,8 +10,8 @@
 //! long as a latency. Only longer ones are listed.
 
 use super::{FaultFact, Part, Timing, due_within, is_served};
-use crate::model::{Outage, Workload};
 use foldhash::HashMap;
+use vaultquake_model::{Outage, Workload};
 
 /// Shorter time spans count as latency. This is also the resolution for "no downtime".
 pub const LISTED_OUTAGE_MS: f64 = 100.0;
@@ -129,9 +129,9 @@ fn served(timings: &[Timing]) -> Vec<Served> {
 #[cfg(test)]
 mod tests {
     use super::super::Facts;
-    use crate::testing::*;
+    use vaultquake_model::testing::*;
 
-    fn listed(run: &crate::record::SavedRun) -> Vec<(String, f64, f64, Option<String>)> {
+    fn listed(run: &vaultquake_model::record::SavedRun) -> Vec<(String, f64, f64, Option<String>)> {
         let facts = Facts::of(run);
         facts
             .outages
@@ -147,15 +147,15 @@ mod tests {
 
     #[test]
     fn a_program_is_out_when_it_ran_in_vain_or_not_at_all() {
-        let run = |answer: fn(f64) -> Answer| {
+        let run = |response: fn(f64) -> Response| {
             let builder = RunBuilder::new().load("program", "any", 2.0).phases(0.0, 10e3, 20e3, 30e3);
-            listed(&builder.traffic(0, 0.0, 20e3, answer).build())
+            listed(&builder.traffic(0, 0.0, 20e3, response).build())
         };
-        assert_eq!(run(|_| Answer::ok(300.0)), vec![], "that is how long a process takes");
-        let in_vain = run(|t_ms| if t_ms == 5e3 { Answer::refused(300.0) } else { Answer::ok(300.0) });
+        assert_eq!(run(|_| Response::ok(300.0)), vec![], "that is how long a process takes");
+        let in_vain = run(|t_ms| if t_ms == 5e3 { Response::refused(300.0) } else { Response::ok(300.0) });
         assert_eq!(in_vain, vec![("program any".into(), 5_000.0, 5_800.0, None)]);
         let late =
-            run(|t_ms| if (5e3..6e3).contains(&t_ms) { Answer::ok(4_000.0) } else { Answer::ok(100.0) });
+            run(|t_ms| if (5e3..6e3).contains(&t_ms) { Response::ok(4_000.0) } else { Response::ok(100.0) });
         assert_eq!(late, vec![("program any".into(), 5_000.0, 6_100.0, None)]);
     }
 
@@ -170,8 +170,8 @@ mod tests {
         let run = RunBuilder::new()
             .load("kv2.write", "leader", 20.0)
             .phases(0.0, 10_000.0, 20_000.0, 30_000.0)
-            .traffic(0, 0.0, 5_000.0, |_| Answer::ok(2.0))
-            .traffic(0, 5_000.0, 8_000.0, |_| Answer::refused(1.0))
+            .traffic(0, 0.0, 5_000.0, |_| Response::ok(2.0))
+            .traffic(0, 5_000.0, 8_000.0, |_| Response::refused(1.0))
             .build();
         assert_eq!(listed(&run), vec![("kv2.write leader".into(), 5_000.0, 7_951.0, None)]);
     }
@@ -182,9 +182,9 @@ mod tests {
             .load("kv2.write", "leader", 20.0)
             .load("kv2.read", "any", 20.0)
             .phases(0.0, 10_000.0, 20_000.0, 30_000.0)
-            .traffic(0, 0.0, 5_000.0, |_| Answer::ok(2.0))
-            .traffic(0, 5_000.0, 8_000.0, |_| Answer::refused(1.0))
-            .traffic(1, 0.0, 30_000.0, |_| Answer::ok(1.0))
+            .traffic(0, 0.0, 5_000.0, |_| Response::ok(2.0))
+            .traffic(0, 5_000.0, 8_000.0, |_| Response::refused(1.0))
+            .traffic(1, 0.0, 30_000.0, |_| Response::ok(1.0))
             .build();
         assert_eq!(listed(&run), vec![("kv2.write leader".into(), 5_000.0, 7_951.0, None)]);
     }
@@ -194,7 +194,7 @@ mod tests {
         let run = RunBuilder::new()
             .load("kv2.write", "leader", 5.0)
             .phases(0.0, 10_000.0, 20_000.0, 30_000.0)
-            .traffic(0, 0.0, 20_000.0, |t| if t == 4_000.0 { Answer::timeout() } else { Answer::ok(2.0) })
+            .traffic(0, 0.0, 20_000.0, |t| if t == 4_000.0 { Response::timeout() } else { Response::ok(2.0) })
             .build();
         assert_eq!(listed(&run), vec![("kv2.write leader".into(), 4_000.0, 4_202.0, None)]);
     }
@@ -205,7 +205,7 @@ mod tests {
             .load("kv2.read", "leader", 100.0)
             .phases(0.0, 10_000.0, 20_000.0, 30_000.0)
             .traffic(0, 0.0, 20_000.0, |t| {
-                Answer::ok(if (5e3..7e3).contains(&t) { 7_001.0 - t } else { 1.0 })
+                Response::ok(if (5e3..7e3).contains(&t) { 7_001.0 - t } else { 1.0 })
             })
             .build();
         assert_eq!(listed(&run), vec![("kv2.read leader".into(), 5_000.0, 7_001.0, None)]);

@@ -1,7 +1,7 @@
 //! When each phase began and ended.
 
-use crate::model::{Event, Phase, PhaseRow};
-use crate::record::SavedRun;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::{Event, Phase, PhaseRow};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct PhaseSpan {

@@ -1,12 +1,12 @@
 //! The stages of a ramp, and which of them held.
 
-use super::company::{OTHERS_CORES_MAX, others_cores, shared_cores, stolen_share};
-use super::interval::quantile_ranks;
+use super::confidence_interval::quantile_ranks;
+use super::cpu_contention::{OTHERS_CORES_MAX, others_cores, shared_cores, stolen_share};
 use super::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, Latencies, LoadOps, PhaseSpan};
 use super::{Timing, due_within, timings_within};
-use crate::model::{Bound, Event, Operation, Outcome, Phase};
-use crate::record::SavedRun;
 use std::collections::BTreeSet;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::{Bound, Event, Operation, Outcome, Phase};
 
 /// A stage with a higher share of errors fails.
 pub const STAGE_ERROR_PERCENT_MAX: f64 = 1.0;

@@ -1,7 +1,7 @@
 //! Whether autopilot reported that the cluster could lose as many nodes as its size allows.
 
-use crate::model::{Entry, Event};
-use crate::record::SavedRun;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::{Entry, Event};
 
 /// Autopilot can report a healthy follower as behind for a moment. If it takes this back within this time, it does not
 /// decide how a run ended. By default it looks again after 2 s, and observers learn of it a little later.
@@ -95,7 +95,7 @@ impl Redundancy {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::steady_run;
+    use vaultquake_model::testing::steady_run;
 
     #[test]
     fn a_momentary_loss_does_not_decide_how_the_run_ended() {

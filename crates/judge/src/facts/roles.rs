@@ -1,8 +1,8 @@
 //! The role that each node reported, and how long consecutive polls confirm it.
 
-use crate::model::{Event, NodeId, Role};
-use crate::record::SavedRun;
 use std::collections::BTreeMap;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::{Event, NodeId, Role};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct RoleTrack {

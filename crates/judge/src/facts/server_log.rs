@@ -1,7 +1,7 @@
 //! What the logs of the servers say about leadership, on the run's clock.
 
-use crate::model::NodeId;
-use crate::record::SavedRun;
+use vaultquake_model::NodeId;
+use vaultquake_model::record::SavedRun;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mark {

@@ -5,11 +5,11 @@
 //! to the one before. The age of an answer is the time between the first acknowledgement of a newer version and the
 //! sending of the read. The real age can only be higher, because both times are measured at the clients.
 
-use super::age::{Age, Aged};
+use super::version_order::{Age, VersionedOp};
 use super::{Facts, KeyOp, Latencies};
-use crate::model::Operation;
 use std::cell::LazyCell;
 use std::collections::HashMap;
+use vaultquake_model::Operation;
 
 pub struct Sessions<'a> {
     /// The number of reads from nodes that did not certainly lead.
@@ -37,7 +37,7 @@ impl<'a> Sessions<'a> {
         let values = facts.values();
         let forwarded = !facts.forwarding().is_empty();
         let mut sessions = Self { reads: 0, stale: Vec::new(), backwards: Vec::new(), forwarded };
-        let mut telling: Vec<Aged> = Vec::new();
+        let mut telling: Vec<VersionedOp> = Vec::new();
         for secret in facts.secrets() {
             telling.clear();
             telling.extend(secret.ops.iter().filter_map(|op| Some((values.age_at(secret.key, op)?, op))));
@@ -46,18 +46,18 @@ impl<'a> Sessions<'a> {
         sessions
     }
 
-    fn add<'k>(&mut self, operations: &[Aged<'k>], facts: &Facts<'a>) {
-        let is_write = |(_, op): &&Aged| op.op.stores_a_version();
+    fn add<'k>(&mut self, operations: &[VersionedOp<'k>], facts: &Facts<'a>) {
+        let is_write = |(_, op): &&VersionedOp| op.op.stores_a_version();
         let writes = Newer::of(operations.iter().filter(is_write).copied());
         // The writes of each client, and all that it did. Needed only where an answer was older than some write.
         let own = LazyCell::new(|| {
-            let mut own: HashMap<u16, Vec<Aged>> = HashMap::new();
+            let mut own: HashMap<u16, Vec<VersionedOp>> = HashMap::new();
             for &(age, op) in operations {
                 if let Some(client) = facts.whole(op).client {
                     own.entry(client).or_default().push((age, op));
                 }
             }
-            let of_client = |(client, ops): (u16, Vec<Aged<'k>>)| {
+            let of_client = |(client, ops): (u16, Vec<VersionedOp<'k>>)| {
                 let writes = Newer::of(ops.iter().filter(is_write).copied());
                 (client, (writes, Newer::of(ops.into_iter())))
             };
@@ -133,7 +133,7 @@ pub(super) struct Newer<'a> {
 }
 
 impl<'a> Newer<'a> {
-    pub fn of(operations: impl Iterator<Item = Aged<'a>>) -> Self {
+    pub fn of(operations: impl Iterator<Item = VersionedOp<'a>>) -> Self {
         let mut operations: Vec<_> = operations.collect();
         operations.sort_by_key(|(age, _)| age.from);
         let (ages, mut first): (Vec<Age>, Vec<&KeyOp>) = operations.into_iter().unzip();

@@ -4,10 +4,10 @@
 //! violation, because a standby may answer with the data that it has. The age of the answers is measured.
 
 use super::Facts;
-use super::age::{Aged, Values};
 use super::sessions::Newer;
-use crate::model::{NodeId, Operation, StaleReads};
+use super::version_order::{Values, VersionedOp};
 use std::collections::BTreeMap;
+use vaultquake_model::{NodeId, Operation, StaleReads};
 
 /// One row for each fault and each node that it cut off. If there were other reads, one more row for them.
 pub fn stale_reads(facts: &Facts) -> Vec<StaleReads> {
@@ -115,7 +115,7 @@ fn measure(
 /// The acknowledged writes of each key.
 struct Acknowledged<'f, 'a> {
     values: &'f Values<'a>,
-    of_key: BTreeMap<u32, (Newer<'f>, Vec<Aged<'f>>)>,
+    of_key: BTreeMap<u32, (Newer<'f>, Vec<VersionedOp<'f>>)>,
 }
 
 impl<'f, 'a> Acknowledged<'f, 'a> {
@@ -123,7 +123,7 @@ impl<'f, 'a> Acknowledged<'f, 'a> {
         let values = facts.values();
         let of_key = facts.secrets().map(|secret| {
             let aged = |op| Some((values.age_at(secret.key, op)?, op));
-            let writes: Vec<Aged> = secret.acknowledged_writes().filter_map(aged).collect();
+            let writes: Vec<VersionedOp> = secret.acknowledged_writes().filter_map(aged).collect();
             (secret.key, (Newer::of(writes.iter().copied()), writes))
         });
         Self { values, of_key: of_key.collect() }
@@ -138,7 +138,8 @@ impl<'f, 'a> Acknowledged<'f, 'a> {
         let versions = match read.version {
             Some(version) => newer.newest_before(read)?.from - version,
             None => {
-                let lacks = |(other, write): &&Aged| other.is_newer_than(age) && write.done_us < read.sent_us;
+                let lacks =
+                    |(other, write): &&VersionedOp| other.is_newer_than(age) && write.done_us < read.sent_us;
                 writes.iter().filter(lacks).count() as u64
             }
         };
@@ -149,8 +150,8 @@ impl<'f, 'a> Acknowledged<'f, 'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::Workload;
-    use crate::testing::*;
+    use vaultquake_model::Workload;
+    use vaultquake_model::testing::*;
 
     #[test]
     fn an_isolated_node_answers_with_what_it_had_and_the_others_do_not() {

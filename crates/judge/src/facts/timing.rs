@@ -1,7 +1,7 @@
 //! When a request was due and how it ended. That is all that latencies, ratios and outages need, in a tenth of the memory
 //! of an operation.
 
-use crate::model::{ErrorKind, Operation, Outcome};
+use vaultquake_model::{ErrorKind, Operation, Outcome};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Timing {

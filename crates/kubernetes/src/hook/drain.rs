@@ -1,6 +1,6 @@
 //! Drains a node of Kubernetes as `kubectl drain` does it, but only one that the user has named.
 
-use super::{Order, SEEN_WITHIN, ask_for_eviction, pod, replaced, uid};
+use super::{Order, SEEN_WITHIN, pod, replaced, request_eviction, uid};
 use crate::api::{KubeApi, KubeError};
 use crate::objects::name;
 use crate::role::RUNNER;
@@ -54,12 +54,12 @@ pub(super) async fn drain(api: &KubeApi, order: &Order<'_>) -> Result<String, Ku
     api.merge(&path, &mark).await?;
     let pods = pods_on(api, node).await?;
     // The server first: if its budget refuses, nobody else has to move.
-    ask_for_eviction(api, &server).await?;
+    request_eviction(api, &server).await?;
     let mut refused = Vec::new();
     let others: Vec<&Value> = evicted(&pods).into_iter().filter(|other| uid(other) != uid(&server)).collect();
     let began = Instant::now();
     for other in &others {
-        while let Err(error) = ask_for_eviction(api, other).await {
+        while let Err(error) = request_eviction(api, other).await {
             if error.is_missing() {
                 break;
             }

@@ -11,18 +11,18 @@
 mod clean;
 mod files;
 mod pod;
-mod program;
+mod program_bundle;
 
 pub use clean::{clean, remove_cuts};
 pub use files::{pack, unpack};
 pub use pod::{CONTAINER, HOME, Placement, manifest};
-pub use program::{Copied, own_program};
+pub use program_bundle::{ProgramBundle, own_program};
 
 use crate::api::{KubeApi, KubeError};
 use crate::hook::{OURS, Owner};
 use crate::layout::Layout;
 use crate::objects::label;
-use crate::role::{ACCOUNT, Deed, RUNNER as POD, Scope, objects};
+use crate::role::{ACCOUNT, ApiAction, RUNNER as POD, Scope, objects};
 use files::compress;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -48,24 +48,24 @@ pub struct Runner {
 
 /// The paths of what a run has created for itself.
 #[derive(Default)]
-struct Made {
+struct CreatedPaths {
     new: Vec<String>,
     has_pod: bool,
 }
 
 /// What is new in the pod.
-pub struct News {
+pub struct PodOutput {
     /// What the run has printed since the last time.
     pub text: Vec<u8>,
     /// What the run cannot do in the pod.
-    pub asks: Vec<Ask>,
+    pub asks: Vec<CommandRequest>,
     /// The exit code of the run once it has ended.
     pub ended: Option<u8>,
 }
 
 /// A request for a command outside the pod.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ask {
+pub struct CommandRequest {
     pub id: String,
     /// `lose-host` or `heal-host`.
     pub hook: String,
@@ -79,13 +79,13 @@ pub const ASKS: &str = "asks";
 pub const ANSWERS: &str = "answers";
 
 /// The lines that the script in [`Runner::news`] writes.
-fn read_news(lines: &str) -> (Vec<Ask>, Option<u8>) {
+fn read_news(lines: &str) -> (Vec<CommandRequest>, Option<u8>) {
     let (mut asks, mut ended) = (Vec::new(), None);
     for line in lines.lines() {
         match line.split_whitespace().collect::<Vec<_>>()[..] {
             ["ended", code] => ended = code.parse().ok(),
             ["ask", id, hook, node] => {
-                asks.push(Ask { id: id.to_owned(), hook: hook.to_owned(), node: node.to_owned() });
+                asks.push(CommandRequest { id: id.to_owned(), hook: hook.to_owned(), node: node.to_owned() });
             }
             _ => {}
         }
@@ -103,13 +103,13 @@ impl Runner {
         api: &KubeApi,
         layout: &Layout<'_>,
         placement: &Placement<'_>,
-        deeds: &BTreeSet<Deed>,
+        deeds: &BTreeSet<ApiAction>,
     ) -> Result<Self, KubeError> {
         let runner = Self::named(api, POD);
         runner.make_room().await?;
         let pods = layout.pod_names();
         let scope = Scope { namespace: &api.namespace, set: layout.name(), pods: &pods, nodes: &[] };
-        let mut made = Made::default();
+        let mut made = CreatedPaths::default();
         let (account, pod) = (objects(&scope, deeds), manifest(POD, None, layout, placement));
         if let Err(error) = runner.make(&account, &pod, &mut made).await {
             if made.has_pod {
@@ -139,7 +139,7 @@ impl Runner {
         Owner { pod: self.pod.clone(), uid: pod["metadata"]["uid"].as_str().unwrap_or_default().to_owned() }
     }
 
-    async fn make(&self, account: &[Value], pod: &Value, made: &mut Made) -> Result<(), KubeError> {
+    async fn make(&self, account: &[Value], pod: &Value, made: &mut CreatedPaths) -> Result<(), KubeError> {
         self.make_account(account, made).await?;
         let pod = self.create(pod).await?;
         made.has_pod = true;
@@ -191,7 +191,7 @@ impl Runner {
     }
 
     /// Notes what it creates. An account that exists belongs to somebody who chose its rights.
-    async fn make_account(&self, objects: &[Value], made: &mut Made) -> Result<(), KubeError> {
+    async fn make_account(&self, objects: &[Value], made: &mut CreatedPaths) -> Result<(), KubeError> {
         let account = self.api.path("", "serviceaccounts", "");
         let there = self.api.find(&format!("{account}/{ACCOUNT}")).await?;
         if there.is_some_and(|there| label(&there, OURS).is_none()) {
@@ -266,7 +266,7 @@ impl Runner {
         script: &str,
         input: Option<&[u8]>,
         within: Duration,
-    ) -> Result<crate::api::Ran, KubeError> {
+    ) -> Result<crate::api::ExecOutput, KubeError> {
         let script = format!("{COMMANDS}{script}");
         let ran = self.api.run_in(&self.pod, CONTAINER, &["sh", "-c", &script], input, within).await?;
         match &ran.failed {
@@ -296,7 +296,7 @@ impl Runner {
     }
 
     /// Copies this program into the pod.
-    pub async fn put_program(&self, copied: &Copied) -> Result<(), KubeError> {
+    pub async fn put_program(&self, copied: &ProgramBundle) -> Result<(), KubeError> {
         for (name, content) in &copied.files {
             self.put(name, content, "755").await?;
         }
@@ -309,7 +309,7 @@ impl Runner {
     }
 
     /// Tells the pod that this command is alive, and reads what the run has printed after the first `known` bytes.
-    pub async fn news(&self, known: u64) -> Result<News, KubeError> {
+    pub async fn news(&self, known: u64) -> Result<PodOutput, KubeError> {
         let script = format!(
             "cd {HOME}; : > alive; for a in {ASKS}/*; do [ ! -e \"$a\" ] || echo \"ask ${{a#{ASKS}/}} $(cat \"$a\")\" >&2; \
              done; [ ! -e ended ] || echo \"ended $(cat ended)\" >&2; [ ! -e output ] || tail -c +{} output",
@@ -317,13 +317,13 @@ impl Runner {
         );
         let ran = self.shell(&script, None, SAYS_WITHIN).await?;
         let (asks, ended) = read_news(&ran.stderr);
-        Ok(News { text: ran.stdout, asks, ended })
+        Ok(PodOutput { text: ran.stdout, asks, ended })
     }
 
     /// Responds to a request. `trouble` is empty if all went well.
-    pub async fn answer(&self, ask: &Ask, trouble: &str) -> Result<(), KubeError> {
+    pub async fn answer(&self, ask: &CommandRequest, error: &str) -> Result<(), KubeError> {
         let id = &ask.id;
-        self.put(&format!("answer-{id}"), trouble.as_bytes(), "600").await?;
+        self.put(&format!("answer-{id}"), error.as_bytes(), "600").await?;
         // The hook sees the response only once it is complete.
         let script =
             format!("cd {HOME} && mkdir -p {ANSWERS} && rm -f {ASKS}/{id} && mv answer-{id} {ANSWERS}/{id}");
@@ -400,7 +400,10 @@ mod tests {
     #[test]
     fn the_news_are_read() {
         let (asks, ended) = read_news("ask 7 lose-host node-1\nsh: a warning\nended 0\n");
-        assert_eq!(asks, [Ask { id: "7".into(), hook: "lose-host".into(), node: "node-1".into() }]);
+        assert_eq!(
+            asks,
+            [CommandRequest { id: "7".into(), hook: "lose-host".into(), node: "node-1".into() }]
+        );
         assert_eq!(ended, Some(0));
         assert_eq!(read_news(""), (Vec::new(), None));
     }

@@ -1,14 +1,14 @@
 //! Tests the engine with scripted servers.
 
 use super::*;
-use crate::cluster::TenantAccess;
-use crate::cluster::certificates::RunCa;
-use crate::model::{Arrivals, NodeId, Rate, Role};
-use crate::vault::Endpoint;
-use crate::vault::testing::{Scripted, Showing};
 use crate::{FailoverProbe, KeyspacePlan, Mounts};
 use serde_json::json;
 use std::net::Ipv4Addr;
+use vaultquake_client::Endpoint;
+use vaultquake_client::certificates::RunCa;
+use vaultquake_client::testing::{Scripted, TlsTestServer};
+use vaultquake_cluster::backend::TenantAccess;
+use vaultquake_model::{Arrivals, NodeId, Rate, Role};
 
 type Ready = (Arc<LoadEngine>, mpsc::Receiver<Operation>, tempfile::TempDir);
 
@@ -24,7 +24,7 @@ fn engine_at(endpoints: &[&Endpoint], plan: KeyspacePlan) -> Ready {
     let ids = (1..=endpoints.len()).map(|number| NodeId::new(format!("n{number}")));
     let view = Arc::new(ClusterView::new(ids.collect()));
     let (sender, receiver) = mpsc::channel();
-    let wires = endpoints.iter().map(|endpoint| Arc::new(Wire::new(endpoint).unwrap())).collect();
+    let wires = endpoints.iter().map(|endpoint| Arc::new(LoadClient::new(endpoint).unwrap())).collect();
     (LoadEngine::new(view, keys, journal, wires, sender), receiver, folder)
 }
 
@@ -139,7 +139,7 @@ async fn only_a_load_with_fresh_connections_opens_one_for_each_request() {
     let ca = RunCa::create(folder.path()).unwrap();
     let files = ca.issue("n1", Ipv4Addr::LOCALHOST.into()).unwrap();
     for connections in Connections::ALL {
-        let server = Showing::start(&ca.ca_file(), &files.cert_file, &files.key_file).await;
+        let server = TlsTestServer::start(&ca.ca_file(), &files.cert_file, &files.key_file).await;
         let (engine, history, _folder) = engine_at(&[&server.endpoint], KeyspacePlan { shared: 1, cas: 0 });
         let mut running = engine.start(&plan_of(vec![reads(Rate(50.0), connections)]));
         tokio::time::sleep(Duration::from_millis(500)).await;
@@ -173,7 +173,7 @@ async fn remote(
     server: &Endpoint,
 ) -> (Result<RemoteRunner, String>, tokio::task::JoinHandle<Result<(), String>>) {
     let ((orders, heard), (said, news)) = (tokio::io::duplex(1 << 16), tokio::io::duplex(1 << 16));
-    let nodes = [crate::cluster::Node { id: NodeId::new(id), endpoint: server.clone() }];
+    let nodes = [vaultquake_cluster::backend::Node { id: NodeId::new(id), endpoint: server.clone() }];
     let serving = tokio::spawn(async move { serve_run(&nodes, &[], Box::pin(heard), Box::pin(said)).await });
     (RemoteRunner::join(2, engine.clone(), plan, Box::pin(news), Box::pin(orders)).await, serving)
 }

@@ -2,7 +2,6 @@
 
 use super::remote::Shares;
 use super::{Lane, LoadEngine, threads_at};
-use crate::model::{Event, Rate};
 use crate::ramp::Next;
 use crate::schedule::{Due, Schedule};
 use crate::timer::Timer;
@@ -11,6 +10,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 use tokio::sync::{oneshot, watch};
+use vaultquake_model::{Event, Rate};
 
 /// The pause after a rate that was too high. Otherwise its backlog would spoil the next stage, and the knee would seem
 /// lower than it is. It is longer than the deadline of a request.

@@ -1,14 +1,14 @@
 //! `approle.login`: a tenant's application logs in and gets a token.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use crate::keyspace::Keyspace;
-use crate::outcome::{Done, malformed, of_failure, of_status};
-use crate::vault::Wire;
+use crate::outcome::{OperationResult, malformed, of_failure, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::LoadClient;
 
 pub struct ApproleLogin {
     pub keys: Arc<Keyspace>,
@@ -17,8 +17,8 @@ pub struct ApproleLogin {
 }
 
 #[async_trait]
-impl Work for ApproleLogin {
-    async fn run(&self, wire: &Wire, draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for ApproleLogin {
+    async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         #[derive(Deserialize)]
         struct Body {
             auth: Auth,
@@ -30,11 +30,11 @@ impl Work for ApproleLogin {
         let tenant = self.keys.any_tenant(draw);
         let body = json!({ "role_id": tenant.role_id, "secret_id": tenant.secret_id });
         let path = format!("auth/{}/login", self.mount);
-        let done = match wire.post(&path, None, &body.to_string(), deadline).await {
+        let done = match client.post(&path, None, &body.to_string(), deadline).await {
             Err(failure) => of_failure(failure),
-            Ok(answer) => {
-                let done = of_status(&answer);
-                match (done.error, serde_json::from_slice::<Body>(&answer.body)) {
+            Ok(response) => {
+                let done = of_status(&response);
+                match (done.error, serde_json::from_slice::<Body>(&response.body)) {
                     (None, Ok(body)) if !body.auth.client_token.is_empty() => done,
                     (None, _) => malformed(done),
                     _ => done,

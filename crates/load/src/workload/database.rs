@@ -4,20 +4,20 @@
 //! Passwords and lease ids stay in memory. User names are not secret. By them the watch of the database knows
 //! to which run a role belongs.
 
-use super::driver::Work;
-use crate::helper::{Database, Login};
+use super::driver::WorkloadDriver;
 use crate::keyspace::Keyspace;
 use crate::leases::{Lease, Leases};
-use crate::model::{Event, Outcome, Workload};
-use crate::outcome::{Done, concluded, malformed, of_failure, of_status};
-use crate::record::Journal;
-use crate::vault::{Failure, RawAnswer, Wire};
+use crate::outcome::{OperationResult, concluded, malformed, of_failure, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::{Failure, LoadClient, RawResponse};
+use vaultquake_cluster::services::{Database, Login};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, Outcome, Workload};
 
 /// One in this many credentials is tried with a login at once, because each login starts a process in the
 /// database.
@@ -45,7 +45,7 @@ pub struct DatabaseWork {
 }
 
 #[derive(Deserialize)]
-struct Given {
+struct CredentialsResponse {
     lease_id: String,
     lease_duration: u64,
     data: Credentials,
@@ -58,29 +58,29 @@ struct Credentials {
 }
 
 #[derive(Deserialize)]
-struct Prolonged {
+struct RenewResponse {
     lease_duration: u64,
 }
 
 #[async_trait]
-impl Work for DatabaseWork {
-    async fn run(&self, wire: &Wire, draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for DatabaseWork {
+    async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let leases = &self.plan.leases;
         match self.how {
             Workload::DatabaseRenew => {
                 let lease = leases.choose(draw)?;
-                Some(self.renew(wire, &lease, deadline).await)
+                Some(self.renew(client, &lease, deadline).await)
             }
             Workload::DatabaseRevoke => {
                 let lease = leases.take(draw)?;
-                let done = self.revoke(wire, &lease, deadline).await;
+                let done = self.revoke(client, &lease, deadline).await;
                 if done.outcome == Outcome::Failed {
                     leases.add(lease);
                 }
                 Some(done)
             }
-            Workload::DatabaseRevokePrefix => Some(self.revoke_prefix(wire, draw, deadline).await),
-            _ => Some(self.ask(wire, draw, deadline).await),
+            Workload::DatabaseRevokePrefix => Some(self.revoke_prefix(client, draw, deadline).await),
+            _ => Some(self.ask(client, draw, deadline).await),
         }
     }
 
@@ -97,16 +97,16 @@ impl DatabaseWork {
         &self.plan.roles[(draw >> 16) as usize % self.plan.roles.len()]
     }
 
-    async fn ask(&self, wire: &Wire, draw: u64, deadline: Duration) -> Done {
+    async fn ask(&self, client: &LoadClient, draw: u64, deadline: Duration) -> OperationResult {
         let role = self.role(draw);
         let token = self.keys.any_tenant(draw).token.clone();
         let path = format!("{}/creds/{role}", self.plan.mount);
-        let answer = wire.get(&path, Some(&token), deadline).await;
-        let (done, given) = read::<Given>(answer);
+        let response = client.get(&path, Some(&token), deadline).await;
+        let (done, given) = read::<CredentialsResponse>(response);
         // The role is known even if the request has no answer.
         let mut subject = format!("{role}/");
-        let Some(Given { lease_id, lease_duration, data }) = given else {
-            return Done { subject: Some(subject.into()), ..done };
+        let Some(CredentialsResponse { lease_id, lease_duration, data }) = given else {
+            return OperationResult { subject: Some(subject.into()), ..done };
         };
         subject += &data.username;
         let subject: Box<str> = subject.into();
@@ -115,7 +115,7 @@ impl DatabaseWork {
         }
         let ttl = Duration::from_secs(lease_duration);
         self.plan.leases.add(Lease::new(subject.clone(), role.to_owned(), lease_id, token, ttl));
-        Done { subject: Some(subject), ttl_s: Some(lease_duration), ..done }
+        OperationResult { subject: Some(subject), ttl_s: Some(lease_duration), ..done }
     }
 
     /// Tries the credentials in the background, because the time of the login is not the server's latency.
@@ -132,42 +132,42 @@ impl DatabaseWork {
         });
     }
 
-    async fn renew(&self, wire: &Wire, lease: &Lease, deadline: Duration) -> Done {
+    async fn renew(&self, client: &LoadClient, lease: &Lease, deadline: Duration) -> OperationResult {
         let body = json!({ "lease_id": lease.id }).to_string();
         let (done, prolonged) =
-            read::<Prolonged>(wire.post("sys/leases/renew", Some(&lease.token), &body, deadline).await);
+            read::<RenewResponse>(client.post("sys/leases/renew", Some(&lease.token), &body, deadline).await);
         let ttl_s = prolonged.map(|prolonged| prolonged.lease_duration);
         if let Some(ttl_s) = ttl_s {
             self.plan.leases.prolong(&lease.id, Duration::from_secs(ttl_s));
         }
-        Done { subject: Some(lease.subject.clone()), ttl_s, ..done }
+        OperationResult { subject: Some(lease.subject.clone()), ttl_s, ..done }
     }
 
-    async fn revoke(&self, wire: &Wire, lease: &Lease, deadline: Duration) -> Done {
+    async fn revoke(&self, client: &LoadClient, lease: &Lease, deadline: Duration) -> OperationResult {
         let body = json!({ "lease_id": lease.id }).to_string();
-        let answer = wire.post("sys/leases/revoke", Some(&lease.token), &body, deadline).await;
-        Done { subject: Some(lease.subject.clone()), ..concluded(answer) }
+        let response = client.post("sys/leases/revoke", Some(&lease.token), &body, deadline).await;
+        OperationResult { subject: Some(lease.subject.clone()), ..concluded(response) }
     }
 
-    async fn revoke_prefix(&self, wire: &Wire, draw: u64, deadline: Duration) -> Done {
+    async fn revoke_prefix(&self, client: &LoadClient, draw: u64, deadline: Duration) -> OperationResult {
         let role = self.role(draw);
         // The leases are forgotten before the request is sent, because from then on any of them may have
         // ended.
         self.plan.leases.forget_role(role);
         let path = format!("sys/leases/revoke-prefix/{}/creds/{role}", self.plan.mount);
-        let answer = wire.post(&path, Some(&self.plan.operator_token), "", deadline).await;
-        Done { subject: Some(format!("{role}/").into()), ..concluded(answer) }
+        let response = client.post(&path, Some(&self.plan.operator_token), "", deadline).await;
+        OperationResult { subject: Some(format!("{role}/").into()), ..concluded(response) }
     }
 }
 
 /// The outcome, and the body of an acknowledged answer if it can be parsed.
-fn read<T: DeserializeOwned>(answer: Result<RawAnswer, Failure>) -> (Done, Option<T>) {
-    let answer = match answer {
+fn read<T: DeserializeOwned>(response: Result<RawResponse, Failure>) -> (OperationResult, Option<T>) {
+    let response = match response {
         Err(failure) => return (of_failure(failure), None),
-        Ok(answer) => answer,
+        Ok(response) => response,
     };
-    let done = of_status(&answer);
-    match serde_json::from_slice(&answer.body) {
+    let done = of_status(&response);
+    match serde_json::from_slice(&response.body) {
         _ if done.error.is_some() => (done, None),
         Ok(body) => (done, Some(body)),
         Err(_) => (malformed(done), None),

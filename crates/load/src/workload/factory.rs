@@ -1,7 +1,7 @@
 //! Creates the object that sends the requests of a workload.
 
 use super::database::{DatabasePlan, DatabaseWork};
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use super::pki_issue::PkiIssue;
 use super::pki_revoke::PkiRevoke;
 use super::program::{ProgramPlan, ProgramWork};
@@ -15,14 +15,14 @@ use super::{kv1_read, kv1_write, kv2_cas, kv2_contended_cas, kv2_metadata, kv2_r
 use crate::certificates::Certificates;
 use crate::ciphertexts::Ciphertexts;
 use crate::keyspace::Keyspace;
-use crate::model::{Load, Workload};
 use crate::mounts::Mounts;
-use crate::plan::LoadPlan;
-use crate::record::Journal;
+use crate::workload::plan::LoadPlan;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Load, Workload};
 
-pub struct Works {
+pub struct WorkloadFactory {
     keys: Arc<Keyspace>,
     /// Shared by all loads, because two tables of the same keys would cause conflicts.
     kv2_cas: Arc<kv2_cas::Kv2Cas>,
@@ -34,7 +34,7 @@ pub struct Works {
     journal: Journal,
 }
 
-impl Works {
+impl WorkloadFactory {
     pub fn new(
         keys: Arc<Keyspace>,
         versions: &BTreeMap<u32, u64>,
@@ -59,7 +59,7 @@ impl Works {
     }
 
     /// The object that sends the requests of this load.
-    pub fn of_load(&self, load: &Load) -> Arc<dyn Work> {
+    pub fn of_load(&self, load: &Load) -> Arc<dyn WorkloadDriver> {
         match (&load.program, &self.programs) {
             (Some(program), Some(plan)) => Arc::new(ProgramWork {
                 keys: self.keys.clone(),
@@ -71,7 +71,7 @@ impl Works {
         }
     }
 
-    pub fn of(&self, workload: Workload) -> Arc<dyn Work> {
+    pub fn of(&self, workload: Workload) -> Arc<dyn WorkloadDriver> {
         let keys = self.keys.clone();
         match workload {
             Workload::Kv1Read => Arc::new(kv1_read::Kv1Read { keys }),
@@ -79,7 +79,9 @@ impl Works {
             Workload::Kv2Read => Arc::new(kv2_read::Kv2Read { keys }),
             Workload::Kv2Metadata => Arc::new(kv2_metadata::Kv2Metadata { keys }),
             Workload::Kv2Write => Arc::new(kv2_write::Kv2Write::new(keys)),
-            Workload::Kv2Cas if keys.cas().is_empty() => Arc::new(kv2_contended_cas::Kv2Rivals { keys }),
+            Workload::Kv2Cas if keys.cas().is_empty() => {
+                Arc::new(kv2_contended_cas::Kv2ContendedCas { keys })
+            }
             Workload::Kv2Cas => self.kv2_cas.clone(),
             how @ (Workload::Kv2Delete | Workload::Kv2Undelete | Workload::Kv2Destroy) => {
                 Arc::new(kv2_remove::Kv2Remove { keys, how })

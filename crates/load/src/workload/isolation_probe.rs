@@ -4,11 +4,9 @@
 //! Requests that change something are sent only for secrets of the probe's own. A server that wrongly allows
 //! them harms no load. Only reads are sent for a secret of the load.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use crate::keyspace::Keyspace;
-use crate::model::{Asker, ErrorKind, Probe, Verb};
-use crate::outcome::{Done, of_failure, of_status};
-use crate::vault::{Wire, request};
+use crate::outcome::{OperationResult, of_failure, of_status};
 use async_trait::async_trait;
 use bytes::Bytes;
 use http_body_util::Full;
@@ -21,6 +19,8 @@ use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use vaultquake_client::{LoadClient, request};
+use vaultquake_model::{ErrorKind, Probe, Requester, Verb};
 
 /// The secret for all probes except reads. The names of secrets that an asker tries to create begin with it
 /// too.
@@ -55,9 +55,9 @@ impl IsolationProbe {
         let tenants = self.keys.tenants();
         let owner = u32::from(probe.owner - 1);
         let token = match probe.asker {
-            Asker::Tenant(number) => Some(tenants[usize::from(number - 1)].token.as_str()),
-            Asker::Nobody => None,
-            Asker::Invented => Some(self.invented.as_str()),
+            Requester::Tenant(number) => Some(tenants[usize::from(number - 1)].token.as_str()),
+            Requester::Nobody => None,
+            Requester::Invented => Some(self.invented.as_str()),
         };
         // This secret exists after its owner's first update.
         let kept = |part: &str| self.keys.path_beside(part, owner, PROBED);
@@ -111,12 +111,12 @@ pub fn verb_of_probe(mount: &str, path: &str, operation: &str) -> Option<Verb> {
 }
 
 #[async_trait]
-impl Work for IsolationProbe {
-    async fn run(&self, wire: &Wire, _draw: u64, deadline: Duration) -> Option<Done> {
-        let probe = self.next(wire.address())?;
-        let done = match wire.send(self.request(probe), deadline).await {
+impl WorkloadDriver for IsolationProbe {
+    async fn run(&self, client: &LoadClient, _draw: u64, deadline: Duration) -> Option<OperationResult> {
+        let probe = self.next(client.address())?;
+        let done = match client.send(self.request(probe), deadline).await {
             Err(failure) => of_failure(failure),
-            Ok(answer) => of_status(&answer),
+            Ok(response) => of_status(&response),
         };
         // Whether a tenant may use the other verbs on its own secrets depends on the policy.
         let is_due = probe.is_own() && probe.verb.is_indispensable();
@@ -124,7 +124,7 @@ impl Work for IsolationProbe {
             Some(403) if !is_due => Some(ErrorKind::Denied),
             _ => done.error,
         };
-        Some(Done { error, subject: Some(probe.to_string().into()), ..done })
+        Some(OperationResult { error, subject: Some(probe.to_string().into()), ..done })
     }
 }
 
@@ -132,9 +132,9 @@ impl Work for IsolationProbe {
 mod tests {
     use super::*;
     use crate::KeyspacePlan;
-    use crate::cluster::TenantAccess;
-    use crate::model::Outcome;
-    use crate::vault::testing::Scripted;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_cluster::backend::TenantAccess;
+    use vaultquake_model::Outcome;
 
     fn probes() -> IsolationProbe {
         let tenant = |id: &str| TenantAccess {
@@ -175,11 +175,11 @@ mod tests {
     #[tokio::test]
     async fn each_node_gets_every_probe_and_strangers_must_be_denied() {
         let node = Scripted::start(|_, _| Some((403, json!({ "errors": ["permission denied"] })))).await;
-        let wire = Wire::new(&node.endpoint).unwrap();
+        let client = LoadClient::new(&node.endpoint).unwrap();
         let probes = probes();
         let mut subjects = std::collections::BTreeSet::new();
         for _ in 0..probes.probes.len() {
-            let done = probes.run(&wire, 0, Duration::from_secs(5)).await.unwrap();
+            let done = probes.run(&client, 0, Duration::from_secs(5)).await.unwrap();
             let subject = done.subject.unwrap();
             let probe: Probe = subject.parse().unwrap();
             let is_due = probe.is_own() && probe.verb.is_indispensable();

@@ -1,20 +1,20 @@
 //! `kv1.read`: a tenant's credential in a mount of KV version 1. The answer contains only the value.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use crate::keyspace::Keyspace;
-use crate::outcome::{Done, malformed, of_failure, of_missing, of_status};
-use crate::vault::{RawAnswer, Wire};
+use crate::outcome::{OperationResult, malformed, of_failure, of_missing, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::{LoadClient, RawResponse};
 
 pub struct Kv1Read {
     pub keys: Arc<Keyspace>,
 }
 
 /// The digest of the value in the answer to a read. The read-back uses this too.
-pub fn read_value(keys: &Keyspace, answer: &RawAnswer) -> Option<String> {
+pub fn read_value(keys: &Keyspace, response: &RawResponse) -> Option<String> {
     #[derive(Deserialize)]
     struct Body<'a> {
         #[serde(borrow)]
@@ -24,23 +24,23 @@ pub fn read_value(keys: &Keyspace, answer: &RawAnswer) -> Option<String> {
     struct Value<'a> {
         api_secret: &'a str,
     }
-    let body: Body = serde_json::from_slice(&answer.body).ok()?;
+    let body: Body = serde_json::from_slice(&response.body).ok()?;
     Some(keys.digest(body.data.api_secret))
 }
 
 #[async_trait]
-impl Work for Kv1Read {
-    async fn run(&self, wire: &Wire, draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for Kv1Read {
+    async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let token = &self.keys.tenant(key).token;
-        let done = match wire.get(&self.keys.data_path(key), Some(token), deadline).await {
+        let done = match client.get(&self.keys.data_path(key), Some(token), deadline).await {
             Err(failure) => of_failure(failure),
-            Ok(answer) => {
-                let done = of_status(&answer);
-                match (answer.status, read_value(&self.keys, &answer)) {
-                    (200, Some(digest)) => Done { digest: Some(digest), ..done },
+            Ok(response) => {
+                let done = of_status(&response);
+                match (response.status, read_value(&self.keys, &response)) {
+                    (200, Some(digest)) => OperationResult { digest: Some(digest), ..done },
                     (200, None) => malformed(done),
-                    (404, _) => of_missing(&answer, done),
+                    (404, _) => of_missing(&response, done),
                     _ => done,
                 }
             }
@@ -52,13 +52,13 @@ impl Work for Kv1Read {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::TenantAccess;
-    use crate::model::{ErrorKind, Outcome};
-    use crate::vault::testing::Scripted;
     use crate::{KeyspacePlan, KvMount};
     use serde_json::{Value, json};
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_cluster::backend::TenantAccess;
+    use vaultquake_model::{ErrorKind, Outcome};
 
-    async fn read(status: u16, body: Value) -> (Arc<Keyspace>, Done) {
+    async fn read(status: u16, body: Value) -> (Arc<Keyspace>, OperationResult) {
         let tenant = TenantAccess {
             tenant_id: "t1".into(),
             role_id: String::new(),
@@ -73,8 +73,8 @@ mod tests {
             _ => Some((400, json!({ "errors": ["no such path"] }))),
         })
         .await;
-        let wire = Wire::new(&server.endpoint).unwrap();
-        let done = Kv1Read { keys: keys.clone() }.run(&wire, 0, Duration::from_secs(5)).await.unwrap();
+        let client = LoadClient::new(&server.endpoint).unwrap();
+        let done = Kv1Read { keys: keys.clone() }.run(&client, 0, Duration::from_secs(5)).await.unwrap();
         (keys, done)
     }
 

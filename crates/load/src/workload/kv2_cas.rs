@@ -1,17 +1,17 @@
 //! `kv2.cas`: a check-and-set write on the newest version that this client knows. Only one operation of all
 //! loads uses a key at a time, so the load itself never causes a conflict.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use super::kv2_write::write;
 use crate::keyspace::Keyspace;
-use crate::model::{ErrorKind, Outcome};
-use crate::outcome::{Done, of_failure, of_status};
-use crate::vault::Wire;
+use crate::outcome::{OperationResult, of_failure, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+use vaultquake_client::LoadClient;
+use vaultquake_model::{ErrorKind, Outcome};
 
 pub struct Kv2Cas {
     keys: Arc<Keyspace>,
@@ -48,10 +48,10 @@ impl Kv2Cas {
 /// Reads the newest version of a key, for a request that depends on it.
 pub async fn current_version(
     keys: &Keyspace,
-    wire: &Wire,
+    client: &LoadClient,
     key: u32,
     deadline: Duration,
-) -> Result<u64, Done> {
+) -> Result<u64, OperationResult> {
     #[derive(Deserialize)]
     struct Body {
         data: Metadata,
@@ -61,32 +61,32 @@ pub async fn current_version(
         current_version: u64,
     }
     // Nothing was written yet, so a problem here means failed, not unknown.
-    let failed = |done: Done| Done { outcome: Outcome::Failed, ..done };
-    let answer = wire
+    let failed = |done: OperationResult| OperationResult { outcome: Outcome::Failed, ..done };
+    let response = client
         .get(&keys.metadata_path(key), Some(keys.writer_token(key)), deadline)
         .await
         .map_err(|failure| failed(of_failure(failure)))?;
-    let body = serde_json::from_slice::<Body>(&answer.body);
+    let body = serde_json::from_slice::<Body>(&response.body);
     match body {
-        Ok(body) if answer.status == 200 => Ok(body.data.current_version),
+        Ok(body) if response.status == 200 => Ok(body.data.current_version),
         _ => {
-            let done = of_status(&answer);
-            Err(failed(Done { error: done.error.or(Some(ErrorKind::Malformed)), ..done }))
+            let done = of_status(&response);
+            Err(failed(OperationResult { error: done.error.or(Some(ErrorKind::Malformed)), ..done }))
         }
     }
 }
 
 #[async_trait]
-impl Work for Kv2Cas {
-    async fn run(&self, wire: &Wire, _draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for Kv2Cas {
+    async fn run(&self, client: &LoadClient, _draw: u64, deadline: Duration) -> Option<OperationResult> {
         let Slot { key, version: known } = self.claim()?;
         let began = Instant::now();
         let done = match known {
-            Some(version) => write(&self.keys, wire, key, Some(version), deadline).await,
-            None => match current_version(&self.keys, wire, key, deadline).await {
+            Some(version) => write(&self.keys, client, key, Some(version), deadline).await,
+            None => match current_version(&self.keys, client, key, deadline).await {
                 Ok(version) => {
                     let left = deadline.saturating_sub(began.elapsed());
-                    write(&self.keys, wire, key, Some(version), left).await
+                    write(&self.keys, client, key, Some(version), left).await
                 }
                 Err(done) => done.with_key(key),
             },
@@ -106,9 +106,9 @@ impl Work for Kv2Cas {
 mod tests {
     use super::*;
     use crate::KeyspacePlan;
-    use crate::cluster::TenantAccess;
-    use crate::vault::testing::Scripted;
     use serde_json::json;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_cluster::backend::TenantAccess;
 
     fn cas(keys: u32) -> Kv2Cas {
         let tenant = TenantAccess { tenant_id: "t1".into(), ..TenantAccess::default() };
@@ -136,8 +136,8 @@ mod tests {
         ] {
             let server = Scripted::start(move |_, _| Some((400, json!({ "errors": [text] })))).await;
             let cas = cas(1);
-            let wire = Wire::new(&server.endpoint).unwrap();
-            let done = cas.run(&wire, 0, Duration::from_secs(5)).await.unwrap();
+            let client = LoadClient::new(&server.endpoint).unwrap();
+            let done = cas.run(&client, 0, Duration::from_secs(5)).await.unwrap();
             assert_eq!((done.outcome, done.error), (Outcome::Failed, Some(error)));
             assert_eq!(cas.claim(), Some(Slot { key: 0, version: known }));
         }

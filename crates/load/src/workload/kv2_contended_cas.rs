@@ -2,29 +2,29 @@
 //! check-and-set on it. Several may do so at once, and at most one of those with the same version may
 //! succeed.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use super::kv2_cas::current_version;
 use super::kv2_write::write;
 use crate::keyspace::Keyspace;
-use crate::outcome::Done;
-use crate::vault::Wire;
+use crate::outcome::OperationResult;
 use async_trait::async_trait;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use vaultquake_client::LoadClient;
 
-pub struct Kv2Rivals {
+pub struct Kv2ContendedCas {
     pub keys: Arc<Keyspace>,
 }
 
 #[async_trait]
-impl Work for Kv2Rivals {
-    async fn run(&self, wire: &Wire, draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for Kv2ContendedCas {
+    async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let began = Instant::now();
-        Some(match current_version(&self.keys, wire, key, deadline).await {
+        Some(match current_version(&self.keys, client, key, deadline).await {
             Ok(version) => {
                 let left = deadline.saturating_sub(began.elapsed());
-                write(&self.keys, wire, key, Some(version), left).await
+                write(&self.keys, client, key, Some(version), left).await
             }
             Err(done) => done.with_key(key),
         })

@@ -1,23 +1,23 @@
 //! `kv2.metadata`: the metadata of a secret without its value, as a client polls it to notice a new version.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use crate::keyspace::Keyspace;
-use crate::outcome::{Done, malformed, of_failure, of_missing, of_status};
-use crate::vault::Wire;
+use crate::outcome::{OperationResult, malformed, of_failure, of_missing, of_status};
 use async_trait::async_trait;
 use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::LoadClient;
 
 pub struct Kv2Metadata {
     pub keys: Arc<Keyspace>,
 }
 
 #[async_trait]
-impl Work for Kv2Metadata {
-    async fn run(&self, wire: &Wire, draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for Kv2Metadata {
+    async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
-        let response = match wire
+        let response = match client
             .get(&self.keys.metadata_path(key), Some(self.keys.writer_token(key)), deadline)
             .await
         {

@@ -1,14 +1,14 @@
 //! `kv2.read`: the newest version of a tenant's credential.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use crate::keyspace::Keyspace;
-use crate::model::Outcome;
-use crate::outcome::{Done, malformed, of_failure, of_missing, of_status};
-use crate::vault::{RawAnswer, Wire};
+use crate::outcome::{OperationResult, malformed, of_failure, of_missing, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::{LoadClient, RawResponse};
+use vaultquake_model::Outcome;
 
 pub struct Kv2Read {
     pub keys: Arc<Keyspace>,
@@ -38,13 +38,13 @@ struct Metadata {
 }
 
 /// The version and the digest of a read. The read-back uses this too.
-pub fn read_secret(keys: &Keyspace, answer: &RawAnswer) -> Option<(u64, String)> {
-    let body: Body = serde_json::from_slice(&answer.body).ok()?;
+pub fn read_secret(keys: &Keyspace, response: &RawResponse) -> Option<(u64, String)> {
+    let body: Body = serde_json::from_slice(&response.body).ok()?;
     Some((body.data.metadata.version, keys.digest(body.data.data.api_secret)))
 }
 
 /// Interprets a 404. It may mean that the version is deleted, which is a valid answer.
-fn missing(answer: &RawAnswer, done: Done) -> Done {
+fn missing(response: &RawResponse, done: OperationResult) -> OperationResult {
     #[derive(Deserialize)]
     struct Deleted {
         data: Kept,
@@ -53,28 +53,28 @@ fn missing(answer: &RawAnswer, done: Done) -> Done {
     struct Kept {
         metadata: Metadata,
     }
-    if let Ok(deleted) = serde_json::from_slice::<Deleted>(&answer.body) {
+    if let Ok(deleted) = serde_json::from_slice::<Deleted>(&response.body) {
         let version = Some(deleted.data.metadata.version);
-        return Done { outcome: Outcome::Ok, error: None, version, ..done };
+        return OperationResult { outcome: Outcome::Ok, error: None, version, ..done };
     }
-    of_missing(answer, done)
+    of_missing(response, done)
 }
 
 #[async_trait]
-impl Work for Kv2Read {
-    async fn run(&self, wire: &Wire, draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for Kv2Read {
+    async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let token = &self.keys.tenant(key).token;
-        let done = match wire.get(&self.keys.data_path(key), Some(token), deadline).await {
+        let done = match client.get(&self.keys.data_path(key), Some(token), deadline).await {
             Err(failure) => of_failure(failure),
-            Ok(answer) => {
-                let done = of_status(&answer);
-                match (answer.status, read_secret(&self.keys, &answer)) {
+            Ok(response) => {
+                let done = of_status(&response);
+                match (response.status, read_secret(&self.keys, &response)) {
                     (200, Some((version, digest))) => {
-                        Done { version: Some(version), digest: Some(digest), ..done }
+                        OperationResult { version: Some(version), digest: Some(digest), ..done }
                     }
                     (200, None) => malformed(done),
-                    (404, _) => missing(&answer, done),
+                    (404, _) => missing(&response, done),
                     _ => done,
                 }
             }
@@ -86,15 +86,15 @@ impl Work for Kv2Read {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::ErrorKind;
     use serde_json::{Value as Json, json};
+    use vaultquake_model::ErrorKind;
 
     #[test]
     fn a_404_means_a_deleted_version_no_secret_or_something_else() {
         let conclude = |body: Json| {
             let (headers, body) = (Default::default(), body.to_string().into());
-            let answer = RawAnswer { status: 404, headers, body };
-            missing(&answer, of_status(&answer))
+            let response = RawResponse { status: 404, headers, body };
+            missing(&response, of_status(&response))
         };
         let metadata = json!({ "version": 3, "deletion_time": "2026-11-22T03:00:00Z", "destroyed": false });
         let deleted = conclude(json!({ "data": { "data": null, "metadata": metadata } }));

@@ -1,17 +1,17 @@
 //! `kv2.delete` soft-deletes the newest version at that time. `kv2.undelete` restores the version that was
 //! the newest before it was sent, and `kv2.destroy` permanently destroys that version.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use super::kv2_cas::current_version;
 use crate::keyspace::Keyspace;
-use crate::model::Workload;
-use crate::outcome::{Done, concluded};
-use crate::vault::{Wire, request};
+use crate::outcome::{OperationResult, concluded};
 use async_trait::async_trait;
 use bytes::Bytes;
 use serde_json::json;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use vaultquake_client::{LoadClient, request};
+use vaultquake_model::Workload;
 
 pub struct Kv2Remove {
     pub keys: Arc<Keyspace>,
@@ -20,17 +20,17 @@ pub struct Kv2Remove {
 }
 
 #[async_trait]
-impl Work for Kv2Remove {
-    async fn run(&self, wire: &Wire, draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for Kv2Remove {
+    async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let token = Some(self.keys.writer_token(key));
         if self.how == Workload::Kv2Delete {
             let asked = request("DELETE", &self.keys.data_path(key), token, Bytes::new());
-            let answer = wire.send(asked, deadline).await;
-            return Some(concluded(answer).with_key(key));
+            let response = client.send(asked, deadline).await;
+            return Some(concluded(response).with_key(key));
         }
         let began = Instant::now();
-        let version = match current_version(&self.keys, wire, key, deadline).await {
+        let version = match current_version(&self.keys, client, key, deadline).await {
             Ok(version) => version,
             Err(done) => return Some(done.with_key(key)),
         };
@@ -39,8 +39,8 @@ impl Work for Kv2Remove {
             _ => self.keys.undelete_path(key),
         };
         let body = json!({ "versions": [version] });
-        let answer =
-            wire.post(&path, token, &body.to_string(), deadline.saturating_sub(began.elapsed())).await;
-        Some(Done { version: Some(version), ..concluded(answer).with_key(key) })
+        let response =
+            client.post(&path, token, &body.to_string(), deadline.saturating_sub(began.elapsed())).await;
+        Some(OperationResult { version: Some(version), ..concluded(response).with_key(key) })
     }
 }

@@ -1,16 +1,16 @@
 //! `kv2.write`: a new version of a tenant's credential, with a value that was never used before.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use crate::keyspace::Keyspace;
-use crate::model::ErrorKind;
-use crate::outcome::{Done, malformed, of_failure, of_status};
-use crate::vault::Wire;
+use crate::outcome::{OperationResult, malformed, of_failure, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::json;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
+use vaultquake_client::LoadClient;
+use vaultquake_model::ErrorKind;
 
 pub struct Kv2Write {
     pub keys: Arc<Keyspace>,
@@ -24,7 +24,13 @@ impl Kv2Write {
 }
 
 /// Writes `key`, with check-and-set on `cas` if given.
-pub async fn write(keys: &Keyspace, wire: &Wire, key: u32, cas: Option<u64>, deadline: Duration) -> Done {
+pub async fn write(
+    keys: &Keyspace,
+    client: &LoadClient,
+    key: u32,
+    cas: Option<u64>,
+    deadline: Duration,
+) -> OperationResult {
     #[derive(Deserialize)]
     struct Body {
         data: Stored,
@@ -39,22 +45,22 @@ pub async fn write(keys: &Keyspace, wire: &Wire, key: u32, cas: Option<u64>, dea
         body["options"] = json!({ "cas": version });
     }
     let (path, token) = (keys.data_path(key), keys.writer_token(key));
-    let done = match wire.post(&path, Some(token), &body.to_string(), deadline).await {
+    let done = match client.post(&path, Some(token), &body.to_string(), deadline).await {
         Err(failure) => of_failure(failure),
-        Ok(answer) => {
-            let done = of_status(&answer);
-            match (done.error, serde_json::from_slice::<Body>(&answer.body)) {
+        Ok(response) => {
+            let done = of_status(&response);
+            match (done.error, serde_json::from_slice::<Body>(&response.body)) {
                 // A 400 may have other reasons, such as a mount that is being upgraded.
-                (Some(_), _) if cas.is_some() && answer.status == 400 && says_cas(&answer.body) => {
-                    Done { error: Some(ErrorKind::CasConflict), ..done }
+                (Some(_), _) if cas.is_some() && response.status == 400 && says_cas(&response.body) => {
+                    OperationResult { error: Some(ErrorKind::CasConflict), ..done }
                 }
-                (None, Ok(body)) => Done { version: Some(body.data.version), ..done },
+                (None, Ok(body)) => OperationResult { version: Some(body.data.version), ..done },
                 (None, Err(_)) => malformed(done),
                 _ => done,
             }
         }
     };
-    Done { digest: Some(keys.digest(&value)), expected: cas, ..done.with_key(key) }
+    OperationResult { digest: Some(keys.digest(&value)), expected: cas, ..done.with_key(key) }
 }
 
 /// Whether the server's error text is about the check-and-set.
@@ -63,10 +69,10 @@ fn says_cas(body: &[u8]) -> bool {
 }
 
 #[async_trait]
-impl Work for Kv2Write {
-    async fn run(&self, wire: &Wire, _draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for Kv2Write {
+    async fn run(&self, client: &LoadClient, _draw: u64, deadline: Duration) -> Option<OperationResult> {
         // The keys are used in turn, not at random, so that no key gets more versions than the mount keeps.
         let key = self.next.fetch_add(1, Ordering::Relaxed) % self.keys.shared().end;
-        Some(write(&self.keys, wire, key, None, deadline).await)
+        Some(write(&self.keys, client, key, None, deadline).await)
     }
 }

@@ -15,6 +15,7 @@ mod kv2_remove;
 pub mod kv2_write;
 mod pki_issue;
 mod pki_revoke;
+pub(crate) mod plan;
 pub mod program;
 mod transit;
 mod transit_decrypt;

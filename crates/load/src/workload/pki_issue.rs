@@ -1,12 +1,11 @@
 //! `pki.issue`: requests a certificate for the role's name. Its private key is dropped together with the
 //! answer.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use crate::certificates::Certificates;
 use crate::keyspace::Keyspace;
 use crate::mounts::PkiMount;
-use crate::outcome::{Done, malformed, of_failure, of_status};
-use crate::vault::Wire;
+use crate::outcome::{OperationResult, malformed, of_failure, of_status};
 use async_trait::async_trait;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -14,6 +13,7 @@ use serde::Deserialize;
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::LoadClient;
 
 pub struct PkiIssue {
     pub keys: Arc<Keyspace>,
@@ -33,20 +33,20 @@ struct Issued {
 }
 
 #[async_trait]
-impl Work for PkiIssue {
-    async fn run(&self, wire: &Wire, draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for PkiIssue {
+    async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let ttl = format!("{}s", self.mount.ttl.0.as_secs());
         let body = json!({ "common_name": self.mount.domain, "ttl": ttl });
         let path = format!("{}/issue/{}", self.mount.path, self.mount.role);
         let token = &self.keys.any_tenant(draw).token;
-        let done = match wire.post(&path, Some(token), &body.to_string(), deadline).await {
+        let done = match client.post(&path, Some(token), &body.to_string(), deadline).await {
             Err(failure) => of_failure(failure),
-            Ok(answer) => {
-                let done = of_status(&answer);
-                match (done.error, issued(&answer.body)) {
+            Ok(response) => {
+                let done = of_status(&response);
+                match (done.error, issued(&response.body)) {
                     (None, Some((serial, der))) => {
                         self.kept.keep(&serial, der);
-                        Done { subject: Some(serial.into()), ..done }
+                        OperationResult { subject: Some(serial.into()), ..done }
                     }
                     (None, None) => malformed(done),
                     _ => done,

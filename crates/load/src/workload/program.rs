@@ -5,13 +5,9 @@
 //! data to write is on its standard input. Its output may contain secrets, so a limited part of it is saved
 //! in the private folder.
 
-use super::driver::Work;
+use super::driver::WorkloadDriver;
 use crate::keyspace::Keyspace;
-use crate::machine::{ProgramEnd, run_program};
-use crate::model::{ErrorKind, Event, Outcome, Program};
-use crate::outcome::{Done, concluded};
-use crate::record::Journal;
-use crate::vault::Wire;
+use crate::outcome::{OperationResult, concluded};
 use async_trait::async_trait;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -25,6 +21,10 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use vaultquake_client::LoadClient;
+use vaultquake_cluster::machine::{ProgramEnd, run_program};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{ErrorKind, Event, Outcome, Program};
 
 /// The number of secrets that programs share. No checker uses them.
 const SECRETS: u32 = 16;
@@ -44,13 +44,13 @@ pub struct ProgramPlan {
     identity: Option<(PathBuf, PathBuf)>,
     /// Further variables for clients, by the last part of their names.
     more: Vec<(&'static str, String)>,
-    said: Arc<Mutex<Said>>,
+    said: Arc<Mutex<ProgramOutput>>,
     home: PathBuf,
     /// Set once it is reported that a program could not be started.
     unstartable: Arc<AtomicBool>,
 }
 
-struct Said {
+struct ProgramOutput {
     file: File,
     left: usize,
 }
@@ -62,7 +62,7 @@ impl ProgramPlan {
         std::fs::create_dir_all(&home)?;
         let path = private.join("programs.log");
         let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path)?;
-        let said = Arc::new(Mutex::new(Said { file, left: KEPT_BYTES_TOTAL }));
+        let said = Arc::new(Mutex::new(ProgramOutput { file, left: KEPT_BYTES_TOTAL }));
         Ok(Self { urls, ca: None, identity: None, more: Vec::new(), said, home, unstartable: Arc::default() })
     }
 
@@ -77,7 +77,7 @@ impl ProgramPlan {
 
     /// Gives a program the address of a node, a token and the certificates. It gets no variable of the user,
     /// because a token or a proxy there would change its behaviour.
-    pub fn equip(&self, command: &mut Command, url: &str, token: &str) {
+    pub fn set_client_env(&self, command: &mut Command, url: &str, token: &str) {
         command.env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default());
         command.env("HOME", &self.home).env("LANG", "C.UTF-8").env("TZ", "UTC");
         let files = |prefix: &str| {
@@ -93,6 +93,11 @@ impl ProgramPlan {
             command.envs(files(prefix).into_iter().filter_map(|(name, file)| Some((name, file?))));
             command.envs(self.more.iter().map(|(name, value)| (format!("{prefix}_{name}"), value)));
         }
+    }
+
+    #[deprecated = "use `set_client_env`"]
+    pub fn equip(&self, command: &mut Command, url: &str, token: &str) {
+        self.set_client_env(command, url, token)
     }
 
     /// Saves the output of a program, below a line that says how it ended.
@@ -123,14 +128,14 @@ fn name_of(number: u32) -> String {
 }
 
 /// Writes the secrets that programs read. Returns the number of those that could not be written.
-pub async fn seed(keys: &Keyspace, wire: &Wire, deadline: Duration) -> usize {
+pub async fn seed(keys: &Keyspace, client: &LoadClient, deadline: Duration) -> usize {
     let mut unwritten = 0;
     for number in 0..SECRETS {
         let path = keys.path_beside("data", number, &name_of(number));
         let secret = secret(keys, number);
         let body = if keys.keeps_versions() { json!({ "data": secret }) } else { secret };
-        let answer = wire.post(&path, Some(keys.writer_token(number)), &body.to_string(), deadline).await;
-        unwritten += usize::from(concluded(answer).outcome != Outcome::Ok);
+        let response = client.post(&path, Some(keys.writer_token(number)), &body.to_string(), deadline).await;
+        unwritten += usize::from(concluded(response).outcome != Outcome::Ok);
     }
     unwritten
 }
@@ -149,7 +154,7 @@ impl ProgramWork {
         let program = self.program.found.as_deref().unwrap_or(Path::new(""));
         let mut command = Command::new(program);
         command.args(self.program.command.iter().skip(1).map(filled)).current_dir(self.folder());
-        self.plan.equip(&mut command, url, &self.keys.tenant(number).token);
+        self.plan.set_client_env(&mut command, url, &self.keys.tenant(number).token);
         command.env("VQ_MOUNT", self.keys.mount()).env("VQ_PATH", &path);
         command
     }
@@ -163,11 +168,11 @@ impl ProgramWork {
 }
 
 #[async_trait]
-impl Work for ProgramWork {
-    async fn run(&self, wire: &Wire, draw: u64, deadline: Duration) -> Option<Done> {
+impl WorkloadDriver for ProgramWork {
+    async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let number = (draw % u64::from(SECRETS)) as u32;
         let subject = Some(name_of(number).into());
-        let url = self.plan.urls.get(&wire.address()).map_or("", String::as_str);
+        let url = self.plan.urls.get(&client.address()).map_or("", String::as_str);
         let input = secret(&self.keys, number).to_string().into_bytes();
         let within = deadline.min(self.program.timeout.0);
         let (done, how, output) = match run_program(self.command(url, number), input, within, KEPT_BYTES)
@@ -183,7 +188,7 @@ impl Work for ProgramWork {
                         format!("the program `{}` could not be started: {error}", self.program.command[0]);
                     self.journal.write(Event::HarnessError { reason });
                 }
-                (Done::new(Outcome::Failed, Some(ErrorKind::Spawn)), error.to_string(), Vec::new())
+                (OperationResult::new(Outcome::Failed, Some(ErrorKind::Spawn)), error.to_string(), Vec::new())
             }
         };
         self.plan.keep(
@@ -192,45 +197,51 @@ impl Work for ProgramWork {
             &how,
             &output,
         );
-        Some(Done { subject, ..done })
+        Some(OperationResult { subject, ..done })
     }
 }
 
 /// An exit code other than 0 says that the program gave up, not whether its requests took effect.
-fn conclude(end: &ProgramEnd, failed: &[u8]) -> (Done, String) {
+fn conclude(end: &ProgramEnd, failed: &[u8]) -> (OperationResult, String) {
     let Some(status) = end.status else {
-        return (Done::new(Outcome::Unknown, Some(ErrorKind::Timeout)), "killed at its deadline".to_owned());
+        return (
+            OperationResult::new(Outcome::Unknown, Some(ErrorKind::Timeout)),
+            "killed at its deadline".to_owned(),
+        );
     };
-    let of = |outcome, error, status| Done { status: Some(status), ..Done::new(outcome, Some(error)) };
+    let of = |outcome, error, status| OperationResult {
+        status: Some(status),
+        ..OperationResult::new(outcome, Some(error))
+    };
     let done = match (status.code(), status.signal()) {
-        (Some(0), _) => Done::new(Outcome::Ok, None),
+        (Some(0), _) => OperationResult::new(Outcome::Ok, None),
         (Some(code), _) if failed.iter().any(|known| i32::from(*known) == code) => {
             of(Outcome::Failed, ErrorKind::Exit, code as u16)
         }
         (Some(code), _) => of(Outcome::Unknown, ErrorKind::Exit, code as u16),
         (None, signal) => of(Outcome::Unknown, ErrorKind::Signal, signal.unwrap_or_default() as u16),
     };
-    (done, crate::machine::describe(status))
+    (done, vaultquake_cluster::machine::describe(status))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::KeyspacePlan;
-    use crate::cluster::TenantAccess;
-    use crate::model::Span;
-    use crate::vault::testing::Scripted;
     use std::time::Instant;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_cluster::backend::TenantAccess;
+    use vaultquake_model::Span;
 
-    async fn ran(script: &str, failed: Vec<u8>) -> (Done, String) {
+    async fn ran(script: &str, failed: Vec<u8>) -> (OperationResult, String) {
         let folder = tempfile::tempdir().unwrap();
         let server = Scripted::start(|_, _| None).await;
         let tenant =
             TenantAccess { tenant_id: "t1".into(), token: "s.secret".into(), ..TenantAccess::default() };
         let plan = KeyspacePlan { shared: 1, cas: 0 };
         let keys = Arc::new(Keyspace::new(plan, "secret".into(), vec![tenant], "canary".into()));
-        let wire = Wire::new(&server.endpoint).unwrap();
-        let urls = BTreeMap::from([(wire.address(), server.endpoint.url.clone())]);
+        let client = LoadClient::new(&server.endpoint).unwrap();
+        let urls = BTreeMap::from([(client.address(), server.endpoint.url.clone())]);
         let command = ["sh", "-c", script, "{mount}", "{path}"].map(str::to_owned).to_vec();
         let timeout = Span::from_ms(1_000);
         let found = Some("/bin/sh".into());
@@ -239,7 +250,7 @@ mod tests {
         let journal = Journal::create(&folder.path().join("journal.jsonl"), Instant::now()).unwrap();
         let plan = ProgramPlan::new(folder.path(), urls).unwrap();
         let work = ProgramWork { keys, program, plan, journal };
-        let done = work.run(&wire, 3, Duration::from_secs(10)).await.unwrap();
+        let done = work.run(&client, 3, Duration::from_secs(10)).await.unwrap();
         (done, std::fs::read_to_string(folder.path().join("programs.log")).unwrap())
     }
 

@@ -3,13 +3,13 @@
 use crate::ciphertexts::Ciphertexts;
 use crate::keyspace::Keyspace;
 use crate::mounts::TransitMount;
-use crate::outcome::{Done, of_failure, of_status};
-use crate::vault::Wire;
+use crate::outcome::{OperationResult, of_failure, of_status};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::LoadClient;
 
 /// Shared by all workloads of the engine.
 #[derive(Clone)]
@@ -36,28 +36,29 @@ impl Transit {
     /// as documented.
     pub async fn ask<T: DeserializeOwned>(
         &self,
-        wire: &Wire,
+        client: &LoadClient,
         path: &str,
         body: Value,
         draw: u64,
         deadline: Duration,
-    ) -> (Done, Option<T>) {
+    ) -> (OperationResult, Option<T>) {
         let token = &self.keys.any_tenant(draw).token;
-        match wire.post(path, Some(token), &body.to_string(), deadline).await {
+        match client.post(path, Some(token), &body.to_string(), deadline).await {
             Err(failure) => (of_failure(failure), None),
-            Ok(answer) => {
-                let done = of_status(&answer);
-                let body = done.error.is_none().then(|| serde_json::from_slice::<Body<T>>(&answer.body).ok());
+            Ok(response) => {
+                let done = of_status(&response);
+                let body =
+                    done.error.is_none().then(|| serde_json::from_slice::<Body<T>>(&response.body).ok());
                 (done, body.flatten().map(|body| body.data))
             }
         }
     }
 
     /// Stores an acknowledged ciphertext with the digest of its plaintext.
-    pub fn keep(&self, done: Done, sealed: &Sealed, digest: &str) -> Done {
+    pub fn keep(&self, done: OperationResult, sealed: &Sealed, digest: &str) -> OperationResult {
         self.kept.saw_key_version(sealed.key_version);
         let number = self.kept.keep(&sealed.ciphertext, digest);
         let (subject, version) = (Some(number.to_string().into()), Some(sealed.key_version));
-        Done { subject, version, ..done }
+        OperationResult { subject, version, ..done }
     }
 }

@@ -1,6 +1,6 @@
 //! Guesses from the form of a text what it is, for messages that must not quote it.
 
-use super::unseal_keys::key_bytes;
+use super::key_encoding::key_bytes;
 use std::fmt;
 
 /// Content that was given where a path, a name or another secret belongs.

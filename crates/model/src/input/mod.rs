@@ -4,6 +4,7 @@
 mod decode;
 mod hcl;
 mod home;
+mod key_encoding;
 mod kind;
 mod lines;
 mod token;

@@ -37,8 +37,8 @@ pub fn read_password(path: &Path) -> Result<String, InputError> {
 
 fn token_of(text: &str) -> Option<String> {
     if text.trim_start().starts_with('{') {
-        let answer: Value = serde_json::from_str(text).ok()?;
-        return PLACES.iter().find_map(|place| answer.pointer(place)?.as_str()).and_then(one_word);
+        let response: Value = serde_json::from_str(text).ok()?;
+        return PLACES.iter().find_map(|place| response.pointer(place)?.as_str()).and_then(one_word);
     }
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let lines: Vec<&str> = lines.collect();

@@ -1,28 +1,20 @@
 //! Reads unseal keys in any format in which people keep them: the output of `operator init` as text, JSON or
 //! YAML, or one key per line.
 
+use super::key_encoding::key_bytes;
 use super::{InputError, kind_of, read_text};
 use base64::Engine;
-use base64::alphabet;
-use base64::engine::DecodePaddingMode;
-use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig, STANDARD};
+use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 use std::path::Path;
 
-/// The length of a root key, and of a share of one.
-const KEY_BYTES: [usize; 2] = [32, 33];
 /// Longer keys are encrypted for their owners (`operator init -pgp-keys`).
 const ENCRYPTED_BYTES_MIN: usize = 100;
 /// The names under which servers and their clients return unseal keys.
 const NAMES: [&str; 5] = ["unseal_keys_b64", "unseal_keys_hex", "keys_base64", "keys_b64", "keys"];
 
-const LENIENT: GeneralPurpose = GeneralPurpose::new(
-    &alphabet::STANDARD,
-    GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
-);
-
 /// The line and what is wrong there. Line 0 means the whole file.
-type Wrong = (usize, String);
+type LineError = (usize, String);
 
 /// Reads the keys of a file as base64, in their order and each once.
 ///
@@ -42,7 +34,7 @@ pub fn read_unseal_or_recovery_keys(path: &Path) -> Result<Vec<String>, InputErr
     any_keys_of(&read_text(path)?).map_err(|(line, why)| InputError::at(path, line, why))
 }
 
-fn any_keys_of(text: &str) -> Result<Vec<String>, Wrong> {
+fn any_keys_of(text: &str) -> Result<Vec<String>, LineError> {
     match keys_of(text) {
         // Recovery keys are saved in the same formats under other names.
         Err((0, why)) if why == none(true) => {
@@ -64,15 +56,7 @@ fn any_keys_of(text: &str) -> Result<Vec<String>, Wrong> {
     }
 }
 
-/// Decodes one key as a server does: from hexadecimal digits or base64.
-pub(super) fn key_bytes(word: &str) -> Option<Vec<u8>> {
-    let is_hex = word.len().is_multiple_of(2) && word.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let hex = || (0..word.len()).step_by(2).filter_map(|at| u8::from_str_radix(&word[at..at + 2], 16).ok());
-    let bytes = if is_hex { hex().collect() } else { LENIENT.decode(word).ok()? };
-    KEY_BYTES.contains(&bytes.len()).then_some(bytes)
-}
-
-fn keys_of(text: &str) -> Result<Vec<String>, Wrong> {
+fn keys_of(text: &str) -> Result<Vec<String>, LineError> {
     let found = match is_structured(text) {
         true => from_answer(text)?,
         false => from_lines(text)?,
@@ -97,7 +81,7 @@ fn is_structured(text: &str) -> bool {
     lines.clone().next().is_some_and(|line| line.starts_with(['{', '['])) || lines.any(names)
 }
 
-fn from_answer(text: &str) -> Result<Vec<Vec<u8>>, Wrong> {
+fn from_answer(text: &str) -> Result<Vec<Vec<u8>>, LineError> {
     // JSON first, because YAML does not allow all the white space that may indent JSON.
     let parsed = serde_json::from_str::<Value>(text).or_else(|_| serde_saphyr::from_str(text));
     let value = parsed.map_err(|error: serde_saphyr::Error| {
@@ -120,7 +104,7 @@ fn from_answer(text: &str) -> Result<Vec<Vec<u8>>, Wrong> {
     given.into_iter().map(|word| key_bytes(word).ok_or_else(|| (line_of(word), no_key(word)))).collect()
 }
 
-fn from_lines(text: &str) -> Result<Vec<Vec<u8>>, Wrong> {
+fn from_lines(text: &str) -> Result<Vec<Vec<u8>>, LineError> {
     // The output of `operator init` has other text after the keys, which is skipped.
     let names_keys = |line| label(line).is_some_and(|(label, _)| is_of_a_key(label) || is_recovery(label));
     let is_printed = text.lines().any(names_keys);

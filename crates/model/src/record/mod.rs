@@ -5,16 +5,16 @@
 //! lines, and each line reaches the kernel whole. A SIGKILL can therefore cut off the newest lines, but never
 //! damage a line in the middle.
 
-mod blocks;
 mod durable;
 mod folder;
-mod lines;
+mod jsonl_reader;
+mod jsonl_writer;
 mod operation_line;
-mod past;
+mod previous_runs;
 mod read;
 
 pub use durable::DurableLines;
 pub use folder::{BLUEPRINT, PRIVATE_DIR, RunFolder, find_run_folders, put_whole};
-pub use lines::{HistoryWriter, Journal, RecordError};
-pub use past::{SUITE_JSON, find_past_runs, read_suite};
+pub use jsonl_writer::{HistoryWriter, Journal, RecordError};
+pub use previous_runs::{SUITE_JSON, find_past_runs, read_suite};
 pub use read::{ReadError, SavedRun, read_run};

@@ -2,7 +2,7 @@
 //! long. This reader knows only the form in which operations are written. It leaves every other line to the general
 //! parser, so it accepts and refuses exactly the same lines.
 
-use crate::model::{NodeId, Operation, Route};
+use crate::{NodeId, Operation, Route};
 use serde::Deserialize;
 use serde::de::IntoDeserializer;
 use serde::de::value::{Error, StrDeserializer};
@@ -16,39 +16,39 @@ pub fn read_operation(line: &[u8]) -> Result<Operation, serde_json::Error> {
 
 /// `None` if anything in the line is not as [`Operation`] is written.
 fn as_written(line: &[u8]) -> Option<Operation> {
-    let mut rest = Rest(line);
+    let mut rest = Cursor(line);
     rest.skip(br#"{"id":"#)?;
     // The fields are read in the order in which they are listed here.
     let operation = Operation {
         id: rest.number()?,
-        load: rest.optional(br#","load":"#, Rest::number)?,
-        client: rest.optional(br#","client":"#, Rest::number)?,
-        op: rest.required(br#","op":"#, Rest::name)?,
+        load: rest.optional(br#","load":"#, Cursor::number)?,
+        client: rest.optional(br#","client":"#, Cursor::number)?,
+        op: rest.required(br#","op":"#, Cursor::name)?,
         route: rest.required(br#","route":"#, |rest| rest.text().map(Route::from))?,
         node: rest.optional(br#","node":"#, |rest| rest.text().map(NodeId::new))?,
-        due_us: rest.required(br#","due_us":"#, Rest::number)?,
-        sent_us: rest.required(br#","sent_us":"#, Rest::number)?,
-        done_us: rest.required(br#","done_us":"#, Rest::number)?,
-        outcome: rest.required(br#","outcome":"#, Rest::name)?,
-        error: rest.optional(br#","error":"#, Rest::name)?,
-        status: rest.optional(br#","status":"#, Rest::number)?,
-        key: rest.optional(br#","key":"#, Rest::number)?,
-        version: rest.optional(br#","version":"#, Rest::number)?,
+        due_us: rest.required(br#","due_us":"#, Cursor::number)?,
+        sent_us: rest.required(br#","sent_us":"#, Cursor::number)?,
+        done_us: rest.required(br#","done_us":"#, Cursor::number)?,
+        outcome: rest.required(br#","outcome":"#, Cursor::name)?,
+        error: rest.optional(br#","error":"#, Cursor::name)?,
+        status: rest.optional(br#","status":"#, Cursor::number)?,
+        key: rest.optional(br#","key":"#, Cursor::number)?,
+        version: rest.optional(br#","version":"#, Cursor::number)?,
         digest: rest.optional(br#","digest":"#, |rest| rest.text().map(str::to_owned))?,
-        expected: rest.optional(br#","expected":"#, Rest::number)?,
-        index: rest.optional(br#","index":"#, Rest::number)?,
+        expected: rest.optional(br#","expected":"#, Cursor::number)?,
+        index: rest.optional(br#","index":"#, Cursor::number)?,
         subject: rest.optional(br#","subject":"#, |rest| rest.text().map(Box::from))?,
         request: rest.optional(br#","request":"#, |rest| rest.text().map(Box::from))?,
-        ttl_s: rest.optional(br#","ttl_s":"#, Rest::number)?,
-        runner: rest.optional(br#","runner":"#, Rest::number)?,
+        ttl_s: rest.optional(br#","ttl_s":"#, Cursor::number)?,
+        runner: rest.optional(br#","runner":"#, Cursor::number)?,
     };
     (rest.0 == b"}").then_some(operation)
 }
 
 /// What is left of a line. Every method takes its part from the beginning.
-struct Rest<'l>(&'l [u8]);
+struct Cursor<'l>(&'l [u8]);
 
-impl<'l> Rest<'l> {
+impl<'l> Cursor<'l> {
     fn skip(&mut self, text: &[u8]) -> Option<()> {
         self.0 = self.0.strip_prefix(text)?;
         Some(())
@@ -101,7 +101,7 @@ impl<'l> Rest<'l> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{ErrorKind, Outcome, Workload};
+    use crate::{ErrorKind, Outcome, Workload};
 
     fn whole() -> Operation {
         Operation {

@@ -1,10 +1,10 @@
 //! Reads a run folder back. An incomplete last line is normal after a crash and is only noted. A broken line
 //! in the middle is damage, which the verdict must take into account.
 
-use super::blocks::read_lines;
+use super::jsonl_reader::read_lines;
 use super::operation_line::read_operation;
 use super::{RunFolder, find_run_folders};
-use crate::model::{Entry, Event, NodeId, Operation, RunInfo};
+use crate::{Entry, Event, NodeId, Operation, RunInfo};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};

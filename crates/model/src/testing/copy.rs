@@ -1,12 +1,12 @@
 //! The facts of two rehearsals on copies: an upgrade that finds nothing, and a move to another product that breaks a
 //! few things.
 
-use crate::model::*;
+use crate::*;
 use serde_json::json;
 use std::collections::BTreeMap;
 
-fn thing(kind: ThingKind, path: &str, plugin: &str) -> Thing {
-    Thing {
+fn thing(kind: ResourceKind, path: &str, plugin: &str) -> Resource {
+    Resource {
         kind,
         namespace: String::new(),
         path: path.into(),
@@ -17,13 +17,13 @@ fn thing(kind: ThingKind, path: &str, plugin: &str) -> Thing {
     }
 }
 
-fn with(mut thing: Thing, name: &str, value: serde_json::Value) -> Thing {
+fn with(mut thing: Resource, name: &str, value: serde_json::Value) -> Resource {
     thing.settings.insert(name.into(), value);
     thing
 }
 
 fn inventory(product: &str, version: &str) -> Inventory {
-    use ThingKind::*;
+    use ResourceKind::*;
     let mut things = vec![
         with(thing(Mount, "secret", "kv"), "version", json!("2")),
         thing(Mount, "transit", "transit"),
@@ -149,13 +149,13 @@ pub fn copy_facts() -> CopyFacts {
             StageLogs { stage: CopyStage::Upgrade, node: NodeId::new("n1"), groups: vec![expired] },
         ],
         steps,
-        attempts: vec![WorldAttempt {
+        attempts: vec![EgressAttempt {
             stage: CopyStage::Restore,
             what: "revoke an expired lease".into(),
             by: "database/creds/shop".into(),
             times: 12,
         }],
-        way_back: WayBack::NotTried,
+        way_back: RollbackResult::NotTried,
         load: Some(CopyLoad {
             verdict: Verdict::Pass,
             said: "writes stopped for 1.52 s; none of 4,120 acknowledged writes was lost.".into(),
@@ -169,7 +169,8 @@ pub fn copy_facts() -> CopyFacts {
 pub fn moved_copy() -> CopyFacts {
     let mut facts = copy_facts();
     facts.from = CopyServer { product: "Vault".into(), version: "1.21.1".into() };
-    let clouds = [thing(ThingKind::Mount, "cloud/aws", "aws"), thing(ThingKind::Auth, "github", "github")];
+    let clouds =
+        [thing(ResourceKind::Mount, "cloud/aws", "aws"), thing(ResourceKind::Auth, "github", "github")];
     for inventory in [&mut facts.before, &mut facts.control, &mut facts.after].into_iter().flatten() {
         inventory.things.extend(clouds.clone());
     }
@@ -178,7 +179,7 @@ pub fn moved_copy() -> CopyFacts {
         thing.state = ThingState::WithoutPlugin;
     }
     after.secrets[0].digests[17].digest = Some(1);
-    for thing in after.things.iter_mut().filter(|thing| thing.kind == ThingKind::Policy) {
+    for thing in after.things.iter_mut().filter(|thing| thing.kind == ResourceKind::Policy) {
         thing.settings.insert("policy".into(), json!("path \"secret/*\" { capabilities = [\"read\"] }"));
     }
     after.answers.get_mut("auth/approle/role/shop/bind-secret-id").expect("it was asked").status = 404;
@@ -211,7 +212,7 @@ pub fn moved_copy() -> CopyFacts {
         node: NodeId::new("n1"),
         groups: vec![missing, unknown],
     });
-    facts.way_back = WayBack::Opened {
+    facts.way_back = RollbackResult::Opened {
         inventory: facts
             .before
             .as_ref()

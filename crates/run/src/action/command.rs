@@ -1,11 +1,11 @@
 //! Runs the command of an action as a client of one node.
 
-use super::Acting;
-use crate::cluster::Node;
-use crate::machine::{describe, run_program};
-use crate::model::{ActionEnded, Program};
+use super::ActionContext;
 use std::path::Path;
 use std::process::Command;
+use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::machine::{describe, run_program};
+use vaultquake_model::{ActionEnded, Program};
 
 /// The maximum output of one command.
 const KEPT_BYTES: usize = 64 << 10;
@@ -14,7 +14,7 @@ const LINES: usize = 3;
 /// Both command lines name the status of a refused request in this way.
 const STATUS: &str = "Code: ";
 
-impl Acting {
+impl ActionContext {
     pub(super) async fn run_command(&self, program: &Program, node: &Node, token: &str) -> ActionEnded {
         let unsent = |why: String| ActionEnded { unsent: Some(why), ..ActionEnded::default() };
         let (Some(plan), Some(found)) = (&self.programs, &program.found) else {
@@ -25,7 +25,7 @@ impl Acting {
         let mut command = Command::new(found);
         let folder = if program.folder.is_empty() { "." } else { program.folder.as_str() };
         command.args(program.command.iter().skip(1).map(filled)).current_dir(folder);
-        plan.equip(&mut command, &node.endpoint.url, token);
+        plan.set_client_env(&mut command, &node.endpoint.url, token);
         let ended = match run_program(command, Vec::new(), program.timeout.0, KEPT_BYTES).await {
             Ok(ended) => ended,
             Err(error) => return unsent(format!("`{}` could not be started: {error}", program.command[0])),

@@ -2,23 +2,23 @@
 //! they can create there is listed before the run, so that it is removed afterwards.
 
 use super::Names;
-use crate::bootstrap::Made;
-use crate::model::{Action, Actor, Deed, OwnExpectation, Scenario};
 use serde_json::Value;
+use vaultquake_cluster::bootstrap::CreatedResource;
+use vaultquake_model::{Action, ActionKind, Actor, Assertion, Scenario};
 
 /// Why an attached cluster cannot run these actions and expectations; `None` if it can.
 pub fn refusal(scenario: &Scenario, names: &Names) -> Option<String> {
     let of_actions = scenario.actions.iter().filter_map(|action| {
         refused(action, names).map(|why| format!("`{}` is refused: {why}", action.words()))
     });
-    let paths = scenario.own_expectations.iter().map(|OwnExpectation { path, .. }| path);
+    let paths = scenario.own_expectations.iter().map(|Assertion { path, .. }| path);
     let of_expectations = paths
         .filter(|path| !may_read(&names.fill(path), names))
         .map(|path| format!("`read {path}` is refused: {ONLY_OURS}"));
     // A command may do whatever its token allows, and these actions change what that is.
     let grants = |action: &Action| match &action.deed {
-        Deed::Policy { .. } => true,
-        Deed::Write { path, .. } => path.starts_with("sys/polic") || path.starts_with("auth/"),
+        ActionKind::Policy { .. } => true,
+        ActionKind::Write { path, .. } => path.starts_with("sys/polic") || path.starts_with("auth/"),
         _ => false,
     };
     let command = scenario.actions.iter().find(|action| action.program().is_some());
@@ -33,24 +33,24 @@ const ONLY_OURS: &str = "on an attached cluster, actions reach only the names of
 
 fn refused(action: &Action, names: &Names) -> Option<&'static str> {
     let fits = match &action.deed {
-        Deed::Restore { .. } => {
+        ActionKind::Restore { .. } => {
             return Some("a restore would replace the data of everybody who uses the attached cluster");
         }
-        Deed::Run(_) if action.actor == Actor::Operator => {
+        ActionKind::Run(_) if action.actor == Actor::Operator => {
             return Some(
                 "nothing limits what a command does with the operator's token on an attached cluster",
             );
         }
-        Deed::Settings(_) => {
+        ActionKind::Settings(_) => {
             return Some("it would change the settings of everybody who uses the attached cluster");
         }
-        Deed::Run(_) | Deed::Snapshot { .. } => true,
-        Deed::Read { path } | Deed::List { path } => may_read(&names.fill(path), names),
-        Deed::Write { path, data } if names.fill(path) == REMOUNT => {
+        ActionKind::Run(_) | ActionKind::Snapshot { .. } => true,
+        ActionKind::Read { path } | ActionKind::List { path } => may_read(&names.fill(path), names),
+        ActionKind::Write { path, data } if names.fill(path) == REMOUNT => {
             ends_of(&names.fill_in(data)).is_some_and(|ends| ends.iter().all(|end| is_ours(end, names)))
         }
-        Deed::Write { path, .. } | Deed::Delete { path } => is_ours(&names.fill(path), names),
-        Deed::Policy { name, .. } => names.fill(name).starts_with(&names.prefix),
+        ActionKind::Write { path, .. } | ActionKind::Delete { path } => is_ours(&names.fill(path), names),
+        ActionKind::Policy { name, .. } => names.fill(name).starts_with(&names.prefix),
     };
     (!fits).then_some(ONLY_OURS)
 }
@@ -76,12 +76,12 @@ fn ends_of(data: &Value) -> Option<[&str; 2]> {
 }
 
 /// Everything that the actions can create on an attached cluster.
-pub fn creations(actions: &[Action], names: &Names) -> Vec<Made> {
+pub fn creations(actions: &[Action], names: &Names) -> Vec<CreatedResource> {
     let mut made = Vec::new();
     for action in actions {
         match &action.deed {
-            Deed::Policy { name, .. } => made.push(policy(&names.fill(name))),
-            Deed::Write { path, data } => {
+            ActionKind::Policy { name, .. } => made.push(policy(&names.fill(name))),
+            ActionKind::Write { path, data } => {
                 let (path, data) = (names.fill(path), names.fill_in(data));
                 if path == REMOUNT {
                     made.extend(ends_of(&data).into_iter().flatten().map(mount));
@@ -94,27 +94,27 @@ pub fn creations(actions: &[Action], names: &Names) -> Vec<Made> {
     made
 }
 
-fn mount(path: &str) -> Made {
+fn mount(path: &str) -> CreatedResource {
     let path = path.trim_end_matches('/');
     match path.strip_prefix("auth/") {
-        Some(path) => Made::Auth { path: path.to_owned() },
-        None => Made::Mount { path: path.to_owned() },
+        Some(path) => CreatedResource::Auth { path: path.to_owned() },
+        None => CreatedResource::Mount { path: path.to_owned() },
     }
 }
 
 /// Servers store the names of policies in lower case.
-fn policy(name: &str) -> Made {
-    Made::Policy { name: name.to_lowercase() }
+fn policy(name: &str) -> CreatedResource {
+    CreatedResource::Policy { name: name.to_lowercase() }
 }
 
-fn created_at(path: &str) -> Option<Made> {
+fn created_at(path: &str) -> Option<CreatedResource> {
     let (before, name) = NAMED.iter().find_map(|before| Some((*before, path.strip_prefix(*before)?)))?;
     let name = name.trim_end_matches('/').to_owned();
     match before {
         // What follows is a setting of the mount.
         _ if name.ends_with("/tune") => None,
-        "sys/mounts/" => Some(Made::Mount { path: name }),
-        "sys/auth/" => Some(Made::Auth { path: name }),
+        "sys/mounts/" => Some(CreatedResource::Mount { path: name }),
+        "sys/auth/" => Some(CreatedResource::Auth { path: name }),
         "sys/policies/acl/" | "sys/policy/" => Some(policy(&name)),
         _ => None,
     }
@@ -123,21 +123,21 @@ fn created_at(path: &str) -> Option<Made> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{SettingsStep, Span, Whom};
     use serde_json::json;
+    use vaultquake_model::{NodeSelector, SettingsStep, Span};
 
     fn names() -> Names {
         let prefix = "vq-0a1b2c-".to_owned();
         Names { mount: format!("{prefix}secret"), prefix, tenant: None }
     }
 
-    fn action(deed: Deed) -> Action {
-        let (at, node, actor) = (Span::default(), Whom::Leader, Actor::Operator);
+    fn action(deed: ActionKind) -> Action {
+        let (at, node, actor) = (Span::default(), NodeSelector::Leader, Actor::Operator);
         Action { at, deed, node, actor, status: None, within: None }
     }
 
     fn write(path: &str, data: Value) -> Action {
-        action(Deed::Write { path: path.into(), data })
+        action(ActionKind::Write { path: path.into(), data })
     }
 
     #[test]
@@ -148,8 +148,8 @@ mod tests {
             write("{mount}/data/a", json!({})),
             write("auth/{prefix}approle/role/x", json!({})),
             moved("{prefix}new"),
-            action(Deed::Read { path: "sys/mounts".into() }),
-            action(Deed::Policy { name: "{prefix}readers".into(), rules: String::new() }),
+            action(ActionKind::Read { path: "sys/mounts".into() }),
+            action(ActionKind::Policy { name: "{prefix}readers".into(), rules: String::new() }),
         ] {
             assert_eq!(refused(&action, &names()), None, "{action:?}");
         }
@@ -158,11 +158,11 @@ mod tests {
             write("sys/config/cors", json!({})),
             write("secret/data/a", json!({})),
             moved("new"),
-            action(Deed::Delete { path: "sys/auth/approle".into() }),
-            action(Deed::Read { path: "database/creds/x".into() }),
-            action(Deed::Policy { name: "readers".into(), rules: String::new() }),
-            action(Deed::Restore { name: "before".into() }),
-            action(Deed::Settings(SettingsStep::Check)),
+            action(ActionKind::Delete { path: "sys/auth/approle".into() }),
+            action(ActionKind::Read { path: "database/creds/x".into() }),
+            action(ActionKind::Policy { name: "readers".into(), rules: String::new() }),
+            action(ActionKind::Restore { name: "before".into() }),
+            action(ActionKind::Settings(SettingsStep::Check)),
         ] {
             assert!(refused(&action, &names()).is_some(), "{action:?}");
         }
@@ -176,7 +176,7 @@ mod tests {
             write("sys/remount", json!({ "from": "{prefix}old/", "to": "{prefix}new" })),
         ];
         let made = creations(&actions, &names());
-        let paths: Vec<_> = made.iter().map(Made::name).collect();
+        let paths: Vec<_> = made.iter().map(CreatedResource::name).collect();
         assert_eq!(paths, ["vq-0a1b2c-old", "vq-0a1b2c-old", "vq-0a1b2c-new"]);
     }
 }

@@ -9,27 +9,27 @@
 //! * **On an attached cluster** an action reaches only names with the run's own prefix (`limits`). What it
 //!   can create there is listed before, so that it is removed after the run.
 
-mod answers;
+mod assertions;
 mod command;
-mod deeds;
+mod execute;
 mod limits;
-mod names;
+mod placeholders;
+mod redact;
 mod settings;
-mod unsecret;
 
 pub use limits::{creations, refusal};
-pub use names::Names;
+pub use placeholders::Names;
 
 use crate::fault::FaultContext;
-use crate::load::ProgramPlan;
-use crate::machine::poll_for;
-use crate::model::{Actor, Role, Whom};
-use crate::record::RunFolder;
+use redact::Redactor;
 use settings::Held;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use unsecret::Unsecret;
+use vaultquake_cluster::machine::poll_for;
+use vaultquake_load::ProgramPlan;
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{Actor, NodeSelector, Role};
 
 /// Enough for several polls, but not for an election.
 const FOUND_WITHIN: Duration = Duration::from_secs(1);
@@ -39,42 +39,42 @@ const ANSWERED_WITHIN: Duration = Duration::from_secs(10);
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 /// Everything that actions and expectations need.
-pub struct Acting {
+pub struct ActionContext {
     context: Arc<FaultContext>,
     names: Names,
     /// Present when the scenario runs programs.
     programs: Option<ProgramPlan>,
     folder: RunFolder,
-    unsecret: Unsecret,
+    unsecret: Redactor,
     /// The snapshots that actions took, by their names.
     snapshots: Mutex<BTreeMap<String, Vec<u8>>>,
     settings: tokio::sync::Mutex<Held>,
 }
 
-impl Acting {
+impl ActionContext {
     pub fn new(
         context: Arc<FaultContext>,
         names: Names,
         programs: Option<ProgramPlan>,
         folder: RunFolder,
     ) -> Self {
-        let unsecret = Unsecret::of(&context.access);
+        let unsecret = Redactor::of(&context.access);
         let (snapshots, settings) = (Mutex::default(), tokio::sync::Mutex::default());
         Self { context, names, programs, folder, unsecret, snapshots, settings }
     }
 
     /// The index of the node that is asked. A busy machine may delay the polls, so a missing one is waited
     /// for.
-    async fn find(&self, whom: &Whom) -> Option<usize> {
+    async fn find(&self, whom: &NodeSelector) -> Option<usize> {
         poll_for(FOUND_WITHIN, || self.of_now(whom)).await
     }
 
-    fn of_now(&self, whom: &Whom) -> Option<usize> {
+    fn of_now(&self, whom: &NodeSelector) -> Option<usize> {
         let view = &self.context.view;
         match whom {
-            Whom::Leader | Whom::Each => view.leader(),
-            Whom::Follower => (0..view.ids().len()).find(|index| view.role(*index) == Role::Standby),
-            Whom::Node(id) => view.index_of(id),
+            NodeSelector::Leader | NodeSelector::Each => view.leader(),
+            NodeSelector::Follower => (0..view.ids().len()).find(|index| view.role(*index) == Role::Standby),
+            NodeSelector::Node(id) => view.index_of(id),
         }
     }
 

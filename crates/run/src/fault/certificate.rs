@@ -5,13 +5,13 @@
 //! Handshakes show which certificate the node uses afterwards. Open connections keep the certificate that
 //! they began with, so only new connections notice a change.
 
-use super::node_by_node::NodeFault;
+use super::per_node::NodeFault;
 use super::{Applied, EVERY, FaultContext, FaultError};
-use crate::cluster::certificates::Validity;
-use crate::cluster::{Ability, Signal};
-use crate::model::NodeId;
-use crate::vault::{Ended, Handshake, TlsVersions, shake, wait_until};
 use std::time::Duration;
+use vaultquake_client::certificates::Validity;
+use vaultquake_client::{Handshake, HandshakeOutcome, TlsVersions, tls_handshake, wait_until};
+use vaultquake_cluster::backend::{Ability, Signal};
+use vaultquake_model::NodeId;
 
 /// Needs no heal, because the new certificate is as valid as the old one.
 pub struct Renew;
@@ -94,11 +94,11 @@ async fn certificate_before(context: &FaultContext, node: &NodeId) -> Result<Str
     let not_done = FaultError::NotApplicable;
     let seen = look(context, node).await.map_err(|error| not_done(error.to_string()))?;
     match (seen.ended, seen.certificate) {
-        (Ended::Answered { .. }, Some(certificate)) => Ok(short(&certificate)),
-        (Ended::Refused { why, .. }, _) => {
+        (HandshakeOutcome::Answered { .. }, Some(certificate)) => Ok(short(&certificate)),
+        (HandshakeOutcome::Refused { why, .. }, _) => {
             Err(not_done(format!("the handshake with {node} failed before the fault: {why}")))
         }
-        (Ended::Answered { .. }, None) => Err(not_done(format!("{node} shows no certificate"))),
+        (HandshakeOutcome::Answered { .. }, None) => Err(not_done(format!("{node} shows no certificate"))),
     }
 }
 
@@ -136,12 +136,12 @@ fn check_handshake(seen: &Handshake, given: &str, validity: Validity) -> Result<
         None => return Err("it shows none".to_owned()),
     }
     match (&seen.ended, validity) {
-        (Ended::Answered { .. }, Validity::Now) => Ok(String::new()),
-        (Ended::Refused { expired: true, why }, Validity::Over) => Ok(why.clone()),
-        (Ended::Refused { why, .. }, _) => {
+        (HandshakeOutcome::Answered { .. }, Validity::Now) => Ok(String::new()),
+        (HandshakeOutcome::Refused { expired: true, why }, Validity::Over) => Ok(why.clone()),
+        (HandshakeOutcome::Refused { why, .. }, _) => {
             Err(format!("it shows the new certificate, but the handshake fails: {why}"))
         }
-        (Ended::Answered { .. }, Validity::Over) => {
+        (HandshakeOutcome::Answered { .. }, Validity::Over) => {
             Err("it shows the expired certificate, but clients still accept it".into())
         }
     }
@@ -153,7 +153,7 @@ async fn look(context: &FaultContext, node: &NodeId) -> Result<Handshake, FaultE
     let Some(tls) = &endpoint.tls else {
         return Err(FaultError::NotApplicable(format!("{node} has no TLS")));
     };
-    let shaken = shake(endpoint, tls, TlsVersions::All).await;
+    let shaken = tls_handshake(endpoint, tls, TlsVersions::All).await;
     shaken.map_err(|error| FaultError::Failed(format!("no handshake with {node}: {error}")))
 }
 
@@ -166,7 +166,7 @@ fn short(fingerprint: &str) -> String {
 mod tests {
     use super::*;
     use crate::fault::testing::{Way, certified, context};
-    use crate::vault::testing::Scripted;
+    use vaultquake_client::testing::Scripted;
 
     const WAIT: Duration = Duration::from_millis(300);
 
@@ -206,9 +206,9 @@ mod tests {
     fn only_the_expiry_of_the_new_certificate_counts() {
         let refused = |certificate: &str, expired| Handshake {
             certificate: Some(certificate.to_owned()),
-            ended: Ended::Refused { expired, why: "why".to_owned() },
+            ended: HandshakeOutcome::Refused { expired, why: "why".to_owned() },
         };
-        let ended = Ended::Answered { version: None, served: false };
+        let ended = HandshakeOutcome::Answered { version: None, served: false };
         let answered = Handshake { certificate: Some("given".to_owned()), ended };
         let of = |seen: &Handshake, validity| check_handshake(seen, "given", validity);
         assert_eq!(of(&refused("given", true), Validity::Over).unwrap(), "why");
@@ -226,8 +226,8 @@ mod tests {
         let server = Scripted::start(|_, _| None).await;
         let (context, _folder) = context(&[&server], None);
         let node = NodeId::new("n1");
-        for answer in [Renew.inject(&context, &node).await, Expire.inject(&context, &node).await] {
-            match answer {
+        for response in [Renew.inject(&context, &node).await, Expire.inject(&context, &node).await] {
+            match response {
                 Err(FaultError::NotApplicable(why)) => assert_eq!(why, "n1 has no TLS"),
                 other => panic!("{:?}", other.map(|applied| applied.evidence)),
             }

@@ -1,10 +1,10 @@
 //! `clock`: the clock of a node's host runs ahead or behind. Only hosts that are not this machine have a clock of their own.
 
-use super::node_by_node::NodeFault;
+use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};
-use crate::cluster::{Ability, Hosts};
-use crate::model::{NodeId, Span};
 use std::time::Duration;
+use vaultquake_cluster::backend::{Ability, Hosts};
+use vaultquake_model::{NodeId, Span};
 
 pub struct Clock {
     /// Negative if the clock is set back.
@@ -40,7 +40,7 @@ fn hosts(context: &FaultContext) -> Result<&dyn Hosts, FaultError> {
 mod tests {
     use super::*;
     use crate::fault::testing::context;
-    use crate::vault::testing::Scripted;
+    use vaultquake_client::testing::Scripted;
 
     #[tokio::test]
     async fn nodes_on_this_machine_have_no_clock_of_their_own() {

@@ -2,13 +2,13 @@
 //! servers react, and expects nothing of them.
 
 use super::{Applied, EVERY, FaultContext, FaultError, Injected, JointFault};
-use crate::cluster::Ability;
-use crate::helper::{Collector, CollectorError};
-use crate::model::{NodeId, Role};
-use crate::vault::{ClientError, wait_until};
 use std::time::{Duration, Instant};
+use vaultquake_client::{ClientError, wait_until};
+use vaultquake_cluster::backend::Ability;
+use vaultquake_cluster::services::{Collector, CollectorError};
+use vaultquake_model::{NodeId, Role};
 
-pub enum Silenced {
+pub enum CollectorOutage {
     /// It accepts connections but reads nothing.
     Hanging,
     /// It closes its connections and refuses new ones.
@@ -42,19 +42,19 @@ fn collector(context: &FaultContext) -> Result<&Collector, FaultError> {
     context.collector.as_deref().ok_or_else(none)
 }
 
-impl Silenced {
+impl CollectorOutage {
     async fn begin(&self, context: &FaultContext) -> Result<Applied, FaultError> {
         let collector = collector(context)?;
         let ((at, evidence), asked_for) = match self {
-            Silenced::Hanging => (collector.hang(FILLS_WITHIN).await?, ASKED_WHILE_IT_HANGS),
-            Silenced::Gone => (collector.leave().await?, ASKED_WHILE_GONE),
+            CollectorOutage::Hanging => (collector.hang(FILLS_WITHIN).await?, ASKED_WHILE_IT_HANGS),
+            CollectorOutage::Gone => (collector.leave().await?, ASKED_WHILE_GONE),
         };
         let evidence = format!("{evidence}; {}", leader_reaction(context, asked_for).await?);
         Ok(Applied { at_ms: context.journal.ms_of(at), evidence })
     }
 }
 
-impl JointFault for Silenced {
+impl JointFault for CollectorOutage {
     fn needs(&self) -> Vec<Ability> {
         vec![Ability::DisturbCollector]
     }
@@ -66,8 +66,8 @@ impl JointFault for Silenced {
     async fn heal(&self, context: &FaultContext, _id: &str, _nodes: &[NodeId]) -> Result<String, FaultError> {
         let collector = collector(context)?;
         let back = match self {
-            Silenced::Hanging => collector.go_on(),
-            Silenced::Gone => collector.come_back()?,
+            CollectorOutage::Hanging => collector.go_on(),
+            CollectorOutage::Gone => collector.come_back()?,
         };
         let arrived = wait_for_entries(context, collector, ARRIVES_WITHIN).await?;
         let entries = collector.heard_since();
@@ -126,8 +126,8 @@ async fn wait_for_entries(
         let client = context.client(node)?.with_token(&context.access.root_token);
         let what = format!("an audit entry for a request through {node} arrives");
         wait_until(&what, within, EVERY, || async {
-            let answer = client.get(AUDITED).await.map_err(|error| error.to_string())?;
-            let id = answer.body["request_id"].as_str().ok_or("the answer has no request id")?;
+            let response = client.get(AUDITED).await.map_err(|error| error.to_string())?;
+            let id = response.body["request_id"].as_str().ok_or("the answer has no request id")?;
             match collector.has(id, BEHIND_ITS_ANSWER).await {
                 true => Ok(()),
                 false => Err(format!("{node} answered, but no audit entry arrived")),
@@ -146,18 +146,18 @@ async fn wait_for_entries(
 mod tests {
     use super::*;
     use crate::fault::testing::{context, with_collector};
-    use crate::vault::Endpoint;
-    use crate::vault::testing::Scripted;
     use serde_json::json;
     use std::net::Ipv4Addr;
     use std::sync::{Arc, Mutex};
     use tokio::io::AsyncWriteExt;
     use tokio::net::TcpStream;
+    use vaultquake_client::Endpoint;
+    use vaultquake_client::testing::Scripted;
 
     #[tokio::test]
     async fn without_a_collector_the_fault_is_not_injected() {
         let (context, _folder) = context(&[], None);
-        for how in [Silenced::Hanging, Silenced::Gone] {
+        for how in [CollectorOutage::Hanging, CollectorOutage::Gone] {
             let injected = how.inject(&context, "f1", &[]).await;
             assert!(injected.applied.err().is_some_and(|why| why.contains("no audit collector")));
             assert!(how.heal(&context, "f1", &[]).await.is_err());
@@ -196,7 +196,7 @@ mod tests {
 
     #[tokio::test]
     async fn each_reaction_of_the_leader_is_described() {
-        let answers = Scripted::start(|_, _| Some((200, json!({})))).await;
+        let responses = Scripted::start(|_, _| Some((200, json!({})))).await;
         let refuses = Scripted::start(|_, _| Some((500, json!({ "errors": ["no audit backend"] })))).await;
         // Only the kernel accepts connections here.
         let silent = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
@@ -204,7 +204,7 @@ mod tests {
         let mut hangs = Scripted::start(|_, _| None).await;
         hangs.endpoint = Endpoint::new(&url, None).unwrap();
         for (node, says) in [
-            (&answers, "answered all"),
+            (&responses, "answered all"),
             (&refuses, "rejected others: status 500"),
             (&hangs, "kept the next one waiting for more than 1000 ms"),
         ] {

@@ -2,11 +2,11 @@
 //! node is touched.
 
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
-use crate::cluster::Ability;
-use crate::helper::{Database, PostgresError};
-use crate::model::NodeId;
+use vaultquake_cluster::backend::Ability;
+use vaultquake_cluster::services::{Database, PostgresError};
+use vaultquake_model::NodeId;
 
-pub enum Away {
+pub enum DatabaseOutage {
     Killed,
     Stopped,
 }
@@ -22,18 +22,18 @@ fn database(context: &FaultContext) -> Result<&Database, FaultError> {
     context.database.as_deref().ok_or_else(none)
 }
 
-impl Away {
+impl DatabaseOutage {
     async fn take(&self, context: &FaultContext) -> Result<Applied, FaultError> {
         let database = database(context)?;
         let (at, evidence) = match self {
-            Away::Killed => database.kill().await?,
-            Away::Stopped => database.stop().await?,
+            DatabaseOutage::Killed => database.kill().await?,
+            DatabaseOutage::Stopped => database.stop().await?,
         };
         Ok(Applied { at_ms: context.journal.ms_of(at), evidence })
     }
 }
 
-impl JointFault for Away {
+impl JointFault for DatabaseOutage {
     fn needs(&self) -> Vec<Ability> {
         vec![Ability::StopDatabase]
     }
@@ -55,8 +55,8 @@ mod tests {
     #[tokio::test]
     async fn without_a_database_the_fault_is_not_injected() {
         let (context, _folder) = context(&[], None);
-        let injected = Away::Killed.inject(&context, "f1", &[]).await;
+        let injected = DatabaseOutage::Killed.inject(&context, "f1", &[]).await;
         assert!(injected.applied.err().is_some_and(|why| why.contains("no database")));
-        assert!(Away::Stopped.heal(&context, "f1", &[]).await.is_err());
+        assert!(DatabaseOutage::Stopped.heal(&context, "f1", &[]).await.is_err());
     }
 }

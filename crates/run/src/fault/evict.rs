@@ -1,10 +1,10 @@
 //! `evict`, `drain` and `lose-host`: a node loses its place. Kubernetes replaces its pod by itself. What it cannot do is unseal
 //! it.
 
-use super::node_by_node::NodeFault;
+use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};
-use crate::cluster::{Ability, HostFault, Hosts};
-use crate::model::NodeId;
+use vaultquake_cluster::backend::{Ability, HostFault, Hosts};
+use vaultquake_model::NodeId;
 
 pub enum Evict {
     Pod,

@@ -6,10 +6,10 @@
 
 use super::link::Link;
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
-use crate::cluster::{Ability, ClusterError, Hosts};
-use crate::model::{Between, Cut, Event, Impairment, LinkFault, NodeId, Shape, Span, Step, Target};
 use futures_util::future::join_all;
 use std::time::Duration;
+use vaultquake_cluster::backend::{Ability, ClusterError, Hosts};
+use vaultquake_model::{Between, Cut, Event, Impairment, LinkFault, NodeId, Shape, Span, Step, Target};
 
 pub struct Isolate {
     links: Link,
@@ -106,7 +106,7 @@ fn set(id: &str, disturbed: bool, requested_ms: f64, evidence: &str) -> Event {
 mod tests {
     use super::*;
     use crate::fault::of_step;
-    use crate::model::FaultKind;
+    use vaultquake_model::FaultKind;
 
     fn step(target: Target, link: LinkFault) -> Step {
         let heal_after = Some(Span::from_secs(9));

@@ -2,16 +2,16 @@
 //! `revoke-root` (the root token from the initialisation). They need no heal. The old shares and the old
 //! token are tried afterwards, and must be rejected.
 
-use super::node_by_node::NodeFault;
+use super::per_node::NodeFault;
 use super::{Applied, EVERY, FaultContext, FaultError};
-use crate::cluster::{Ability, Access};
-use crate::model::{Event, NodeId};
-use crate::vault::{Answer, Client, wait_until};
 use futures_util::future::join_all;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::{Client, Response, wait_until};
+use vaultquake_cluster::backend::{Ability, Credentials};
+use vaultquake_model::{Event, NodeId};
 
 pub struct Rekey;
 pub struct RotateKeyring;
@@ -28,11 +28,11 @@ const REKEYS_AT: [&str; 2] = ["sys/rotate/root", "sys/rekey"];
 const HEARD_WITHIN: Duration = Duration::from_secs(10);
 const SEALED_WITHIN: Duration = Duration::from_secs(30);
 
-fn unless_refused(answer: Answer, node: &NodeId, path: &str) -> Result<Answer, FaultError> {
-    match answer.is_success() {
-        true => Ok(answer),
+fn unless_refused(response: Response, node: &NodeId, path: &str) -> Result<Response, FaultError> {
+    match response.is_success() {
+        true => Ok(response),
         false => {
-            let why = format!("{node} answered {} to {path}: {}", answer.status, answer.errors());
+            let why = format!("{node} answered {} to {path}: {}", response.status, response.errors());
             Err(FaultError::Failed(why))
         }
     }
@@ -55,22 +55,22 @@ impl NodeFault for Rekey {
             json!({ "secret_shares": before.unseal_keys.len(), "secret_threshold": before.threshold });
         let mut begun = None;
         for place in REKEYS_AT {
-            let answer = operator.call(Method::PUT, &format!("{place}/init"), Some(&shares)).await?;
-            if !matches!(answer.status, 404 | 405) {
-                begun = Some((place, unless_refused(answer, node, place)?));
+            let response = operator.call(Method::PUT, &format!("{place}/init"), Some(&shares)).await?;
+            if !matches!(response.status, 404 | 405) {
+                begun = Some((place, unless_refused(response, node, place)?));
                 break;
             }
         }
         let unknown =
             || FaultError::NotApplicable(format!("{node} does not support the replacement of key shares"));
-        let (place, answer) = begun.ok_or_else(unknown)?;
-        let nonce = part(&answer.body, "nonce").as_str().unwrap_or_default().to_owned();
+        let (place, response) = begun.ok_or_else(unknown)?;
+        let nonce = part(&response.body, "nonce").as_str().unwrap_or_default().to_owned();
         let (mut last, mut at_ms) = (Value::Null, context.journal.now_ms());
         for key in before.unseal_keys.iter().take(before.threshold) {
             at_ms = context.journal.now_ms();
             let body = json!({ "key": key, "nonce": nonce });
-            let answer = operator.call(Method::PUT, &format!("{place}/update"), Some(&body)).await?;
-            last = unless_refused(answer, node, place)?.body;
+            let response = operator.call(Method::PUT, &format!("{place}/update"), Some(&body)).await?;
+            last = unless_refused(response, node, place)?.body;
         }
         let keys: Vec<String> = part(&last, "keys_base64")
             .as_array()
@@ -84,7 +84,11 @@ impl NodeFault for Rekey {
         let took_ms = context.journal.now_ms() - at_ms;
         let (shares, threshold) = (keys.len(), before.threshold);
         let retired = [before.unseal_keys.clone(), before.retired_keys.clone()].concat();
-        context.keep(Access { unseal_keys: keys, retired_keys: retired, ..Access::clone(&before) })?;
+        context.keep(Credentials {
+            unseal_keys: keys,
+            retired_keys: retired,
+            ..Credentials::clone(&before)
+        })?;
         let evidence = format!(
             "{node} accepted {threshold} shares at {place} and returned {shares} new ones {took_ms:.0} ms after the last"
         );
@@ -125,8 +129,8 @@ impl NodeFault for RotateKeyring {
 /// The number of the encryption key for new data.
 async fn newest_key(context: &FaultContext, node: &NodeId) -> Result<u64, FaultError> {
     let operator = context.client(node)?.with_token(&context.access.root_token);
-    let answer = operator.get("sys/key-status").await?;
-    let term = part(&answer.body, "term").as_u64();
+    let response = operator.get("sys/key-status").await?;
+    let term = part(&response.body, "term").as_u64();
     term.ok_or_else(|| FaultError::Failed(format!("{node} does not report which encryption key it uses")))
 }
 
@@ -167,7 +171,7 @@ async fn root_is_refused(context: &FaultContext, node: &NodeId, client: &Client,
     let mut sent_ms = context.journal.now_ms();
     let mut last = Ok(0);
     while sent_ms - at_ms <= HEARD_WITHIN.as_secs_f64() * 1e3 {
-        last = client.call(Method::GET, LOOK_UP, None).await.map(|answer| answer.status);
+        last = client.call(Method::GET, LOOK_UP, None).await.map(|response| response.status);
         if matches!(last, Ok(403)) {
             break;
         }
@@ -194,12 +198,12 @@ async fn root_is_refused(context: &FaultContext, node: &NodeId, client: &Client,
 
 impl FaultContext {
     /// The current key shares.
-    pub fn keys(&self) -> Arc<Access> {
+    pub fn keys(&self) -> Arc<Credentials> {
         self.rekeyed.lock().unwrap().clone().unwrap_or_else(|| self.access.clone())
     }
 
     /// Saves the keys to disk first, because without them nobody could unseal the nodes.
-    fn keep(&self, access: Access) -> Result<(), FaultError> {
+    fn keep(&self, access: Credentials) -> Result<(), FaultError> {
         (self.keep_keys)(&access).map_err(FaultError::Failed)?;
         *self.rekeyed.lock().unwrap() = Some(Arc::new(access));
         Ok(())
@@ -211,11 +215,13 @@ impl FaultContext {
     }
 
     /// Tries the last replaced shares on a sealed node, and describes the result.
-    pub(super) async fn try_retired(&self, node: &NodeId, keys: &Access) -> Result<String, FaultError> {
+    pub(super) async fn try_retired(&self, node: &NodeId, keys: &Credentials) -> Result<String, FaultError> {
         let client = self.client(node)?;
         wait_until(&format!("{node} accepts unseal keys"), SEALED_WITHIN, EVERY, || async {
             match client.get("sys/seal-status").await {
-                Ok(answer) if answer.body["sealed"] == true && answer.body["initialized"] == true => Ok(()),
+                Ok(response) if response.body["sealed"] == true && response.body["initialized"] == true => {
+                    Ok(())
+                }
                 Ok(_) => Err("it is unsealed or not initialised".to_owned()),
                 Err(error) => Err(error.to_string()),
             }
@@ -224,17 +230,17 @@ impl FaultContext {
         let sent_ms = self.journal.now_ms();
         let (mut accepted, mut said) = (None, String::new());
         for key in keys.retired_keys.iter().take(keys.threshold) {
-            let answer = client.call(Method::PUT, "sys/unseal", Some(&json!({ "key": key }))).await?;
-            accepted = match (answer.is_success(), &answer.body["sealed"]) {
+            let response = client.call(Method::PUT, "sys/unseal", Some(&json!({ "key": key }))).await?;
+            accepted = match (response.is_success(), &response.body["sealed"]) {
                 (true, Value::Bool(false)) => Some(true),
-                (false, _) if answer.status < 500 => Some(false),
+                (false, _) if response.status < 500 => Some(false),
                 _ => None,
             };
-            let errors = answer.errors();
-            said = if answer.is_success() {
+            let errors = response.errors();
+            said = if response.is_success() {
                 "accepted".to_owned()
             } else {
-                format!("{}: {errors}", answer.status)
+                format!("{}: {errors}", response.status)
             };
         }
         // Discards the shares that the node may have accepted.
@@ -251,8 +257,8 @@ impl FaultContext {
 mod tests {
     use super::*;
     use crate::fault::testing::{context, journal, keep_seeing};
-    use crate::model::Role;
-    use crate::vault::testing::Scripted;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::Role;
 
     fn tried(folder: &tempfile::TempDir) -> Vec<Option<bool>> {
         let events = journal(folder).into_iter().map(|entry| entry.event);

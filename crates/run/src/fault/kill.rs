@@ -1,9 +1,9 @@
 //! `kill`: SIGKILL. The process cannot hand over leadership.
 
-use super::node_by_node::NodeFault;
+use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};
-use crate::cluster::{Ability, Signal};
-use crate::model::NodeId;
+use vaultquake_cluster::backend::{Ability, Signal};
+use vaultquake_model::NodeId;
 
 pub struct Kill;
 

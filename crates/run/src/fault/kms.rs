@@ -2,9 +2,9 @@
 //! errors. No node is touched. A running node already has its key, but a starting node needs the KMS.
 
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
-use crate::cluster::Ability;
-use crate::helper::{SealKms, SealKmsError};
-use crate::model::{NodeId, Span};
+use vaultquake_cluster::backend::Ability;
+use vaultquake_cluster::services::{SealKms, SealKmsError};
+use vaultquake_model::{NodeId, Span};
 
 #[derive(Clone, Copy)]
 pub enum Disturbed {

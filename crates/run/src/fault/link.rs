@@ -1,17 +1,17 @@
 //! Faults of the network: cuts of every shape, and links that are slow, lossy or limited in bandwidth. The
 //! state of the whole network is set at once. Probe packets check it before, during and after the fault.
 
-use super::link_evidence::{Sightings, add, asked_of, delay_ms, leaks, shows, ways};
+use super::link_evidence::{Sightings, add, delay_ms, leaks, requested_impairment, shows, ways};
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
-use crate::cluster::{Ability, Cluster, ClusterError, Links};
-use crate::model::{Between, Event, LinkFault, LinkMap, NodeId, ProbeWhen, Role};
-use crate::record::Journal;
 use futures_util::future::join_all;
 use std::sync::Mutex;
 use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
+use vaultquake_cluster::backend::{Ability, Cluster, ClusterError, Links};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Between, Event, LinkFault, LinkMap, NodeId, ProbeWhen, Role};
 
 pub struct Link {
     /// Always present in a validated scenario.
@@ -211,7 +211,7 @@ impl Network<'_> {
                 when,
                 from: way.0.clone(),
                 to: way.1.clone(),
-                asked: asked_of(map, way),
+                asked: requested_impairment(map, way),
                 sent: seen.sent,
                 arrived: seen.arrived,
                 delay_ms: delay_ms(seen),
@@ -251,9 +251,9 @@ impl Network<'_> {
 mod tests {
     use super::*;
     use crate::fault::testing::{ScriptedLinks, journal, keep_seeing, networked};
-    use crate::model::{Cut, Entry, Impairment, Shape, Span};
-    use crate::vault::testing::Scripted;
     use std::sync::Arc;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::{Cut, Entry, Impairment, Shape, Span};
 
     fn cut(shape: Shape) -> LinkFault {
         let impairment = Impairment { cut: Some(Cut::BlackHole), ..Impairment::default() };

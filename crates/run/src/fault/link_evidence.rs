@@ -1,13 +1,13 @@
 //! Judges from the results of probe packets whether the network is in the intended state, before, during and
 //! after a fault. Sends no packets itself.
 
-use crate::cluster::LinkSighting;
-use crate::model::{DelayMs, Impairment, LinkMap, NodeId, Party, Share};
 use std::collections::BTreeMap;
+use vaultquake_cluster::backend::LinkSighting;
+use vaultquake_model::{DelayMs, Impairment, LinkMap, NodeId, Party, Share};
 
 /// One direction between two nodes: from, to.
-pub type Way = (NodeId, NodeId);
-pub type Sightings = BTreeMap<Way, LinkSighting>;
+pub type Direction = (NodeId, NodeId);
+pub type Sightings = BTreeMap<Direction, LinkSighting>;
 
 /// The median delay may differ from the requested one by this much, or by [`DELAY_SHARE`] of it if that is
 /// more.
@@ -17,7 +17,7 @@ const DELAY_SHARE: f64 = 0.1;
 const CHANCE_MIN: f64 = 0.0005;
 
 /// Every direction between two nodes.
-pub fn ways(nodes: &[NodeId]) -> Vec<Way> {
+pub fn ways(nodes: &[NodeId]) -> Vec<Direction> {
     let from = |from: &NodeId| {
         let others = nodes.iter().filter(|to| *to != from).cloned().collect::<Vec<_>>();
         others.into_iter().map(|to| (from.clone(), to)).collect::<Vec<_>>()
@@ -25,7 +25,7 @@ pub fn ways(nodes: &[NodeId]) -> Vec<Way> {
     nodes.iter().flat_map(from).collect()
 }
 
-pub fn asked_of(map: &LinkMap, (from, to): &Way) -> Impairment {
+pub fn requested_impairment(map: &LinkMap, (from, to): &Direction) -> Impairment {
     map.between(&Party::Node(from.clone()), &Party::Node(to.clone()))
 }
 
@@ -47,7 +47,7 @@ pub fn delay_ms(seen: &LinkSighting) -> Option<DelayMs> {
 
 /// Whether a packet arrived where everything is cut. Further packets cannot change that result.
 pub fn leaks(map: &LinkMap, seen: &Sightings) -> bool {
-    seen.iter().any(|(way, seen)| asked_of(map, way).cut.is_some() && seen.arrived > 0)
+    seen.iter().any(|(way, seen)| requested_impairment(map, way).cut.is_some() && seen.arrived > 0)
 }
 
 /// Whether the network is in the state that `map` describes. `before` holds the results without the fault.
@@ -59,7 +59,7 @@ pub fn shows(map: &LinkMap, before: &Sightings, seen: &Sightings) -> Result<Stri
     let mut narrow = false;
     for (way, sighting) in seen {
         let (from, to) = way;
-        let asked = asked_of(map, way);
+        let asked = requested_impairment(map, way);
         let LinkSighting { sent, arrived, .. } = *sighting;
         let wrong = |why: String| Err(format!("from {from} to {to}: {why}"));
         if sent == 0 {
@@ -164,7 +164,7 @@ fn is_plausible(sent: u32, lost: u32, share: f64) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{Between, Cut, LinkFault, Shape, Span};
+    use vaultquake_model::{Between, Cut, LinkFault, Shape, Span};
 
     fn nodes() -> Vec<NodeId> {
         ["n1", "n2", "n3"].map(NodeId::new).to_vec()
@@ -181,7 +181,7 @@ mod tests {
 
     /// The results for each direction, with 100 packets each.
     fn seen(of: impl Fn(&str, &str) -> (u32, f64)) -> Sightings {
-        let sighting = |(from, to): Way| {
+        let sighting = |(from, to): Direction| {
             let (arrived, delay) = of(from.as_str(), to.as_str());
             let delays_ms = vec![delay; arrived as usize];
             ((from, to), LinkSighting { sent: 100, arrived, delays_ms })

@@ -2,14 +2,14 @@
 //! would do: empty nodes take their places. Where no majority survives, the server's own recovery file first
 //! tells the survivors that they are the only members.
 
-use super::node_by_node::{NodeByNode, NodeFault};
+use super::per_node::{NodeFault, PerNode};
 use super::{Applied, EVERY, FaultContext, FaultError, Injected, JointFault};
-use crate::bootstrap::{join, joins_by_itself, unseal};
-use crate::cluster::{Ability, Node, Signal, StorePlace};
-use crate::model::{NodeId, Role};
-use crate::vault::{Client, wait_until};
 use futures_util::future::try_join_all;
 use std::time::{Duration, Instant};
+use vaultquake_client::{Client, wait_until};
+use vaultquake_cluster::backend::{Ability, DataDir, Node, Signal};
+use vaultquake_cluster::bootstrap::{join, joins_by_itself, unseal};
+use vaultquake_model::{NodeId, Role};
 
 pub struct Lose;
 
@@ -37,7 +37,7 @@ impl JointFault for Lose {
             let why = "a recovery file cannot be written there, so a majority must survive";
             return Injected { hit: Vec::new(), applied: Err(why.to_owned()) };
         }
-        NodeByNode(OneLost).inject(context, id, nodes).await
+        PerNode(OneLost).inject(context, id, nodes).await
     }
 
     async fn heal(&self, context: &FaultContext, _id: &str, nodes: &[NodeId]) -> Result<String, FaultError> {
@@ -159,9 +159,9 @@ async fn leader_among<'n>(context: &FaultContext, nodes: &[&'n Node]) -> Result<
 
 /// The ids of the cluster's members.
 async fn peers(operator: &Client) -> Result<Vec<String>, String> {
-    let answer = operator.get("sys/storage/raft/configuration").await.map_err(|error| error.to_string())?;
-    let servers = answer.body["data"]["config"]["servers"].as_array();
-    let servers = servers.ok_or_else(|| format!("status {}: {}", answer.status, answer.errors()))?;
+    let response = operator.get("sys/storage/raft/configuration").await.map_err(|error| error.to_string())?;
+    let servers = response.body["data"]["config"]["servers"].as_array();
+    let servers = servers.ok_or_else(|| format!("status {}: {}", response.status, response.errors()))?;
     let ids = servers.iter().filter_map(|server| server["node_id"].as_str());
     Ok(ids.map(str::to_owned).collect())
 }
@@ -217,7 +217,7 @@ async fn replace(
 }
 
 impl FaultContext {
-    fn store(&self, node: &NodeId) -> Result<StorePlace, FaultError> {
+    fn store(&self, node: &NodeId) -> Result<DataDir, FaultError> {
         let store = self.cluster.store(node);
         store.ok_or_else(|| {
             FaultError::NotApplicable(format!("Vaultquake does not manage the store of {node}"))
@@ -229,10 +229,10 @@ impl FaultContext {
 mod tests {
     use super::*;
     use crate::fault::testing::{context, keep_seeing};
-    use crate::vault::testing::Scripted;
     use serde_json::{Value, json};
     use std::path::PathBuf;
     use std::sync::{Arc, Mutex};
+    use vaultquake_client::testing::Scripted;
 
     /// The state that the three scripted nodes share.
     #[derive(Default)]

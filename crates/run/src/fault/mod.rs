@@ -34,11 +34,12 @@
 //! * **There is no way back from OpenBao to Vault.** Once OpenBao has led, Vault opens the store and finds
 //!   none of its mounts. From then on no heal and no step starts Vault on it (`way_back`).
 
+mod auto_unseal_restart;
 mod certificate;
 mod clock;
 mod collector;
-mod come_back;
 mod database;
+mod downgrade_guard;
 mod evict;
 mod expiry;
 mod isolate;
@@ -48,47 +49,50 @@ mod kms;
 mod link;
 mod link_evidence;
 mod lose;
-mod node_by_node;
-mod not_back;
 mod pause;
-mod replace;
+mod per_node;
+mod recovery_failure;
+mod resource;
 mod restart;
 mod rotate_audit;
 mod seal;
 mod step_down;
 mod stop;
 mod storm;
-mod strain;
 mod target;
 #[cfg(test)]
 pub mod testing;
-mod way_back;
+mod upgrade;
 
 pub use seal::STANDBYS_CANNOT;
 pub use target::{TargetError, resolve};
 
-use node_by_node::NodeByNode;
+use per_node::PerNode;
 
-use crate::bootstrap::{BootstrapError, unseal};
-use crate::cluster::{Ability, Access, Cluster, ClusterError, ClusterView, HostFault, LinkNeeds, Signal};
-use crate::helper::{Collector, Database, SealKms};
-use crate::model::{Credential, Disk, FaultKind, NodeId, Role, Span, Step, Strain, Target, Versions};
-use crate::record::Journal;
-use crate::vault::{Client, ClientError, wait_until};
 use async_trait::async_trait;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::task::JoinSet;
+use vaultquake_client::{Client, ClientError, wait_until};
+use vaultquake_cluster::backend::{
+    Ability, Cluster, ClusterError, ClusterView, Credentials, HostFault, LinkNeeds, Signal,
+};
+use vaultquake_cluster::bootstrap::{BootstrapError, unseal};
+use vaultquake_cluster::services::{Collector, Database, SealKms};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{
+    Credential, Disk, FaultKind, NodeId, ResourceFault, Role, Span, Step, Target, Versions,
+};
 
 /// Saves the keys where a person can find them.
-pub type KeepKeys = Box<dyn Fn(&Access) -> Result<(), String> + Send + Sync>;
+pub type KeepKeys = Box<dyn Fn(&Credentials) -> Result<(), String> + Send + Sync>;
 
 /// Everything that a fault needs.
 pub struct FaultContext {
     pub cluster: Arc<dyn Cluster>,
     pub view: Arc<ClusterView>,
-    pub access: Arc<Access>,
+    pub access: Arc<Credentials>,
     pub journal: Journal,
     /// The beginning of every name that Vaultquake creates on the cluster.
     pub prefix: String,
@@ -101,7 +105,7 @@ pub struct FaultContext {
     /// Present when a collector receives audit entries.
     pub collector: Option<Arc<Collector>>,
     /// The new keys after a rekey.
-    pub rekeyed: Mutex<Option<Arc<Access>>>,
+    pub rekeyed: Mutex<Option<Arc<Credentials>>>,
     /// Saves new keys before anything depends on them.
     pub keep_keys: KeepKeys,
     /// Present when nodes are upgraded.
@@ -226,39 +230,40 @@ pub fn link_needs(timeline: &[Step]) -> LinkNeeds {
 
 /// The disks of their own that nodes need, so that the timeline can fill them.
 pub fn disk_needs(timeline: &[Step]) -> Vec<Disk> {
-    let is_filled = |disk: &Disk| timeline.iter().any(|step| step.strain == Some(Strain::FullDisk(*disk)));
+    let is_filled =
+        |disk: &Disk| timeline.iter().any(|step| step.strain == Some(ResourceFault::FullDisk(*disk)));
     Disk::ALL.into_iter().filter(is_filled).collect()
 }
 
 /// The only list of all faults.
 pub fn of_step(step: &Step) -> Box<dyn Fault> {
     match step.fault {
-        FaultKind::Kill if step.target == Target::Database => Box::new(database::Away::Killed),
-        FaultKind::Stop if step.target == Target::Database => Box::new(database::Away::Stopped),
-        FaultKind::Kill if step.target == Target::Collector => Box::new(collector::Silenced::Gone),
-        FaultKind::Pause if step.target == Target::Collector => Box::new(collector::Silenced::Hanging),
+        FaultKind::Kill if step.target == Target::Database => Box::new(database::DatabaseOutage::Killed),
+        FaultKind::Stop if step.target == Target::Database => Box::new(database::DatabaseOutage::Stopped),
+        FaultKind::Kill if step.target == Target::Collector => Box::new(collector::CollectorOutage::Gone),
+        FaultKind::Pause if step.target == Target::Collector => Box::new(collector::CollectorOutage::Hanging),
         FaultKind::Kill | FaultKind::Pause | FaultKind::Seal | FaultKind::Degrade
             if step.target == Target::Kms =>
         {
             Box::new(disturbed_kms(step))
         }
-        FaultKind::Kill => Box::new(NodeByNode(kill::Kill)),
+        FaultKind::Kill => Box::new(PerNode(kill::Kill)),
         FaultKind::Lose => Box::new(lose::Lose),
-        FaultKind::Stop => Box::new(NodeByNode(stop::Stop)),
-        FaultKind::Pause => Box::new(NodeByNode(pause::Pause)),
-        FaultKind::Evict => Box::new(NodeByNode(evict::Evict::Pod)),
-        FaultKind::Drain => Box::new(NodeByNode(evict::Evict::Host(HostFault::Drained))),
-        FaultKind::LoseHost => Box::new(NodeByNode(evict::Evict::Host(HostFault::Lost))),
-        FaultKind::Restart => Box::new(NodeByNode(restart::Restart)),
-        FaultKind::StepDown => Box::new(NodeByNode(step_down::StepDown)),
-        FaultKind::Seal => Box::new(NodeByNode(seal::Seal)),
-        FaultKind::RotateAudit => Box::new(NodeByNode(rotate_audit::RotateAudit)),
-        FaultKind::RenewCertificate => Box::new(NodeByNode(certificate::Renew)),
-        FaultKind::ExpireCertificate => Box::new(NodeByNode(certificate::Expire)),
-        FaultKind::Rekey => Box::new(NodeByNode(keys::Rekey)),
-        FaultKind::RotateKeyring => Box::new(NodeByNode(keys::RotateKeyring)),
-        FaultKind::RevokeRoot => Box::new(NodeByNode(keys::RevokeRoot)),
-        FaultKind::Upgrade | FaultKind::Downgrade => Box::new(NodeByNode(replace::Replace {
+        FaultKind::Stop => Box::new(PerNode(stop::Stop)),
+        FaultKind::Pause => Box::new(PerNode(pause::Pause)),
+        FaultKind::Evict => Box::new(PerNode(evict::Evict::Pod)),
+        FaultKind::Drain => Box::new(PerNode(evict::Evict::Host(HostFault::Drained))),
+        FaultKind::LoseHost => Box::new(PerNode(evict::Evict::Host(HostFault::Lost))),
+        FaultKind::Restart => Box::new(PerNode(restart::Restart)),
+        FaultKind::StepDown => Box::new(PerNode(step_down::StepDown)),
+        FaultKind::Seal => Box::new(PerNode(seal::Seal)),
+        FaultKind::RotateAudit => Box::new(PerNode(rotate_audit::RotateAudit)),
+        FaultKind::RenewCertificate => Box::new(PerNode(certificate::Renew)),
+        FaultKind::ExpireCertificate => Box::new(PerNode(certificate::Expire)),
+        FaultKind::Rekey => Box::new(PerNode(keys::Rekey)),
+        FaultKind::RotateKeyring => Box::new(PerNode(keys::RotateKeyring)),
+        FaultKind::RevokeRoot => Box::new(PerNode(keys::RevokeRoot)),
+        FaultKind::Upgrade | FaultKind::Downgrade => Box::new(PerNode(upgrade::Replace {
             edition: step.fault.installs().expect("upgrades and downgrades install a version"),
             hand_over: step.hand_over.unwrap_or_default(),
         })),
@@ -288,11 +293,11 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
         | FaultKind::Clock => {
             let strain = step.strain.expect("the scenario's rules give every such fault its strain");
             match strain {
-                Strain::Clock { by_s } => {
+                ResourceFault::Clock { by_s } => {
                     let heal_after = step.heal_after.unwrap_or_default();
-                    Box::new(NodeByNode(clock::Clock { by_s, heal_after }))
+                    Box::new(PerNode(clock::Clock { by_s, heal_after }))
                 }
-                strain => Box::new(NodeByNode(strain::Strained(strain))),
+                strain => Box::new(PerNode(resource::LimitResource(strain))),
             }
         }
     }
@@ -300,7 +305,7 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
 
 fn disturbed_kms(step: &Step) -> kms::Disturbed {
     match (step.fault, step.strain) {
-        (_, Some(Strain::SlowAnswers { delay })) => kms::Disturbed::Slow(delay),
+        (_, Some(ResourceFault::SlowAnswers { delay })) => kms::Disturbed::Slow(delay),
         (FaultKind::Pause, _) => kms::Disturbed::Paused,
         (FaultKind::Seal, _) => kms::Disturbed::Sealed,
         _ => kms::Disturbed::Killed,
@@ -417,14 +422,14 @@ impl FaultContext {
         };
         let index_of = |body: &serde_json::Value, name: &str| body[name].as_u64();
         // A leader that is just stepping down cannot answer, so there is nothing to compare with.
-        let Ok(answer) = self.client(leader)?.get("sys/leader").await else { return Ok(String::new()) };
-        let Some(goal) = index_of(&answer.body, "raft_committed_index").filter(|goal| *goal > 0) else {
+        let Ok(response) = self.client(leader)?.get("sys/leader").await else { return Ok(String::new()) };
+        let Some(goal) = index_of(&response.body, "raft_committed_index").filter(|goal| *goal > 0) else {
             return Ok(String::new());
         };
         let client = self.client(node)?;
         wait_until(&format!("{node} has applied index {goal}"), self.back_within, EVERY, || async {
-            let answer = client.get("sys/leader").await.map_err(|error| error.to_string())?;
-            let applied = index_of(&answer.body, "raft_applied_index");
+            let response = client.get("sys/leader").await.map_err(|error| error.to_string())?;
+            let applied = index_of(&response.body, "raft_applied_index");
             let applied = applied.ok_or("it does not report its applied index")?;
             if applied >= goal { Ok(()) } else { Err(format!("it has applied {applied}")) }
         })
@@ -437,8 +442,8 @@ impl FaultContext {
 mod tests {
     use super::testing::{context, keep_seeing};
     use super::*;
-    use crate::vault::testing::Scripted;
     use serde_json::json;
+    use vaultquake_client::testing::Scripted;
 
     #[tokio::test]
     async fn a_node_that_something_else_restarted_is_unsealed_too() {

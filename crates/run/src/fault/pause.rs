@@ -1,10 +1,10 @@
 //! `pause`: SIGSTOP. The process keeps its connections open but does not answer, like a machine that hangs.
 
-use super::node_by_node::NodeFault;
+use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};
-use crate::cluster::{Ability, Signal};
-use crate::model::{NodeId, Role};
 use std::time::Duration;
+use vaultquake_cluster::backend::{Ability, Signal};
+use vaultquake_model::{NodeId, Role};
 
 pub struct Pause;
 
@@ -21,8 +21,8 @@ impl NodeFault for Pause {
 
     async fn heal(&self, context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {
         let resumed = context.cluster.signal(node, Signal::Resume).await?;
-        let answers = |role| role != Role::Unreachable;
-        let answering = context.wait_for_role(node, ANSWERS_WITHIN, "answering", answers);
+        let responses = |role| role != Role::Unreachable;
+        let answering = context.wait_for_role(node, ANSWERS_WITHIN, "answering", responses);
         let seen = context.or_record_not_back(node, answering).await?;
         Ok(format!("{}; {seen}", resumed.evidence))
     }

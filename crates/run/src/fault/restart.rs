@@ -1,11 +1,11 @@
 //! `restart`: stop, start and unseal, as an operator would do it for maintenance. It does the same as `stop`.
 //! The only difference is in the scenario: the downtime is part of the fault.
 
-use super::node_by_node::NodeFault;
+use super::per_node::NodeFault;
 use super::stop::Stop;
 use super::{Applied, FaultContext, FaultError};
-use crate::cluster::Ability;
-use crate::model::NodeId;
+use vaultquake_cluster::backend::Ability;
+use vaultquake_model::NodeId;
 
 pub struct Restart;
 

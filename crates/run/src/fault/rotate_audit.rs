@@ -1,15 +1,15 @@
 //! `rotate-audit`: does what a log rotation does. The node's audit file is renamed, and SIGHUP tells the
 //! server to open a new one. There is nothing to heal.
 
-use super::node_by_node::NodeFault;
+use super::per_node::NodeFault;
 use super::{Applied, EVERY, FaultContext, FaultError};
-use crate::cluster::{Ability, Signal};
-use crate::model::NodeId;
-use crate::vault::wait_until;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::fs;
+use vaultquake_client::wait_until;
+use vaultquake_cluster::backend::{Ability, Signal};
+use vaultquake_model::NodeId;
 
 pub struct RotateAudit;
 
@@ -118,7 +118,7 @@ fn name(path: &Path) -> String {
 mod tests {
     use super::*;
     use crate::fault::testing::context;
-    use crate::vault::testing::Scripted;
+    use vaultquake_client::testing::Scripted;
 
     #[tokio::test]
     async fn a_node_whose_audit_file_is_not_known_is_left_alone() {

@@ -1,12 +1,12 @@
 //! `seal`: the API tells the node to discard its key. The node then serves nothing until it is unsealed.
 
-use super::node_by_node::NodeFault;
+use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};
-use crate::cluster::{Ability, Signal};
-use crate::model::NodeId;
-use crate::vault::wait_until;
 use reqwest::Method;
 use std::time::Duration;
+use vaultquake_client::wait_until;
+use vaultquake_cluster::backend::{Ability, Signal};
+use vaultquake_model::NodeId;
 
 pub struct Seal;
 
@@ -27,20 +27,20 @@ impl NodeFault for Seal {
         context.cluster.before_seal(node).await?;
         let at_ms = context.journal.now_ms();
         let operator = client.with_token(&context.access.root_token);
-        let answer = operator.call(Method::PUT, "sys/seal", None).await?;
+        let response = operator.call(Method::PUT, "sys/seal", None).await?;
         let mut how = String::new();
-        if answer.errors().contains(STANDBYS_CANNOT) {
+        if response.errors().contains(STANDBYS_CANNOT) {
             // A standby of Vault loses its key only when its process ends.
             let ended = context.cluster.signal(node, Signal::Stop).await?;
             how = format!("{node} is a follower, which is sealed by a restart: {}; ", ended.evidence);
             how += &format!("{}; ", context.start(node).await?);
-        } else if !answer.is_success() {
-            let why = format!("{node} answered {} to sys/seal: {}", answer.status, answer.errors());
+        } else if !response.is_success() {
+            let why = format!("{node} answered {} to sys/seal: {}", response.status, response.errors());
             return Err(FaultError::Failed(why));
         }
         wait_until(&format!("{node} is sealed"), SEALED_WITHIN, Duration::from_millis(5), || async {
             match client.get("sys/seal-status").await {
-                Ok(answer) if answer.body["sealed"] == true => Ok(()),
+                Ok(response) if response.body["sealed"] == true => Ok(()),
                 Ok(_) => Err("unsealed".to_owned()),
                 Err(error) => Err(error.to_string()),
             }
@@ -59,8 +59,8 @@ impl NodeFault for Seal {
 mod tests {
     use super::*;
     use crate::fault::testing::context;
-    use crate::vault::testing::Scripted;
     use serde_json::json;
+    use vaultquake_client::testing::Scripted;
 
     #[tokio::test]
     async fn a_standby_that_rejects_the_request_is_restarted_and_stays_sealed() {

@@ -1,11 +1,11 @@
 //! `step-down`: the active node is asked to give up leadership. It may be elected again.
 
-use super::node_by_node::NodeFault;
+use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};
-use crate::cluster::Ability;
-use crate::model::{NodeId, Role};
 use reqwest::Method;
 use std::time::Duration;
+use vaultquake_cluster::backend::Ability;
+use vaultquake_model::{NodeId, Role};
 
 pub struct StepDown;
 
@@ -20,9 +20,9 @@ impl NodeFault for StepDown {
         let operator = context.client(node)?.with_token(&context.access.root_token);
         let index = context.index(node)?;
         let at_ms = context.journal.now_ms();
-        let answer = operator.call(Method::PUT, "sys/step-down", None).await?;
-        if !answer.is_success() {
-            let why = format!("{node} answered {} to sys/step-down: {}", answer.status, answer.errors());
+        let response = operator.call(Method::PUT, "sys/step-down", None).await?;
+        if !response.is_success() {
+            let why = format!("{node} answered {} to sys/step-down: {}", response.status, response.errors());
             return Err(FaultError::Failed(why));
         }
         // A node that steps down may not answer for a while. Its silence alone says nothing about who leads.
@@ -33,7 +33,7 @@ impl NodeFault for StepDown {
             })
             .await?;
         let now = other().map_or_else(String::new, |leader| format!(", {} leads", context.view.id(leader)));
-        let status = answer.status;
+        let status = response.status;
         Ok(Applied { at_ms, evidence: format!("{node} answered {status} to sys/step-down; {left}{now}") })
     }
 }
@@ -42,8 +42,8 @@ impl NodeFault for StepDown {
 mod tests {
     use super::*;
     use crate::fault::testing::{context, keep_seeing};
-    use crate::vault::testing::Scripted;
     use serde_json::json;
+    use vaultquake_client::testing::Scripted;
 
     #[tokio::test]
     async fn another_leader_is_evidence_and_silence_is_not() {

@@ -6,10 +6,6 @@
 //! creates these leases fastest, and it counts, stores and ends them like all others.
 
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
-use crate::cluster::{Ability, ClusterView};
-use crate::model::{Event, NodeId, Span};
-use crate::record::Journal;
-use crate::vault::{Answer, Client};
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -17,6 +13,10 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
+use vaultquake_client::{Client, Response};
+use vaultquake_cluster::backend::{Ability, ClusterView};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, NodeId, Span};
 
 /// The number of concurrent requests.
 const AT_ONCE: u32 = 64;
@@ -55,7 +55,7 @@ struct Nodes {
 
 impl Nodes {
     fn new(context: &FaultContext, token: Option<&str>) -> Result<Self, FaultError> {
-        let client = |node: &crate::cluster::Node| {
+        let client = |node: &vaultquake_cluster::backend::Node| {
             let client = Client::new(&node.endpoint)?;
             Ok(token.map_or(client.clone(), |token| client.with_token(token)))
         };
@@ -64,7 +64,7 @@ impl Nodes {
     }
 
     /// Sends a request to the current leader. `None` without a leader or without an answer in time.
-    async fn lead(&self, method: Method, path: &str, body: Option<&Value>) -> Option<Answer> {
+    async fn lead(&self, method: Method, path: &str, body: Option<&Value>) -> Option<Response> {
         let client = &self.clients[self.view.leader()?];
         timeout(ANSWER_WITHIN, client.call(method, path, body)).await.ok()?.ok()
     }
@@ -73,7 +73,8 @@ impl Nodes {
     async fn retry(&self, method: Method, path: &str, body: &Value, within: Duration) -> bool {
         let began = Instant::now();
         while began.elapsed() < within {
-            if self.lead(method.clone(), path, Some(body)).await.is_some_and(|answer| answer.is_success()) {
+            if self.lead(method.clone(), path, Some(body)).await.is_some_and(|response| response.is_success())
+            {
                 return true;
             }
             sleep(AGAIN_AFTER).await;
@@ -84,10 +85,10 @@ impl Nodes {
     /// The number of leases below a prefix; `None` without a clear answer.
     async fn leases(&self, prefix: &str) -> Option<u64> {
         let list = Method::from_bytes(b"LIST").expect("LIST is a token");
-        let answer = self.lead(list, &format!("sys/leases/lookup/{prefix}/"), None).await?;
-        match answer.status {
+        let response = self.lead(list, &format!("sys/leases/lookup/{prefix}/"), None).await?;
+        match response.status {
             404 => Some(0),
-            200 => answer.body["data"]["keys"].as_array().map(|keys| keys.len() as u64),
+            200 => response.body["data"]["keys"].as_array().map(|keys| keys.len() as u64),
             _ => None,
         }
     }
@@ -207,7 +208,7 @@ async fn make(
                 if nodes
                     .lead(Method::POST, &path, Some(&body))
                     .await
-                    .is_some_and(|answer| answer.is_success())
+                    .is_some_and(|response| response.is_success())
                 {
                     return true;
                 }
@@ -230,13 +231,13 @@ async fn revoke_prefix(nodes: &Nodes, prefix: &str, journal: &Journal, fault: &s
     let path = format!("sys/leases/revoke-prefix/{prefix}");
     while began.elapsed() < GONE_WITHIN {
         let (sent_ms, was_led) = (journal.now_ms(), nodes.view.leader().is_some());
-        let answer = nodes.lead(Method::PUT, &path, Some(&queued())).await;
-        let status = answer.as_ref().map(|answer| answer.status);
+        let response = nodes.lead(Method::PUT, &path, Some(&queued())).await;
+        let status = response.as_ref().map(|response| response.status);
         // Without a leader no request was sent. A new leader may have been elected in between.
         if was_led || nodes.view.leader().is_some() {
             journal.write(Event::StormRevoked { fault: fault.to_owned(), sent_ms, status });
         }
-        if answer.is_some_and(|answer| answer.is_success()) {
+        if response.is_some_and(|response| response.is_success()) {
             return;
         }
         sleep(AGAIN_AFTER).await;
@@ -298,8 +299,8 @@ impl LoginStorm {
                 for turn in number as usize.. {
                     let client = &nodes.clients[turn % nodes.clients.len()];
                     let asked = client.call(Method::POST, &path, Some(&body));
-                    if let Ok(Ok(answer)) = timeout(ANSWER_WITHIN, asked).await
-                        && answer.is_success()
+                    if let Ok(Ok(response)) = timeout(ANSWER_WITHIN, asked).await
+                        && response.is_success()
                     {
                         return true;
                     }

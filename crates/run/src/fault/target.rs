@@ -1,9 +1,9 @@
 //! Resolves the target of a fault to nodes at the moment of injection.
 
-use crate::cluster::ClusterView;
-use crate::model::{NodeId, Target};
 use rand::RngExt;
 use rand::rngs::StdRng;
+use vaultquake_cluster::backend::ClusterView;
+use vaultquake_model::{NodeId, Target};
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TargetError {
@@ -77,8 +77,8 @@ fn several(targets: &[Target], view: &ClusterView, rng: &mut StdRng) -> Result<V
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::Role;
     use rand::SeedableRng;
+    use vaultquake_model::Role;
 
     fn names(target: &Target, view: &ClusterView) -> Result<Vec<String>, TargetError> {
         let nodes = resolve(target, view, &mut StdRng::seed_from_u64(3))?;

@@ -2,19 +2,20 @@
 //! obey.
 
 use super::FaultContext;
-use crate::cluster::certificates::{NodeCertificate, RunCa, Validity};
-use crate::cluster::{
-    Ability, Access, Cluster, ClusterError, ClusterView, LinkSighting, Links, Node, Signal, StorePlace, Took,
-};
-use crate::helper::Collector;
-use crate::model::{Edition, Entry, LinkMap, NodeId, Party, Role, Span};
-use crate::record::Journal;
-use crate::vault::testing::{Scripted, Showing};
 use async_trait::async_trait;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+use vaultquake_client::certificates::{NodeCertificate, RunCa, Validity};
+use vaultquake_client::testing::{Scripted, TlsTestServer};
+use vaultquake_cluster::backend::{
+    Ability, Cluster, ClusterError, ClusterView, Credentials, DataDir, FaultEvidence, LinkSighting, Links,
+    Node, Signal,
+};
+use vaultquake_cluster::services::Collector;
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Entry, LinkMap, NodeId, Party, Role, Span, UpgradeSide};
 
 pub struct Obedient {
     nodes: Vec<Node>,
@@ -31,7 +32,7 @@ pub struct Obedient {
 pub struct Certified {
     ca: RunCa,
     files: NodeCertificate,
-    server: Showing,
+    server: TlsTestServer,
     way: Mutex<Way>,
 }
 
@@ -49,7 +50,7 @@ impl Certified {
     pub async fn start(folder: &Path) -> Self {
         let ca = RunCa::create(folder).unwrap();
         let files = ca.issue("n1", Ipv4Addr::LOCALHOST.into()).unwrap();
-        let server = Showing::start(&ca.ca_file(), &files.cert_file, &files.key_file).await;
+        let server = TlsTestServer::start(&ca.ca_file(), &files.cert_file, &files.key_file).await;
         Self { ca, files, server, way: Mutex::new(Way::AsTold) }
     }
 
@@ -82,13 +83,13 @@ impl Links for ScriptedLinks {
         "a script"
     }
 
-    async fn set(&self, map: &LinkMap) -> Result<Took, ClusterError> {
+    async fn set(&self, map: &LinkMap) -> Result<FaultEvidence, ClusterError> {
         let mut asked = self.asked.lock().unwrap();
         if self.obeys.is_none_or(|times| asked.len() < times) {
             self.now.lock().unwrap().clone_from(map);
         }
         asked.push(map.clone());
-        Ok(Took { at: Instant::now(), evidence: "done".into() })
+        Ok(FaultEvidence { at: Instant::now(), evidence: "done".into() })
     }
 
     async fn probe(&self, from: &NodeId, to: &NodeId) -> Result<LinkSighting, ClusterError> {
@@ -116,16 +117,16 @@ impl Cluster for Obedient {
         None
     }
 
-    async fn signal(&self, _node: &NodeId, signal: Signal) -> Result<Took, ClusterError> {
+    async fn signal(&self, _node: &NodeId, signal: Signal) -> Result<FaultEvidence, ClusterError> {
         if let (Some(tls), Signal::Reopen) = (&self.tls, signal)
             && *tls.way.lock().unwrap() != Way::NotLooking
         {
             tls.server.show(&tls.files.cert_file, &tls.files.key_file);
         }
-        Ok(Took { at: Instant::now(), evidence: format!("{signal:?} done") })
+        Ok(FaultEvidence { at: Instant::now(), evidence: format!("{signal:?} done") })
     }
 
-    async fn replace(&self, node: &NodeId, _edition: Edition) -> Result<Took, ClusterError> {
+    async fn replace(&self, node: &NodeId, _edition: UpgradeSide) -> Result<FaultEvidence, ClusterError> {
         self.signal(node, Signal::Stop).await
     }
 
@@ -142,9 +143,9 @@ impl Cluster for Obedient {
         }
     }
 
-    fn store(&self, node: &NodeId) -> Option<StorePlace> {
+    fn store(&self, node: &NodeId) -> Option<DataDir> {
         let data = self.stores.join(node.as_str());
-        Some(StorePlace { node: node.clone(), data, raft_addr: format!("{node}:1") })
+        Some(DataDir { node: node.clone(), data, raft_addr: format!("{node}:1") })
     }
 
     fn links(&self) -> Option<&dyn Links> {
@@ -221,7 +222,11 @@ fn context_around(cluster: Arc<Obedient>, folder: &Path) -> FaultContext {
     FaultContext {
         cluster,
         view: Arc::new(ClusterView::new(ids)),
-        access: Arc::new(Access { unseal_keys: vec!["key".into()], threshold: 1, ..Access::default() }),
+        access: Arc::new(Credentials {
+            unseal_keys: vec!["key".into()],
+            threshold: 1,
+            ..Credentials::default()
+        }),
         journal: Journal::create(&folder.join("journal.jsonl"), Instant::now()).unwrap(),
         prefix: String::new(),
         approle_mount: "approle".into(),

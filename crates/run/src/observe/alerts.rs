@@ -1,12 +1,12 @@
 //! Asks Prometheus which alerts are pending or firing, and writes the changes to the journal.
 
-use crate::helper::{ActiveAlert, Prometheus, RulesSeen, SCRAPE_EVERY};
-use crate::model::{AlertForm, AlertState, Event, LoadedRule, metrics_of};
-use crate::record::Journal;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
+use vaultquake_cluster::services::{ActiveAlert, Prometheus, RulesSeen, SCRAPE_EVERY};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{AlertForm, AlertState, Event, LoadedRule, metrics_of};
 
 const EVERY: Duration = Duration::from_millis(200);
 /// The maximum number of different problems. A repeated one is reported once.

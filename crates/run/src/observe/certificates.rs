@@ -1,17 +1,17 @@
 //! Collects the issued certificates, the authority that signs them, and the revocation lists of the nodes.
 //! They are parsed here only to see whether a list is complete. They are judged later.
 
-use crate::cluster::Node;
-use crate::load::{Certificates, PkiMount};
-use crate::model::{Event, RevocationList};
-use crate::record::Journal;
-use crate::vault::{RawAnswer, Wire};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::{LoadClient, RawResponse};
+use vaultquake_cluster::backend::Node;
+use vaultquake_load::{Certificates, PkiMount};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, RevocationList};
 
 const DEADLINE: Duration = Duration::from_secs(10);
 /// A standby learns of a new list a little later. A list that lacks an acknowledged revocation is requested
@@ -20,16 +20,16 @@ const AGAIN: u32 = 20;
 const AGAIN_AFTER: Duration = Duration::from_millis(500);
 
 /// Before the load: writes the authority to the journal that has to sign the certificates of this run.
-pub async fn note_authority(wire: &Wire, mount: &PkiMount, journal: &Journal) -> Result<(), String> {
-    let answer = get(wire, &format!("{}/ca", mount.path)).await?;
-    journal.write(Event::CertificateAuthority { der: STANDARD.encode(&answer.body) });
+pub async fn note_authority(client: &LoadClient, mount: &PkiMount, journal: &Journal) -> Result<(), String> {
+    let response = get(client, &format!("{}/ca", mount.path)).await?;
+    journal.write(Event::CertificateAuthority { der: STANDARD.encode(&response.body) });
     Ok(())
 }
 
 /// After the cluster has settled. A list that a node does not serve is not in the journal.
 pub async fn note_certificates(
     nodes: &[Node],
-    wires: &[Arc<Wire>],
+    wires: &[Arc<LoadClient>],
     mount: &PkiMount,
     certificates: &Certificates,
     journal: &Journal,
@@ -39,10 +39,10 @@ pub async fn note_certificates(
         journal.write(Event::Certificate { serial, der });
     }
     let revoked = certificates.revoked();
-    let lists = nodes.iter().zip(wires).map(|(node, wire)| {
+    let lists = nodes.iter().zip(wires).map(|(node, client)| {
         let (revoked, path) = (&revoked, format!("{}/crl", mount.path));
         async move {
-            let Some(list) = settled_list(wire, &path, revoked).await else { return };
+            let Some(list) = settled_list(client, &path, revoked).await else { return };
             let (node, der) = (node.id.clone(), STANDARD.encode(list));
             journal.write(Event::RevocationList { node, der });
         }
@@ -51,16 +51,16 @@ pub async fn note_certificates(
 }
 
 /// The first list that contains all of `revoked`, or else the last list.
-async fn settled_list(wire: &Wire, path: &str, revoked: &BTreeSet<Box<str>>) -> Option<Bytes> {
+async fn settled_list(client: &LoadClient, path: &str, revoked: &BTreeSet<Box<str>>) -> Option<Bytes> {
     let mut last = None;
     for attempt in 0..=AGAIN {
         if attempt > 0 {
             tokio::time::sleep(AGAIN_AFTER).await;
         }
-        let Ok(answer) = get(wire, path).await else { continue };
-        let is_complete = RevocationList::parse(&answer.body)
+        let Ok(response) = get(client, path).await else { continue };
+        let is_complete = RevocationList::parse(&response.body)
             .is_ok_and(|list| revoked.iter().all(|serial| list.serials.contains(&**serial)));
-        last = Some(answer.body);
+        last = Some(response.body);
         if is_complete {
             break;
         }
@@ -69,10 +69,11 @@ async fn settled_list(wire: &Wire, path: &str, revoked: &BTreeSet<Box<str>>) -> 
 }
 
 /// These paths need no token.
-async fn get(wire: &Wire, path: &str) -> Result<RawAnswer, String> {
-    let answer = wire.get(path, None, DEADLINE).await.map_err(|failure| format!("no answer: {failure:?}"))?;
-    match answer.status {
-        200 => Ok(answer),
+async fn get(client: &LoadClient, path: &str) -> Result<RawResponse, String> {
+    let response =
+        client.get(path, None, DEADLINE).await.map_err(|failure| format!("no answer: {failure:?}"))?;
+    match response.status {
+        200 => Ok(response),
         status => Err(format!("status {status}")),
     }
 }

@@ -1,8 +1,6 @@
 //! The control probe: measures how well this machine keeps time and answers itself during the run. If even
 //! this is slow in a second, that second says nothing about the server's latency.
 
-use crate::model::Event;
-use crate::record::Journal;
 use hdrhistogram::Histogram;
 use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -10,6 +8,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
+use vaultquake_model::Event;
+use vaultquake_model::record::Journal;
 
 /// A timer every 10 ms gives 100 samples per second, of which the slowest is above the p99. More would take
 /// processor time from the servers.

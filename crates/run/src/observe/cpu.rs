@@ -1,18 +1,18 @@
 //! Records who used the CPU in each second: the servers, this harness, the servers of parallel runs, all
 //! other processes, and the hypervisor.
 
-use crate::cluster::{Cluster, Siblings};
-use crate::machine::cpu;
-use crate::model::Event;
-use crate::record::Journal;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{MissedTickBehavior, interval};
+use vaultquake_cluster::backend::{Cluster, ParallelRuns};
+use vaultquake_cluster::machine::cpu;
+use vaultquake_model::Event;
+use vaultquake_model::record::Journal;
 
 const EVERY: Duration = Duration::from_secs(1);
 
-pub async fn watch(cluster: Arc<dyn Cluster>, siblings: Siblings, journal: Journal) {
+pub async fn watch(cluster: Arc<dyn Cluster>, siblings: ParallelRuns, journal: Journal) {
     let mut ticks = interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut before: Option<(f64, Reading)> = None;
@@ -49,7 +49,7 @@ struct Reading {
 
 impl Reading {
     /// `None` if the kernel does not provide the figures. Then nothing is written, and the report shows none.
-    fn take(cluster: &Arc<dyn Cluster>, siblings: &Siblings) -> Option<Self> {
+    fn take(cluster: &Arc<dyn Cluster>, siblings: &ParallelRuns) -> Option<Self> {
         let machine = cpu::machine().ok()?;
         Some(Self {
             busy_s: machine.total_s - machine.idle_s - machine.steal_s,

@@ -1,13 +1,13 @@
 //! Asks the database which roles of this run exist, and writes the changes to the journal. The server's own
 //! list of leases is no evidence for who can log in.
 
-use crate::helper::{Database, Session};
-use crate::model::Event;
-use crate::record::Journal;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, MissedTickBehavior, interval};
+use vaultquake_cluster::services::{Database, Session};
+use vaultquake_model::Event;
+use vaultquake_model::record::Journal;
 
 const EVERY: Duration = Duration::from_millis(100);
 const CONNECT_WITHIN: Duration = Duration::from_secs(3);

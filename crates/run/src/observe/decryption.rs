@@ -1,16 +1,16 @@
 //! After the cluster has settled: every node decrypts every acknowledged ciphertext, and the digests of the
 //! results are written to the journal.
 
-use crate::cluster::Node;
-use crate::load::{Ciphertext, LoadEngine, TransitMount};
-use crate::model::{Event, NodeId};
-use crate::record::Journal;
-use crate::vault::Wire;
 use serde::Deserialize;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::LoadClient;
+use vaultquake_cluster::backend::Node;
+use vaultquake_load::{Ciphertext, LoadEngine, TransitMount};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, NodeId};
 
 const BATCH: usize = 100;
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -24,7 +24,7 @@ const REASON_MAX: usize = 200;
 /// `wires` are the clients of the nodes, in the same order. `token` must be allowed to decrypt.
 pub async fn decrypt_everywhere(
     nodes: &[Node],
-    wires: &[Arc<Wire>],
+    wires: &[Arc<LoadClient>],
     mount: &TransitMount,
     engine: &LoadEngine,
     token: &str,
@@ -41,7 +41,7 @@ pub async fn decrypt_everywhere(
 
 struct Asking<'a> {
     node: &'a NodeId,
-    wire: &'a Wire,
+    wire: &'a LoadClient,
     mount: &'a TransitMount,
     engine: &'a LoadEngine,
     token: &'a str,
@@ -50,7 +50,7 @@ struct Asking<'a> {
 
 /// The node's answer to a batch. Ciphertexts without a clear answer are in neither list.
 #[derive(Default)]
-struct Said {
+struct BatchResponse {
     plaintexts: Vec<(u32, String)>,
     refused: BTreeMap<u32, String>,
 }
@@ -112,18 +112,18 @@ impl Asking<'_> {
     }
 
     /// `None` without a clear answer.
-    async fn ask(&self, batch: &[Arc<Ciphertext>]) -> Option<Said> {
+    async fn ask(&self, batch: &[Arc<Ciphertext>]) -> Option<BatchResponse> {
         let input: Vec<_> = batch.iter().map(|one| json!({ "ciphertext": one.text })).collect();
         let body = json!({ "batch_input": input }).to_string();
-        let answer =
+        let response =
             self.wire.post(&self.mount.path_to("decrypt"), Some(self.token), &body, DEADLINE).await.ok()?;
-        if !matches!(answer.status, 200 | 400 | 403 | 404) {
+        if !matches!(response.status, 200 | 400 | 403 | 404) {
             return None;
         }
-        let mut said = Said::default();
+        let mut said = BatchResponse::default();
         // If the server rejects one ciphertext, it answers 400 for the whole batch, but still gives a result
         // for each.
-        if let Ok(Body { data }) = serde_json::from_slice::<Body>(&answer.body) {
+        if let Ok(Body { data }) = serde_json::from_slice::<Body>(&response.body) {
             if data.batch_results.len() != batch.len() {
                 return None;
             }
@@ -139,8 +139,8 @@ impl Asking<'_> {
             }
             return Some(said);
         }
-        let Refused { errors } = serde_json::from_slice(&answer.body).ok()?;
-        let reason = short(&format!("status {}: {}", answer.status, errors.join("; ")));
+        let Refused { errors } = serde_json::from_slice(&response.body).ok()?;
+        let reason = short(&format!("status {}: {}", response.status, errors.join("; ")));
         said.refused = batch.iter().map(|one| (one.number, reason.clone())).collect();
         Some(said)
     }
@@ -161,10 +161,10 @@ impl Asking<'_> {
             if attempt > 0 {
                 tokio::time::sleep(AGAIN_AFTER).await;
             }
-            let Ok(answer) = self.wire.get(&self.mount.key_path(), Some(self.token), DEADLINE).await else {
+            let Ok(response) = self.wire.get(&self.mount.key_path(), Some(self.token), DEADLINE).await else {
                 continue;
             };
-            let body = serde_json::from_slice::<Body>(&answer.body).ok().filter(|_| answer.status == 200);
+            let body = serde_json::from_slice::<Body>(&response.body).ok().filter(|_| response.status == 200);
             known = body.map(|body| body.data.latest_version).or(known);
             if known >= Some(self.engine.ciphertexts.key_version()) {
                 break;

@@ -1,11 +1,11 @@
 //! Finds out whether standbys answer reads themselves, as in OpenBao, or forward every request, as in Vault's
 //! community edition. A read through a forwarding standby says nothing about its own store.
 
-use crate::cluster::Node;
-use crate::model::{Event, NodeId};
-use crate::record::Journal;
-use crate::vault::{Body, Client, ClientError, Exchange};
 use reqwest::Method;
+use vaultquake_client::{Body, Client, ClientError, Exchange};
+use vaultquake_cluster::backend::Node;
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, NodeId};
 
 /// This header forbids the node to forward the request. A standby that would forward it answers with a
 /// redirect.
@@ -24,8 +24,8 @@ pub async fn note_forwarding(
         let client = Client::new(&node.endpoint)?.with_token(token);
         let asked = Exchange { method: Method::GET, path: "sys/mounts", headers: &[ALONE], body: Body::None };
         // A node without an answer is skipped here. The observers watch it all the time.
-        if let Ok((answer, _)) = client.exchange(asked).await
-            && answer.status == REDIRECT
+        if let Ok((response, _)) = client.exchange(asked).await
+            && response.status == REDIRECT
         {
             forward.push(node.id.clone());
         }

@@ -3,13 +3,13 @@
 //! routes.
 
 use super::is_due;
-use crate::cluster::ClusterView;
-use crate::model::{Event, NodeId};
-use crate::record::Journal;
-use crate::vault::Wire;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::{MissedTickBehavior, interval_at};
+use vaultquake_client::LoadClient;
+use vaultquake_cluster::backend::ClusterView;
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, NodeId};
 
 const EVERY: Duration = Duration::from_millis(250);
 const DEADLINE: Duration = Duration::from_secs(3);
@@ -18,7 +18,7 @@ const DEADLINE: Duration = Duration::from_secs(3);
 const READINESS_EVERY: Duration = Duration::from_secs(5);
 const FAILURES_MAX: u32 = 2;
 
-pub async fn watch(index: usize, node: NodeId, wire: Wire, view: Arc<ClusterView>, journal: Journal) {
+pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<ClusterView>, journal: Journal) {
     // The nodes are polled at different moments, because simultaneous polls would affect the load.
     let offset = EVERY * index as u32 / view.ids().len().max(1) as u32;
     let mut ticks = interval_at((Instant::now() + offset).into(), EVERY);
@@ -28,8 +28,8 @@ pub async fn watch(index: usize, node: NodeId, wire: Wire, view: Arc<ClusterView
     loop {
         ticks.tick().await;
         let asked_ms = journal.now_ms();
-        let answer = wire.get("sys/health?standbyok=true", None, DEADLINE).await;
-        let status = answer.map_or(0, |answer| answer.status);
+        let response = client.get("sys/health?standbyok=true", None, DEADLINE).await;
+        let status = response.map_or(0, |response| response.status);
         let latency_ms = journal.now_ms() - asked_ms;
         journal.write(Event::Health { node: node.clone(), status, latency_ms });
         // The clock decides, because a node that hangs causes fewer ticks.

@@ -21,13 +21,13 @@
 
 mod agreement;
 mod alerts;
-mod at_rest;
 mod certificates;
 mod control;
 mod cpu;
 mod database;
 mod decryption;
-mod ends;
+mod exits;
+mod file_scan;
 mod forwarding;
 mod health;
 mod read_back;
@@ -37,28 +37,28 @@ mod term;
 mod tls;
 mod token;
 
-pub use crate::readable::writable;
 pub use agreement::{Configuration, Listed, compare_nodes};
 pub use alerts::AlertObserver;
-pub use at_rest::{Asked, NodeRemains, Remains, look_at_rest};
 pub use certificates::{note_authority, note_certificates};
 pub use database::wait_for_no_roles;
 pub use decryption::decrypt_everywhere;
+pub use file_scan::{NodeRemains, RequiredScans, RunFiles, look_at_rest};
 pub use forwarding::note_forwarding;
-pub use read_back::{Holder, read_back, read_restored};
+pub use read_back::{ReadSource, read_back, read_restored};
 pub use server_logs::look_through_logs;
 pub use tls::probe_tls;
 pub use token::look_up_token;
+pub use vaultquake_inventory::crawl::writable;
 
-use crate::cluster::{Cluster, ClusterView, Siblings};
-use crate::helper::Database;
-use crate::load::OwnThread;
-use crate::model::Event;
-use crate::record::Journal;
-use crate::vault::Wire;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
+use vaultquake_client::LoadClient;
+use vaultquake_cluster::backend::{Cluster, ClusterView, ParallelRuns};
+use vaultquake_cluster::services::Database;
+use vaultquake_load::DedicatedRuntime;
+use vaultquake_model::Event;
+use vaultquake_model::record::Journal;
 
 /// All observers that run during the load. Dropping this stops them.
 pub struct Observers {
@@ -66,32 +66,32 @@ pub struct Observers {
     control: control::ControlProbe,
     journal: Journal,
     /// For the observers that ask the nodes, so that nothing in this program delays them.
-    _asking: OwnThread,
+    _asking: DedicatedRuntime,
 }
 
 impl Observers {
     /// `root_token` reads the term and the redundancy from autopilot. Without it they stay unknown.
     pub fn start(
         cluster: Arc<dyn Cluster>,
-        siblings: Siblings,
+        siblings: ParallelRuns,
         view: Arc<ClusterView>,
         journal: Journal,
         root_token: Option<&str>,
         database: Option<Arc<Database>>,
     ) -> Result<Self, rustls::Error> {
         let mut tasks = JoinSet::new();
-        let asking = OwnThread::start("observers").expect("a thread can be started");
+        let asking = DedicatedRuntime::start("observers").expect("a thread can be started");
         let mut wires = Vec::new();
         for (index, node) in cluster.nodes().iter().enumerate() {
             // The observers have their own connections, so that the load's queues do not delay them.
-            let wire = || Wire::taking_ended(&node.endpoint);
+            let wire = || LoadClient::taking_ended(&node.endpoint);
             let roles = roles::watch(index, node.id.clone(), wire()?, view.clone(), journal.clone());
             tasks.spawn_on(roles, asking.handle());
             let health = health::watch(index, node.id.clone(), wire()?, view.clone(), journal.clone());
             tasks.spawn_on(health, asking.handle());
             wires.push(wire()?);
         }
-        tasks.spawn(ends::watch(cluster.clone(), view.clone(), journal.clone()));
+        tasks.spawn(exits::watch(cluster.clone(), view.clone(), journal.clone()));
         if let Some(token) = root_token {
             tasks.spawn_on(term::watch(wires, view, token.to_owned(), journal.clone()), asking.handle());
         }

@@ -1,13 +1,13 @@
 //! After recovery: reads every key that had an acknowledged write, and writes its versions to the journal.
 
-use crate::load::{Keyspace, read_secret, read_value};
-use crate::model::{Event, NodeId};
-use crate::record::Journal;
-use crate::vault::{RawAnswer, Wire};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
+use vaultquake_client::{LoadClient, RawResponse};
+use vaultquake_load::{Keyspace, read_secret, read_value};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, NodeId};
 
 const AT_ONCE: usize = 8;
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -34,13 +34,13 @@ struct Version {
 
 /// The node to read from: the leader, or the only node.
 #[derive(Clone, Copy)]
-pub struct Holder<'a> {
+pub struct ReadSource<'a> {
     pub node: &'a NodeId,
-    pub wire: &'a Wire,
+    pub wire: &'a LoadClient,
 }
 
 /// What a node stores for one key.
-struct Held {
+struct StoredVersions {
     node: NodeId,
     content: Content,
 }
@@ -62,7 +62,7 @@ enum Content {
 pub async fn read_back<'a>(
     keys: &Keyspace,
     written: &[u32],
-    leader: impl Fn() -> Option<Holder<'a>>,
+    leader: impl Fn() -> Option<ReadSource<'a>>,
     token: &str,
     patience: Duration,
     journal: &Journal,
@@ -73,12 +73,14 @@ pub async fn read_back<'a>(
     }
 }
 
-fn told(key: u32, held: Result<Held, String>) -> Event {
+fn told(key: u32, held: Result<StoredVersions, String>) -> Event {
     match held {
-        Ok(Held { node, content: Content::Versions { current, versions, others } }) => {
+        Ok(StoredVersions { node, content: Content::Versions { current, versions, others } }) => {
             Event::ReadBack { key, node, current, versions, others }
         }
-        Ok(Held { node, content: Content::Value(digest) }) => Event::ValueReadBack { key, node, digest },
+        Ok(StoredVersions { node, content: Content::Value(digest) }) => {
+            Event::ValueReadBack { key, node, digest }
+        }
         Err(reason) => Event::ReadBackFailed { key, reason },
     }
 }
@@ -87,7 +89,7 @@ fn told(key: u32, held: Result<Held, String>) -> Event {
 pub async fn read_restored(
     keys: &Keyspace,
     written: &[u32],
-    holder: Holder<'_>,
+    holder: ReadSource<'_>,
     token: &str,
     journal: &Journal,
 ) -> Result<(), String> {
@@ -123,9 +125,9 @@ struct Reading<'k, F> {
     patience: Duration,
 }
 
-impl<'a, F: Fn() -> Option<Holder<'a>>> Reading<'_, F> {
+impl<'a, F: Fn() -> Option<ReadSource<'a>>> Reading<'_, F> {
     /// Reads all keys. Returns whether it has finished.
-    async fn all(&self, written: &[u32], tell: impl Fn(u32, Result<Held, String>)) -> bool {
+    async fn all(&self, written: &[u32], tell: impl Fn(u32, Result<StoredVersions, String>)) -> bool {
         let mut patience = self.patience;
         for batch in written.chunks(AT_ONCE) {
             let (mut left, mut any) = (batch.to_vec(), false);
@@ -153,31 +155,31 @@ impl<'a, F: Fn() -> Option<Holder<'a>>> Reading<'_, F> {
         true
     }
 
-    async fn key(&self, key: u32) -> Result<Held, String> {
-        let Holder { node, wire } = (self.holder)().ok_or("no node leads")?;
+    async fn key(&self, key: u32) -> Result<StoredVersions, String> {
+        let ReadSource { node, wire } = (self.holder)().ok_or("no node leads")?;
         let content = match self.keys.keeps_versions() {
             true => self.versions(wire, key).await?,
             false => self.value(wire, key).await?,
         };
-        Ok(Held { node: node.clone(), content })
+        Ok(StoredVersions { node: node.clone(), content })
     }
 
-    async fn value(&self, wire: &Wire, key: u32) -> Result<Content, String> {
-        let answer = get(wire, &self.keys.data_path(key), self.token).await?;
-        match (answer.status, read_value(self.keys, &answer)) {
+    async fn value(&self, client: &LoadClient, key: u32) -> Result<Content, String> {
+        let response = get(client, &self.keys.data_path(key), self.token).await?;
+        match (response.status, read_value(self.keys, &response)) {
             (200, Some(digest)) => Ok(Content::Value(Some(digest))),
             (404, _) => Ok(Content::Value(None)),
             (status, _) => Err(format!("value: status {status}")),
         }
     }
 
-    async fn versions(&self, wire: &Wire, key: u32) -> Result<Content, String> {
-        let answer = get(wire, &self.keys.metadata_path(key), self.token).await?;
-        if answer.status == 404 {
+    async fn versions(&self, client: &LoadClient, key: u32) -> Result<Content, String> {
+        let response = get(client, &self.keys.metadata_path(key), self.token).await?;
+        if response.status == 404 {
             return Ok(Content::Versions { current: None, versions: Vec::new(), others: Vec::new() });
         }
-        let Body { data } = match answer.status {
-            200 => serde_json::from_slice(&answer.body).map_err(|error| format!("metadata: {error}"))?,
+        let Body { data } = match response.status {
+            200 => serde_json::from_slice(&response.body).map_err(|error| format!("metadata: {error}"))?,
             status => return Err(format!("metadata: status {status}")),
         };
         let (mut versions, mut others) = (Vec::new(), Vec::new());
@@ -186,8 +188,8 @@ impl<'a, F: Fn() -> Option<Holder<'a>>> Reading<'_, F> {
                 continue;
             }
             let path = format!("{}?version={number}", self.keys.data_path(key));
-            let answer = get(wire, &path, self.token).await?;
-            match (answer.status, read_secret(self.keys, &answer)) {
+            let response = get(client, &path, self.token).await?;
+            match (response.status, read_secret(self.keys, &response)) {
                 (200, Some((read, digest))) if read == number => versions.push((number, digest)),
                 (200, Some((read, _))) => others.push((number, read)),
                 // The metadata lists the version, but it does not exist.
@@ -199,17 +201,17 @@ impl<'a, F: Fn() -> Option<Holder<'a>>> Reading<'_, F> {
     }
 }
 
-async fn get(wire: &Wire, path: &str, token: &str) -> Result<RawAnswer, String> {
-    wire.get(path, Some(token), DEADLINE).await.map_err(|failure| format!("no answer: {failure:?}"))
+async fn get(client: &LoadClient, path: &str, token: &str) -> Result<RawResponse, String> {
+    client.get(path, Some(token), DEADLINE).await.map_err(|failure| format!("no answer: {failure:?}"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::TenantAccess;
-    use crate::load::{KeyspacePlan, KvMount};
-    use crate::vault::testing::Scripted;
     use serde_json::json;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_cluster::backend::TenantAccess;
+    use vaultquake_load::{KeyspacePlan, KvMount};
 
     fn tenant() -> TenantAccess {
         TenantAccess {
@@ -227,8 +229,8 @@ mod tests {
 
     async fn told_by(server: &Scripted, keys: &Keyspace, patience: Duration) -> (bool, Vec<Event>) {
         let written: Vec<u32> = keys.shared().collect();
-        let (node, wire) = (NodeId::new("n1"), Wire::new(&server.endpoint).unwrap());
-        let holder = || Some(Holder { node: &node, wire: &wire });
+        let (node, wire) = (NodeId::new("n1"), LoadClient::new(&server.endpoint).unwrap());
+        let holder = || Some(ReadSource { node: &node, wire: &wire });
         let events = Mutex::new(Vec::new());
         let reading = Reading { keys, holder, token: "", patience };
         let is_whole = reading.all(&written, |key, held| events.lock().unwrap().push(told(key, held))).await;
@@ -256,8 +258,8 @@ mod tests {
     /// `answered`.
     async fn holding(answered: u64, mut troubles: Vec<Option<u16>>) -> Scripted {
         Scripted::start(move |what, _| {
-            if let Some(trouble) = troubles.pop() {
-                return trouble.map(|status| (status, json!({})));
+            if let Some(error) = troubles.pop() {
+                return error.map(|status| (status, json!({})));
             }
             let version = json!({ "deletion_time": "", "destroyed": false });
             Some(match what.rsplit_once("?version=") {

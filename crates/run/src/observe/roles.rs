@@ -2,14 +2,14 @@
 //! token. Polls take processor time from the servers, so they are rare while nothing happens. Every change is
 //! recorded with the poll before it, so its real resolution is known.
 
-use crate::cluster::ClusterView;
-use crate::model::{Event, NodeId, Role};
-use crate::record::Journal;
-use crate::vault::{RawAnswer, Wire};
 use serde::Deserialize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::{MissedTickBehavior, interval_at};
+use vaultquake_client::{LoadClient, RawResponse};
+use vaultquake_cluster::backend::ClusterView;
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, NodeId, Role};
 
 const EVERY: Duration = Duration::from_millis(20);
 /// The interval while the cluster is calm.
@@ -30,7 +30,7 @@ struct Leader {
     raft_committed_index: u64,
 }
 
-pub async fn watch(index: usize, node: NodeId, wire: Wire, view: Arc<ClusterView>, journal: Journal) {
+pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<ClusterView>, journal: Journal) {
     // The nodes are polled at different moments, because simultaneous polls would affect the load.
     let offset = EVERY * index as u32 / view.ids().len().max(1) as u32;
     let mut ticks = interval_at((Instant::now() + offset).into(), EVERY);
@@ -42,9 +42,9 @@ pub async fn watch(index: usize, node: NodeId, wire: Wire, view: Arc<ClusterView
     loop {
         ticks.tick().await;
         let asked_ms = journal.now_ms();
-        let answer = wire.get("sys/leader", None, deadline).await;
+        let response = client.get("sys/leader", None, deadline).await;
         let seen_ms = journal.now_ms();
-        let (role, indices) = read(answer.ok());
+        let (role, indices) = read(response.ok());
         view.saw(index, role);
         if last.is_none_or(|(before, _)| before != role) {
             let previous_ms = last.map_or(asked_ms, |(_, at)| at);
@@ -58,16 +58,16 @@ pub async fn watch(index: usize, node: NodeId, wire: Wire, view: Arc<ClusterView
             journal.write(Event::Indices { node: node.clone(), samples: std::mem::take(&mut samples) });
             batch_began = Instant::now();
         }
-        let stirred = view.stirred();
-        if view.is_calm() {
+        let stirred = view.activity_notified();
+        if view.is_idle() {
             let _ = tokio::time::timeout(CALM_EVERY - EVERY, stirred).await;
         }
     }
 }
 
-fn read(answer: Option<RawAnswer>) -> (Role, Option<(u64, u64)>) {
-    let Some(answer) = answer else { return (Role::Unreachable, None) };
-    match (answer.status, serde_json::from_slice::<Leader>(&answer.body)) {
+fn read(response: Option<RawResponse>) -> (Role, Option<(u64, u64)>) {
+    let Some(response) = response else { return (Role::Unreachable, None) };
+    match (response.status, serde_json::from_slice::<Leader>(&response.body)) {
         (200, Ok(leader)) => {
             let role = if leader.is_self { Role::Active } else { Role::Standby };
             (role, Some((leader.raft_applied_index, leader.raft_committed_index)))
@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn roles_follow_what_the_server_was_seen_to_answer() {
         let answer = |status, body: &str| {
-            Some(RawAnswer { status, headers: Default::default(), body: body.to_owned().into() })
+            Some(RawResponse { status, headers: Default::default(), body: body.to_owned().into() })
         };
         let active =
             r#"{"ha_enabled":true,"is_self":true,"raft_committed_index":31,"raft_applied_index":30}"#;

@@ -1,16 +1,16 @@
 //! After everything has ended: searches the servers' logs for defects of the servers.
 
-use super::{NodeRemains, Remains};
-use crate::machine::blocking;
-use crate::model::{Defect, DefectSearch, Event, LogsRead, ServerDefect, Unread};
-use crate::record::Journal;
+use super::{NodeRemains, RunFiles};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
+use vaultquake_cluster::machine::blocking;
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Defect, DefectSearch, Event, LogsRead, ServerDefect, Unread};
 
 /// Writes every defect to the journal. Returns whether one of them ended a server. Lines from before
 /// `started_at` are ignored, because an attached cluster may have run for long.
 pub async fn look_through_logs(
-    remains: &Remains,
+    remains: &RunFiles,
     started_at: jiff::Timestamp,
     journal: &Journal,
 ) -> io::Result<bool> {
@@ -58,9 +58,9 @@ fn defects_of(node: &NodeRemains) -> Result<Vec<Defect>, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::NodeFiles;
-    use crate::model::{Entry, NodeId};
     use std::time::Instant;
+    use vaultquake_cluster::backend::NodeFiles;
+    use vaultquake_model::{Entry, NodeId};
 
     #[tokio::test]
     async fn only_panics_during_this_run_are_reported() {
@@ -78,7 +78,7 @@ mod tests {
         let old = format!("2026-11-22T03:00:00.000Z [INFO]  core: before\n{panic}");
         let new = format!("2026-11-22T03:00:07.000Z [INFO]  core: now\n{panic}");
         let of = async |nodes| {
-            let remains = Remains { nodes, kv_mount: String::new(), stored: String::new() };
+            let remains = RunFiles { nodes, kv_mount: String::new(), stored: String::new() };
             let path = folder.path().join("journal.jsonl");
             let journal = Journal::create(&path, Instant::now()).unwrap();
             let started_at = "2026-11-22T03:00:05Z".parse().unwrap();

@@ -2,15 +2,15 @@
 //! The redundancy is written when it changes. From the first fault on it is read five times a second.
 
 use super::is_due;
-use crate::cluster::ClusterView;
-use crate::model::{Event, NodeId};
-use crate::record::Journal;
-use crate::vault::Wire;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::{MissedTickBehavior, interval};
+use vaultquake_client::LoadClient;
+use vaultquake_cluster::backend::ClusterView;
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, NodeId};
 
 const EVERY: Duration = Duration::from_millis(200);
 const TERM_EVERY: Duration = Duration::from_secs(1);
@@ -35,22 +35,23 @@ struct Server {
     healthy: bool,
 }
 
-pub async fn watch(wires: Vec<Wire>, view: Arc<ClusterView>, token: String, journal: Journal) {
+pub async fn watch(wires: Vec<LoadClient>, view: Arc<ClusterView>, token: String, journal: Journal) {
     let mut ticks = interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut last_redundancy = None;
     let mut term_due = Instant::now();
     loop {
         ticks.tick().await;
-        if view.is_calm() && Instant::now() < term_due {
+        if view.is_idle() && Instant::now() < term_due {
             continue;
         }
         let Some(leader) = view.leader() else { continue };
-        let Ok(answer) = wires[leader].get("sys/storage/raft/autopilot/state", Some(&token), DEADLINE).await
+        let Ok(response) =
+            wires[leader].get("sys/storage/raft/autopilot/state", Some(&token), DEADLINE).await
         else {
             continue;
         };
-        let Ok(Body { data }) = serde_json::from_slice(&answer.body) else { continue };
+        let Ok(Body { data }) = serde_json::from_slice(&response.body) else { continue };
         let healthy =
             data.voters.iter().filter(|id| data.servers.get(*id).is_some_and(|server| server.healthy));
         let redundancy = (data.voters.len() as u8, healthy.count() as u8, data.failure_tolerance);

@@ -1,13 +1,13 @@
 //! Finds out which TLS versions a node accepts, by handshakes that offer one version each.
 
-use crate::cluster::Node;
-use crate::model::Event;
-use crate::record::Journal;
-use crate::vault::TlsVersions;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
+use vaultquake_client::TlsVersions;
+use vaultquake_cluster::backend::Node;
+use vaultquake_model::Event;
+use vaultquake_model::record::Journal;
 
 const DEADLINE: Duration = Duration::from_secs(5);
 

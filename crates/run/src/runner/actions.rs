@@ -1,49 +1,49 @@
 //! Does the actions of a scenario at their times, one after the other, beside the faults.
 
-use super::{Ground, Progress, RunError, Stop};
-use crate::action::{Acting, Names, creations, refusal};
-use crate::bootstrap::tenant_id;
+use super::{Progress, RunError, Stop, Testbed};
+use crate::action::{ActionContext, Names, creations, refusal};
 use crate::fault::FaultContext;
-use crate::load::ProgramPlan;
-use crate::model::{Action, OwnExpectation, Scenario};
-use crate::record::RunFolder;
 use std::sync::Arc;
+use vaultquake_cluster::bootstrap::tenant_id;
+use vaultquake_load::ProgramPlan;
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{Action, Assertion, Scenario};
 
-fn names(scenario: &Scenario, ground: &Ground, tenant: Option<String>) -> Names {
-    Names { mount: ground.kv_mount(&scenario.blueprint), prefix: ground.prefix.clone(), tenant }
+fn names(scenario: &Scenario, testbed: &Testbed, tenant: Option<String>) -> Names {
+    Names { mount: testbed.kv_mount(&scenario.blueprint), prefix: testbed.prefix.clone(), tenant }
 }
 
 /// Refuses what would harm an attached cluster, and lists what the actions can create on it. Does nothing for
 /// other clusters.
-pub(super) fn prepare(scenario: &Scenario, ground: &Ground) -> Result<(), RunError> {
-    if !ground.is_attached() {
+pub(super) fn prepare(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunError> {
+    if !testbed.is_attached() {
         return Ok(());
     }
     // The tenants do not exist yet, but their names are known.
     let tenant = (scenario.blueprint.tenants > 0).then(|| tenant_id(1));
-    let names = names(scenario, ground, tenant);
+    let names = names(scenario, testbed, tenant);
     if let Some(what) = refusal(scenario, &names) {
         return Err(RunError::Unsupported { backend: "attach", what });
     }
     for made in creations(&scenario.actions, &names) {
-        ground.about_to_make(&made)?;
+        testbed.about_to_make(&made)?;
     }
     Ok(())
 }
 
 pub(super) fn acting(
     scenario: &Scenario,
-    ground: &Ground,
+    testbed: &Testbed,
     context: Arc<FaultContext>,
     programs: Option<ProgramPlan>,
     folder: &RunFolder,
-) -> Acting {
+) -> ActionContext {
     let tenant = context.access.tenants.first().map(|tenant| tenant.tenant_id.clone());
-    Acting::new(context, names(scenario, ground, tenant), programs, folder.clone())
+    ActionContext::new(context, names(scenario, testbed, tenant), programs, folder.clone())
 }
 
 /// Returns when the last action is over, or when the run is stopped.
-pub(super) async fn run(acting: &Acting, actions: &[Action], stop: &Stop, progress: &dyn Progress) {
+pub(super) async fn run(acting: &ActionContext, actions: &[Action], stop: &Stop, progress: &dyn Progress) {
     let began = tokio::time::Instant::now();
     for (number, action) in (1..).zip(actions) {
         let until_due = (began + action.at.0).saturating_duration_since(tokio::time::Instant::now());
@@ -63,7 +63,7 @@ pub(super) async fn run(acting: &Acting, actions: &[Action], stop: &Stop, progre
 }
 
 /// Asks the nodes what the scenario expects of them, unless the run is stopped.
-pub(super) async fn ask(acting: &Acting, expectations: &[OwnExpectation], at_end: bool, stop: &Stop) {
+pub(super) async fn ask(acting: &ActionContext, expectations: &[Assertion], at_end: bool, stop: &Stop) {
     if stop.is_asked() {
         return;
     }

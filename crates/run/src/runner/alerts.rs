@@ -1,24 +1,19 @@
 //! Starts a Prometheus with the blueprint's alerts for the cluster, if the scenario expects alerts.
 
-use super::{Ground, RunError, RunRequest};
-use crate::helper::{Prometheus, SCRAPE_EVERY, Watched};
-use crate::model::{AlertRule, LoadedRule, Scenario, Server, Span, scaled_expression};
+use super::testbed::opens_metrics;
+use super::{RunError, RunRequest, Testbed};
 use crate::observe::AlertObserver;
-use crate::record::{Journal, RunFolder};
 use std::path::{Path, absolute};
-
-/// Whether nodes serve their metrics without a token. A standby of Vault serves its own metrics only in this
-/// way. With a token it redirects Prometheus to the active node.
-pub(super) fn opens_metrics(server: &Server, scenario: &Scenario) -> bool {
-    scenario.server.open_metrics || scenario.alerts.is_some() && server.product == "vault"
-}
+use vaultquake_cluster::services::{Prometheus, SCRAPE_EVERY, Watched};
+use vaultquake_model::record::{Journal, RunFolder};
+use vaultquake_model::{AlertRule, LoadedRule, Span, scaled_expression};
 
 /// The minimum window of an expression, because a rate needs several samples.
 const WINDOW_MIN: Span = Span(SCRAPE_EVERY.0.saturating_mul(4));
 
 pub(super) async fn watch(
     request: &RunRequest,
-    ground: &Ground,
+    testbed: &Testbed,
     folder: &RunFolder,
     token: &str,
     journal: &Journal,
@@ -29,8 +24,8 @@ pub(super) async fn watch(
     let program = request.prometheus.as_deref().ok_or_else(none)?;
     let rules = scenario.blueprint.alerts.iter().map(|rule| loaded(rule, expected.scale));
     let rules: Vec<_> = rules.collect::<Result<Vec<_>, _>>()?.concat();
-    let nodes = ground.cluster.nodes().iter();
-    let (ca_file, client) = ground.trust();
+    let nodes = testbed.cluster.nodes().iter();
+    let (ca_file, client) = testbed.trust();
     let watched = Watched {
         nodes: nodes.map(|node| (node.id.as_str().to_owned(), node.endpoint.url.clone())).collect(),
         ca_file: ca_file.as_deref(),

@@ -2,20 +2,22 @@
 //! it was.
 
 use super::RunError;
+use super::hook_preflight::HookPreflight;
 use super::members::{Members, disturbs_nodes};
-use super::trial::Trial;
-use crate::bootstrap::{self, BootstrapError, Made, MadeLog, find_ours, made_file, wait_for_redundancy};
-use crate::cluster::attach::{AttachCluster, Standing, unready};
-use crate::cluster::{Access, Cluster, Node};
-use crate::helper::Database;
-use crate::model::{AttachFile, Scenario};
-use crate::record::{RecordError, RunFolder};
-use crate::vault::Client;
-use crate::watchdog::{self, AttachRecord, Undone, Watchdog, active_node, perhaps_left, undo};
+use crate::watchdog::{self, AttachRecord, CleanupReport, Watchdog, active_node, possible_leftovers, undo};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::attach::{AttachCluster, Consent, unready};
+use vaultquake_cluster::backend::{Cluster, Credentials, Node};
+use vaultquake_cluster::bootstrap::{
+    self, BootstrapError, CreatedResource, ResourceLog, find_ours, made_file, wait_for_redundancy,
+};
+use vaultquake_cluster::services::Database;
+use vaultquake_model::record::{RecordError, RunFolder};
+use vaultquake_model::{AttachFile, Scenario};
 
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
 const REDUNDANCY_WITHIN: Duration = Duration::from_secs(20);
@@ -29,7 +31,7 @@ pub struct Attached {
     pub cluster: Arc<AttachCluster>,
     file: AttachFile,
     folder: RunFolder,
-    made: MadeLog,
+    made: ResourceLog,
     watchdog: Arc<Mutex<Option<Watchdog>>>,
 }
 
@@ -59,7 +61,7 @@ impl Attached {
         let cluster = AttachCluster::attach(&file, &folder.private(), &here, None)
             .await
             .map_err(BootstrapError::from)?;
-        if let Standing::Mismatch(why) = cluster.standing() {
+        if let Consent::Mismatch(why) = cluster.standing() {
             return Err(RunError::SetUp(why.clone()));
         }
         let trouble = unready(cluster.nodes()).await;
@@ -68,7 +70,7 @@ impl Attached {
         }
         let cluster_id = cluster.cluster_id().map(str::to_owned);
         AttachRecord { file: file.clone(), hooks_in: here, cluster_id }.write(folder)?;
-        let made = MadeLog::open(&made_file(&folder.private()))?;
+        let made = ResourceLog::open(&made_file(&folder.private()))?;
         let watchdog = watchdog::spawn(exe, folder).map_err(|error| RunError::SetUp(error.to_string()))?;
         let watchdog = Arc::new(Mutex::new(Some(watchdog)));
         let cluster = cluster.upgrading_to(upgrade_to).watched_by({
@@ -81,7 +83,7 @@ impl Attached {
         Ok(Self { cluster: Arc::new(cluster), file, folder: folder.clone(), made, watchdog })
     }
 
-    pub fn about_to_make(&self, made: &Made) -> Result<(), RecordError> {
+    pub fn about_to_make(&self, made: &CreatedResource) -> Result<(), RecordError> {
         self.made.append(made)
     }
 
@@ -103,7 +105,7 @@ impl Attached {
         scenario: &Scenario,
         prefix: &str,
         steps: &dyn bootstrap::Progress,
-    ) -> Result<Access, RunError> {
+    ) -> Result<Credentials, RunError> {
         let began = Instant::now();
         let mut access = self.cluster.access().map_err(BootstrapError::from)?;
         let token_file = &self.file.token_file;
@@ -156,8 +158,12 @@ impl Attached {
                 format!("{} already exists from a run with the same id: start the run again", there.name());
             return Err(RunError::SetUp(why));
         }
-        let trial =
-            Trial { cluster: &self.cluster, folder: &self.folder, operator: &operator, leader: &leader.id };
+        let trial = HookPreflight {
+            cluster: &self.cluster,
+            folder: &self.folder,
+            operator: &operator,
+            leader: &leader.id,
+        };
         trial.run(scenario, &access, steps).await?;
         self.audit(&operator, prefix, steps).await?;
         bootstrap::apply(&operator, &scenario.blueprint, prefix, Some(&self.made), &mut access, steps)
@@ -181,7 +187,7 @@ impl Attached {
             return Ok(());
         }
         let began = Instant::now();
-        let made = bootstrap::lend_audit(operator, folder, prefix, &self.made).await;
+        let made = bootstrap::enable_temporary_audit(operator, folder, prefix, &self.made).await;
         let file = made.map_err(|error| {
             RunError::SetUp(format!(
                 "cannot create an audit device for `audit_dir`: {error}; remove `audit_dir`, and set `audit_file` of each \
@@ -238,14 +244,14 @@ impl Attached {
         let undone = tokio::time::timeout(within, undo(&self.folder, &mut |_| {})).await;
         let watchdog = self.watchdog.lock().unwrap().take();
         let run = self.folder.root().display();
-        let Ok(Undone { trouble, .. }) = undone else {
+        let Ok(CleanupReport { trouble, .. }) = undone else {
             // Without a release the watchdog goes on as after the death of the harness.
             drop(watchdog);
             return Err(RunError::SetUp(format!(
                 "the attached cluster was not restored within {} s; this may be left: {}\n  \
                  a background process goes on and writes to {}; if it gives up, run `vaultquake clean {run}`",
                 within.as_secs(),
-                perhaps_left(&self.folder).join(", "),
+                possible_leftovers(&self.folder).join(", "),
                 self.folder.private().join("watchdog.log").display()
             )));
         };
@@ -265,9 +271,9 @@ impl Attached {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::Signal;
-    use crate::cluster::attach::testing::{CLUSTER_ID, FakeCluster};
-    use crate::model::HookName;
+    use vaultquake_cluster::backend::Signal;
+    use vaultquake_cluster::backend::attach::testing::{CLUSTER_ID, FakeCluster};
+    use vaultquake_model::HookName;
 
     #[tokio::test]
     async fn a_cleanup_that_takes_too_long_ends_and_names_what_is_left() {
@@ -284,7 +290,7 @@ mod tests {
             cluster: Arc::new(cluster),
             file: fake.file.clone(),
             folder,
-            made: MadeLog::open(&made_file(&private)).unwrap(),
+            made: ResourceLog::open(&made_file(&private)).unwrap(),
             watchdog: Arc::default(),
         };
         let why = attached.tear_down_within(Duration::from_secs(1)).await.unwrap_err().to_string();

@@ -2,15 +2,15 @@
 //! nothing.
 
 use super::Stop;
-use crate::cluster::{ClusterView, Node};
-use crate::load::{DatabasePlan, LoadEngine, Mounts};
-use crate::model::{Event, InvariantId, RestoreInto, Scenario};
-use crate::observe::{self, Configuration, Holder};
-use crate::record::Journal;
-use crate::vault::Wire;
+use crate::observe::{self, Configuration, ReadSource};
 use std::fmt::Display;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use vaultquake_client::LoadClient;
+use vaultquake_cluster::backend::{ClusterView, Node};
+use vaultquake_load::{DatabasePlan, LoadEngine, Mounts};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, InvariantId, RestoreInto, Scenario};
 
 /// Requests that are still unanswered are waited for until their own deadline.
 const DRAIN_WITHIN: Duration = Duration::from_secs(12);
@@ -30,7 +30,7 @@ pub(super) struct Collecting<'a> {
     pub nodes: &'a [Node],
     pub view: &'a ClusterView,
     /// The clients of the nodes, in the same order.
-    pub wires: &'a [Arc<Wire>],
+    pub wires: &'a [Arc<LoadClient>],
     pub engine: &'a LoadEngine,
     pub mounts: &'a Mounts,
     pub operator_token: &'a str,
@@ -83,7 +83,7 @@ impl Collecting<'_> {
     async fn read_back(&self) {
         let written = self.engine.written_keys();
         let was_asked = self.stop.is_asked();
-        let holder = |index: usize| Holder { node: &self.nodes[index].id, wire: &self.wires[index] };
+        let holder = |index: usize| ReadSource { node: &self.nodes[index].id, wire: &self.wires[index] };
         let leader = || self.view.leader().map(holder);
         let patience = if was_asked { READ_AGAIN_AFTER_STOP_FOR } else { READ_AGAIN_FOR };
         let (keys, token) = (&self.engine.keys, self.operator_token);

@@ -1,7 +1,7 @@
 //! The members of an attached cluster, including those that the attach file does not name.
 
-use crate::model::Scenario;
 use serde_json::Value;
+use vaultquake_model::Scenario;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Members {

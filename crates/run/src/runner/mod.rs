@@ -17,41 +17,41 @@
 //!   attach file can help: a leader that is cut off, a full audit disk, a restored snapshot. Faults act on
 //!   the real nodes, and only requests go through the proxies.
 
+mod abort_monitor;
 mod actions;
 mod alerts;
-mod at_rest;
 mod attached;
+mod before_after_nodes;
 mod collect;
-mod copy_again;
-mod extent;
-mod ground;
-mod key_keeper;
+mod copy_inspection;
+mod file_scan;
+mod hook_preflight;
 mod load_plan;
 mod members;
 mod phases;
+mod pre_upgrade_snapshot;
 mod progress;
 mod recovery;
 mod remote;
-mod renewal;
 mod request;
 mod restore;
 mod run_error;
+mod seal_setup;
 mod server_logs;
-mod sides;
-mod snapshot_first;
+mod sizing;
 mod stop;
+mod testbed;
 mod timeline;
-mod trial;
-mod trouble;
+mod token_renewal;
 mod under_load;
 
-pub use copy_again::look_into_copy;
-pub use ground::{BackendChoice, Front, Ground};
+pub use before_after_nodes::{SidesPlan, compare_sides};
+pub use copy_inspection::inventory_of_snapshot;
 pub use phases::{RunEnd, run};
 pub use progress::Progress;
 pub use request::RunRequest;
 pub use run_error::RunError;
-pub use sides::{SidesPlan, compare_sides};
 pub use stop::{Stop, StopReason};
+pub use testbed::{BackendChoice, Front, Testbed};
 
-pub use crate::cluster::Siblings;
+pub use vaultquake_cluster::backend::ParallelRuns;

@@ -1,19 +1,19 @@
 //! The phases of a run, in order.
 
-use super::copy_again::{look_at_copy, with_kms_of_copy};
-use super::extent::longest;
+use super::copy_inspection::{inspect_copy_after_run, with_kms_of_copy};
 use super::server_logs::aborted_if_a_server_broke_down;
+use super::sizing::longest;
 use super::under_load::Run;
-use super::{Ground, Progress, RunError, RunRequest, Stop, StopReason, actions, at_rest};
-use crate::cluster::Cluster;
+use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan};
 use crate::fault::of_step;
-use crate::load::history_writer;
-use crate::machine::{self, FileLock, drawn_mark};
-use crate::model::{Deed, Event, NodeInfo, ObjectiveId, Phase, Route, RunInfo, Scenario, Span};
-use crate::observe::Remains;
-use crate::record::{HistoryWriter, Journal, RunFolder};
+use crate::observe::RunFiles;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::machine::{self, FileLock, random_run_id};
+use vaultquake_load::history_writer;
+use vaultquake_model::record::{HistoryWriter, Journal, RunFolder};
+use vaultquake_model::{ActionKind, Event, NodeInfo, ObjectiveId, Phase, Route, RunInfo, Scenario, Span};
 
 /// How a run ended. Its results are judged from the folder.
 pub struct RunEnd {
@@ -52,7 +52,8 @@ pub async fn run(
         journal.write(Event::HarnessError { reason: trouble });
     }
     if let Ok(remains) = &ended
-        && let Err(error) = at_rest::look(&request.scenario, &folder, remains.clone(), &journal, &stop).await
+        && let Err(error) =
+            file_scan::look(&request.scenario, &folder, remains.clone(), &journal, &stop).await
     {
         journal.write(Event::HarnessError { reason: format!("the server files are unreadable: {error}") });
     }
@@ -81,12 +82,12 @@ async fn set_up_and_run(
     history: &HistoryWriter,
     progress: Arc<dyn Progress>,
     stop: &Stop,
-) -> Result<Remains, RunError> {
+) -> Result<RunFiles, RunError> {
     let scenario = &request.scenario;
     journal.write(Event::Phase { phase: Phase::Setup });
     progress.phase(Phase::Setup, None);
-    let run_id = drawn_mark();
-    let mut ground = Ground::prepare(&request.backend, &request.server, scenario, folder, &run_id).await?;
+    let run_id = random_run_id();
+    let mut ground = Testbed::prepare(&request.backend, &request.server, scenario, folder, &run_id).await?;
     // A run that measures the start of a cluster must not use a saved store.
     if let Some(root) = &request.saved_states
         && !scenario.expects(FROM_NOTHING)
@@ -99,9 +100,9 @@ async fn set_up_and_run(
     }
     request.siblings.join(&ground.cluster);
     let run = Run { request, folder, journal, history, ground: &ground, progress: &progress, stop };
-    let result = on_ground(&run, run_id, started_at).await;
-    let looked = look_at_copy(request, folder, &ground, progress.as_ref(), stop).await;
-    let remains = at_rest::remains(&ground, scenario);
+    let result = run_on_testbed(&run, run_id, started_at).await;
+    let looked = inspect_copy_after_run(request, folder, &ground, progress.as_ref(), stop).await;
+    let remains = file_scan::remains(&ground, scenario);
     let torn_down = looked.and(ground.tear_down().await);
     let result = aborted_if_a_server_broke_down(result, &remains, started_at, journal).await;
     with_cleanup_error(result, torn_down).map(|()| remains)
@@ -116,7 +117,7 @@ fn with_cleanup_error(result: Result<(), RunError>, torn_down: Result<(), RunErr
     }
 }
 
-async fn on_ground(run: &Run<'_>, run_id: String, started_at: jiff::Timestamp) -> Result<(), RunError> {
+async fn run_on_testbed(run: &Run<'_>, run_id: String, started_at: jiff::Timestamp) -> Result<(), RunError> {
     let Run { request, folder, journal, ground, progress, stop, .. } = *run;
     let scenario = &request.scenario;
     check_abilities(scenario, ground.cluster.as_ref())?;
@@ -183,9 +184,9 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
 }
 
 /// An attached cluster moves to another product only if its owner allows it, because there is no way back once that has led.
-fn check_product(request: &RunRequest, ground: &Ground) -> Result<(), RunError> {
-    let products = ground.server_product().zip(request.upgraded_to.as_ref());
-    match products.filter(|(now, to)| *now != to.product && !ground.may_move()) {
+fn check_product(request: &RunRequest, testbed: &Testbed) -> Result<(), RunError> {
+    let products = testbed.server_product().zip(request.upgraded_to.as_ref());
+    match products.filter(|(now, to)| *now != to.product && !testbed.may_move()) {
         None => Ok(()),
         Some((now, to)) => {
             let what = format!(
@@ -210,13 +211,13 @@ fn check_tokens(scenario: &Scenario) -> Result<(), RunError> {
     }
 }
 
-fn describe(request: &RunRequest, run_id: String, started_at: jiff::Timestamp, ground: &Ground) -> RunInfo {
-    let cluster = ground.cluster.as_ref();
+fn describe(request: &RunRequest, run_id: String, started_at: jiff::Timestamp, testbed: &Testbed) -> RunInfo {
+    let cluster = testbed.cluster.as_ref();
     let nodes = cluster.nodes().iter();
     let mut scenario = request.scenario.clone();
     // The data may contain passwords, and the file can be shared.
     for action in &mut scenario.actions {
-        if let Deed::Write { data, .. } = &mut action.deed {
+        if let ActionKind::Write { data, .. } = &mut action.deed {
             *data = serde_json::json!({});
         }
     }
@@ -226,7 +227,7 @@ fn describe(request: &RunRequest, run_id: String, started_at: jiff::Timestamp, g
         scenario,
         seed: request.seed,
         backend: cluster.backend().to_owned(),
-        server: request.first_server(ground),
+        server: request.first_server(testbed),
         upgraded_to: request.upgraded_to.clone(),
         nodes: nodes
             .map(|node| NodeInfo { id: node.id.clone(), api_addr: node.endpoint.url.clone() })
@@ -245,8 +246,8 @@ fn describe(request: &RunRequest, run_id: String, started_at: jiff::Timestamp, g
 mod tests {
     use super::*;
     use crate::fault::testing::context;
-    use crate::testing::RunBuilder;
-    use crate::vault::testing::Scripted;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::testing::RunBuilder;
 
     fn refused(result: Result<(), RunError>) -> String {
         match result {

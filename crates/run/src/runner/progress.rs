@@ -1,9 +1,9 @@
 //! The runner's messages to the person at the terminal.
 
-use crate::model::Phase;
 use std::time::Duration;
+use vaultquake_model::Phase;
 
-pub trait Progress: crate::bootstrap::Progress {
+pub trait Progress: vaultquake_cluster::bootstrap::Progress {
     /// A phase begins. `about` is its expected length, if known.
     fn phase(&self, phase: Phase, about: Option<Duration>);
 
@@ -11,7 +11,7 @@ pub trait Progress: crate::bootstrap::Progress {
     fn note(&self, text: &str);
 }
 
-impl Progress for crate::bootstrap::Quiet {
+impl Progress for vaultquake_cluster::bootstrap::Quiet {
     fn phase(&self, _: Phase, _: Option<Duration>) {}
     fn note(&self, _: &str) {}
 }

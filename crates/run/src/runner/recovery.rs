@@ -2,21 +2,21 @@
 //! judged.
 
 use super::Stop;
-use crate::bootstrap::wait_for_redundancy;
-use crate::cluster::ClusterView;
 use crate::fault::FaultContext;
-use crate::load::LoadEngine;
-use crate::model::{SUCCESSES_MIN, Scenario};
 use crate::observe;
-use crate::vault::Client;
 use std::time::{Duration, Instant};
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::ClusterView;
+use vaultquake_cluster::bootstrap::wait_for_redundancy;
+use vaultquake_load::LoadEngine;
+use vaultquake_model::{SUCCESSES_MIN, Scenario};
 
 /// The shorter limit after an interruption, because a person is waiting.
 const RECOVERY_AFTER_STOP: Duration = Duration::from_secs(10);
 
 /// Waits for full redundancy. Also after the load: autopilot can report a healthy follower as behind for a moment, and the run
 /// must not end with that.
-pub(super) async fn redundant_again(
+pub(super) async fn record_redundancy(
     scenario: &Scenario,
     faults: &FaultContext,
     view: &ClusterView,
@@ -50,7 +50,7 @@ pub(super) async fn hold(scenario: &Scenario, engine: &LoadEngine, stop: &Stop) 
     engine.count_successes_from_now();
     let began = Instant::now();
     stop.wait(scenario.recovery.hold.0).await;
-    let disturbs = scenario.timeline.iter().any(|step| !step.fault.disturbs_nobody());
+    let disturbs = scenario.timeline.iter().any(|step| !step.fault.is_non_disruptive());
     let kinds = [false, true]
         .map(|writes| (writes, scenario.load.iter().any(|load| load.workload.stores_a_version() == writes)));
     let serves =
@@ -61,7 +61,7 @@ pub(super) async fn hold(scenario: &Scenario, engine: &LoadEngine, stop: &Stop) 
 }
 
 /// Waits for the watches of tokens and leases. Each one ends within a limited time.
-pub(super) async fn end_of_watches(faults: &FaultContext, stop: &Stop) {
+pub(super) async fn join_watchers(faults: &FaultContext, stop: &Stop) {
     let mut background = std::mem::take(&mut *faults.background.lock().unwrap());
     tokio::select! {
         () = observe::tell_of_panics(&mut background, &faults.journal) => {}

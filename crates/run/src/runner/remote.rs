@@ -1,13 +1,13 @@
 //! Starts the commands of the remote runners that an attach file names.
 
 use super::{BackendChoice, RunError};
-use crate::load::{LoadEngine, LoadPlan, RemoteRunner};
-use crate::record::RunFolder;
 use futures_util::future::try_join_all;
 use std::fs::File;
 use std::process::Stdio;
 use std::sync::Arc;
 use tokio::process::{Child, Command};
+use vaultquake_load::{LoadEngine, LoadPlan, RemoteRunner};
+use vaultquake_model::record::RunFolder;
 
 /// The runners once all are ready, and their commands, which end when they are dropped.
 pub(super) async fn remote_runners(

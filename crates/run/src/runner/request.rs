@@ -1,10 +1,10 @@
 //! What the caller of a run decides.
 
-use super::ground::{BackendChoice, Ground};
-use crate::cluster::Siblings;
-use crate::helper::Installation;
-use crate::model::{KnownFinding, Scenario, Server};
+use super::testbed::{BackendChoice, Testbed};
 use std::path::PathBuf;
+use vaultquake_cluster::backend::ParallelRuns;
+use vaultquake_cluster::services::Installation;
+use vaultquake_model::{KnownFinding, Scenario, Server};
 
 pub struct RunRequest {
     pub scenario: Scenario,
@@ -20,7 +20,7 @@ pub struct RunRequest {
     /// The folder for saved stores of first nodes; `None` to start from nothing.
     pub saved_states: Option<PathBuf>,
     /// The runs that share the machine with this one.
-    pub siblings: Siblings,
+    pub siblings: ParallelRuns,
     /// For scenarios that need a database from Vaultquake.
     pub postgres: Option<Installation>,
     /// The program, for scenarios with alerts.
@@ -29,11 +29,11 @@ pub struct RunRequest {
 
 impl RunRequest {
     /// The first version of the nodes. An attached cluster reports its own.
-    pub(super) fn first_server(&self, ground: &Ground) -> Server {
+    pub(super) fn first_server(&self, testbed: &Testbed) -> Server {
         let Server { product, version } = &self.server;
         Server {
-            product: ground.server_product().unwrap_or(product).to_owned(),
-            version: ground.server_version().unwrap_or(version).to_owned(),
+            product: testbed.server_product().unwrap_or(product).to_owned(),
+            version: testbed.server_version().unwrap_or(version).to_owned(),
         }
     }
 }

@@ -2,17 +2,17 @@
 //! one node, or as many as the first one, as after its total loss.
 
 use super::collect::NODE_AGREEMENT;
-use super::{BackendChoice, Ground, RunError, Stop};
-use crate::bootstrap::{Quiet, unseal, wait_for_redundancy};
-use crate::cluster::{Access, ClusterView, Node};
-use crate::load::Keyspace;
-use crate::machine::{FileLock, drawn_mark, poll_for};
-use crate::model::{Event, RestoreInto, Scenario, Server};
-use crate::observe::{self, Holder, Listed};
-use crate::record::{Journal, RunFolder};
+use super::{BackendChoice, RunError, Stop, Testbed};
+use crate::observe::{self, Listed, ReadSource};
 use crate::snapshot;
-use crate::vault::{Client, ClientError, Wire, wait_until};
 use std::time::{Duration, Instant};
+use vaultquake_client::{Client, ClientError, LoadClient, wait_until};
+use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
+use vaultquake_cluster::bootstrap::{Quiet, unseal, wait_for_redundancy};
+use vaultquake_cluster::machine::{FileLock, poll_for, random_run_id};
+use vaultquake_load::Keyspace;
+use vaultquake_model::record::{Journal, RunFolder};
+use vaultquake_model::{Event, RestoreInto, Scenario, Server};
 
 /// After a restore the server seals itself. It is unsealed with the keys of the snapshot and then elects
 /// itself.
@@ -44,9 +44,14 @@ pub(super) async fn take_snapshot(
     let take = async {
         let (node, operator) = operator_of_leader(nodes, view, operator_token).await?;
         let asked_ms = journal.now_ms();
-        let (answer, snapshot) = snapshot::save(&operator, folder, "under-load").await?;
-        if !answer.is_success() {
-            return Err(format!("{} answered {} to a snapshot: {}", node.id, answer.status, answer.errors()));
+        let (response, snapshot) = snapshot::save(&operator, folder, "under-load").await?;
+        if !response.is_success() {
+            return Err(format!(
+                "{} answered {} to a snapshot: {}",
+                node.id,
+                response.status,
+                response.errors()
+            ));
         }
         let node = node.id.clone();
         journal.write(Event::SnapshotTaken { node, asked_ms, bytes: snapshot.len() as u64 });
@@ -61,7 +66,7 @@ pub(super) struct Restoring<'a> {
     pub scenario: &'a Scenario,
     pub folder: &'a RunFolder,
     /// The keys of the first cluster. After the restore they unseal the new one.
-    pub access: &'a Access,
+    pub access: &'a Credentials,
     pub keys: &'a Keyspace,
     pub written: &'a [u32],
     pub journal: &'a Journal,
@@ -82,15 +87,15 @@ impl Restoring<'_> {
             .map_err(|error| RunError::SetUp(error.to_string()))?;
         let _lock =
             FileLock::try_acquire(&place.lock()).map_err(|error| RunError::SetUp(error.to_string()))?;
-        let run_id = drawn_mark();
+        let run_id = random_run_id();
         let backend = self.backend.after_upgrades();
-        let ground =
-            Ground::prepare(&backend, self.server, &self.scenario_for_restore(), &place, &run_id).await?;
+        let testbed =
+            Testbed::prepare(&backend, self.server, &self.scenario_for_restore(), &place, &run_id).await?;
         let restored = tokio::select! {
-            restored = self.restore(&ground, snapshot) => restored,
+            restored = self.restore(&testbed, snapshot) => restored,
             () = self.stop.asked() => Err("the run was stopped".to_owned()),
         };
-        ground.tear_down().await?;
+        testbed.tear_down().await?;
         match restored {
             // After a problem the folder is kept, like the nodes' own data.
             Ok(()) => std::fs::remove_dir_all(place.root())
@@ -111,12 +116,12 @@ impl Restoring<'_> {
         scenario
     }
 
-    async fn restore(&self, ground: &Ground, snapshot: Vec<u8>) -> Result<(), String> {
+    async fn restore(&self, testbed: &Testbed, snapshot: Vec<u8>) -> Result<(), String> {
         let text = |error: &dyn std::fmt::Display| error.to_string();
         // The steps of starting this cluster are not part of the run's setup.
         let formed =
-            ground.form(&self.scenario.blueprint.seal, &Quiet).await.map_err(|error| text(&error))?;
-        let node = &ground.cluster.nodes()[0];
+            testbed.form(&self.scenario.blueprint.seal, &Quiet).await.map_err(|error| text(&error))?;
+        let node = &testbed.cluster.nodes()[0];
         let client = Client::new(&node.endpoint).map_err(|error| text(&error))?;
         let began = Instant::now();
         let operator = client.with_token(&formed.access.root_token);
@@ -124,18 +129,18 @@ impl Restoring<'_> {
             .post_bytes("sys/storage/raft/snapshot-force", snapshot)
             .await
             .map_err(|error| text(&error))?;
-        self.wait_until_served(ground, node).await.map_err(|error| text(&error))?;
-        self.wait_for_other_nodes(ground).await.map_err(|error| text(&error))?;
+        self.wait_until_served(testbed, node).await.map_err(|error| text(&error))?;
+        self.wait_for_other_nodes(testbed).await.map_err(|error| text(&error))?;
         let took_ms = began.elapsed().as_secs_f64() * 1e3;
-        let wire = Wire::new(&node.endpoint).map_err(|error| text(&error))?;
+        let wire = LoadClient::new(&node.endpoint).map_err(|error| text(&error))?;
         let token = &self.access.root_token;
-        let holder = Holder { node: &node.id, wire: &wire };
+        let holder = ReadSource { node: &node.id, wire: &wire };
         observe::read_restored(self.keys, self.written, holder, token, self.journal).await?;
         self.journal.write(Event::RestoredAll { keys: self.written.len() as u32, took_ms });
-        if self.scenario.expects(NODE_AGREEMENT) && ground.cluster.nodes().len() > 1 {
+        if self.scenario.expects(NODE_AGREEMENT) && testbed.cluster.nodes().len() > 1 {
             // Writes that came after the snapshot are missing in the restored lists, so the lists are not
             // checked.
-            let (nodes, listed) = (ground.cluster.nodes(), Listed::new());
+            let (nodes, listed) = (testbed.cluster.nodes(), Listed::new());
             let compared = observe::compare_nodes(nodes, token, &listed, self.journal).await;
             compared.map_err(|error| format!("the restored nodes could not be compared: {error}"))?;
         }
@@ -144,10 +149,10 @@ impl Restoring<'_> {
 
     /// Waits until the other nodes have copied the data of the first one. Each is unsealed with the keys of
     /// the snapshot.
-    async fn wait_for_other_nodes(&self, ground: &Ground) -> Result<(), ClientError> {
-        let nodes = ground.cluster.nodes();
+    async fn wait_for_other_nodes(&self, testbed: &Testbed) -> Result<(), ClientError> {
+        let nodes = testbed.cluster.nodes();
         for node in &nodes[1..] {
-            self.wait_until_served(ground, node).await?;
+            self.wait_until_served(testbed, node).await?;
         }
         let operator = Client::new(&nodes[0].endpoint)?.with_token(&self.access.root_token);
         match nodes.len() {
@@ -158,11 +163,11 @@ impl Restoring<'_> {
 
     /// Waits until the node serves requests with the keys and the token of the snapshot. Each node may seal itself
     /// some time after the restore, and a cluster elects a leader only if most of its nodes are unsealed.
-    async fn wait_until_served(&self, ground: &Ground, node: &Node) -> Result<(), ClientError> {
+    async fn wait_until_served(&self, testbed: &Testbed, node: &Node) -> Result<(), ClientError> {
         let client = Client::new(&node.endpoint)?;
         let operator = client.with_token(&self.access.root_token);
         wait_until("the restored store is served", SERVES_WITHIN, ASK_EVERY, || async {
-            for node in ground.cluster.nodes() {
+            for node in testbed.cluster.nodes() {
                 let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
                 let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?;
                 if status.body["sealed"] == true {

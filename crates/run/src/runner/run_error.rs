@@ -1,8 +1,8 @@
 //! Why a run failed before or after its load.
 
-use crate::bootstrap::BootstrapError;
-use crate::record::RecordError;
-use crate::vault::{ClientError, EndpointError};
+use vaultquake_client::{ClientError, EndpointError};
+use vaultquake_cluster::bootstrap::BootstrapError;
+use vaultquake_model::record::RecordError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {

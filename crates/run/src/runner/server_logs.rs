@@ -1,15 +1,15 @@
 //! Decides whether a failed run is the server's fault. It is when a server broke down.
 
 use super::RunError;
-use crate::model::Event;
-use crate::observe::{self, Remains};
-use crate::record::Journal;
+use crate::observe::{self, RunFiles};
+use vaultquake_model::Event;
+use vaultquake_model::record::Journal;
 
 /// Searches the logs of the servers after they have ended. If a run failed because one of them broke down, it
 /// ends as aborted, and the server's failure is judged.
 pub(super) async fn aborted_if_a_server_broke_down(
     result: Result<(), RunError>,
-    remains: &Remains,
+    remains: &RunFiles,
     started_at: jiff::Timestamp,
     journal: &Journal,
 ) -> Result<(), RunError> {
@@ -30,10 +30,10 @@ pub(super) async fn aborted_if_a_server_broke_down(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::NodeFiles;
-    use crate::model::NodeId;
     use crate::observe::NodeRemains;
     use std::time::Instant;
+    use vaultquake_cluster::backend::NodeFiles;
+    use vaultquake_model::NodeId;
 
     #[tokio::test]
     async fn a_run_that_failed_after_a_panic_is_no_harness_error() {
@@ -43,7 +43,7 @@ mod tests {
             std::fs::write(&log, said).unwrap();
             let files = NodeFiles { log: Some(log), ..NodeFiles::default() };
             let node = NodeRemains { id: NodeId::new("n1"), url: String::new(), files };
-            let remains = Remains { nodes: vec![node], kv_mount: String::new(), stored: String::new() };
+            let remains = RunFiles { nodes: vec![node], kv_mount: String::new(), stored: String::new() };
             let path = folder.path().join("journal.jsonl");
             let journal = Journal::create(&path, Instant::now()).unwrap();
             let failed = || Err(RunError::SetUp("n1 does not answer".into()));

@@ -1,17 +1,17 @@
 //! Injects the faults of a scenario at their times and heals each of them, even if the run is stopped.
 
 use super::{Progress, Stop};
-use crate::bootstrap::wait_for_redundancy;
 use crate::fault::{Applied, Fault, FaultContext, Injected, TargetError, of_step, resolve};
-use crate::load::{FailoverProbe, LoadEngine};
-use crate::machine::poll_for;
-use crate::model::{Event, FaultKind, LinkFault, NodeId, Step, Target, When};
-use crate::vault::Client;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
+use vaultquake_client::Client;
+use vaultquake_cluster::bootstrap::wait_for_redundancy;
+use vaultquake_cluster::machine::poll_for;
+use vaultquake_load::{FailoverProbe, LoadEngine};
+use vaultquake_model::{Event, FaultKind, LinkFault, NodeId, Step, Target, When};
 
 pub struct Timeline {
     pub faults: Arc<FaultContext>,
@@ -246,12 +246,12 @@ impl Timeline {
         leader: Option<&NodeId>,
     ) -> Option<FailoverProbe> {
         let view = &self.faults.view;
-        if step.fault.only_hampers() || step.fault.disturbs_nobody() {
+        if step.fault.is_degradation() || step.fault.is_non_disruptive() {
             return None;
         }
         // A node that is cut off does not take part in the cluster, although its process runs.
         let hit: Vec<NodeId> = match &step.link {
-            Some(link) => link.takes_out(view.ids(), nodes).into_iter().collect(),
+            Some(link) => link.unavailable_nodes(view.ids(), nodes).into_iter().collect(),
             None => nodes.to_vec(),
         };
         if !hit.iter().any(|node| Some(node) == leader) {
@@ -318,12 +318,12 @@ const PROBE_FOR: Duration = Duration::from_secs(30);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bootstrap::Quiet;
     use crate::fault::testing::{context, journal};
-    use crate::load::{Keyspace, KeyspacePlan};
-    use crate::model::{Role, Span};
-    use crate::vault::testing::Scripted;
     use serde_json::json;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_cluster::bootstrap::Quiet;
+    use vaultquake_load::{Keyspace, KeyspacePlan};
+    use vaultquake_model::{Role, Span};
 
     fn timeline(faults: Arc<FaultContext>) -> Arc<Timeline> {
         let plan = KeyspacePlan { shared: 1, cas: 0 };

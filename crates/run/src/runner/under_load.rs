@@ -1,29 +1,29 @@
 //! The part of a run between the setup and the teardown: observers, load, faults, recovery and the read-back.
 
+use super::abort_monitor::watch_for_abort;
 use super::collect::{Collecting, read_configuration};
-use super::extent::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};
-use super::key_keeper::{keep_in, keep_nowhere};
 use super::load_plan::{database_plan, program_plan, service_wires};
-use super::recovery::{end_of_watches, hold, redundant_again};
+use super::pre_upgrade_snapshot::snapshot_first;
+use super::recovery::{hold, join_watchers, record_redundancy};
 use super::remote::remote_runners;
-use super::renewal::keep_alive;
 use super::restore::{Restoring, take_snapshot};
-use super::snapshot_first::snapshot_first;
+use super::seal_setup::{in_memory_key_store, keep_in};
+use super::sizing::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};
 use super::timeline::Timeline;
-use super::trouble::watch_for_trouble;
-use super::{Ground, Progress, RunError, RunRequest, Stop, StopReason, actions, alerts};
-use crate::action::Acting;
-use crate::cluster::{Access, ClusterView};
+use super::token_renewal::keep_alive;
+use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, alerts};
+use crate::action::ActionContext;
 use crate::fault::{BACK_WITHIN, FaultContext, KeepKeys};
-use crate::helper::Database;
-use crate::load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
-use crate::model::{Event, FaultKind, InvariantId, Phase, Scenario, Versions};
 use crate::observe::{self, Configuration, Observers};
-use crate::record::{HistoryWriter, Journal, RunFolder};
-use crate::vault::{Client, Wire};
 use rand::RngExt;
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::{Client, LoadClient};
+use vaultquake_cluster::backend::{ClusterView, Credentials};
+use vaultquake_cluster::services::Database;
+use vaultquake_load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
+use vaultquake_model::record::{HistoryWriter, Journal, RunFolder};
+use vaultquake_model::{Event, FaultKind, InvariantId, Phase, Scenario, Versions};
 
 /// How long a cluster may be without a leader before the load.
 const LED_WITHIN: Duration = Duration::from_secs(60);
@@ -35,7 +35,7 @@ pub(super) struct Run<'r> {
     pub folder: &'r RunFolder,
     pub journal: &'r Journal,
     pub history: &'r HistoryWriter,
-    pub ground: &'r Ground,
+    pub ground: &'r Testbed,
     pub progress: &'r Arc<dyn Progress>,
     pub stop: &'r Stop,
 }
@@ -44,18 +44,23 @@ pub(super) struct Run<'r> {
 struct Prepared {
     engine: Arc<LoadEngine>,
     plan: LoadPlan,
-    wires: Vec<Arc<Wire>>,
+    wires: Vec<Arc<LoadClient>>,
     /// The configuration before an upgrade.
     configured: Option<Configuration>,
 }
 
 impl Run<'_> {
     /// From the first request of the load to the end of the read-back.
-    pub async fn run_load(&self, access: Access, database: Option<Arc<Database>>) -> Result<(), RunError> {
+    pub async fn run_load(
+        &self,
+        access: Credentials,
+        database: Option<Arc<Database>>,
+    ) -> Result<(), RunError> {
         let Self { request, folder, journal, ground, stop, .. } = *self;
         let (scenario, cluster) = (&request.scenario, &ground.cluster);
         let canary = format!("vqc{:012x}", rand::rng().random_range(0..1u64 << 48));
-        let keep_keys = if ground.copied.is_some() { keep_nowhere() } else { keep_in(folder, &canary) };
+        let keep_keys =
+            if ground.copied.is_some() { in_memory_key_store() } else { keep_in(folder, &canary) };
         keep_keys(&access).map_err(RunError::SetUp)?;
 
         let (view, observers) = self.start_observers(&access, database.clone())?;
@@ -66,13 +71,8 @@ impl Run<'_> {
         let alerts = alerts::watch(request, ground, folder, &access.root_token, journal).await?;
         let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
         let mut load = engine.start_with(&plan, remote);
-        let watching = watch_for_trouble(
-            scenario.clone(),
-            cluster.clone(),
-            engine.clone(),
-            journal.clone(),
-            stop.clone(),
-        );
+        let watching =
+            watch_for_abort(scenario.clone(), cluster.clone(), engine.clone(), journal.clone(), stop.clone());
         let guard = tokio::spawn(watching);
         let (tenants, ttl) = (access.tenants.clone(), scenario.blueprint.approle.token_ttl.0);
         let renewal = tokio::spawn(keep_alive(cluster.clone(), view.clone(), tenants, ttl, journal.clone()));
@@ -120,14 +120,14 @@ impl Run<'_> {
 
     fn start_observers(
         &self,
-        access: &Access,
+        access: &Credentials,
         database: Option<Arc<Database>>,
     ) -> Result<(Arc<ClusterView>, Observers), RunError> {
         let Self { request, journal, ground, .. } = *self;
         let cluster = &ground.cluster;
         let view = Arc::new(ClusterView::new(cluster.nodes().iter().map(|node| node.id.clone()).collect()));
         if ground.copied.is_some() {
-            view.be_patient();
+            view.use_long_timeouts();
         }
         let (siblings, token) = (request.siblings.clone(), Some(access.root_token.as_str()));
         let observers =
@@ -140,8 +140,8 @@ impl Run<'_> {
     async fn note_cluster(
         &self,
         view: &ClusterView,
-        access: &Access,
-        wires: &[Arc<Wire>],
+        access: &Credentials,
+        wires: &[Arc<LoadClient>],
         mounts: &Mounts,
     ) -> Result<(), RunError> {
         let (cluster, journal) = (&self.ground.cluster, self.journal);
@@ -165,13 +165,13 @@ impl Run<'_> {
     async fn prepare_load(
         &self,
         view: &Arc<ClusterView>,
-        access: &Access,
+        access: &Credentials,
         database: Option<Arc<Database>>,
         canary: String,
     ) -> Result<Option<Prepared>, RunError> {
         let Self { request, folder, journal, history, ground, stop, .. } = *self;
         let (scenario, cluster) = (&request.scenario, &ground.cluster);
-        let wires = cluster.nodes().iter().map(|node| Wire::new(&node.endpoint).map(Arc::new));
+        let wires = cluster.nodes().iter().map(|node| LoadClient::new(&node.endpoint).map(Arc::new));
         let wires: Vec<_> = wires
             .collect::<Result<_, _>>()
             .map_err(|error| RunError::SetUp(format!("TLS of the load: {error}")))?;
@@ -202,7 +202,7 @@ impl Run<'_> {
         // On a busy machine there may be a new leader.
         let leader = wait_for_leader(view).await?;
         let unmade = tokio::select! {
-            unmade = engine.seed_stock(&plan, leader) => unmade,
+            unmade = engine.seed_ciphertexts_and_certs(&plan, leader) => unmade,
             () = stop.asked() => return Ok(None),
         };
         if unmade > 0 {
@@ -224,7 +224,7 @@ impl Run<'_> {
     fn fault_context(
         &self,
         view: &Arc<ClusterView>,
-        access: Access,
+        access: Credentials,
         database: Option<Arc<Database>>,
         plan: &LoadPlan,
         keep_keys: KeepKeys,
@@ -264,7 +264,12 @@ impl Run<'_> {
         }
     }
 
-    async fn inject_faults(&self, faults: &Arc<FaultContext>, engine: &Arc<LoadEngine>, acting: &Acting) {
+    async fn inject_faults(
+        &self,
+        faults: &Arc<FaultContext>,
+        engine: &Arc<LoadEngine>,
+        acting: &ActionContext,
+    ) {
         let Self { request, folder, progress, stop, .. } = *self;
         let scenario = &request.scenario;
         if !stop.is_asked() && scenario.replaces_versions() {
@@ -296,16 +301,16 @@ impl Run<'_> {
         &self,
         faults: &Arc<FaultContext>,
         engine: &Arc<LoadEngine>,
-        acting: &Acting,
+        acting: &ActionContext,
     ) -> Option<Vec<u8>> {
         let Self { request, folder, journal, ground, stop, .. } = *self;
         let (scenario, view) = (&request.scenario, &faults.view);
         self.phase(Phase::Recovery, Some(scenario.recovery.hold.0));
         // Until the last lease of a storm is gone, followers are sometimes behind.
         if scenario.timeline.iter().any(|step| step.fault == FaultKind::Storm) {
-            end_of_watches(faults, stop).await;
+            join_watchers(faults, stop).await;
         }
-        redundant_again(scenario, faults, view, stop).await;
+        record_redundancy(scenario, faults, view, stop).await;
         actions::ask(acting, &scenario.own_expectations, false, stop).await;
         let mut snapshot = None;
         if scenario.expects(SNAPSHOT_EQUAL) && !stop.is_asked() {
@@ -313,8 +318,8 @@ impl Run<'_> {
             snapshot = take_snapshot(ground.cluster.nodes(), view, token, folder, journal).await;
         }
         hold(scenario, engine, stop).await;
-        redundant_again(scenario, faults, view, stop).await;
-        end_of_watches(faults, stop).await;
+        record_redundancy(scenario, faults, view, stop).await;
+        join_watchers(faults, stop).await;
         actions::ask(acting, &scenario.own_expectations, true, stop).await;
         snapshot
     }
@@ -343,9 +348,10 @@ impl Run<'_> {
 }
 
 async fn wait_for_leader(view: &ClusterView) -> Result<usize, RunError> {
-    let leader = crate::vault::wait_until("a node is active", LED_WITHIN, Duration::from_millis(10), || {
-        std::future::ready(view.leader().ok_or_else(|| "no node claims to be the leader".to_owned()))
-    });
+    let leader =
+        vaultquake_client::wait_until("a node is active", LED_WITHIN, Duration::from_millis(10), || {
+            std::future::ready(view.leader().ok_or_else(|| "no node claims to be the leader".to_owned()))
+        });
     Ok(leader.await?)
 }
 

@@ -11,4 +11,4 @@ mod process;
 mod undo;
 
 pub use process::{Watchdog, WatchdogError, main, spawn};
-pub use undo::{AttachRecord, Undone, active_node, perhaps_left, undo};
+pub use undo::{AttachRecord, CleanupReport, active_node, possible_leftovers, undo};

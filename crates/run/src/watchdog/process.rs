@@ -1,8 +1,6 @@
 //! The watchdog's process: how the harness starts and releases it, and what it does when the pipe closes.
 
 use super::undo::undo;
-use crate::machine::FileLock;
-use crate::record::RunFolder;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -10,6 +8,8 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
+use vaultquake_cluster::machine::FileLock;
+use vaultquake_model::record::RunFolder;
 
 /// The harness writes this into the pipe at an orderly end.
 const ORDERLY: u8 = b'.';

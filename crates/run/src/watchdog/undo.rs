@@ -1,17 +1,19 @@
 //! Undoes what one run did to an attached cluster. It heals according to the intents on disk, and removes
 //! what the run's list names. It can be repeated safely.
 
-use crate::bootstrap::{Made, MadeLog, join, joins_by_itself, made_file, remove, unseal};
-use crate::cluster::attach::{
-    AttachCluster, HOOK_WITHIN, Harm, HookProcess, OpenIntent, intents_file, open_intents,
-};
-use crate::cluster::{Access, Cluster, ClusterError, HostFault, Hosts, Node, Signal};
-use crate::model::{AttachFile, NodeId};
-use crate::record::RunFolder;
-use crate::vault::{Client, ClientError, wait_until};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::time::Duration;
+use vaultquake_client::{Client, ClientError, wait_until};
+use vaultquake_cluster::backend::attach::{
+    AttachCluster, HOOK_WITHIN, HookProcess, OpenFault, OpenIntent, intents_file, open_intents,
+};
+use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, HostFault, Hosts, Node, Signal};
+use vaultquake_cluster::bootstrap::{
+    CreatedResource, ResourceLog, join, joins_by_itself, made_file, remove, unseal,
+};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{AttachFile, NodeId};
 
 /// What is needed to undo changes on a cluster later. Stored in `private/attach.json`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -26,7 +28,7 @@ pub struct AttachRecord {
 
 /// What was done and what could not be done, one sentence each.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Undone {
+pub struct CleanupReport {
     pub did: Vec<String>,
     pub trouble: Vec<String>,
 }
@@ -42,7 +44,7 @@ const EVERY: Duration = Duration::from_millis(100);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 
 impl AttachRecord {
-    pub fn write(&self, folder: &RunFolder) -> Result<(), crate::record::RecordError> {
+    pub fn write(&self, folder: &RunFolder) -> Result<(), vaultquake_model::record::RecordError> {
         let text = serde_json::to_vec(self).expect("plain data serialises");
         folder.write_secret(NAME, &text).map(drop)
     }
@@ -61,8 +63,8 @@ impl AttachRecord {
 }
 
 /// Heals and removes everything that is left according to the folder. `say` gets each step as it is done.
-pub async fn undo(folder: &RunFolder, say: &mut (dyn FnMut(&str) + Send)) -> Undone {
-    let mut undone = Undone::default();
+pub async fn undo(folder: &RunFolder, say: &mut (dyn FnMut(&str) + Send)) -> CleanupReport {
+    let mut undone = CleanupReport::default();
     if let Err(problem) = try_undo(folder, &mut undone, say).await {
         say(&problem);
         undone.trouble.push(problem);
@@ -71,22 +73,23 @@ pub async fn undo(folder: &RunFolder, say: &mut (dyn FnMut(&str) + Send)) -> Und
 }
 
 /// The faults that may not be healed and the objects that may exist, by the files of the run. Asks no node.
-pub fn perhaps_left(folder: &RunFolder) -> Vec<String> {
+pub fn possible_leftovers(folder: &RunFolder) -> Vec<String> {
     let private = folder.private();
     let open = open_intents(&intents_file(&private)).unwrap_or_default();
-    let made: Vec<Made> = MadeLog::read(&made_file(&private)).unwrap_or_default();
+    let made: Vec<CreatedResource> = ResourceLog::read(&made_file(&private)).unwrap_or_default();
     let faults = open.iter().map(|left| format!("{} of {}", left.intent.fault.name(), left.intent.node));
     faults.chain(made.iter().map(|made| made.name().to_owned())).collect()
 }
 
 async fn try_undo(
     folder: &RunFolder,
-    undone: &mut Undone,
+    undone: &mut CleanupReport,
     say: &mut (dyn FnMut(&str) + Send),
 ) -> Result<(), String> {
     let private = folder.private();
     let open = open_intents(&intents_file(&private)).map_err(|error| error.to_string())?;
-    let made: Vec<Made> = MadeLog::read(&made_file(&private)).map_err(|error| error.to_string())?;
+    let made: Vec<CreatedResource> =
+        ResourceLog::read(&made_file(&private)).map_err(|error| error.to_string())?;
     if open.is_empty() && made.is_empty() {
         return Ok(());
     }
@@ -111,7 +114,7 @@ async fn try_undo(
             "the run was on cluster {recorded}, but the nodes now belong to cluster {now}: nothing is done"
         ));
     }
-    let answering = crate::cluster::attach::ask_cluster_ids(cluster.nodes()).await;
+    let answering = vaultquake_cluster::backend::attach::read_cluster_ids(cluster.nodes()).await;
     if !open.is_empty() && answering.iter().all(|(_, id)| id.is_none()) {
         say("no node reports its cluster id: using the id that the run recorded");
     }
@@ -131,7 +134,7 @@ async fn try_undo(
 async fn heal_all(
     cluster: &AttachCluster,
     open: Vec<OpenIntent>,
-    undone: &mut Undone,
+    undone: &mut CleanupReport,
     say: &mut (dyn FnMut(&str) + Send),
 ) {
     // Starting and resuming a node need no keys, and unsealing needs no token. So an unreadable file must not
@@ -157,8 +160,8 @@ async fn heal_all(
 
 async fn remove_created(
     cluster: &AttachCluster,
-    made: &[Made],
-    undone: &mut Undone,
+    made: &[CreatedResource],
+    undone: &mut CleanupReport,
     say: &mut (dyn FnMut(&str) + Send),
 ) -> Result<(), String> {
     let access = cluster.access().map_err(|error| error.to_string())?;
@@ -179,7 +182,7 @@ async fn remove_created(
         }
     }
     if !removed.is_empty() {
-        let names: Vec<_> = removed.iter().map(Made::name).collect();
+        let names: Vec<_> = removed.iter().map(CreatedResource::name).collect();
         let did = format!("removed {}", names.join(", "));
         say(&did);
         undone.did.push(did);
@@ -195,7 +198,7 @@ async fn remove_created(
 async fn heal(
     cluster: &AttachCluster,
     left: &OpenIntent,
-    keys: &Result<Access, String>,
+    keys: &Result<Credentials, String>,
 ) -> Result<String, String> {
     let intent = &left.intent;
     // If no node reports its id, this is the id from the start of the run.
@@ -211,13 +214,17 @@ async fn heal(
         tokio::time::sleep(HOOK_WITHIN.saturating_sub(age)).await;
     }
     let done = match intent.fault {
-        Harm::Pause => cluster.signal(&intent.node, Signal::Resume).await.map(|took| took.evidence),
-        Harm::Kill | Harm::Stop | Harm::Evict | Harm::LoseVolume => cluster.start(&intent.node).await,
-        Harm::Drain => after_host(cluster, &intent.node, HostFault::Drained).await,
-        Harm::LoseHost => after_host(cluster, &intent.node, HostFault::Lost).await,
-        Harm::Isolate => cluster.rejoin(&intent.node).await.map(|took| took.evidence),
-        Harm::ShiftClock { by_s } => cluster.heal_clock(&intent.node, by_s).await.map(|took| took.evidence),
-        Harm::Seal => Ok("sealed by API".to_owned()),
+        OpenFault::Pause => cluster.signal(&intent.node, Signal::Resume).await.map(|took| took.evidence),
+        OpenFault::Kill | OpenFault::Stop | OpenFault::Evict | OpenFault::LoseVolume => {
+            cluster.start(&intent.node).await
+        }
+        OpenFault::Drain => after_host(cluster, &intent.node, HostFault::Drained).await,
+        OpenFault::LoseHost => after_host(cluster, &intent.node, HostFault::Lost).await,
+        OpenFault::Isolate => cluster.rejoin(&intent.node).await.map(|took| took.evidence),
+        OpenFault::ShiftClock { by_s } => {
+            cluster.heal_clock(&intent.node, by_s).await.map(|took| took.evidence)
+        }
+        OpenFault::Seal => Ok("sealed by API".to_owned()),
     };
     let mut how = match done {
         Ok(how) => how,
@@ -227,7 +234,7 @@ async fn heal(
     };
     let node = cluster.node(&intent.node).ok_or("the attach file no longer names it")?;
     let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
-    let is_stranger = intent.fault == Harm::LoseVolume && !joins_by_itself(&client).await;
+    let is_stranger = intent.fault == OpenFault::LoseVolume && !joins_by_itself(&client).await;
     let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?;
     if is_stranger && status.body["initialized"] == false {
         how += &take_in(cluster, node).await?;
@@ -240,7 +247,7 @@ async fn heal(
             let given = access.unseal_keys.len();
             return Err(format!("{needed} unseal keys are needed, but the attach file provides {given}"));
         }
-        let access = Access { threshold: needed, ..access.clone() };
+        let access = Credentials { threshold: needed, ..access.clone() };
         unseal(&client, &access, UNSEAL_WITHIN).await.map_err(|error| error.to_string())?;
         how += "; unsealed";
     }
@@ -294,8 +301,8 @@ pub async fn active_node(nodes: &[Node], within: Duration) -> Result<&Node, Clie
         for node in nodes {
             let Ok(client) = Client::new(&node.endpoint) else { continue };
             let asked = tokio::time::timeout(Duration::from_secs(1), client.get("sys/leader")).await;
-            if let Ok(Ok(answer)) = asked
-                && answer.body["is_self"] == true
+            if let Ok(Ok(response)) = asked
+                && response.body["is_self"] == true
             {
                 return Ok(node);
             }
@@ -308,10 +315,10 @@ pub async fn active_node(nodes: &[Node], within: Duration) -> Result<&Node, Clie
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::attach::IntentLog;
-    use crate::cluster::attach::testing::{CLUSTER_ID, FakeCluster};
-    use crate::model::HookName;
     use std::os::unix::process::{CommandExt, ExitStatusExt};
+    use vaultquake_cluster::backend::attach::IntentLog;
+    use vaultquake_cluster::backend::attach::testing::{CLUSTER_ID, FakeCluster};
+    use vaultquake_model::HookName;
 
     /// The folder of a dead run that has just taken the cluster's only node down.
     fn dead_run(cluster: &FakeCluster, intended_on: &str) -> RunFolder {
@@ -324,7 +331,7 @@ mod tests {
         };
         record.write(&folder).unwrap();
         let log = IntentLog::open(&intents_file(&folder.private())).unwrap();
-        let number = log.intend(&cluster.n1(), Harm::Kill, None, intended_on).unwrap();
+        let number = log.intend(&cluster.n1(), OpenFault::Kill, None, intended_on).unwrap();
         log.act_ended(number).unwrap();
         std::fs::write(cluster.down(), "").unwrap();
         folder
@@ -344,8 +351,8 @@ mod tests {
     async fn without_the_token_the_node_is_started_and_the_list_is_kept() {
         let cluster = FakeCluster::start();
         let folder = dead_run(&cluster, CLUSTER_ID);
-        let made = Made::Policy { name: "vq-0a1b2c-x".into() };
-        MadeLog::open(&made_file(&folder.private())).unwrap().append(&made).unwrap();
+        let made = CreatedResource::Policy { name: "vq-0a1b2c-x".into() };
+        ResourceLog::open(&made_file(&folder.private())).unwrap().append(&made).unwrap();
         let undone = undo(&folder, &mut |_| {}).await;
         assert_eq!((undone.did.len(), undone.trouble.len()), (1, 1), "{undone:?}");
         assert!(undone.trouble[0].starts_with("token_file: there is no such file"), "{undone:?}");
@@ -367,7 +374,7 @@ mod tests {
         cluster.file.nodes[0].hooks.insert(HookName::Start, "rm down; touch started".into());
         let folder = dead_run(&cluster, CLUSTER_ID);
         let log = IntentLog::open(&intents_file(&folder.private())).unwrap();
-        let number = log.intend(&cluster.n1(), Harm::Kill, None, CLUSTER_ID).unwrap();
+        let number = log.intend(&cluster.n1(), OpenFault::Kill, None, CLUSTER_ID).unwrap();
         let mut hook = std::process::Command::new("sleep").arg("60").process_group(0).spawn().unwrap();
         log.hook_began(number, HookProcess::of(hook.id()).unwrap()).unwrap();
         let mut said = Vec::new();

@@ -9,7 +9,7 @@ use vaultquake_driver::exit::Exit;
 use vaultquake_driver::extract_builtin::mode_of;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::shell::shell_quote;
-use vaultquake_scenario::scenario::{Copied, copy_to_edit, find_known_findings, is_suite, load_scenario};
+use vaultquake_scenario::{Copied, copy_to_edit, find_known_findings, is_suite, load_scenario};
 
 pub fn copy(args: &ExportArgs) -> Exit {
     let copied = match copy_to_edit(&args.name, args.with_blueprint) {

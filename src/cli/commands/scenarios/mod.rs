@@ -10,9 +10,9 @@ use std::fmt::Write;
 use std::path::Path;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
-use vaultquake_model::model::{Scenario, Suite};
-use vaultquake_scenario::scenario::{
-    FileErrors, about, as_typed, load_scenario, load_suite, shipped_scenarios, shipped_suites,
+use vaultquake_model::{Scenario, Suite};
+use vaultquake_scenario::{
+    FileErrors, as_typed, estimated_duration, load_scenario, load_suite, shipped_scenarios, shipped_suites,
 };
 
 pub fn scenarios(args: &ScenariosArgs) -> Exit {
@@ -66,7 +66,7 @@ fn shipped() -> Result<Vec<Row>, FileErrors> {
         let scenario = load_scenario(&path)?;
         let (backend, mut requirements) = requirements(&scenario);
         requirements.extend(server(&path, &suites).map(|server| format!("--server {server}")));
-        let minutes = minutes(about(&scenario, backend));
+        let minutes = minutes(estimated_duration(&scenario, backend));
         let Scenario { summary, tags, .. } = scenario;
         rows.push(Row { name: name(&path), minutes, summary, requirements, tags });
     }

@@ -1,8 +1,8 @@
 //! The requirements of a scenario: of the machine and of the command line. They follow from the table of the backends.
 
 use std::path::Path;
-use vaultquake_cluster::cluster::{Ability, Capability, capabilities};
-use vaultquake_model::model::{Scenario, SealKind, Span, Step, Suite, SuiteBackend};
+use vaultquake_cluster::backend::{Ability, Capability, capabilities};
+use vaultquake_model::{Scenario, SealKind, Span, Step, Suite, SuiteBackend};
 use vaultquake_run::fault::{link_needs, of_step};
 
 /// The backend that can run the scenario, `process` if possible, and the requirements as text.

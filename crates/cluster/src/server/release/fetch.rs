@@ -10,7 +10,7 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
-use vaultquake_client::web;
+use vaultquake_client::external_http;
 
 const CONNECT_WITHIN: Duration = Duration::from_secs(20);
 /// Enough for 200 MB at 0.8 Mbit/s.
@@ -54,7 +54,7 @@ impl Fetcher {
     pub fn new(folder: Url, roots: RootCertStore, silence_max: Duration) -> Result<Self, ReleaseError> {
         let failed =
             |why: &dyn std::fmt::Display| ReleaseError::Network { url: shown(&folder), why: why.to_string() };
-        let mut builder = web::client(roots)
+        let mut builder = external_http::client(roots)
             .map_err(|error| failed(&error))?
             .redirect(Policy::limited(REDIRECTS_MAX))
             // From https we also follow no redirect to http, where anybody on the way could change the file.
@@ -67,7 +67,7 @@ impl Fetcher {
             // A proxy would look for this address on its own machine.
             builder = builder.no_proxy();
         }
-        let http = builder.build().map_err(|error| failed(&web::reason(&error)))?;
+        let http = builder.build().map_err(|error| failed(&external_http::reason(&error)))?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| failed(&error))?;
         Ok(Self { runtime, http, folder, silence_max })
@@ -80,9 +80,9 @@ impl Fetcher {
 
     pub fn small_file(&self, name: &str) -> Result<Vec<u8>, ReleaseError> {
         self.runtime.block_on(async {
-            let mut answer = self.ask(name).await?;
+            let mut response = self.ask(name).await?;
             let mut content = Vec::new();
-            while let Some(chunk) = answer.chunk().await.map_err(|error| self.failed(name, error))? {
+            while let Some(chunk) = response.chunk().await.map_err(|error| self.failed(name, error))? {
                 content.extend_from_slice(&chunk);
                 if content.len() > SMALL_LEN_MAX {
                     let why = format!("it is larger than {} KiB", SMALL_LEN_MAX >> 10);
@@ -94,18 +94,18 @@ impl Fetcher {
     }
 
     /// Returns as soon as the download begins.
-    pub fn large_file<'a>(&'a self, name: &'a str) -> Result<Arriving<'a>, ReleaseError> {
+    pub fn large_file<'a>(&'a self, name: &'a str) -> Result<PendingDownload<'a>, ReleaseError> {
         let answer = self.runtime.block_on(self.ask(name))?;
-        Ok(Arriving { len: answer.content_length(), fetcher: self, name, answer })
+        Ok(PendingDownload { len: answer.content_length(), fetcher: self, name, answer })
     }
 
     async fn ask(&self, name: &str) -> Result<Response, ReleaseError> {
         let url = self.folder.join(name);
         let url =
             url.map_err(|error| ReleaseError::Network { url: self.shown(name), why: error.to_string() })?;
-        let answer = self.http.get(url).send().await.map_err(|error| self.failed(name, error))?;
-        match answer.status() {
-            status if status.is_success() => Ok(answer),
+        let response = self.http.get(url).send().await.map_err(|error| self.failed(name, error))?;
+        match response.status() {
+            status if status.is_success() => Ok(response),
             status => Err(ReleaseError::Refused { url: self.shown(name), status }),
         }
     }
@@ -117,14 +117,14 @@ impl Fetcher {
                 self.silence_max,
                 ALL_WITHIN.as_secs() / 60
             ),
-            false => web::reason(&error),
+            false => external_http::reason(&error),
         };
         ReleaseError::Network { url: self.shown(name), why }
     }
 }
 
 /// A file whose download has begun.
-pub(super) struct Arriving<'a> {
+pub(super) struct PendingDownload<'a> {
     /// The length that the server announced.
     pub len: Option<u64>,
     fetcher: &'a Fetcher,
@@ -132,7 +132,7 @@ pub(super) struct Arriving<'a> {
     answer: Response,
 }
 
-impl Arriving<'_> {
+impl PendingDownload<'_> {
     /// Writes the file and returns its SHA-256. Calls `tick` every five seconds with the number of bytes so far.
     pub fn write_to(mut self, file: &mut File, tick: &mut dyn FnMut(u64)) -> Result<String, Stopped> {
         let Fetcher { runtime, .. } = self.fetcher;

@@ -6,16 +6,16 @@
 //! unpacked. Users who do not trust the host, or who use a mirror, can provide HashiCorp's public key. Then the list
 //! must be signed with that key.
 
-mod error;
 mod fetch;
 mod list;
 mod signature;
 #[cfg(test)]
 mod tests;
 
-pub use error::ReleaseError;
+pub use crate::server::release_error::ReleaseError;
 
 use super::cache::{Slot, remove_leftovers, sha256_of};
+use super::options::VaultReleases;
 use super::unpack::{ExtractError, Extracted, extract};
 use super::{Product, ProvisionOptions, ServerError, needed_mib, platform};
 use crate::machine::free_disk_mib;
@@ -34,18 +34,6 @@ const KEY: &str = "VAULTQUAKE_VAULT_KEY";
 /// The endings that the name of the list gets for the name of its signature. The second contains the id of the key.
 const SIGNATURES: [&str; 2] = [".sig", ".72D7468F.sig"];
 const SILENCE_MAX: Duration = Duration::from_secs(60);
-
-/// The source of the releases of Vault, and the key that must have signed them.
-#[derive(Clone, Debug)]
-pub struct VaultReleases {
-    /// The part of the address before `/VERSION/`.
-    pub address: String,
-    /// A file with the public key that must have signed the lists of hashes. Without a key, signatures are not
-    /// checked.
-    pub key: Option<PathBuf>,
-    /// A download is aborted if the server sends nothing for this long.
-    pub silence_max: Duration,
-}
 
 impl VaultReleases {
     /// Releases at this address, without a check of signatures.

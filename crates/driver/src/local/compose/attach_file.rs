@@ -2,8 +2,8 @@
 
 use super::{ComposeNode, ca_file, scheme};
 use std::path::{Path, PathBuf};
-use vaultquake_cluster::cluster::node_config::audit_file;
-use vaultquake_model::model::{AttachFile, AttachNode, Blueprint, HookName, NodeId};
+use vaultquake_cluster::backend::node_config::audit_file;
+use vaultquake_model::{AttachFile, AttachNode, Blueprint, HookName, NodeId};
 
 /// A clean stop hands over leadership and closes the store. The time limit must stay below that of a hook.
 const STOP_WITHIN_S: u8 = 20;

@@ -7,10 +7,10 @@ use super::{API_PORT, COMPOSE_FILE, ComposeError, ca_file, scheme};
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use vaultquake_client::vault::{Client, Endpoint, TlsMaterial, wait_until};
+use vaultquake_client::{Client, Endpoint, TlsMaterial, wait_until};
+use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::bootstrap::{self, BootstrapError, Progress};
-use vaultquake_cluster::cluster::Node;
-use vaultquake_model::model::{Blueprint, NodeId};
+use vaultquake_model::{Blueprint, NodeId};
 
 const LISTEN_WITHIN: Duration = Duration::from_secs(30);
 const EVERY: Duration = Duration::from_millis(100);
@@ -89,7 +89,7 @@ async fn is_new(node: &Node, out: &Path) -> Result<(), ComposeError> {
         client.get("sys/init").await.map_err(|error| error.to_string())
     });
     match asked.await {
-        Ok(answer) if answer.body["initialized"] == false => Ok(()),
+        Ok(response) if response.body["initialized"] == false => Ok(()),
         Ok(_) => Err(ComposeError::Initialised { node: id, url }),
         Err(error) => Err(ComposeError::NotUp { node: id, url, why: error.to_string(), out: out.to_owned() }),
     }

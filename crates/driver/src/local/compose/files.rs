@@ -7,10 +7,10 @@ use std::fs::{self, DirBuilder};
 use std::net::Ipv4Addr;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
-use vaultquake_cluster::cluster::certificates::{NodeCertificate, RunCa};
-use vaultquake_cluster::cluster::node_config::{self, NodeAddresses, NodePlan};
-use vaultquake_model::model::{Blueprint, Disk, ServerTuning};
+use vaultquake_client::certificates::{NodeCertificate, RunCa};
+use vaultquake_cluster::backend::node_config::{self, NodeAddresses, NodePlan};
 use vaultquake_model::record::put_whole;
+use vaultquake_model::{Blueprint, Disk, ServerTuning};
 
 /// PostgreSQL and Redis. The same file for all blueprints.
 pub const HELPERS: &str = include_str!("../../../helpers.yaml");

@@ -18,7 +18,7 @@ pub use ports::taken_ports;
 use std::io;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::bootstrap::BootstrapError;
-use vaultquake_model::model::{Blueprint, NodeId};
+use vaultquake_model::{Blueprint, NodeId};
 
 /// Name of the Compose file in the output folder.
 pub const COMPOSE_FILE: &str = "compose.yaml";

@@ -6,7 +6,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
-use vaultquake_model::model::Blueprint;
+use vaultquake_model::Blueprint;
 
 /// The ports of nodes that are already in use, so that Compose could not start those nodes.
 pub fn taken_ports(blueprint: &Blueprint, first_port: u16) -> Vec<u16> {
@@ -52,7 +52,7 @@ fn host_port(service: &Value) -> Option<u16> {
 mod tests {
     use super::super::{COMPOSE_FILE, write_cluster_at};
     use super::*;
-    use vaultquake_scenario::scenario::find_blueprint;
+    use vaultquake_scenario::find_blueprint;
 
     #[test]
     fn nodes_are_found_on_the_requested_ports() {

@@ -2,9 +2,9 @@
 
 use super::UpFolder;
 use std::path::{Path, PathBuf};
-use vaultquake_cluster::cluster::Node;
-use vaultquake_cluster::cluster::node_config::audit_file;
-use vaultquake_model::model::{AttachFile, AttachNode, Blueprint, HookName, NodeId};
+use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::backend::node_config::audit_file;
+use vaultquake_model::{AttachFile, AttachNode, Blueprint, HookName, NodeId};
 
 /// The owner writes the process id of a running node to this file. It does not exist while the node is down.
 pub fn pid_file(folder: &UpFolder, node: &NodeId) -> PathBuf {

@@ -113,7 +113,7 @@ pub async fn own(folder: &UpFolder, progress: &dyn Progress) -> Result<(), UpErr
 mod tests {
     use super::*;
     use std::os::unix::fs::PermissionsExt;
-    use vaultquake_model::model::{AppRole, Blueprint, Seal, SealKind, ServerTuning, Span, Tls};
+    use vaultquake_model::{AppRole, Blueprint, Seal, SealKind, ServerTuning, Span, Tls};
 
     fn request() -> UpRequest {
         let blueprint = Blueprint {

@@ -20,7 +20,7 @@ use std::fmt;
 use std::io;
 use std::path::PathBuf;
 use vaultquake_cluster::bootstrap::BootstrapError;
-use vaultquake_model::model::{Blueprint, NodeId, ServerTuning};
+use vaultquake_model::{Blueprint, NodeId, ServerTuning};
 
 /// The cluster to start.
 #[derive(Clone, Debug, Serialize, Deserialize)]

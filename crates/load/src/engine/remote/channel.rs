@@ -1,6 +1,5 @@
 //! What a run and a remote runner tell each other: one JSON object per line.
 
-use crate::model::{Load, NodeId, Operation, Role};
 use crate::mounts::KvMount;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -8,6 +7,7 @@ use std::pin::Pin;
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, Lines};
 use tokio::time::{Instant, timeout, timeout_at};
+use vaultquake_model::{Load, NodeId, Operation, Role};
 
 /// Both sides say something every second.
 const SILENT_FOR: Duration = Duration::from_secs(20);
@@ -17,7 +17,7 @@ pub type Output = Pin<Box<dyn AsyncWrite + Send>>;
 
 /// The first line of the run. It has no `Debug`, because it contains tokens.
 #[derive(Serialize, Deserialize)]
-pub struct Briefing {
+pub struct WorkerConfig {
     pub number: u8,
     pub nodes: Vec<NodeId>,
     pub loads: Vec<Load>,
@@ -46,7 +46,7 @@ pub enum Order {
 }
 
 #[derive(Serialize, Deserialize)]
-pub enum News {
+pub enum WorkerMessage {
     Clock {
         asked_us: u64,
         own_us: u64,

@@ -11,9 +11,9 @@
 
 mod channel;
 mod clock;
-mod lead;
-mod serve;
+mod coordinator;
+mod worker;
 
-pub use lead::RemoteRunner;
-pub(super) use lead::Shares;
-pub use serve::serve_run;
+pub use coordinator::RemoteRunner;
+pub(super) use coordinator::Shares;
+pub use worker::serve_run;

@@ -1,11 +1,11 @@
 //! The settings that are changed, from `catalogue.yaml`, and how an answer shows that a node has a setting.
 //! This file sends nothing.
 
-use crate::vault::Answer;
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
+use vaultquake_client::Response;
 
 const COMMITTED: &str = include_str!("catalogue.yaml");
 
@@ -120,19 +120,19 @@ impl Setting {
     }
 
     /// `None` if the answer shows what was written, or that the setting is gone.
-    pub fn difference(&self, state: State, answer: &Answer) -> Option<Difference> {
-        let (wanted, shown) = (self.with_echo(state), self.shown(answer));
+    pub fn difference(&self, state: State, response: &Response) -> Option<Difference> {
+        let (wanted, shown) = (self.with_echo(state), self.shown(response));
         if state == State::Removed && self.reset.is_none() {
             let is_there =
-                answer.is_success() && wanted.iter().all(|(name, value)| is_kept(value, &shown[name]));
+                response.is_success() && wanted.iter().all(|(name, value)| is_kept(value, &shown[name]));
             let (field, value) = wanted.iter().next().filter(|_| is_there)?;
             return Some(Difference { field: field.clone(), written: None, answered: value.to_string() });
         }
         let is_wrong =
-            |(name, value): &(&String, &Value)| !answer.is_success() || !is_kept(value, &shown[*name]);
+            |(name, value): &(&String, &Value)| !response.is_success() || !is_kept(value, &shown[*name]);
         let (field, value) = wanted.iter().find(is_wrong)?;
         let answered = match &shown[field] {
-            _ if !answer.is_success() => format!("unknown (status {})", answer.status),
+            _ if !response.is_success() => format!("unknown (status {})", response.status),
             Value::Null => "missing".to_owned(),
             other => other.to_string(),
         };
@@ -151,11 +151,12 @@ impl Setting {
     }
 
     /// The part of the answer that has the fields, with the header that came back.
-    fn shown(&self, answer: &Answer) -> Value {
-        let data = &answer.body["data"];
+    fn shown(&self, response: &Response) -> Value {
+        let data = &response.body["data"];
         let mut shown = self.under.as_ref().map_or(data, |under| &data[under]).clone();
         if let (Some(echo), Some(fields)) = (&self.echo, shown.as_object_mut())
-            && let Some(value) = answer.headers.get(echo.back.as_str()).and_then(|value| value.to_str().ok())
+            && let Some(value) =
+                response.headers.get(echo.back.as_str()).and_then(|value| value.to_str().ok())
         {
             fields.insert(echo.back.clone(), value.into());
         }
@@ -207,8 +208,8 @@ mod tests {
         }
     }
 
-    fn answer(status: u16, data: Value) -> Answer {
-        Answer { status, headers: HeaderMap::new(), body: json!({ "data": data }) }
+    fn answer(status: u16, data: Value) -> Response {
+        Response { status, headers: HeaderMap::new(), body: json!({ "data": data }) }
     }
 
     fn setting(yaml: &str) -> Setting {

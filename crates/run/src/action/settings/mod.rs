@@ -6,18 +6,18 @@
 //! * **All values are test data** of the catalogue. Of an answer, only fields that were written are recorded.
 
 mod catalogue;
-mod left_out;
+mod uncovered;
 
-use super::{AGAIN_AFTER, ANSWERED_WITHIN, Acting};
-use crate::cluster::Node;
-use crate::machine::poll_until;
-use crate::model::{ActionEnded, Event, Role, SettingsRead, SettingsStep, WrongSetting};
-use crate::vault::{Answer, Body, Client, ClientError, Exchange};
+use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
 use catalogue::{Catalogue, Difference, Setting, State};
 use futures_util::future::join_all;
 use reqwest::Method;
 use serde_json::Value;
 use std::time::{Duration, Instant};
+use vaultquake_client::{Body, Client, ClientError, Exchange, Response};
+use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::machine::poll_until;
+use vaultquake_model::{ActionEnded, Event, Role, SettingsRead, SettingsStep, WrongSetting};
 
 /// Until a restarted node serves again, also on a slow machine.
 const COMPLETE_WITHIN: Duration = Duration::from_secs(30);
@@ -31,7 +31,7 @@ pub(super) struct Held {
     state: State,
 }
 
-impl Acting {
+impl ActionContext {
     /// Waits until there is a leader and every node serves.
     pub(super) async fn all_serve(&self) {
         let view = &self.context.view;
@@ -71,7 +71,7 @@ impl Acting {
                 let body = Value::Object(first.data.clone());
                 send(&client, (Method::POST, first.write.as_str(), Some(body)), ACCEPTED_WITHIN).await?;
             }
-            left_out = left_out::left_out(&client, &catalogue).await;
+            left_out = uncovered::left_out(&client, &catalogue).await;
             held.settings = catalogue.settings;
         }
         let writes: &[Option<State>] = match step {
@@ -107,13 +107,13 @@ impl Acting {
             settings.reverse();
         }
         for setting in settings {
-            let answer = send(client, setting.request(state), ACCEPTED_WITHIN).await?;
-            if answer.is_success() {
+            let response = send(client, setting.request(state), ACCEPTED_WITHIN).await?;
+            if response.is_success() {
                 held.settings.push(setting);
-            } else if answer.status == 404 && state == State::Written {
+            } else if response.status == 404 && state == State::Written {
                 read.unknown.push(setting.path);
             } else {
-                let why = format!("{}: status {} ({})", setting.path, answer.status, answer.errors());
+                let why = format!("{}: status {} ({})", setting.path, response.status, response.errors());
                 read.refused.push(self.unsecret.clean(&why));
             }
         }
@@ -188,12 +188,12 @@ async fn send(
     client: &Client,
     (method, path, body): (Method, &str, Option<Value>),
     again_for: Duration,
-) -> Result<Answer, String> {
+) -> Result<Response, String> {
     let began = Instant::now();
     loop {
-        let answer = answered(client.call(method.clone(), path, body.as_ref())).await?;
-        if answer.is_success() || answer.status == 404 || began.elapsed() >= again_for {
-            return Ok(answer);
+        let response = answered(client.call(method.clone(), path, body.as_ref())).await?;
+        if response.is_success() || response.status == 404 || began.elapsed() >= again_for {
+            return Ok(response);
         }
         tokio::time::sleep(AGAIN_AFTER).await;
     }
@@ -204,17 +204,17 @@ async fn read(client: &Client, setting: &Setting, state: State) -> Result<Option
     let headers: Vec<(&str, &str)> = setting.header(state).into_iter().collect();
     let (method, path) = (Method::GET, setting.read_path());
     let exchange = client.exchange(Exchange { method, path, headers: &headers, body: Body::None });
-    let (answer, _) = answered(exchange).await?;
+    let (response, _) = answered(exchange).await?;
     // A node that is sealed or has no leader shows neither a setting nor its absence.
-    if matches!(answer.status, 502..=504) {
-        return Err(format!("status {} ({})", answer.status, answer.errors()));
+    if matches!(response.status, 502..=504) {
+        return Err(format!("status {} ({})", response.status, response.errors()));
     }
-    Ok(setting.difference(state, &answer))
+    Ok(setting.difference(state, &response))
 }
 
 async fn answered<T>(request: impl Future<Output = Result<T, ClientError>>) -> Result<T, String> {
     match tokio::time::timeout(ANSWERED_WITHIN, request).await {
-        Ok(answer) => answer.map_err(|error| error.to_string()),
+        Ok(response) => response.map_err(|error| error.to_string()),
         Err(_) => Err(format!("none within {} s", ANSWERED_WITHIN.as_secs())),
     }
 }
@@ -224,11 +224,11 @@ mod tests {
     use super::*;
     use crate::action::Names;
     use crate::fault::testing::{context, journal};
-    use crate::record::RunFolder;
-    use crate::vault::testing::Scripted;
     use serde_json::json;
     use std::collections::BTreeMap;
     use std::sync::{Arc, Mutex};
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::record::RunFolder;
 
     type Store = Arc<Mutex<BTreeMap<String, Value>>>;
 
@@ -263,7 +263,7 @@ mod tests {
         let store = Store::default();
         let (leader, follower) = (node(&store, "").await, node(&store, "cors").await);
         let (context, folder) = context(&[&leader, &follower], None);
-        let acting = Acting::new(context, Names::default(), None, RunFolder::at(folder.path()));
+        let acting = ActionContext::new(context, Names::default(), None, RunFolder::at(folder.path()));
         let client = Client::new(&leader.endpoint).unwrap();
         let setting = |path: &str| {
             let text = format!("{{ path: {path}, before: {{ size: 1 }}, after: {{ size: 2 }} }}");

@@ -2,17 +2,17 @@
 //! role only in what is tested.
 
 use super::Expire;
-use super::acts::Acts;
-use super::question::Question;
+use super::operations::CredentialClient;
+use super::probe::ProbeRequest;
 use super::watch::Watch;
-use crate::bootstrap::login;
 use crate::fault::{Applied, FaultContext, FaultError};
-use crate::model::{Credential, EndRule, Event};
-use crate::vault::Client;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
+use vaultquake_client::Client;
+use vaultquake_cluster::bootstrap::login;
+use vaultquake_model::{Credential, EndRule, Event};
 
 /// How often each node is asked whether the credential is still valid.
 const ASK_EVERY: Duration = Duration::from_millis(100);
@@ -32,7 +32,7 @@ const USES: u32 = 6;
 const TRIED_TTL: &str = "60s";
 
 /// Creates credentials through the leader, with an operator's token or without one.
-pub(super) struct Mint<'a> {
+pub(super) struct Issuer<'a> {
     context: &'a FaultContext,
     /// A client of the leader, without a token.
     pub client: Client,
@@ -45,7 +45,7 @@ struct RoleAccess {
     secret_id: String,
 }
 
-impl<'a> Mint<'a> {
+impl<'a> Issuer<'a> {
     pub fn new(context: &'a FaultContext) -> Result<Self, FaultError> {
         let leader =
             context.view.leader().ok_or_else(|| FaultError::NotApplicable("no node is the leader".into()))?;
@@ -77,14 +77,14 @@ impl<'a> Mint<'a> {
     async fn leases(&self) -> Result<Vec<String>, FaultError> {
         let list = Method::from_bytes(b"LIST").expect("LIST is a token");
         let path = format!("sys/leases/lookup/auth/{}/login", self.context.approle_mount);
-        let answer = self.operator.call(list, &path, None).await?;
-        let keys = answer.body["data"]["keys"].as_array().cloned().unwrap_or_default();
+        let response = self.operator.call(list, &path, None).await?;
+        let keys = response.body["data"]["keys"].as_array().cloned().unwrap_or_default();
         Ok(keys.iter().filter_map(|key| key.as_str().map(str::to_owned)).collect())
     }
 }
 
-pub(super) fn revocation_of_lease(lease_id: &str, operator_token: &str) -> Question {
-    Question::revocation("sys/leases/revoke", json!({ "lease_id": lease_id }), operator_token)
+pub(super) fn revocation_of_lease(lease_id: &str, operator_token: &str) -> ProbeRequest {
+    ProbeRequest::revocation("sys/leases/revoke", json!({ "lease_id": lease_id }), operator_token)
 }
 
 fn ms(span: Duration) -> String {
@@ -94,18 +94,18 @@ fn ms(span: Duration) -> String {
 impl Expire {
     /// Creates the credential and starts to watch it.
     pub(super) async fn mint(&self, context: &FaultContext, id: &str) -> Result<Applied, FaultError> {
-        let mint = Mint::new(context)?;
+        let mint = Issuer::new(context)?;
         let subject = format!("{id}-{}", self.credential);
         let asked_ms = context.journal.now_ms();
         let (question, made_ms) = match self.credential {
             Credential::Lease => {
                 let (lease_id, made_ms) = self.lease(&mint, &subject).await?;
-                (Question::lease(&lease_id, &context.access.root_token), made_ms)
+                (ProbeRequest::lease(&lease_id, &context.access.root_token), made_ms)
             }
             Credential::SecretId | Credential::LimitedSecretId => {
                 let role = mint.role(&subject, self.settings()).await?;
                 let made_ms = context.journal.now_ms();
-                (Question::login(&context.approle_mount, &role.role_id, &role.secret_id), made_ms)
+                (ProbeRequest::login(&context.approle_mount, &role.role_id, &role.secret_id), made_ms)
             }
             _ => {
                 let role = mint.role(&subject, self.settings()).await?;
@@ -114,7 +114,7 @@ impl Expire {
                 if matches!(self.credential, Credential::RenewedToken | Credential::PeriodicToken) {
                     self.renew(context, id, &subject, &token)?;
                 }
-                (Question::token(&token), made_ms)
+                (ProbeRequest::token(&token), made_ms)
             }
         };
         context.journal.write_at(
@@ -130,7 +130,7 @@ impl Expire {
         );
         match self.end() {
             EndRule::Uses(uses) => {
-                let acts = Acts::new(context, id, &subject, question)?;
+                let acts = CredentialClient::new(context, id, &subject, question)?;
                 context.background.lock().unwrap().spawn(acts.use_up(uses, self.ttl.0));
             }
             _ => self.watch(context, id, &subject, question)?,
@@ -178,7 +178,7 @@ impl Expire {
     }
 
     fn renew(&self, context: &FaultContext, id: &str, subject: &str, token: &str) -> Result<(), FaultError> {
-        let acts = Acts::new(context, id, subject, Question::renewal(token))?;
+        let acts = CredentialClient::new(context, id, subject, ProbeRequest::renewal(token))?;
         let until = match self.credential {
             // The renewals go on beyond the end, where they must be rejected.
             Credential::RenewedToken => self.ttl.0 * (RENEWED_TIMES + 1),
@@ -193,7 +193,7 @@ impl Expire {
         context: &FaultContext,
         fault: &str,
         subject: &str,
-        question: Question,
+        question: ProbeRequest,
     ) -> Result<(), FaultError> {
         let (every, lives) = match self.credential {
             Credential::SecretId => (LOG_IN_EVERY, self.ttl.0),
@@ -208,7 +208,7 @@ impl Expire {
     }
 
     /// Logs in and finds the lease of the login. Also returns when the login was answered.
-    pub(super) async fn lease(&self, mint: &Mint<'_>, name: &str) -> Result<(String, f64), FaultError> {
+    pub(super) async fn lease(&self, mint: &Issuer<'_>, name: &str) -> Result<(String, f64), FaultError> {
         let role = mint.role(name, self.settings()).await?;
         let before = mint.leases().await?;
         mint.log_in(&role).await?;
@@ -223,9 +223,9 @@ impl Expire {
     async fn ours(&self, operator: &Client, new: Vec<String>) -> Result<String, FaultError> {
         let mut ours = Vec::new();
         for id in new {
-            let answer =
+            let response =
                 operator.call(Method::PUT, "sys/leases/lookup", Some(&json!({ "lease_id": id }))).await?;
-            let ttl_s = answer.body["data"]["ttl"].as_f64();
+            let ttl_s = response.body["data"]["ttl"].as_f64();
             if ttl_s.is_some_and(|ttl_s| ttl_s <= self.ttl.0.as_secs_f64().ceil()) {
                 ours.push(id);
             }
@@ -245,8 +245,8 @@ impl Expire {
 mod tests {
     use super::*;
     use crate::fault::testing::context;
-    use crate::model::{NodeId, Span};
-    use crate::vault::testing::Scripted;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::{NodeId, Span};
 
     /// Logs in at a server on which other logins create leases at the same time.
     async fn lease_among(ttls_s: &'static [(&'static str, u64)]) -> Result<String, FaultError> {

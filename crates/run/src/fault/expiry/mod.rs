@@ -6,15 +6,15 @@
 //! last renewal, with its last use, or by a revocation. The successful requests determine when it must be
 //! valid, and from when on it must be rejected.
 
-mod acts;
-mod family;
 mod mint;
-mod question;
+mod operations;
+mod probe;
+mod revocation_tree;
 mod watch;
 
 use super::{FaultContext, Injected, JointFault};
-use crate::cluster::Ability;
-use crate::model::{Credential, NodeId, Span};
+use vaultquake_cluster::backend::Ability;
+use vaultquake_model::{Credential, NodeId, Span};
 
 /// Watches one credential that ends by itself.
 pub struct Expire {

@@ -1,14 +1,14 @@
 //! Asks every node about one credential until it has clearly ended. Each node is asked on a connection of its
 //! own.
 
-use super::question::Question;
+use super::probe::ProbeRequest;
 use crate::fault::{FaultContext, FaultError};
-use crate::model::Event;
-use crate::vault::Client;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::time::Instant;
+use vaultquake_client::Client;
+use vaultquake_model::Event;
 
 /// After a node has clearly rejected the credential, it is asked for this much longer, because the credential
 /// must not become valid again.
@@ -18,7 +18,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 pub struct Watch<'a> {
     pub fault: &'a str,
     pub subject: &'a str,
-    pub question: Question,
+    pub question: ProbeRequest,
     /// How often each node is asked.
     pub every: Duration,
     /// The watch lasts at least this long.

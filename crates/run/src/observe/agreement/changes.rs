@@ -1,12 +1,12 @@
 //! Compares a server's configuration before and after an upgrade.
 
-use super::{Said, ask_all, fields};
-use crate::cluster::Node;
-use crate::model::{ConfigurationChange, Event};
-use crate::readable::walk;
-use crate::record::Journal;
-use crate::vault::{Client, ClientError};
+use super::{NodeResponse, fields, read_from_all};
 use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_client::{Client, ClientError};
+use vaultquake_cluster::backend::Node;
+use vaultquake_inventory::crawl::walk;
+use vaultquake_model::record::Journal;
+use vaultquake_model::{ConfigurationChange, Event};
 
 /// Parts of the paths of things that the load creates. They come and go without a change of the
 /// configuration.
@@ -26,7 +26,7 @@ const OF_THE_LOAD: [&str; 10] = [
 
 /// The answers by path, below `/v1/`.
 pub struct Configuration {
-    said: BTreeMap<String, Said>,
+    said: BTreeMap<String, NodeResponse>,
 }
 
 impl Configuration {
@@ -44,14 +44,14 @@ impl Configuration {
         let client = Client::new(&node.endpoint)?.with_token(token);
         paths.extend(walk(&client, is_configured).await?.paths);
         let paths: Vec<String> = paths.into_iter().collect();
-        let said = ask_all(&[client], &paths).await;
+        let said = read_from_all(&[client], &paths).await;
         let said = paths.into_iter().zip(said.into_iter().flatten());
         Ok(Self { said: said.collect() })
     }
 
     /// Writes the differences to the journal, with the names of fields but no values.
     pub fn journal_changes(&self, later: &Self, journal: &Journal) {
-        let change = |(path, after): (&String, &Said)| {
+        let change = |(path, after): (&String, &NodeResponse)| {
             let before = self.said.get(path);
             let nothing_to_say = after.status >= 400 && before.is_none_or(|before| before.status >= 400);
             (before != Some(after) && !nothing_to_say).then(|| ConfigurationChange {
@@ -82,7 +82,7 @@ mod tests {
             said: entries
                 .iter()
                 .map(|(path, status, body)| {
-                    ((*path).to_owned(), Said { status: *status, body: body.clone() })
+                    ((*path).to_owned(), NodeResponse { status: *status, body: body.clone() })
                 })
                 .collect(),
         };
@@ -105,7 +105,7 @@ mod tests {
         before.journal_changes(&after, &journal);
         drop(journal);
         let text = std::fs::read_to_string(&path).unwrap();
-        let entry: crate::model::Entry = serde_json::from_str(text.lines().last().unwrap()).unwrap();
+        let entry: vaultquake_model::Entry = serde_json::from_str(text.lines().last().unwrap()).unwrap();
         let Event::ConfigurationCompared { compared, changes } = entry.event else { panic!("{text}") };
         assert_eq!(compared, 5);
         let told: Vec<_> =

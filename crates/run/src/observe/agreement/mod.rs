@@ -13,18 +13,18 @@ mod changes;
 
 pub use changes::Configuration;
 
-use crate::cluster::Node;
-use crate::model::{
-    ComparisonDetails, Event, LateAgreement, NodeAnswer, NodeDifference, NodeId, ShortList, Unread,
-};
-use crate::readable::{Walked, walk, without};
-use crate::record::Journal;
-use crate::vault::{Client, ClientError};
 use futures_util::StreamExt;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+use vaultquake_client::{Client, ClientError};
+use vaultquake_cluster::backend::Node;
+use vaultquake_inventory::crawl::{Walked, walk, without};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{
+    ComparisonDetails, Event, LateAgreement, NodeAnswer, NodeDifference, NodeId, ShortList, Unread,
+};
 
 /// The number of concurrent requests to one node.
 const AT_ONCE: usize = 8;
@@ -37,7 +37,7 @@ const LATE_MAX: usize = 50;
 
 /// The answer of one node, without the fields that may differ.
 #[derive(Clone, PartialEq)]
-struct Said {
+struct NodeResponse {
     /// 0 without an answer.
     status: u16,
     body: Value,
@@ -79,18 +79,18 @@ pub async fn compare_nodes(
     }
     let compared = paths.len() as u32;
     let asked_ms = journal.now_ms();
-    let mut asked: Vec<Asked> = paths.into_iter().map(Asked::new).collect();
+    let mut asked: Vec<TimedResponses> = paths.into_iter().map(TimedResponses::new).collect();
     let (mut late, mut short_lists) = (Vec::new(), Vec::new());
     for attempt in 0..=AGAIN {
         let paths: Vec<&str> = asked.iter().map(|asked| asked.path.as_str()).collect();
         let began_ms = journal.now_ms();
-        let answers = ask_all(&clients, &paths).await;
+        let responses = read_from_all(&clients, &paths).await;
         let round = (began_ms, journal.now_ms());
         if attempt == 0 {
-            short_lists = short(&there, listed, &paths, &answers, asked_ms);
+            short_lists = short(&there, listed, &paths, &responses, asked_ms);
         }
-        asked.iter_mut().zip(answers).for_each(|(asked, said)| asked.rounds.push((round, said)));
-        let (settled, differing): (Vec<_>, Vec<_>) = asked.into_iter().partition(Asked::is_agreed);
+        asked.iter_mut().zip(responses).for_each(|(asked, said)| asked.rounds.push((round, said)));
+        let (settled, differing): (Vec<_>, Vec<_>) = asked.into_iter().partition(TimedResponses::is_agreed);
         late.extend(settled.into_iter().filter(|asked| asked.rounds.len() > 1));
         asked = differing;
         if asked.is_empty() || attempt == AGAIN {
@@ -116,14 +116,14 @@ pub async fn compare_nodes(
 }
 
 /// The start and end of a round of requests, and the answer of each node.
-type Round = ((f64, f64), Vec<Said>);
+type Round = ((f64, f64), Vec<NodeResponse>);
 
-struct Asked {
+struct TimedResponses {
     path: String,
     rounds: Vec<Round>,
 }
 
-impl Asked {
+impl TimedResponses {
     fn new(path: String) -> Self {
         Self { path, rounds: Vec::new() }
     }
@@ -168,11 +168,11 @@ fn short(
     nodes: &[&Node],
     listed: &Listed,
     paths: &[&str],
-    answers: &[Vec<Said>],
+    responses: &[Vec<NodeResponse>],
     asked_ms: f64,
 ) -> Vec<ShortList> {
     let mut missing: BTreeMap<&NodeId, Vec<u32>> = BTreeMap::new();
-    for (path, said) in paths.iter().zip(answers) {
+    for (path, said) in paths.iter().zip(responses) {
         let Some(expected) = listed.get(*path) else { continue };
         // 404 means an empty list. Other statuses say nothing about it.
         for (node, said) in nodes.iter().zip(said).filter(|(_, said)| matches!(said.status, 200 | 404)) {
@@ -187,7 +187,7 @@ fn short(
 }
 
 /// The answers of all nodes for each path.
-async fn ask_all(clients: &[Client], paths: &[impl AsRef<str>]) -> Vec<Vec<Said>> {
+async fn read_from_all(clients: &[Client], paths: &[impl AsRef<str>]) -> Vec<Vec<NodeResponse>> {
     let of_node = clients.iter().map(|client| async move {
         futures_util::stream::iter(paths)
             .map(|path| ask(client, path.as_ref()))
@@ -199,22 +199,22 @@ async fn ask_all(clients: &[Client], paths: &[impl AsRef<str>]) -> Vec<Vec<Said>
     (0..paths.len()).map(|index| of_node.iter().map(|said| said[index].clone()).collect()).collect()
 }
 
-async fn ask(client: &Client, path: &str) -> Said {
+async fn ask(client: &Client, path: &str) -> NodeResponse {
     match client.call(reqwest::Method::GET, path, None).await {
-        Ok(answer) => Said { status: answer.status, body: without(answer.body) },
-        Err(_) => Said { status: 0, body: Value::Null },
+        Ok(answer) => NodeResponse { status: answer.status, body: without(answer.body) },
+        Err(_) => NodeResponse { status: 0, body: Value::Null },
     }
 }
 
 /// Only a digest, because the answer may be secret.
-fn answer(node: &Node, said: &Said) -> NodeAnswer {
+fn answer(node: &Node, said: &NodeResponse) -> NodeAnswer {
     let digest = Sha256::digest(said.body.to_string());
     let digest = digest.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
     NodeAnswer { node: node.id.clone(), status: said.status, digest }
 }
 
 /// The fields that differ, as JSON pointers. They contain only names.
-fn fields(said: &[Said]) -> Vec<String> {
+fn fields(said: &[NodeResponse]) -> Vec<String> {
     let mut found = Vec::new();
     for other in &said[1..] {
         differing_fields(&said[0].body, &other.body, "", &mut found);
@@ -240,8 +240,8 @@ fn differing_fields(a: &Value, b: &Value, at: &str, found: &mut Vec<String>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::vault::testing::Scripted;
     use serde_json::json;
+    use vaultquake_client::testing::Scripted;
 
     /// Special values of `ttl`: the server is sealed, or it answers 61 twice and then 60.
     const SEALED: u64 = 0;
@@ -301,13 +301,13 @@ mod tests {
         let journal = Journal::create(&path, std::time::Instant::now()).unwrap();
         let servers = [server(ttls[0]).await, server(ttls[1]).await];
         let node = |(number, server): (usize, &Scripted)| Node {
-            id: crate::model::NodeId(format!("n{number}")),
+            id: vaultquake_model::NodeId(format!("n{number}")),
             endpoint: server.endpoint.clone(),
         };
         let nodes: Vec<_> = (1..).zip(&servers).map(node).collect();
         compare_nodes(&nodes, "token", listed, &journal).await.unwrap();
         let text = std::fs::read_to_string(&path).unwrap();
-        let entry: crate::model::Entry = serde_json::from_str(text.lines().last().unwrap()).unwrap();
+        let entry: vaultquake_model::Entry = serde_json::from_str(text.lines().last().unwrap()).unwrap();
         match entry.event {
             Event::NodesCompared { compared, settled_late, left_out, differences, details } => {
                 Told { compared, settled_late, left_out, differences, details }

@@ -3,7 +3,8 @@
 mod host;
 
 use super::fetch::Fetcher;
-use super::{ReleaseError, VaultReleases, build};
+use super::{ReleaseError, build};
+use crate::server::options::VaultReleases;
 use crate::server::{Origin, Product, ProvisionOptions, ServerBinary, ServerError, platform, provision};
 use host::{Host, Reply};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};

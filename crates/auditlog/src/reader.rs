@@ -1,0 +1,154 @@
+//! Checks the files that someone named, and reads them.
+
+use crate::decompress::{self, Gauge};
+use crate::entry::{Entry, Kind};
+use crate::error::{Cause, LogError, quoted};
+use crate::line_formats::Unwrapper;
+use crate::lines::{self, LINE_MAX};
+use crate::request_counter::Tally;
+use crate::summary::Traffic;
+use std::collections::{HashMap, HashSet};
+use std::fs;
+use std::io::{self, BufRead};
+use std::ops::ControlFlow;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+/// How much text `check` searches for an entry. The server's own log may come first.
+const BEGINNING: usize = 2 * LINE_MAX;
+const PROGRESS_STEP: u64 = 1 << 20;
+
+/// Sums up the files. `known` has names by their hash, such as `hmac-sha256:1f…`. `progress` gets the bytes done and their total.
+pub fn read(
+    files: &[PathBuf],
+    known: &HashMap<String, String>,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<Traffic, LogError> {
+    let length = |file: &PathBuf| decompress::length(file).map_err(|cause| LogError::new(file, cause));
+    let lengths = files.iter().map(length).collect::<Result<Vec<_>, _>>()?;
+    let total = lengths.iter().sum();
+    let mut tally = Tally::new(known);
+    let (mut done, mut reported) = (0, 0);
+    for (file, length) in files.iter().zip(lengths) {
+        let mut report = |position| {
+            if done + position >= reported + PROGRESS_STEP {
+                reported = done + position;
+                progress(reported, total);
+            }
+        };
+        read_file(file, length, &mut tally, &mut report).map_err(|cause| LogError::new(file, cause))?;
+        done += length;
+    }
+    progress(total, total);
+    Ok(tally.finish())
+}
+
+/// Only the end of a file shows that it has no responses. It is then read again, for the second half of its progress.
+fn read_file(file: &Path, length: u64, tally: &mut Tally, report: &mut dyn FnMut(u64)) -> Result<(), Cause> {
+    for kind in [Kind::Response, Kind::Request] {
+        let (gauge, mut found) = (Gauge::default(), Unwrapper::default());
+        let mut add = |entry: &Entry| {
+            if entry.kind == kind {
+                tally.add(entry);
+            }
+        };
+        lines::split(decompress::open(file, length, &gauge)?, |line| {
+            found.line(line, &mut add);
+            let position = gauge.position.get();
+            report(match kind {
+                Kind::Response if found.has_response => position,
+                Kind::Response => position / 2,
+                Kind::Request => length.midpoint(position),
+            });
+            ControlFlow::Continue(())
+        })?;
+        found.finish(&mut add);
+        if kind == Kind::Request || found.has_response || !found.has_request {
+            tally.traffic.damaged_lines += found.damaged_lines;
+            tally.traffic.other_lines += found.other_lines;
+            tally.traffic.damaged_files.extend(gauge.is_damaged.get().then(|| file.to_owned()));
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// A quick check before anything starts. Returns the files, also those in folders and below, each once and with an absolute path.
+///
+/// A file without entries passes if another file has some, because a folder of logs often holds other files too.
+pub fn check(paths: &[PathBuf]) -> Result<Vec<PathBuf>, LogError> {
+    let mut named = Vec::new();
+    for path in paths {
+        let path = std::path::absolute(path).map_err(|error| LogError::new(path, error))?;
+        let files = if path.is_dir() { files_in(&path)? } else { vec![path.clone()] };
+        if files.is_empty() {
+            return Err(LogError::new(&path, Cause::EmptyFolder));
+        }
+        named.extend(files);
+    }
+    let (mut files, mut seen) = (Vec::new(), HashSet::new());
+    let (mut has_entry, mut complaint) = (false, None);
+    for file in named {
+        let metadata = fs::metadata(&file).map_err(|error| LogError::new(&file, error))?;
+        if !seen.insert((metadata.dev(), metadata.ino())) {
+            continue;
+        }
+        match begins_with_entry(&file) {
+            Ok(found) => has_entry |= found,
+            Err(cause @ (Cause::NoEntry | Cause::Damaged)) => {
+                complaint.get_or_insert(LogError::new(&file, cause));
+            }
+            Err(cause) => return Err(LogError::new(&file, cause)),
+        }
+        files.push(file);
+    }
+    complaint.filter(|_| !has_entry).map_or(Ok(files), Err)
+}
+
+/// Links to folders are not followed, because they may form a loop.
+fn files_in(folder: &Path) -> Result<Vec<PathBuf>, LogError> {
+    let list = || fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>();
+    let mut paths = list().map_err(|error| LogError::new(folder, error))?;
+    paths.sort();
+    let mut files = Vec::new();
+    for path in paths {
+        if !path.is_dir() {
+            files.push(path);
+        } else if !path.is_symlink() {
+            files.extend(files_in(&path)?);
+        }
+    }
+    Ok(files)
+}
+
+/// False for an empty file.
+fn begins_with_entry(file: &Path) -> Result<bool, Cause> {
+    let (gauge, mut found) = (Gauge::default(), Unwrapper::default());
+    let mut text = decompress::open(file, decompress::length(file)?, &gauge)?;
+    let head = String::from_utf8_lossy(text.fill_buf()?).into_owned();
+    let mut searched = 0;
+    lines::split(text, |line| {
+        found.line(line, &mut |_| ());
+        searched += line.map_or(BEGINNING, str::len);
+        let is_done = found.has_request || found.has_response || searched >= BEGINNING;
+        if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    })?;
+    found.finish(&mut |_| ());
+
+    let head = head.trim_start_matches('\u{feff}').trim_start();
+    let is_array = head.strip_prefix('[').is_some_and(|rest| rest.trim_start().starts_with('{'));
+    let is_indented = head.lines().next() == Some("{");
+    if found.has_request || found.has_response {
+        Ok(true)
+    } else if found.damaged_lines > 0 && (is_array || is_indented) {
+        Err(Cause::NotLines { file: quoted(file) })
+    } else if head.contains("<json:") {
+        Err(Cause::Xml)
+    } else if gauge.is_damaged.get() {
+        Err(Cause::Damaged)
+    } else if found.damaged_lines + found.other_lines > 0 {
+        Err(Cause::NoEntry)
+    } else {
+        Ok(false)
+    }
+}

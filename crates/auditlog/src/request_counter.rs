@@ -1,0 +1,117 @@
+//! Counts equal requests, in bounded memory.
+
+use crate::entry::Entry;
+use crate::request_body::{Keeper, push_shape, push_text};
+use crate::summary::{DISTINCT_MAX, Identity, Request, Traffic};
+use jiff::Timestamp;
+use std::cmp::Reverse;
+use std::collections::HashMap;
+
+/// The memory for all requests and identities.
+const KEPT_MAX: usize = 256 << 20;
+/// The memory for one request, so that a few giant paths cannot use up that of all.
+const REQUEST_MAX: usize = 512 << 10;
+
+pub(crate) struct Tally<'a> {
+    pub traffic: Traffic,
+    keeper: Keeper<'a>,
+    identities: foldhash::HashMap<Identity, usize>,
+    requests: foldhash::HashMap<Box<[u8]>, usize>,
+    key: Vec<u8>,
+    kept: usize,
+    span: Option<(Timestamp, Timestamp)>,
+}
+
+impl<'a> Tally<'a> {
+    pub fn new(known: &'a HashMap<String, String>) -> Self {
+        Tally {
+            traffic: Traffic::default(),
+            keeper: Keeper::new(known),
+            identities: Default::default(),
+            requests: Default::default(),
+            key: Vec::new(),
+            kept: 0,
+            span: None,
+        }
+    }
+
+    pub fn add(&mut self, entry: &Entry) {
+        if !entry.counts() {
+            return;
+        }
+        self.traffic.total += 1;
+        if let Some(time) = entry.time() {
+            let (first, last) = self.span.unwrap_or((time, time));
+            self.span = Some((first.min(time), last.max(time)));
+        }
+        if self.keep(entry).is_none() {
+            self.traffic.over_limit += 1;
+        }
+    }
+
+    fn keep(&mut self, entry: &Entry) -> Option<()> {
+        let (data, data_size) = self.keeper.keep(entry.data(), entry.query()).unwrap_or_default();
+        let identity = entry.identity();
+        let next = self.identities.len();
+        let request = Request {
+            identity: identity
+                .as_ref()
+                .map(|identity| self.identities.get(identity).copied().unwrap_or(next)),
+            operation: entry.operation(),
+            namespace: entry.namespace(),
+            path: entry.path(),
+            data,
+            longest_array: self.keeper.longest_array,
+            wrap_ttl: entry.wrap_ttl(),
+            outcome: entry.outcome(),
+            times: 1,
+        };
+        let key = &mut self.key;
+        key.clear();
+        key.extend(request.identity.unwrap_or(usize::MAX).to_le_bytes());
+        key.extend([request.operation as u8, request.outcome as u8, u8::from(request.wrap_ttl > 0)]);
+        push_text(key, &request.namespace);
+        push_text(key, &request.path);
+        push_shape(key, &request.data);
+        if let Some(&index) = self.requests.get(key.as_slice()) {
+            let known = &mut self.traffic.requests[index];
+            (known.times, known.longest_array) =
+                (known.times + 1, known.longest_array.max(request.longest_array));
+            return Some(());
+        }
+
+        let new_identity = identity.filter(|_| request.identity == Some(next));
+        // The key repeats the namespace and the path.
+        let size = size_of::<Request>()
+            + 2 * key.len()
+            + data_size
+            + new_identity.as_ref().map_or(0, size_of_identity);
+        if self.requests.len() == DISTINCT_MAX || size > REQUEST_MAX || self.kept + size > KEPT_MAX {
+            return None;
+        }
+        self.kept += size;
+        self.identities.extend(new_identity.map(|identity| (identity, next)));
+        self.requests.insert(key.as_slice().into(), self.traffic.requests.len());
+        self.traffic.requests.push(request);
+        Some(())
+    }
+
+    pub fn finish(mut self) -> Traffic {
+        self.traffic.requests.sort_by_key(|request| Reverse(request.times));
+        let mut identities: Vec<_> = self.identities.into_iter().collect();
+        identities.sort_unstable_by_key(|(_, index)| *index);
+        Traffic {
+            identities: identities.into_iter().map(|(identity, _)| identity).collect(),
+            hashes: self.keeper.hashes,
+            hashes_recognised: self.keeper.hashes_recognised,
+            first: self.span.map(|(first, _)| first.to_string()),
+            last: self.span.map(|(_, last)| last.to_string()),
+            ..self.traffic
+        }
+    }
+}
+
+fn size_of_identity(identity: &Identity) -> usize {
+    let texts = identity.token_policies.iter().chain([&identity.entity_id, &identity.role]);
+    size_of::<Identity>() + texts.map(|text| size_of::<String>() + text.len()).sum::<usize>()
+}

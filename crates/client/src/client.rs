@@ -1,0 +1,266 @@
+//! The client for set-up and control: one node, JSON in both directions. It never follows a redirect.
+
+use crate::external_http::reason;
+use crate::handshake::judged_as;
+use crate::hosts_file::Resolver;
+use crate::{DefaultHeaders, Endpoint, TlsMaterial, TlsVersions, trace};
+use futures_util::future::BoxFuture;
+use reqwest::Method;
+use reqwest::header::{HOST, HeaderMap, HeaderValue};
+use rustls::pki_types::ServerName;
+use serde_json::Value;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// One complete response.
+#[derive(Debug, Clone)]
+pub struct Response {
+    pub status: u16,
+    pub headers: reqwest::header::HeaderMap,
+    /// The JSON body; null when the body was empty or not JSON.
+    pub body: Value,
+}
+
+/// A complete request. `path` is below `/v1/`.
+pub struct Exchange<'a> {
+    pub method: Method,
+    pub path: &'a str,
+    pub headers: &'a [(&'a str, &'a str)],
+    pub body: Body,
+}
+
+pub enum Body {
+    None,
+    Json(Value),
+    /// A JSON merge patch (RFC 7396).
+    MergePatch(Value),
+    Bytes(Vec<u8>),
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum ClientError {
+    #[error("{what}: no answer: {why}")]
+    NoAnswer { what: String, why: String },
+    #[error("{what}: status {status}: {errors}")]
+    Refused { what: String, status: u16, errors: String },
+    #[error("timed out after {:.1} s waiting until {what}; last status: {last}", waited.as_secs_f64())]
+    TimedOut { what: String, waited: Duration, last: String },
+}
+
+#[derive(Clone)]
+pub struct Client {
+    http: reqwest::Client,
+    base: String,
+    /// The `Host` header, where it differs from the host in `base`.
+    host: Option<HeaderValue>,
+    carried: Arc<DefaultHeaders>,
+    token: Option<String>,
+}
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+
+impl Client {
+    pub fn new(endpoint: &Endpoint) -> Result<Self, ClientError> {
+        let what = || format!("client for {}", endpoint.url);
+        // Without an explicit TLS configuration reqwest looks for a process-wide one and panics, for plain
+        // http too.
+        let tls = endpoint.tls.clone().unwrap_or_else(TlsMaterial::trusting_nobody);
+        let other_name = endpoint.name.as_ref().filter(|_| endpoint.tls.is_some());
+        // The TLS library sends the host name of the URL to the server, so another DNS name has to be in the
+        // URL. An IP address is never sent.
+        let (config, base, host) = match other_name {
+            Some(ServerName::DnsName(name)) => {
+                let base = format!("https://{}:{}", name.as_ref(), endpoint.address.port());
+                (tls.client_config(TlsVersions::All), base, name.as_ref())
+            }
+            Some(address) => (judged_as(&tls, address.clone()), endpoint.url.clone(), endpoint.host.as_str()),
+            None => (tls.client_config(TlsVersions::All), endpoint.url.clone(), endpoint.host.as_str()),
+        };
+        let config =
+            config.map_err(|error| ClientError::NoAnswer { what: what(), why: error.to_string() })?;
+        let builder = reqwest::Client::builder()
+            .redirect(reqwest::redirect::Policy::none())
+            .connect_timeout(CONNECT_TIMEOUT)
+            .timeout(REQUEST_TIMEOUT)
+            .no_proxy()
+            .tls_backend_preconfigured(config);
+        let builder = match &endpoint.addresses {
+            Some(addresses) => builder.dns_resolver(Arc::new(Resolver(addresses.clone()))),
+            None => builder.resolve(host, endpoint.address),
+        };
+        let http =
+            builder.build().map_err(|error| ClientError::NoAnswer { what: what(), why: reason(&error) })?;
+        let host = other_name.and_then(|_| endpoint.authority());
+        Ok(Self { http, base, host, carried: endpoint.carried.clone(), token: None })
+    }
+
+    pub fn with_token(&self, token: &str) -> Self {
+        Self { token: Some(token.to_owned()), ..self.clone() }
+    }
+
+    pub fn without_token(&self) -> Self {
+        Self { token: None, ..self.clone() }
+    }
+
+    /// Sends the request and returns any response, whatever its status. `path` is below `/v1/`.
+    pub async fn call(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&Value>,
+    ) -> Result<Response, ClientError> {
+        let mut request = self.request(method.clone(), path);
+        if let Some(body) = body {
+            request = request.json(body);
+        }
+        Ok(receive(request, &format!("{method} {path}")).await?.0)
+    }
+
+    pub(super) fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
+        let mut headers = HeaderMap::new();
+        self.carried.add_to(&mut headers, path);
+        headers.extend(self.host.clone().map(|host| (HOST, host)));
+        let request = self.http.request(method, format!("{}/v1/{path}", self.base)).headers(headers);
+        match &self.token {
+            Some(token) => request.header("X-Vault-Token", token),
+            None => request,
+        }
+    }
+
+    /// Sends a request with the caller's own headers. Returns the parsed response and its raw body.
+    pub async fn exchange(&self, exchange: Exchange<'_>) -> Result<(Response, Vec<u8>), ClientError> {
+        let what = format!("{} {}", exchange.method, exchange.path);
+        let mut request = self.request(exchange.method, exchange.path);
+        for (name, value) in exchange.headers {
+            request = request.header(*name, *value);
+        }
+        let request = match exchange.body {
+            Body::None => request,
+            Body::Json(body) => request.json(&body),
+            Body::MergePatch(body) => {
+                request.header("Content-Type", "application/merge-patch+json").body(body.to_string())
+            }
+            Body::Bytes(bytes) => request.body(bytes),
+        };
+        receive(request, &what).await
+    }
+
+    /// Downloads something that is not JSON, such as a snapshot.
+    pub async fn get_bytes(&self, path: &str) -> Result<Vec<u8>, ClientError> {
+        let what = format!("GET {path}");
+        let (response, bytes) = receive(self.request(Method::GET, path), &what).await?;
+        response.expect_success(&what)?;
+        Ok(bytes)
+    }
+
+    /// Uploads something that is not JSON.
+    pub async fn post_bytes(&self, path: &str, bytes: Vec<u8>) -> Result<Response, ClientError> {
+        let what = format!("POST {path}");
+        receive(self.request(Method::POST, path).body(bytes), &what).await?.0.expect_success(&what)
+    }
+
+    pub async fn get(&self, path: &str) -> Result<Response, ClientError> {
+        self.call(Method::GET, path, None).await?.expect_success(&format!("GET {path}"))
+    }
+
+    pub async fn post(&self, path: &str, body: Value) -> Result<Response, ClientError> {
+        self.call(Method::POST, path, Some(&body)).await?.expect_success(&format!("POST {path}"))
+    }
+
+    pub async fn delete(&self, path: &str) -> Result<Response, ClientError> {
+        self.call(Method::DELETE, path, None).await?.expect_success(&format!("DELETE {path}"))
+    }
+}
+
+impl Response {
+    pub fn is_success(&self) -> bool {
+        (200..300).contains(&self.status)
+    }
+
+    /// The server's error messages, joined. They name paths and causes, never a secret.
+    pub fn errors(&self) -> String {
+        let texts: Vec<_> =
+            self.body["errors"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+        if texts.is_empty() { "no error text".into() } else { texts.join("; ").replace('\n', " ") }
+    }
+
+    pub fn expect_success(self, what: &str) -> Result<Self, ClientError> {
+        if self.is_success() {
+            return Ok(self);
+        }
+        Err(ClientError::Refused { what: what.to_owned(), status: self.status, errors: self.errors() })
+    }
+}
+
+/// The parsed response and its raw body. The future is boxed, so that callers do not compile the whole
+/// exchange into their own.
+pub(super) fn receive(
+    request: reqwest::RequestBuilder,
+    what: &str,
+) -> BoxFuture<'_, Result<(Response, Vec<u8>), ClientError>> {
+    let no_answer =
+        |error: reqwest::Error| ClientError::NoAnswer { what: what.to_owned(), why: reason(&error) };
+    Box::pin(async move {
+        let response = trace::send(request).await.map_err(no_answer)?;
+        let status = response.status().as_u16();
+        let headers = response.headers().clone();
+        let bytes = response.bytes().await.map_err(no_answer)?;
+        let body = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
+        Ok((Response { status, headers, body }, bytes.into()))
+    })
+}
+
+/// Calls `probe` until it returns `Ok(value)`, with a pause of `every` in between and for at most `within`.
+/// Until then, `probe` returns `Err(status)` with what it saw. The error contains the last status.
+pub async fn wait_until<T, F, P>(
+    what: &str,
+    within: Duration,
+    every: Duration,
+    mut probe: F,
+) -> Result<T, ClientError>
+where
+    F: FnMut() -> P,
+    P: Future<Output = Result<T, String>>,
+{
+    tracing::info!("waiting until {what}, at most {:.0} s", within.as_secs_f64());
+    let (began, mut logged) = (Instant::now(), String::new());
+    loop {
+        let left = within.saturating_sub(began.elapsed());
+        let last = match tokio::time::timeout(left.max(every), probe()).await {
+            Ok(Ok(value)) => return Ok(value),
+            Ok(Err(last)) => last,
+            Err(_) => "no answer in time".to_owned(),
+        };
+        if last != logged {
+            tracing::debug!("waiting until {what}; last status: {}", trace::redact_status(&last));
+            logged.clone_from(&last);
+        }
+        if began.elapsed() >= within {
+            return Err(ClientError::TimedOut { what: what.to_owned(), waited: began.elapsed(), last });
+        }
+        tokio::time::sleep(every).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::io::{Read, Write};
+
+    #[tokio::test]
+    async fn a_plain_http_node_keeps_the_address_that_was_resolved_first() {
+        let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
+        let address = listener.local_addr().unwrap();
+        std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            let _ = stream.read(&mut [0; 4096]);
+            let _ = stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}");
+        });
+        // No DNS server knows this name.
+        let host = "node.invalid".to_owned();
+        let known = Endpoint::new(&format!("http://{address}"), None).unwrap();
+        let endpoint = Endpoint { url: format!("http://{host}:{}", address.port()), host, ..known };
+        assert_eq!(Client::new(&endpoint).unwrap().get("sys/health").await.unwrap().status, 200);
+    }
+}

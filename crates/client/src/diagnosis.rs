@@ -1,0 +1,248 @@
+//! Finds out why a node cannot be reached, and explains it to the person who wrote its address. Sends a few
+//! requests and changes nothing.
+
+use crate::{Client, ClientError, Endpoint, TlsMaterial, TlsVersions};
+use reqwest::Method;
+use rustls::pki_types::ServerName;
+use rustls::{AlertDescription, CertificateError, Error, InvalidMessage};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+
+const WITHIN: Duration = Duration::from_secs(3);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ConnectProblem {
+    Refuses,
+    Silent,
+    /// The node speaks https, but its address says http.
+    SpeaksHttps,
+    /// The node speaks http, but its address says https.
+    SpeaksHttp,
+    /// Another CA than the trusted one signed the certificate.
+    OfAnotherCa,
+    /// The certificate is for `names`, not for the name that was expected.
+    OtherName {
+        asked: String,
+        names: Vec<String>,
+    },
+    Expired,
+    NotYetValid,
+    WantsCertificate,
+    /// Any other TLS failure, with the message of the TLS library.
+    OfTls(String),
+    /// The program that responds is neither Vault nor OpenBao.
+    Stranger,
+}
+
+impl ConnectProblem {
+    /// The message for the user. `node` is the node's name, and `ca` the setting that names the trusted CA: `ca_cert` in
+    /// an attach file. Commands without such a file read the other TLS settings from variables.
+    pub fn of(&self, node: &str, url: &str, ca: &str) -> String {
+        match self {
+            ConnectProblem::Refuses => {
+                format!("{node} refuses connections at {url}: is it up, and is the port right?")
+            }
+            ConnectProblem::Silent => format!(
+                "{node} does not answer at {url}: is the address right, and can it be reached from here?"
+            ),
+            ConnectProblem::SpeaksHttps => format!("{node} speaks https, but its address {url} says http"),
+            ConnectProblem::SpeaksHttp => format!("{node} speaks http, but its address {url} says https"),
+            ConnectProblem::OfAnotherCa => format!("{node}'s certificate is not signed by {ca}"),
+            ConnectProblem::OtherName { asked, names } if names.is_empty() => {
+                format!("{node}'s certificate has no subjectAltName, so it is not valid for {asked}")
+            }
+            ConnectProblem::OtherName { asked, names } => {
+                let example = names[0].replacen('*', "vault", 1);
+                let names = names.join(", ");
+                let setting = match ca {
+                    "ca_cert" => format!("`tls_server_name: {example}` in the attach file"),
+                    _ => format!("VAULT_TLS_SERVER_NAME={example}"),
+                };
+                format!("{node}'s certificate is for {names}, not for {asked}; to accept it, set {setting}")
+            }
+            ConnectProblem::Expired => format!("{node}'s certificate has expired"),
+            ConnectProblem::NotYetValid => {
+                format!("{node}'s certificate is not valid yet: is the clock of this machine right?")
+            }
+            ConnectProblem::WantsCertificate => {
+                let settings = match ca {
+                    "ca_cert" => "`client_cert` and `client_key` in the attach file",
+                    _ => "VAULT_CLIENT_CERT and VAULT_CLIENT_KEY",
+                };
+                format!("{node} requires a client certificate: set {settings}")
+            }
+            ConnectProblem::OfTls(why) => format!(
+                "the TLS handshake with {node} at {url} failed ({why}): is this its API port, not its \
+                 cluster port?"
+            ),
+            ConnectProblem::Stranger => {
+                format!(
+                    "the program that answers at {url} is neither Vault nor OpenBao: is the port of {node} right?"
+                )
+            }
+        }
+    }
+}
+
+/// `None` when the node responds as it should, sealed or not.
+pub async fn diagnose(endpoint: &Endpoint) -> Option<ConnectProblem> {
+    match tokio::time::timeout(WITHIN, TcpStream::connect(endpoint.current())).await {
+        Ok(Ok(_)) => {}
+        Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => {
+            return Some(ConnectProblem::Refuses);
+        }
+        _ => return Some(ConnectProblem::Silent),
+    }
+    if let (Some(tls), Some(name)) = (&endpoint.tls, endpoint.server_name())
+        && let Err(trouble) = shake_hands(endpoint.current(), tls, name).await
+    {
+        return Some(match trouble {
+            // Some servers close the connection without an alert when a handshake begins.
+            ConnectProblem::OfTls(_) if speaks_http(endpoint.current()).await => ConnectProblem::SpeaksHttp,
+            trouble => trouble,
+        });
+    }
+    let client = match Client::new(endpoint) {
+        Ok(client) => client,
+        Err(error) => return Some(ConnectProblem::OfTls(error.to_string())),
+    };
+    let asked = client.call(Method::GET, "sys/seal-status", None);
+    match tokio::time::timeout(WITHIN, asked).await {
+        Ok(Ok(response)) if response.body["sealed"].is_boolean() => None,
+        // With TLS 1.3 the server reports this only after the handshake.
+        Ok(Err(ClientError::NoAnswer { why, .. })) if why.contains("CertificateRequired") => {
+            Some(ConnectProblem::WantsCertificate)
+        }
+        _ if endpoint.tls.is_none() && speaks_tls(endpoint.current()).await => {
+            Some(ConnectProblem::SpeaksHttps)
+        }
+        Err(_) => Some(ConnectProblem::Silent),
+        Ok(_) => Some(ConnectProblem::Stranger),
+    }
+}
+
+async fn shake_hands(
+    address: SocketAddr,
+    tls: &TlsMaterial,
+    name: ServerName<'static>,
+) -> Result<(), ConnectProblem> {
+    let config =
+        tls.client_config(TlsVersions::All).map_err(|error| ConnectProblem::OfTls(error.to_string()))?;
+    let asked = name.to_str().into_owned();
+    let tried = async {
+        let stream = TcpStream::connect(address).await?;
+        TlsConnector::from(Arc::new(config)).connect(name, stream).await
+    };
+    let error = match tokio::time::timeout(WITHIN, tried).await {
+        Ok(Ok(_)) => return Ok(()),
+        Ok(Err(error)) => error,
+        Err(_) => return Err(ConnectProblem::Silent),
+    };
+    Err(match error.get_ref().and_then(|error| error.downcast_ref::<Error>()) {
+        Some(Error::InvalidCertificate(why)) => of_certificate(why, asked),
+        Some(Error::InvalidMessage(InvalidMessage::InvalidContentType)) => ConnectProblem::SpeaksHttp,
+        Some(Error::AlertReceived(AlertDescription::CertificateRequired)) => ConnectProblem::WantsCertificate,
+        _ => ConnectProblem::OfTls(error.to_string()),
+    })
+}
+
+fn of_certificate(why: &CertificateError, asked: String) -> ConnectProblem {
+    match why {
+        CertificateError::NotValidForNameContext { presented, .. } => {
+            // The names look like `DnsName("vault.example.com")` and `IpAddress(10.0.0.1)`.
+            let plain = |name: &String| {
+                let inner = name.split_once('(').map_or(name.as_str(), |(_, inner)| inner);
+                inner.trim_matches(['"', ')']).to_owned()
+            };
+            ConnectProblem::OtherName { asked, names: presented.iter().map(plain).collect() }
+        }
+        CertificateError::NotValidForName => ConnectProblem::OtherName { asked, names: Vec::new() },
+        CertificateError::Expired | CertificateError::ExpiredContext { .. } => ConnectProblem::Expired,
+        CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
+            ConnectProblem::NotYetValid
+        }
+        CertificateError::UnknownIssuer | CertificateError::BadSignature => ConnectProblem::OfAnotherCa,
+        other => ConnectProblem::OfTls(other.to_string()),
+    }
+}
+
+async fn speaks_http(address: SocketAddr) -> bool {
+    let asked = async {
+        let endpoint = Endpoint::new(&format!("http://{address}"), None).ok()?;
+        Client::new(&endpoint).ok()?.call(Method::GET, "sys/seal-status", None).await.ok()
+    };
+    // A server that expects TLS responds too, with an error message.
+    matches!(tokio::time::timeout(WITHIN, asked).await, Ok(Some(response)) if response.body.is_object())
+}
+
+/// True for every server that shows a certificate, whether it is valid or not.
+async fn speaks_tls(address: SocketAddr) -> bool {
+    let shaken = shake_hands(address, &TlsMaterial::trusting_nobody(), address.ip().into()).await;
+    !matches!(shaken, Err(ConnectProblem::SpeaksHttp | ConnectProblem::Silent | ConnectProblem::OfTls(_)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::certificates::{RunCa, Validity};
+    use crate::testing::{Scripted, TlsTestServer};
+    use serde_json::json;
+    use std::net::{IpAddr, Ipv4Addr};
+
+    const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
+
+    async fn said(endpoint: &Endpoint) -> String {
+        diagnose(endpoint).await.map_or("nothing".into(), |error| error.of("n1", &endpoint.url, "ca_cert"))
+    }
+
+    #[test]
+    fn a_missing_client_certificate_is_named_as_the_command_reads_it() {
+        for (ca, setting) in [("ca_cert", "`client_cert`"), ("--ca-cert", "VAULT_CLIENT_CERT")] {
+            let text = ConnectProblem::WantsCertificate.of("n1", "https://h:8200", ca);
+            assert!(text.contains(setting), "{text}");
+        }
+    }
+
+    #[tokio::test]
+    async fn each_common_mistake_has_its_own_message() {
+        let folder = tempfile::tempdir().unwrap();
+        let ca = RunCa::create(&folder.path().join("ours")).unwrap();
+        let foreign = RunCa::create(&folder.path().join("foreign")).unwrap();
+        let files = ca.issue("n1", HERE).unwrap();
+        let node = TlsTestServer::start(&ca.ca_file(), &files.cert_file, &files.key_file).await;
+        let address = node.endpoint.address;
+        let ours = node.endpoint.tls.clone().unwrap();
+        // This server responds to everything with `{}`, which no real server does.
+        assert!(said(&node.endpoint).await.contains("neither Vault nor OpenBao"));
+
+        let other = TlsMaterial::from_files(&foreign.ca_file(), None).unwrap();
+        let with_other = Endpoint::new(&format!("https://{address}"), Some(&other)).unwrap();
+        assert_eq!(said(&with_other).await, "n1's certificate is not signed by ca_cert");
+        let plain = Endpoint::new(&format!("http://{address}"), None).unwrap();
+        assert!(said(&plain).await.starts_with("n1 speaks https"));
+        let elsewhere = node.endpoint.clone().known_as("vault.example.com").unwrap();
+        let named = said(&elsewhere).await;
+        assert!(
+            named.contains("not for vault.example.com") && named.contains("`tls_server_name: localhost`"),
+            "{named}"
+        );
+        let without_a_file = diagnose(&elsewhere).await.unwrap().of("n1", &elsewhere.url, "--ca-cert");
+        assert!(without_a_file.ends_with("set VAULT_TLS_SERVER_NAME=localhost"), "{without_a_file}");
+        ca.renew(&files, "n1", HERE, Validity::Over).unwrap();
+        node.show(&files.cert_file, &files.key_file);
+        assert_eq!(said(&node.endpoint).await, "n1's certificate has expired");
+
+        let server = Scripted::start(|_, _| Some((200, json!({ "sealed": true })))).await;
+        assert_eq!(diagnose(&server.endpoint).await, None);
+        let url = server.endpoint.url.replace("http:", "https:");
+        assert!(said(&Endpoint::new(&url, Some(&ours)).unwrap()).await.starts_with("n1 speaks http,"));
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let gone = Endpoint::new(&format!("http://{}", listener.local_addr().unwrap()), None).unwrap();
+        drop(listener);
+        assert!(said(&gone).await.starts_with("n1 refuses connections at http://127.0.0.1:"));
+    }
+}

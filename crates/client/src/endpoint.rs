@@ -1,0 +1,103 @@
+//! The address of a node's API, and the certificates to trust there.
+
+use crate::DefaultHeaders;
+use crate::endpoint_error::EndpointError;
+use crate::hosts_file::Addresses;
+use crate::tls_material::TlsMaterial;
+use hyper::header::HeaderValue;
+use rustls::pki_types::ServerName;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
+use std::path::Path;
+use std::sync::Arc;
+
+/// A node's API address. It is resolved once: a name that moves during a run would act like a fault that
+/// Vaultquake did not inject. Pods move by design, so their addresses are read from a file for each connection.
+#[derive(Clone)]
+pub struct Endpoint {
+    /// `https://127.0.0.1:8200`, without a trailing slash.
+    pub url: String,
+    /// The address when the endpoint was created. [`Endpoint::current`] is where the node is now.
+    pub address: SocketAddr,
+    pub host: String,
+    pub tls: Option<TlsMaterial>,
+    /// The name that the certificate is for, where it is not the host.
+    pub(super) name: Option<ServerName<'static>>,
+    pub(super) carried: Arc<DefaultHeaders>,
+    /// For a node whose address changes.
+    pub(super) addresses: Option<Arc<Addresses>>,
+}
+
+/// The kernel refuses connections to the broadcast address at once.
+const NOWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::BROADCAST), 1);
+
+impl Endpoint {
+    pub fn new(url: &str, tls: Option<&TlsMaterial>) -> Result<Self, EndpointError> {
+        Self::resolved(url, tls, None)
+    }
+
+    /// A node whose current address is in `file`, which has the format of `/etc/hosts`.
+    pub fn found_in(file: &Path, url: &str, tls: Option<&TlsMaterial>) -> Result<Self, EndpointError> {
+        Self::resolved(url, tls, Some(file))
+    }
+
+    fn resolved(url: &str, tls: Option<&TlsMaterial>, file: Option<&Path>) -> Result<Self, EndpointError> {
+        let not_an_address = || EndpointError::NotAnAddress(url.to_owned());
+        let trimmed = url.trim_end_matches('/');
+        let parsed = reqwest::Url::parse(trimmed).map_err(|_| not_an_address())?;
+        if !matches!(parsed.scheme(), "http" | "https") || !matches!(parsed.path(), "" | "/") {
+            return Err(not_an_address());
+        }
+        let host = parsed.host_str().ok_or_else(not_an_address)?.trim_matches(['[', ']']).to_owned();
+        let port = parsed.port_or_known_default().ok_or_else(not_an_address)?;
+        let tls = match (parsed.scheme(), tls) {
+            ("https", None) => return Err(EndpointError::NoCa(url.to_owned())),
+            ("https", some) => some.cloned(),
+            _ => None,
+        };
+        let unresolved = |why: String| EndpointError::Unresolved(host.clone(), why);
+        let addresses = file.map(|file| Arc::new(Addresses::new(file, &host, port)));
+        let address = match &addresses {
+            // The other nodes are needed even while this one moves, above all to heal it.
+            Some(addresses) => {
+                addresses.find().map_err(unresolved)?.unwrap_or(SocketAddr::new(NOWHERE.ip(), port))
+            }
+            None => (host.as_str(), port)
+                .to_socket_addrs()
+                .map_err(|error| unresolved(error.to_string()))?
+                .next()
+                .ok_or_else(|| unresolved("no address".into()))?,
+        };
+        let url = trimmed.to_owned();
+        Ok(Self { url, address, host, tls, name: None, carried: Arc::default(), addresses })
+    }
+
+    /// Where the node is now.
+    pub fn current(&self) -> SocketAddr {
+        match &self.addresses {
+            None => self.address,
+            // The last address may already belong to another node.
+            Some(addresses) => addresses.now().unwrap_or(NOWHERE),
+        }
+    }
+
+    /// The same node, with a certificate that is for `name` instead of the host.
+    pub fn known_as(self, name: &str) -> Result<Self, EndpointError> {
+        let name = ServerName::try_from(name.to_owned()).map_err(|_| EndpointError::NoName)?;
+        Ok(Self { name: Some(name), ..self })
+    }
+
+    /// The same node, with a namespace and headers for every request.
+    pub fn carrying(self, carried: Arc<DefaultHeaders>) -> Self {
+        Self { carried, ..self }
+    }
+
+    /// Host and port as in the `Host` header.
+    pub(super) fn authority(&self) -> Option<HeaderValue> {
+        self.url.split("://").nth(1)?.parse().ok()
+    }
+
+    /// The name or address that the certificate has to be for.
+    pub fn server_name(&self) -> Option<ServerName<'static>> {
+        self.name.clone().or_else(|| ServerName::try_from(self.host.clone()).ok())
+    }
+}

@@ -1,0 +1,184 @@
+//! Certificates and keys in the formats in which people save them: PEM, also with other text around it, or
+//! DER.
+
+use crate::endpoint_error::EndpointError;
+use rustls::client::{VerifierBuilderError, WebPkiServerVerifier};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use std::path::Path;
+use std::sync::Arc;
+use vaultquake_model::input::{InputError, Kind, decode, kind_of, read_bytes};
+
+/// The first byte of every certificate and every key in DER: the tag of a sequence.
+const DER: u8 = 0x30;
+
+/// The file as text, in which each PEM block begins at the start of a line.
+fn pem(path: &Path, bytes: &[u8]) -> Result<String, InputError> {
+    let text = decode(bytes).map_err(|error| InputError::at(path, error.line, error.to_string()))?;
+    Ok(text.lines().map(|line| line.trim().to_owned() + "\n").collect())
+}
+
+/// # Errors
+/// The file cannot be read, or contains no certificate.
+pub(super) fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, InputError> {
+    let bytes = read_bytes(path)?;
+    if bytes.first() == Some(&DER) {
+        let certificate = CertificateDer::from(bytes);
+        return match TlsMaterial::is_certificate(&certificate) {
+            true => Ok(vec![certificate]),
+            false => Err(InputError::new(path, "it is not a certificate in PEM or DER format")),
+        };
+    }
+    let text = pem(path, &bytes)?;
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
+    match (found, kind_of(&text)) {
+        (Ok(found), _) if !found.is_empty() => Ok(found),
+        (Ok(_), Some(Kind::PrivateKey)) => {
+            Err(InputError::new(path, "it contains a private key but no certificate"))
+        }
+        (Ok(_), _) => Err(InputError::new(path, "it contains no certificate in PEM or DER format")),
+        // The parser's own message may quote the file.
+        (Err(_), _) => Err(InputError::new(path, "its PEM data is damaged")),
+    }
+}
+
+/// # Errors
+/// The file cannot be read, or contains no usable private key.
+pub(super) fn private_key(path: &Path) -> Result<PrivateKeyDer<'static>, InputError> {
+    let bytes = read_bytes(path)?;
+    let none = |why: &str| InputError::new(path, why);
+    if bytes.first() == Some(&DER) {
+        return PrivateKeyDer::try_from(bytes)
+            .map_err(|_| none("it is not a private key in PEM or DER format"));
+    }
+    let text = pem(path, &bytes)?;
+    if text.contains("ENCRYPTED") {
+        return Err(none(
+            "its key is encrypted with a passphrase; decrypt it with `openssl pkey -in FILE -out DECRYPTED`",
+        ));
+    }
+    PrivateKeyDer::from_pem_slice(text.as_bytes())
+        .map_err(|_| none("it contains no private key in PEM or DER format"))
+}
+
+/// Certificates for TLS to every node of a cluster. Cheap to clone.
+#[derive(Clone)]
+pub struct TlsMaterial {
+    roots: Arc<rustls::RootCertStore>,
+    identity: Option<Arc<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)>>,
+}
+
+/// The TLS versions that a client offers. The probe for `tls.min` offers one at a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TlsVersions {
+    Only12,
+    Only13,
+    All,
+}
+
+impl TlsMaterial {
+    pub fn from_files(ca: &Path, client: Option<(&Path, &Path)>) -> Result<Self, EndpointError> {
+        let bad = |what| move |why| EndpointError::BadFile { what, why };
+        let mut roots = rustls::RootCertStore::empty();
+        let (added, _) = roots.add_parsable_certificates(certificates(ca).map_err(bad("ca_cert"))?);
+        if added == 0 {
+            let why = InputError::new(ca, "it contains no usable certificate");
+            return Err(bad("ca_cert")(why));
+        }
+        let identity = match client {
+            None => None,
+            Some((cert, key)) => {
+                let chain = certificates(cert).map_err(bad("client_cert"))?;
+                Some(Arc::new((chain, private_key(key).map_err(bad("client_key"))?)))
+            }
+        };
+        let material = Self { roots: Arc::new(roots), identity };
+        if let (Some((_, key)), Err(_)) = (client, material.client_config(TlsVersions::All)) {
+            return Err(bad("client_key")(InputError::new(key, "it does not match client_cert")));
+        }
+        Ok(material)
+    }
+
+    pub(super) fn is_certificate(der: &CertificateDer<'static>) -> bool {
+        rustls::RootCertStore::empty().add(der.clone()).is_ok()
+    }
+
+    /// For plain http, where no certificate is shown.
+    pub(super) fn trusting_nobody() -> Self {
+        Self { roots: Arc::new(rustls::RootCertStore::empty()), identity: None }
+    }
+
+    pub fn client_config(&self, versions: TlsVersions) -> Result<rustls::ClientConfig, rustls::Error> {
+        let offered: &[&rustls::SupportedProtocolVersion] = match versions {
+            TlsVersions::Only12 => &[&rustls::version::TLS12],
+            TlsVersions::Only13 => &[&rustls::version::TLS13],
+            TlsVersions::All => rustls::ALL_VERSIONS,
+        };
+        let builder = rustls::ClientConfig::builder_with_provider(provider())
+            .with_protocol_versions(offered)?
+            .with_root_certificates(self.roots.clone());
+        match &self.identity {
+            None => Ok(builder.with_no_client_auth()),
+            Some(identity) => builder.with_client_auth_cert(identity.0.clone(), identity.1.clone_key()),
+        }
+    }
+
+    /// The verifier that checks server certificates in this configuration.
+    pub(super) fn verifier(&self) -> Result<Arc<WebPkiServerVerifier>, VerifierBuilderError> {
+        WebPkiServerVerifier::builder_with_provider(self.roots.clone(), provider()).build()
+    }
+}
+
+pub(super) fn provider() -> Arc<rustls::crypto::CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::certificates::RunCa;
+    use std::fs;
+    use std::net::Ipv4Addr;
+
+    #[test]
+    fn certificates_and_keys_are_read_in_every_common_format() {
+        let folder = tempfile::tempdir().unwrap();
+        let ca = RunCa::create(folder.path()).unwrap();
+        let node = ca.issue("n1", Ipv4Addr::LOCALHOST.into()).unwrap();
+        let pem = fs::read_to_string(ca.ca_file()).unwrap();
+        let expected = certificates(&ca.ca_file()).unwrap();
+        let path = folder.path().join("saved");
+        let utf16 = [0xFF, 0xFE].into_iter().chain(pem.encode_utf16().flat_map(u16::to_le_bytes)).collect();
+        for bytes in [
+            format!("\u{feff}{pem}").into_bytes(),
+            pem.replace('\n', "\r\n").into_bytes(),
+            format!("subject=CN = ours\nissuer=CN = ours\n{pem}").into_bytes(),
+            pem.lines().map(|line| format!("  {line}\n")).collect::<String>().into_bytes(),
+            expected[0].to_vec(),
+            utf16,
+        ] {
+            fs::write(&path, bytes).unwrap();
+            assert_eq!(certificates(&path).unwrap(), expected);
+        }
+        let key = private_key(&node.key_file).unwrap();
+        fs::write(&path, key.secret_der()).unwrap();
+        assert_eq!(private_key(&path).unwrap(), key);
+    }
+
+    #[test]
+    fn an_error_says_what_the_file_contains_instead() {
+        let folder = tempfile::tempdir().unwrap();
+        let ca = RunCa::create(folder.path()).unwrap();
+        let node = ca.issue("n1", Ipv4Addr::LOCALHOST.into()).unwrap();
+        let why = certificates(&node.key_file).unwrap_err().to_string();
+        assert!(why.contains("a private key but no certificate"), "{why}");
+        let why = private_key(&node.cert_file).unwrap_err().to_string();
+        assert!(why.contains("no private key"), "{why}");
+        let path = folder.path().join("saved");
+        fs::write(&path, [DER, 0x82, 1, 2]).unwrap();
+        assert!(certificates(&path).is_err() && private_key(&path).is_err());
+        fs::write(&path, "-----BEGIN CERTIFICATE-----\nhunter2").unwrap();
+        let why = certificates(&path).unwrap_err().to_string();
+        assert!(why.contains("damaged") && !why.contains("hunter2"), "{why}");
+    }
+}

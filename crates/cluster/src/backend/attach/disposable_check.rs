@@ -1,0 +1,110 @@
+//! The safety guard: compares the cluster ids that the nodes report with the one that the attach file marks as
+//! disposable. It only reads.
+
+use crate::backend::Node;
+use reqwest::Method;
+use std::time::Duration;
+use vaultquake_client::Client;
+use vaultquake_model::NodeId;
+
+/// Whether the cluster may be disturbed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Consent {
+    /// Every node that reports a cluster id reports the disposable one.
+    Disposable,
+    /// The attach file names no disposable cluster. The text says what to write.
+    NotDisposable(String),
+    /// A node belongs to another cluster. The text names both ids and says what to write.
+    Mismatch(String),
+    /// No node reports a cluster id.
+    Silent,
+}
+
+const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+
+/// The `cluster_id` in each node's `sys/health`; `None` if the node does not answer or is sealed.
+pub async fn read_cluster_ids(nodes: &[Node]) -> Vec<(NodeId, Option<String>)> {
+    let asked = nodes.iter().map(|node| async {
+        let health = health(node).await;
+        let id = health.and_then(|body| body["cluster_id"].as_str().map(str::to_owned));
+        (node.id.clone(), id.filter(|id| !id.is_empty()))
+    });
+    futures_util::future::join_all(asked).await
+}
+
+/// The body of `sys/health`, whatever the status of the response.
+pub async fn health(node: &Node) -> Option<serde_json::Value> {
+    let client = Client::new(&node.endpoint).ok()?;
+    let response = tokio::time::timeout(ANSWER_WITHIN, client.call(Method::GET, "sys/health", None)).await;
+    Some(response.ok()?.ok()?.body)
+}
+
+/// Tells the products apart: only Vault's health check has the field `enterprise`.
+pub fn product_of(health: &serde_json::Value) -> &'static str {
+    if health.get("enterprise").is_some() { "vault" } else { "openbao" }
+}
+
+/// The ids must be identical: an id that differs in one character belongs to another cluster.
+pub fn judge(disposable: Option<&str>, said: &[(NodeId, Option<String>)]) -> Consent {
+    let mut ids = said.iter().filter_map(|(node, id)| Some((node, id.as_deref()?)));
+    let Some(disposable) = disposable else {
+        let line = ids.next().map_or("disposable: <cluster_id of sys/health>".to_owned(), |(_, id)| {
+            format!("disposable: {id}")
+        });
+        return Consent::NotDisposable(format!(
+            "the attach file marks no cluster as disposable, so no node is disturbed; \
+             if this cluster may be harmed, write `{line}`"
+        ));
+    };
+    let mut seen = false;
+    for (node, id) in ids {
+        if id != disposable {
+            return Consent::Mismatch(format!(
+                "the attach file says `disposable: {disposable}`, but {node} belongs to cluster {id}, so nothing \
+                 is done; attach to the right cluster, or, if this one may be harmed, write `disposable: {id}`"
+            ));
+        }
+        seen = true;
+    }
+    if seen { Consent::Disposable } else { Consent::Silent }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn said(ids: &[Option<&str>]) -> Vec<(NodeId, Option<String>)> {
+        let node = |(number, id): (usize, &Option<&str>)| {
+            (NodeId::new(format!("n{}", number + 1)), id.map(str::to_owned))
+        };
+        ids.iter().enumerate().map(node).collect()
+    }
+
+    #[test]
+    fn only_the_named_cluster_is_disposable() {
+        assert_eq!(judge(Some("a"), &said(&[Some("a"), None, Some("a")])), Consent::Disposable);
+        assert_eq!(judge(Some("a"), &said(&[None, None])), Consent::Silent);
+    }
+
+    #[test]
+    fn one_node_of_another_cluster_is_enough_to_refuse() {
+        let Consent::Mismatch(text) = judge(Some("a1"), &said(&[Some("a1"), Some("b2")])) else { panic!() };
+        assert!(text.contains("`disposable: a1`") && text.contains("n2 belongs to cluster b2"), "{text}");
+        assert!(text.contains("write `disposable: b2`"), "{text}");
+        for nearly in ["A1", "a1 ", "a", ""] {
+            assert!(matches!(judge(Some(nearly), &said(&[Some("a1")])), Consent::Mismatch(_)), "{nearly:?}");
+        }
+    }
+
+    #[test]
+    fn only_vault_reports_enterprise() {
+        let health = serde_json::json!({ "version": "1.21.1", "enterprise": false });
+        assert_eq!((product_of(&health), product_of(&serde_json::json!({}))), ("vault", "openbao"));
+    }
+
+    #[test]
+    fn without_a_disposable_cluster_the_error_says_what_to_write() {
+        let Consent::NotDisposable(text) = judge(None, &said(&[None, Some("b2")])) else { panic!() };
+        assert!(text.contains("`disposable: b2`"), "{text}");
+    }
+}

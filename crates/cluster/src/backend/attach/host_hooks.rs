@@ -1,0 +1,212 @@
+//! Runs the hooks that change the host of a node: its network and its clock. The nodes themselves show whether that had an
+//! effect, and whether it was undone.
+//!
+//! A host may undo such a fault by itself after VQ_UNDO_AFTER_S. So it ends even if this machine is gone.
+
+use super::cluster::AttachCluster;
+use super::connectivity::Contact;
+use super::disposable_check::health;
+use super::intent_log::OpenFault;
+use crate::backend::{ClusterError, FaultEvidence, HostFault, Hosts, Node};
+use async_trait::async_trait;
+use std::time::{Duration, Instant};
+use vaultquake_client::wait_until;
+use vaultquake_model::{HookName, NodeId};
+
+const UNDO_AFTER: &str = "VQ_UNDO_AFTER_S";
+const SHIFT: &str = "VQ_SHIFT_S";
+
+/// Nodes report whole seconds, and the answer takes time.
+const CLOCK_SLACK_S: f64 = 3.0;
+const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+const CLOCK_SEEN_WITHIN: Duration = Duration::from_secs(10);
+/// Time synchronisation may need a while.
+const CLOCK_RIGHT_WITHIN: Duration = Duration::from_secs(60);
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+
+#[async_trait]
+impl Hosts for AttachCluster {
+    async fn isolate(&self, id: &NodeId, undo_after: Duration) -> Result<FaultEvidence, ClusterError> {
+        let contact = self.contact(id)?;
+        let led = contact.wait_until_caught_up().await.map_err(ClusterError::NotApplicable)?;
+        let (_, spec, intent) = self.prepare_harm(id, OpenFault::Isolate, HookName::Isolate).await?;
+        let hooks = self.hooks.with(UNDO_AFTER, undo_after.as_secs());
+        let ran = self.act(&hooks, HookName::Isolate, spec, intent).await?;
+        let at = Instant::now();
+        let seen = contact.is_lost(led, at).await;
+        done(HookName::Isolate, id, ran, at, seen)
+    }
+
+    async fn rejoin(&self, id: &NodeId) -> Result<FaultEvidence, ClusterError> {
+        let (_, spec) = self.find(id)?;
+        self.permit(true).await?;
+        let contact = self.contact(id)?;
+        let index = contact.index().await;
+        let ran = self.run_hook(&self.hooks, HookName::HealIsolate, spec, |_| Ok(())).await?;
+        let at = Instant::now();
+        let took = done(HookName::HealIsolate, id, ran, at, contact.is_back(index, at).await)?;
+        self.undone(id, |harm| harm == OpenFault::Isolate)?;
+        Ok(took)
+    }
+
+    async fn shift_clock(
+        &self,
+        id: &NodeId,
+        by_s: i64,
+        undo_after: Duration,
+    ) -> Result<FaultEvidence, ClusterError> {
+        let (node, _) = self.find(id)?;
+        shows_clock(node, 0, ANSWER_WITHIN).await.map_err(ClusterError::NotApplicable)?;
+        let (_, spec, intent) =
+            self.prepare_harm(id, OpenFault::ShiftClock { by_s }, HookName::ShiftClock).await?;
+        let hooks = self.hooks.with(UNDO_AFTER, undo_after.as_secs()).with(SHIFT, by_s);
+        let began = Instant::now();
+        let ran = self.act(&hooks, HookName::ShiftClock, spec, intent).await?;
+        done(HookName::ShiftClock, id, ran, began, shows_clock(node, by_s, CLOCK_SEEN_WITHIN).await)
+    }
+
+    async fn heal_clock(&self, id: &NodeId, by_s: i64) -> Result<FaultEvidence, ClusterError> {
+        let (node, spec) = self.find(id)?;
+        self.permit(true).await?;
+        let hooks = self.hooks.with(SHIFT, by_s);
+        let ran = self.run_hook(&hooks, HookName::HealClock, spec, |_| Ok(())).await?;
+        let at = Instant::now();
+        let took = done(HookName::HealClock, id, ran, at, shows_clock(node, 0, CLOCK_RIGHT_WITHIN).await)?;
+        self.undone(id, |harm| matches!(harm, OpenFault::ShiftClock { .. }))?;
+        Ok(took)
+    }
+
+    async fn evict(&self, id: &NodeId) -> Result<FaultEvidence, ClusterError> {
+        self.harm(id, OpenFault::Evict, HookName::Evict).await
+    }
+
+    async fn take_host(&self, id: &NodeId, how: HostFault) -> Result<FaultEvidence, ClusterError> {
+        match how {
+            HostFault::Drained => self.harm(id, OpenFault::Drain, HookName::Drain).await,
+            HostFault::Lost => self.harm(id, OpenFault::LoseHost, HookName::LoseHost).await,
+        }
+    }
+
+    async fn lose_volume(&self, id: &NodeId) -> Result<FaultEvidence, ClusterError> {
+        self.harm(id, OpenFault::LoseVolume, HookName::LoseVolume).await
+    }
+
+    async fn give_host_back(&self, id: &NodeId, how: HostFault) -> Result<String, ClusterError> {
+        let (_, spec) = self.find(id)?;
+        self.permit(true).await?;
+        let (hook, undone): (_, fn(OpenFault) -> bool) = match how {
+            HostFault::Drained => (HookName::HealDrain, |harm| harm == OpenFault::Drain),
+            HostFault::Lost => (HookName::HealHost, |harm| harm == OpenFault::LoseHost),
+        };
+        let ran = self.run_hook(&self.hooks, hook, spec, |_| Ok(())).await?;
+        self.undone(id, undone)?;
+        let evidence = self.hooks.evidence(hook, id);
+        Ok(format!("hook `{}` of {id} exited 0 after {} ms{evidence}", hook.name(), ran.as_millis()))
+    }
+}
+
+impl AttachCluster {
+    fn contact(&self, id: &NodeId) -> Result<Contact<'_>, ClusterError> {
+        Contact::of(&self.nodes, id, self.token().ok())
+    }
+}
+
+/// `seen` is what the nodes show afterwards.
+fn done(
+    hook: HookName,
+    id: &NodeId,
+    ran: Duration,
+    at: Instant,
+    seen: Result<String, String>,
+) -> Result<FaultEvidence, ClusterError> {
+    let hook = format!("hook `{}` of {id} exited 0 after {} ms", hook.name(), ran.as_millis());
+    match seen {
+        Ok(seen) => Ok(FaultEvidence { at, evidence: format!("{hook}; {seen}") }),
+        Err(why) => Err(ClusterError::Failed(format!("{hook}, but {why}"))),
+    }
+}
+
+/// Waits until the node's clock is `by_s` seconds ahead of this machine's.
+async fn shows_clock(node: &Node, by_s: i64, within: Duration) -> Result<String, String> {
+    let id = &node.id;
+    let what = format!("the clock of {id} is {}", ahead(by_s as f64));
+    let shown = wait_until(&what, within, LOOK_EVERY, || async {
+        let ahead_s = ahead_s(node).await.ok_or("it reports no time")?;
+        match (ahead_s - by_s as f64).abs() <= CLOCK_SLACK_S {
+            true => Ok(ahead_s),
+            false => Err(format!("it is {}", ahead(ahead_s))),
+        }
+    });
+    let ahead_s = shown.await.map_err(|error| error.to_string())?;
+    Ok(format!("the clock of {id} is {}", ahead(ahead_s)))
+}
+
+fn ahead(by_s: f64) -> String {
+    match by_s {
+        by_s if by_s.abs() <= CLOCK_SLACK_S => "right".to_owned(),
+        by_s if by_s > 0.0 => format!("{by_s:.0} s ahead"),
+        _ => format!("{:.0} s behind", -by_s),
+    }
+}
+
+/// How far the node's clock is ahead of this machine's, as its health check shows it.
+async fn ahead_s(node: &Node) -> Option<f64> {
+    let now_s = || jiff::Timestamp::now().as_millisecond() as f64 / 1e3;
+    let asked_s = now_s();
+    let said_s = health(node).await?["server_time_utc"].as_i64()?;
+    // The node cuts off the fraction of its second.
+    Some(said_s as f64 + 0.5 - f64::midpoint(asked_s, now_s()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::intent_log::{intents_file, open_intents};
+    use super::super::testing::FakeCluster;
+    use super::*;
+    use std::fs::read_to_string;
+
+    async fn attached(fake: &FakeCluster) -> AttachCluster {
+        let folder = fake.folder.path();
+        let cluster = AttachCluster::attach(&fake.file, folder, folder, None).await.unwrap();
+        cluster.watched_by(Box::new(|| Ok(())))
+    }
+
+    fn left(fake: &FakeCluster) -> Vec<OpenFault> {
+        let open = open_intents(&intents_file(fake.folder.path())).unwrap();
+        open.into_iter().map(|open| open.intent.fault).collect()
+    }
+
+    #[tokio::test]
+    async fn the_nodes_show_that_one_of_them_is_cut_off_and_back() {
+        let fake = FakeCluster::of_three().await;
+        let cluster = attached(&fake).await;
+        let undo_after = Duration::from_secs(99);
+        let (n1, n2) = (NodeId::new("n1"), NodeId::new("n2"));
+        let took = cluster.isolate(&n2, undo_after).await.unwrap();
+        assert!(took.evidence.contains("n2 answers clients, but stays at index"), "{}", took.evidence);
+        assert_eq!(read_to_string(fake.folder.path().join("n2-cut")).unwrap(), "99\n");
+        assert_eq!(left(&fake), [OpenFault::Isolate]);
+        let took = cluster.rejoin(&n2).await.unwrap();
+        assert!(took.evidence.contains("n2 went on from index"), "{}", took.evidence);
+        assert_eq!(left(&fake), []);
+        let took = cluster.isolate(&n1, undo_after).await.unwrap();
+        assert!(took.evidence.contains("n1 answers clients but no longer leads"), "{}", took.evidence);
+    }
+
+    #[tokio::test]
+    async fn the_node_itself_shows_its_shifted_clock() {
+        let fake = FakeCluster::of_three().await;
+        let cluster = attached(&fake).await;
+        let (n3, undo_after) = (NodeId::new("n3"), Duration::from_secs(99));
+        let took = cluster.shift_clock(&n3, -300, undo_after).await.unwrap();
+        assert!(took.evidence.ends_with(" s behind"), "{}", took.evidence);
+        match cluster.shift_clock(&n3, 60, undo_after).await {
+            Err(ClusterError::NotApplicable(why)) => assert!(why.contains("s behind"), "{why}"),
+            other => panic!("{other:?}"),
+        }
+        assert_eq!(left(&fake), [OpenFault::ShiftClock { by_s: -300 }]);
+        let took = cluster.heal_clock(&n3, -300).await.unwrap();
+        assert!(took.evidence.ends_with("the clock of n3 is right"), "{}", took.evidence);
+        assert_eq!(left(&fake), []);
+    }
+}

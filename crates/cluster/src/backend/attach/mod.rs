@@ -1,0 +1,28 @@
+//! A cluster that the harness did not start: the safety guard, hooks, and what has to be undone if the
+//! harness dies.
+//!
+//! * **Nothing destructive happens without consent.** The attach file must name the cluster's own id as
+//!   `disposable`. Otherwise every ability is missing and says why.
+//! * **Everything is listed before it is done.** Objects that a run creates are named `vq-<run>-…` and are
+//!   written to `private/made.jsonl`, and synced, before they are created. Harm to a node is written to
+//!   `private/intents.jsonl` before its hook runs. The watchdog and `vaultquake clean` undo what these two
+//!   files list.
+//! * **An upgrade through a hook waits until the old version no longer answers.** A server closes its port
+//!   within milliseconds of SIGTERM, but the process of a leader ends up to a second later.
+
+mod cluster;
+mod connectivity;
+mod disposable_check;
+mod hooks;
+mod host_hooks;
+mod inject;
+mod intent_log;
+mod probe;
+mod readiness;
+pub mod testing;
+
+pub use cluster::{AttachCluster, nodes_of, services_of};
+pub use disposable_check::{Consent, judge, product_of, read_cluster_ids};
+pub use hooks::HOOK_WITHIN;
+pub use intent_log::{HookProcess, Intent, IntentLog, OpenFault, OpenIntent, intents_file, open_intents};
+pub use readiness::unready;

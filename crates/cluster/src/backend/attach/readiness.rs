@@ -1,0 +1,57 @@
+//! Checks whether nodes can be reached and serve requests, and says what is wrong with each one that does not.
+
+use crate::backend::Node;
+use std::time::Duration;
+use vaultquake_client::{Client, diagnose};
+
+const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+
+/// A sentence for each node that is not ready; empty if all are.
+pub async fn unready(nodes: &[Node]) -> Vec<String> {
+    futures_util::future::join_all(nodes.iter().map(trouble)).await.into_iter().flatten().collect()
+}
+
+async fn trouble(node: &Node) -> Option<String> {
+    let (id, endpoint) = (&node.id, &node.endpoint);
+    let status = async { Client::new(endpoint).ok()?.get("sys/seal-status").await.ok() };
+    let status = tokio::time::timeout(ANSWER_WITHIN, status).await.ok().flatten();
+    match status.map(|status| (status.body["initialized"].as_bool(), status.body["sealed"].as_bool())) {
+        Some((Some(false), _)) => Some(format!("{id} at {} is not initialised", endpoint.url)),
+        Some((_, Some(true))) => Some(format!("{id} at {} is sealed: unseal it first", endpoint.url)),
+        Some((_, Some(false))) => None,
+        _ => {
+            let trouble = diagnose(endpoint).await?;
+            Some(trouble.of(id.as_str(), &endpoint.url, "ca_cert"))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::NodeId;
+
+    #[tokio::test]
+    async fn every_node_that_is_not_ready_is_named_with_the_reason() {
+        let said = |body: serde_json::Value| Scripted::start(move |_, _| Some((200, body.clone())));
+        let servers = [
+            said(json!({ "initialized": true, "sealed": false })).await,
+            said(json!({ "initialized": true, "sealed": true })).await,
+            said(json!({ "initialized": false, "sealed": true })).await,
+            said(json!({ "hello": "world" })).await,
+        ];
+        let node = |(number, server): (usize, &Scripted)| Node {
+            id: NodeId(format!("n{number}")),
+            endpoint: server.endpoint.clone(),
+        };
+        let nodes: Vec<Node> = (1..).zip(&servers).map(node).collect();
+        let said = unready(&nodes).await;
+        assert_eq!(said.len(), 3, "{said:?}");
+        for (said, part) in said.iter().zip(["n2 at http", "n3 at http", "port of n4 right"]) {
+            assert!(said.contains(part), "{said}");
+        }
+        assert!(said[0].ends_with("is sealed: unseal it first") && said[1].ends_with("is not initialised"));
+    }
+}

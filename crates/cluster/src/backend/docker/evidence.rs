@@ -1,0 +1,79 @@
+//! Describes the state of a container and of its address in words, as evidence.
+
+use crate::backend::Node;
+use crate::docker::ContainerState;
+use std::io;
+use std::time::Duration;
+use tokio::net::TcpStream;
+
+/// Once the network of a container is gone, nothing refuses connections to its address. They time out.
+pub(super) const CONNECT_WITHIN: Duration = Duration::from_millis(250);
+/// After a failed attempt, the kernel looks for the address on the bridge again only a second later, and may need
+/// several attempts.
+pub(super) const FOUND_AGAIN_WITHIN: Duration = Duration::from_secs(5);
+
+/// The process id, if it is valid on this machine. It is not if the engine runs elsewhere, or in another process
+/// namespace.
+pub(super) fn visible_pid(state: &ContainerState) -> Option<u32> {
+    let is_its = |pid: &u32| {
+        std::fs::read_to_string(format!("/proc/{pid}/cgroup")).is_ok_and(|text| text.contains(&state.id))
+    };
+    state.pid.filter(is_its)
+}
+
+pub(super) fn describe_state(state: &ContainerState) -> String {
+    let id = state.short_id();
+    match state {
+        ContainerState { running: true, paused: true, .. } => format!("container {id} is frozen"),
+        ContainerState { running: true, .. } => format!("container {id} is running"),
+        ContainerState { exit_code, out_of_memory, error, .. } => {
+            // As in shells: 128 plus the number of the signal.
+            let memory = if *out_of_memory { ", out of memory" } else { "" };
+            let error = if error.is_empty() { String::new() } else { format!(", {error}") };
+            format!("container {id} ended with exit code {exit_code}{memory}{error}")
+        }
+    }
+}
+
+/// Whether the node's port accepts connections, as seen within this time.
+pub(super) async fn connecting(node: &Node, within: Duration) -> &'static str {
+    match tokio::time::timeout(within, TcpStream::connect(node.endpoint.address)).await {
+        Ok(Ok(_)) => "still accepts connections",
+        Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => "refuses connections",
+        Ok(Err(_)) => "cannot be reached",
+        Err(_) => "does not answer",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_state_of_a_container_is_described_in_words() {
+        let state = ContainerState { id: "0123456789abcdef".into(), ..ContainerState::default() };
+        let said = |state: ContainerState| describe_state(&state);
+        assert_eq!(
+            said(ContainerState { exit_code: 137, out_of_memory: true, ..state.clone() }),
+            "container 0123456789ab ended with exit code 137, out of memory"
+        );
+        assert_eq!(
+            said(ContainerState { running: true, ..state.clone() }),
+            "container 0123456789ab is running"
+        );
+        assert_eq!(
+            said(ContainerState { running: true, paused: true, ..state }),
+            "container 0123456789ab is frozen"
+        );
+    }
+
+    #[test]
+    fn only_the_containers_own_process_counts() {
+        let state = |id: &str| ContainerState {
+            id: id.to_owned(),
+            pid: Some(std::process::id()),
+            ..ContainerState::default()
+        };
+        assert_eq!(visible_pid(&state("0123456789abcdef")), None, "this test is in no such container");
+    }
+}

@@ -1,0 +1,531 @@
+//! The cluster of containers: creates their network, starts and signals them, and collects evidence.
+
+use super::evidence::{CONNECT_WITHIN, connecting, describe_state, visible_pid};
+use super::links::{LinkOptions, NodeLinks};
+use super::log::LogCopy;
+use crate::backend::licence::{Licence, licence};
+use crate::backend::node_config::NodeAddresses;
+use crate::backend::node_folders::{self, NodeFolder, NodeServices};
+use crate::backend::{
+    Ability, Cluster, ClusterError, DataDir, FaultEvidence, Links, Node, NodeFiles, SealStanza, Signal,
+    UnexpectedExit, capabilities,
+};
+use crate::docker::{
+    Bind, ContainerPlan, ContainerState, DockerError, Engine, EngineWatch, MadeList, Owner, candidates,
+    made_file,
+};
+use async_trait::async_trait;
+use std::io;
+use std::net::{IpAddr, Ipv4Addr};
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use vaultquake_client::certificates::{RunCa, Validity};
+use vaultquake_client::{Client, ClientError, wait_until};
+use vaultquake_model::record::RecordError;
+use vaultquake_model::{Blueprint, Disk, NodeId, ResourceFault, ServerTuning, UpgradeSide};
+
+pub struct DockerOptions<'a> {
+    pub owner: Owner,
+    /// The name or id of the image.
+    pub image: &'a str,
+    /// The image of the version to which nodes are upgraded, and the name of the server's program in it; `None` if
+    /// there is no upgrade.
+    pub upgrade_to: Option<(&'a str, &'a str)>,
+    /// The name of the server's program in the image.
+    pub program: &'a str,
+    pub blueprint: &'a Blueprint,
+    pub tuning: &'a ServerTuning,
+    /// The run's private folder, as an absolute path. It contains the list of what is created. Its folder `nodes`
+    /// contains the nodes' data, certificates, configuration and audit files.
+    pub private: &'a Path,
+    /// The folder for the servers' output, as an absolute path.
+    pub logs: &'a Path,
+    /// The purposes for which each node gets a disk of its own.
+    pub disks: &'a [Disk],
+    /// The seal with which nodes unseal themselves; `None` if they are unsealed with keys.
+    pub seal: Option<&'a SealStanza>,
+    /// The port on this machine at which audit entries are collected; `None` if there is no collector.
+    pub collector: Option<u16>,
+}
+
+pub struct DockerCluster {
+    pub(super) engine: Engine,
+    owner: Owner,
+    pub(super) network: String,
+    made: MadeList,
+    watch: EngineWatch,
+    nodes: Vec<Node>,
+    slots: Vec<Slot>,
+    ca_file: Option<PathBuf>,
+    ca: Option<RunCa>,
+    gateway: Ipv4Addr,
+    image: String,
+    program: String,
+    upgrade_to: Option<(String, String)>,
+    links: Option<NodeLinks>,
+    is_shut_down: AtomicBool,
+}
+
+pub(super) struct Slot {
+    pub container: String,
+    pub folder: NodeFolder,
+    /// The plan from which the container was created, for a container that replaces it.
+    plan: ContainerPlan,
+    log: LogCopy,
+    /// Whether the server has been told to end since its last start.
+    told_to_end: AtomicBool,
+    /// The server's process id on this machine; `None` while it is down, or if it is not visible here.
+    pub pid: Mutex<Option<u32>>,
+}
+
+/// Where a node is, for code that enters its network namespace or its cgroup from outside.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeContainer {
+    pub container_id: String,
+    /// The server's process id on this machine; `None` while it is down, or if it is not visible here.
+    pub pid: Option<u32>,
+    pub address: IpAddr,
+    /// The network that the nodes share.
+    pub network: String,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum DockerClusterError {
+    #[error(transparent)]
+    Engine(#[from] DockerError),
+    #[error(transparent)]
+    Record(#[from] RecordError),
+    #[error("cannot prepare the nodes: {0}")]
+    Nodes(#[from] io::Error),
+}
+
+/// Every node has its own address in the network, so all can use the same ports.
+const API_PORT: u16 = 8200;
+const CLUSTER_PORT: u16 = 8201;
+/// The server normally listens after 0.4 s, but may take long on a loaded machine.
+const LISTEN_WITHIN: Duration = Duration::from_secs(30);
+/// During a clean stop the node hands over its leadership and closes its storage.
+const STOP_WITHIN: Duration = Duration::from_secs(20);
+/// The engine itself takes part of this time.
+pub(super) const REACTS_WITHIN: Duration = Duration::from_secs(10);
+const EVERY: Duration = Duration::from_millis(10);
+/// Each query costs the engine processor time that the other nodes need.
+const START_EVERY: Duration = Duration::from_millis(25);
+
+impl From<DockerError> for ClusterError {
+    fn from(error: DockerError) -> Self {
+        ClusterError::Failed(error.to_string())
+    }
+}
+
+impl DockerCluster {
+    /// Creates the network, folders, certificates, configurations and containers, but starts nothing. If it fails, it
+    /// removes everything again.
+    pub async fn prepare(options: DockerOptions<'_>) -> Result<Self, DockerClusterError> {
+        let engine = Engine::connect().await?;
+        engine.check()?;
+        let made = MadeList::open(&made_file(options.private))?;
+        let mut cluster = Self {
+            watch: engine.watch(&options.owner),
+            engine,
+            network: options.owner.name("net"),
+            owner: options.owner.clone(),
+            made,
+            nodes: Vec::new(),
+            slots: Vec::new(),
+            ca_file: None,
+            ca: None,
+            gateway: Ipv4Addr::LOCALHOST,
+            image: options.image.to_owned(),
+            program: options.program.to_owned(),
+            upgrade_to: options.upgrade_to.map(|(image, program)| (image.to_owned(), program.to_owned())),
+            links: None,
+            is_shut_down: AtomicBool::new(false),
+        };
+        match cluster.make(&options).await {
+            Ok(()) => Ok(cluster),
+            Err(error) => {
+                cluster.shut_down().await;
+                Err(error)
+            }
+        }
+    }
+
+    async fn make(&mut self, options: &DockerOptions<'_>) -> Result<(), DockerClusterError> {
+        let run_id = &self.owner.run_id;
+        let seed = run_id.bytes().fold(0u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
+        self.made.about_to_make(run_id, "network", &self.network)?;
+        let subnet = self.engine.create_network(&self.owner, &self.network, &candidates(seed)).await?;
+        self.gateway = subnet.gateway();
+        let addresses = (0..usize::from(options.blueprint.nodes)).map(|index| NodeAddresses {
+            api: (subnet.node(index), API_PORT).into(),
+            cluster: (subnet.node(index), CLUSTER_PORT).into(),
+            known_api: format!("{}:{API_PORT}", subnet.node(index)),
+            known_cluster: format!("{}:{CLUSTER_PORT}", subnet.node(index)),
+        });
+        let addresses: Vec<_> = addresses.collect();
+        let nodes = options.private.join("nodes");
+        let prepared = node_folders::prepare(
+            options.blueprint,
+            options.tuning,
+            &nodes,
+            options.logs,
+            &addresses,
+            options.disks,
+            &NodeServices { host: subnet.gateway(), seal: options.seal, collector: options.collector },
+        )?;
+        for (index, (node, folder)) in prepared.nodes.iter().zip(prepared.folders).enumerate() {
+            let container = self.owner.name(node.id.as_str());
+            self.made.about_to_make(run_id, "container", &container)?;
+            let plan = ContainerPlan {
+                name: container.clone(),
+                image: options.image.to_owned(),
+                command: vec![
+                    options.program.to_owned(),
+                    "server".to_owned(),
+                    format!("-config={}", folder.config().display()),
+                ],
+                // The files that the server writes then belong to our own user, and can be read and removed without
+                // the engine.
+                user: format!("{}:{}", rustix::process::geteuid(), rustix::process::getegid()),
+                working_dir: Some(folder.root.clone()),
+                env: environment(&folder.root)?,
+                binds: binds(&folder),
+                network: Some((self.network.clone(), subnet.node(index))),
+            };
+            self.engine.create_container(&self.owner, &plan).await?;
+            self.slots.push(Slot {
+                log: LogCopy::new(self.engine.clone(), container.clone(), folder.log.clone()),
+                container,
+                folder,
+                plan,
+                told_to_end: AtomicBool::new(false),
+                pid: Mutex::new(None),
+            });
+        }
+        self.nodes = prepared.nodes;
+        self.ca_file = prepared.ca_file;
+        self.ca = prepared.ca;
+        Ok(())
+    }
+
+    /// Lets the links between nodes be disturbed. Must be called before the nodes start. Without it, there is nothing
+    /// between the nodes.
+    pub fn with_links(mut self, options: LinkOptions) -> Self {
+        if options.needs.peers || options.needs.clients {
+            self.links = Some(NodeLinks::new(options, &self.engine, &self.owner, &self.image, &self.nodes));
+        }
+        self
+    }
+
+    /// The address of this machine, as the nodes reach it.
+    pub fn gateway(&self) -> Ipv4Addr {
+        self.gateway
+    }
+
+    /// Where a node is at the moment.
+    pub async fn container(&self, id: &NodeId) -> Result<NodeContainer, ClusterError> {
+        let (node, slot) = self.slot(id)?;
+        let state = self.engine.inspect_container(&slot.container).await?;
+        Ok(NodeContainer {
+            pid: visible_pid(&state),
+            container_id: state.id,
+            address: node.endpoint.address.ip(),
+            network: self.network.clone(),
+        })
+    }
+
+    fn slot(&self, id: &NodeId) -> Result<(&Node, &Slot), ClusterError> {
+        let index = self.nodes.iter().position(|node| &node.id == id);
+        let index = index.ok_or_else(|| ClusterError::NotApplicable(format!("there is no node {id}")))?;
+        Ok((&self.nodes[index], &self.slots[index]))
+    }
+
+    /// Asks the engine until the container has the wanted state.
+    pub(super) async fn wait_for(
+        &self,
+        slot: &Slot,
+        what: &str,
+        within: Duration,
+        fits: impl Fn(&ContainerState) -> bool,
+    ) -> Result<ContainerState, ClusterError> {
+        let seen = wait_until(what, within, EVERY, || async {
+            match self.engine.inspect_container(&slot.container).await {
+                Ok(state) if fits(&state) => Ok(state),
+                Ok(state) => Err(describe_state(&state)),
+                Err(error) => Err(error.to_string()),
+            }
+        });
+        seen.await.map_err(|error: ClientError| ClusterError::Failed(error.to_string()))
+    }
+
+    /// Ends and removes everything that the run created. Safe to call twice.
+    ///
+    /// # Errors
+    /// The error names what is left. It stays on the list, so that `clean` removes it.
+    pub async fn tear_down(&self) -> Result<(), String> {
+        if self.is_shut_down.swap(true, Ordering::SeqCst) {
+            return Ok(());
+        }
+        if let Some(links) = &self.links {
+            links.controller.leave().await;
+        }
+        // The containers are killed before they are removed, so that their last output reaches the logs: removing a
+        // container deletes its output.
+        let kills = self.slots.iter().map(|slot| self.engine.signal_container(&slot.container, "SIGKILL"));
+        futures_util::future::join_all(kills).await;
+        futures_util::future::join_all(self.slots.iter().map(|slot| slot.log.finish())).await;
+        let (_, mut trouble) = self.engine.remove_run(&self.owner.run_id).await;
+        let closed = self.slots.iter().map(|slot| slot.folder.close_disks());
+        trouble.extend(
+            closed
+                .filter_map(|closed| closed.err())
+                .map(|error| format!("a disk could not be closed: {error}")),
+        );
+        match trouble.is_empty() {
+            true => self.made.all_removed().map_err(|error| error.to_string()),
+            false => Err(format!("{}; `vaultquake clean` tries again", trouble.join("; "))),
+        }
+    }
+}
+
+/// The environment of a server in a container. The file with the licence does not exist in the container, so the text
+/// of the licence is passed instead.
+fn environment(home: &Path) -> io::Result<Vec<String>> {
+    let mut all = vec![format!("HOME={}", home.display()), "TZ=UTC".to_owned()];
+    let licence = match licence() {
+        Some(Licence::Text(text)) => Some(text),
+        Some(Licence::File(path)) => Some(std::fs::read_to_string(path)?.trim().to_owned()),
+        None => None,
+    };
+    all.extend(licence.map(|text| format!("{}={text}", Licence::TEXT)));
+    Ok(all)
+}
+
+/// The node's folder, and the files and folders that the server may only read.
+fn binds(folder: &NodeFolder) -> Vec<Bind> {
+    let read_only = |path: &Path| Bind { path: path.to_owned(), read_only: true };
+    // The folder is mounted, not the files: a file that replaces a mounted file is not visible in the container.
+    let tls = folder.certificate.as_ref().and_then(|certificate| certificate.cert_file.parent());
+    let mut binds = vec![Bind { path: folder.root.clone(), read_only: false }, read_only(&folder.config())];
+    binds.extend(tls.map(read_only));
+    binds
+}
+
+#[async_trait]
+impl Cluster for DockerCluster {
+    fn backend(&self) -> &'static str {
+        "docker"
+    }
+
+    fn nodes(&self) -> &[Node] {
+        &self.nodes
+    }
+
+    fn lacks(&self, ability: Ability) -> Option<String> {
+        capabilities::of_docker(ability).lacks()
+    }
+
+    async fn signal(&self, id: &NodeId, signal: Signal) -> Result<FaultEvidence, ClusterError> {
+        let (node, slot) = self.slot(id)?;
+        let name = &slot.container;
+        let before = self.engine.inspect_container(name).await?;
+        let not_applicable = |why: String| Err(ClusterError::NotApplicable(why));
+        match signal {
+            _ if !before.running => {
+                return not_applicable(format!("{id} is already down: {}", describe_state(&before)));
+            }
+            Signal::Pause if before.paused => return not_applicable(format!("{id} is already paused")),
+            Signal::Resume if !before.paused => return not_applicable(format!("{id} is not paused")),
+            _ => {}
+        }
+        if matches!(signal, Signal::Kill | Signal::Stop) {
+            slot.told_to_end.store(true, Ordering::Relaxed);
+        }
+        // The effect lies between this moment and the engine's answer. The earlier one is used, so that the whole
+        // outage is counted.
+        let at = Instant::now();
+        match signal {
+            Signal::Kill => self.engine.signal_container(name, "SIGKILL").await?,
+            Signal::Stop => self.engine.signal_container(name, "SIGTERM").await?,
+            Signal::Pause => self.engine.pause_container(name).await?,
+            Signal::Resume => self.engine.unpause_container(name).await?,
+            Signal::Reopen => self.engine.signal_container(name, "SIGHUP").await?,
+        }
+        let answered_ms = at.elapsed().as_millis();
+        let what = format!("{id} reacts to {signal:?}");
+        let state = match signal {
+            Signal::Kill => self.wait_for(slot, &what, REACTS_WITHIN, |state| !state.running).await?,
+            Signal::Stop => self.wait_for(slot, &what, STOP_WITHIN, |state| !state.running).await?,
+            Signal::Pause => self.wait_for(slot, &what, REACTS_WITHIN, |state| state.paused).await?,
+            Signal::Resume => self.wait_for(slot, &what, REACTS_WITHIN, |state| !state.paused).await?,
+            // Its effect shows in the server's files.
+            Signal::Reopen => before,
+        };
+        let took_ms = at.elapsed().as_millis();
+        let said = describe_state(&state);
+        let evidence = match signal {
+            Signal::Kill | Signal::Stop => {
+                *slot.pid.lock().unwrap() = None;
+                let address = node.endpoint.address;
+                format!("{said} after {took_ms} ms; {address} {}", connecting(node, CONNECT_WITHIN).await)
+            }
+            Signal::Pause => format!("{said} (cgroup freezer): the engine answered after {answered_ms} ms"),
+            Signal::Resume => format!("{said} again (thawed): the engine answered after {answered_ms} ms"),
+            Signal::Reopen => format!("SIGHUP sent: the engine answered after {answered_ms} ms"),
+        };
+        Ok(FaultEvidence { at, evidence })
+    }
+
+    async fn replace(&self, id: &NodeId, edition: UpgradeSide) -> Result<FaultEvidence, ClusterError> {
+        let next = self.upgrade_to.as_ref().map(|(image, program)| (image, program));
+        let picked = edition.pick((&self.image, &self.program), next);
+        let (image, program) = picked.ok_or_else(ClusterError::no_second_version)?;
+        let took = match self.ended(id).await {
+            // The server has already ended, so there is nothing to stop.
+            Some(evidence) => FaultEvidence { at: Instant::now(), evidence },
+            None => self.signal(id, Signal::Stop).await?,
+        };
+        let slot = self.slot(id)?.1;
+        slot.log.begin_anew().await;
+        // Everything that the node must keep is in its folder, outside the container.
+        self.engine.remove_container(&slot.container).await?;
+        let mut plan = ContainerPlan { image: image.clone(), ..slot.plan.clone() };
+        // The program of another product has another name.
+        if let Some(first) = plan.command.first_mut() {
+            first.clone_from(program);
+        }
+        self.engine.create_container(&self.owner, &plan).await?;
+        Ok(took)
+    }
+
+    async fn certify(&self, id: &NodeId, validity: Validity) -> Result<String, ClusterError> {
+        let (node, slot) = self.slot(id)?;
+        slot.folder.certify(self.ca.as_ref(), node, validity)
+    }
+
+    async fn start(&self, id: &NodeId) -> Result<String, ClusterError> {
+        let (node, slot) = self.slot(id)?;
+        let name = &slot.container;
+        let before = self.engine.inspect_container(name).await?;
+        if before.running {
+            return Err(ClusterError::NotApplicable(format!("{id} is running: {}", describe_state(&before))));
+        }
+        let began = Instant::now();
+        self.engine.start_container(name).await?;
+        slot.told_to_end.store(false, Ordering::Relaxed);
+        let runs = Instant::now();
+        let state = self.engine.inspect_container(name).await?;
+        let pid = visible_pid(&state);
+        *slot.pid.lock().unwrap() = pid;
+        // The link agent comes first: until it has the map, the node accepts packets from every other node.
+        let linked = match &self.links {
+            Some(links) => Some(links.attend(id, name, pid, &self.made).await?),
+            None => None,
+        };
+        slot.log.follow().await;
+        let client = Client::new(&node.endpoint)?;
+        let what = format!("{id} answers");
+        let listening = wait_until(&what, LISTEN_WITHIN, START_EVERY, || async {
+            let Err(error) = client.get("sys/seal-status").await else { return Ok(Ok(())) };
+            match self.engine.inspect_container(name).await {
+                Ok(state) if !state.running => Ok(Err(describe_state(&state))),
+                _ => Err(error.to_string()),
+            }
+        });
+        if let Err(ended) = listening.await? {
+            slot.log.finish().await;
+            return Err(ClusterError::Ended {
+                node: id.clone(),
+                how: ended,
+                said: slot.folder.files().last_words(),
+            });
+        }
+        let linked = linked.map(|at| at.saturating_duration_since(runs).as_millis());
+        let linked = linked
+            .map_or(String::new(), |ms| format!("; its links had the wanted state {ms} ms after it started"));
+        Ok(format!("container {} answers after {} ms{linked}", state.short_id(), began.elapsed().as_millis()))
+    }
+
+    fn store(&self, id: &NodeId) -> Option<DataDir> {
+        Some(self.slot(id).ok()?.1.folder.store(id))
+    }
+
+    fn ca_file(&self) -> Option<&Path> {
+        self.ca_file.as_deref()
+    }
+
+    fn files(&self, id: &NodeId) -> NodeFiles {
+        self.slot(id).map(|(_, slot)| slot.folder.files()).unwrap_or_default()
+    }
+
+    async fn ended(&self, id: &NodeId) -> Option<String> {
+        let (_, slot) = self.slot(id).ok()?;
+        let state = self.engine.inspect_container(&slot.container).await.ok()?;
+        (!state.running).then(|| describe_state(&state))
+    }
+
+    async fn ended_by_itself(&self, id: &NodeId) -> Option<UnexpectedExit> {
+        let (_, slot) = self.slot(id).ok()?;
+        // Asking the engine costs processor time that the other nodes need.
+        if slot.told_to_end.load(Ordering::Relaxed) {
+            return None;
+        }
+        let state = self.engine.inspect_container(&slot.container).await.ok()?;
+        (!state.running).then(|| UnexpectedExit::of_code(describe_state(&state), state.exit_code as i32))
+    }
+
+    async fn strain(&self, id: &NodeId, strain: &ResourceFault) -> Result<FaultEvidence, ClusterError> {
+        let (node, slot) = self.slot(id)?;
+        self.apply_strain(node, slot, strain).await
+    }
+
+    async fn relieve(&self, id: &NodeId, strain: &ResourceFault) -> Result<String, ClusterError> {
+        let (node, slot) = self.slot(id)?;
+        self.lift_strain(node, slot, strain).await
+    }
+
+    fn links(&self) -> Option<&dyn Links> {
+        self.links.as_ref().map(|links| &links.controller as &dyn Links)
+    }
+
+    fn pids(&self) -> Vec<u32> {
+        self.slots.iter().filter_map(|slot| *slot.pid.lock().unwrap()).collect()
+    }
+
+    fn trouble(&self) -> Option<String> {
+        self.watch.trouble()
+    }
+
+    async fn shut_down(&self) {
+        // What is left stays on the list. Callers that want to report it use `tear_down`.
+        let _ = self.tear_down().await;
+    }
+}
+
+impl Drop for DockerCluster {
+    /// After a panic, nobody else has shut the cluster down.
+    fn drop(&mut self) {
+        if *self.is_shut_down.get_mut() {
+            return;
+        }
+        let run_id = self.owner.run_id.clone();
+        let path = self.made.path().to_owned();
+        // In a thread of its own, because the current runtime may be shutting down.
+        let removal = std::thread::spawn(move || {
+            let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_all().build() else {
+                return;
+            };
+            runtime.block_on(async {
+                if let Ok(engine) = Engine::connect().await
+                    && engine.remove_run(&run_id).await.1.is_empty()
+                {
+                    let _ = MadeList::close(&path);
+                }
+            });
+        });
+        let _ = removal.join();
+    }
+}

@@ -1,0 +1,30 @@
+//! Why a backend could not start, change or examine a node.
+
+use vaultquake_client::ClientError;
+use vaultquake_model::NodeId;
+
+#[derive(Debug, thiserror::Error)]
+pub enum ClusterError {
+    /// Nothing was done, because the node is not in a state in which this applies.
+    #[error("{0}")]
+    NotApplicable(String),
+    #[error("{0}")]
+    Failed(String),
+    /// A node was started, but its process ended before it answered.
+    #[error("{node}: {how}: {}", beginning(said))]
+    Ended { node: NodeId, how: String, said: Vec<String> },
+    #[error(transparent)]
+    Api(#[from] ClientError),
+}
+
+impl ClusterError {
+    /// A node should be upgraded, but no second version was given.
+    pub fn no_second_version() -> Self {
+        Self::NotApplicable("there is no second version".to_owned())
+    }
+}
+
+/// Only the first lines, because they say what a dump is about.
+fn beginning(said: &[String]) -> String {
+    said[..said.len().min(4)].join(" | ")
+}

@@ -1,0 +1,46 @@
+//! Clusters: how nodes are started, disturbed and observed.
+//!
+//! A backend knows processes and addresses; it knows nothing of scenarios, load or verdicts.
+//!
+//! * **One table says what each backend can do** (`capabilities`). `lacks` answers from it before anything
+//!   starts, and `doctor` prints it.
+//! * **One map describes the network.** It holds every direction of every link that is disturbed. The shapes
+//!   of network faults are pure functions in `model`, and a backend makes the whole network match the map at
+//!   once.
+//! * **The path of an audit file is relative.** Audit devices are part of the replicated configuration. A
+//!   standby whose `file_path` differs from the leader's fails its own set-up and then forwards every read.
+//!   That looks healthy until the leader dies.
+//! * **Certificates are renamed into place.** A new certificate and key are written beside the old files
+//!   first, so no server reads half a file. The key of a run's certificate authority stays in memory.
+
+pub mod attach;
+pub mod capabilities;
+mod credentials;
+mod data_dir;
+pub mod docker;
+mod error;
+mod fault_evidence;
+mod hosts;
+mod interface;
+mod licence;
+mod links;
+pub mod node_config;
+mod node_folders;
+mod node_states;
+mod packet_links;
+mod parallel_runs;
+pub mod process;
+mod seal_stanza;
+
+pub use capabilities::Capability;
+pub use credentials::{Credentials, TenantAccess};
+pub use data_dir::DataDir;
+pub use error::ClusterError;
+pub use fault_evidence::FaultEvidence;
+pub use hosts::{HostFault, Hosts};
+pub use interface::{Ability, Cluster, Node, NodeFiles, Signal, UnexpectedExit};
+pub use links::{LinkNeeds, LinkSighting, Links};
+pub use node_states::ClusterView;
+pub use parallel_runs::ParallelRuns;
+pub use seal_stanza::{SealStanza, aws_stanza};
+pub use vaultquake_client::certificates;

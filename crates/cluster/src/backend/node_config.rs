@@ -1,0 +1,188 @@
+//! Renders the server configuration of one node. Settings that are not written here have the server's default.
+
+use std::fmt::Write;
+use std::net::SocketAddr;
+use std::path::Path;
+use vaultquake_client::certificates::NodeCertificate;
+use vaultquake_model::{AuditDevice, AuditKind, Blueprint, Disk, ServerTuning, Span};
+
+/// The addresses of a node's API and of its Raft traffic.
+#[derive(Clone, Debug)]
+pub struct NodeAddresses {
+    /// The address on which the node listens.
+    pub api: SocketAddr,
+    pub cluster: SocketAddr,
+    /// The address at which clients and other nodes reach the node, as `host:port`: the same address, a proxy in
+    /// front of it, or a name.
+    pub known_api: String,
+    pub known_cluster: String,
+}
+
+pub struct NodePlan<'a> {
+    pub id: &'a str,
+    pub folder: &'a Path,
+    pub addresses: &'a NodeAddresses,
+    pub certificate: Option<&'a NodeCertificate>,
+    /// The seal stanza with which the node unseals itself; `None` if it is unsealed with keys.
+    pub seal: Option<&'a str>,
+    /// The address of the collector of audit entries; `None` if there is none.
+    pub collector: Option<SocketAddr>,
+}
+
+/// The documented value.
+const METRICS_RETENTION: Span = Span::from_secs(30);
+/// How often autopilot checks the cluster. This is not from the blueprint's document. It only lets joined nodes
+/// become voters sooner.
+const AUTOPILOT_INTERVAL: &str = "200ms";
+
+/// The audit file of a device, relative to the node's folder. A standby refuses to serve if its path differs from the
+/// leader's.
+pub fn audit_file(device: &AuditDevice) -> String {
+    format!("{}/{}.log", Disk::Audit.folder(), device.name)
+}
+
+/// The server's option for the destination of a device, and its value; `None` for a socket device without a
+/// collector.
+pub fn audit_option(device: &AuditDevice, collector: Option<SocketAddr>) -> Option<(&'static str, String)> {
+    match device.kind {
+        AuditKind::File => Some(("file_path", audit_file(device))),
+        // The address must be the same on every node. The time that a write may take is the server's default.
+        AuditKind::Socket => Some(("address", collector?.to_string())),
+    }
+}
+
+/// Vault does not start with integrated storage unless this option is set. OpenBao reports that it no longer needs
+/// it.
+pub const MLOCK: &str = "disable_mlock = true";
+
+/// Long enough to upload a snapshot of many GB.
+const UPLOAD_WITHIN: &str = "24h";
+
+/// For a node that takes the copy of another cluster. Servers report options that they do not know, and go on.
+///
+/// Newer releases make a root token from the unseal keys only if their configuration allows it, OpenBao by the listener
+/// and Vault by the last line. An audit device of the copy may have a prefix, which needs a permission too.
+const OF_COPIES: &str =
+    "allow_audit_log_prefixing = true\nenable_unauthenticated_access = [\"generate-root\"]";
+/// A login with a role that is bound to a network says in a header where it comes from.
+const OF_COPIES_IN_THE_LISTENER: &str = "  disable_unauthed_generate_root_endpoints = false
+  x_forwarded_for_authorized_addrs = \"127.0.0.1\"
+  x_forwarded_for_reject_not_present = false";
+
+/// The file of a node's configuration, beside the folder of its data.
+pub const FILE: &str = "server.hcl";
+
+/// The configuration of a copy whose responses to clients are compared. It has its root token already, so it refuses to make
+/// one as a server does by default. The salts of its audit devices are read through `sys/raw`.
+pub fn for_comparison(config: &str) -> String {
+    let lines =
+        config.lines().filter(|line| !line.contains("generate-root") && !line.contains("generate_root"));
+    lines.chain(["raw_storage_endpoint = true\n"]).collect::<Vec<_>>().join("\n")
+}
+
+pub fn render(blueprint: &Blueprint, tuning: &ServerTuning, node: &NodePlan) -> String {
+    let quoted = |path: &Path| format!("{:?}", path.display().to_string());
+    let scheme = if node.certificate.is_some() { "https" } else { "http" };
+    let mut text = String::new();
+    let mut line = |args: std::fmt::Arguments| writeln!(text, "{args}").expect("a string takes all");
+    let NodeAddresses { api, cluster, known_api, known_cluster } = node.addresses;
+    line(format_args!("api_addr = \"{scheme}://{known_api}\""));
+    line(format_args!("cluster_addr = \"https://{known_cluster}\""));
+    line(format_args!("{MLOCK}"));
+    if tuning.takes_a_copy {
+        line(format_args!("{OF_COPIES}"));
+    }
+    if let Some(plugins) = &tuning.plugins {
+        line(format_args!("plugin_directory = {}", quoted(plugins)));
+    }
+    line(format_args!("storage \"raft\" {{"));
+    line(format_args!("  path = {}", quoted(&node.folder.join(Disk::Data.folder()))));
+    line(format_args!("  node_id = \"{}\"", node.id));
+    line(format_args!("  autopilot_reconcile_interval = \"{AUTOPILOT_INTERVAL}\""));
+    line(format_args!("  autopilot_update_interval = \"{AUTOPILOT_INTERVAL}\""));
+    if let Some(multiplier) = tuning.performance_multiplier {
+        line(format_args!("  performance_multiplier = {multiplier}"));
+    }
+    if let Some(count) = tuning.trailing_logs {
+        // OpenBao removes old entries at this interval, once there are more than both numbers together.
+        line(format_args!(
+            "  trailing_logs = {count}\n  snapshot_threshold = {count}\n  snapshot_interval = \"1s\""
+        ));
+    }
+    line(format_args!("}}\nlistener \"tcp\" {{"));
+    line(format_args!("  address = \"{api}\""));
+    line(format_args!("  cluster_address = \"{cluster}\""));
+    match node.certificate {
+        Some(certificate) => {
+            line(format_args!("  tls_cert_file = {}", quoted(&certificate.cert_file)));
+            line(format_args!("  tls_key_file = {}", quoted(&certificate.key_file)));
+            line(format_args!("  tls_min_version = \"{}\"", blueprint.tls.min_version));
+        }
+        None => line(format_args!("  tls_disable = true")),
+    }
+    if tuning.takes_a_copy {
+        line(format_args!("{OF_COPIES_IN_THE_LISTENER}"));
+        line(format_args!("  http_read_timeout = \"{UPLOAD_WITHIN}\""));
+        line(format_args!("  max_request_duration = \"{UPLOAD_WITHIN}\""));
+    }
+    if tuning.open_metrics {
+        line(format_args!("  telemetry {{\n    unauthenticated_metrics_access = true\n  }}"));
+    }
+    line(format_args!("}}"));
+    if let Some(seal) = node.seal {
+        line(format_args!("{seal}"));
+    }
+    let declared = if tuning.audit_by_api { &[][..] } else { &blueprint.audit };
+    for device in declared {
+        let Some((option, value)) = audit_option(device, node.collector) else { continue };
+        line(format_args!("audit \"{}\" \"{}\" {{", device.kind.name(), device.name));
+        line(format_args!("  options {{\n    {option} = \"{value}\"\n  }}\n}}"));
+    }
+    let retention = tuning.metrics_retention.unwrap_or(METRICS_RETENTION);
+    line(format_args!(
+        "telemetry {{\n  prometheus_retention_time = \"{retention}\"\n  disable_hostname = true\n}}"
+    ));
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::testing::steady_run;
+
+    #[test]
+    fn a_socket_device_is_declared_where_entries_are_collected() {
+        let mut blueprint = steady_run().build().info.scenario.blueprint;
+        let device = |kind, name: &str| AuditDevice { kind, name: name.to_owned() };
+        blueprint.audit = vec![device(AuditKind::File, "main"), device(AuditKind::Socket, "stream")];
+        let address = "127.0.0.1:7".parse().unwrap();
+        let known = "127.0.0.1:7".to_owned();
+        let addresses =
+            NodeAddresses { api: address, cluster: address, known_api: known.clone(), known_cluster: known };
+        let of = |collector, audit_by_api| {
+            let folder = Path::new("/node");
+            let plan = NodePlan {
+                id: "n1",
+                folder,
+                addresses: &addresses,
+                certificate: None,
+                seal: None,
+                collector,
+            };
+            render(&blueprint, &ServerTuning { audit_by_api, ..ServerTuning::default() }, &plan)
+        };
+        let with = of(Some("172.30.0.1:9".parse().unwrap()), false);
+        assert!(
+            with.contains("audit \"socket\" \"stream\"") && with.contains("address = \"172.30.0.1:9\""),
+            "{with}"
+        );
+        let without = of(None, false);
+        assert!(without.contains("audit \"file\" \"main\"") && !without.contains("socket"), "{without}");
+        // Vault needs `disable_mlock`. OpenBao must find no `audit` stanza when it opens Vault's storage.
+        let of_vault = of(None, true);
+        assert!(
+            of_vault.contains("\ndisable_mlock = true\n") && !of_vault.contains("audit \""),
+            "{of_vault}"
+        );
+    }
+}

@@ -1,0 +1,174 @@
+//! Prepares everything that our own nodes need before they start: folders, certificates and configurations.
+
+use super::node_config::{FILE, NodeAddresses, NodePlan, audit_file, render};
+use super::seal_stanza::SealStanza;
+use super::{ClusterError, DataDir, FaultEvidence, Node, NodeFiles};
+use crate::machine::{SmallDisk, blocking};
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Instant;
+use vaultquake_client::certificates::{NodeCertificate, RunCa, Validity};
+use vaultquake_client::{Endpoint, TlsMaterial};
+use vaultquake_model::record::put_whole;
+use vaultquake_model::{Blueprint, Disk, NodeId, ServerTuning};
+
+/// The files of one node. The server runs in `root`.
+pub struct NodeFolder {
+    /// Holds data, configuration and audit files.
+    pub root: PathBuf,
+    /// In a folder of its own, so that the files can be replaced.
+    pub certificate: Option<NodeCertificate>,
+    /// The file for the server's output.
+    pub log: PathBuf,
+    /// The address at which other nodes reach this node's Raft port, as `host:port`.
+    raft_addr: String,
+    /// One for each audit device that writes a file.
+    audit_files: Vec<PathBuf>,
+    /// The disks that are separate from the machine's own.
+    disks: Vec<(Disk, Arc<SmallDisk>)>,
+}
+
+impl NodeFolder {
+    /// The folder for this kind of data, whether it has a disk of its own or not.
+    pub fn on(&self, disk: Disk) -> PathBuf {
+        self.root.join(disk.folder())
+    }
+
+    pub fn store(&self, node: &NodeId) -> DataDir {
+        DataDir { node: node.clone(), data: self.on(Disk::Data), raft_addr: self.raft_addr.clone() }
+    }
+
+    pub fn files(&self) -> NodeFiles {
+        NodeFiles {
+            audit: self.audit_files.clone(),
+            log: Some(self.log.clone()),
+            data: Some(self.on(Disk::Data)),
+        }
+    }
+
+    fn disk(&self, disk: Disk) -> Result<Arc<SmallDisk>, ClusterError> {
+        let own = self.disks.iter().find(|(kind, _)| *kind == disk);
+        let no_own = || format!("{} has no disk of its own", self.on(disk).display());
+        own.map(|(_, disk)| disk.clone()).ok_or_else(|| ClusterError::NotApplicable(no_own()))
+    }
+
+    /// Fills one of the node's own disks.
+    pub async fn fill(&self, disk: Disk) -> Result<FaultEvidence, ClusterError> {
+        let disk = self.disk(disk)?;
+        // Taken before the disk is full, so that the whole outage is counted.
+        let at = Instant::now();
+        Ok(FaultEvidence { at, evidence: blocking(move || disk.fill()).await.map_err(failed)? })
+    }
+
+    pub async fn free(&self, disk: Disk) -> Result<String, ClusterError> {
+        let disk = self.disk(disk)?;
+        blocking(move || disk.free()).await.map_err(failed)
+    }
+
+    /// Unmounts the node's own disks, after its server has ended. Their files are kept in its folder.
+    pub fn close_disks(&self) -> io::Result<()> {
+        self.disks.iter().try_for_each(|(_, disk)| disk.close())
+    }
+
+    /// Replaces the certificate and key in the node's files. Returns the fingerprint.
+    pub fn certify(
+        &self,
+        ca: Option<&RunCa>,
+        node: &Node,
+        validity: Validity,
+    ) -> Result<String, ClusterError> {
+        let (Some(ca), Some(files)) = (ca, &self.certificate) else {
+            return Err(ClusterError::NotApplicable(format!("{} has no TLS", node.id)));
+        };
+        ca.renew(files, node.id.as_str(), node.endpoint.address.ip(), validity).map_err(failed)
+    }
+
+    pub fn config(&self) -> PathBuf {
+        self.root.join(FILE)
+    }
+}
+
+fn failed(error: io::Error) -> ClusterError {
+    ClusterError::Failed(error.to_string())
+}
+
+/// What our own nodes use besides their files.
+#[derive(Clone, Copy)]
+pub struct NodeServices<'a> {
+    /// The address of this machine, as the nodes reach it.
+    pub host: Ipv4Addr,
+    /// The seal with which nodes unseal themselves; `None` if they are unsealed with keys.
+    pub seal: Option<&'a SealStanza>,
+    /// The port at which audit entries are collected; `None` if there is no collector.
+    pub collector: Option<u16>,
+}
+
+/// Nodes that are ready to be started, in the order of their ids.
+pub struct PreparedNodes {
+    pub nodes: Vec<Node>,
+    pub folders: Vec<NodeFolder>,
+    /// The CA that signed every node's certificate. A joining node needs its text.
+    pub ca_file: Option<PathBuf>,
+    /// Signs further certificates during the run.
+    pub ca: Option<RunCa>,
+}
+
+/// Writes folders, certificates and configurations below `folder`, with `n1` for the first of `addresses` and so on.
+/// If we are root, each node gets its own `disks`.
+pub fn prepare(
+    blueprint: &Blueprint,
+    tuning: &ServerTuning,
+    folder: &Path,
+    logs: &Path,
+    addresses: &[NodeAddresses],
+    disks: &[Disk],
+    beside: &NodeServices,
+) -> io::Result<PreparedNodes> {
+    let ca = match blueprint.tls.enabled {
+        true => Some(RunCa::create(&folder.join("tls"))?),
+        false => None,
+    };
+    let tls = match &ca {
+        None => None,
+        Some(ca) => Some(TlsMaterial::from_files(&ca.ca_file(), None).map_err(io::Error::other)?),
+    };
+    let mut prepared = PreparedNodes { nodes: Vec::new(), folders: Vec::new(), ca_file: None, ca: None };
+    for (number, addresses) in (1..).zip(addresses) {
+        let id = format!("n{number}");
+        let root = folder.join(&id);
+        for disk in Disk::ALL {
+            std::fs::create_dir_all(root.join(disk.folder()))?;
+        }
+        // Only root can mount disks. Other users are refused before anything starts.
+        let own = disks.iter().filter(|_| rustix::process::geteuid().is_root());
+        let mount = |disk: &Disk| Ok((*disk, Arc::new(SmallDisk::mount(&root.join(disk.folder()))?)));
+        let disks = own.map(mount).collect::<io::Result<_>>()?;
+        let of_node = folder.join("tls").join(&id);
+        let issue = |ca: &RunCa| {
+            std::fs::create_dir_all(&of_node)?;
+            ca.issue_in(&of_node, &id, addresses.api.ip())
+        };
+        let certificate = ca.as_ref().map(issue).transpose()?;
+        let scheme = if certificate.is_some() { "https" } else { "http" };
+        let url = format!("{scheme}://{}", addresses.known_api);
+        let endpoint = Endpoint::new(&url, tls.as_ref()).map_err(io::Error::other)?;
+        let seal = beside.seal.map(|seal| seal.place(&root, beside.host)).transpose()?;
+        let collector = beside.collector.map(|port| SocketAddr::from((beside.host, port)));
+        let (certificate_of, seal) = (certificate.as_ref(), seal.as_deref());
+        let plan =
+            NodePlan { id: &id, folder: &root, addresses, certificate: certificate_of, seal, collector };
+        let config = render(blueprint, tuning, &plan);
+        let (log, raft_addr) = (logs.join(format!("{id}.log")), addresses.known_cluster.clone());
+        let audit_files = blueprint.audit_files().map(|device| root.join(audit_file(device))).collect();
+        let node_folder = NodeFolder { root, certificate, log, raft_addr, audit_files, disks };
+        // The configuration may contain the token of a seal.
+        put_whole(&node_folder.config(), config.as_bytes(), 0o600)?;
+        prepared.folders.push(node_folder);
+        prepared.nodes.push(Node { id: NodeId(id), endpoint });
+    }
+    prepared.ca_file = ca.as_ref().map(RunCa::ca_file);
+    prepared.ca = ca;
+    Ok(prepared)
+}

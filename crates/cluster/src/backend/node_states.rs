@@ -1,0 +1,215 @@
+//! The last known state of each node. Observers write it; the routing of the load and the choice of fault targets
+//! read it.
+
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, AtomicUsize, Ordering};
+use std::time::Instant;
+use tokio::sync::Notify;
+use tokio::sync::futures::Notified;
+use vaultquake_model::{NodeId, Role};
+
+/// Lock-free, because the load reads it for every request.
+pub struct ClusterView {
+    ids: Vec<NodeId>,
+    roles: Vec<AtomicU8>,
+    ready: Vec<AtomicBool>,
+    looks: Vec<AtomicU64>,
+    led: Vec<AtomicBool>,
+    last_leader: AtomicUsize,
+    made: Instant,
+    /// Until then something may be happening to the nodes, in milliseconds after `made`.
+    stirred_until_ms: AtomicU64,
+    stirred: Notify,
+    is_patient: AtomicBool,
+}
+
+/// Whatever happens to a node is over or noticed again within this time.
+const STIRRED_FOR_MS: u64 = 10_000;
+
+const ROLES: [Role; 5] = [Role::Active, Role::Standby, Role::Sealed, Role::Confused, Role::Unreachable];
+
+impl ClusterView {
+    pub fn new(ids: Vec<NodeId>) -> Self {
+        let unreachable = || AtomicU8::new(ROLES.len() as u8 - 1);
+        Self {
+            roles: ids.iter().map(|_| unreachable()).collect(),
+            ready: ids.iter().map(|_| AtomicBool::new(true)).collect(),
+            looks: ids.iter().map(|_| AtomicU64::new(0)).collect(),
+            led: ids.iter().map(|_| AtomicBool::new(false)).collect(),
+            last_leader: AtomicUsize::new(0),
+            made: Instant::now(),
+            stirred_until_ms: AtomicU64::new(0),
+            stirred: Notify::new(),
+            is_patient: AtomicBool::new(false),
+            ids,
+        }
+    }
+
+    pub fn ids(&self) -> &[NodeId] {
+        &self.ids
+    }
+
+    pub fn id(&self, index: usize) -> &NodeId {
+        &self.ids[index]
+    }
+
+    pub fn index_of(&self, id: &NodeId) -> Option<usize> {
+        self.ids.iter().position(|other| other == id)
+    }
+
+    pub fn saw(&self, index: usize, role: Role) {
+        let code = ROLES.iter().position(|r| *r == role).unwrap_or(ROLES.len() - 1);
+        let before = self.roles[index].swap(code as u8, Ordering::Relaxed);
+        let is_first = self.looks(index) == 0;
+        if role == Role::Active {
+            self.led[index].store(true, Ordering::Relaxed);
+        }
+        if before != code as u8 && !is_first {
+            self.notify_activity();
+        }
+        // The newest claim wins: an isolated old leader goes on claiming for a while.
+        if role == Role::Active && before != code as u8 {
+            self.last_leader.store(index, Ordering::Relaxed);
+        }
+        self.looks[index].fetch_add(1, Ordering::Release);
+    }
+
+    /// The number of completed checks of the node. Checks run one after the other. So if two more have completed
+    /// since some moment, the role was read after that moment.
+    pub fn looks(&self, index: usize) -> u64 {
+        self.looks[index].load(Ordering::Acquire)
+    }
+
+    pub fn role(&self, index: usize) -> Role {
+        ROLES[self.roles[index].load(Ordering::Relaxed) as usize]
+    }
+
+    /// The node that most recently began to claim leadership, if it still does; otherwise any node that claims it.
+    pub fn leader(&self) -> Option<usize> {
+        let last = self.last_leader();
+        if self.role(last) == Role::Active {
+            return Some(last);
+        }
+        (0..self.ids.len()).find(|&index| self.role(index) == Role::Active)
+    }
+
+    /// Whether the node has been active since the last call of [`ClusterView::forget_lead`].
+    pub fn has_led(&self, index: usize) -> bool {
+        self.led[index].load(Ordering::Relaxed)
+    }
+
+    /// To be called when the node was replaced, so that what its predecessor did no longer counts.
+    pub fn forget_lead(&self, index: usize) {
+        self.led[index].store(false, Ordering::Relaxed);
+    }
+
+    /// The node to which a client that follows the leader sends requests now, even if no node claims to lead.
+    pub fn followed(&self) -> usize {
+        self.leader().unwrap_or_else(|| self.last_leader())
+    }
+
+    fn last_leader(&self) -> usize {
+        self.last_leader.load(Ordering::Relaxed)
+    }
+
+    /// To be called when something may be happening to a node, for example when a request failed.
+    pub fn notify_activity(&self) {
+        self.stirred_until_ms.fetch_max(self.now_ms() + STIRRED_FOR_MS, Ordering::Relaxed);
+        self.stirred.notify_waiters();
+    }
+
+    #[deprecated = "use `notify_activity`"]
+    pub fn stir(&self) {
+        self.notify_activity()
+    }
+
+    /// To be called before the first fault. From then on the cluster never counts as calm.
+    pub fn expect_faults(&self) {
+        self.stirred_until_ms.store(u64::MAX, Ordering::Relaxed);
+        self.stirred.notify_waiters();
+    }
+
+    /// Whether nothing happens to the nodes, so that observers need not look at them as often as they can.
+    pub fn is_idle(&self) -> bool {
+        self.stirred_until_ms.load(Ordering::Relaxed) <= self.now_ms()
+    }
+
+    #[deprecated = "use `is_idle`"]
+    pub fn is_calm(&self) -> bool {
+        self.is_idle()
+    }
+
+    /// Ends when something begins to happen, also between this call and the first poll of the future.
+    pub fn activity_notified(&self) -> Notified<'_> {
+        self.stirred.notified()
+    }
+
+    #[deprecated = "use `activity_notified`"]
+    pub fn stirred(&self) -> Notified<'_> {
+        self.activity_notified()
+    }
+
+    /// To be called if a slow answer is better than none, because nobody measures how soon a hang is noticed.
+    pub fn use_long_timeouts(&self) {
+        self.is_patient.store(true, Ordering::Relaxed);
+    }
+
+    #[deprecated = "use `use_long_timeouts`"]
+    pub fn be_patient(&self) {
+        self.use_long_timeouts()
+    }
+
+    /// Whether observers wait longer for each answer.
+    pub fn is_patient(&self) -> bool {
+        self.is_patient.load(Ordering::Relaxed)
+    }
+
+    fn now_ms(&self) -> u64 {
+        self.made.elapsed().as_millis() as u64
+    }
+
+    pub fn set_ready(&self, index: usize, ready: bool) {
+        self.ready[index].store(ready, Ordering::Relaxed);
+    }
+
+    /// Whether a readiness probe would let the node receive requests.
+    pub fn is_ready(&self, index: usize) -> bool {
+        self.ready[index].load(Ordering::Relaxed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_newest_claim_leads_and_the_last_leader_is_remembered() {
+        let view = ClusterView::new(["n1", "n2", "n3"].map(NodeId::new).to_vec());
+        assert_eq!(view.leader(), None);
+        view.saw(1, Role::Active);
+        view.saw(2, Role::Active);
+        view.saw(1, Role::Active);
+        assert_eq!(view.leader(), Some(2));
+        assert_eq!((view.looks(0), view.looks(1), view.looks(2)), (0, 2, 1));
+        view.saw(2, Role::Unreachable);
+        assert_eq!(view.leader(), Some(1));
+        view.saw(1, Role::Unreachable);
+        assert_eq!((view.leader(), view.last_leader()), (None, 2));
+    }
+
+    #[tokio::test]
+    async fn a_cluster_is_calm_until_something_happens() {
+        let view = ClusterView::new(vec![NodeId::new("n1")]);
+        assert!(view.is_idle());
+        view.saw(0, Role::Standby);
+        view.saw(0, Role::Standby);
+        assert!(view.is_idle(), "nothing has changed");
+        let stirred = view.activity_notified();
+        view.saw(0, Role::Active);
+        assert!(!view.is_idle());
+        stirred.await;
+        let expecting = ClusterView::new(vec![NodeId::new("n1")]);
+        expecting.expect_faults();
+        expecting.notify_activity();
+        assert_eq!((expecting.is_idle(), expecting.stirred_until_ms.into_inner()), (false, u64::MAX));
+    }
+}

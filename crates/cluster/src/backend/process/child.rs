@@ -1,0 +1,54 @@
+//! How a server is started as a child process.
+
+use crate::backend::licence::{Licence, licence};
+use crate::machine::ChildProcess;
+use rustix::process::Signal;
+use std::fs::OpenOptions;
+use std::io;
+use std::path::Path;
+use std::process::Command;
+
+/// Starts `binary server -config=…` in the configuration's folder, its output appended to `log`.
+pub fn spawn_server(binary: &Path, config: &Path, log: &Path) -> io::Result<ChildProcess> {
+    spawn(Command::new(binary), config, log)
+}
+
+/// Starts a server that sees the folder `run` as its /run, and the socket `syslog` in that folder as the machine's
+/// syslog. Needs root. No other process sees these mounts.
+pub fn spawn_server_with_run(
+    binary: &Path,
+    config: &Path,
+    log: &Path,
+    run: &Path,
+) -> io::Result<ChildProcess> {
+    const THERE: &str = r#"if [ -S /dev/log ]; then mount --bind "$0/syslog" /dev/log; fi
+        mount --bind "$0" /run && exec "$@""#;
+    let mut command = Command::new("/usr/bin/unshare");
+    command.args(["--mount", "--", "sh", "-c", THERE]).arg(run).arg(binary);
+    spawn(command, config, log)
+}
+
+fn spawn(mut command: Command, config: &Path, log: &Path) -> io::Result<ChildProcess> {
+    let out = OpenOptions::new().create(true).append(true).open(log)?;
+    let folder = config.parent().unwrap_or(Path::new("/"));
+    command
+        .arg("server")
+        .arg(format!("-config={}", config.display()))
+        .stdout(out.try_clone()?)
+        .stderr(out)
+        // Names from the user's environment would appear in the server's log, and proxy settings would disturb the
+        // server.
+        .env_clear()
+        .env("HOME", folder)
+        .current_dir(folder)
+        .env("TZ", "UTC")
+        // A server would otherwise ask its maker for new versions, and the metadata address of AWS for credentials.
+        .env("CHECKPOINT_DISABLE", "1")
+        .env("AWS_EC2_METADATA_DISABLED", "true");
+    match licence() {
+        Some(Licence::Text(text)) => drop(command.env(Licence::TEXT, text)),
+        Some(Licence::File(path)) => drop(command.env(Licence::FILE, path)),
+        None => {}
+    }
+    ChildProcess::spawn(command, Signal::KILL)
+}

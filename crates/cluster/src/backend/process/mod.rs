@@ -1,0 +1,12 @@
+//! Nodes as child processes on loopback: no privilege, no daemon, runs anywhere.
+//!
+//! Scenarios that disturb the network have a TCP proxy in front of the nodes' ports, and nodes advertise the
+//! ports of the proxies. In all other scenarios there is nothing between the nodes.
+
+mod child;
+mod links;
+mod nodes;
+
+pub use super::capabilities::CANNOT_LOSE;
+pub use child::{spawn_server, spawn_server_with_run};
+pub use nodes::{ProcessCluster, ProcessOptions, StartGuard};

@@ -1,0 +1,416 @@
+//! The cluster of child processes: creates their folders, reserves ports, sends signals and collects evidence.
+
+use super::child::spawn_server;
+use super::links::{FrontPorts, NodeLinks};
+use crate::backend::node_config::NodeAddresses;
+use crate::backend::node_folders::{self, NodeFolder, NodeServices, PreparedNodes};
+use crate::backend::{
+    Ability, Cluster, ClusterError, DataDir, FaultEvidence, LinkNeeds, Links, Node, NodeFiles, SealStanza,
+    Signal, UnexpectedExit, capabilities,
+};
+use crate::machine::{ChildProcess, describe, poll_until};
+use async_trait::async_trait;
+use rustix::process::Signal as Posix;
+use std::fs::File;
+use std::io::{self, Write};
+use std::net::{Ipv4Addr, SocketAddr};
+use std::os::unix::process::ExitStatusExt;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+use tokio::net::TcpStream;
+use vaultquake_client::certificates::{RunCa, Validity};
+use vaultquake_client::{Client, wait_until};
+use vaultquake_model::{Blueprint, Disk, NodeId, ResourceFault, ServerTuning, UpgradeSide};
+
+pub struct ProcessOptions<'a> {
+    pub binary: PathBuf,
+    /// The program of the version to which nodes are upgraded; `None` if there is no upgrade.
+    pub upgrade_to: Option<PathBuf>,
+    pub blueprint: &'a Blueprint,
+    pub tuning: &'a ServerTuning,
+    /// The private folder for data, certificates, configuration and audit files.
+    pub folder: &'a Path,
+    /// The folder for the servers' output.
+    pub logs: &'a Path,
+    /// The API and cluster port of each node. The caller keeps them reserved.
+    pub ports: &'a [(u16, u16)],
+    /// The links that need a proxy. The ports of the proxies are reserved here.
+    pub links: LinkNeeds,
+    /// The purposes for which each node gets a disk of its own.
+    pub disks: &'a [Disk],
+    /// The seal with which nodes unseal themselves; `None` if they are unsealed with keys.
+    pub seal: Option<&'a SealStanza>,
+    /// The port on this machine at which audit entries are collected; `None` if there is no collector.
+    pub collector: Option<u16>,
+}
+
+/// Called before each start of a server. An error keeps it from being started.
+pub type StartGuard = Box<dyn Fn(&NodeId) -> Result<(), String> + Send + Sync>;
+
+pub struct ProcessCluster {
+    nodes: Vec<Node>,
+    slots: Arc<Vec<Slot>>,
+    links: Option<NodeLinks>,
+    ca_file: Option<PathBuf>,
+    ca: Option<RunCa>,
+    binary: PathBuf,
+    upgrade_to: Option<PathBuf>,
+    guard: Option<StartGuard>,
+}
+
+struct Slot {
+    /// Declared before `folder`, so that the process ends before its disks are unmounted.
+    process: Mutex<Option<ChildProcess>>,
+    /// Whether the process was told to end. Only changed together with `process`.
+    told_to_end: AtomicBool,
+    folder: NodeFolder,
+    /// The program that the next start runs.
+    binary: Mutex<PathBuf>,
+}
+
+/// The server normally listens after 0.4 s, but may take long on a loaded machine.
+const LISTEN_WITHIN: Duration = Duration::from_secs(30);
+/// During a clean stop the node hands over its leadership and closes its storage.
+const STOP_WITHIN: Duration = Duration::from_secs(20);
+const KILL_WITHIN: Duration = Duration::from_secs(5);
+/// For the start and the clean stop of a guarded node, which may have a store of many GB.
+const GUARDED_WITHIN: Duration = Duration::from_secs(5 * 60);
+
+impl ProcessCluster {
+    /// Writes folders, certificates and configurations; starts nothing yet.
+    pub fn prepare(options: ProcessOptions) -> io::Result<Self> {
+        let fronts = FrontPorts::reserve(options.links, options.ports.len())?;
+        let loopback = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+        let addresses = options.ports.iter().copied().enumerate().map(|(index, (api_port, cluster_port))| {
+            let (known_api, known_cluster) = fronts.known(index, (api_port, cluster_port));
+            NodeAddresses {
+                api: loopback(api_port),
+                cluster: loopback(cluster_port),
+                known_api: loopback(known_api).to_string(),
+                known_cluster: loopback(known_cluster).to_string(),
+            }
+        });
+        let addresses: Vec<_> = addresses.collect();
+        let PreparedNodes { nodes, folders, ca_file, ca } = node_folders::prepare(
+            options.blueprint,
+            options.tuning,
+            options.folder,
+            options.logs,
+            &addresses,
+            options.disks,
+            &NodeServices { host: Ipv4Addr::LOCALHOST, seal: options.seal, collector: options.collector },
+        )?;
+        let slots = folders.into_iter().map(|folder| Slot {
+            folder,
+            process: Mutex::new(None),
+            told_to_end: AtomicBool::new(false),
+            binary: Mutex::new(options.binary.clone()),
+        });
+        let slots: Arc<Vec<_>> = Arc::new(slots.collect());
+        let ids: Vec<_> = nodes.iter().map(|node| node.id.clone()).collect();
+        let own_ports: Vec<_> = ids.iter().cloned().zip(options.ports.iter().copied()).collect();
+        let held = slots.clone();
+        let running = move |(id, slot): (&NodeId, &Slot)| Some((id.clone(), slot.pid()?));
+        let pids = Arc::new(move || ids.iter().zip(held.iter()).filter_map(running).collect());
+        let links = NodeLinks::start(fronts, &own_ports, pids)?;
+        let ProcessOptions { binary, upgrade_to, .. } = options;
+        Ok(Self { nodes, slots, links, ca_file, ca, binary, upgrade_to, guard: None })
+    }
+
+    pub fn guarded_by(self, guard: StartGuard) -> Self {
+        Self { guard: Some(guard), ..self }
+    }
+
+    /// Adds a stanza to the configuration of every node.
+    pub fn configure(&self, stanza: &str) -> io::Result<()> {
+        self.slots.iter().try_for_each(|slot| {
+            File::options().append(true).open(slot.folder.config())?.write_all(stanza.as_bytes())
+        })
+    }
+
+    fn patience(&self, usual: Duration) -> Duration {
+        if self.guard.is_some() { GUARDED_WITHIN } else { usual }
+    }
+
+    /// The process id of a node, if it runs at the moment.
+    pub fn pid(&self, id: &NodeId) -> Option<u32> {
+        self.slot(id).ok()?.1.pid()
+    }
+
+    fn slot(&self, id: &NodeId) -> Result<(&Node, &Slot), ClusterError> {
+        let index = self.nodes.iter().position(|node| &node.id == id);
+        let index = index.ok_or_else(|| ClusterError::NotApplicable(format!("there is no node {id}")))?;
+        Ok((&self.nodes[index], &self.slots[index]))
+    }
+}
+
+impl Slot {
+    /// Runs `f` on the process of a node. If there is none, or it has ended, the error is `NotApplicable`.
+    fn with_running<T>(
+        &self,
+        id: &NodeId,
+        f: impl FnOnce(&mut ChildProcess) -> Result<T, ClusterError>,
+    ) -> Result<T, ClusterError> {
+        let mut guard = self.process.lock().unwrap();
+        match guard.as_mut() {
+            None => Err(ClusterError::NotApplicable(format!("{id} has no process"))),
+            Some(process) => match process.ended() {
+                Some(status) => Err(ClusterError::NotApplicable(format!(
+                    "{id} is already down: its process {} ended with {}",
+                    process.pid(),
+                    describe(status)
+                ))),
+                None => f(process),
+            },
+        }
+    }
+
+    /// The process id, while the process runs.
+    fn pid(&self) -> Option<u32> {
+        let mut guard = self.process.lock().unwrap();
+        guard.as_mut().and_then(|process| process.ended().is_none().then(|| process.pid()))
+    }
+
+    fn ended(&self) -> Option<String> {
+        let mut guard = self.process.lock().unwrap();
+        guard.as_mut().and_then(|process| {
+            process.ended().map(|status| format!("process {} ended with {}", process.pid(), describe(status)))
+        })
+    }
+
+    /// How the process ended, if it was not told to.
+    fn ended_by_itself(&self) -> Option<UnexpectedExit> {
+        let mut guard = self.process.lock().unwrap();
+        let process = guard.as_mut().filter(|_| !self.told_to_end.load(Ordering::Relaxed))?;
+        let status = process.ended()?;
+        let code = status.code().or_else(|| Some(128 + status.signal()?)).unwrap_or_default();
+        let how = format!("process {} ended with {}", process.pid(), describe(status));
+        Some(UnexpectedExit::of_code(how, code))
+    }
+
+    fn state(&self) -> Option<char> {
+        self.process.lock().unwrap().as_ref().and_then(ChildProcess::state)
+    }
+}
+
+fn cannot(id: &NodeId, strain: &ResourceFault) -> ClusterError {
+    ClusterError::NotApplicable(format!("{id} is a child process, which cannot be given {}", strain.words()))
+}
+
+async fn refuses_connections(node: &Node) -> bool {
+    match TcpStream::connect(node.endpoint.address).await {
+        Err(error) => error.kind() == io::ErrorKind::ConnectionRefused,
+        Ok(_) => false,
+    }
+}
+
+#[async_trait]
+impl Cluster for ProcessCluster {
+    fn backend(&self) -> &'static str {
+        "process"
+    }
+
+    fn nodes(&self) -> &[Node] {
+        &self.nodes
+    }
+
+    fn lacks(&self, ability: Ability) -> Option<String> {
+        let lies_between = |disturbs: fn(&NodeLinks) -> bool, whom: &str| match &self.links {
+            Some(links) if disturbs(links) => None,
+            _ => Some(format!("there is no proxy between these nodes and {whom}")),
+        };
+        match ability {
+            Ability::Isolate | Ability::CutPeers | Ability::SlowPeers => {
+                lies_between(NodeLinks::disturbs_peers, "their peers")
+            }
+            Ability::CutClients => lies_between(NodeLinks::disturbs_clients, "their clients"),
+            _ => capabilities::of_process(ability).lacks(),
+        }
+    }
+
+    fn pid(&self, id: &NodeId) -> Option<u32> {
+        ProcessCluster::pid(self, id)
+    }
+
+    fn store(&self, id: &NodeId) -> Option<DataDir> {
+        Some(self.slot(id).ok()?.1.folder.store(id))
+    }
+
+    fn ca_file(&self) -> Option<&Path> {
+        self.ca_file.as_deref()
+    }
+
+    fn files(&self, id: &NodeId) -> NodeFiles {
+        self.slot(id).map(|(_, slot)| slot.folder.files()).unwrap_or_default()
+    }
+
+    async fn ended(&self, id: &NodeId) -> Option<String> {
+        self.slot(id).ok()?.1.ended()
+    }
+
+    async fn ended_by_itself(&self, id: &NodeId) -> Option<UnexpectedExit> {
+        self.slot(id).ok()?.1.ended_by_itself()
+    }
+
+    async fn strain(&self, id: &NodeId, strain: &ResourceFault) -> Result<FaultEvidence, ClusterError> {
+        let (_, slot) = self.slot(id)?;
+        slot.with_running(id, |_| Ok(()))?;
+        match strain {
+            ResourceFault::FullDisk(disk) => slot.folder.fill(*disk).await,
+            other => Err(cannot(id, other)),
+        }
+    }
+
+    async fn relieve(&self, id: &NodeId, strain: &ResourceFault) -> Result<String, ClusterError> {
+        match strain {
+            ResourceFault::FullDisk(disk) => self.slot(id)?.1.folder.free(*disk).await,
+            other => Err(cannot(id, other)),
+        }
+    }
+
+    fn links(&self) -> Option<&dyn Links> {
+        self.links.as_ref().map(|links| links as &dyn Links)
+    }
+
+    async fn signal(&self, id: &NodeId, signal: Signal) -> Result<FaultEvidence, ClusterError> {
+        let (node, slot) = self.slot(id)?;
+        let posix = match signal {
+            Signal::Kill => Posix::KILL,
+            Signal::Stop => Posix::TERM,
+            Signal::Pause => Posix::STOP,
+            Signal::Resume => Posix::CONT,
+            Signal::Reopen => Posix::HUP,
+        };
+        let began = Instant::now();
+        slot.with_running(id, |process| {
+            let paused = process.state() == Some('T');
+            match signal {
+                Signal::Pause if paused => {
+                    return Err(ClusterError::NotApplicable(format!("{id} is already paused")));
+                }
+                Signal::Resume if !paused => {
+                    return Err(ClusterError::NotApplicable(format!("{id} is not paused")));
+                }
+                Signal::Kill | Signal::Stop => slot.told_to_end.store(true, Ordering::Relaxed),
+                _ => {}
+            }
+            process
+                .signal(posix)
+                .map_err(|error| ClusterError::Failed(format!("cannot signal {id}: {error}")))
+        })?;
+        let seen = match signal {
+            Signal::Kill => poll_until(KILL_WITHIN, || slot.ended().is_some()).await,
+            Signal::Stop => poll_until(self.patience(STOP_WITHIN), || slot.ended().is_some()).await,
+            Signal::Pause => poll_until(KILL_WITHIN, || slot.state() == Some('T')).await,
+            Signal::Resume => poll_until(KILL_WITHIN, || !matches!(slot.state(), Some('T') | None)).await,
+            // Its effect shows in the server's files.
+            Signal::Reopen => true,
+        };
+        let took_ms = began.elapsed().as_millis();
+        if !seen {
+            return Err(ClusterError::Failed(format!(
+                "{id} did not react to {signal:?} within {took_ms} ms"
+            )));
+        }
+        let evidence = match signal {
+            Signal::Kill | Signal::Stop => {
+                if let Some(links) = &self.links {
+                    links.went_down(id).await;
+                }
+                let ended = slot.ended().unwrap_or_default();
+                let port = if refuses_connections(node).await { "refuses" } else { "still accepts" };
+                format!(
+                    "{ended} after {took_ms} ms; port {} {port} connections",
+                    node.endpoint.address.port()
+                )
+            }
+            Signal::Pause => format!("process is stopped (kernel state T) after {took_ms} ms"),
+            Signal::Resume => format!("process runs again (left kernel state T) after {took_ms} ms"),
+            Signal::Reopen => "SIGHUP sent".to_owned(),
+        };
+        Ok(FaultEvidence { at: began, evidence })
+    }
+
+    async fn replace(&self, id: &NodeId, edition: UpgradeSide) -> Result<FaultEvidence, ClusterError> {
+        let binary = edition.pick(&self.binary, self.upgrade_to.as_ref());
+        let binary = binary.ok_or_else(ClusterError::no_second_version)?;
+        let took = match self.slot(id)?.1.ended() {
+            // The server has already ended, so there is nothing to stop.
+            Some(evidence) => FaultEvidence { at: Instant::now(), evidence },
+            None => self.signal(id, Signal::Stop).await?,
+        };
+        self.slot(id)?.1.binary.lock().unwrap().clone_from(binary);
+        Ok(took)
+    }
+
+    async fn certify(&self, id: &NodeId, validity: Validity) -> Result<String, ClusterError> {
+        let (node, slot) = self.slot(id)?;
+        slot.folder.certify(self.ca.as_ref(), node, validity)
+    }
+
+    async fn start(&self, id: &NodeId) -> Result<String, ClusterError> {
+        let (node, slot) = self.slot(id)?;
+        if let Some(guard) = &self.guard {
+            guard(id).map_err(|why| ClusterError::Failed(format!("{id} is not started: {why}")))?;
+        }
+        let began = Instant::now();
+        let pid = {
+            let mut guard = slot.process.lock().unwrap();
+            if let Some(process) = guard.as_mut()
+                && process.ended().is_none()
+            {
+                return Err(ClusterError::NotApplicable(format!(
+                    "{id} is running: process {}",
+                    process.pid()
+                )));
+            }
+            if let Some(links) = &self.links {
+                links.open(id)?;
+            }
+            let binary = slot.binary.lock().unwrap().clone();
+            let spawned = spawn_server(&binary, &slot.folder.config(), &slot.folder.log);
+            let process = spawned.map_err(|error| {
+                ClusterError::Failed(format!("cannot start {}: {error}", binary.display()))
+            })?;
+            let pid = process.pid();
+            *guard = Some(process);
+            slot.told_to_end.store(false, Ordering::Relaxed);
+            pid
+        };
+        let client = Client::new(&node.endpoint)?;
+        let (what, within) = (format!("{id} answers"), self.patience(LISTEN_WITHIN));
+        let listening = wait_until(&what, within, Duration::from_millis(10), || async {
+            if let Some(how) = slot.ended() {
+                return Ok(Err(ClusterError::Ended {
+                    node: id.clone(),
+                    how,
+                    said: slot.folder.files().last_words(),
+                }));
+            }
+            match client.get("sys/seal-status").await {
+                Ok(_) => Ok(Ok(())),
+                Err(error) => Err(error.to_string()),
+            }
+        });
+        listening.await??;
+        Ok(format!("process {pid} answers after {} ms", began.elapsed().as_millis()))
+    }
+
+    fn pids(&self) -> Vec<u32> {
+        self.slots.iter().filter_map(Slot::pid).collect()
+    }
+
+    async fn shut_down(&self) {
+        for slot in self.slots.iter() {
+            // A process that is stopped (SIGSTOP) also ends on SIGKILL. Dropping it reaps it.
+            slot.process.lock().unwrap().take();
+            // `clean` finds the disks that could not be unmounted.
+            let _ = slot.folder.close_disks();
+        }
+        if let Some(links) = &self.links {
+            links.shut_down().await;
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! Finds out which node opened a connection: the one whose process holds the other end.
+
+use super::network::Network;
+use crate::machine::sockets;
+use std::io;
+use std::net::{SocketAddr, SocketAddrV4};
+use std::sync::Arc;
+use std::time::Duration;
+use vaultquake_model::{NodeId, Party};
+
+/// Returns the process ids of the nodes that run at the moment.
+pub type NodePids = Arc<dyn Fn() -> Vec<(NodeId, u32)> + Send + Sync>;
+
+/// The parties that may connect to a front.
+#[derive(Clone)]
+pub enum Dialers {
+    /// Every connection counts as one from a client.
+    Clients,
+    /// Connections from the processes of nodes are recognised. All others count as connections from clients.
+    Nodes(NodePids),
+}
+
+/// The socket of the dialler exists before its connection does. Only our list of processes may be out of date for a
+/// moment.
+const TRIES: u32 = 4;
+const FIRST_WAIT: Duration = Duration::from_millis(1);
+
+impl Dialers {
+    /// # Errors
+    /// The dialler cannot be determined, so the connection must not be carried.
+    pub async fn party(&self, network: &Network, peer: SocketAddr, own: SocketAddr) -> Result<Party, ()> {
+        let Dialers::Nodes(pids) = self else { return Ok(Party::Clients) };
+        let (SocketAddr::V4(peer), SocketAddr::V4(own)) = (peer, own) else { return Ok(Party::Clients) };
+        let mut trouble = None;
+        for attempt in 0..TRIES {
+            if attempt > 0 {
+                tokio::time::sleep(FIRST_WAIT * 2u32.pow(attempt)).await;
+            }
+            let pids = pids.clone();
+            let found = tokio::task::spawn_blocking(move || node_of(peer, own, &pids())).await;
+            match found.unwrap_or_else(|error| Err(io::Error::other(error))) {
+                Ok(Some(node)) => return Ok(Party::Node(node)),
+                Ok(None) => trouble = None,
+                // A process that is just ending shows no open files. The next list no longer contains it.
+                Err(error) => trouble = Some(error),
+            }
+        }
+        match trouble {
+            None => Ok(Party::Clients),
+            Some(error) => {
+                let why = format!("cannot tell which node connected to {own}: {error}");
+                *network.trouble.lock().unwrap() = Some(why);
+                Err(())
+            }
+        }
+    }
+}
+
+fn node_of(peer: SocketAddrV4, own: SocketAddrV4, nodes: &[(NodeId, u32)]) -> io::Result<Option<NodeId>> {
+    let pids: Vec<u32> = nodes.iter().map(|(_, pid)| *pid).collect();
+    let holder = sockets::holder(peer, own, &pids)?;
+    Ok(nodes.iter().find(|(_, pid)| Some(*pid) == holder).map(|(node, _)| node.clone()))
+}

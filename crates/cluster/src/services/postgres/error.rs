@@ -1,0 +1,21 @@
+//! Why PostgreSQL could not be found, started or reached.
+
+use std::fmt;
+
+#[derive(Debug, thiserror::Error)]
+pub enum PostgresError {
+    #[error("there is no PostgreSQL on this machine ({why}); install it (Debian: apt install postgresql)")]
+    Missing { why: String },
+    #[error("PostgreSQL: {0}")]
+    Failed(String),
+}
+
+impl PostgresError {
+    pub(crate) fn missing(why: impl fmt::Display) -> Self {
+        Self::Missing { why: why.to_string() }
+    }
+
+    pub(crate) fn failed(doing: &str, why: impl fmt::Display) -> Self {
+        Self::Failed(format!("cannot {doing}: {why}"))
+    }
+}

@@ -1,0 +1,225 @@
+//! The database of a run: one that we start, or the one in the attach file.
+
+pub(crate) mod data_dir;
+pub(crate) mod error;
+pub(crate) mod locate;
+pub(crate) mod process;
+pub(crate) mod session;
+pub(crate) mod temp_database;
+pub(crate) mod wheel;
+
+use super::{Installation, Login, PostgresError};
+use crate::machine::random_run_id;
+use process::{Instance, SUPERUSER};
+use rand::RngExt;
+use rustix::process::Signal;
+use session::{Session, try_login};
+use std::net::Ipv4Addr;
+use std::path::Path;
+use std::time::{Duration, Instant};
+use tokio::sync::Mutex;
+use tokio_postgres::Config;
+use vaultquake_model::AttachPostgres;
+
+/// The documented names.
+const NAME: &str = "workflow_db";
+const SERVER_USER: &str = "vault_admin";
+const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
+const EVERY: Duration = Duration::from_millis(20);
+const CONNECT_WITHIN: Duration = Duration::from_secs(2);
+
+/// How the server under test reaches the database.
+#[derive(Clone)]
+pub struct ServerAccess {
+    /// Contains `{{username}}:{{password}}`, which the server replaces with its credentials.
+    pub connection_url: String,
+    pub username: String,
+    pub password: String,
+}
+
+impl ServerAccess {
+    /// The URL for another database of the same instance; `None` if we did not build the URL.
+    pub(super) fn in_database(&self, name: &str) -> Option<String> {
+        let (before, after) = self.connection_url.split_once(&format!("/{NAME}?"))?;
+        Some(format!("{before}/{name}?{after}"))
+    }
+}
+
+pub struct Database {
+    /// The connection of the operator, who watches the database.
+    operator: Config,
+    server: ServerAccess,
+    mark: String,
+    /// `None` for the database in an attach file.
+    own: Option<Mutex<Instance>>,
+}
+
+impl Database {
+    /// Creates and starts a database for the server. It contains a role that may create roles, and a database that
+    /// belongs to this role. `gateway` is the address at which containers reach this machine. Without it, the
+    /// database is reached on loopback.
+    pub async fn start(
+        installation: &Installation,
+        private: &Path,
+        gateway: Option<Ipv4Addr>,
+    ) -> Result<Self, PostgresError> {
+        tracing::info!("starting PostgreSQL");
+        let (password, server_password) = (secret(), secret());
+        let instance = Instance::make(installation, private, gateway, &password).await?;
+        let port = instance.port();
+        let mut operator = Config::new();
+        operator
+            .host("127.0.0.1")
+            .port(port)
+            .user(SUPERUSER)
+            .password(&password)
+            .dbname("postgres")
+            .connect_timeout(CONNECT_WITHIN);
+        let host = gateway.unwrap_or(Ipv4Addr::LOCALHOST);
+        let server = ServerAccess {
+            connection_url: format!(
+                "postgresql://{{{{username}}}}:{{{{password}}}}@{host}:{port}/{NAME}?sslmode=disable"
+            ),
+            username: SERVER_USER.to_owned(),
+            password: server_password.clone(),
+        };
+        let mut database = Self { operator, server, mark: random_run_id(), own: Some(Mutex::new(instance)) };
+        database.bring_back().await?;
+        let session = database.session().await.map_err(|error| PostgresError::failed("reach it", error))?;
+        let statements = [
+            format!("CREATE ROLE {SERVER_USER} LOGIN CREATEROLE PASSWORD '{server_password}'"),
+            format!("CREATE DATABASE {NAME} OWNER {SERVER_USER}"),
+        ];
+        for statement in statements {
+            session.execute(&statement).await.map_err(|error| PostgresError::failed("set it up", error))?;
+        }
+        database.operator.dbname(NAME);
+        Ok(database)
+    }
+
+    /// Connects to the database in an attach file.
+    pub async fn attach(file: &AttachPostgres) -> Result<Self, PostgresError> {
+        let password = vaultquake_model::input::read_password(&file.password_file)
+            .map_err(|error| PostgresError::failed("read the password_file of the attach file", error))?;
+        let no_url = |error| PostgresError::failed("use the URL of the attach file", error);
+        let mut operator: Config = file.url.parse().map_err(no_url)?;
+        operator.password(&password).connect_timeout(CONNECT_WITHIN);
+        let (username, place) = user_and_place(&file.server_url)
+            .ok_or_else(|| PostgresError::Failed("the attach file's server_url names no user".to_owned()))?;
+        let server = ServerAccess {
+            connection_url: format!("postgresql://{{{{username}}}}:{{{{password}}}}@{place}"),
+            username,
+            password,
+        };
+        let database = Self { operator, server, mark: random_run_id(), own: None };
+        let reached = database.session().await;
+        reached.map_err(|error| PostgresError::failed("reach the database of the attach file", error))?;
+        Ok(database)
+    }
+
+    pub fn server_access(&self) -> &ServerAccess {
+        &self.server
+    }
+
+    pub(super) fn operator_config(&self) -> Config {
+        self.operator.clone()
+    }
+
+    /// A mark that must be part of the name of every role that the server creates.
+    pub fn mark(&self) -> &str {
+        &self.mark
+    }
+
+    /// Opens a connection as the operator.
+    pub async fn session(&self) -> Result<Session, String> {
+        Session::open(&self.operator, &self.mark).await.map_err(|error| reason(&error))
+    }
+
+    /// Tries to log in with credentials that the server issued.
+    pub async fn log_in(&self, username: &str, password: &str) -> Login {
+        let mut config = self.operator.clone();
+        config.user(username).password(password);
+        try_login(&config).await
+    }
+
+    /// Kills the database without warning.
+    pub async fn kill(&self) -> Result<(Instant, String), PostgresError> {
+        self.end(Signal::KILL).await
+    }
+
+    /// Stops the database cleanly. Connections are closed, not waited for.
+    pub async fn stop(&self) -> Result<(Instant, String), PostgresError> {
+        self.end(Signal::INT).await
+    }
+
+    async fn end(&self, signal: Signal) -> Result<(Instant, String), PostgresError> {
+        let own = self.own.as_ref().ok_or_else(|| {
+            PostgresError::Failed("the database of an attach file is never stopped".to_owned())
+        })?;
+        let (asked, ended) = own.lock().await.end(signal).await?;
+        match self.session().await {
+            Err(why) => Ok((asked, format!("{ended}; then {why}"))),
+            Ok(_) => Err(PostgresError::failed("end it", "it still accepts connections")),
+        }
+    }
+
+    /// Starts the database again and waits until it responds.
+    pub async fn bring_back(&self) -> Result<String, PostgresError> {
+        let own = self.own.as_ref().ok_or_else(|| {
+            PostgresError::Failed("the database of an attach file is never started".to_owned())
+        })?;
+        let mut instance = own.lock().await;
+        let began = Instant::now();
+        let mut pid = instance.start()?;
+        loop {
+            let why = match self.session().await {
+                Ok(_) => {
+                    return Ok(format!("process {pid} answers after {} ms", began.elapsed().as_millis()));
+                }
+                Err(why) => why,
+            };
+            if began.elapsed() >= ANSWERS_WITHIN {
+                let said = instance.last_words();
+                return Err(PostgresError::failed("start it", format!("{why}; the last of its log: {said}")));
+            }
+            // It may have ended again, because children of the killed process still held its shared memory.
+            if instance.ended().is_some() {
+                pid = instance.start()?;
+            }
+            tokio::time::sleep(EVERY).await;
+        }
+    }
+}
+
+/// A random password without characters that need quoting.
+pub(super) fn secret() -> String {
+    let random: u128 = rand::rng().random();
+    format!("{random:032x}")
+}
+
+/// The user in a URL, and everything after the `@`.
+fn user_and_place(url: &str) -> Option<(String, &str)> {
+    let (user, place) = url.split_once("://")?.1.split_once('@')?;
+    (!user.is_empty() && !place.is_empty()).then(|| (user.to_owned(), place))
+}
+
+/// The innermost cause. The outer errors only say that connecting failed.
+fn reason(error: &tokio_postgres::Error) -> String {
+    let mut cause: &dyn std::error::Error = error;
+    while let Some(source) = cause.source() {
+        cause = source;
+    }
+    cause.to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_user_is_taken_out_of_the_servers_url() {
+        let (user, place) = user_and_place("postgres://app@db.example:5432/x?sslmode=require").unwrap();
+        assert_eq!((user.as_str(), place), ("app", "db.example:5432/x?sslmode=require"));
+        assert_eq!(user_and_place("postgres://db.example/x"), None);
+    }
+}

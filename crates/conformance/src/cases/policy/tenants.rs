@@ -1,0 +1,325 @@
+//! Tenant isolation by path: each tenant's token is tested with every other tenant's path, by every kind of
+//! request, on every node.
+
+use crate::cases::kv2::Kv2;
+use crate::{CaseContext, Cases, Checked, Response, Source};
+use serde_json::json;
+use std::time::Duration;
+
+const SOURCE: Source = Source::AlphaPulse;
+
+/// The document's template, word for word.
+const TEMPLATE: &str = r#"
+path "secret/tenants/{tenant_id}/*" {
+  capabilities = ["create", "read", "update", "delete", "list"]
+}
+"#;
+
+/// The template that KV version 2 needs, because values and metadata have separate paths.
+const TEMPLATE_FOR_VERSION_2: &str = r#"
+path "secret/data/tenants/{tenant_id}/*" {
+  capabilities = ["create", "read", "update", "patch", "delete"]
+}
+path "secret/metadata/tenants/{tenant_id}/*" {
+  capabilities = ["create", "read", "update", "delete", "list"]
+}
+path "secret/delete/tenants/{tenant_id}/*" {
+  capabilities = ["create", "update"]
+}
+path "secret/undelete/tenants/{tenant_id}/*" {
+  capabilities = ["create", "update"]
+}
+path "secret/destroy/tenants/{tenant_id}/*" {
+  capabilities = ["create", "update"]
+}
+"#;
+
+/// The ids from the document's audit example. The last one starts with the one before it.
+const TENANTS: [&str; 3] = [
+    "00000000-0000-0000-0000-000000000001",
+    "00000000-0000-0000-0000-000000000002",
+    "00000000-0000-0000-0000-0000000000022",
+];
+
+/// A standby must have new data within this time.
+const REPLICATED_WITHIN: Duration = Duration::from_secs(5);
+
+fn place(tenant: &str, what: &str) -> String {
+    format!("tenants/{tenant}/{what}")
+}
+
+/// Creates a token with the template's rights for one tenant.
+async fn tenant(ctx: &CaseContext, template: &str, tenant: &str) -> Checked<String> {
+    let policy = ctx.placed_policy(tenant, &template.replace("{tenant_id}", tenant)).await?;
+    ctx.token(&[&policy]).await
+}
+
+/// All kinds of request to a path of KV version 2.
+#[derive(Clone, Copy)]
+enum Verb {
+    Read,
+    ReadVersion,
+    Create,
+    Update,
+    Patch,
+    Delete,
+    DeleteVersions,
+    Undelete,
+    Destroy,
+    ReadMetadata,
+    WriteMetadata,
+    DeleteAll,
+    List,
+}
+
+impl Verb {
+    async fn of(self, kv: &Kv2, tenant: &str) -> Checked<Response> {
+        let secret = place(tenant, "exchanges/binance");
+        let data = json!({ "tenant": "somebody else" });
+        match self {
+            Verb::Read => kv.get(&secret).await,
+            Verb::ReadVersion => kv.get_version(&secret, 1).await,
+            Verb::Create => kv.put(&place(tenant, "exchanges/new"), data).await,
+            Verb::Update => kv.put(&secret, data).await,
+            Verb::Patch => kv.patch(&secret, data).await,
+            Verb::Delete => kv.delete(&secret).await,
+            Verb::DeleteVersions => kv.versions("delete", &secret, &[1]).await,
+            Verb::Undelete => kv.versions("undelete", &secret, &[1]).await,
+            Verb::Destroy => kv.versions("destroy", &secret, &[1]).await,
+            Verb::ReadMetadata => kv.read_metadata(&secret).await,
+            Verb::WriteMetadata => kv.set_metadata(&secret, json!({ "max_versions": 1 })).await,
+            Verb::DeleteAll => kv.delete_all(&secret).await,
+            Verb::List => kv.list(&place(tenant, "exchanges/")).await,
+        }
+    }
+}
+
+/// Tests each tenant's token on every node. It can read its own secret, all others are refused, and no secret
+/// is changed.
+async fn every_other_tenant_refused(ctx: &CaseContext, verb: Verb) -> Checked {
+    let kv = ctx.kv2_at("secret").await?;
+    let mut tokens = Vec::new();
+    for id in TENANTS {
+        kv.quiet_put(&place(id, "exchanges/binance"), json!({ "tenant": id })).await?;
+        tokens.push(tenant(ctx, TEMPLATE_FOR_VERSION_2, id).await?);
+    }
+    for node in [ctx.clone(), ctx.standby(0)?, ctx.standby(1)?] {
+        for (id, token) in TENANTS.iter().zip(&tokens) {
+            let theirs = kv.by(&node.as_token(token));
+            ctx.eventually(REPLICATED_WITHIN, || async {
+                let own = theirs.get(&place(id, "exchanges/binance")).await?;
+                own.is(200)?.has("/data/data/tenant", *id).map(drop)
+            })
+            .await?;
+            for other in TENANTS.iter().filter(|other| *other != id) {
+                verb.of(&theirs, other).await?.is(403)?.lacks("/data")?;
+            }
+        }
+    }
+    for id in TENANTS {
+        let untouched = kv.get(&place(id, "exchanges/binance")).await?;
+        untouched.is(200)?.has("/data/data/tenant", id)?.has("/data/metadata/version", 1)?;
+    }
+    Ok(())
+}
+
+pub fn register(cases: &mut Cases) {
+    every_verb(cases);
+    the_template(cases);
+}
+
+fn every_verb(cases: &mut Cases) {
+    let verbs = [
+        (
+            Verb::Read,
+            "policy/tenants/no-foreign-read",
+            "a tenant cannot read another tenant's secret on any node",
+        ),
+        (
+            Verb::ReadVersion,
+            "policy/tenants/no-foreign-old-version",
+            "a tenant cannot read an old version of another tenant's secret on any node",
+        ),
+        (
+            Verb::Create,
+            "policy/tenants/no-foreign-create",
+            "a tenant cannot create a secret below another tenant's path on any node",
+        ),
+        (
+            Verb::Update,
+            "policy/tenants/no-foreign-update",
+            "a tenant cannot overwrite another tenant's secret on any node",
+        ),
+        (
+            Verb::Patch,
+            "policy/tenants/no-foreign-patch",
+            "a tenant cannot patch another tenant's secret on any node",
+        ),
+        (
+            Verb::Delete,
+            "policy/tenants/no-foreign-delete",
+            "a tenant cannot delete another tenant's secret on any node",
+        ),
+        (
+            Verb::DeleteVersions,
+            "policy/tenants/no-foreign-delete-of-versions",
+            "a tenant cannot delete versions of another tenant's secret on any node",
+        ),
+        (
+            Verb::Undelete,
+            "policy/tenants/no-foreign-undelete",
+            "a tenant cannot undelete versions of another tenant's secret on any node",
+        ),
+        (
+            Verb::Destroy,
+            "policy/tenants/no-foreign-destroy",
+            "a tenant cannot destroy versions of another tenant's secret on any node",
+        ),
+        (
+            Verb::ReadMetadata,
+            "policy/tenants/no-foreign-metadata",
+            "a tenant cannot read the metadata of another tenant's secret on any node",
+        ),
+        (
+            Verb::WriteMetadata,
+            "policy/tenants/no-foreign-settings",
+            "a tenant cannot change the settings of another tenant's secret on any node",
+        ),
+        (
+            Verb::DeleteAll,
+            "policy/tenants/no-foreign-delete-all",
+            "a tenant cannot delete another tenant's secret with all its versions on any node",
+        ),
+        (
+            Verb::List,
+            "policy/tenants/no-foreign-list",
+            "a tenant cannot list another tenant's secrets on any node",
+        ),
+    ];
+    for (verb, id, meaning) in verbs {
+        cases.add(
+            id,
+            SOURCE,
+            meaning,
+            move |ctx| async move { every_other_tenant_refused(&ctx, verb).await },
+        );
+    }
+}
+
+fn the_template(cases: &mut Cases) {
+    cases.add(
+        "policy/tenants/template-as-documented",
+        SOURCE,
+        "with the template `secret/tenants/{tenant_id}/*`, a tenant's application can read its own secret",
+        |ctx| async move {
+            let kv = ctx.kv2_at("secret").await?;
+            let secret = place(TENANTS[0], "exchanges/binance");
+            kv.quiet_put(&secret, json!({ "tenant": TENANTS[0] })).await?;
+            let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE, TENANTS[0]).await?));
+            theirs.get(&secret).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
+            Ok(())
+        },
+    );
+    cases.add(
+        "policy/tenants/template-opens-nothing",
+        SOURCE,
+        "with KV version 2, that template gives access to no data or metadata: they have paths of their own",
+        |ctx| async move {
+            let kv = ctx.kv2_at("secret").await?;
+            let secret = place(TENANTS[0], "exchanges/binance");
+            kv.quiet_put(&secret, json!({ "tenant": TENANTS[0] })).await?;
+            let documented = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE, TENANTS[0]).await?));
+            documented.get(&secret).await?.is(403)?.lacks("/data")?;
+            documented.put(&secret, json!({ "tenant": "other" })).await?.is(403)?;
+            documented.read_metadata(&secret).await?.is(403)?.lacks("/data")?;
+            documented.list(&place(TENANTS[0], "")).await?.is(403)?.lacks("/data")?;
+            kv.get(&secret).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
+            Ok(())
+        },
+    );
+    cases.add(
+        "policy/tenants/own-path-by-every-verb",
+        SOURCE,
+        "with the paths of KV version 2, a tenant can do everything with its own secrets",
+        |ctx| async move {
+            let kv = ctx.kv2_at("secret").await?;
+            let secret = place(TENANTS[0], "exchanges/binance");
+            let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
+            theirs.put(&secret, json!({ "api_key": "1" })).await?.is(200)?.has("/data/version", 1)?;
+            theirs.patch(&secret, json!({ "api_key": "2" })).await?.is(200)?.has("/data/version", 2)?;
+            theirs.get(&secret).await?.is(200)?.has("/data/data/api_key", "2")?;
+            theirs.versions("delete", &secret, &[1]).await?.succeeds()?;
+            theirs.versions("undelete", &secret, &[1]).await?.succeeds()?;
+            theirs.get_version(&secret, 1).await?.is(200)?.has("/data/data/api_key", "1")?;
+            theirs.versions("destroy", &secret, &[1]).await?.succeeds()?;
+            theirs.read_metadata(&secret).await?.is(200)?.has("/data/versions/1/destroyed", true)?;
+            let names = json!(["binance"]);
+            theirs.list(&place(TENANTS[0], "exchanges/")).await?.is(200)?.has("/data/keys", names)?;
+            theirs.delete_all(&secret).await?.succeeds()?;
+            theirs.get(&secret).await?.is(404)?;
+            Ok(())
+        },
+    );
+    cases.add(
+        "policy/tenants/no-list-of-tenants",
+        SOURCE,
+        "a tenant cannot list the other tenants",
+        |ctx| async move {
+            let kv = ctx.kv2_at("secret").await?;
+            for id in TENANTS {
+                kv.quiet_put(&place(id, "a"), json!({ "tenant": id })).await?;
+            }
+            let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
+            for folder in ["", "tenants/"] {
+                theirs.list(folder).await?.is(403)?.lacks("/data")?;
+            }
+            theirs.list(&place(TENANTS[0], "")).await?.is(200)?.has("/data/keys", json!(["a"]))?;
+            kv.list("tenants/").await?.is(200)?.lists("/data/keys", &format!("{}/", TENANTS[1]))?;
+            Ok(())
+        },
+    );
+    cases.add(
+        "policy/tenants/no-way-around-by-path",
+        SOURCE,
+        "a path with `..`, plain or encoded, gives no access to another tenant's secrets",
+        |ctx| async move {
+            let kv = ctx.kv2_at("secret").await?;
+            for id in TENANTS {
+                kv.quiet_put(&place(id, "a"), json!({ "tenant": id })).await?;
+            }
+            let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
+            theirs.get(&place(TENANTS[0], "a")).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
+            for way in ["..", "%2e%2e", "%2E%2E%2F%2E%2E%2Ftenants"] {
+                let around = theirs.get(&place(TENANTS[0], &format!("{way}/{}/a", TENANTS[1]))).await?;
+                around.is_one_of(&[400, 403, 404])?.lacks("/data/data")?;
+            }
+            Ok(())
+        },
+    );
+    cases.add(
+        "policy/tenants/cannot-widen-their-policy",
+        SOURCE,
+        "a tenant can neither read nor change its own policy, nor create a token",
+        |ctx| async move {
+            let kv = ctx.kv2_at("secret").await?;
+            let id = TENANTS[0];
+            let rules = TEMPLATE_FOR_VERSION_2.replace("{tenant_id}", id);
+            let policy = ctx.placed_policy(id, &rules).await?;
+            let theirs = ctx.as_token(&ctx.token(&[&policy]).await?);
+            let path = format!("sys/policies/acl/{policy}");
+            let wide = json!({ "policy": format!("path \"{}/*\" {{ capabilities = [\"read\"] }}", kv.path) });
+            theirs.put(&path, wide).await?.is(403)?;
+            theirs.get(&path).await?.is(403)?.lacks("/data")?;
+            theirs
+                .post("auth/token/create", json!({ "policies": [policy] }))
+                .await?
+                .is(403)?
+                .lacks("/auth")?;
+            let kept = ctx.get(&path).await?;
+            kept.is(200)?.that("/data/policy", "is unchanged", |text| {
+                text.as_str().is_some_and(|text| text.contains(&format!("/data/tenants/{id}/*")))
+            })?;
+            Ok(())
+        },
+    );
+}

@@ -1,0 +1,356 @@
+//! Failed recoveries, which must not cause any harm. The cases that check every node share a cluster of three
+//! nodes. With a correct server, none of them disturbs another.
+
+use super::peers::joined;
+use super::snapshot::{RESTORE, RESTORE_BY_FORCE, restore, save};
+use crate::{
+    CaseContext, CaseError, Cases, Checked, Response, Source, SpareConfig, StandaloneServer, Storage,
+};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+const SOON: Duration = Duration::from_secs(20);
+const JOINS_WITHIN: Duration = Duration::from_secs(30);
+const PEERS: &str = "sys/storage/raft/configuration";
+const JOIN: &str = "sys/storage/raft/join";
+/// Has the length of a real key share, but is not one.
+const FOREIGN_SHARE: &str = "abababababababababababababababababababababababababababababababab01";
+
+pub fn register(cases: &mut Cases) {
+    snapshots(cases);
+    keys(cases);
+    addresses(cases);
+}
+
+fn snapshots(cases: &mut Cases) {
+    let source = Source::Workflow;
+    cases.add(
+        "sys/recovery/truncated-snapshot-harms-no-node",
+        source,
+        "a three-node cluster refuses a truncated snapshot and keeps its data on every node",
+        |ctx| async move {
+            expect_no_harm(&ctx, |mut bytes| {
+                bytes.truncate(bytes.len() / 2);
+                bytes
+            })
+            .await
+        },
+    );
+    cases.add(
+        "sys/recovery/damaged-snapshot-harms-no-node",
+        source,
+        "a three-node cluster refuses a damaged snapshot and keeps its data on every node",
+        |ctx| async move {
+            expect_no_harm(&ctx, |mut bytes| {
+                let middle = bytes.len() / 2;
+                bytes[middle] ^= 0xff;
+                bytes
+            })
+            .await
+        },
+    );
+    cases.add(
+        "sys/recovery/foreign-snapshot-harms-no-node",
+        source,
+        "a three-node cluster refuses the snapshot of another cluster and keeps its data on every node",
+        |ctx| async move {
+            let (_, other) = ctx.common("raft", raft()).await?;
+            let foreign = save(&other.quietly()).await?;
+            expect_no_harm(&ctx, |_| foreign).await
+        },
+    );
+    cases.add(
+        "sys/recovery/forced-snapshot-replaces-all",
+        source,
+        "a forced restore of another cluster's snapshot replaces all data and the unseal keys",
+        |ctx| async move {
+            let (theirs, foreign) = foreign(&ctx, 1, 1).await?;
+            let server = ctx.spare(raft()).await?;
+            let keyed = ctx.keyed(&server, 1, 1).await?;
+            let root = keyed.open().await?;
+            let kv = root.kv2().await?;
+            kv.quiet_put("a", json!({ "color": "red" })).await?;
+            restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
+            sealed_by_itself(&keyed.lab).await?;
+            keyed.give(0).await?.is(400)?.error_has("key")?;
+            keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?;
+            keyed
+                .lab
+                .put("sys/unseal", json!({ "key": theirs.keys[0] }))
+                .await?
+                .is(200)?
+                .has("/sealed", false)?;
+            let as_them = keyed.lab.as_token(&theirs.root_token);
+            let gone = || async { as_them.get(&kv.data("a")).await?.is(404).map(drop) };
+            as_them.eventually(SOON, gone).await?;
+            let unknown = || async { root.get("auth/token/lookup-self").await?.is(403).map(drop) };
+            root.eventually(SOON, unknown).await
+        },
+    );
+    cases.add(
+        "sys/recovery/forced-snapshot-brings-its-threshold",
+        source,
+        "after a forced restore, the server requires as many keys as the snapshot's cluster did",
+        |ctx| async move {
+            let (theirs, foreign) = foreign(&ctx, 5, 3).await?;
+            let server = ctx.spare(raft()).await?;
+            let keyed = ctx.keyed(&server, 1, 1).await?;
+            let root = keyed.open().await?;
+            restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
+            sealed_by_itself(&keyed.lab).await?;
+            keyed.lab.get("sys/seal-status").await?.has("/t", 3)?.has("/n", 5)?;
+            opens_with(&keyed.lab, &theirs.keys).await
+        },
+    );
+    cases.add(
+        "sys/recovery/forced-snapshot-opens-after-a-restart",
+        source,
+        "after a forced restore and a restart, the keys of the snapshot's cluster unseal the server",
+        |ctx| async move {
+            let (theirs, foreign) = foreign(&ctx, 5, 3).await?;
+            let server = ctx.spare(raft()).await?;
+            let keyed = ctx.keyed(&server, 1, 1).await?;
+            let root = keyed.open().await?;
+            restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
+            sealed_by_itself(&keyed.lab.quietly()).await?;
+            server.kill();
+            server.start().await.map_err(CaseError::Broken)?;
+            keyed.lab.get("sys/seal-status").await?.has("/t", 3)?.has("/n", 5)?.has("/sealed", true)?;
+            opens_with(&keyed.lab, &theirs.keys).await
+        },
+    );
+}
+
+fn keys(cases: &mut Cases) {
+    let source = Source::Workflow;
+    cases.add(
+        "sys/recovery/lost-keys-are-final",
+        source,
+        "with two of three keys, a server stays sealed despite a wrong or repeated key, a token or a restart",
+        |ctx| async move {
+            let server = ctx.spare(raft()).await?;
+            let keyed = ctx.keyed(&server, 5, 3).await?;
+            let stays_sealed = || async {
+                keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?;
+                keyed.root().get("auth/token/lookup-self").await?.is(503)?.error_has("sealed")?;
+                Checked::Ok(())
+            };
+            send_two_keys(&keyed.lab, &keyed.keys).await?;
+            keyed.lab.put("sys/unseal", json!({ "key": FOREIGN_SHARE })).await?.is(400)?.error_has("key")?;
+            stays_sealed().await?;
+            send_two_keys(&keyed.lab, &keyed.keys).await?;
+            keyed.give(1).await?.is(200)?.has("/sealed", true)?.has("/progress", 2)?;
+            server.kill();
+            server.start().await.map_err(CaseError::Broken)?;
+            keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?.has("/progress", 0)?;
+            send_two_keys(&keyed.lab, &keyed.keys).await?;
+            stays_sealed().await
+        },
+    );
+    cases.add(
+        "sys/recovery/lost-keys-cannot-be-made-anew",
+        source,
+        "a sealed server refuses new keys, a new root token, a second initialisation and a restore",
+        |ctx| async move {
+            let server = ctx.spare(raft()).await?;
+            let keyed = ctx.keyed(&server, 5, 3).await?;
+            send_two_keys(&keyed.lab, &keyed.keys).await?;
+            let root = keyed.root();
+            let one_share = json!({ "secret_shares": 1, "secret_threshold": 1 });
+            root.put("sys/init", one_share.clone())
+                .await?
+                .is(400)?
+                .error_has("already initialized")?
+                .lacks("/keys")?;
+            for path in ["sys/rekey/init", "sys/generate-root/attempt"] {
+                root.put(path, one_share.clone()).await?.is_one_of(&[400, 405, 503])?.lacks("/nonce")?;
+            }
+            restore(&root, RESTORE_BY_FORCE, vec![b'x'; 4096]).await?.is(503)?.error_has("sealed")?;
+            let status = keyed.lab.get("sys/seal-status").await?;
+            status.has("/sealed", true)?.has("/t", 3)?.has("/n", 5)?;
+            // The third key, as if it was found again.
+            keyed.give(4).await?.is(200)?.has("/sealed", false)?;
+            Ok(())
+        },
+    );
+}
+
+fn addresses(cases: &mut Cases) {
+    let source = Source::AlphaPulse;
+    cases.add(
+        "sys/recovery/member-stays-where-it-is",
+        source,
+        "a node with data does not join another cluster when told to, and neither cluster changes",
+        |ctx| async move {
+            let (_, other) = ctx.common("raft", raft()).await?;
+            let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
+            let server = ctx.spare(raft()).await?;
+            let keyed = ctx.keyed(&server, 1, 1).await?;
+            let root = keyed.open().await?;
+            let kv = root.kv2().await?;
+            kv.quiet_put("a", json!({ "color": "red" })).await?;
+            keyed
+                .lab
+                .quietly()
+                .post(JOIN, json!({ "leader_api_addr": there }))
+                .await?
+                .is_one_of(&[200, 400, 500])?;
+            let one = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 1);
+            other.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
+            root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
+            kv.get("a").await?.is(200)?.has("/data/data/color", "red")?;
+            Ok(())
+        },
+    );
+    cases.add(
+        "sys/recovery/member-is-told-that-it-did-not-join",
+        source,
+        "a node with data returns an error when it is told to join another cluster",
+        |ctx| async move {
+            let (_, other) = ctx.common("raft", raft()).await?;
+            let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
+            let server = ctx.spare(raft()).await?;
+            let keyed = ctx.keyed(&server, 1, 1).await?;
+            keyed.open().await?;
+            let response = keyed.lab.post(JOIN, json!({ "leader_api_addr": there })).await?;
+            response.is_one_of(&[400, 500])?.lacks("/joined")?;
+            Ok(())
+        },
+    );
+    cases.add(
+        "sys/recovery/wrong-address-in-configuration",
+        source,
+        "a node configured with an unreachable peer starts, but joins nothing and accepts no key",
+        |ctx| async move {
+            let server = ctx.spare(joining(&ctx, &["http://127.0.0.1:9"])?).await?;
+            let asked = ctx.of(&server);
+            asked.get("sys/health").await?.is(501)?.has("/initialized", false)?.has("/sealed", true)?;
+            let key = json!({ "key": "q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=" });
+            asked.put("sys/unseal", key).await?.is(400)?.error_has("not initialized")?;
+            Ok(())
+        },
+    );
+    cases.add(
+        "sys/recovery/one-right-address-is-enough",
+        source,
+        "a node configured with one unreachable and one reachable peer joins by itself",
+        |ctx| async move {
+            let server = ctx.spare(raft()).await?;
+            let leader = ctx.keyed(&server, 1, 1).await?;
+            let root = leader.open().await?;
+            let second = ctx.spare(joining(&ctx, &["http://127.0.0.1:9", &server.endpoint.url])?).await?;
+            let asked = ctx.of(&second);
+            let heard =
+                || async { asked.get("sys/health").await?.is(503)?.has("/initialized", true).map(drop) };
+            asked.eventually(JOINS_WITHIN, heard).await?;
+            asked.quietly().put("sys/unseal", json!({ "key": leader.keys[0] })).await?.is(200)?;
+            asked
+                .eventually(JOINS_WITHIN, || async { asked.get("sys/health").await?.is(429).map(drop) })
+                .await?;
+            let two = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 2);
+            root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", two)?;
+            Ok(())
+        },
+    );
+}
+
+fn raft() -> SpareConfig {
+    SpareConfig::new(Storage::Raft)
+}
+
+/// Raft storage with a node that joins a leader at one of these addresses by itself.
+fn joining(ctx: &CaseContext, addresses: &[&str]) -> Checked<SpareConfig> {
+    let data = ctx.folder()?.join("data");
+    std::fs::create_dir_all(&data).map_err(CaseError::broken)?;
+    let retries =
+        addresses.iter().map(|address| format!("  retry_join {{ leader_api_addr = {address:?} }}\n"));
+    let retries: String = retries.collect();
+    let (data, node) = (data.display().to_string(), ctx.name("joining"));
+    let stanza = format!(
+        "storage \"raft\" {{\n  path = {data:?}\n  node_id = {node:?}\n  performance_multiplier = 1\n{retries}}}"
+    );
+    Ok(SpareConfig::new(Storage::Stanza(stanza)))
+}
+
+/// Starts a cluster with this many keys, takes a snapshot and stops the cluster. Returns its keys, token and
+/// snapshot.
+async fn foreign(
+    ctx: &CaseContext,
+    shares: usize,
+    threshold: usize,
+) -> Checked<(crate::InitialisedServer, Vec<u8>)> {
+    let server = ctx.spare(raft()).await?;
+    let keyed = ctx.keyed(&server, shares, threshold).await?;
+    let root = keyed.open().await?;
+    let bytes = save(&root.quietly()).await?;
+    server.kill();
+    Ok((keyed, bytes))
+}
+
+/// Waits until the server seals itself, which it does some time after it responded to a forced restore.
+async fn sealed_by_itself(ctx: &CaseContext) -> Checked {
+    let sealed = || async { ctx.get("sys/seal-status").await?.has("/sealed", true).map(drop) };
+    ctx.eventually(SOON, sealed).await
+}
+
+/// Sends the first two of three required keys, as a preparation.
+async fn send_two_keys(ctx: &CaseContext, keys: &[String]) -> Checked {
+    for key in &keys[..2] {
+        ctx.quietly().put("sys/unseal", json!({ "key": key })).await?.is(200)?;
+    }
+    Ok(())
+}
+
+/// The server opens with the third key.
+async fn opens_with(ctx: &CaseContext, keys: &[String]) -> Checked {
+    send_two_keys(ctx, keys).await?;
+    ctx.put("sys/unseal", json!({ "key": keys[2] })).await?.is(200)?.has("/sealed", false)?;
+    Ok(())
+}
+
+/// A three-node cluster that several cases share: access to the leader and to the standbys, as root.
+async fn three_nodes(ctx: &CaseContext) -> Checked<(CaseContext, [CaseContext; 2])> {
+    let start = async {
+        let server = ctx.spare(raft()).await?;
+        let keyed = ctx.keyed(&server, 1, 1).await?;
+        keyed.open().await?;
+        let mut spares = vec![server];
+        for _ in 0..2 {
+            let next = ctx.spare(raft()).await?;
+            joined(&ctx.quietly(), &keyed, &next).await?;
+            spares.push(next);
+        }
+        Ok((spares, keyed.root_token))
+    };
+    let (spares, token) = ctx.common_of("three", start).await?;
+    let root = |server: &StandaloneServer| ctx.of(server).as_token(&token);
+    Ok((root(&spares[0]), [root(&spares[1]), root(&spares[2])]))
+}
+
+/// Expects that the leader refuses a spoiled snapshot, and that every node keeps its data.
+async fn expect_no_harm(ctx: &CaseContext, spoil: impl FnOnce(Vec<u8>) -> Vec<u8>) -> Checked {
+    let (leader, standbys) = three_nodes(ctx).await?;
+    let kv = leader.kv2().await?;
+    let bytes = save(&leader.quietly()).await?;
+    kv.quiet_put("a", json!({ "color": "red" })).await?;
+    refused(&restore(&leader, RESTORE, spoil(bytes)).await?)?;
+    let red = async |node: &CaseContext, status: u16| {
+        let read = || async {
+            node.get("sys/health").await?.is(status)?.has("/sealed", false)?;
+            node.get(&kv.data("a")).await?.is(200)?.has("/data/data/color", "red").map(drop)
+        };
+        node.eventually(SOON, read).await
+    };
+    red(&leader, 200).await?;
+    for standby in &standbys {
+        red(standby, 429).await?;
+    }
+    let three = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 3);
+    leader.get(PEERS).await?.is(200)?.that("/data/config/servers", "has three items", three)?;
+    kv.put("b", json!({ "color": "blue" })).await?.is(200)?.has("/data/version", 1)?;
+    Ok(())
+}
+
+fn refused(response: &Response) -> Checked {
+    response.is_one_of(&[400, 500])?.error_has("snapshot").map(drop)
+}

@@ -1,0 +1,336 @@
+//! The cluster behind the service is killed and restarted. This happens once, and all cases check the
+//! recorded responses.
+
+use super::add_alone;
+use super::service::{Service, found, says, value};
+use super::under_test::ServiceUnderTest;
+use crate::mutation::{Received, request_name};
+use crate::{CaseError, Cases, Checked, Response};
+use reqwest::Method;
+use serde_json::{Value, json};
+use std::collections::HashMap;
+use std::time::{Duration, Instant};
+use vaultquake_cluster::services::{RedisSession, RedisWatch};
+
+/// The document gives no time. A warning after a minute would be useless.
+const TOLD_WITHIN: Duration = Duration::from_secs(15);
+const EVERY: Duration = Duration::from_millis(100);
+const REFUSAL: [&str; 1] = ["Vault is not available"];
+
+/// The responses before, during and after the outage, by name.
+pub struct Outage {
+    answers: HashMap<&'static str, Received>,
+}
+
+/// The values that only this outage uses.
+struct Values {
+    plain: String,
+    secret: String,
+    /// For writes that must fail.
+    refused: String,
+    refused_secret: String,
+}
+
+pub fn register(cases: &mut Cases) {
+    for (id, meaning, response, words) in [
+        (
+            "config-service/unavailable/create-fails-as-documented",
+            "while the cluster is down, a creation fails: \"Cannot create configuration: Vault is not available\"",
+            "create while away",
+            "Cannot create configuration: ",
+        ),
+        (
+            "config-service/unavailable/encrypted-create-fails-as-documented",
+            "while the cluster is down, creating an encrypted configuration fails with the same error",
+            "create encrypted while away",
+            "Cannot create configuration: ",
+        ),
+        (
+            "config-service/unavailable/update-fails-as-documented",
+            "while the cluster is down, an update fails: \"Cannot update configuration: Vault is not available\"",
+            "update while away",
+            "Cannot update configuration: ",
+        ),
+    ] {
+        add_alone(cases, id, meaning, move |service| async move {
+            let refused = seen(&service, response).await?;
+            refused.is_one_of(&[500, 502, 503])?;
+            let literal = format!("Cannot create/update configuration: {}", REFUSAL[0]);
+            says(&refused, &[&format!("{words}{}", REFUSAL[0]), &literal])?;
+            Ok(())
+        });
+    }
+    for (id, meaning, response) in [
+        (
+            "config-service/unavailable/get-is-404",
+            "while the cluster is down, reading an encrypted configuration returns 404",
+            "get encrypted while away",
+        ),
+        (
+            "config-service/unavailable/cached-get-is-404",
+            "while the cluster is down, reading a cached configuration returns 404: there is no fallback",
+            "get cached while away",
+        ),
+    ] {
+        add_alone(cases, id, meaning, move |service| async move {
+            seen(&service, response).await?.is(404)?.lacks("/value")?;
+            Ok(())
+        });
+    }
+    add_alone(
+        cases,
+        "config-service/unavailable/status-tells",
+        "the status shows vault_enabled=false while the cluster is down, and true before and afterwards",
+        |service| async move {
+            seen(&service, "status before").await?.is(200)?.has("/vault_enabled", true)?;
+            seen(&service, "status while away").await?.is(200)?.has("/vault_enabled", false)?;
+            seen(&service, "status afterwards").await?.is(200)?.has("/vault_enabled", true)?;
+            Ok(())
+        },
+    );
+    add_alone(
+        cases,
+        "config-service/unavailable/nothing-written-to-the-cluster",
+        "writes refused during an outage are not in the cluster afterwards, and earlier data is unchanged",
+        |service| async move {
+            for response in ["stored new afterwards", "stored new encrypted afterwards"] {
+                seen(&service, response).await?.is(404)?;
+            }
+            for response in
+                ["stored plain afterwards", "stored encrypted afterwards", "stored kept afterwards"]
+            {
+                seen(&service, response).await?.is(200)?.has("/data/current_version", 1)?;
+            }
+            Ok(())
+        },
+    );
+    add_alone(
+        cases,
+        "config-service/unavailable/nothing-written-to-redis",
+        "the values of writes that are refused during an outage are never sent to Redis",
+        |service| async move {
+            let redis = seen(&service, "redis").await?;
+            redis.has("/told_refused", false)?.has("/holds_refused", false)?;
+            redis.that("/bytes", "is above 0, so the recording worked", |bytes| {
+                bytes.as_u64().is_some_and(|bytes| bytes > 0)
+            })?;
+            Ok(())
+        },
+    );
+    add_alone(
+        cases,
+        "config-service/unavailable/encrypted-never-in-redis",
+        "no encrypted value is sent to Redis while the cluster is down or when it returns",
+        |service| async move {
+            seen(&service, "redis").await?.has("/told_secret", false)?.has("/holds_secret", false)?;
+            Ok(())
+        },
+    );
+    add_alone(
+        cases,
+        "config-service/unavailable/served-again-as-it-was",
+        "after an outage, each configuration is unchanged, and refused creations return 404",
+        |service| async move {
+            seen(&service, "get new afterwards").await?.is(404)?.lacks("/value")?;
+            seen(&service, "get new encrypted afterwards").await?.is(404)?.lacks("/value")?;
+            for (response, is_encrypted) in
+                [("get plain afterwards", false), ("get encrypted afterwards", true)]
+            {
+                let read = seen(&service, response).await?;
+                read.is(200)?.has("/version", 1)?.has("/is_encrypted", is_encrypted)?;
+                read.has("/as_it_was", true)?;
+            }
+            Ok(())
+        },
+    );
+    add_alone(
+        cases,
+        "config-service/unavailable/delete-fails",
+        "while the cluster is down, a deletion fails and the configuration remains",
+        |service| async move {
+            seen(&service, "delete while away").await?.is_one_of(&[404, 500, 502, 503])?;
+            seen(&service, "get kept afterwards").await?.is(200)?.has("/version", 1)?;
+            Ok(())
+        },
+    );
+}
+
+/// A recorded response, as if it had just arrived.
+async fn seen(service: &Service, name: &'static str) -> Checked<Response> {
+    let under_test = service.under_test.clone();
+    under_test.behind()?;
+    let environment = service.environment.clone();
+    let outage =
+        under_test.outage.get_or_init(|| async { run_outage(&under_test, &environment).await }).await;
+    let outage = outage.as_ref().map_err(CaseError::broken)?;
+    let received =
+        outage.answers.get(name).ok_or_else(|| CaseError::broken(format!("`{name}` was not requested")))?;
+    Ok(Response::new(request_name("outage:", name, "\u{0}"), received.clone(), service.lab.recorder.clone()))
+}
+
+/// Sends the requests and records the responses.
+struct Requester<'a> {
+    service: &'a ServiceUnderTest,
+    environment: &'a str,
+    answers: HashMap<&'static str, Received>,
+}
+
+impl Requester<'_> {
+    async fn ask(&mut self, name: &'static str, method: Method, key: &str, body: Option<Value>) -> &Received {
+        let owner = format!("environment={}&service_name=outage-service", self.environment);
+        let path = match (&method, key) {
+            (_, "status") => "/status".to_owned(),
+            (&Method::POST, _) => String::new(),
+            _ => format!("/{key}?{owner}"),
+        };
+        let response = self.service.ask(method, &path, body.as_ref()).await;
+        // Status 0 means that there was no response.
+        let (status, body) = response.unwrap_or_else(|why| (0, Value::String(why)));
+        self.keep(name, status, body)
+    }
+
+    fn keep(&mut self, name: &'static str, status: u16, body: Value) -> &Received {
+        let received = Received { status, headers: Value::Null, body };
+        self.answers.entry(name).insert_entry(received).into_mut()
+    }
+
+    fn creation(&self, key: &str, value: &str, is_encrypted: bool) -> Value {
+        json!({ "key": key, "value": value, "environment": self.environment, "service_name": "outage-service",
+                "is_encrypted": is_encrypted })
+    }
+
+    /// Polls the status until `vault_enabled` has this value, or the time is over.
+    async fn await_status(&mut self, name: &'static str, enabled: bool, within: Duration) {
+        let began = Instant::now();
+        loop {
+            let there = self.ask(name, Method::GET, "status", None).await.body["vault_enabled"] == enabled;
+            if there || began.elapsed() >= within {
+                return;
+            }
+            tokio::time::sleep(EVERY).await;
+        }
+    }
+}
+
+async fn run_outage(service: &ServiceUnderTest, environment: &str) -> Result<Outage, String> {
+    let in_words = |stop: CaseError| format!("{stop:?}");
+    let behind = service.behind().map_err(in_words)?;
+    let _alone = service.disturbing.lock().await;
+    let address = service.redis().map_err(in_words)?.clone();
+    let values = Values {
+        plain: value("plain"),
+        secret: value("secret"),
+        refused: value("refused"),
+        refused_secret: value("refused-secret"),
+    };
+    let mut asking = Requester { service, environment, answers: HashMap::new() };
+    for (key, value, is_encrypted) in
+        [("plain", &values.plain, false), ("encrypted", &values.secret, true), ("kept", &values.plain, false)]
+    {
+        let body = asking.creation(key, value, is_encrypted);
+        let made = asking.ask("prepare", Method::POST, key, Some(body)).await;
+        if !(200..300).contains(&made.status) {
+            return Err(format!("before the outage, creating {key} returned {}", made.status));
+        }
+        for _ in 0..2 {
+            asking.ask("prepare", Method::GET, key, None).await;
+        }
+    }
+    asking.ask("status before", Method::GET, "status", None).await;
+    let watch = RedisWatch::begin(&address).await.map_err(|error| error.to_string())?;
+    behind.take_away().await?;
+    let during = requests_during_outage(&mut asking, &values).await;
+    // Always restored, because later cases need the cluster.
+    behind.give_back(behind.cluster.nodes()).await?;
+    during?;
+    requests_after_outage(&mut asking, &values).await?;
+    let redis = redis_facts(watch, &address, &values).await?;
+    asking.keep("redis", 0, redis);
+    for key in ["plain", "encrypted", "kept"] {
+        asking.ask("clean up", Method::DELETE, key, None).await;
+    }
+    Ok(Outage { answers: asking.answers })
+}
+
+async fn requests_during_outage(asking: &mut Requester<'_>, values: &Values) -> Result<(), String> {
+    asking.await_status("status while away", false, TOLD_WITHIN).await;
+    let body = asking.creation("new", &values.refused, false);
+    asking.ask("create while away", Method::POST, "new", Some(body)).await;
+    let body = asking.creation("new-encrypted", &values.refused_secret, true);
+    asking.ask("create encrypted while away", Method::POST, "new-encrypted", Some(body)).await;
+    let change =
+        |value: &str, is_encrypted: bool| Some(json!({ "value": value, "is_encrypted": is_encrypted }));
+    asking.ask("update while away", Method::PUT, "plain", change(&values.refused, false)).await;
+    let change = change(&values.refused_secret, true);
+    asking.ask("update encrypted while away", Method::PUT, "encrypted", change).await;
+    asking.ask("get encrypted while away", Method::GET, "encrypted", None).await;
+    asking.ask("get cached while away", Method::GET, "kept", None).await;
+    asking.ask("delete while away", Method::DELETE, "kept", None).await;
+    Ok(())
+}
+
+async fn requests_after_outage(asking: &mut Requester<'_>, values: &Values) -> Result<(), String> {
+    asking.await_status("status afterwards", true, TOLD_WITHIN).await;
+    for (name, key, was) in [
+        ("get new afterwards", "new", None),
+        ("get new encrypted afterwards", "new-encrypted", None),
+        ("get plain afterwards", "plain", Some(&values.plain)),
+        ("get encrypted afterwards", "encrypted", Some(&values.secret)),
+        ("get kept afterwards", "kept", Some(&values.plain)),
+    ] {
+        let received = asking.ask(name, Method::GET, key, None).await;
+        let (status, mut body) = (received.status, received.body.clone());
+        if let (Some(was), Some(body)) = (was, body.as_object_mut()) {
+            let as_it_was = body.get("value").is_some_and(|value| value == was.as_str());
+            body.insert("as_it_was".to_owned(), as_it_was.into());
+        }
+        asking.keep(name, status, body);
+    }
+    let mount = asking.service.kv_mount.clone().ok_or("the service's mount in the cluster is unknown")?;
+    for (name, key) in [
+        ("stored new afterwards", "new"),
+        ("stored new encrypted afterwards", "new-encrypted"),
+        ("stored plain afterwards", "plain"),
+        ("stored encrypted afterwards", "encrypted"),
+        ("stored kept afterwards", "kept"),
+    ] {
+        let path = format!("{mount}/metadata/{}/outage-service/{key}", asking.environment);
+        let behind = asking.service.behind().map_err(|stop| format!("{stop:?}"))?;
+        let (status, body) = behind.ask_leader(&path).await?;
+        asking.keep(name, status, body);
+    }
+    Ok(())
+}
+
+/// What Redis received since the start of the outage, and what it holds now.
+async fn redis_facts(
+    watch: RedisWatch,
+    address: &vaultquake_cluster::services::RedisAddress,
+    values: &Values,
+) -> Result<Value, String> {
+    let in_words = |stop: CaseError| format!("{stop:?}");
+    let heard = watch.end().await.map_err(|error| error.to_string())?;
+    let mut session = RedisSession::open(address).await.map_err(|error| error.to_string())?;
+    let stored = session.everything().await.map_err(|error| error.to_string())?;
+    let mut bytes = Vec::new();
+    for part in stored.into_iter().flat_map(|stored| stored.parts) {
+        bytes.extend(part);
+        bytes.push(b'\n');
+    }
+    let any = |values: [&String; 2], bytes: &[u8]| -> Result<bool, String> {
+        let mut any = false;
+        for value in values {
+            any |= found(value, bytes).map_err(in_words)?;
+        }
+        Ok(any)
+    };
+    let refused = [&values.refused, &values.refused_secret];
+    let secret = [&values.secret, &values.refused_secret];
+    Ok(json!({
+        "told_refused": any(refused, &heard.bytes)?,
+        "holds_refused": any(refused, &bytes)?,
+        "told_secret": any(secret, &heard.bytes)?,
+        "holds_secret": any(secret, &bytes)?,
+        "bytes": heard.bytes.len(),
+    }))
+}

@@ -1,0 +1,314 @@
+//! Standalone servers: one node with plain HTTP on loopback, which ends with its case. They are for tests that
+//! would disturb a shared cluster, such as sealing, restoring or initialising.
+
+use crate::{CaseContext, CaseError, Checked};
+use rustix::process::Signal;
+use std::collections::HashMap;
+use std::os::unix::net::UnixDatagram;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, Weak};
+use std::time::Duration;
+use tokio::sync::OnceCell;
+use vaultquake_client::{Client, Endpoint, wait_until};
+use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::backend::node_config::MLOCK;
+use vaultquake_cluster::backend::process::{spawn_server, spawn_server_with_run};
+use vaultquake_cluster::machine::ports::{self, ReservedPort};
+use vaultquake_cluster::machine::{ChildProcess, describe};
+use vaultquake_model::record::put_whole;
+use vaultquake_model::{NodeId, exit_reason, log_tail};
+
+const LISTENS_WITHIN: Duration = Duration::from_secs(20);
+const ASK_EVERY: Duration = Duration::from_millis(20);
+
+pub(super) struct SpareServers {
+    /// Absent if only an image or an address is known.
+    binary: Option<PathBuf>,
+    folder: PathBuf,
+    logs: PathBuf,
+    count: AtomicUsize,
+    running: Mutex<Vec<Weak<Mutex<Option<ChildProcess>>>>>,
+    /// Servers that several cases share, by name.
+    common: Mutex<HashMap<&'static str, Common>>,
+}
+
+/// Servers that several cases share, with their root token. The first case that needs them starts them.
+type Common = Arc<OnceCell<Checked<(Vec<StandaloneServer>, String)>>>;
+
+/// The errors of servers that do not know a storage or a seal.
+const UNKNOWN: [&str; 5] = [
+    "unknown storage type",
+    "Unknown storage type",
+    "unknown wrapper",
+    "unknown seal type",
+    "Unknown KMS type",
+];
+
+/// The storage of a standalone server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Storage {
+    Memory,
+    Raft,
+    /// A configuration that the case provides.
+    Stanza(String),
+}
+
+/// The configuration of a standalone server, apart from its addresses.
+#[derive(Clone, Debug)]
+pub struct SpareConfig {
+    pub storage: Storage,
+    /// More lines of the server's configuration, such as a seal, an audit device or telemetry.
+    pub more: String,
+}
+
+impl SpareConfig {
+    pub fn new(storage: Storage) -> Self {
+        Self { storage, more: String::new() }
+    }
+
+    pub fn with(mut self, lines: &str) -> Self {
+        self.more.push_str(lines);
+        self.more.push('\n');
+        self
+    }
+}
+
+/// A server that belongs to a case. It ends when the last clone is dropped.
+#[derive(Clone)]
+pub struct StandaloneServer {
+    pub endpoint: Endpoint,
+    /// The folder with its data, configuration and audit files.
+    pub folder: PathBuf,
+    pub log: PathBuf,
+    process: Arc<Mutex<Option<ChildProcess>>>,
+    binary: PathBuf,
+    client: Client,
+    name: String,
+    _ports: Arc<Vec<ReservedPort>>,
+}
+
+impl SpareServers {
+    pub fn new(binary: Option<PathBuf>, folder: PathBuf, logs: PathBuf) -> Self {
+        Self {
+            binary,
+            folder,
+            logs,
+            count: AtomicUsize::new(0),
+            running: Mutex::default(),
+            common: Mutex::default(),
+        }
+    }
+
+    /// The server's program, which is also its command line client.
+    pub fn binary(&self) -> Checked<&Path> {
+        self.binary
+            .as_deref()
+            .ok_or_else(|| CaseError::NotJudged("the server's binary on this machine".into()))
+    }
+
+    fn prepare(&self, config: &SpareConfig) -> Checked<StandaloneServer> {
+        let binary = self.binary()?.to_owned();
+        let name = format!("spare-{}", self.count.fetch_add(1, Ordering::Relaxed));
+        let folder = self.folder.join(&name);
+        std::fs::create_dir_all(folder.join("data")).map_err(CaseError::broken)?;
+        let ports = ports::reserve(2).map_err(CaseError::broken)?;
+        let (api, cluster) = (ports[0].port(), ports[1].port());
+        let data = folder.join("data");
+        let storage = match &config.storage {
+            Storage::Memory => "storage \"inmem\" {}".to_owned(),
+            Storage::Raft => format!(
+                "storage \"raft\" {{\n  path = {:?}\n  node_id = {name:?}\n  performance_multiplier = 1\n}}",
+                data.display().to_string()
+            ),
+            Storage::Stanza(stanza) => stanza.clone(),
+        };
+        let text = format!(
+            "api_addr = \"http://127.0.0.1:{api}\"\ncluster_addr = \"https://127.0.0.1:{cluster}\"\n{MLOCK}\n{storage}\n\
+             listener \"tcp\" {{\n  address = \"127.0.0.1:{api}\"\n  cluster_address = \"127.0.0.1:{cluster}\"\n  \
+             tls_disable = true\n}}\n{}",
+            config.more
+        );
+        // The configuration may contain the token of a seal or the password of a database.
+        put_whole(&folder.join("server.hcl"), text.as_bytes(), 0o600).map_err(CaseError::broken)?;
+        let endpoint = Endpoint::new(&format!("http://127.0.0.1:{api}"), None).map_err(CaseError::broken)?;
+        let client = Client::new(&endpoint)?;
+        let process = Arc::new(Mutex::new(None));
+        self.running.lock().unwrap().push(Arc::downgrade(&process));
+        let log = self.logs.join(format!("{name}.log"));
+        Ok(StandaloneServer { endpoint, folder, log, process, binary, client, name, _ports: Arc::new(ports) })
+    }
+
+    pub fn end_all(&self) {
+        self.common.lock().unwrap().clear();
+        for running in self.running.lock().unwrap().drain(..) {
+            if let Some(process) = running.upgrade() {
+                process.lock().unwrap().take();
+            }
+        }
+    }
+}
+
+/// If a standalone server's folder has a folder of this name, the server sees it as /run.
+const RUN: &str = "run";
+
+impl StandaloneServer {
+    /// Gives the server its own syslog socket, from its next start on, and returns the receiving end.
+    pub fn syslog(&self) -> Checked<UnixDatagram> {
+        if !rustix::process::geteuid().is_root() {
+            return Err(CaseError::NotJudged("root, to give a server its own syslog".into()));
+        }
+        let run = self.folder.join(RUN);
+        std::fs::create_dir_all(&run).map_err(CaseError::broken)?;
+        let socket = UnixDatagram::bind(run.join("syslog")).map_err(CaseError::broken)?;
+        socket.set_nonblocking(true).map_err(CaseError::broken)?;
+        Ok(socket)
+    }
+
+    /// Starts or restarts the server, and waits until it responds. If it exits instead, the error contains its
+    /// last output.
+    pub async fn start(&self) -> Result<(), String> {
+        let config = self.folder.join("server.hcl");
+        let run = self.folder.join(RUN);
+        let spawned = match run.is_dir() {
+            true => spawn_server_with_run(&self.binary, &config, &self.log, &run),
+            false => spawn_server(&self.binary, &config, &self.log),
+        };
+        *self.process.lock().unwrap() = Some(spawned.map_err(|error| error.to_string())?);
+        let listening = wait_until("it answers", LISTENS_WITHIN, ASK_EVERY, || async {
+            let ended = self.process.lock().unwrap().as_mut().and_then(ChildProcess::ended);
+            if let Some(status) = ended {
+                return Ok(Err(format!("it exited with {}: {}", describe(status), self.last_words())));
+            }
+            match self.client.get("sys/seal-status").await {
+                Ok(_) => Ok(Ok(())),
+                Err(error) => Err(error.to_string()),
+            }
+        });
+        listening.await.map_err(|error| error.to_string())?
+    }
+
+    /// Kills the server.
+    pub fn kill(&self) {
+        self.process.lock().unwrap().take();
+    }
+
+    /// Sends a signal to the server.
+    pub fn signal(&self, signal: Signal) -> Checked {
+        match self.process.lock().unwrap().as_ref() {
+            Some(process) => process.signal(signal).map_err(CaseError::broken),
+            None => Err(CaseError::broken("cannot signal a spare server that does not run")),
+        }
+    }
+
+    /// The process id, while the server runs.
+    pub fn pid(&self) -> Option<u32> {
+        self.process.lock().unwrap().as_ref().map(ChildProcess::pid)
+    }
+
+    /// The last output of the server, which says why it exited.
+    pub fn last_words(&self) -> String {
+        log_tail(&self.said()).join(" | ")
+    }
+
+    /// The one line of output that says why the server exited.
+    pub fn gist(&self) -> String {
+        exit_reason(&log_tail(&self.said())).unwrap_or("it printed nothing").to_owned()
+    }
+
+    /// Replaced by [`StandaloneServer::gist`].
+    #[deprecated = "use `gist`"]
+    pub fn last_line(&self) -> String {
+        self.gist()
+    }
+
+    /// All output of the server so far.
+    pub fn said(&self) -> String {
+        std::fs::read_to_string(&self.log).unwrap_or_default()
+    }
+
+    /// Access to the server. `token` may be empty.
+    pub(super) fn lab(&self, ctx: &CaseContext, token: &str) -> CaseContext {
+        let node = Node { id: NodeId::new(self.name.as_str()), endpoint: self.endpoint.clone() };
+        ctx.at(node, self.client.clone(), token, "spare ")
+    }
+}
+
+impl CaseContext {
+    /// Starts a server for this case. It is not initialised.
+    pub async fn spare(&self, config: SpareConfig) -> Checked<StandaloneServer> {
+        let server = self.subject.spares.prepare(&config)?;
+        server.start().await.map_err(CaseError::Broken)?;
+        Ok(server)
+    }
+
+    /// Like `spare`, for a configuration that only some servers know. On others the case is not applicable,
+    /// and the server's error is the reason.
+    pub async fn spare_if_known(&self, config: SpareConfig) -> Checked<StandaloneServer> {
+        let server = self.subject.spares.prepare(&config)?;
+        match server.start().await {
+            Ok(()) => Ok(server),
+            Err(_) if UNKNOWN.iter().any(|words| server.said().contains(words)) => {
+                Err(CaseError::NotApplicable(server.gist()))
+            }
+            Err(why) => Err(CaseError::Broken(why)),
+        }
+    }
+
+    /// Starts a server with this seal, and returns its output. The case is not applicable if the server does
+    /// not know the seal.
+    pub async fn knows(&self, seal: &str) -> Checked<String> {
+        let server = self.subject.spares.prepare(&SpareConfig::new(Storage::Memory).with(seal))?;
+        // The server may exit because it cannot reach the key's system. That does not matter here.
+        let _ = server.start().await;
+        match UNKNOWN.iter().any(|words| server.said().contains(words)) {
+            true => Err(CaseError::NotApplicable(server.gist())),
+            false => Ok(server.said()),
+        }
+    }
+
+    /// Like `spare`, but does not start the server, for configurations that it may refuse.
+    pub fn prepare_spare(&self, config: SpareConfig) -> Checked<StandaloneServer> {
+        self.subject.spares.prepare(&config)
+    }
+
+    /// Access to a standalone server, without a token.
+    pub fn of(&self, server: &StandaloneServer) -> CaseContext {
+        server.lab(self, "")
+    }
+
+    /// Initialises and unseals a standalone server with one key, waits until it is active, and returns access with
+    /// its root token.
+    pub async fn opened(&self, server: &StandaloneServer) -> Checked<CaseContext> {
+        let keyed = self.keyed(server, 1, 1).await?;
+        keyed.open().await
+    }
+
+    /// Access to a server that several cases share, because none of them disturbs it. The first case that
+    /// needs it starts it.
+    pub async fn common(
+        &self,
+        name: &'static str,
+        config: SpareConfig,
+    ) -> Checked<(StandaloneServer, CaseContext)> {
+        let start = async {
+            let server = self.spare(config).await?;
+            let keyed = self.keyed(&server, 1, 1).await?;
+            keyed.open().await?;
+            Ok((vec![server], keyed.root_token))
+        };
+        let (spares, token) = self.common_of(name, start).await?;
+        let ctx = spares[0].lab(self, &token);
+        Ok((spares[0].clone(), ctx))
+    }
+
+    /// Like `common`, for servers that need their own way to start.
+    pub async fn common_of(
+        &self,
+        name: &'static str,
+        start: impl Future<Output = Checked<(Vec<StandaloneServer>, String)>>,
+    ) -> Checked<(Vec<StandaloneServer>, String)> {
+        let cell = self.subject.spares.common.lock().unwrap().entry(name).or_default().clone();
+        cell.get_or_init(|| start).await.clone()
+    }
+}

@@ -1,0 +1,171 @@
+//! Takes the inventory of a cluster. Every request is a harmless read; what was skipped is counted.
+
+mod allowlist;
+mod counts;
+mod denylist;
+mod digest;
+mod mounts;
+mod namespace_reader;
+mod secrets;
+mod settings;
+
+pub use digest::DigestKey;
+pub use secrets::digest_at;
+
+use mounts::Catalogue;
+use namespace_reader::{Names, NamespaceReader};
+use reqwest::Method;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+use vaultquake_client::{Client, ClientError};
+use vaultquake_model::{
+    INVENTORY_VERSION, Inventory, KeyShares, NotAsked, NotRead, Resource, ResourceKind, ThingState,
+};
+
+/// How much may be read.
+#[derive(Clone)]
+pub struct Options {
+    /// All inventories of one rehearsal need the same key, or every digest differs.
+    pub key: DigestKey,
+    /// The number of concurrent requests.
+    pub at_once: usize,
+    /// The maximum number of secrets of each mount that are read. Further ones are not compared. With 0, mounts are not
+    /// searched for secrets.
+    pub secrets_max: usize,
+    /// When this time is over, the rest is skipped and the inventory says so.
+    pub within: Duration,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        let within = Duration::from_secs(15 * 60);
+        Self { key: DigestKey::random(), at_once: 8, secrets_max: 500_000, within }
+    }
+}
+
+/// Namespaces in namespaces, and so on.
+const DEPTH_MAX: usize = 8;
+
+/// Reads what the cluster holds, through its active node. The token of `client` must be allowed to read everything;
+/// what it may not read is listed as not known.
+///
+/// # Errors
+/// The node does not respond, is sealed, or does not list its mounts.
+pub async fn take(client: &Client, options: &Options) -> Result<Inventory, ClientError> {
+    let began = Instant::now();
+    let health = client.call(Method::GET, "sys/health", None).await?.body;
+    let server_version = health["version"].as_str().unwrap_or_default().to_owned();
+    let mut inventory = Inventory {
+        version: INVENTORY_VERSION,
+        product: product(&server_version, health.get("enterprise").is_some()).to_owned(),
+        server_version,
+        took_ms: 0.0,
+        nodes: voters(client).await,
+        key_shares: key_shares(client).await,
+        things: Vec::new(),
+        secrets: Vec::new(),
+        counts: Vec::new(),
+        answers: BTreeMap::new(),
+        not_asked: Vec::new(),
+        unread: NotRead::default(),
+    };
+    let mut namespaces = vec![(String::new(), 0)];
+    while let Some((namespace, depth)) = namespaces.pop() {
+        let reader = NamespaceReader { client, options, until: began + options.within, namespace };
+        let error = read(&reader, &mut inventory).await;
+        match (error, reader.namespace.as_str()) {
+            (Ok(()), _) => {}
+            // Without the mounts of the cluster there is no inventory.
+            (Err(why), "") => return Err(ClientError::NoAnswer { what: "the inventory".to_owned(), why }),
+            (Err(why), namespace) => {
+                inventory.unread.namespaces.push(namespace.to_owned());
+                inventory.not_asked.push(NotAsked { what: format!("namespace {namespace}"), count: 1, why });
+            }
+        }
+        if let Names::Listed(names) = reader.names("sys/namespaces").await {
+            let names =
+                names.iter().map(|name| format!("{}{}/", reader.namespace, name.trim_end_matches('/')));
+            for namespace in names.take(if depth < DEPTH_MAX { usize::MAX } else { 0 }) {
+                inventory.things.push(namespace_resource(&namespace));
+                namespaces.push((namespace, depth + 1));
+            }
+        }
+    }
+    inventory.things.sort_by(|a, b| (&a.namespace, a.kind, &a.path).cmp(&(&b.namespace, b.kind, &b.path)));
+    inventory.took_ms = began.elapsed().as_secs_f64() * 1e3;
+    Ok(inventory)
+}
+
+/// Only Vault's health check says whether it is the Enterprise edition. Old versions of Vault do not say it either,
+/// but OpenBao began with version 2.
+fn product(version: &str, says_enterprise: bool) -> &'static str {
+    if says_enterprise || version.starts_with("1.") || version.starts_with("0.") {
+        "Vault"
+    } else {
+        "OpenBao"
+    }
+}
+
+async fn voters(client: &Client) -> Option<u8> {
+    let response = client.get("sys/storage/raft/configuration").await.ok()?;
+    let servers = response.body["data"]["config"]["servers"].as_array()?;
+    servers.iter().filter(|server| server["voter"] == true).count().try_into().ok()
+}
+
+async fn key_shares(client: &Client) -> Option<KeyShares> {
+    let status = client.get("sys/seal-status").await.ok()?.body;
+    let number = |field: &str| status[field].as_u64().and_then(|number| u8::try_from(number).ok());
+    let is_shamir = status["type"] == "shamir";
+    Some(KeyShares { shares: number("n")?, threshold: number("t")? }).filter(|_| is_shamir)
+}
+
+/// Adds one namespace to the inventory.
+async fn read(reader: &NamespaceReader<'_>, inventory: &mut Inventory) -> Result<(), String> {
+    let mut resources = Vec::new();
+    let catalogue = Catalogue::read(reader, &mut resources).await;
+    let mounts = mounts::read(reader, &catalogue).await?;
+    inventory.counts.extend(counts::read(reader, &mounts).await);
+    match settings::read(reader, &mounts).await {
+        Ok(settings) => {
+            inventory.answers.extend(settings.answers);
+            inventory.not_asked.extend(settings.not_asked);
+            inventory.unread.some_settings |= settings.is_late;
+            inventory.unread.cuts.extend(settings.cuts);
+            resources.extend(settings.things);
+        }
+        Err(why) => {
+            inventory.unread.some_settings = true;
+            inventory.not_asked.push(NotAsked { what: "all settings".to_owned(), count: 1, why });
+        }
+    }
+    for connection in resources.iter_mut().filter(|resource| resource.kind == ResourceKind::Connection) {
+        if catalogue.has("database", &connection.plugin) == Some(false) {
+            connection.state = ThingState::WithoutPlugin;
+        }
+    }
+    let key_values = mounts.iter().filter(|mount| matches!(mount.plugin.as_str(), "kv" | "generic"));
+    let wanted = if reader.options.secrets_max > 0 { usize::MAX } else { 0 };
+    for mount in key_values.filter(|mount| mount.kind == ResourceKind::Mount).take(wanted) {
+        inventory.secrets.push(secrets::read(reader, mount).await);
+    }
+    resources.extend(mounts);
+    inventory.things.extend(resources);
+    Ok(())
+}
+
+fn namespace_resource(namespace: &str) -> Resource {
+    let path = namespace.trim_end_matches('/');
+    let (parent, name) = path.rsplit_once('/').map_or(("", path), |(parent, name)| (parent, name));
+    Resource {
+        kind: ResourceKind::Namespace,
+        namespace: if parent.is_empty() { String::new() } else { format!("{parent}/") },
+        path: name.to_owned(),
+        plugin: String::new(),
+        plugin_version: None,
+        settings: BTreeMap::new(),
+        state: ThingState::Works,
+    }
+}
+
+#[cfg(test)]
+mod tests;

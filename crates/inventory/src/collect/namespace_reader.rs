@@ -1,0 +1,96 @@
+//! Reads one namespace of a cluster, until a deadline.
+
+use super::Options;
+use crate::crawl::escaped;
+use reqwest::Method;
+use serde_json::Value;
+use std::time::{Duration, Instant};
+use vaultquake_client::{Client, Response};
+use vaultquake_model::ThingState;
+
+const AGAIN_AFTER: Duration = Duration::from_millis(500);
+
+pub(super) struct NamespaceReader<'a> {
+    pub client: &'a Client,
+    pub options: &'a Options,
+    /// No request is sent after this moment.
+    pub until: Instant,
+    /// With a slash at the end; empty for the namespace that the client is in.
+    pub namespace: String,
+}
+
+/// The names below a path.
+pub(super) enum Names {
+    Listed(Vec<String>),
+    /// The server has no such list, or it is empty: both return 404.
+    None,
+    Failed,
+}
+
+impl NamespaceReader<'_> {
+    pub fn is_over(&self) -> bool {
+        Instant::now() >= self.until
+    }
+
+    /// Any response to a GET. `path` may contain names as the server gives them.
+    pub async fn ask(&self, path: &str, query: &str) -> Result<Response, String> {
+        if self.is_over() {
+            return Err("the time was over".to_owned());
+        }
+        let full = format!("{}{path}", self.namespace);
+        let escaped = escaped(&full).ok_or("its name cannot be part of a URL")?;
+        loop {
+            let response = self.client.call(Method::GET, &format!("{escaped}{query}"), None).await;
+            let response = response.map_err(|error| error.to_string())?;
+            if !is_starting(&response) || self.is_over() {
+                return Ok(response);
+            }
+            tokio::time::sleep(AGAIN_AFTER).await;
+        }
+    }
+
+    /// The data of a successful response, or why there is none.
+    pub async fn data(&self, path: &str) -> Result<Value, String> {
+        let mut response = self.ask(path, "").await?;
+        if !response.is_success() {
+            return Err(refused(&response));
+        }
+        // Some responses of `sys/` have their fields at the top.
+        let data = response.body.get_mut("data").map(Value::take).unwrap_or_default();
+        Ok(if data.is_null() { response.body } else { data })
+    }
+
+    pub async fn names(&self, path: &str) -> Names {
+        match self.ask(path.trim_end_matches('/'), "?list=true").await {
+            Ok(response) if response.is_success() => {
+                let keys = response.body["data"]["keys"].as_array().into_iter().flatten();
+                let mut names: Vec<String> = keys.filter_map(Value::as_str).map(str::to_owned).collect();
+                names.sort();
+                Names::Listed(names)
+            }
+            Ok(response) if response.status == 404 => Names::None,
+            _ => Names::Failed,
+        }
+    }
+}
+
+/// A key-value engine refuses requests for a moment after the start of the server.
+fn is_starting(response: &Response) -> bool {
+    response.status == 400 && response.errors().contains("Upgrading from non-versioned to versioned data")
+}
+
+pub(super) fn refused(response: &Response) -> String {
+    format!("status {}: {}", response.status, response.errors())
+}
+
+/// What a response shows about its resource. Without permission to read it, nothing is known.
+pub(super) fn state(response: Result<Response, String>) -> ThingState {
+    match response {
+        Ok(response) if response.is_success() => ThingState::Works,
+        Ok(response) if matches!(response.status, 401 | 403 | 429 | 503) => {
+            ThingState::Unknown { why: refused(&response) }
+        }
+        Ok(response) => ThingState::Stuck { why: refused(&response) },
+        Err(why) => ThingState::Unknown { why },
+    }
+}

@@ -1,0 +1,140 @@
+//! The settings of a namespace: every response as digests of its fields, and the roles, keys, policies and connections
+//! in it as resources.
+
+use super::allowlist::kept;
+use super::denylist::below;
+use super::denylist::{names_max, skip_reason};
+use super::namespace_reader::{NamespaceReader, refused};
+use crate::crawl::{Scope, walk_within, without};
+use futures_util::StreamExt;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use vaultquake_model::{CutList, NO_VALUE, NotAsked, Resource, ResourceKind, SettingsAnswer, ThingState};
+
+/// More fields than any response about settings has. The others share one digest.
+const FIELDS_MAX: usize = 300;
+/// The version of the server is in these fields, so they always change. The mounts themselves show it too.
+const OF_THE_VERSION: [&str; 3] = ["running_plugin_version", "running_sha256", "deprecation_status"];
+
+/// Values that set nothing, as JSON.
+const EMPTY: [&str; 8] = ["null", "false", "0", "\"\"", "\"0s\"", "[]", "[\"\"]", "{}"];
+
+pub(super) struct Settings {
+    pub answers: BTreeMap<String, SettingsAnswer>,
+    pub things: Vec<Resource>,
+    pub not_asked: Vec<NotAsked>,
+    /// Some requests got no response.
+    pub is_late: bool,
+    pub cuts: Vec<CutList>,
+}
+
+pub(super) async fn read(reader: &NamespaceReader<'_>, mounts: &[Resource]) -> Result<Settings, String> {
+    let left_out = |template: &str| skip_reason(template, mounts);
+    let scope = Scope { namespace: &reader.namespace, left_out: &left_out, names_max };
+    let walked = walk_within(reader.client, &scope, |_| true).await.map_err(|error| error.to_string())?;
+    let (mut answers, mut things, mut late) = (BTreeMap::new(), Vec::new(), 0);
+    let asked = walked.paths.iter().map(|full| async move {
+        let path = full.strip_prefix(&reader.namespace).unwrap_or(full);
+        let (name, query) = match path.split_once("?list=true") {
+            Some((name, _)) => (name, "?list=true"),
+            None => (path, ""),
+        };
+        (full, name, query, reader.ask(name, query).await)
+    });
+    let asked: Vec<_> = asked.collect();
+    let mut asked = futures_util::stream::iter(asked).buffer_unordered(reader.options.at_once);
+    while let Some((full, name, query, response)) = asked.next().await {
+        // Without a response nothing is known about the settings.
+        let Ok(response) = response else {
+            late += 1;
+            continue;
+        };
+        let mut fields = BTreeMap::new();
+        if response.is_success() {
+            let data = match &response.body["data"] {
+                Value::Null => without(response.body.clone()),
+                data => without(data.clone()),
+            };
+            digests(reader, &data, "", &mut fields);
+            if query.is_empty() {
+                things.extend(thing(reader, mounts, name, &data));
+            }
+        } else if query.is_empty() && (response.status == 400 || response.status == 500) {
+            // It is listed, and the server says why it cannot return it.
+            let state = ThingState::Stuck { why: refused(&response) };
+            things.extend(thing(reader, mounts, name, &Value::Null).map(|thing| Resource { state, ..thing }));
+        }
+        answers.insert(full.clone(), SettingsAnswer { status: response.status, fields });
+    }
+    let mut not_asked = summed(&walked.left_out);
+    if late > 0 {
+        let of = if reader.namespace.is_empty() { "the cluster" } else { reader.namespace.as_str() };
+        let what = format!("settings of {of}");
+        not_asked.push(NotAsked { what, count: late, why: "no answer came in time".to_owned() });
+    }
+    Ok(Settings { answers, things, not_asked, is_late: late > 0, cuts: walked.cuts })
+}
+
+fn digests(reader: &NamespaceReader<'_>, value: &Value, at: &str, found: &mut BTreeMap<String, u32>) {
+    match value {
+        Value::Object(fields) if !fields.is_empty() => {
+            let fields = fields.iter().filter(|(name, _)| !OF_THE_VERSION.contains(&name.as_str()));
+            fields.for_each(|(name, value)| digests(reader, value, &format!("{at}/{name}"), found));
+        }
+        value => {
+            let text = value.to_string();
+            let digest = match EMPTY.contains(&text.as_str()) {
+                true => NO_VALUE,
+                false => (reader.options.key.digest(text.as_bytes()) as u32).max(NO_VALUE + 1),
+            };
+            let at = if found.len() < FIELDS_MAX { at } else { "/…" };
+            found.entry(at.to_owned()).and_modify(|all| *all ^= digest).or_insert(digest);
+        }
+    }
+}
+
+/// The role, key, policy or connection that this path shows.
+fn thing(reader: &NamespaceReader<'_>, mounts: &[Resource], path: &str, data: &Value) -> Option<Resource> {
+    let mount = mounts.iter().filter_map(|mount| Some((mount, below(mount, path)?)));
+    let (plugin, rest) = match mount.max_by_key(|(mount, _)| mount.path.len()) {
+        Some((mount, rest)) => (mount.plugin.as_str(), rest),
+        None => ("system", path.strip_prefix("sys/")?),
+    };
+    let (kind, names) = kept(plugin, rest)?;
+    let settings = names.iter().filter_map(|name| {
+        let value = data.get(*name).filter(|value| !value.is_null())?;
+        Some(((*name).to_owned(), value.clone()))
+    });
+    let settings: BTreeMap<String, Value> = settings.collect();
+    let of_connection = |name: &str| {
+        let text = settings.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
+        text.filter(|_| kind == ResourceKind::Connection).map(str::to_owned)
+    };
+    let (plugin, plugin_version) =
+        (of_connection("plugin_name").unwrap_or_default(), of_connection("plugin_version"));
+    let path = if kind == ResourceKind::Policy { rest.rsplit('/').next()? } else { path };
+    Some(Resource {
+        kind,
+        namespace: reader.namespace.clone(),
+        path: path.to_owned(),
+        plugin,
+        plugin_version,
+        settings,
+        state: ThingState::Works,
+    })
+}
+
+/// Counts equal reasons. Each line is `template: reason`.
+fn summed(left_out: &[String]) -> Vec<NotAsked> {
+    let mut reasons: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
+    for line in left_out {
+        let (template, why) = line.rsplit_once(": ").unwrap_or((line, "not needed"));
+        reasons.entry(why).or_insert((0, template)).0 += 1;
+    }
+    let told = |(why, (count, template)): (&str, (u64, &str))| NotAsked {
+        what: if count == 1 { template.to_owned() } else { format!("{template} and similar paths") },
+        count,
+        why: why.to_owned(),
+    };
+    reasons.into_iter().map(told).collect()
+}

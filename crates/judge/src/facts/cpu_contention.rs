@@ -1,0 +1,86 @@
+//! How busy the machine was with other processes, and how many cores it had for the nodes.
+
+use super::Facts;
+use vaultquake_model::Event;
+use vaultquake_model::record::SavedRun;
+
+/// If other processes used more cores than this on average, they may be the reason for a missed latency. The CPU time
+/// of the servers is their own overload and excuses nothing.
+pub(super) const OTHERS_CORES_MAX: f64 = 0.25;
+/// Other processes used more than this share of all cores.
+const OTHERS_SHARE_MAX: f64 = 0.5;
+
+impl Facts<'_> {
+    /// The number of cores for the nodes and the load. `None` for an attached cluster: its servers may run elsewhere,
+    /// and their CPU time is not known.
+    pub fn shared_cores(&self) -> Option<u32> {
+        shared_cores(self.run)
+    }
+
+    /// The same, if there are so few cores that the nodes and the load wait for each other.
+    pub fn too_few_cores(&self) -> Option<u32> {
+        self.shared_cores().filter(|cores| *cores as usize <= self.nodes())
+    }
+
+    #[deprecated = "use `too_few_cores`"]
+    pub fn cramped_on(&self) -> Option<u32> {
+        self.too_few_cores()
+    }
+
+    /// Whether other processes used enough CPU time in this time to be the reason for a missed latency.
+    pub fn others_can_delay(&self, start_ms: f64, end_ms: f64) -> bool {
+        self.shared_cores().is_some() && others_cores(self.run, start_ms, end_ms) > OTHERS_CORES_MAX
+    }
+
+    /// Says how much CPU time other processes used since the first fault, if their share was above
+    /// `OTHERS_SHARE_MAX`.
+    pub fn host_overload(&self) -> Option<String> {
+        let cores = self.shared_cores()?;
+        let from_ms =
+            self.disturbing_faults().map(|fault| fault.requested_ms).reduce(f64::min).unwrap_or(0.0);
+        let (mut seconds, mut others) = (0.0, 0.0);
+        for (t_ms, event) in self.events() {
+            if let Event::Cpu { window_ms, other, steal, .. } = event
+                && t_ms > from_ms
+            {
+                seconds += window_ms / 1e3;
+                others += other + steal;
+            }
+        }
+        (others > seconds * f64::from(cores) * OTHERS_SHARE_MAX).then(|| {
+            format!(
+                "other processes used the machine: {others:.0} s of CPU in {seconds:.0} s on {cores} cores"
+            )
+        })
+    }
+
+    #[deprecated = "use `host_overload`"]
+    pub fn others_had_the_machine(&self) -> Option<String> {
+        self.host_overload()
+    }
+}
+
+pub(super) fn shared_cores(run: &SavedRun) -> Option<u32> {
+    let info = &run.info;
+    (info.backend_kind().owns_nodes() && info.machine.cores > 0).then_some(info.machine.cores)
+}
+
+/// The average number of cores that processes other than the servers and the harness used.
+pub(super) fn others_cores(run: &SavedRun, start_ms: f64, end_ms: f64) -> f64 {
+    cores(run, start_ms, end_ms, |other, _| other)
+}
+
+/// The share of the machine that the hypervisor gave to other guests.
+pub(super) fn stolen_share(run: &SavedRun, start_ms: f64, end_ms: f64) -> f64 {
+    cores(run, start_ms, end_ms, |_, steal| steal) / f64::from(run.info.machine.cores.max(1))
+}
+
+fn cores(run: &SavedRun, start_ms: f64, end_ms: f64, of: fn(f64, f64) -> f64) -> f64 {
+    let used = run.journal.iter().filter_map(|entry| match entry.event {
+        Event::Cpu { other, steal, .. } if entry.t_ms > start_ms && entry.t_ms <= end_ms => {
+            Some(of(other, steal))
+        }
+        _ => None,
+    });
+    used.sum::<f64>() / ((end_ms - start_ms) / 1e3)
+}

@@ -1,0 +1,85 @@
+//! What the files of a run show, and which of them are incomplete.
+
+use super::Facts;
+use vaultquake_model::{AuditRead, Event, PlaceKind, PlaintextSearch, Unread, Workload};
+
+/// Reasons why the audit files may be incomplete. A missing entry is then no proof.
+pub fn audit_doubts(facts: &Facts, read: &AuditRead) -> Vec<String> {
+    let mut doubts = Vec::new();
+    if read.files.is_empty() {
+        doubts.push("no audit file was read".into());
+    }
+    if read.missing_total > 0 {
+        doubts.extend(not_read(read.unread.iter().filter(|unread| !facts.need_not_be(unread))));
+    }
+    // It is not known how many requests client programs sent.
+    let joined = facts.run.history.iter().filter(|op| op.is_ok() && op.op != Workload::Program);
+    let acknowledged = joined.count() as u64;
+    if acknowledged != read.acknowledged {
+        let known = read.acknowledged;
+        doubts.push(format!(
+            "{known} acknowledged requests were searched for, but the history has {acknowledged}"
+        ));
+    }
+    doubts
+}
+
+/// Reasons why a secret may be in a place that was not searched.
+pub fn search_doubts(search: &PlaintextSearch) -> Vec<String> {
+    let mut doubts = not_read(&search.unread);
+    // Most runs take no snapshot.
+    let snapshots = search.places.iter().map(|place| place.kind).find(|kind| *kind == PlaceKind::Snapshot);
+    for kind in PlaceKind::OF_SERVERS.into_iter().chain([PlaceKind::RunFolder]).chain(snapshots) {
+        let mut places = search.places.iter().filter(|place| place.kind == kind);
+        // The reasons why nothing was read say enough.
+        let was_searched = search.unread.is_empty() || places.clone().any(|place| place.files > 0);
+        if was_searched && !places.any(|place| place.control_found) {
+            doubts.push(format!(
+                "the search of the {} did not find known text that must be there",
+                kind.name()
+            ));
+        }
+    }
+    doubts
+}
+
+/// What was not read and why, with the nodes that share a reason in one entry.
+pub fn not_read<'a>(unread: impl IntoIterator<Item = &'a Unread>) -> Vec<String> {
+    let mut nodes_of: Vec<(&str, Vec<&str>)> = Vec::new();
+    for Unread { node, reason, .. } in unread {
+        match nodes_of.iter_mut().find(|(known, _)| known == reason) {
+            Some((_, nodes)) => nodes.push(node.as_str()),
+            None => nodes_of.push((reason, vec![node.as_str()])),
+        }
+    }
+    nodes_of.into_iter().map(|(reason, nodes)| format!("{}: {reason}", nodes.join(", "))).collect()
+}
+
+impl<'a> Facts<'a> {
+    /// Whether the file may be missing. A standby that forwards every request and never led has written no audit
+    /// entry.
+    fn need_not_be(&self, unread: &Unread) -> bool {
+        unread.absent && self.forwarding().contains(&unread.node) && !self.has_led(&unread.node)
+    }
+
+    /// The same for this run.
+    pub fn doubts_of(&self, search: &PlaintextSearch) -> Vec<String> {
+        let mut search = search.clone();
+        search.unread.retain(|unread| !self.need_not_be(unread));
+        search_doubts(&search)
+    }
+
+    pub fn audit_read(&self) -> Option<&'a AuditRead> {
+        self.events().find_map(|(_, event)| match event {
+            Event::AuditRead(read) => Some(&**read),
+            _ => None,
+        })
+    }
+
+    pub fn plaintext_search(&self) -> Option<&'a PlaintextSearch> {
+        self.events().find_map(|(_, event)| match event {
+            Event::PlaintextSearched(search) => Some(&**search),
+            _ => None,
+        })
+    }
+}

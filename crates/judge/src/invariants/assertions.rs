@@ -1,0 +1,178 @@
+//! Expectations of a scenario's own: what a path must answer after the timeline, and still at the end of the run.
+//!
+//! The nodes were asked until they answered as expected or the time was over, so the last answer counts. A node that
+//! did not answer at all is silent, not wrong.
+
+use super::{Checked, line, sentences, violation};
+use crate::facts::Facts;
+use std::collections::BTreeMap;
+use vaultquake_model::{
+    Assertion, Entry, Event, NodeAnswered, NodeId, NodeSelector, Verdict, ViolationCode as Code,
+};
+
+type Responses<'f> = BTreeMap<&'f NodeId, (&'f Entry, &'f NodeAnswered)>;
+
+/// `number` is the place of the expectation in the scenario.
+pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
+    let (first, last) = (answers(facts, number, false), answers(facts, number, true));
+    let (mut doubts, mut violations) = (Vec::new(), Vec::new());
+    for (asked, when) in [(&first, "after the timeline"), (&last, "at the end of the run")] {
+        if asked.is_empty() {
+            doubts.push(format!("no node was asked {when}"));
+            continue;
+        }
+        let nodes = facts.run.info.nodes.iter().map(|node| &node.id);
+        let missing = nodes.filter(|id| expected.on == NodeSelector::Each && !asked.contains_key(id));
+        doubts.extend(missing.map(|id| format!("{id} was not asked {when}")));
+    }
+    let silent = |response: &NodeAnswered, when: &str| {
+        let (node, at_s) = (&response.node, response.sent_ms / 1e3);
+        format!("{node} did not answer {when}, at {at_s:.1} s: {}", expected.describe_actual(response))
+    };
+    for (entry, response) in first.values() {
+        if response.status.is_none() {
+            doubts.push(silent(response, "after the timeline"));
+        } else if !expected.is_met_by(response)
+            && response.asked_for_ms + 1.0 < expected.within.0.as_secs_f64() * 1e3
+        {
+            doubts.push(format!("{} was not asked for long enough after the timeline", response.node));
+        } else if !expected.is_met_by(response) {
+            let (node, at_s, for_s) = (&response.node, response.sent_ms / 1e3, response.asked_for_ms / 1e3);
+            let came = expected.describe_actual(response);
+            let summary = format!("{node} answered at {at_s:.1} s, after {for_s:.1} s of asking: {came}");
+            violations.push(violation(Code::ExpectationNotMet, summary, vec![line(entry)]));
+        }
+    }
+    for (node, (entry, response)) in &last {
+        // What was wrong before is reported above.
+        let was_wrong =
+            first.get(node).is_some_and(|(_, before)| before.status.is_some() && !expected.is_met_by(before));
+        if response.status.is_none() {
+            doubts.push(silent(response, "at the end of the run"));
+        } else if !expected.is_met_by(response) && !was_wrong {
+            let (at_s, came) = (response.sent_ms / 1e3, expected.describe_actual(response));
+            let summary = format!(
+                "{node} no longer answered as expected at the end of the run, at {at_s:.1} s: {came}"
+            );
+            violations.push(violation(Code::ExpectationNoLongerMet, summary, vec![line(entry)]));
+        }
+    }
+    let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
+    Checked { checked: (first.len() + last.len()) as u64, coverage, note: sentences(doubts), violations }
+}
+
+/// The last answer of each node, after the timeline or at the end of the run.
+fn answers<'f>(facts: &Facts<'f>, number: usize, at_end: bool) -> Responses<'f> {
+    let of_this = facts.run.journal.iter().filter_map(|entry| match &entry.event {
+        Event::NodeAnswered(response) if response.expectation == number && response.at_end == at_end => {
+            Some((&response.node, (entry, &**response)))
+        }
+        _ => None,
+    });
+    of_this.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::record::SavedRun;
+    use vaultquake_model::testing::*;
+    use vaultquake_model::{Actor, FieldCondition, SeenField, Span};
+
+    fn expected() -> Assertion {
+        Assertion {
+            path: "new/a".into(),
+            list: false,
+            on: NodeSelector::Each,
+            status: Some(200),
+            within: Span::from_secs(5),
+            actor: Actor::Operator,
+            fields: vec![FieldCondition { name: "data.ttl".into(), condition: "> 0".to_owned().into() }],
+        }
+    }
+
+    /// Every node answers as expected, except that `changed` may change the answers.
+    fn run(changed: impl Fn(&mut NodeAnswered)) -> SavedRun {
+        let mut builder = steady_run();
+        for (at_end, sent_ms) in [(false, 20e3), (true, 30e3)] {
+            for name in ["n1", "n2", "n3"] {
+                let mut response = NodeAnswered {
+                    expectation: 0,
+                    node: node(name),
+                    at_end,
+                    sent_ms,
+                    asked_for_ms: 5e3,
+                    status: Some(200),
+                    said: vec![],
+                    seen: vec![SeenField::Number(60.0)],
+                    unanswered: None,
+                };
+                changed(&mut response);
+                builder = builder.event(sent_ms + 2.0, Event::NodeAnswered(Box::new(response)));
+            }
+        }
+        builder.build()
+    }
+
+    fn judged(run: &SavedRun) -> (Verdict, Checked) {
+        let found = check(&Facts::of(run), 0, &expected());
+        (if found.violations.is_empty() { found.coverage } else { Verdict::Fail }, found)
+    }
+
+    #[test]
+    fn passes_when_every_node_answers_as_expected_both_times() {
+        let (verdict, found) = judged(&run(|_| {}));
+        assert_eq!((verdict, found.checked, found.note.as_str()), (Verdict::Pass, 6, ""));
+    }
+
+    #[test]
+    fn a_violation_names_the_node_the_time_and_what_came() {
+        let gone = |response: &mut NodeAnswered| {
+            if response.node == node("n2") {
+                (response.status, response.said) = (Some(404), vec!["no handler".into()]);
+            }
+        };
+        let (verdict, found) = judged(&run(gone));
+        assert_eq!((verdict, found.violations.len()), (Verdict::Fail, 1));
+        let summary = &found.violations[0].summary;
+        assert_eq!(summary, "n2 answered at 20.0 s, after 5.0 s of asking: 404 (no handler)");
+    }
+
+    #[test]
+    fn a_run_that_was_stopped_while_a_node_was_asked_proves_nothing() {
+        let early = |response: &mut NodeAnswered| {
+            if response.node == node("n2") && !response.at_end {
+                (response.status, response.asked_for_ms) = (Some(404), 3.0);
+            }
+        };
+        let (verdict, found) = judged(&run(early));
+        assert_eq!((verdict, found.violations.len()), (Verdict::Inconclusive, 0));
+        assert!(found.note.contains("n2 was not asked for long enough"), "{}", found.note);
+    }
+
+    #[test]
+    fn what_held_and_no_longer_holds_is_a_violation() {
+        let expired = |response: &mut NodeAnswered| {
+            if response.at_end && response.node == node("n3") {
+                response.seen = vec![SeenField::Number(0.0)];
+            }
+        };
+        let (verdict, found) = judged(&run(expired));
+        assert_eq!(verdict, Verdict::Fail);
+        assert!(found.violations[0].summary.ends_with("at 30.0 s: data.ttl is 0"), "{found:?}");
+    }
+
+    #[test]
+    fn a_node_without_an_answer_proves_nothing() {
+        let silent = |response: &mut NodeAnswered| {
+            if response.node == node("n1") {
+                (response.status, response.unanswered) = (None, Some("connection refused".into()));
+            }
+        };
+        let (verdict, found) = judged(&run(silent));
+        assert_eq!(verdict, Verdict::Inconclusive);
+        assert!(found.note.contains("n1 did not answer") && found.note.contains("refused"), "{}", found.note);
+        let (verdict, found) = judged(&steady_run().build());
+        assert_eq!((verdict, found.checked), (Verdict::Inconclusive, 0));
+    }
+}

@@ -1,0 +1,196 @@
+//! `audit-complete`: every acknowledged request is in an audit file, with its request and its response.
+//!
+//! When a standby forwards a write, its own audit entries show a failed attempt, so the leader's entries count.
+//! Answers without a request id are counted for each path: there must not be more answers than audited requests. If
+//! the files of a node could not be read, missing entries prove nothing. If two answers share an id, it cannot show
+//! that both were audited.
+
+use super::{Checked, line, not_listed, sentences, through, violation};
+use crate::facts::{Facts, audit_doubts};
+use std::collections::HashMap;
+use vaultquake_model::{AuditRead, Operation, Unaudited, Verdict, Violation, ViolationCode as Code};
+
+pub fn has_data(facts: &Facts) -> bool {
+    facts.audit_read().is_some()
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let Some(read) = facts.audit_read() else {
+        let note = "the audit files were not read".to_owned();
+        return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: Vec::new() };
+    };
+    let mut doubts = audit_doubts(facts, read);
+    let checked = read.acknowledged.saturating_sub(read.unjoinable);
+    let missing: Vec<Violation> = match doubts.is_empty() {
+        true => read.missing.iter().map(|missing| describe(facts, missing)).collect(),
+        false => Vec::new(),
+    };
+    if read.missing_total > 0 && missing.is_empty() {
+        doubts.insert(0, format!("{} acknowledged requests were not found", read.missing_total));
+    }
+    if checked == 0 {
+        doubts.push("no acknowledged request could be searched for".into());
+    }
+    if read.unjoinable > 0 {
+        doubts.push(format!("{} acknowledged requests have no unique id to search for", read.unjoinable));
+    }
+    let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
+    let more = not_listed("violations", unlisted(facts));
+    let violations = missing.into_iter().chain(repeated(facts)).collect();
+    let note = sentences(doubts.into_iter().chain(more).chain([broken(read), lacking(read)]));
+    Checked { checked, coverage, note, violations }
+}
+
+/// How many missing requests the run counted without listing them.
+pub fn unlisted(facts: &Facts) -> usize {
+    let read =
+        facts.audit_read().filter(|read| !read.missing.is_empty() && audit_doubts(facts, read).is_empty());
+    read.map_or(0, |read| (read.missing_total as usize).saturating_sub(read.missing.len()))
+}
+
+fn describe(facts: &Facts, missing: &Unaudited) -> Violation {
+    let Unaudited { operations, acknowledged, requests, answers, whole } = missing;
+    let history = facts.run.history.iter();
+    let ops: Vec<_> = history.filter(|op| operations.contains(&op.id)).collect();
+    let what = ops.first().map_or("a request", |op| op.op.name());
+    let through = ops.first().map(|op| through(op)).unwrap_or_default();
+    let summary = match (acknowledged, requests, answers) {
+        (1, 0, 0) => format!("no audit file contains an acknowledged {what}{through}"),
+        (1, _, 0) => {
+            format!("an acknowledged {what}{through} is in the audit files without a successful answer")
+        }
+        (1, 0, _) => format!("an acknowledged {what}{through} is in the audit files without its request"),
+        _ => format!(
+            "{acknowledged} {what} on one path were acknowledged, but only {whole} are in the audit files"
+        ),
+    };
+    violation(Code::AuditEntryMissing, summary, ops.into_iter().map(line).chain([line(missing)]).collect())
+}
+
+/// Two answers with the same request id.
+fn repeated(facts: &Facts) -> Vec<Violation> {
+    let mut first: HashMap<&str, &Operation> = HashMap::new();
+    let mut found = Vec::new();
+    for op in &facts.run.history {
+        let Some(id) = op.request.as_deref() else { continue };
+        let earlier = *first.entry(id).or_insert(op);
+        if earlier.id != op.id {
+            let (one, other) = (earlier.op.name(), op.op.name());
+            let summary = format!("the answers to a {one} and to a {other} have the same request id");
+            found.push(violation(Code::RequestIdReused, summary, vec![line(earlier), line(op)]));
+        }
+    }
+    found
+}
+
+fn broken(read: &AuditRead) -> String {
+    let broken: u64 = read.files.iter().map(|file| file.broken).sum();
+    if broken > 0 { format!("{broken} lines of the audit files are truncated") } else { String::new() }
+}
+
+fn lacking(read: &AuditRead) -> String {
+    let fields = read.lacking.iter().map(|lacking| format!("{} in {}", lacking.field, lacking.entries));
+    let fields: Vec<String> = fields.collect();
+    match fields.is_empty() {
+        true => String::new(),
+        false => format!("of {} entries some lack {}", read.entries_of_tenants, fields.join(", ")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::invariants::testing::{run_of, verdict, write};
+    use vaultquake_model::record::SavedRun;
+    use vaultquake_model::testing::node;
+    use vaultquake_model::{AuditFileRead, Entry, Event, Unread};
+
+    /// Three acknowledged writes, with this result of reading the audit files.
+    fn run(read: AuditRead) -> SavedRun {
+        let mut run =
+            run_of((1..=3).map(|version| write(version, version * 100, version * 100 + 8)).collect());
+        run.journal.push(Entry { t_ms: 5_900.0, event: Event::AuditRead(Box::new(read)) });
+        run
+    }
+
+    fn whole() -> AuditRead {
+        let file =
+            AuditFileRead { node: node("n1"), file: "audit.log".into(), bytes: 9_000, entries: 6, broken: 0 };
+        AuditRead { files: vec![file], acknowledged: 3, audited: 3, ..AuditRead::default() }
+    }
+
+    fn without(requests: u64, answers: u64) -> AuditRead {
+        let lost = Unaudited { operations: vec![1], acknowledged: 1, requests, answers, whole: 0 };
+        AuditRead { audited: 2, missing: vec![lost], missing_total: 1, ..whole() }
+    }
+
+    fn silent_n2() -> Vec<Unread> {
+        vec![Unread { node: node("n2"), reason: "audit.log: permission denied".into(), absent: false }]
+    }
+
+    #[test]
+    fn passes_when_everything_was_found_wherever_it_was() {
+        let (passed, found) = verdict(check, &run(whole()));
+        assert_eq!((passed, found.checked, found.note.as_str()), (Verdict::Pass, 3, ""));
+        let elsewhere = AuditRead { unread: silent_n2(), ..whole() };
+        assert_eq!(verdict(check, &run(elsewhere)).0, Verdict::Pass);
+    }
+
+    #[test]
+    fn fails_with_the_request_that_is_not_there_in_whole() {
+        for (requests, answers, says) in [
+            (0, 0, "no audit file contains"),
+            (1, 0, "without a successful answer"),
+            (0, 1, "without its request"),
+        ] {
+            let (failed, found) = verdict(check, &run(without(requests, answers)));
+            assert_eq!(failed, Verdict::Fail);
+            let violation = &found.violations[0];
+            assert!(violation.summary.contains(says), "{}", violation.summary);
+            assert!(violation.evidence[0].contains(r#""id":1,"#), "{:?}", violation.evidence);
+        }
+        let fewer =
+            Unaudited { operations: vec![0, 1, 2], acknowledged: 3, requests: 4, answers: 2, whole: 2 };
+        let read = AuditRead { audited: 2, missing: vec![fewer], missing_total: 1, ..whole() };
+        let (_, found) = verdict(check, &run(read));
+        assert_eq!(
+            found.violations[0].summary,
+            "3 kv2.write on one path were acknowledged, but only 2 are in the audit files"
+        );
+    }
+
+    #[test]
+    fn fails_when_one_id_stands_in_two_answers() {
+        let mut run = run(AuditRead { audited: 2, unjoinable: 1, ..whole() });
+        for (op, id) in run.history.iter_mut().zip(["r0", "r1", "r0"]) {
+            op.request = Some(id.into());
+        }
+        let (failed, found) = verdict(check, &run);
+        assert_eq!((failed, found.violations.len()), (Verdict::Fail, 1));
+        assert!(found.violations[0].summary.contains("the same request id"), "{found:?}");
+        assert!(found.violations[0].evidence[1].contains(r#""id":2,"#), "{found:?}");
+    }
+
+    #[test]
+    fn inconclusive_where_not_everything_could_be_read_or_looked_for() {
+        let elsewhere = AuditRead { unread: silent_n2(), ..without(0, 0) };
+        let no_files = AuditRead { files: vec![], ..without(0, 0) };
+        let of_another_history = AuditRead { acknowledged: 4, audited: 4, ..whole() };
+        let unjoinable = AuditRead { audited: 2, unjoinable: 1, ..whole() };
+        for (read, says) in [
+            (elsewhere, "n2: audit.log: permission denied"),
+            (no_files, "no audit file was read"),
+            (of_another_history, "the history has 3"),
+            (unjoinable, "1 acknowledged requests have no unique id"),
+        ] {
+            let (inconclusive, found) = verdict(check, &run(read));
+            assert_eq!(inconclusive, Verdict::Inconclusive, "{says}");
+            assert!(found.note.contains(says), "{}", found.note);
+        }
+        let nothing = run_of(vec![]);
+        assert!(!has_data(&Facts::of(&nothing)));
+        assert_eq!(verdict(check, &nothing).0, Verdict::Inconclusive);
+        let (idle, _) = verdict(check, &run(AuditRead { acknowledged: 0, audited: 0, ..whole() }));
+        assert_eq!(idle, Verdict::Inconclusive);
+    }
+}

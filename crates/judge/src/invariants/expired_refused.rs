@@ -1,0 +1,269 @@
+//! `expired-refused`: clients reject nodes with expired certificates and can connect to all others.
+//!
+//! There are three violations:
+//!
+//! * A node serves a request over a new connection although it has already been rejected for its expired certificate.
+//!   The request must be acknowledged before the heal is requested.
+//! * A client rejects a certificate that has not expired.
+//! * Other nodes stop serving. They need not, because nodes talk to each other with certificates of their own.
+
+use super::no_ack_window::{self, Labels, Silenced};
+use super::unserved::unserved;
+use super::{Checked, line, sentences, violation};
+use crate::facts::{Facts, FaultFact, is_served};
+use std::collections::BTreeMap;
+use vaultquake_model::{
+    Connections, ErrorKind, FaultKind, NodeId, Operation, Verdict, Violation, ViolationCode as Code, Workload,
+};
+
+const WORDS: Labels = Labels {
+    code: Code::ExpiredCertificateAccepted,
+    what: "a request over a connection of its own",
+    whom: "a node with an expired certificate",
+    nobody: "no certificate had expired",
+};
+
+/// Fewer new connections after the heal show nothing.
+const SERVED_AGAIN_MIN: usize = 3;
+const EVIDENCE_MAX: usize = 3;
+
+pub fn has_data(facts: &Facts) -> bool {
+    expired(facts).next().is_some()
+}
+
+fn expired<'f>(facts: &'f Facts) -> impl Iterator<Item = (&'f FaultFact, f64)> {
+    facts.applied(FaultKind::ExpireCertificate)
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let mut found =
+        no_ack_window::check(&silenced(facts), no_ack_window::over(facts, Connections::Fresh), &WORDS);
+    found.violations.extend(refused_without_cause(facts));
+    found.violations.extend(expired(facts).flat_map(|(fault, from_ms)| lost_others(facts, fault, from_ms)));
+    let thin: Vec<_> = expired(facts).flat_map(|(fault, _)| not_served_again(facts, fault)).collect();
+    if !thin.is_empty() {
+        found.coverage = Verdict::Inconclusive;
+        found.note = sentences([found.note].into_iter().chain(thin));
+    }
+    found
+}
+
+fn until_ms(facts: &Facts, fault: &FaultFact) -> f64 {
+    fault.heal_requested_ms.unwrap_or(facts.end_ms)
+}
+
+fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
+    let of = |(fault, from_ms): (&'f FaultFact, f64)| {
+        fault.nodes.iter().map(move |node| Silenced {
+            node,
+            because: format!("{} had let its certificate expire", fault.id),
+            times: vec![(from_ms, until_ms(facts, fault))],
+        })
+    };
+    expired(facts).flat_map(of).collect()
+}
+
+/// Rejected handshakes while the node's certificate was valid, one violation for each node.
+fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
+    let has_cause = |op: &Operation, node: &NodeId| {
+        let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
+        let ends = facts.faults.iter().filter(|fault| fault.kind == FaultKind::ExpireCertificate);
+        let mut of_node = ends.filter(|fault| fault.nodes.contains(node));
+        of_node.any(|fault| {
+            fault.requested_ms <= done_ms && fault.healed_ms().is_none_or(|healed_ms| sent_ms <= healed_ms)
+        })
+    };
+    let mut refused: BTreeMap<&NodeId, Vec<&Operation>> = BTreeMap::new();
+    for op in no_ack_window::of_loads(facts).filter(|op| op.error == Some(ErrorKind::Tls)) {
+        if let Some(node) = &op.node
+            && !has_cause(op, node)
+        {
+            refused.entry(node).or_default().push(op);
+        }
+    }
+    let told = |(node, ops): (&NodeId, Vec<&Operation>)| {
+        let summary =
+            format!("{} handshakes with {node} were refused while its certificate was good", ops.len());
+        violation(
+            Code::ValidCertificateRefused,
+            summary,
+            ops.iter().take(EVIDENCE_MAX).map(|op| line(*op)).collect(),
+        )
+    };
+    refused.into_iter().map(told).collect()
+}
+
+/// Nodes that stopped serving although nothing else disturbed the cluster. Nodes with a valid certificate must serve
+/// all clients. The node with the expired certificate must serve the clients that were already connected.
+fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation> {
+    let until_ms = until_ms(facts, fault);
+    if facts.others_felt_in(fault, from_ms, until_ms).next().is_some() {
+        return Vec::new();
+    }
+    let mut asked: BTreeMap<(&NodeId, Workload), Vec<&Operation>> = BTreeMap::new();
+    let (kept, fresh) =
+        (no_ack_window::over(facts, Connections::Kept), no_ack_window::over(facts, Connections::Fresh));
+    let mut last_served: BTreeMap<_, u64> = BTreeMap::new();
+    for op in kept.clone().filter(|op| is_served(op) && op.sent_ms() <= until_ms) {
+        let last_us = last_served.entry(&op.node).or_default();
+        *last_us = op.sent_us.max(*last_us);
+    }
+    // A client that opens an additional connection to the expired node is rejected, as it must be. That is no loss if
+    // its open connection goes on working.
+    let went_on = |refused: &Operation| {
+        last_served.get(&refused.node).is_some_and(|last_us| *last_us > refused.sent_us)
+    };
+    let kept = kept.filter(|op| op.error != Some(ErrorKind::Tls) || !went_on(op));
+    let fresh = fresh.filter(|op| op.node.as_ref().is_some_and(|node| !fault.nodes.contains(node)));
+    for op in kept.chain(fresh).filter(|op| (from_ms..=until_ms).contains(&op.sent_ms())) {
+        if let Some(node) = &op.node {
+            asked.entry((node, op.op)).or_default().push(op);
+        }
+    }
+    let whose: Vec<_> = fault.nodes.iter().map(NodeId::as_str).collect();
+    let when = format!("while the certificate of {} had expired", whose.join(", "));
+    asked
+        .into_iter()
+        .filter_map(|((node, workload), ops)| {
+            unserved(Code::OtherNodeNotServing, node, workload, &ops, &when)
+        })
+        .collect()
+}
+
+/// What the run does not show about the time after the heal.
+fn not_served_again(facts: &Facts, fault: &FaultFact) -> Vec<String> {
+    let Some(healed_ms) = fault.healed_ms() else { return Vec::new() };
+    let thin = |node: &&NodeId| {
+        let of_node =
+            no_ack_window::over(facts, Connections::Fresh).filter(|op| op.node.as_ref() == Some(*node));
+        let after = of_node.filter(|op| op.sent_ms() >= healed_ms && is_served(op));
+        after.take(SERVED_AGAIN_MIN).count() < SERVED_AGAIN_MIN
+    };
+    let told = |node: &NodeId| format!("too few clients connected to {node} after the heal of {}", fault.id);
+    fault.nodes.iter().filter(thin).map(told).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::invariants::testing::verdict;
+    use vaultquake_model::record::SavedRun;
+    use vaultquake_model::testing::*;
+    use vaultquake_model::{Event, Outcome};
+
+    /// n2 has an expired certificate from 12 s to 22 s. Reads use new connections, and writes go through n1 over an
+    /// open one.
+    fn run(response: impl Fn(f64, &str) -> Response) -> SavedRun {
+        RunBuilder::new()
+            .load("kv2.read", "any", 90.0)
+            .fresh()
+            .load("kv2.write", "leader", 20.0)
+            .phases(2e3, 12e3, 23e3, 30e3)
+            .requested(11_900.0, "f1", FaultKind::ExpireCertificate, "follower", &["n2"])
+            .applied(12_000.0, "f1")
+            .event(22_000.0, Event::HealRequested { fault: "f1".into() })
+            .healed(22_050.0, "f1")
+            .traffic_by(0, 0.0, 30e3, response)
+            .traffic(1, 0.0, 30e3, |_| Response::ok(3.0))
+            .build()
+    }
+
+    fn expired(t_ms: f64, to: &str) -> Response {
+        match to {
+            "n2" if (11_950.0..22_000.0).contains(&t_ms) => Response::untrusted(1.0),
+            _ => Response::ok(2.0),
+        }
+    }
+
+    #[test]
+    fn passes_when_just_the_expired_certificate_is_refused() {
+        let (passed, found) = verdict(check, &run(expired));
+        assert_eq!((passed, found.note.as_str()), (Verdict::Pass, ""), "{:?}", found.violations);
+        assert_eq!(found.checked, 300);
+    }
+
+    #[test]
+    fn fails_when_an_expired_node_serves_a_new_connection() {
+        let mut served = run(expired);
+        let refused = |op: &&mut Operation| op.error == Some(ErrorKind::Tls) && op.sent_us > 15_000_000;
+        let op = served.history.iter_mut().find(refused).unwrap();
+        (op.outcome, op.error) = (Outcome::Ok, None);
+        let (failed, found) = verdict(check, &served);
+        assert_eq!((failed, found.violations.len()), (Verdict::Fail, 1));
+        let summary = &found.violations[0].summary;
+        assert!(summary.starts_with("n2 acknowledged a request over a connection of its own"), "{summary}");
+        // An open connection shows no certificate again, so there is nothing to reject.
+        served.info.scenario.load[0].connections = Connections::Kept;
+        served.history.retain(|op| op.error != Some(ErrorKind::Tls));
+        let (unseen, found) = verdict(check, &served);
+        assert_eq!(unseen, Verdict::Inconclusive);
+        assert!(found.note.contains("only 0 requests") && found.violations.is_empty(), "{}", found.note);
+    }
+
+    #[test]
+    fn fails_when_a_good_certificate_is_refused_before_it_on_another_node_or_after_the_heal() {
+        let of = |to: &'static str, from_ms: f64, until_ms: f64| {
+            run(move |t_ms, node| match node {
+                _ if node == to && (from_ms..until_ms).contains(&t_ms) => Response::untrusted(1.0),
+                _ => expired(t_ms, node),
+            })
+        };
+        for (to, from_ms) in [("n2", 5e3), ("n2", 25e3), ("n3", 5e3)] {
+            let (failed, found) = verdict(check, &of(to, from_ms, from_ms + 500.0));
+            assert_eq!((failed, found.violations.len()), (Verdict::Fail, 1), "{to} {from_ms}");
+            let summary = &found.violations[0].summary;
+            let expected = format!("15 handshakes with {to} were refused while its certificate was good");
+            assert_eq!(*summary, expected);
+        }
+    }
+
+    #[test]
+    fn fails_when_the_others_do_not_go_on_and_not_when_something_else_is_done_to_them() {
+        let stalled = |t_ms: f64, to: &str| match to {
+            "n3" if (14e3..20e3).contains(&t_ms) => Response::timeout(),
+            _ => expired(t_ms, to),
+        };
+        let (failed, found) = verdict(check, &run(stalled));
+        assert_eq!((failed, found.violations.len()), (Verdict::Fail, 1));
+        let summary = &found.violations[0].summary;
+        assert!(summary.starts_with("n3 did not serve 180 of "), "{summary}");
+        let mut killed = run(stalled);
+        let asked = Event::FaultRequested {
+            fault: "f2".into(),
+            kind: FaultKind::Kill,
+            target: "n3".into(),
+            nodes: vec![node("n3")],
+            link: None,
+            strain: None,
+        };
+        let took = Event::FaultApplied { fault: "f2".into(), evidence: "gone".into() };
+        for (t_ms, event) in [(14e3, asked), (14_001.0, took)] {
+            killed.journal.push(vaultquake_model::Entry { t_ms, event });
+        }
+        assert_eq!(verdict(check, &killed).0, Verdict::Pass);
+    }
+
+    #[test]
+    fn fails_when_open_connections_are_closed_with_the_certificate() {
+        let mut closed = run(expired);
+        closed.info.scenario.load[0].connections = Connections::Kept;
+        let (failed, found) = verdict(check, &closed);
+        assert_eq!((failed, found.violations.len()), (Verdict::Fail, 1));
+        let summary = &found.violations[0].summary;
+        assert!(
+            summary.starts_with("n2 did not serve 300 of 300 kv2.read while the certificate of n2"),
+            "{summary}"
+        );
+    }
+
+    #[test]
+    fn inconclusive_when_nothing_expired_or_nobody_connected_after_the_heal() {
+        assert!(!has_data(&Facts::of(&kill_run().build())));
+        assert_eq!(verdict(check, &kill_run().build()).0, Verdict::Inconclusive);
+        let mut unasked = run(expired);
+        unasked.history.retain(|op| op.node != Some(node("n2")) || op.sent_us < 22_000_000);
+        let (verdict, found) = verdict(check, &unasked);
+        assert_eq!(verdict, Verdict::Inconclusive);
+        assert_eq!(found.note, "too few clients connected to n2 after the heal of f1");
+    }
+}

@@ -1,0 +1,250 @@
+//! Known findings: documented differences of a server, each with a command that shows it. A violation that matches an
+//! entry, in the same circumstances, does not fail the run. An entry marked `always` that is not seen fails it,
+//! because the file is then out of date.
+
+use super::{Checked, finding_conditions};
+use crate::facts::Facts;
+use std::collections::BTreeMap;
+use vaultquake_model::{
+    FindingConditions, InvariantMetrics, InvariantRow, KnownFinding, RunInfo, Verdict, Violation,
+};
+
+/// A longer list is cut, and the note says by how much. This keeps reports readable and results small.
+const LISTED_VIOLATIONS_MAX: usize = 100;
+
+/// The known findings for the server of this run.
+pub struct KnownFindings<'a> {
+    findings: Vec<&'a KnownFinding>,
+    scenario: &'a str,
+    /// Whether the run is valid. Only then must every `always` finding occur.
+    valid: bool,
+    fits: Box<Fits<'a>>,
+}
+
+/// Whether a violation happened in these circumstances.
+type Fits<'a> = dyn Fn(&FindingConditions, &Violation) -> bool + 'a;
+
+impl<'a> KnownFindings<'a> {
+    pub fn in_run(facts: &'a Facts, valid: bool) -> Self {
+        Self::new(&facts.run.info, valid, move |when, violation| {
+            finding_conditions::fit(facts, when, violation)
+        })
+    }
+
+    /// Findings that need certain circumstances excuse nothing here.
+    #[deprecated = "use `in_run`, which knows the circumstances of a violation"]
+    pub fn of(info: &'a RunInfo, valid: bool) -> Self {
+        Self::new(info, valid, |when, _| *when == FindingConditions::default())
+    }
+
+    fn new(
+        info: &'a RunInfo,
+        valid: bool,
+        fits: impl Fn(&FindingConditions, &Violation) -> bool + 'a,
+    ) -> Self {
+        let concerns =
+            |finding: &&KnownFinding| info.servers().all().iter().any(|server| finding.concerns(server));
+        let findings = info.known_findings.iter().filter(concerns).collect();
+        Self { findings, scenario: &info.scenario.name, valid, fits: Box::new(fits) }
+    }
+
+    fn excuses(&self, finding: &KnownFinding, violation: &Violation) -> bool {
+        finding.describes(violation) && (self.fits)(&finding.when, violation)
+    }
+}
+
+/// Makes a row from the result of a checker, and counts the violations that are not known.
+pub fn judged(
+    id: &str,
+    mut gating: bool,
+    mut found: Checked,
+    knowledge: &KnownFindings,
+) -> (InvariantRow, u64) {
+    let findings: Vec<_> = knowledge.findings.iter().filter(|finding| finding.invariant == id).collect();
+    for violation in &mut found.violations {
+        let finding = findings.iter().find(|finding| knowledge.excuses(finding, violation));
+        violation.known = finding.map(|finding| finding.id.clone());
+    }
+    let unknown = found.violations.iter().filter(|violation| violation.known.is_none()).count();
+    let mut verdict = if unknown > 0 { Verdict::Fail } else { found.coverage };
+    let mut notes = vec![found.note];
+    let known = found.violations.len() - unknown;
+    if known > 0 {
+        let mut excused: BTreeMap<&str, usize> = BTreeMap::new();
+        for id in found.violations.iter().filter_map(|violation| violation.known.as_deref()) {
+            *excused.entry(id).or_default() += 1;
+        }
+        let excused: Vec<_> =
+            excused.into_iter().map(|(id, times)| format!("{id} excuses {times}")).collect();
+        notes.push(format!("known findings: {}", excused.join(", ")));
+    }
+
+    let was_judged = knowledge.valid && found.coverage != Verdict::Inconclusive;
+    for finding in findings.iter().filter(|finding| finding.always && was_judged) {
+        let here = finding.scenarios.iter().any(|scenario| scenario == knowledge.scenario);
+        // Compares the texts again, because a violation can match several findings but names only the first.
+        let seen = found.violations.iter().any(|violation| knowledge.excuses(finding, violation));
+        if here && !seen {
+            // A wrong file must be corrected, whatever the scenario expects.
+            (verdict, gating) = (Verdict::Fail, true);
+            notes.push(format!(
+                "known finding `{}` should always occur here but did not: the file of known findings is out \
+                 of date for this server",
+                finding.id
+            ));
+        }
+    }
+
+    let mut metrics = InvariantMetrics::default();
+    if found.violations.len() > LISTED_VIOLATIONS_MAX {
+        found.violations.sort_by_key(|violation| violation.known.is_some());
+        let cut = found.violations.split_off(LISTED_VIOLATIONS_MAX);
+        let known = cut.iter().filter(|violation| violation.known.is_some()).count();
+        (metrics.unlisted_violations, metrics.unlisted_known) = ((cut.len() - known) as u64, known as u64);
+        notes.extend(super::not_listed("violations", cut.len() - known));
+        notes.extend(super::not_listed("known findings", known));
+    }
+    let row = InvariantRow {
+        id: id.into(),
+        gating,
+        verdict,
+        checked: found.checked,
+        note: super::sentences(notes),
+        violations: found.violations,
+        metrics: Some(metrics),
+    };
+    (row, unknown as u64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::invariants::violation;
+    use vaultquake_model::FaultKind;
+    use vaultquake_model::ViolationCode as Code;
+    use vaultquake_model::testing::steady_run;
+
+    fn finding(always: bool) -> KnownFinding {
+        KnownFinding {
+            id: "K1".into(),
+            server: "openbao".into(),
+            versions: vec!["2.7.2".into()],
+            invariant: "single-leader".into(),
+            matches: "both answer".into(),
+            command: "vaultquake run x.yaml".into(),
+            scenarios: vec!["tested".into()],
+            always,
+            when: FindingConditions::default(),
+        }
+    }
+
+    fn row(summaries: &[&str], finding: KnownFinding, coverage: Verdict) -> (InvariantRow, u64) {
+        row_of(summaries, vec![finding], coverage, true)
+    }
+
+    fn row_of(
+        summaries: &[&str],
+        findings: Vec<KnownFinding>,
+        coverage: Verdict,
+        valid: bool,
+    ) -> (InvariantRow, u64) {
+        let mut run = steady_run().build();
+        run.info.known_findings = findings;
+        let violations = summaries
+            .iter()
+            .map(|text| violation(Code::TwoLeadersClaimed, text.to_string(), vec![]))
+            .collect();
+        let found = Checked { checked: 9, coverage, note: String::new(), violations };
+        judged("single-leader", false, found, &KnownFindings::in_run(&Facts::of(&run), valid))
+    }
+
+    #[test]
+    fn a_known_violation_does_not_gate_and_another_one_does() {
+        let (known, unknown) = row(&["n1 and n2 both answer"], finding(false), Verdict::Pass);
+        assert_eq!((known.verdict, unknown), (Verdict::Pass, 0));
+        assert_eq!(known.violations[0].known.as_deref(), Some("K1"));
+        let (mixed, unknown) = row(&["both answer", "something else"], finding(false), Verdict::Pass);
+        assert_eq!((mixed.verdict, unknown), (Verdict::Fail, 1));
+    }
+
+    #[test]
+    fn a_code_excuses_its_kind_in_any_wording_and_a_text_narrows_it() {
+        for (code, text, verdict) in [
+            (Code::TwoLeadersClaimed, "", Verdict::Pass),
+            (Code::TwoLeadersClaimed, "n1", Verdict::Pass),
+            (Code::TwoLeadersClaimed, "n3", Verdict::Fail),
+            (Code::TwoLeadersActive, "", Verdict::Fail),
+            (Code::TwoLeadersActive, "n1", Verdict::Fail),
+        ] {
+            let finding = KnownFinding { matches: KnownFinding::pattern(Some(code), text), ..finding(false) };
+            assert_eq!(row(&["n1, reworded"], finding, Verdict::Pass).0.verdict, verdict, "{code:?} {text}");
+        }
+    }
+
+    #[test]
+    fn the_row_says_how_many_each_entry_excused() {
+        let other = KnownFinding { id: "K2".into(), matches: "n3".into(), ..finding(false) };
+        let summaries = ["both answer", "n3 hangs", "both answer", "something else"];
+        let (row, _) = row_of(&summaries, vec![finding(false), other], Verdict::Pass, true);
+        assert_eq!(row.note, "known findings: K1 excuses 2, K2 excuses 1");
+    }
+
+    #[test]
+    fn a_finding_excuses_nothing_that_happened_otherwise() {
+        let when = FindingConditions { during: vec![FaultKind::Isolate], ..FindingConditions::default() };
+        let (row, unknown) = row(&["both answer"], KnownFinding { when, ..finding(true) }, Verdict::Pass);
+        assert_eq!((row.verdict, unknown), (Verdict::Fail, 1));
+        assert!(row.note.contains("should always occur here but did not"), "{}", row.note);
+    }
+
+    #[test]
+    fn a_finding_of_another_version_or_invariant_excuses_nothing() {
+        let other_version = KnownFinding { versions: vec!["2.6.1".into()], ..finding(false) };
+        let other_invariant = KnownFinding { invariant: "no-lost-writes".into(), ..finding(false) };
+        let other_server = KnownFinding { server: "vault".into(), ..finding(false) };
+        for finding in [other_version, other_invariant, other_server] {
+            assert_eq!(row(&["both answer"], finding, Verdict::Pass).0.verdict, Verdict::Fail);
+        }
+    }
+
+    #[test]
+    fn a_version_may_be_written_as_it_is_tagged() {
+        let tagged = KnownFinding { versions: vec!["v2.7.2".into()], ..finding(false) };
+        assert_eq!(row(&["both answer"], tagged, Verdict::Pass).0.verdict, Verdict::Pass);
+    }
+
+    #[test]
+    fn an_always_finding_that_was_not_seen_fails_unless_nothing_was_judged() {
+        let (row_judged, _) = row(&[], finding(true), Verdict::Pass);
+        assert_eq!((row_judged.verdict, row_judged.gating), (Verdict::Fail, true));
+        let (row_invalid, _) = row_of(&[], vec![finding(true)], Verdict::Pass, false);
+        assert_eq!((row_invalid.verdict, row_invalid.gating), (Verdict::Pass, false));
+        assert!(row_judged.note.contains("K1"), "{}", row_judged.note);
+        assert_eq!(row(&["both answer"], finding(true), Verdict::Pass).0.verdict, Verdict::Pass);
+        assert_eq!(row(&[], finding(true), Verdict::Inconclusive).0.verdict, Verdict::Inconclusive);
+        let elsewhere = KnownFinding { scenarios: vec!["other".into()], ..finding(true) };
+        assert_eq!(row(&[], elsewhere, Verdict::Pass).0.verdict, Verdict::Pass);
+    }
+
+    #[test]
+    fn one_violation_may_show_several_findings() {
+        let other = KnownFinding { id: "K2".into(), matches: "n1 and n2".into(), ..finding(true) };
+        let (both, unknown) =
+            row_of(&["n1 and n2 both answer"], vec![finding(true), other], Verdict::Pass, true);
+        assert_eq!((both.verdict, unknown), (Verdict::Pass, 0), "{}", both.note);
+    }
+
+    #[test]
+    fn a_long_list_is_cut_but_keeps_what_is_not_known() {
+        let mut many = vec!["both answer"; 150];
+        many.push("something else");
+        let (cut, unknown) = row(&many, finding(false), Verdict::Pass);
+        assert_eq!((cut.violations.len(), unknown, cut.verdict), (100, 1, Verdict::Fail));
+        assert_eq!(cut.note, "known findings: K1 excuses 150; known findings not listed: 51");
+        assert_eq!(
+            cut.metrics.as_ref().map(|metrics| (metrics.unlisted_violations, metrics.unlisted_known)),
+            Some((0, 51))
+        );
+        assert_eq!(cut.violations[0].known, None);
+    }
+}

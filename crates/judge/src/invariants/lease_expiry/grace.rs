@@ -1,0 +1,162 @@
+//! How much time the server has to end a lease after it expired.
+//!
+//! Normally this is one second. Without a leader no lease can end, so the second starts when a node leads again.
+//! While the database is down, the server cannot drop the role and tries again. Its delay doubles with each attempt
+//! (20 s, 40 s, …) and varies by up to half. After the database is back, the server may finish the current delay.
+//!
+//! A role can also be late only because other requests kept the database busy, or because the machine was busy. Such
+//! a role is undecided: neither late nor in time.
+
+use super::watch::Watch;
+use crate::facts::{Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS, Facts};
+use vaultquake_model::{Operation, Role, Span, Workload};
+
+const GRACE_MS: f64 = 1_000.0;
+/// The first delay of the server between two attempts to revoke.
+const RETRY_BASE_MS: f64 = 10_000.0;
+
+/// A role that exists longer than this is late, however busy the machine was.
+const BUSY_MS_MAX: f64 = 10_000.0;
+
+pub(super) struct Grace<'f> {
+    control: &'f [ControlWindow],
+    /// Start, end, and the time that the server has after the end. Sorted by time.
+    troubles: Vec<(f64, f64, f64)>,
+    /// When acknowledged requests that used the database were sent and answered.
+    requests: Vec<(f64, f64)>,
+    without_leader_ms: f64,
+    without_database_ms: f64,
+}
+
+impl<'f> Grace<'f> {
+    pub fn of(facts: &'f Facts, watch: &Watch) -> Self {
+        let leaderless = leaderless(facts);
+        let mut troubles: Vec<_> =
+            leaderless.iter().map(|&(from_ms, to_ms)| (from_ms, to_ms, GRACE_MS)).collect();
+        let retry = |(from_ms, to_ms): (f64, f64)| {
+            (from_ms, to_ms, GRACE_MS + next_attempt_within_ms(to_ms - from_ms))
+        };
+        troubles.extend(watch.away.iter().copied().map(retry));
+        troubles.sort_by(|a, b| a.0.total_cmp(&b.0));
+        let length = |spans: &[(f64, f64)]| {
+            spans.iter().map(|(from_ms, to_ms)| to_ms.min(facts.end_ms) - from_ms).sum::<f64>()
+        };
+        Self {
+            control: &facts.control,
+            without_leader_ms: length(&leaderless),
+            without_database_ms: length(&watch.away),
+            requests: requests(facts),
+            troubles,
+        }
+    }
+
+    /// The duration of the longest request that was under way in the second after `t_ms`.
+    fn queue_ms(&self, t_ms: f64) -> f64 {
+        let under_way =
+            self.requests.iter().filter(|(sent_ms, done_ms)| *sent_ms <= t_ms + GRACE_MS && *done_ms >= t_ms);
+        under_way.map(|(sent_ms, done_ms)| done_ms - sent_ms).fold(0.0, f64::max)
+    }
+
+    /// The time until which a role may exist if its lease ended at `end_ms`.
+    pub fn until_ms(&self, end_ms: f64) -> f64 {
+        let mut until_ms = end_ms + GRACE_MS;
+        for (from_ms, to_ms, granted_ms) in &self.troubles {
+            if *from_ms <= until_ms && *to_ms >= end_ms {
+                until_ms = until_ms.max(to_ms + granted_ms);
+            }
+        }
+        until_ms
+    }
+
+    /// The same, plus two times that may explain a delay: the duration of other requests at that moment, and the time
+    /// for which the machine held up the control probe between the end and `alive_ms`, when the role was last seen.
+    /// The control probe uses no server.
+    pub fn until_in_doubt_ms(&self, end_ms: f64, alive_ms: f64) -> f64 {
+        let busy = Contamination::of(self.control, end_ms, alive_ms, DEFAULT_CONTAMINATION_MS);
+        let until_ms = self.until_ms(end_ms);
+        until_ms + self.queue_ms(until_ms - GRACE_MS) + busy.bad_ms.min(BUSY_MS_MAX)
+    }
+
+    pub fn is_undisturbed(&self, end_ms: f64) -> bool {
+        let until_ms = end_ms + GRACE_MS;
+        self.troubles.iter().all(|(from_ms, to_ms, _)| *from_ms > until_ms || *to_ms < end_ms)
+    }
+
+    pub fn note(&self) -> String {
+        let span = |ms: f64| Span::from_ms(ms.max(0.0).round() as u64);
+        let mut note = format!("allowed: {}", span(GRACE_MS));
+        if self.without_leader_ms > 0.0 {
+            note += &format!(
+                ", counted from when a new leader is active (no node led for {} in total)",
+                span(self.without_leader_ms)
+            );
+        }
+        if self.without_database_ms > 0.0 {
+            note += &format!(
+                ", plus the server's own delay between attempts once the database is back (it was down for {})",
+                span(self.without_database_ms)
+            );
+        }
+        note
+    }
+}
+
+/// Leaves out revocations by prefix, which take long because they cover many leases.
+fn requests(facts: &Facts) -> Vec<(f64, f64)> {
+    let counts =
+        |op: &&Operation| op.is_ok() && op.op.is_of_the_database() && op.op != Workload::DatabaseRevokePrefix;
+    let history = facts.run.history.iter().filter(counts);
+    history.map(|op| (op.sent_ms(), op.done_ms())).collect()
+}
+
+/// The longest delay that the server can have reached when the database comes back after this time. The n-th failure
+/// comes after at least the sum of the shortest delays before it.
+fn next_attempt_within_ms(away_ms: f64) -> f64 {
+    let (mut failed_ms, mut delay_ms) = (0.0, 2.0 * RETRY_BASE_MS);
+    while failed_ms + 0.5 * delay_ms <= away_ms && away_ms.is_finite() {
+        failed_ms += 0.5 * delay_ms;
+        delay_ms *= 2.0;
+    }
+    1.5 * delay_ms
+}
+
+/// The times without a leader that other nodes could follow, as polled. A node that a fault had disabled does not
+/// count as a leader.
+fn leaderless(facts: &Facts) -> Vec<(f64, f64)> {
+    let mut led: Vec<(f64, f64)> = Vec::new();
+    for track in &facts.roles {
+        for segment in track.segments.iter().filter(|segment| segment.role == Role::Active) {
+            let mut spans = vec![(segment.start_ms, segment.last_ms)];
+            for fault in facts.faults.iter().filter(|fault| fault.down().contains(&track.node)) {
+                let (from_ms, to_ms) = (fault.requested_ms, fault.healed_ms().unwrap_or(f64::INFINITY));
+                let cut = |(start_ms, end_ms): (f64, f64)| {
+                    [(start_ms, end_ms.min(from_ms)), (start_ms.max(to_ms), end_ms)]
+                };
+                spans =
+                    spans.into_iter().flat_map(cut).filter(|(start_ms, end_ms)| start_ms < end_ms).collect();
+            }
+            led.extend(spans);
+        }
+    }
+    led.sort_by(|a, b| a.0.total_cmp(&b.0));
+    let (mut gaps, mut until_ms) = (Vec::new(), None::<f64>);
+    for (from_ms, to_ms) in led {
+        if let Some(until_ms) = until_ms.filter(|until_ms| from_ms > *until_ms) {
+            gaps.push((until_ms, from_ms));
+        }
+        until_ms = Some(until_ms.map_or(to_ms, |until_ms| until_ms.max(to_ms)));
+    }
+    gaps
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_delay_doubles_with_each_attempt_that_must_have_failed() {
+        for (away_s, longest_s) in [(0.0, 30.0), (9.9, 30.0), (10.0, 60.0), (29.9, 60.0), (30.0, 120.0)] {
+            assert_eq!(next_attempt_within_ms(away_s * 1e3), longest_s * 1e3, "{away_s} s");
+        }
+    }
+}

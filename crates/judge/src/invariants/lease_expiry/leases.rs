@@ -1,0 +1,165 @@
+//! The limits of each lease, from its requests alone: until when it must exist, and when it must have ended.
+
+use super::line;
+use crate::facts::Facts;
+use vaultquake_model::{Operation, Outcome, Workload};
+
+/// An acknowledged lease of database credentials.
+pub(super) struct Lease<'f> {
+    /// The role and the user.
+    pub subject: &'f str,
+    pub user: &'f str,
+    pub given: &'f Operation,
+    pub given_ms: f64,
+    pub ttl_ms: f64,
+    /// The number of renewals.
+    pub renewed: usize,
+    /// The lease certainly lives until then, unless it is revoked.
+    earliest_ms: f64,
+    /// The lease has ended by then, even without a revocation.
+    latest_ms: f64,
+    /// The earliest moment at which a revocation may have ended it.
+    may_end_ms: f64,
+    /// The moment by which an acknowledged revocation has ended it.
+    revoked_ms: Option<f64>,
+    /// The requests that concern the lease, in the order in which they were sent.
+    touched: Vec<&'f Operation>,
+}
+
+/// How a lease ended.
+pub(super) enum EndReason {
+    RanOut,
+    Revoked,
+    Unclear,
+}
+
+fn ttl_ms(op: &Operation) -> f64 {
+    op.ttl_s.unwrap_or_default() as f64 * 1e3
+}
+
+impl Lease<'_> {
+    /// The role must exist until then in any case.
+    pub fn certain_until_ms(&self) -> f64 {
+        self.earliest_ms.min(self.may_end_ms)
+    }
+
+    /// The same, but based only on answers that arrived before `op` was sent, and without `op` itself.
+    pub fn certain_until_as_of_ms(&self, op: &Operation) -> f64 {
+        let before = |other: &&&Operation| other.id != op.id && other.done_ms() <= op.sent_ms();
+        let renewals = self.touched.iter().filter(before).filter(|other| renews(other));
+        let earliest_ms = renewals
+            .map(|other| other.sent_ms() + ttl_ms(other))
+            .fold(self.given.sent_ms() + self.ttl_ms, f64::max);
+        let ends =
+            self.touched.iter().filter(|other| other.id != op.id && other.op != Workload::DatabaseRenew);
+        ends.map(|other| other.sent_ms()).fold(earliest_ms, f64::min)
+    }
+
+    /// The previous end of the lease, if a renewal was under way at that moment and was granted.
+    pub fn renewed_at_the_end_of_ms(&self) -> Option<f64> {
+        let renewals = || self.touched.iter().filter(|op| renews(op));
+        renewals().find_map(|renewal| {
+            let before = || renewals().filter(|other| other.done_ms() <= renewal.sent_ms());
+            let earliest_ms = before()
+                .map(|other| other.sent_ms() + ttl_ms(other))
+                .fold(self.given.sent_ms() + self.ttl_ms, f64::max);
+            let latest_ms = before()
+                .map(|other| other.done_ms() + ttl_ms(other))
+                .fold(self.given_ms + self.ttl_ms, f64::max);
+            (renewal.sent_ms() <= latest_ms && renewal.done_ms() >= earliest_ms).then_some(earliest_ms)
+        })
+    }
+
+    /// The moment by which the role should be gone.
+    pub fn must_end_ms(&self) -> f64 {
+        self.revoked_ms.map_or(self.latest_ms, |revoked_ms| revoked_ms.min(self.latest_ms))
+    }
+
+    pub fn how_it_ended(&self) -> EndReason {
+        match self.revoked_ms {
+            Some(revoked_ms) if revoked_ms < self.latest_ms => EndReason::Revoked,
+            _ if self.may_end_ms < self.latest_ms => EndReason::Unclear,
+            _ => EndReason::RanOut,
+        }
+    }
+
+    pub fn end_word(&self) -> &'static str {
+        match self.revoked_ms {
+            Some(revoked_ms) if revoked_ms < self.latest_ms => "revocation",
+            _ => "time",
+        }
+    }
+
+    /// The requests that concern the lease, followed by `more`.
+    pub fn evidence(&self, more: impl IntoIterator<Item = String>) -> Vec<String> {
+        [self.given].iter().chain(&self.touched).map(line).chain(more).collect()
+    }
+}
+
+fn renews(op: &Operation) -> bool {
+    op.op == Workload::DatabaseRenew && op.is_ok()
+}
+
+pub(super) fn leases<'f>(facts: &Facts<'f>) -> Vec<Lease<'f>> {
+    let history = || facts.run.history.iter();
+    let mut touching: Vec<&Operation> = history()
+        .filter(|op| op.outcome != Outcome::Failed)
+        .filter(|op| op.op.is_of_the_database() && op.op != Workload::DatabaseCreds)
+        .collect();
+    touching.sort_by_key(|op| (op.sent_us, op.id));
+    let given = history().filter(|op| op.op == Workload::DatabaseCreds && op.is_ok());
+    given.filter_map(|op| lease(op, &touching)).collect()
+}
+
+fn lease<'f>(given: &'f Operation, touching: &[&'f Operation]) -> Option<Lease<'f>> {
+    let subject = given.subject.as_deref()?;
+    let (role, user) = subject.split_once('/')?;
+    let ttl = ttl_ms(given);
+    let mut lease = Lease {
+        subject,
+        user,
+        given,
+        given_ms: given.done_ms(),
+        ttl_ms: ttl,
+        renewed: 0,
+        earliest_ms: given.sent_ms() + ttl,
+        latest_ms: given.done_ms() + ttl,
+        may_end_ms: f64::INFINITY,
+        revoked_ms: None,
+        touched: Vec::new(),
+    };
+    for &op in touching {
+        let about = op.subject.as_deref().unwrap_or_default();
+        let concerns = match op.op {
+            // Credentials requested before the revocation by prefix was answered may be covered by it. A revocation
+            // without an answer may still be running.
+            Workload::DatabaseRevokePrefix => {
+                about.strip_suffix('/') == Some(role)
+                    && (op.outcome == Outcome::Unknown || given.sent_ms() <= op.done_ms())
+            }
+            _ => about == subject,
+        };
+        if !concerns {
+            continue;
+        }
+        lease.touched.push(op);
+        match (op.op, op.outcome) {
+            (Workload::DatabaseRenew, Outcome::Ok) => {
+                lease.renewed += 1;
+                lease.earliest_ms = lease.earliest_ms.max(op.sent_ms() + ttl_ms(op));
+                lease.latest_ms = lease.latest_ms.max(op.done_ms() + ttl_ms(op));
+            }
+            // A renewal takes effect while the lease lives, or never.
+            (Workload::DatabaseRenew, _) => lease.latest_ms += ttl,
+            (_, outcome) => {
+                lease.may_end_ms = lease.may_end_ms.min(op.sent_ms());
+                // The credentials were issued before the revocation was sent, so it covers them.
+                if outcome == Outcome::Ok && lease.given_ms <= op.sent_ms() {
+                    let revoked_ms = lease.revoked_ms.unwrap_or(f64::INFINITY);
+                    lease.revoked_ms = Some(revoked_ms.min(op.done_ms()));
+                }
+            }
+        }
+    }
+    Some(lease)
+}

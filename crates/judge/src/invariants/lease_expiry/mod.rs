@@ -1,0 +1,338 @@
+//! `lease-expiry`: database credentials work as long as their lease and no longer, according to the database
+//! itself.
+//!
+//! The server begins to count between the request and its answer. So a lease ends no sooner than request plus
+//! time to live, and no later than answer plus time to live. Renewals move both limits. A revocation can end
+//! the lease as soon as it is sent, and must have ended it by its answer.
+//!
+//! A role that is dropped before the first limit is a violation. So is a role that is still there after the
+//! second limit and the time that the server is granted (`grace`). The note gives the longest delay. A
+//! request without a clear answer may have created, extended or ended a lease, now or later: it excuses the
+//! server and proves nothing.
+//!
+//! User names contain a mark of the run, so the roles of others are never counted.
+
+mod grace;
+mod leases;
+#[cfg(test)]
+mod tests;
+mod watch;
+
+use super::{Checked, line, sentences, violation};
+use crate::facts::Facts;
+use grace::Grace;
+use leases::{EndReason, Lease, leases};
+use std::collections::BTreeSet;
+use vaultquake_model::{
+    Entry, Event, Operation, Outcome, Span, Verdict, Violation, ViolationCode as Code, Workload,
+};
+use watch::{Track, Watch};
+
+/// The server partly counts in whole seconds, and times are measured at both ends.
+const EARLY_MARGIN_MS: f64 = 500.0;
+/// A role that exists for this long is seen by several looks at the database.
+const SEEN_WITHIN_MS: f64 = 2_000.0;
+/// Fewer leases with an observed end show little.
+const LEASES_MIN: usize = 10;
+
+pub fn has_data(facts: &Facts) -> bool {
+    facts.has_operation(|kind| kind == Workload::DatabaseCreds)
+}
+
+/// What became of the leases.
+#[derive(Default)]
+struct Tally {
+    ran_out: usize,
+    revoked: usize,
+    /// The lease ended through a revocation without a clear answer, or through its time to live.
+    ended_somehow: usize,
+    unfinished: usize,
+    unseen: usize,
+    late_ms: f64,
+    late_after_trouble_ms: f64,
+    /// Late, but perhaps only because the machine was busy or the database slow.
+    undecided: usize,
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let watch = Watch::of(facts);
+    let leases = leases(facts);
+    let grace = Grace::of(facts, &watch);
+    let mut tally = Tally::default();
+    let mut violations = Vec::new();
+    for lease in &leases {
+        violations.extend(check_lease(lease, &watch, &grace, &mut tally));
+    }
+    violations.extend(check_refusals(facts, &leases, &watch));
+    violations.extend(check_credentials(facts, &leases));
+    let (orphans, orphan_note) = check_orphans(facts, &leases, &watch, &grace);
+    violations.extend(orphans);
+
+    let ended = tally.ran_out + tally.revoked + tally.ended_somehow;
+    let mut missing = Vec::new();
+    if tally.undecided > 0 {
+        let late = tally.undecided;
+        missing.push(format!(
+            "{late} database users were removed late, but a busy machine or slow database requests can explain the \
+             delay"
+        ));
+    }
+    if !watch.was_reached {
+        missing.push("the database was never reached".to_owned());
+    } else if watch.left.is_none() {
+        missing.push("the database users that remained at the end could not be listed".to_owned());
+    }
+    if ended < LEASES_MIN {
+        missing.push(format!("only {ended} leases were observed until they ended; {LEASES_MIN} are needed"));
+    }
+    let coverage = if missing.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
+    let note = sentences(missing.into_iter().chain([
+        documented(facts),
+        told(facts, &leases, &tally),
+        grace.note(),
+        orphan_note,
+    ]));
+    Checked { checked: ended as u64, coverage, note, violations }
+}
+
+fn removed_early(lease: &Lease, gone_ms: f64, entry: &Entry) -> Option<Violation> {
+    let early_ms = lease.certain_until_ms() - gone_ms;
+    let ran_out = lease.renewed_at_the_end_of_ms().is_some_and(|end_ms| gone_ms >= end_ms);
+    let (code, after) = match ran_out {
+        true => {
+            (Code::DatabaseUserRemovedAfterLateRenewal, ", after a renewal that was granted as it ran out")
+        }
+        false => (Code::DatabaseUserRemovedEarly, ""),
+    };
+    let summary =
+        format!("the database user of {} was removed {early_ms:.0} ms before its time{after}", lease.subject);
+    (early_ms > EARLY_MARGIN_MS).then(|| violation(code, summary, lease.evidence([line(entry)])))
+}
+
+/// Compares one lease with what the database showed of its role.
+fn check_lease(lease: &Lease, watch: &Watch, grace: &Grace, tally: &mut Tally) -> Vec<Violation> {
+    let mut violations = Vec::new();
+    let Some(track) = watch.tracks.get(lease.user) else {
+        let could_be_seen_ms = lease.certain_until_ms() - lease.given_ms;
+        let looked = watch.reachable_within(lease.given_ms, lease.certain_until_ms());
+        match could_be_seen_ms >= SEEN_WITHIN_MS && looked {
+            true => violations.push(violation(
+                Code::DatabaseUserNeverCreated,
+                format!("{} was issued, but the database never had such a user", lease.subject),
+                vec![line(lease.given)],
+            )),
+            false => tally.unseen += 1,
+        }
+        return violations;
+    };
+    violations.extend(track.gone.as_ref().and_then(|gone| removed_early(lease, gone.t_ms, gone.entry)));
+    let Some(alive_ms) = watch.last_alive_ms(track) else {
+        tally.unseen += 1;
+        return violations;
+    };
+    let end_ms = lease.must_end_ms();
+    let is_late = alive_ms > grace.until_ms(end_ms);
+    if is_late && alive_ms <= grace.until_in_doubt_ms(end_ms, alive_ms) {
+        tally.undecided += 1;
+    } else if is_late {
+        let over_ms = alive_ms - end_ms;
+        let summary = format!(
+            "the database user of {} still existed {over_ms:.0} ms after its {}",
+            lease.subject,
+            lease.end_word()
+        );
+        violations.push(violation(
+            Code::DatabaseUserOutlivedLease,
+            summary,
+            lease.evidence(watch.line_of_end(track)),
+        ));
+    }
+    if track.gone.is_none() {
+        tally.unfinished += 1;
+        return violations;
+    }
+    match lease.how_it_ended() {
+        EndReason::RanOut => tally.ran_out += 1,
+        EndReason::Revoked => tally.revoked += 1,
+        EndReason::Unclear => tally.ended_somehow += 1,
+    }
+    let late_ms = (alive_ms - end_ms).max(0.0);
+    let worst = match grace.is_undisturbed(end_ms) {
+        true => &mut tally.late_ms,
+        false => &mut tally.late_after_trouble_ms,
+    };
+    *worst = worst.max(late_ms);
+    violations
+}
+
+/// Renewals and revocations that were refused although the lease was certainly alive. Both need the database, so
+/// refusals while it is down do not count.
+fn check_refusals(facts: &Facts, leases: &[Lease], watch: &Watch) -> Vec<Violation> {
+    let mut violations = Vec::new();
+    for op in refused(facts) {
+        let what = match op.op {
+            Workload::DatabaseRenew => "renewal",
+            Workload::DatabaseRevoke => "revocation",
+            Workload::DatabaseRevokePrefix => "revocation by prefix",
+            _ => continue,
+        };
+        let node = op.node.as_ref().map_or("no node", |node| node.as_str());
+        let subject = op.subject.as_deref().unwrap_or_default();
+        let of_lease = leases.iter().find(|lease| lease.subject == subject);
+        let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
+        // A node that is cut off can neither renew nor revoke.
+        let is_down = |node| facts.faults.iter().any(|fault| fault.has_down(node, sent_ms, done_ms));
+        if op.node.as_ref().is_some_and(is_down) {
+            continue;
+        }
+        let was_alive = match of_lease {
+            Some(lease) => done_ms < lease.certain_until_as_of_ms(op) - EARLY_MARGIN_MS,
+            // A revocation by prefix must succeed even if no lease has this prefix.
+            None => op.op == Workload::DatabaseRevokePrefix,
+        };
+        if was_alive && watch.reachable_within(sent_ms, done_ms) {
+            let status = op.status.unwrap_or_default();
+            violations.push(violation(
+                Code::LeaseRequestRejected,
+                format!("the {what} of {subject} through {node} was rejected with status {status}"),
+                of_lease.map_or_else(|| vec![line(op)], |lease| lease.evidence([line(op)])),
+            ));
+        }
+    }
+    violations
+}
+
+/// Requests that were refused. Status 429 only asks the client to wait.
+fn refused<'f>(facts: &Facts<'f>) -> impl Iterator<Item = &'f Operation> {
+    let says_no = |status: u16| (400..500).contains(&status) && status != 429;
+    let of_run = facts.run.history.iter();
+    of_run.filter(move |op| op.outcome == Outcome::Failed && op.status.is_some_and(says_no))
+}
+
+/// Credentials that the database rejected although their lease was certainly alive.
+fn check_credentials(facts: &Facts, leases: &[Lease]) -> Vec<Violation> {
+    let mut violations = Vec::new();
+    for entry in &facts.run.journal {
+        if let Event::CredentialsTried { subject, worked: Some(false), .. } = &entry.event
+            && let Some(lease) = leases.iter().find(|lease| lease.subject == subject)
+            && entry.t_ms < lease.certain_until_ms() - EARLY_MARGIN_MS
+        {
+            let summary = format!("the database rejected the credentials of {subject} before they expired");
+            violations.push(violation(Code::CredentialsRejected, summary, lease.evidence([line(entry)])));
+        }
+    }
+    violations
+}
+
+/// Database roles without an acknowledged lease. Each needs a request that may have created it, and must disappear in
+/// time like all others.
+fn check_orphans(facts: &Facts, leases: &[Lease], watch: &Watch, grace: &Grace) -> (Vec<Violation>, String) {
+    let known: BTreeSet<&str> = leases.iter().map(|lease| lease.user).collect();
+    let mut orphans: Vec<(&str, &Track)> = watch
+        .tracks
+        .iter()
+        .filter(|(user, _)| !known.contains(*user))
+        .map(|(user, track)| (*user, track))
+        .collect();
+    orphans.sort_by(|a, b| a.1.appeared.t_ms.total_cmp(&b.1.appeared.t_ms));
+    let mut causes: Vec<f64> = facts
+        .run
+        .history
+        .iter()
+        .filter(|op| op.op == Workload::DatabaseCreds && op.outcome == Outcome::Unknown)
+        .map(|op| op.sent_ms())
+        .collect();
+    causes.sort_by(f64::total_cmp);
+    let longest_ms = leases.iter().map(|lease| lease.ttl_ms).fold(0.0, f64::max);
+    let mut violations = Vec::new();
+    let mut explained = 0;
+    for (user, track) in &orphans {
+        let born_ms = track.appeared.t_ms;
+        match causes.get(explained).is_some_and(|sent_ms| *sent_ms <= born_ms) {
+            true => explained += 1,
+            false => violations.push(violation(
+                Code::DatabaseUserUnexplained,
+                format!("the database has the user {user}, but no request can have created it"),
+                vec![line(track.appeared.entry)],
+            )),
+        }
+        let end_ms = born_ms + longest_ms;
+        if let Some(alive_ms) = watch.last_alive_ms(track)
+            && alive_ms > grace.until_in_doubt_ms(end_ms, alive_ms)
+        {
+            let over_ms = alive_ms - end_ms;
+            let summary = format!(
+                "the database user {user}, whose credentials no client received, still existed {over_ms:.0} ms after \
+                 its time"
+            );
+            let seen = [line(track.appeared.entry)].into_iter().chain(watch.line_of_end(track));
+            violations.push(violation(Code::DatabaseUserOrphaned, summary, seen.collect()));
+        }
+    }
+    let note = match (orphans.len(), causes.len()) {
+        (0, 0) => String::new(),
+        (users, requests) => {
+            format!(
+                "{requests} requests for credentials got no clear answer; {users} database users were created whose \
+                 credentials no client received"
+            )
+        }
+    };
+    (violations, note)
+}
+
+/// The promised time to live, next to the tested one.
+fn documented(facts: &Facts) -> String {
+    let scenario = &facts.run.info.scenario;
+    let Some((_, engine)) = scenario.blueprint.database() else { return String::new() };
+    let tested = scenario.lease_ttl.unwrap_or(engine.default_ttl);
+    format!("documented credential TTL {}, tested with {tested}", engine.default_ttl)
+}
+
+fn told(facts: &Facts, leases: &[Lease], tally: &Tally) -> String {
+    let tried = |wanted| {
+        let is =
+            move |event: &Event| matches!(event, Event::CredentialsTried { worked, .. } if *worked == wanted);
+        facts.events().filter(|(_, event)| is(event)).count()
+    };
+    let renewed: usize = leases.iter().map(|lease| lease.renewed).sum();
+    let revokers: BTreeSet<&str> = facts
+        .run
+        .history
+        .iter()
+        .filter(|op| op.is_ok())
+        .filter(|op| matches!(op.op, Workload::DatabaseRevoke | Workload::DatabaseRevokePrefix))
+        .filter_map(|op| op.node.as_ref().map(|node| node.as_str()))
+        .collect();
+    let revokers: Vec<&str> = revokers.into_iter().collect();
+    let through = match revokers.is_empty() {
+        true => String::new(),
+        false => format!(" through {}", revokers.join(", ")),
+    };
+    let mut told = format!(
+        "{} leases: {} expired, {} were revoked{through}, {renewed} renewals; {} logins with them succeeded",
+        leases.len(),
+        tally.ran_out,
+        tally.revoked,
+        tried(Some(true)),
+    );
+    for (count, what) in [
+        (tried(None), "logins could not be tried"),
+        (
+            tally.ended_somehow,
+            "ended, but it is unknown whether by expiry or by a revocation, because the revocation got no clear answer",
+        ),
+        (tally.unfinished, "had not ended when the run ended"),
+        (tally.unseen, "could not be observed"),
+    ] {
+        if count > 0 {
+            told += &format!(", {count} {what}");
+        }
+    }
+    let ms = |late_ms: f64| Span::from_ms(late_ms.round() as u64);
+    told += &format!("; users were removed at most {} after their lease ended", ms(tally.late_ms));
+    if tally.late_after_trouble_ms > 0.0 {
+        told += &format!(", or {} if no node led or the database was down", ms(tally.late_after_trouble_ms));
+    }
+    told
+}

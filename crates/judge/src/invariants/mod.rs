@@ -1,0 +1,206 @@
+//! Checkers for invariants. Each judges one invariant from the saved run, and reports what it found and how much it
+//! could check. A violation is proof. No violation is a pass only if enough was checked. This module uses no clock,
+//! files or network.
+//!
+//! * **Nodes that are cut off from the majority** must acknowledge no write (`minority-silent`), and do not
+//!   count as survivors of a failover.
+//! * **Upgrades are judged while the cluster is at rest.** Requests that fail while a node is down are the
+//!   price of that step and are shown beside it. Whether two versions work together shows between the steps,
+//!   when autopilot reports every voter healthy and no fault is active. Each kind of operation is then
+//!   counted on each node separately: a standby that no longer forwards requests still looks healthy in
+//!   everything that it answers itself.
+//! * **Certificates.** `expired-refused` begins when every node of the fault has been refused, and ends when
+//!   the heal is requested. `renewal-unnoticed` attributes every failure to the renewal, from its request
+//!   until 2 s after the signal.
+
+mod actions;
+mod assertions;
+mod audit_complete;
+mod audit_or_nothing;
+mod cas_exclusive;
+mod clients_recover;
+mod expired_refused;
+mod finding_conditions;
+mod isolation;
+mod known_findings;
+mod lease_expiry;
+mod linearizable;
+mod lost_only_newest;
+mod minority_silent;
+mod newest_value;
+mod no_ack_window;
+mod no_lost_writes;
+mod no_plaintext;
+mod node_agreement;
+mod pki_valid;
+mod renewal_unnoticed;
+mod retired_refused;
+mod sealed_silent;
+mod sealed_unhealthy;
+mod served_through_every_node;
+mod server_sound;
+mod session;
+mod settings_kept;
+mod single_leader;
+mod snapshot_equal;
+mod storm_over;
+#[cfg(test)]
+mod testing;
+mod token_expiry;
+mod transit_decrypts;
+mod unserved;
+
+pub use known_findings::{KnownFindings, judged};
+
+use crate::facts::Facts;
+use vaultquake_model::{
+    ACTIONS_ROW, Event, InvariantId, InvariantMetrics, InvariantRow, Operation, Verdict, Violation,
+    ViolationCode, is_invalidated_by_restore,
+};
+
+/// The result of one checker.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Checked {
+    /// How many things were checked.
+    pub checked: u64,
+    /// The verdict without violations: pass, or inconclusive if too little could be checked.
+    pub coverage: Verdict,
+    pub note: String,
+    pub violations: Vec<Violation>,
+}
+
+pub struct Checker {
+    pub id: &'static str,
+    /// Whether the run has data for this checker.
+    pub has_data: fn(&Facts) -> bool,
+    pub check: fn(&Facts) -> Checked,
+}
+
+/// Matches each invariant with the module that has its `has_data` and `check`.
+macro_rules! checkers {
+    ($($id:ident => $module:ident,)*) => {
+        impl Checker {
+            pub const fn new(id: InvariantId) -> Self {
+                match id {
+                    $(InvariantId::$id => Self { id: id.name(), has_data: $module::has_data, check: $module::check },)*
+                }
+            }
+        }
+    };
+}
+
+checkers! {
+    ServerSound => server_sound,
+    NoLostWrites => no_lost_writes,
+    Linearizable => linearizable,
+    Session => session,
+    CasExclusive => cas_exclusive,
+    SingleLeader => single_leader,
+    MinoritySilent => minority_silent,
+    NodeAgreement => node_agreement,
+    Isolation => isolation,
+    SealedSilent => sealed_silent,
+    SnapshotEqual => snapshot_equal,
+    AuditOrNothing => audit_or_nothing,
+    AuditComplete => audit_complete,
+    NoPlaintext => no_plaintext,
+    TokenExpiry => token_expiry,
+    LeaseExpiry => lease_expiry,
+    TransitDecrypts => transit_decrypts,
+    ClientsRecover => clients_recover,
+    StormOver => storm_over,
+    PkiValid => pki_valid,
+    ServedThroughEveryNode => served_through_every_node,
+    RetiredRefused => retired_refused,
+    LostOnlyNewest => lost_only_newest,
+    RenewalUnnoticed => renewal_unnoticed,
+    ExpiredRefused => expired_refused,
+    SettingsKept => settings_kept,
+    SealedUnhealthy => sealed_unhealthy,
+}
+
+/// A violation of this invariant fails every run, whatever the scenario tests.
+pub const SERVER_SOUND: &str = InvariantId::ServerSound.name();
+
+/// The length is part of the type, so the checkers of newer invariants are only available from [`Checker::new`].
+pub const CHECKERS: [Checker; 26] = {
+    let (mut checkers, mut index) = ([const { Checker::new(InvariantId::ServerSound) }; 26], 0);
+    while index < checkers.len() {
+        checkers[index] = Checker::new(InvariantId::ALL[index]);
+        index += 1;
+    }
+    checkers
+};
+
+/// Whether an action restored a snapshot, so that the invariant says nothing about this run.
+pub fn invalidated_by_restore(facts: &Facts, id: &str) -> bool {
+    is_invalidated_by_restore(&facts.run.info.scenario, id)
+}
+
+/// The rows that only this scenario has: one for its actions, and one for each expectation of its own. They decide the
+/// verdict.
+pub fn of_the_scenario(facts: &Facts) -> Vec<(String, Checked)> {
+    let scenario = &facts.run.info.scenario;
+    let actions = (!scenario.actions.is_empty()).then(|| (ACTIONS_ROW.to_owned(), actions::check(facts)));
+    let own = scenario.own_expectations.iter().enumerate();
+    let own = own.map(|(number, expected)| (expected.words(), assertions::check(facts, number, expected)));
+    actions.into_iter().chain(own).collect()
+}
+
+/// The row of an invariant that could not be judged.
+pub fn unjudged(id: &str, gating: bool, note: String) -> InvariantRow {
+    InvariantRow {
+        id: id.into(),
+        gating,
+        verdict: Verdict::Inconclusive,
+        checked: 0,
+        note,
+        violations: Vec::new(),
+        metrics: Some(InvariantMetrics::default()),
+    }
+}
+
+/// Adds the numbers of a row that only its checker knows.
+pub(crate) fn add_metrics(id: InvariantId, facts: &Facts, row: &mut InvariantRow) {
+    let metrics = row.metrics.get_or_insert_default();
+    if id == InvariantId::AuditComplete {
+        metrics.unlisted_violations += audit_complete::unlisted(facts) as u64;
+    } else if id == InvariantId::SnapshotEqual {
+        metrics.restore_ms = snapshot_equal::restore_ms(facts);
+    }
+}
+
+/// How many violations a cut list lacks.
+fn not_listed(what: &str, count: usize) -> Option<String> {
+    (count > 0).then(|| format!("{what} not listed: {count}"))
+}
+
+/// ` through n2`: the node to which a request was sent.
+fn through(op: &Operation) -> String {
+    op.node.as_ref().map(|node| format!(" through {node}")).unwrap_or_default()
+}
+
+fn violation(code: ViolationCode, summary: String, evidence: Vec<String>) -> Violation {
+    Violation::new(code, summary, evidence)
+}
+
+/// A line of the journal or history, as in the run folder.
+fn line(value: &impl serde::Serialize) -> String {
+    serde_json::to_string(value).unwrap_or_else(|error| format!("(cannot be shown: {error})"))
+}
+
+/// Why requests may be missing from the history. A value that nobody wrote then proves nothing.
+fn why_incomplete(facts: &Facts) -> Option<&'static str> {
+    let error = facts.events().any(|(_, event)| matches!(event, Event::HarnessError { .. }));
+    let reasons = [
+        (!facts.run.damage.is_empty(), "the run folder is damaged"),
+        (!facts.run.ended(), "the run did not finish"),
+        (error, "Vaultquake had a problem"),
+    ];
+    reasons.iter().find(|(holds, _)| *holds).map(|(_, reason)| *reason)
+}
+
+/// Joins the sentences of a note and leaves out empty ones.
+fn sentences(parts: impl IntoIterator<Item = String>) -> String {
+    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
+}

@@ -1,0 +1,210 @@
+//! `pki-valid`: every certificate matches its role, and every node knows every revocation.
+//!
+//! The harness verifies each certificate against the authority that it read before the load. Serial numbers must be
+//! unique, and names and lifetimes must be those that the role allows. At the end each node must serve a revocation
+//! list that the authority signed. The list must contain every acknowledged revocation, and none that nobody
+//! requested. A revocation with an unknown outcome may be on it or not.
+
+use super::{Checked, line, sentences, through, violation};
+use crate::facts::Facts;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_model::{
+    Certificate, Engine, Event, NodeId, Operation, Outcome, Pki, RevocationList, Verdict, Violation,
+    ViolationCode as Code, Workload,
+};
+
+/// Fewer certificates say little about the effect of a fault.
+const CERTIFICATES_MIN: u64 = 10;
+/// The server counts in whole seconds.
+const WHOLE_SECOND_S: i64 = 1;
+/// The server sets the start of the validity this far back, for clients with a slow clock.
+const BACKDATED_S: i64 = 30;
+
+pub fn has_data(facts: &Facts) -> bool {
+    facts.has_operation(|kind| kind == Workload::PkiIssue)
+}
+
+/// The data from the journal, decoded.
+struct Found<'f> {
+    authority: Option<Vec<u8>>,
+    certificates: BTreeMap<&'f str, Vec<u8>>,
+    lists: BTreeMap<&'f NodeId, Vec<u8>>,
+}
+
+impl<'f> Found<'f> {
+    fn of(facts: &'f Facts) -> Self {
+        let mut found = Self { authority: None, certificates: BTreeMap::new(), lists: BTreeMap::new() };
+        let bytes = |text: &str| STANDARD.decode(text).unwrap_or_default();
+        for (_, event) in facts.events() {
+            match event {
+                Event::CertificateAuthority { der } => found.authority = Some(bytes(der)),
+                Event::Certificate { serial, der } => {
+                    found.certificates.insert(serial, bytes(der));
+                }
+                Event::RevocationList { node, der } => {
+                    found.lists.insert(node, bytes(der));
+                }
+                _ => {}
+            }
+        }
+        found
+    }
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let found = Found::of(facts);
+    let role = facts.run.info.scenario.blueprint.mount(|engine| match engine {
+        Engine::Pki(pki) => Some(pki),
+        _ => None,
+    });
+    let (Some(authority), Some((_, role))) = (&found.authority, role) else {
+        let note = "the certificate authority or the role is not known".to_owned();
+        return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: vec![] };
+    };
+    let mut violations = Vec::new();
+    let mut issued: BTreeMap<&str, &Operation> = BTreeMap::new();
+    let (mut checked, mut unseen) = (0, 0);
+    for op in facts.run.history.iter().filter(|op| op.op == Workload::PkiIssue && op.is_ok()) {
+        let Some(serial) = op.subject.as_deref() else {
+            unseen += 1;
+            continue;
+        };
+        if let Some(first) = issued.insert(serial, op) {
+            let summary =
+                format!("the serial number {serial} was issued twice, the second time{}", through(op));
+            violations.push(violation(Code::SerialReused, summary, vec![line(first), line(op)]));
+            continue;
+        }
+        let Some(der) = found.certificates.get(serial) else {
+            unseen += 1;
+            continue;
+        };
+        checked += 1;
+        for why in faults_of(facts, op, serial, der, authority, role) {
+            violations.push(violation(
+                Code::CertificateInvalid,
+                format!("certificate {serial} {why}"),
+                vec![line(op)],
+            ));
+        }
+    }
+    let revocations = Revocations::of(facts);
+    for (node, der) in &found.lists {
+        revocations.compare(node, der, authority, &mut violations);
+    }
+
+    let silent: Vec<&str> = facts
+        .run
+        .info
+        .nodes
+        .iter()
+        .map(|node| &node.id)
+        .filter(|id| !found.lists.contains_key(id))
+        .map(|id| id.as_str())
+        .collect();
+    let revoked = revocations.acknowledged.len();
+    let is_enough = checked >= CERTIFICATES_MIN && unseen == 0 && silent.is_empty() && revoked > 0;
+    let when = |condition: bool, text: String| if condition { text } else { String::new() };
+    let note = sentences([
+        when(
+            checked < CERTIFICATES_MIN,
+            format!("only {checked} certificates were acknowledged; {CERTIFICATES_MIN} are needed"),
+        ),
+        when(unseen > 0, format!("{unseen} acknowledged certificates are not in the journal")),
+        when(!silent.is_empty(), format!("no list of revoked certificates from {}", silent.join(", "))),
+        when(revoked == 0, "no revocation was acknowledged".into()),
+        format!("{checked} certificates, {revoked} revocations on {} nodes", found.lists.len()),
+    ]);
+    let coverage = if is_enough { Verdict::Pass } else { Verdict::Inconclusive };
+    Checked { checked, coverage, note, violations }
+}
+
+/// Everything that is wrong with a certificate. Each text continues a sentence that begins with the certificate.
+fn faults_of(
+    facts: &Facts,
+    op: &Operation,
+    serial: &str,
+    der: &[u8],
+    authority: &[u8],
+    role: &Pki,
+) -> Vec<String> {
+    let certificate = match Certificate::parse(der) {
+        Ok(certificate) => certificate,
+        Err(error) => return vec![format!("cannot be read: {error}")],
+    };
+    let mut wrong = Vec::new();
+    if certificate.serial != serial {
+        wrong.push(format!("has the serial number {}", certificate.serial));
+    }
+    let second_of = |us: u64| facts.run.info.started_at.as_second() + (us / 1_000_000) as i64;
+    let (sent_s, done_s) = (second_of(op.sent_us), second_of(op.done_us) + WHOLE_SECOND_S);
+    if let Err(error) = Certificate::verify(der, authority, &role.domain, done_s.max(0) as u64) {
+        wrong.push(format!("is not valid for {} when it is handed out: {error}", role.domain));
+    }
+    if certificate.names.iter().any(|name| *name != role.domain) {
+        let names: Vec<&str> = certificate.names.iter().map(String::as_str).collect();
+        wrong.push(format!("is for {}, and the role allows {}", names.join(", "), role.domain));
+    }
+    let seconds = |span: vaultquake_model::Span| span.0.as_secs() as i64;
+    let lives_s = certificate.not_after_s - certificate.not_before_s;
+    if lives_s > seconds(role.max_ttl) + BACKDATED_S {
+        wrong.push(format!("is valid for {lives_s} s, and the role allows {} at most", role.max_ttl));
+    }
+    let end_s = [sent_s, done_s].map(|at_s| at_s + seconds(role.ttl));
+    if !(end_s[0] - WHOLE_SECOND_S..=end_s[1]).contains(&certificate.not_after_s) {
+        let left_s = certificate.not_after_s - done_s;
+        wrong.push(format!("is valid for another {left_s} s, but {} was requested", role.ttl));
+    }
+    wrong
+}
+
+struct Revocations<'f> {
+    acknowledged: BTreeMap<&'f str, &'f Operation>,
+    /// Revocations with an unknown outcome.
+    possible: BTreeSet<&'f str>,
+}
+
+impl<'f> Revocations<'f> {
+    fn of(facts: &'f Facts) -> Self {
+        let asked = || {
+            let revocations = facts.run.history.iter().filter(|op| op.op == Workload::PkiRevoke);
+            revocations.filter_map(|op| Some((op.subject.as_deref()?, op)))
+        };
+        Self {
+            acknowledged: asked().filter(|(_, op)| op.is_ok()).collect(),
+            possible: asked()
+                .filter(|(_, op)| op.outcome == Outcome::Unknown)
+                .map(|(serial, _)| serial)
+                .collect(),
+        }
+    }
+
+    fn compare(&self, node: &NodeId, der: &[u8], authority: &[u8], violations: &mut Vec<Violation>) {
+        if let Err(error) = RevocationList::verify(der, authority) {
+            let summary =
+                format!("the list of revoked certificates of {node} is not signed by the authority: {error}");
+            violations.push(violation(Code::CrlSignatureInvalid, summary, vec![]));
+            return;
+        }
+        let Ok(list) = RevocationList::parse(der) else { return };
+        for (serial, op) in &self.acknowledged {
+            if !list.serials.contains(*serial) {
+                let summary =
+                    format!("the revocation of {serial} was acknowledged, but {node} does not list it");
+                violations.push(violation(Code::CrlLacksRevocation, summary, vec![line(op)]));
+            }
+        }
+        for serial in &list.serials {
+            let serial = serial.as_str();
+            if !self.acknowledged.contains_key(serial) && !self.possible.contains(serial) {
+                let summary = format!("{node} lists {serial} as revoked, but nobody requested that");
+                violations.push(violation(Code::CrlHasUnrequestedRevocation, summary, vec![]));
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,95 @@
+//! `sealed-unhealthy`: a sealed node never passes its health check.
+//!
+//! Load balancers and readiness probes send clients to every node that returns 200 for `sys/health?standbyok=true`. A
+//! node counts as sealed from the first to the last poll that saw it sealed. Checks that were under way at either end
+//! prove nothing.
+
+use super::{Checked, line, violation};
+use crate::facts::{Facts, RoleTrack};
+use vaultquake_model::{Entry, Event, Role, Verdict, ViolationCode as Code};
+
+/// One second of health checks.
+const RESPONSES_MIN: u64 = 4;
+
+/// Every restarted node is sealed for a moment. That moment alone is too short for a row.
+pub fn has_data(facts: &Facts) -> bool {
+    let found = check(facts);
+    found.coverage == Verdict::Pass || !found.violations.is_empty()
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let (mut checked, mut violations) = (0, Vec::new());
+    for track in &facts.roles {
+        for (entry, status) in responses_while_sealed(facts, track) {
+            checked += 1;
+            if status == 200 {
+                let summary = format!("{} passed its health check while it was sealed", track.node);
+                violations.push(violation(Code::HealthyWhileSealed, summary, vec![line(entry)]));
+            }
+        }
+    }
+    if checked >= RESPONSES_MIN {
+        return Checked { checked, coverage: Verdict::Pass, note: String::new(), violations };
+    }
+    let note = format!("sealed nodes responded to only {checked} health checks; {RESPONSES_MIN} are needed");
+    Checked { checked, coverage: Verdict::Inconclusive, note, violations }
+}
+
+/// A node's checks are sent one after the other, so each was certainly sent after the one before was recorded.
+fn responses_while_sealed<'f>(facts: &'f Facts, track: &RoleTrack) -> Vec<(&'f Entry, u16)> {
+    let of_node = |entry: &'f Entry| match &entry.event {
+        Event::Health { node, status, .. } if *node == track.node => Some((entry, *status)),
+        _ => None,
+    };
+    let checks: Vec<_> = facts.run.journal.iter().filter_map(of_node).collect();
+    let was_sealed = |from_ms: f64, until_ms: f64| {
+        let mut sealed = track.segments.iter().filter(|segment| segment.role == Role::Sealed);
+        sealed.any(|segment| segment.start_ms <= from_ms && until_ms <= segment.last_ms)
+    };
+    let pairs = checks.iter().zip(checks.iter().skip(1));
+    let sealed =
+        pairs.filter(|((before, _), (entry, status))| *status != 0 && was_sealed(before.t_ms, entry.t_ms));
+    sealed.map(|(_, response)| *response).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::invariants::testing::verdict;
+    use vaultquake_model::record::SavedRun;
+    use vaultquake_model::testing::*;
+
+    /// n3 is seen sealed from 12 s to 22 s, and is checked four times a second.
+    fn run(status_at: fn(f64) -> u16) -> SavedRun {
+        let sealed = RunBuilder::new()
+            .phases(2e3, 12e3, 23e3, 40e3)
+            .role("n3", 12_000.0, Role::Sealed, 11_980.0)
+            .role("n3", 22_000.0, Role::Standby, 21_980.0);
+        let times = (0..160).map(|count| f64::from(count) * 250.0 + 100.0);
+        let health = |t_ms| Event::Health { node: node("n3"), status: status_at(t_ms), latency_ms: 1.0 };
+        times.fold(sealed, |run, t_ms| run.event(t_ms, health(t_ms))).build()
+    }
+
+    #[test]
+    fn passes_when_only_checks_at_the_edges_succeed() {
+        let (passed, found) =
+            verdict(check, &run(|t_ms| if (12.2e3..22e3).contains(&t_ms) { 503 } else { 200 }));
+        assert_eq!((passed, found.checked), (Verdict::Pass, 39));
+    }
+
+    #[test]
+    fn fails_when_a_sealed_node_is_healthy_once() {
+        let (failed, found) =
+            verdict(check, &run(|t_ms| if (15e3..15.2e3).contains(&t_ms) { 200 } else { 503 }));
+        assert_eq!((failed, found.violations.len()), (Verdict::Fail, 1));
+        assert_eq!(found.violations[0].summary, "n3 passed its health check while it was sealed");
+    }
+
+    #[test]
+    fn inconclusive_when_no_node_was_sealed_or_none_responded() {
+        for run in [steady_run().build(), run(|_| 0)] {
+            assert_eq!(verdict(check, &run).0, Verdict::Inconclusive);
+            assert!(!has_data(&Facts::of(&run)));
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! `served-through-every-node`: between the steps of an upgrade, every node serves every kind of request.
+//!
+//! Two versions side by side can pass every health check although one of them no longer handles what the other
+//! forwards to it. Standbys still answer what they can answer alone, but forwarded requests fail. So each kind of
+//! request is counted separately, on each node, in each pause between the steps.
+
+use super::unserved::unserved;
+use super::{Checked, no_ack_window, sentences};
+use crate::facts::{Facts, QuietPeriod};
+use std::collections::BTreeMap;
+use vaultquake_model::{NodeId, Operation, Verdict, ViolationCode as Code, Workload};
+
+/// Fewer requests of one kind say nothing about a node.
+const ASKED_MIN: usize = 3;
+/// A request that took longer counts as never answered.
+const NEVER_ANSWERED_US: u64 = 5_000_000;
+
+pub fn has_data(facts: &Facts) -> bool {
+    facts.disturbing_faults().any(|fault| fault.kind.installs().is_some())
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let rests = facts.rests();
+    let (mut checked, mut violations, mut thin) = (0, Vec::new(), Vec::new());
+    for rest in &rests {
+        let asked = requests_in(facts, rest);
+        for info in &facts.run.info.nodes {
+            let of_node = asked.iter().filter(|((node, _), _)| *node == &info.id);
+            if !of_node.clone().any(|(_, ops)| ops.len() >= ASKED_MIN) {
+                thin.push(format!("{} received too few requests {}", info.id, rest.when));
+            }
+            for ((node, workload), ops) in of_node {
+                if ops.len() < ASKED_MIN {
+                    continue;
+                }
+                checked += ops.len() as u64;
+                violations.extend(unserved(Code::NodeNotServing, node, *workload, ops, &rest.when));
+            }
+        }
+    }
+    // There is a pause before the first step, after the last one, and between two steps.
+    let steps = facts.disturbing_faults().count();
+    if rests.len() <= steps {
+        let missed = steps + 1 - rests.len();
+        thin.push(format!("{missed} times the cluster had not recovered before the next step"));
+    }
+    let coverage = if thin.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
+    Checked { checked, coverage, note: sentences(thin), violations }
+}
+
+/// The requests to each node, by kind.
+fn requests_in<'f>(
+    facts: &'f Facts,
+    rest: &QuietPeriod,
+) -> BTreeMap<(&'f NodeId, Workload), Vec<&'f Operation>> {
+    let mut asked: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for op in no_ack_window::of_loads(facts) {
+        let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
+        // A request that was under way when the next step began belongs to that step.
+        let is_within = rest.start_ms <= sent_ms && done_ms < rest.end_ms;
+        // A request that was never answered belongs to the pause in which it was sent.
+        let was_begun_within =
+            rest.start_ms <= sent_ms && sent_ms < rest.end_ms && op.done_us > op.sent_us + NEVER_ANSWERED_US;
+        if let Some(node) = op.node.as_ref().filter(|_| !op.route.is_service())
+            && (is_within || was_begun_within)
+        {
+            asked.entry((node, op.op)).or_default().push(op);
+        }
+    }
+    asked
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::invariants::testing::verdict;
+    use vaultquake_model::FaultKind;
+    use vaultquake_model::record::SavedRun;
+    use vaultquake_model::testing::*;
+
+    /// n2 is upgraded from 12 to 15 s, n1 from 25 to 28 s. The run ends at 40 s.
+    fn upgraded(response: impl Fn(f64, &str) -> Response) -> SavedRun {
+        RunBuilder::new()
+            .load("kv2.write", "any", 30.0)
+            .phases(2e3, 12e3, 28e3, 40e3)
+            .requested(12_000.0, "f1.1", FaultKind::Upgrade, "each", &["n2"])
+            .applied(12_001.0, "f1.1")
+            .redundancy(13_000.0, 3, 2, 0)
+            .healed(15_000.0, "f1.1")
+            .redundancy(16_000.0, 3, 3, 1)
+            .requested(25_000.0, "f1.2", FaultKind::Upgrade, "each", &["n1"])
+            .applied(25_001.0, "f1.2")
+            .redundancy(26_000.0, 3, 2, 0)
+            .healed(28_000.0, "f1.2")
+            .redundancy(29_000.0, 3, 3, 1)
+            .traffic_by(0, 0.0, 40e3, response)
+            .build()
+    }
+
+    #[test]
+    fn passes_when_only_what_was_being_upgraded_failed() {
+        let run = upgraded(|t_ms, node| match node {
+            "n2" if (12e3..16e3).contains(&t_ms) => Response::refused(1.0),
+            _ => Response::ok(2.0),
+        });
+        let (passed, found) = verdict(check, &run);
+        assert_eq!(passed, Verdict::Pass, "{}", found.note);
+        assert!(has_data(&Facts::of(&run)) && found.checked > 500);
+    }
+
+    #[test]
+    fn fails_with_the_node_that_no_longer_passes_on_what_it_is_sent() {
+        let run = upgraded(|t_ms, node| match node {
+            "n2" if (12e3..25e3).contains(&t_ms) => Response::refused(1.0),
+            _ => Response::ok(2.0),
+        });
+        let (failed, found) = verdict(check, &run);
+        assert_eq!((failed, found.violations.len()), (Verdict::Fail, 1), "{:?}", found.violations);
+        let summary = &found.violations[0].summary;
+        assert_eq!(summary, "n2 did not serve 90 of 90 kv2.write after f1.1 (n2)");
+        let silent = upgraded(|t_ms, node| match node {
+            "n3" if t_ms > 30e3 => Response::timeout(),
+            _ => Response::ok(2.0),
+        });
+        assert_eq!(verdict(check, &silent).0, Verdict::Fail);
+    }
+
+    #[test]
+    fn inconclusive_when_a_node_was_not_asked_or_the_cluster_was_never_whole() {
+        let mut unasked = upgraded(|_, _| Response::ok(2.0));
+        unasked.history.retain(|op| op.node != Some(node("n3")));
+        assert_eq!(verdict(check, &unasked).0, Verdict::Inconclusive);
+        let mut broken = upgraded(|_, _| Response::ok(2.0));
+        broken.journal.retain(|entry| entry.t_ms != 16_000.0 || !is_redundancy(entry));
+        let (verdict, found) = verdict(check, &broken);
+        assert_eq!(verdict, Verdict::Inconclusive);
+        assert_eq!(found.note, "1 times the cluster had not recovered before the next step");
+        assert!(!has_data(&Facts::of(&kill_run().build())));
+    }
+
+    fn is_redundancy(entry: &vaultquake_model::Entry) -> bool {
+        matches!(entry.event, vaultquake_model::Event::Redundancy { .. })
+    }
+}

@@ -1,0 +1,341 @@
+//! `snapshot-equal`: a snapshot taken under load contains exactly what was acknowledged before it. To check this, the
+//! run restores it into a new cluster.
+//!
+//! The snapshot must contain every write that was acknowledged before it was requested, with the acknowledged value.
+//! Writes that were under way may be missing. Every version in the snapshot must come from a request of the load,
+//! with the value of that request, and must have been sent before the snapshot was complete. KV version 1 keeps only the
+//! newest value of a key, so nothing is said about writes that another one may have replaced.
+
+use super::newest_value::{Foreign, WriteStatus, fate, foreign};
+use super::no_lost_writes::{RETAINED_VERSIONS, removed};
+use super::{Checked, line, sentences, violation};
+use crate::facts::Facts;
+use std::collections::{BTreeMap, HashMap, HashSet};
+use vaultquake_model::{Entry, Event, Operation, Outcome, Verdict, Violation, ViolationCode as Code};
+
+struct Taken {
+    asked_us: u64,
+    whole_us: u64,
+}
+
+/// What the restored cluster holds of one key.
+struct RestoredKey<'a> {
+    entry: &'a Entry,
+    /// 0 if the key does not exist.
+    newest: u64,
+    versions: BTreeMap<u64, &'a str>,
+}
+
+pub fn has_data(facts: &Facts) -> bool {
+    facts
+        .events()
+        .any(|(_, event)| matches!(event, Event::SnapshotTaken { .. } | Event::SnapshotFailed { .. }))
+}
+
+/// The time from the upload until the restored cluster served requests, if all its data was read.
+pub fn restore_ms(facts: &Facts) -> Option<f64> {
+    facts.events().find_map(|(_, event)| match event {
+        Event::RestoredAll { took_ms, .. } => Some(*took_ms),
+        _ => None,
+    })
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let taken = facts.events().find_map(|(t_ms, event)| match event {
+        Event::SnapshotTaken { asked_ms, .. } => {
+            Some(Taken { asked_us: (asked_ms * 1e3) as u64, whole_us: (t_ms * 1e3).ceil() as u64 })
+        }
+        _ => None,
+    });
+    let failed = facts.events().find_map(|(_, event)| match event {
+        Event::SnapshotFailed { reason } => Some(reason.clone()),
+        _ => None,
+    });
+    let whole = restore_ms(facts);
+    let Some(taken) = taken else {
+        let note = failed.unwrap_or_else(|| "no snapshot was taken".into());
+        return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: Vec::new() };
+    };
+    let (mut checked, mut violations) = compare(facts, &taken);
+    let (values, more) = compare_values(facts, &taken);
+    checked += values;
+    violations.extend(more);
+    let is_whole = whole.is_some() && failed.is_none() && checked > 0;
+    let note = sentences([
+        whole.map_or_else(String::new, |took_ms| {
+            format!("served requests {:.1} s after the upload", took_ms / 1e3)
+        }),
+        lost_with_the_cluster(facts, &taken),
+        failed.unwrap_or_default(),
+        if whole.is_none() { "the restored data was not read completely".into() } else { String::new() },
+        if checked == 0 {
+            "no write that was acknowledged before the snapshot could be compared".into()
+        } else {
+            String::new()
+        },
+    ]);
+    let coverage = if is_whole { Verdict::Pass } else { Verdict::Inconclusive };
+    Checked { checked, coverage, note, violations }
+}
+
+/// Says how many acknowledged writes a restore of this snapshot would lose.
+fn lost_with_the_cluster(facts: &Facts, taken: &Taken) -> String {
+    let later = facts.writes.iter().filter(|op| op.is_ok() && op.sent_us > taken.whole_us);
+    let last_us = later.clone().map(|op| op.done_us).max();
+    match (later.count(), last_us) {
+        (0, _) | (_, None) => String::new(),
+        (count, Some(last_us)) => format!(
+            "a restore would lose the {count} writes that were acknowledged in the {:.1} s after the snapshot",
+            (last_us - taken.whole_us) as f64 / 1e6
+        ),
+    }
+}
+
+fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
+    let restored = restored(facts);
+    let removed = removed(facts);
+    let (mut checked, mut violations) = (0, Vec::new());
+    let mut written: HashMap<(u32, &str), &Operation> = HashMap::new();
+    let mut counted: HashSet<(u32, u64)> = HashSet::new();
+    for op in facts.writes.iter().filter(|op| op.outcome != Outcome::Failed) {
+        let (Some(key), Some(digest)) = (op.key, op.digest.as_deref()) else { continue };
+        written.insert((key, digest), op);
+        let Some(version) = op.version.filter(|_| op.is_ok() && op.done_us < taken.asked_us) else {
+            continue;
+        };
+        let Some(held) = restored.get(&key) else { continue };
+        if removed.contains(&key) || !counted.insert((key, version)) {
+            continue;
+        }
+        let is_trimmed = held.newest >= version + RETAINED_VERSIONS;
+        if held.newest < version || !is_trimmed && held.versions.get(&version) != Some(&digest) {
+            violations.push(violation(
+                Code::SnapshotLacksWrite,
+                format!(
+                    "version {version} of key {key} was acknowledged {:.1} ms before the snapshot was requested, but \
+                     is not in it",
+                    (taken.asked_us - op.done_us) as f64 / 1e3
+                ),
+                vec![line(op), line(held.entry)],
+            ));
+        }
+        checked += 1;
+    }
+    for (key, held) in &restored {
+        for (version, digest) in &held.versions {
+            match written.get(&(*key, *digest)) {
+                Some(op) if op.version.is_some_and(|wrote| wrote != *version) => violations.push(violation(
+                    Code::SnapshotHasWrongValue,
+                    format!(
+                        "version {version} of key {key} in the snapshot holds the value of another version"
+                    ),
+                    vec![line(op), line(held.entry)],
+                )),
+                Some(op) if op.sent_us > taken.whole_us => violations.push(violation(
+                    Code::SnapshotHasLaterWrite,
+                    format!("version {version} of key {key} is in the snapshot and was written after it"),
+                    vec![line(op), line(held.entry)],
+                )),
+                Some(_) => {}
+                None => violations.push(violation(
+                    Code::SnapshotHasWrongValue,
+                    format!("version {version} of key {key} in the snapshot holds a value that nobody wrote"),
+                    vec![line(held.entry)],
+                )),
+            }
+        }
+    }
+    (checked, violations)
+}
+
+/// The same for KV version 1.
+fn compare_values(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
+    let values = facts.values();
+    let restored = facts.run.journal.iter().filter_map(|entry| match &entry.event {
+        Event::ValueRestored { key, digest } => Some((*key, (entry, digest.as_deref()))),
+        _ => None,
+    });
+    let restored: BTreeMap<u32, (&Entry, Option<&str>)> = restored.collect();
+    let (mut checked, mut violations) = (0, Vec::new());
+    for op in facts.writes.iter().filter(|op| op.is_ok() && op.done_us < taken.asked_us) {
+        let Some((entry, held)) = op.key.and_then(|key| restored.get(&key)) else { continue };
+        match fate(values, op, *held) {
+            WriteStatus::Replaced => continue,
+            WriteStatus::Kept => {}
+            WriteStatus::Gone | WriteStatus::Undone => violations.push(violation(
+                Code::SnapshotLacksWrite,
+                format!(
+                    "a write to key {} was acknowledged {:.1} ms before the snapshot was requested, but is not in it",
+                    op.key.unwrap_or_default(),
+                    (taken.asked_us - op.done_us) as f64 / 1e3
+                ),
+                vec![line(op), line(entry)],
+            )),
+        }
+        checked += 1;
+    }
+    for (key, (entry, held)) in &restored {
+        let Some(held) = held else { continue };
+        let late = values.get(*key, held).filter(|value| value.write.sent_us > taken.whole_us);
+        let (code, what, write) = match (foreign(values, *key, held), late) {
+            (Some(Foreign::Unsent), _) => (Code::SnapshotHasWrongValue, "that nobody wrote", None),
+            (Some(Foreign::Rejected(write)), _) => {
+                (Code::SnapshotHasWrongValue, "of a rejected write", Some(write))
+            }
+            (None, Some(late)) => {
+                (Code::SnapshotHasLaterWrite, "that was written after it", Some(late.write))
+            }
+            (None, None) => continue,
+        };
+        let evidence = write.map(line).into_iter().chain([line(entry)]).collect();
+        violations.push(violation(code, format!("key {key} in the snapshot holds a value {what}"), evidence));
+    }
+    (checked, violations)
+}
+
+fn restored<'a>(facts: &Facts<'a>) -> BTreeMap<u32, RestoredKey<'a>> {
+    let journal: &'a [Entry] = &facts.run.journal;
+    let held = journal.iter().filter_map(|entry| match &entry.event {
+        Event::Restored { key, current, versions } => {
+            let versions = versions.iter().map(|(number, digest)| (*number, digest.as_str())).collect();
+            Some((*key, RestoredKey { entry, newest: current.unwrap_or(0), versions }))
+        }
+        _ => None,
+    });
+    held.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::invariants::testing::of_version_1;
+    use vaultquake_model::record::SavedRun;
+    use vaultquake_model::testing::*;
+
+    /// Writes until 5 s. A snapshot is requested at 3 s and complete at 3.2 s. It holds the versions that `keeps`
+    /// selects.
+    fn run(keeps: impl Fn(&Operation) -> Option<String>) -> SavedRun {
+        let mut run = RunBuilder::new()
+            .load("kv2.write", "leader", 10.0)
+            .phases(0.0, 1e3, 2e3, 5e3)
+            .traffic(0, 0.0, 5e3, |_| Response::ok(2.0))
+            .event(3_200.0, Event::SnapshotTaken { node: node("n1"), asked_ms: 3e3, bytes: 4_000 })
+            .build();
+        let mut held: BTreeMap<u32, Vec<(u64, String)>> = BTreeMap::new();
+        for op in &run.history {
+            let versions = held.entry(op.key.unwrap()).or_default();
+            versions.extend(keeps(op).map(|digest| (op.version.unwrap(), digest)));
+        }
+        for (key, versions) in held {
+            let current = versions.last().map(|(version, _)| *version);
+            run.journal.push(Entry { t_ms: 6e3, event: Event::Restored { key, current, versions } });
+        }
+        let whole = Event::RestoredAll { keys: KEYS as u32, took_ms: 900.0 };
+        run.journal.push(Entry { t_ms: 6_100.0, event: whole });
+        run
+    }
+
+    fn until(op: &Operation, t_ms: f64) -> Option<String> {
+        op.digest.clone().filter(|_| op.sent_ms() < t_ms)
+    }
+
+    fn verdict(run: &SavedRun) -> (Verdict, Checked) {
+        let found = check(&Facts::of(run));
+        (if found.violations.is_empty() { found.coverage } else { Verdict::Fail }, found)
+    }
+
+    #[test]
+    fn what_was_acknowledged_before_must_be_in_it_and_what_was_under_way_may() {
+        for t_ms in [3e3, 3_100.0, 3_200.0] {
+            let (verdict, found) = verdict(&run(|op| until(op, t_ms)));
+            assert_eq!((verdict, found.checked), (Verdict::Pass, 30), "{t_ms}: {:?}", found.violations);
+            assert!(
+                found.note.starts_with("served requests 0.9 s after the upload; a restore would lose the 1"),
+                "{}",
+                found.note
+            );
+            assert!(found.note.ends_with("s after the snapshot"), "{}", found.note);
+        }
+    }
+
+    #[test]
+    fn a_write_that_is_missing_changed_or_too_new_fails() {
+        let (missing, found) = verdict(&run(|op| until(op, 2_800.0)));
+        assert_eq!(missing, Verdict::Fail);
+        assert!(found.violations[0].summary.contains("but is not in it"), "{}", found.violations[0].summary);
+        let other =
+            |op: &Operation| until(op, 3e3).map(|digest| if op.id == 12 { "ffff".into() } else { digest });
+        let (changed, found) = verdict(&run(other));
+        assert_eq!(changed, Verdict::Fail);
+        assert!(found.violations.iter().any(|v| v.summary.contains("value that nobody wrote")));
+        let (too_new, found) = verdict(&run(|op| until(op, 3_400.0)));
+        assert_eq!(too_new, Verdict::Fail);
+        assert!(found.violations[0].summary.contains("was written after it"));
+    }
+
+    /// The same run in a mount of KV version 1, where the snapshot holds only the newest value of each key.
+    fn of_values(run: SavedRun) -> SavedRun {
+        let history = run.history.into_iter().map(of_version_1).collect();
+        let journal = run.journal.into_iter().map(|entry| match entry.event {
+            Event::Restored { key, versions, .. } => {
+                let digest = versions.last().map(|(_, digest)| digest.clone());
+                Entry { event: Event::ValueRestored { key, digest }, ..entry }
+            }
+            event => Entry { event, ..entry },
+        });
+        SavedRun { journal: journal.collect(), history, ..run }
+    }
+
+    #[test]
+    fn of_kv_version_1_only_the_newest_values_are_compared() {
+        let (passed, found) = verdict(&of_values(run(|op| until(op, 3e3))));
+        assert_eq!((passed, found.checked), (Verdict::Pass, KEYS), "{:?}", found.violations);
+        for (until_ms, why) in
+            [(2_800.0, "but is not in it"), (3_400.0, "holds a value that was written after it")]
+        {
+            let (failed, found) = verdict(&of_values(run(|op| until(op, until_ms))));
+            assert_eq!(failed, Verdict::Fail);
+            assert!(found.violations[0].summary.contains(why), "{}", found.violations[0].summary);
+        }
+    }
+
+    #[test]
+    fn a_version_with_the_value_of_another_fails() {
+        let mut run = run(|op| until(op, 3e3));
+        let versions = run.journal.iter_mut().find_map(|entry| match &mut entry.event {
+            Event::Restored { versions, .. } => Some(versions),
+            _ => None,
+        });
+        let versions = versions.unwrap();
+        versions[1].1 = versions[0].1.clone();
+        let (verdict, found) = verdict(&run);
+        assert_eq!(verdict, Verdict::Fail);
+        assert!(found.violations.iter().any(|v| v.summary.contains("value of another version")));
+    }
+
+    #[test]
+    fn inconclusive_when_it_was_not_taken_restored_or_read_in_whole() {
+        let is_whole = |entry: &Entry| matches!(entry.event, Event::RestoredAll { .. });
+        let mut unread = run(|op| until(op, 3e3));
+        unread.journal.retain(|entry| !is_whole(entry));
+        let mut failed = run(|op| until(op, 3e3));
+        let event = Event::SnapshotFailed { reason: "no answer".into() };
+        failed.journal.push(Entry { t_ms: 7e3, event });
+        let mut empty = run(|op| until(op, 3e3));
+        empty.history.clear();
+        empty.journal.retain(|entry| !matches!(entry.event, Event::Restored { .. }));
+        for run in [unread, failed, empty, RunBuilder::new().build()] {
+            let (verdict, found) = verdict(&run);
+            assert_eq!(verdict, Verdict::Inconclusive, "{:?}", found.violations);
+            assert!(!found.note.is_empty());
+        }
+    }
+
+    #[test]
+    fn a_write_of_unknown_outcome_may_be_in_it() {
+        let mut run = run(|op| until(op, 3e3));
+        let write = run.history.iter_mut().find(|op| op.id == 5).unwrap();
+        (write.outcome, write.version) = (Outcome::Unknown, None);
+        assert_eq!(verdict(&run).0, Verdict::Pass);
+    }
+}

@@ -1,0 +1,299 @@
+//! Credentials that end at a certain time: at the end of their time to live, at their maximum lifetime, or with a
+//! revocation.
+
+use super::{Acted, Found, Subject, names, was_down};
+use crate::facts::Facts;
+use crate::invariants::{Checked, line, violation};
+use std::collections::BTreeSet;
+use vaultquake_model::{CredentialAction, EndRule, NodeId, Verdict, Violation, ViolationCode as Code};
+
+/// A token that works longer than this after its end is a violation. Below that, the note gives the delay.
+const ALIVE_GRACE_MS: f64 = 1_000.0;
+/// Allows for the request that created the token, and for a server that counts in whole seconds.
+const DEAD_MARGIN_MS: f64 = 1_000.0;
+/// A standby that has not received a new token yet rejects it. Right after the creation this is old data and no end,
+/// if the same node accepts the token later.
+const REPLICATION_MS: f64 = 1_000.0;
+/// A revocation that fails this soon after a fault proves nothing.
+const SETTLED_AFTER_MS: f64 = 20_000.0;
+/// Fewer renewals do not show that a token can be renewed.
+const RENEWALS_MIN: usize = 3;
+
+/// A time in which the token must work: from its creation, or from a renewal.
+struct Life {
+    from_ms: f64,
+    until_ms: f64,
+}
+
+/// The limits that follow from the requests alone.
+struct Lifetime {
+    lives: Vec<Life>,
+    /// A token that works after this moment is a violation. `None` if the moment is not known.
+    dead_from_ms: Option<f64>,
+    /// What was done with the token, for the note.
+    story: Vec<String>,
+    /// Whether the run shows less than it should.
+    gap: bool,
+}
+
+pub fn check(facts: &Facts, subject: &Subject) -> Found {
+    let lifetime = Lifetime::of(subject);
+    let (mut violations, late_ms) = sightings(facts, subject, &lifetime);
+    let ends_ms = lifetime.dead_from_ms;
+    violations.extend(renewals(facts, subject, &lifetime));
+    let unrevoked = unrevoked(facts, subject);
+    let was_ignored = unrevoked.is_some();
+    violations.extend(unrevoked);
+
+    let last_ms = lifetime.lives.iter().map(|life| life.until_ms).fold(f64::NEG_INFINITY, f64::max);
+    let unseen = match subject.end {
+        EndRule::Survives(_) => not_seen_alive_after(facts, subject),
+        _ => {
+            let must_be_dead = ends_ms.is_some() || was_ignored;
+            without_evidence(facts, subject, ends_ms.unwrap_or(last_ms), must_be_dead)
+        }
+    };
+    let mut note = match subject.end {
+        EndRule::RevokedWith(_) | EndRule::Survives(_) => format!("{}: ", subject.name),
+        _ => format!("{}, ", subject.tested()),
+    };
+    let mut story = lifetime.story;
+    if late_ms > 0.0 {
+        story.push(format!("accepted up to {late_ms:.0} ms after it ended"));
+    }
+    if !unseen.is_empty() {
+        let what = match subject.end {
+            EndRule::Survives(_) => "no clear evidence that it was accepted afterwards on",
+            _ => "no clear evidence that it was accepted before and rejected after on",
+        };
+        story.push(format!("{what} {}", names(unseen.iter().copied())));
+    }
+    note += &story.join(", ");
+    let up_somewhere = subject.sightings.iter().any(|sighting| sighting.alive.is_some());
+    let is_enough = unseen.is_empty() && up_somewhere && (!lifetime.gap || was_ignored);
+    let checked = subject.sightings.iter().filter(|sighting| sighting.alive.is_some()).count() as u64;
+    let coverage = if is_enough { Verdict::Pass } else { Verdict::Inconclusive };
+    let note = note.trim_end_matches([',', ':', ' ']).to_owned();
+    Found { checked: Checked { checked, coverage, note: String::new(), violations }, note }
+}
+
+impl Lifetime {
+    fn of(subject: &Subject) -> Self {
+        let made_ms = subject.minted.t_ms;
+        let mut lives = vec![Life { from_ms: made_ms, until_ms: made_ms + subject.ttl_ms }];
+        let mut story = Vec::new();
+        let mut gap = false;
+        let granted = || subject.acts.iter().filter(|acted| acted.granted == Some(true));
+        let dead_from_ms = match subject.end {
+            EndRule::LeftAlone | EndRule::Uses(_) => Some(made_ms + subject.ttl_ms),
+            EndRule::RenewedUntil { .. } | EndRule::Renewed => {
+                let most_ms = match subject.end {
+                    EndRule::RenewedUntil { max_ttl_ms } => made_ms + max_ttl_ms,
+                    _ => f64::INFINITY,
+                };
+                let renewed = granted().filter(|acted| acted.sent_ms < most_ms);
+                lives.extend(renewed.map(|acted| Life {
+                    from_ms: acted.entry.t_ms,
+                    until_ms: (acted.sent_ms + subject.ttl_ms).min(most_ms),
+                }));
+                let times = lives.len() - 1;
+                let through: BTreeSet<_> = granted().map(|acted| acted.node).collect();
+                story.push(format!("renewed {times} times through {}", names(through)));
+                gap |= times < RENEWALS_MIN;
+                let last_ms = lives.iter().map(|life| life.until_ms).fold(0.0, f64::max);
+                // A renewal without a clear answer may still take effect at any time.
+                let is_certain = subject.acts.iter().all(|acted| acted.granted.is_some());
+                if most_ms.is_finite() {
+                    if last_ms < most_ms - DEAD_MARGIN_MS {
+                        story.push(
+                            "it may have expired before its maximum TTL, because nobody renewed it".into(),
+                        );
+                        gap = true;
+                    }
+                    Some(most_ms)
+                } else {
+                    let latest_ms =
+                        granted().map(|acted| acted.entry.t_ms + subject.ttl_ms).fold(last_ms, f64::max);
+                    is_certain.then_some(latest_ms)
+                }
+            }
+            EndRule::RevokedWith(_) | EndRule::Survives(_) => {
+                let survives = matches!(subject.end, EndRule::Survives(_));
+                if let (Some(first), false) = (subject.acts.first(), survives) {
+                    lives[0].until_ms = first.sent_ms;
+                }
+                let revoked = granted().next();
+                let tries = subject.acts.len();
+                let through = subject.acts.first().map(|acted| acted.node.as_str()).unwrap_or("nobody");
+                let what = if survives { "its parent revoked" } else { "revoked" };
+                story.push(match (revoked, tries) {
+                    (Some(_), 1) => format!("{what} through {through}"),
+                    (Some(_), _) => format!("{what} through {through} at attempt {tries}"),
+                    (None, _) => format!("not {what} through {through} in {tries} attempts"),
+                });
+                gap |= revoked.is_none();
+                revoked.map(|acted| acted.entry.t_ms).filter(|_| !survives)
+            }
+        };
+        Self { lives, dead_from_ms, story, gap }
+    }
+
+    /// How long before the end of the token this node rejected it, if that is a violation.
+    fn early_ms(
+        &self,
+        facts: &Facts,
+        subject: &Subject,
+        node: &NodeId,
+        sent_ms: f64,
+        seen_ms: f64,
+    ) -> Option<f64> {
+        let living = self
+            .lives
+            .iter()
+            .enumerate()
+            .filter(|(_, life)| life.from_ms <= sent_ms && seen_ms < life.until_ms - DEAD_MARGIN_MS);
+        let (index, life) = living.max_by(|(_, a), (_, b)| a.until_ms.total_cmp(&b.until_ms))?;
+        let of_node = || subject.sightings.iter().filter(|sighting| sighting.node == node);
+        let alive = |after_ms: f64, before_ms: f64| {
+            of_node().any(|s| s.alive == Some(true) && s.sent_ms > after_ms && s.sent_ms < before_ms)
+        };
+        let fresh = sent_ms < life.from_ms + REPLICATION_MS && alive(sent_ms, f64::INFINITY);
+        // A node that was cut off or down since then need not know of the last renewal.
+        let knew_it = index == 0 && alive(f64::NEG_INFINITY, sent_ms);
+        let unheard = !knew_it && was_down(facts, node, life.from_ms, seen_ms);
+        (!fresh && !unheard).then_some(life.until_ms - seen_ms)
+    }
+}
+
+/// Nodes that rejected it too early or accepted it too late, and for how long after its end it was accepted.
+fn sightings(facts: &Facts, subject: &Subject, lifetime: &Lifetime) -> (Vec<Violation>, f64) {
+    let mut violations: Vec<Violation> = Vec::new();
+    let mut late_ms: f64 = 0.0;
+    let ends_ms = lifetime.dead_from_ms;
+    for sighting in &subject.sightings {
+        let (node, name) = (sighting.node, subject.name);
+        let evidence = || vec![line(subject.minted), line(sighting.entry)];
+        match sighting.alive {
+            Some(false) => {
+                if let Some(early_ms) =
+                    lifetime.early_ms(facts, subject, node, sighting.sent_ms, sighting.entry.t_ms)
+                {
+                    violations.push(violation(
+                        Code::RejectedBeforeExpiry,
+                        format!("{name} was dead on {node} {early_ms:.0} ms before its time"),
+                        evidence(),
+                    ));
+                }
+            }
+            Some(true) => {
+                let over_ms = ends_ms.map_or(f64::NEG_INFINITY, |end_ms| sighting.sent_ms - end_ms);
+                if over_ms >= ALIVE_GRACE_MS {
+                    // The violation counts all the same, but a node that could not hear of the end is another case
+                    // than one that did.
+                    let was_away = was_down(facts, node, sighting.sent_ms - over_ms, sighting.sent_ms);
+                    let (code, end) = match subject.end {
+                        EndRule::RevokedWith(_) if was_away => {
+                            (Code::AcceptedAfterMissedRevocation, "its revocation")
+                        }
+                        EndRule::RevokedWith(_) => (Code::AcceptedAfterRevocation, "its revocation"),
+                        _ => (Code::AcceptedAfterExpiry, "its time"),
+                    };
+                    let unheard = if was_away { ", cut off or down since" } else { "" };
+                    violations.push(violation(
+                        code,
+                        format!("{name} was alive on {node} {over_ms:.0} ms after {end}{unheard}"),
+                        evidence(),
+                    ));
+                }
+                late_ms = late_ms.max(over_ms);
+            }
+            None => {}
+        }
+    }
+    (violations, late_ms)
+}
+
+/// Renewals that were refused too early or granted too late.
+fn renewals(facts: &Facts, subject: &Subject, lifetime: &Lifetime) -> Vec<Violation> {
+    let judge = |acted: &Acted| {
+        let (name, node) = (subject.name, acted.node);
+        let found = match (acted.granted, subject.end) {
+            (Some(true), EndRule::RenewedUntil { max_ttl_ms }) => {
+                let over_ms = acted.sent_ms - (subject.minted.t_ms + max_ttl_ms);
+                (over_ms >= ALIVE_GRACE_MS).then(|| {
+                    (
+                        Code::RenewedPastMaxTtl,
+                        format!("{name} was renewed through {node} {over_ms:.0} ms after its maximum TTL"),
+                    )
+                })
+            }
+            (Some(false), _) => {
+                lifetime.early_ms(facts, subject, node, acted.sent_ms, acted.entry.t_ms).map(|early_ms| {
+                    (
+                        Code::RenewalRejected,
+                        format!(
+                            "{name} could not be renewed through {node} {early_ms:.0} ms before it expired"
+                        ),
+                    )
+                })
+            }
+            _ => None,
+        };
+        found.map(|(code, summary)| violation(code, summary, vec![line(subject.minted), line(acted.entry)]))
+    };
+    subject.acts.iter().filter(|acted| acted.act == CredentialAction::Renew).filter_map(judge).collect()
+}
+
+/// A revocation that a node refused although no fault disturbed it, while the token went on working.
+fn unrevoked(facts: &Facts, subject: &Subject) -> Option<Violation> {
+    let is_itself = matches!(subject.end, EndRule::RevokedWith(other) if other == subject.name);
+    let (first, last) = (subject.acts.first()?, subject.acts.last()?);
+    let lived_on = subject.sightings.iter().any(|s| s.alive == Some(true) && s.sent_ms > last.entry.t_ms);
+    let is_disturbed = facts.disturbing_faults().any(|fault| {
+        let over_ms = fault.over_ms().unwrap_or(f64::INFINITY) + SETTLED_AFTER_MS;
+        fault.requested_ms <= last.entry.t_ms && first.sent_ms <= over_ms
+    });
+    let is_granted = subject.acts.iter().any(|acted| acted.granted == Some(true));
+    if !is_itself || is_granted || !lived_on || is_disturbed {
+        return None;
+    }
+    let status = last.status.map_or("no answer".to_owned(), |status| format!("status {status}"));
+    let summary = format!(
+        "{} could not be revoked through {}: {status}, {} times",
+        subject.name,
+        first.node,
+        subject.acts.len()
+    );
+    Some(violation(Code::RevocationFailed, summary, vec![line(subject.minted), line(last.entry)]))
+}
+
+/// The nodes that were up at the end of the token, and did not clearly accept it before and reject it after. If the
+/// token must have ended, a node that clearly still accepts it is evidence too.
+fn without_evidence<'f>(
+    facts: &'f Facts,
+    subject: &Subject,
+    end_ms: f64,
+    must_be_dead: bool,
+) -> BTreeSet<&'f NodeId> {
+    let evident = |node: &NodeId| {
+        let of_node = || subject.sightings.iter().filter(move |sighting| sighting.node == node);
+        let held = of_node().any(|s| s.alive == Some(true) && s.entry.t_ms < end_ms);
+        let dropped = of_node().any(|s| s.alive == Some(false) && s.sent_ms >= end_ms);
+        let kept = of_node().any(|s| s.alive == Some(true) && s.sent_ms >= end_ms + ALIVE_GRACE_MS);
+        held && (dropped || must_be_dead && kept)
+    };
+    let nodes = facts.run.info.nodes.iter().map(|node| &node.id);
+    nodes.filter(|node| !was_down(facts, node, end_ms, end_ms + ALIVE_GRACE_MS) && !evident(node)).collect()
+}
+
+/// The nodes that were up but did not clearly accept an orphan token after its parent was revoked.
+fn not_seen_alive_after<'f>(facts: &'f Facts, subject: &Subject) -> BTreeSet<&'f NodeId> {
+    let revoked = subject.acts.iter().find(|acted| acted.granted == Some(true));
+    let from_ms = revoked.map_or(f64::INFINITY, |acted| acted.entry.t_ms);
+    let evident = |node: &NodeId| {
+        let of_node = subject.sightings.iter().filter(|sighting| sighting.node == node);
+        of_node.filter(|sighting| sighting.sent_ms >= from_ms).any(|sighting| sighting.alive == Some(true))
+    };
+    let nodes = facts.run.info.nodes.iter().map(|node| &node.id);
+    nodes.filter(|node| !was_down(facts, node, from_ms, from_ms + ALIVE_GRACE_MS) && !evident(node)).collect()
+}

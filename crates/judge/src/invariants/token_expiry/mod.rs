@@ -1,0 +1,137 @@
+//! `token-expiry`: tokens expire neither early nor late. The same holds for leases and secret ids, whatever
+//! ends them: their time to live, the limit of their renewals, the number of their uses, or a revocation.
+//!
+//! The server starts to count at an unknown moment before its answer arrives. So a token works too long only if a
+//! request well after "answer plus time to live" is accepted. It ends too early only if it is rejected well before
+//! that moment.
+//!
+//! Only granted requests move these limits. A request without an answer moves neither. A node that was cut off since
+//! the last renewal may not know of it, but no node may accept an expired token.
+
+mod lifetime;
+mod uses;
+
+use super::{Checked, sentences};
+use crate::facts::Facts;
+use vaultquake_model::{Credential, CredentialAction, EndRule, Entry, Event, NodeId, Span, Verdict};
+
+struct Sighting<'a> {
+    entry: &'a Entry,
+    node: &'a NodeId,
+    sent_ms: f64,
+    alive: Option<bool>,
+}
+
+struct Acted<'a> {
+    entry: &'a Entry,
+    act: CredentialAction,
+    node: &'a NodeId,
+    sent_ms: f64,
+    granted: Option<bool>,
+    status: Option<u16>,
+}
+
+/// One credential, with everything that was observed of it.
+struct Subject<'a> {
+    minted: &'a Entry,
+    name: &'a str,
+    credential: Credential,
+    ttl_ms: f64,
+    documented_ttl_ms: Option<f64>,
+    end: &'a EndRule,
+    sightings: Vec<Sighting<'a>>,
+    /// The renewals, uses and revocations of it, or of the parent whose revocation ends it.
+    acts: Vec<Acted<'a>>,
+}
+
+/// The result for one credential.
+struct Found {
+    checked: Checked,
+    note: String,
+}
+
+pub fn has_data(facts: &Facts) -> bool {
+    facts.events().any(|(_, event)| matches!(event, Event::Minted { .. }))
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let mut total = Checked { checked: 0, coverage: Verdict::Pass, note: String::new(), violations: vec![] };
+    let mut notes = Vec::new();
+    for subject in facts.run.journal.iter().filter_map(|minted| Subject::of(facts, minted)) {
+        let Found { checked, note } = match subject.end {
+            EndRule::Uses(uses) => uses::check(facts, &subject, *uses),
+            _ => lifetime::check(facts, &subject),
+        };
+        total.checked += checked.checked;
+        total.coverage = total.coverage.max(checked.coverage);
+        total.violations.extend(checked.violations);
+        notes.push(note);
+    }
+    if notes.is_empty() {
+        total.coverage = Verdict::Inconclusive;
+        notes.push("no token was created for this test".into());
+    }
+    total.note = sentences(notes);
+    total
+}
+
+impl<'a> Subject<'a> {
+    fn of(facts: &Facts<'a>, minted: &'a Entry) -> Option<Self> {
+        let Event::Minted { subject: name, credential, ttl_ms, documented_ttl_ms, end, .. } = &minted.event
+        else {
+            return None;
+        };
+        let acting = match end {
+            EndRule::RevokedWith(other) | EndRule::Survives(other) => other,
+            _ => name,
+        };
+        let journal: &'a [Entry] = &facts.run.journal;
+        let sightings = journal.iter().filter_map(|entry| match &entry.event {
+            Event::Sighting { subject, node, sent_ms, alive, .. } if subject == name => {
+                Some(Sighting { entry, node, sent_ms: *sent_ms, alive: *alive })
+            }
+            _ => None,
+        });
+        let acts = journal.iter().filter_map(|entry| match &entry.event {
+            Event::Acted { subject, act, node, sent_ms, granted, status, .. } if subject == acting => {
+                let (act, sent_ms, granted, status) = (*act, *sent_ms, *granted, *status);
+                Some(Acted { entry, act, node, sent_ms, granted, status })
+            }
+            _ => None,
+        });
+        Some(Self {
+            minted,
+            name,
+            credential: *credential,
+            ttl_ms: *ttl_ms,
+            documented_ttl_ms: *documented_ttl_ms,
+            end,
+            sightings: sightings.collect(),
+            acts: acts.collect(),
+        })
+    }
+
+    /// `f1-token: documented TTL 1h, tested with 5s`.
+    fn tested(&self) -> String {
+        let span = |ms: f64| Span::from_ms(ms.max(0.0) as u64);
+        let tested = span(self.ttl_ms);
+        match self.documented_ttl_ms {
+            Some(documented) => {
+                format!("{}: documented TTL {}, tested with {tested}", self.name, span(documented))
+            }
+            None => format!("{}: TTL not documented, tested with {tested}", self.name),
+        }
+    }
+}
+
+/// Whether a fault had the node down or cut off at some moment of this time.
+fn was_down(facts: &Facts, node: &NodeId, from_ms: f64, to_ms: f64) -> bool {
+    facts.disturbing_faults().any(|fault| fault.has_down(node, from_ms, to_ms))
+}
+
+fn names<'n>(nodes: impl IntoIterator<Item = &'n NodeId>) -> String {
+    nodes.into_iter().map(NodeId::as_str).collect::<Vec<_>>().join(", ")
+}
+
+#[cfg(test)]
+mod tests;

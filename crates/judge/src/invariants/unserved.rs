@@ -1,0 +1,26 @@
+//! Kinds of requests that a node did not serve, beyond single failures.
+
+use super::{line, violation};
+use crate::facts::is_served;
+use vaultquake_model::{NodeId, Operation, Violation, ViolationCode as Code, Workload};
+
+/// Fewer failures, or a smaller share of them, can be accidents.
+const UNSERVED_MIN: usize = 3;
+const UNSERVED_SHARE: f64 = 0.1;
+const EVIDENCE_MAX: usize = 3;
+
+/// `when` ends the sentence, for example `after f1`.
+pub fn unserved(
+    code: Code,
+    node: &NodeId,
+    workload: Workload,
+    ops: &[&Operation],
+    when: &str,
+) -> Option<Violation> {
+    let in_vain: Vec<_> = ops.iter().filter(|op| !is_served(op)).collect();
+    let (bad, all) = (in_vain.len(), ops.len());
+    (bad >= UNSERVED_MIN && bad as f64 > UNSERVED_SHARE * all as f64).then(|| {
+        let evidence = in_vain.iter().take(EVIDENCE_MAX).map(|op| line(**op));
+        violation(code, format!("{node} did not serve {bad} of {all} {workload} {when}"), evidence.collect())
+    })
+}

@@ -1,0 +1,329 @@
+//! Whether the documented alerts fire when their condition occurs, and only then.
+
+use super::measurement::{Judged, Measurement};
+use crate::facts::{AlertsSeen, CONTAMINATED_SHARE_MAX, Contamination, DEFAULT_CONTAMINATION_MS, Facts};
+use vaultquake_model::{AlertForm, AlertRow, Bound, Unit, Verdict};
+
+/// The share of alerts that did what they should in this scenario. If the documented expression of an alert is known
+/// not to work, the working one is judged, and the note mentions the documented one.
+pub fn judge(facts: &Facts, bound: Bound) -> Judged {
+    if bound.unit != Unit::Percent {
+        return Measurement::unknown(format!("the promise `{bound}` is not a percentage")).into();
+    }
+    let Some(AlertsSeen { rows, doubts }) = facts.alerts() else {
+        return Measurement::unknown("no alert data: Prometheus did not monitor this run").into();
+    };
+    let rules = &facts.run.info.scenario.blueprint.alerts;
+    let mut breakdown = Vec::new();
+    let (mut notes, mut asides) = (Vec::new(), Vec::new());
+    let mut kept = 0;
+    let mut undecided = false;
+    for rule in rules {
+        let form = |form: AlertForm| rows.iter().find(|row| row.alert == rule.name && row.form == form);
+        let Some(row) = form(rule.judged_form()) else { continue };
+        let (mut verdict, mut told) = one(row);
+        if verdict == Verdict::Fail
+            && let Some(why) = the_machines(facts, row)
+        {
+            verdict = Verdict::Inconclusive;
+            told += &format!(" ({why})");
+        }
+        // An alert that was seen is proof. One that was not seen may have been missed.
+        if !doubts.is_empty() && row.firing_ms.is_none() {
+            verdict = Verdict::Inconclusive;
+        }
+        let documented = form(AlertForm::Documented).filter(|_| rule.judged_form() == AlertForm::Working);
+        if let Some(documented) = documented
+            && let Some(aside) = beside(documented, row)
+        {
+            // The load can only excuse an alert that should not have fired.
+            let excuse = the_machines(facts, documented).filter(|_| row.within_ms.is_none());
+            if aside.contradicts && doubts.is_empty() && excuse.is_none() {
+                verdict = Verdict::Fail;
+                told = aside.text;
+            } else {
+                asides.push(excuse.map_or(aside.text.clone(), |why| format!("{} ({why})", aside.text)));
+            }
+        }
+        kept += u64::from(verdict == Verdict::Pass);
+        undecided |= verdict == Verdict::Inconclusive;
+        let share = if verdict == Verdict::Pass { 100.0 } else { 0.0 };
+        breakdown.push(Measurement { verdict, ..Measurement::exact(&bound, share) }.breakdown(&told));
+        if verdict != Verdict::Pass || row.firing_ms.is_some() {
+            notes.push(told);
+        }
+    }
+    if breakdown.is_empty() {
+        return Measurement::unknown("no rule of the blueprint was loaded").into();
+    }
+    let samples = breakdown.len() as u64;
+    let mut figure =
+        Measurement { samples, ..Measurement::exact(&bound, kept as f64 * 100.0 / samples as f64) };
+    let failed = breakdown.iter().any(|part| part.verdict == Verdict::Fail);
+    if undecided && !failed {
+        figure.verdict = Verdict::Inconclusive;
+        notes.extend(doubts);
+    }
+    notes.extend(asides);
+    figure.note = notes.join("; ");
+    Judged { figure, breakdown }
+}
+
+/// Why this machine may be the reason that an alert fired. A busy machine delays servers, so scrapes time out and
+/// answers are late. If the machine has no more cores than the cluster has nodes, the load alone can do that.
+fn the_machines(facts: &Facts, row: &AlertRow) -> Option<String> {
+    row.firing_ms?;
+    if was_busy(facts) {
+        return Some("the machine was too busy to tell the cause".to_owned());
+    }
+    // All quantiles that the server exports are durations.
+    let cores = facts.too_few_cores().filter(|_| row.expr.contains("quantile"));
+    let cramped = cores.map(|cores| {
+        format!("{} nodes and the load shared {cores} cores, which may be the reason", facts.nodes())
+    });
+    cramped.or_else(|| facts.host_overload())
+}
+
+fn was_busy(facts: &Facts) -> bool {
+    let (from_ms, to_ms) = (facts.loaded_from_ms(), facts.watched_until_ms());
+    let seen = Contamination::of(&facts.control, from_ms, to_ms, DEFAULT_CONTAMINATION_MS);
+    seen.bad_ms > seen.covered_ms * CONTAMINATED_SHARE_MAX
+}
+
+/// Compares what an alert did with what it should do.
+fn one(row: &AlertRow) -> (Verdict, String) {
+    let seconds = |ms: f64| format!("{:.1} s", ms / 1e3);
+    let name = &row.alert;
+    let about = if row.instance.is_empty() { String::new() } else { format!(" for {}", row.instance) };
+    let Some(firing_ms) = row.firing_ms else {
+        return match (row.within_ms, row.fault_ms) {
+            (None, _) => (Verdict::Pass, format!("{name} stayed silent")),
+            (Some(_), None) => {
+                (Verdict::Inconclusive, format!("{name} had no reason to fire: no fault took effect"))
+            }
+            (Some(within_ms), Some(_)) => {
+                let why = because(row);
+                (
+                    Verdict::Fail,
+                    format!("{name} never fired, but should have fired within {}{why}", seconds(within_ms)),
+                )
+            }
+        };
+    };
+    let Some(took_ms) = row.fault_ms.map(|fault_ms| firing_ms - fault_ms).filter(|took_ms| *took_ms >= 0.0)
+    else {
+        return (Verdict::Fail, format!("{name} fired{about} before anything had happened"));
+    };
+    let mut told = format!("{name} fired{about} {} after the fault", seconds(took_ms));
+    if let Some(resolved_ms) = row.resolved_ms {
+        told += &format!(" for {}", seconds(resolved_ms - firing_ms));
+    }
+    match row.within_ms {
+        None => (Verdict::Fail, format!("{told}, although it was not expected")),
+        Some(within_ms) if took_ms > within_ms => {
+            (Verdict::Fail, format!("{told}, later than {}", seconds(within_ms)))
+        }
+        Some(_) => (Verdict::Pass, told),
+    }
+}
+
+fn because(row: &AlertRow) -> String {
+    match &row.missing_metrics[..] {
+        [] => String::new(),
+        missing => format!(": no node has {}", missing.join(", ")),
+    }
+}
+
+struct Beside {
+    text: String,
+    /// The blueprint says that the documented expression does not work, but it does.
+    contradicts: bool,
+}
+
+/// What the documented expression did, next to the working one. `None` if neither should fire.
+fn beside(documented: &AlertRow, working: &AlertRow) -> Option<Beside> {
+    let name = &documented.alert;
+    match (working.within_ms.is_some(), documented.firing_ms) {
+        (true, None) => {
+            let text = format!("{name} as documented never fired{}", because(documented));
+            Some(Beside { text, contradicts: false })
+        }
+        (true, Some(_)) => {
+            let text =
+                format!("{name} fired as documented after all: the blueprint's `working` is not needed");
+            Some(Beside { text, contradicts: true })
+        }
+        (false, Some(_)) => {
+            let text = format!("{name} as documented fired, although it was not expected");
+            Some(Beside { text, contradicts: true })
+        }
+        (false, None) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::testing::*;
+    use vaultquake_model::*;
+
+    const DOWN: &str = "Down";
+    const ERRORS: &str = "Errors";
+
+    fn rule(name: &str, documented: Option<&str>, working: Option<&str>) -> AlertRule {
+        let working =
+            working.map(|expr| WorkingExpression { expr: expr.to_owned(), why: "so it is".to_owned() });
+        let documented = documented.map(str::to_owned);
+        let (name, source) = (name.to_owned(), "a-document.txt".to_owned());
+        AlertRule { name, documented, working, wait: Span::from_secs(60), source }
+    }
+
+    /// A run with a fault at 12 s. These alerts should fire within 20 s, and the given ones do.
+    fn judged(
+        fires: &[&str],
+        seen: &[(&str, AlertForm, f64)],
+        watched: Event,
+    ) -> (Verdict, Option<f64>, String) {
+        let rules = vec![
+            rule(DOWN, Some("up == 0"), None),
+            rule(ERRORS, Some("vault_none > 0"), Some("vault_some > 0")),
+        ];
+        let loaded = |rule: &AlertRule| -> Vec<LoadedRule> {
+            let form = |(form, expr): (AlertForm, &str)| {
+                let (alert, expr) = (rule.name.clone(), expr.to_owned());
+                LoadedRule { alert, form, expr, wait_ms: 6e3, documented_wait_ms: 60e3 }
+            };
+            rule.forms().map(form).collect()
+        };
+        let all = rules.iter().flat_map(loaded).collect();
+        let mut run = kill_run().event(1.0, Event::AlertRules { scale: 0.1, scrape_ms: 1e3, rules: all });
+        for (alert, form, t_ms) in seen {
+            for (t_ms, state) in [(t_ms - 6e3, AlertState::Pending), (*t_ms, AlertState::Firing)] {
+                let (alert, instance) = ((*alert).to_owned(), "n1".to_owned());
+                let previous_ms = t_ms - 200.0;
+                run =
+                    run.event(t_ms, Event::AlertChanged { alert, form: *form, instance, state, previous_ms });
+            }
+        }
+        let mut run = run.event(40e3, watched).build();
+        let fires = fires
+            .iter()
+            .map(|alert| ExpectedAlert { alert: (*alert).to_owned(), within: Span::from_secs(20) });
+        run.info.scenario.alerts = Some(AlertWatch { scale: 0.1, fires: fires.collect() });
+        run.info.scenario.blueprint.alerts = rules;
+        let figure = judge(&Facts::of(&run), ">= 100 %".parse().unwrap()).figure;
+        (figure.verdict, figure.measured, figure.note)
+    }
+
+    #[test]
+    fn a_false_alarm_on_a_busy_machine_is_inconclusive() {
+        let window = |stall_p99_ms| Event::Control {
+            window_ms: 20e3,
+            stall_p99_ms,
+            stall_max_ms: stall_p99_ms,
+            echo_p99_ms: 1.0,
+            echo_max_ms: 1.0,
+        };
+        let of = |stall_ms| {
+            let run = kill_run().event(30e3, window(stall_ms)).build();
+            was_busy(&Facts::of(&run))
+        };
+        assert!(of(9.0) && !of(1.0));
+    }
+
+    #[test]
+    fn a_latency_that_the_load_itself_explains_raises_no_alarm() {
+        let of = |expr: &str, cores| {
+            let mut run = kill_run().build();
+            run.info.machine.cores = cores;
+            let facts = Facts::of(&run);
+            let row = AlertRow {
+                alert: "HighLatency".into(),
+                form: AlertForm::Working,
+                expr: expr.into(),
+                wait_ms: 6e3,
+                documented_wait_ms: 60e3,
+                within_ms: None,
+                fault_ms: Some(12e3),
+                pending_ms: None,
+                firing_ms: Some(19e3),
+                resolved_ms: None,
+                instance: "n1".into(),
+                missing_metrics: vec![],
+            };
+            the_machines(&facts, &row)
+        };
+        let latency = r#"max(vault_core_handle_request{quantile="0.99"}) > 50"#;
+        assert_eq!(of(latency, 2).unwrap(), "3 nodes and the load shared 2 cores, which may be the reason");
+        assert_eq!(of(latency, 4), None);
+        assert_eq!(of("vault_core_unsealed == 0", 2), None);
+    }
+
+    fn watched(troubles: &[&str]) -> Event {
+        let troubles = troubles.iter().map(|error| (*error).to_owned()).collect();
+        let missing = vec!["vault_none".to_owned()];
+        Event::AlertsWatched { looks: 100, longest_gap_ms: 210.0, missing, troubles }
+    }
+
+    fn fault_ms() -> f64 {
+        Facts::of(&kill_run().build()).faults[0].applied_ms().unwrap()
+    }
+
+    #[test]
+    fn an_alert_fires_in_time_late_or_never() {
+        let fired = |after_ms: f64| {
+            judged(&[DOWN], &[(DOWN, AlertForm::Documented, fault_ms() + after_ms)], watched(&[]))
+        };
+        let (verdict, measured, note) = fired(7.5e3);
+        assert_eq!((verdict, measured), (Verdict::Pass, Some(100.0)), "{note}");
+        assert!(note.contains("Down fired for n1 7.5 s after the fault"), "{note}");
+        let (verdict, measured, note) = fired(20.1e3);
+        assert_eq!((verdict, measured), (Verdict::Fail, Some(50.0)), "{note}");
+        let (verdict, _, note) = judged(&[DOWN], &[], watched(&[]));
+        assert_eq!(verdict, Verdict::Fail);
+        assert!(note.contains("never fired"), "{note}");
+    }
+
+    #[test]
+    fn an_alert_that_is_not_for_this_or_too_early_is_a_false_alarm() {
+        let silent = |seen: &[(&str, AlertForm, f64)]| judged(&[], seen, watched(&[]));
+        assert_eq!(silent(&[]).0, Verdict::Pass);
+        let after = fault_ms() + 9e3;
+        let (verdict, measured, note) = silent(&[(DOWN, AlertForm::Documented, after)]);
+        assert_eq!((verdict, measured), (Verdict::Fail, Some(50.0)));
+        assert!(note.contains("it was not expected"), "{note}");
+        let early = [(DOWN, AlertForm::Documented, fault_ms() - 1e3)];
+        let (verdict, _, note) = judged(&[DOWN], &early, watched(&[]));
+        assert_eq!(verdict, Verdict::Fail);
+        assert!(note.contains("before anything"), "{note}");
+    }
+
+    #[test]
+    fn the_note_mentions_a_documented_expression_that_cannot_fire() {
+        let after = fault_ms() + 9e3;
+        let works = (ERRORS, AlertForm::Working, after);
+        let (verdict, _, note) = judged(&[ERRORS], &[works], watched(&[]));
+        assert_eq!(verdict, Verdict::Pass);
+        assert!(note.contains("Errors as documented never fired: no node has vault_none"), "{note}");
+        let both = [works, (ERRORS, AlertForm::Documented, after)];
+        let (verdict, _, note) = judged(&[ERRORS], &both, watched(&[]));
+        assert_eq!(verdict, Verdict::Fail);
+        assert!(note.contains("after all"), "{note}");
+        let (verdict, _, _) = judged(&[], &[(ERRORS, AlertForm::Documented, after)], watched(&[]));
+        assert_eq!(verdict, Verdict::Fail, "a false alarm of the document's own rule");
+    }
+
+    #[test]
+    fn an_alert_that_was_not_watched_is_inconclusive() {
+        let (verdict, _, note) = judged(&[], &[], watched(&["it does not answer"]));
+        assert_eq!(verdict, Verdict::Inconclusive);
+        assert!(note.contains("it does not answer"), "{note}");
+        let gap = Event::AlertsWatched { looks: 2, longest_gap_ms: 9e3, missing: vec![], troubles: vec![] };
+        assert_eq!(judged(&[DOWN], &[], gap).0, Verdict::Inconclusive);
+        assert_eq!(judged(&[], &[], Event::Ended).0, Verdict::Inconclusive);
+        let fired = [(DOWN, AlertForm::Documented, fault_ms() + 9e3)];
+        assert_eq!(judged(&[], &fired, watched(&["it does not answer"])).0, Verdict::Fail, "seen is seen");
+        let unwatched = judge(&Facts::of(&kill_run().build()), ">= 100 %".parse().unwrap()).figure;
+        assert_eq!(unwatched.verdict, Verdict::Inconclusive);
+    }
+}

@@ -1,0 +1,145 @@
+//! Latency objectives: a percentile for each operation and route, from the planned send time. Without another phase in
+//! the id, the steady phase is judged.
+//!
+//! **Requests that failed at once** are left out during faults and recovery. A refused connection takes no time, so a
+//! dead node would make the cluster look fast. `errors` counts them. Requests that timed out, or failed
+//! later than the limit, stay in: their clients waited too.
+
+use super::measurement::{Judged, Measurement, ms_in, not_a_time};
+use super::{undecided, verdict_of};
+use crate::facts::confidence_interval::{quantile_ranks, samples_for_quantile};
+use crate::facts::{
+    CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, PhaseSpan, Timing, sent_too_late_at,
+    timings_within,
+};
+use vaultquake_model::{Bound, ErrorKind, Event, Phase, RatePlan, ServiceLevel, Verdict};
+
+/// Fewer requests say nothing about a percentile.
+const OPERATIONS_MIN: usize = 100;
+/// If the control probe recorded less of the time, the influence of the machine is not known.
+const COVERED_SHARE_MIN: f64 = 0.9;
+
+/// Judges a percentile, above 0 and below 100, of the requests of a service level.
+pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) -> Judged {
+    let Some(unit_ms) = ms_in(bound.unit, 1.0).map(|units_per_ms| 1.0 / units_per_ms) else {
+        return not_a_time(&bound);
+    };
+    let phase = level.phase.unwrap_or(Phase::Steady);
+    let Some(span) = facts.phase(phase) else {
+        return Measurement::unknown(format!("there was no {} phase", phase.name())).into();
+    };
+    let doubt = contamination(facts, span, bound.value * unit_ms);
+    let mut parts = Vec::new();
+    let mut ramps = 0;
+    for part in facts.parts.iter().filter(|part| level.includes(part.op, &part.route)) {
+        let ramp = facts.loads.iter().any(|load| {
+            let same = load.load.workload == part.op && load.load.route == part.route;
+            same && matches!(load.load.rate, RatePlan::Ramp { .. })
+        });
+        if ramp {
+            ramps += 1;
+            continue;
+        }
+        let mut ops = timings_within(&part.timings, span.start_ms, span.end_ms);
+        let answered: Vec<Timing>;
+        if phase != Phase::Steady {
+            let limit_us = bound.value * unit_ms * 1e3;
+            let counts = |op: &Timing| took_its_time(op) || op.latency_us() as f64 > limit_us;
+            answered = ops.iter().copied().filter(counts).collect();
+            ops = &answered;
+        }
+        let mut figure = percentile(ops, &bound, percent / 100.0, span);
+        let kept = figure.verdict == Verdict::Pass;
+        let late = sent_too_late_at(percent.max(99.0), ops, bound.value * unit_ms * 1e3, kept);
+        if let Some(doubt) = late.as_ref().or(doubt.as_ref()) {
+            figure = figure.doubted(doubt.clone());
+        } else if figure.verdict == Verdict::Fail && facts.others_can_delay(span.start_ms, span.end_ms) {
+            let cpu = cpu(facts, span.start_ms, span.end_ms);
+            figure = figure.doubted(format!("missed, but other processes used the machine: {cpu}"));
+        }
+        parts.push((part.name.clone(), figure));
+    }
+    let none = match ramps {
+        0 => format!("the scenario has no load of {}", level.requests()),
+        _ => format!("the load of {} is a ramp, which has no steady rate to judge", level.requests()),
+    };
+    Judged::worst(&bound, parts, &none)
+}
+
+/// Whether the latency of a request says how long clients wait.
+fn took_its_time(op: &Timing) -> bool {
+    op.is_served || matches!(op.error, Some(ErrorKind::Timeout | ErrorKind::ConnectTimeout))
+}
+
+fn percentile(ops: &[Timing], bound: &Bound, quantile: f64, span: &PhaseSpan) -> Measurement {
+    let samples = ops.len() as u64;
+    if ops.len() < OPERATIONS_MIN {
+        let phase = span.phase.name();
+        let why = format!("{samples} requests in the {phase} phase; at least {OPERATIONS_MIN} are needed");
+        return Measurement { samples, ..Measurement::unknown(why) };
+    }
+    let in_unit = |us: u64| ms_in(bound.unit, us as f64 / 1e3).unwrap_or(f64::NAN);
+    let latencies = Latencies::of(ops.iter().map(|op| op.latency_us()));
+    let measured = Some(in_unit(latencies.quantile_us(quantile)));
+    let ranks = quantile_ranks(quantile, samples);
+    let [low, high] = ranks.map(|rank| rank.map(|rank| in_unit(latencies.at_rank_us(rank))));
+    let interval = low.zip(high).map(|(low, high)| [low, high]);
+    // Without an upper end of the interval, the percentile can be any value above the lower one.
+    let verdict = verdict_of(bound, [low.unwrap_or(0.0), high.unwrap_or(f64::INFINITY)]);
+    let mut note = String::new();
+    if verdict == Verdict::Inconclusive {
+        let keep = ops.iter().filter(|op| bound.holds(in_unit(op.latency_us()))).count();
+        let needed = samples_for_quantile(quantile, keep as f64 / samples as f64);
+        note = undecided(samples, needed, (span.end_ms - span.start_ms) / 1e3);
+    }
+    Measurement { measured, interval, samples, verdict, note }
+}
+
+/// Why this machine cannot show whether `objective_ms` is kept, with the CPU time as evidence.
+fn contamination(facts: &Facts, span: &PhaseSpan, objective_ms: f64) -> Option<String> {
+    let Contamination { bad_ms, covered_ms } =
+        Contamination::of(&facts.control, span.start_ms, span.end_ms, objective_ms);
+    let span_ms = span.end_ms - span.start_ms;
+    if covered_ms < span_ms * COVERED_SHARE_MIN {
+        return Some(format!(
+            "the control probe recorded {:.0} of {:.0} seconds, so the influence of the machine is not known",
+            covered_ms / 1e3,
+            span_ms / 1e3
+        ));
+    }
+    (bad_ms > covered_ms * CONTAMINATED_SHARE_MAX).then(|| {
+        format!(
+            "this machine was too busy to judge latency: in {:.0} of {:.0} seconds the control probe, which uses no \
+             server, was itself slower than the objective; {}",
+            bad_ms / 1e3,
+            covered_ms / 1e3,
+            cpu(facts, span.start_ms, span.end_ms)
+        )
+    })
+}
+
+/// Says which processes used the CPU in `[start_ms, end_ms)`.
+pub fn cpu(facts: &Facts, start_ms: f64, end_ms: f64) -> String {
+    let mut sum = [0.0; 5];
+    for (t_ms, event) in facts.events() {
+        if let Event::Cpu { servers, harness, siblings, other, steal, .. } = event
+            && t_ms > start_ms
+            && t_ms <= end_ms
+        {
+            for (sum, part) in sum.iter_mut().zip([servers, harness, siblings, other, steal]) {
+                *sum += part;
+            }
+        }
+    }
+    let seconds = (end_ms - start_ms) / 1e3;
+    let [servers, harness, siblings, other, steal] = sum;
+    let beside = match facts.run.info.side_by_side {
+        0 | 1 => String::new(),
+        _ => format!("servers of other runs {siblings:.1} s, "),
+    };
+    format!(
+        "CPU in these {seconds:.0} s on {} cores: servers {servers:.1} s, Vaultquake {harness:.1} s, {beside}\
+         others {other:.1} s, steal {steal:.1} s",
+        facts.run.info.machine.cores
+    )
+}

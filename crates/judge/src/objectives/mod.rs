@@ -1,0 +1,226 @@
+//! Objectives: compares what was promised with what was measured, and decides whether that is enough for a verdict.
+//! Verdicts are pass, fail or inconclusive, with 95 % intervals. If the promised value lies within the interval, the
+//! row says what would decide it. This module uses no clock, files or network.
+//!
+//! * **Some promises cannot be measured by a run**, such as how often backups are made or how long files are
+//!   kept. That is up to people. The row says so, and names the test of the part that can be tested.
+//! * **An alert can have two expressions:** the documented one, and a working one where the documented one
+//!   does not work. Prometheus loads both, and the working one is judged. If the documented one fires after
+//!   all, the row fails, so that the blueprint stays true.
+//! * **Runs that share the machine** keep their latency and throughput figures and lose those verdicts.
+
+mod alerts;
+mod audit;
+mod cluster;
+mod engines;
+mod failover;
+mod latency;
+mod measurement;
+mod quorum;
+mod ratio;
+mod service_level;
+mod staleness;
+#[cfg(test)]
+mod tests;
+mod throughput;
+mod unseal;
+
+pub use failover::LostWrites;
+pub use measurement::Measurement;
+pub use ratio::budget;
+
+use crate::facts::Facts;
+use measurement::Judged;
+use vaultquake_model::{
+    BackendKind, Bound, Comparison, InvariantId, Objective, ObjectiveId, ObjectiveRow, Scenario,
+    ServiceLevel, Unit, Verdict, Workload, is_exercised, needs_the_whole_machine,
+};
+
+/// What one row judges: an objective of the blueprint, or a figure that only the scenario expects.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Promise {
+    pub id: String,
+    pub gating: bool,
+    pub source: String,
+    /// `None` if no document promises this figure.
+    pub target: Option<Bound>,
+    /// The target as reports show it.
+    pub shown: String,
+    /// The words of the document.
+    words: String,
+}
+
+/// All objectives of the blueprint, then the figures that only the scenario expects.
+pub fn promises(facts: &Facts) -> Vec<Promise> {
+    let scenario = &facts.run.info.scenario;
+    let expected = |id: &str| scenario.expects(id);
+    let mut promises: Vec<Promise> = scenario
+        .blueprint
+        .objectives
+        .iter()
+        .map(|Objective { id, target, source, words }| Promise {
+            id: id.clone(),
+            gating: expected(id),
+            source: source.clone(),
+            target: Some(*target),
+            shown: target.to_string(),
+            words: words.clone().unwrap_or_default(),
+        })
+        .collect();
+    let mut add = |id: &str, target: Option<Bound>, shown: String| {
+        if !promises.iter().any(|promise| promise.id == id) {
+            let (source, words) = ("scenario".into(), String::new());
+            promises.push(Promise { id: id.into(), gating: expected(id), source, target, shown, words });
+        }
+    };
+    if expected(ObjectiveId::RecoveryRedundancy.name()) || facts.disturbing_faults().next().is_some() {
+        let bound = recovery_bound(facts);
+        add(ObjectiveId::RecoveryRedundancy.name(), Some(bound), bound.to_string());
+    }
+    if expected(ObjectiveId::ThroughputKnee.name()) || !facts.stages.is_empty() {
+        let bound = Bound { comparison: Comparison::More, value: 0.0, unit: Unit::PerSecond };
+        add(ObjectiveId::ThroughputKnee.name(), Some(bound), "found".into());
+    }
+    for id in &scenario.expect {
+        if InvariantId::from_name(id).is_none() {
+            add(id, None, "nothing promised".into());
+        }
+    }
+    promises
+}
+
+fn recovery_bound(facts: &Facts) -> Bound {
+    let value = facts.run.info.scenario.recovery.within.as_ms() / 1e3;
+    Bound { comparison: Comparison::AtMost, value, unit: Unit::S }
+}
+
+pub fn judge(facts: &Facts, promise: &Promise, lost: &LostWrites) -> ObjectiveRow {
+    let Some(bound) = promise.target else {
+        return unjudged(promise, "the scenario expects it and its blueprint promises nothing".into());
+    };
+    let judged = match (ServiceLevel::of(&promise.id), ObjectiveId::from_name(&promise.id)) {
+        (Some(level), _) => service_level::judge(facts, bound, &level),
+        (None, Some(id)) => measure(facts, id, bound, promise, lost),
+        (None, None) => Measurement::unknown("").into(),
+    };
+    row(promise, unless_disturbed(facts, promise, judged))
+}
+
+fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost: &LostWrites) -> Judged {
+    match id {
+        ObjectiveId::ThroughputNode => throughput::node(facts, bound),
+        ObjectiveId::ThroughputCluster => throughput::cluster(facts, bound),
+        ObjectiveId::ThroughputKnee => throughput::knee(facts, bound),
+        ObjectiveId::Availability => ratio::judge(facts, bound, None),
+        ObjectiveId::Staleness => staleness::judge(facts, bound),
+        ObjectiveId::AuthSuccess => ratio::judge(facts, bound, Some(Workload::ApproleLogin)),
+        ObjectiveId::FailoverRto => failover::rto(facts, bound),
+        ObjectiveId::FailoverMttr => failover::mttr(facts, bound),
+        ObjectiveId::FailoverRpo => failover::rpo(lost, bound),
+        ObjectiveId::RecoveryRedundancy => recovery(facts).into(),
+        ObjectiveId::UpgradeRolling => failover::upgrade(facts, bound),
+        ObjectiveId::ClusterInit => cluster::init(facts, bound),
+        ObjectiveId::NodeJoin => cluster::join(facts, bound),
+        ObjectiveId::HealthLatency => cluster::health(facts, bound),
+        ObjectiveId::TokenTtl => cluster::token_ttl(facts, bound, &promise.words),
+        ObjectiveId::DbTtl => engines::credentials_ttl(facts, bound),
+        ObjectiveId::PkiTtl => engines::certificate_ttl(facts, bound),
+        ObjectiveId::Rotation => engines::rotation(facts, bound),
+        ObjectiveId::TlsMin => cluster::tls_min(facts, bound),
+        ObjectiveId::UnsealAuto => unseal::auto(facts, bound),
+        ObjectiveId::AuditCoverage => audit::coverage(facts, bound),
+        ObjectiveId::AuditSecrecy => audit::secrecy(facts, bound),
+        ObjectiveId::AuditFields => audit::fields(facts, bound),
+        ObjectiveId::Alerts => alerts::judge(facts, bound),
+        ObjectiveId::Quorum => quorum::judge(facts, bound),
+        ObjectiveId::BackupEncrypted => audit::backups(facts, bound),
+        // `level` judges these.
+        ObjectiveId::ReadP50 | ObjectiveId::ReadP99 | ObjectiveId::WriteP99
+        // No run can measure these.
+        | ObjectiveId::TokenRenewal | ObjectiveId::AuditRetention | ObjectiveId::BackupInterval | ObjectiveId::UnsealKeys
+        | ObjectiveId::Resources | ObjectiveId::Metrics => Measurement::unknown(id.criterion().tested_by()).into(),
+    }
+}
+
+/// Whether a run of the scenario on the backend with this name should produce data for an objective.
+pub fn exercises(scenario: &Scenario, backend: &str, id: &str) -> bool {
+    is_exercised(scenario, BackendKind::from_name(backend), id)
+}
+
+/// Figures that need the whole machine get no verdict if other runs shared it.
+fn unless_disturbed(facts: &Facts, promise: &Promise, judged: Judged) -> Judged {
+    let at_once = facts.run.info.side_by_side;
+    if at_once <= 1 || !needs_the_whole_machine(&promise.id) {
+        return judged;
+    }
+    judged.doubted(format!("up to {at_once} runs shared the machine; run it without --jobs to judge it"))
+}
+
+/// How long it took until redundancy was full again. Fails if this took longer than the scenario allows.
+pub fn recovery(facts: &Facts) -> Measurement {
+    failover::recovery(facts, recovery_bound(facts))
+}
+
+/// The row of an objective that could not be judged.
+pub fn unjudged(promise: &Promise, note: String) -> ObjectiveRow {
+    row(promise, Measurement::unknown(note).into())
+}
+
+fn row(promise: &Promise, judged: Judged) -> ObjectiveRow {
+    let Judged { figure: Measurement { measured, interval, samples, verdict, note }, mut breakdown } = judged;
+    // Percentages keep all digits, because the difference from 100 counts.
+    let is_time = promise.target.is_some_and(|bound| measurement::ms_in(bound.unit, 1.0).is_some());
+    let digits = |value: f64| if is_time { six_digits(value) } else { value };
+    let (measured, interval) = (measured.map(digits), interval.map(|ends| ends.map(digits)));
+    for part in &mut breakdown {
+        part.measured = part.measured.map(digits);
+        part.interval = part.interval.map(|ends| ends.map(digits));
+    }
+    ObjectiveRow {
+        id: promise.id.clone(),
+        gating: promise.gating,
+        source: promise.source.clone(),
+        target: promise.shown.clone(),
+        measured,
+        unit: promise.target.map(|bound| bound.unit.name().to_owned()).unwrap_or_default(),
+        interval,
+        samples,
+        verdict,
+        note,
+        breakdown,
+        exercised: true,
+    }
+}
+
+/// Rounds to six significant digits.
+fn six_digits(value: f64) -> f64 {
+    format!("{value:.5e}").parse().unwrap_or(value)
+}
+
+/// The note if the bound lies within the interval.
+fn undecided(samples: u64, needed: Option<u64>, seconds: f64) -> String {
+    match needed {
+        Some(needed) if needed > samples && samples > 0 => format!(
+            "{samples} samples are too few for a verdict; about {needed} are needed if the results stay the same \
+             ({} at this rate)",
+            measurement::human_duration(needed as f64 * seconds / samples as f64)
+        ),
+        _ => format!("no verdict after {samples} samples: the measured value is too close to the limit"),
+    }
+}
+
+/// Pass if both ends of the interval keep the bound, fail if neither does, otherwise inconclusive.
+fn verdict_of(bound: &Bound, interval: [f64; 2]) -> Verdict {
+    match interval.map(|end| bound.holds(end)) {
+        [true, true] => Verdict::Pass,
+        [false, false] => {
+            let within = interval[0] <= bound.value && bound.value <= interval[1];
+            if bound.comparison == Comparison::Equal && within {
+                Verdict::Inconclusive
+            } else {
+                Verdict::Fail
+            }
+        }
+        _ => Verdict::Inconclusive,
+    }
+}

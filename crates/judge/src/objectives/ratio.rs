@@ -1,0 +1,152 @@
+//! Ratios of served or failed to attempted requests, and the error budget that they use.
+
+use super::measurement::{Judged, Measurement};
+use super::{undecided, verdict_of};
+use crate::facts::confidence_interval::{samples_for_ratio, wilson};
+use crate::facts::{Facts, Part, Timing, timings_within};
+use vaultquake_model::{
+    Bound, Budget, LevelFigure, ObjectiveId, Phase, ServiceLevel, Unit, Verdict, Workload,
+};
+
+const MONTH_MS: f64 = 30.0 * 86.4e6;
+
+/// Whether a request belongs to the share.
+type Counts = fn(&Timing) -> bool;
+
+/// The ratio over the whole run, from the end of the warm-up on. `workload` limits it to one kind of request. The
+/// breakdown also shows the fault phase alone, which does not count for the row.
+pub fn judge(facts: &Facts, bound: Bound, workload: Option<Workload>) -> Judged {
+    let parts = facts.parts.iter().filter(|part| workload.is_none_or(|kind| part.op == kind)).collect();
+    let none = match workload {
+        Some(kind) => format!("the scenario has no load of {kind}"),
+        None => "the scenario has no load".into(),
+    };
+    over_the_run(facts, &bound, parts, is_served, &none)
+}
+
+/// The share of correct answers or of errors for a service level: in its phase, or like [`judge`] over the whole run.
+pub fn of_level(facts: &Facts, bound: Bound, level: &ServiceLevel) -> Judged {
+    let counts: Counts = match level.figure {
+        LevelFigure::Errors => is_error,
+        _ => is_served,
+    };
+    let parts: Vec<&Part> = facts.parts.iter().filter(|part| level.includes(part.op, &part.route)).collect();
+    let none = format!("the scenario has no load of {}", level.requests());
+    let Some(phase) = level.phase else { return over_the_run(facts, &bound, parts, counts, &none) };
+    if bound.unit != Unit::Percent {
+        return not_a_percentage(&bound);
+    }
+    let Some(span) = facts.phase(phase) else {
+        return Measurement::unknown(format!("there was no {} phase", phase.name())).into();
+    };
+    let within = |part: &&Part| {
+        let ops = timings_within(&part.timings, span.start_ms, span.end_ms);
+        (part.name.clone(), share(ops, &bound, counts, (span.end_ms - span.start_ms) / 1e3))
+    };
+    Judged::worst(&bound, parts.iter().map(within).collect(), &none)
+}
+
+fn is_served(op: &Timing) -> bool {
+    op.is_served
+}
+
+fn is_error(op: &Timing) -> bool {
+    !op.is_served
+}
+
+fn not_a_percentage(bound: &Bound) -> Judged {
+    Measurement::unknown(format!("the promise `{bound}` is not a percentage")).into()
+}
+
+fn over_the_run(facts: &Facts, bound: &Bound, parts: Vec<&Part>, counts: Counts, none: &str) -> Judged {
+    if bound.unit != Unit::Percent {
+        return not_a_percentage(bound);
+    }
+    let from_ms = facts.judged_from_ms();
+    let figures = parts
+        .iter()
+        .map(|part| {
+            let seconds = (facts.load_end_ms - from_ms) / 1e3;
+            let figure = share(timings_within(&part.timings, from_ms, f64::INFINITY), bound, counts, seconds);
+            (part.name.clone(), figure)
+        })
+        .collect();
+    let mut judged = Judged::worst(bound, figures, none);
+    if let Some(fault) = facts.phase(Phase::Fault) {
+        for part in parts {
+            let ops = timings_within(&part.timings, fault.start_ms, fault.end_ms);
+            if !ops.is_empty() {
+                let figure = share(ops, bound, counts, (fault.end_ms - fault.start_ms) / 1e3);
+                judged.breakdown.push(figure.breakdown(&format!("{}, fault phase", part.name)));
+            }
+        }
+    }
+    judged
+}
+
+fn share(ops: &[Timing], bound: &Bound, counts: Counts, seconds: f64) -> Measurement {
+    let samples = ops.len() as u64;
+    if samples == 0 {
+        return Measurement::unknown("no request was sent");
+    }
+    let counted = ops.iter().filter(|op| counts(op)).count() as f64;
+    let ratio = counted / samples as f64;
+    let percent = |[low, high]: [f64; 2]| [low * 100.0, high * 100.0];
+    let interval = percent(wilson(counted, samples as f64));
+    let verdict = verdict_of(bound, interval);
+    let decided = |interval| verdict_of(bound, percent(interval)) != Verdict::Inconclusive;
+    let note = match verdict {
+        Verdict::Inconclusive => undecided(samples, samples_for_ratio(ratio, decided), seconds),
+        _ => String::new(),
+    };
+    Measurement { measured: Some(ratio * 100.0), interval: Some(interval), samples, verdict, note }
+}
+
+/// What the faults of this run cost, and what that means for the promised month. `None` without a fault, because an
+/// undisturbed run says nothing about failures.
+pub fn budget(facts: &Facts) -> Option<Budget> {
+    let blueprint = &facts.run.info.scenario.blueprint;
+    let objective = blueprint.objective(ObjectiveId::Availability)?;
+    if objective.target.unit != Unit::Percent || facts.parts.is_empty() {
+        return None;
+    }
+    let target_percent = objective.target.value;
+    let month_budget_ms = MONTH_MS * (1.0 - target_percent / 100.0);
+    let faults = facts.disturbing_faults().count();
+    if faults == 0 {
+        return None;
+    }
+    let burned_ms = facts.parts.iter().map(|part| burned_ms(facts, part)).fold(0.0, f64::max);
+    let assumed_failures_per_month = blueprint.assumed_failures_per_month;
+    let burned_share_percent = match burned_ms {
+        0.0 => 0.0,
+        // A promise of 100 % has no budget, so any failure uses all of it.
+        _ if month_budget_ms <= 0.0 => 100.0,
+        _ => burned_ms * 100.0 / month_budget_ms,
+    };
+    let lost_share = burned_ms / faults as f64 * assumed_failures_per_month / MONTH_MS;
+    Some(Budget {
+        target_percent,
+        month_budget_ms,
+        burned_ms,
+        burned_share_percent,
+        assumed_failures_per_month,
+        projected_month_percent: (100.0 * (1.0 - lost_share)).max(0.0),
+    })
+}
+
+/// The time without service that one operation and route lost to the faults. For the time from each fault to the next
+/// one, or to the end of the run: the share of requests that failed, times the length.
+fn burned_ms(facts: &Facts, part: &Part) -> f64 {
+    let mut starts_ms: Vec<f64> = facts.disturbing_faults().map(|fault| fault.requested_ms).collect();
+    starts_ms.sort_by(f64::total_cmp);
+    starts_ms.push(facts.watched_until_ms());
+    let windows = starts_ms.windows(2).map(|pair| (pair[0], pair[1]));
+    windows
+        .map(|(start_ms, end_ms)| {
+            let ops = timings_within(&part.timings, start_ms, end_ms);
+            let failed = ops.iter().filter(|op| !op.is_served).count();
+            failed as f64 / ops.len().max(1) as f64 * (end_ms - start_ms).max(0.0)
+        })
+        .sum()
+}

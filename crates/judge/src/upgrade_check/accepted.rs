@@ -1,0 +1,144 @@
+//! What the operator has accepted, and which of the entries were needed.
+
+use super::findings::{Findings, listed};
+use super::inventory_rows::by_key;
+use super::redact::Names;
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use vaultquake_model::{
+    Acceptance, Accepted, ClientName, CopyFacts, Difference, Inventory, MountSecrets, Resource, ResourceKind,
+    Verdict, fits_glob,
+};
+
+pub(super) struct Acceptances<'a> {
+    entries: &'a [Acceptance],
+    is_used: Vec<bool>,
+}
+
+impl<'a> Acceptances<'a> {
+    pub fn new(entries: &'a [Acceptance]) -> Self {
+        Self { entries, is_used: vec![false; entries.len()] }
+    }
+
+    /// The reason of the first entry that fits.
+    fn first(&mut self, fits: impl Fn(&Accepted) -> bool) -> Option<&'a str> {
+        let at = self.entries.iter().position(|entry| fits(&entry.what))?;
+        self.is_used[at] = true;
+        Some(&self.entries[at].reason)
+    }
+
+    /// `client` and `request` are as the sheet writes them when it hides nothing.
+    pub fn reason_for(&mut self, difference: &Difference, client: &str, request: &str) -> Option<&'a str> {
+        let short_name = match &difference.client {
+            ClientName::Entity { name, .. } => name,
+            ClientName::Role(role) => &role.name,
+            _ => client,
+        };
+        let policy = difference.rule.as_ref().map(|rule| rule.policy.as_str());
+        let fits = |pattern: &Option<String>, texts: &[&str]| {
+            pattern.as_ref().is_none_or(|pattern| texts.iter().any(|text| fits_glob(pattern, text)))
+        };
+        self.first(|accepted| match accepted {
+            Accepted::Access { access, client: of_client, request: of_request, policy: of_policy } => {
+                *access == difference.effect
+                    && fits(of_client, &[client, short_name])
+                    && fits(of_request, &[request])
+                    && fits(of_policy, policy.as_slice())
+            }
+            Accepted::Gone { .. } => false,
+        })
+    }
+
+    /// The facts as if the cluster had never had what may be gone.
+    pub fn without_what_is_gone<'f>(&mut self, facts: &'f CopyFacts) -> Cow<'f, CopyFacts> {
+        if !self.entries.iter().any(|entry| matches!(entry.what, Accepted::Gone { .. })) {
+            return Cow::Borrowed(facts);
+        }
+        let (Some(old), Some(new)) = (facts.control.as_ref().or(facts.before.as_ref()), &facts.after) else {
+            return Cow::Borrowed(facts);
+        };
+        let mut without = facts.clone();
+        for inventory in [&mut without.before, &mut without.control].into_iter().flatten() {
+            self.remove_from(inventory, new);
+        }
+        without.after.iter_mut().for_each(|after| self.remove_from(after, old));
+        Cow::Owned(without)
+    }
+
+    /// Whether a path may be gone, or only one field of it.
+    pub fn may_be_gone(&mut self, path: &str, field: Option<&str>) -> bool {
+        let fits = |accepted: &Accepted| {
+            let Accepted::Gone { path: pattern, setting } = accepted else { return false };
+            let pattern = pattern.trim_end_matches('/');
+            let is_there = fits_glob(pattern, path) || fits_glob(&format!("{pattern}/*"), path);
+            is_there
+                && setting.as_deref().is_none_or(|name| field.is_some_and(|field| fits_glob(name, field)))
+        };
+        self.first(fits).is_some()
+    }
+
+    /// Removes what is accepted, unless the `other` side has just the same.
+    fn remove_from(&mut self, inventory: &mut Inventory, other: &Inventory) {
+        let resources = by_key(other);
+        inventory.things.retain(|resource| {
+            let same = resources.get(&(resource.kind, &resource.namespace, &resource.path));
+            same.is_some_and(|same| (&same.state, &same.settings) == (&resource.state, &resource.settings))
+                || !self.may_be_gone(&api_path(resource), None)
+        });
+        inventory.answers.retain(|path, response| {
+            other.answers.get(path) == Some(response) || !self.may_be_gone(path, None)
+        });
+        for (path, response) in &mut inventory.answers {
+            response.fields.retain(|field, digest| {
+                other.answers.get(path).and_then(|other| other.fields.get(field)) == Some(digest)
+                    || !self.may_be_gone(path, Some(field.trim_start_matches('/')))
+            });
+        }
+        for MountSecrets { mount, digests, .. } in &mut inventory.secrets {
+            let same =
+                other.secrets.iter().filter(|other| other.mount == *mount).flat_map(|other| &other.digests);
+            let same: BTreeSet<_> = same.map(|secret| (&secret.path, secret.digest)).collect();
+            digests.retain(|secret| {
+                let paths = ["", "data/"].map(|part| format!("{mount}{part}{}", secret.path));
+                same.contains(&(&secret.path, secret.digest))
+                    || !paths.iter().any(|path| self.may_be_gone(path, None))
+            });
+        }
+    }
+
+    pub fn report(&self, names: &Names, found: &mut Findings) {
+        let entries = (1..).zip(self.entries).zip(&self.is_used);
+        let unused: Vec<String> = entries
+            .clone()
+            .filter(|(_, is_used)| !**is_used)
+            .map(|((number, _), _): ((u32, _), _)| number.to_string())
+            .collect();
+        let mut reasons: Vec<String> = Vec::new();
+        for ((_, entry), _) in entries.filter(|(_, is_used)| **is_used) {
+            let reason = if names.are_hidden() {
+                "a hidden reason".to_owned()
+            } else {
+                format!("\"{}\"", entry.reason)
+            };
+            if !reasons.contains(&reason) {
+                reasons.push(reason);
+            }
+        }
+        if !reasons.is_empty() {
+            found.add(Verdict::Pass, format!("You accepted differences: {}.", listed(&reasons)), "");
+        }
+        if !unused.is_empty() {
+            let what = format!("Entries of --accept that fit nothing: {}.", listed(&unused));
+            found.add(Verdict::Pass, what, "Remove them, so that they hide nothing later.");
+        }
+    }
+}
+
+/// Where the API has it.
+pub(super) fn api_path(resource: &Resource) -> String {
+    match resource.kind {
+        ResourceKind::Auth => format!("{}auth/{}", resource.namespace, resource.path),
+        ResourceKind::Audit => format!("sys/audit/{}", resource.path),
+        _ => resource.settings_path(),
+    }
+}

@@ -1,0 +1,281 @@
+//! Which clients get another response: the rows of the sheet, and one finding for each cause.
+
+use super::accepted::Acceptances;
+use super::findings::{Findings, listed};
+use super::redact::Names;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_model::{
+    ClientFacts, ClientName, ClientSheet, Difference, DifferenceRow, Effect, ResponseSeen, RoleName, Verdict,
+    counted, thousands,
+};
+
+/// The sheet says how many more there are, and always names all clients.
+const ROWS_MAX: usize = 5_000;
+const CAUSES_MAX: usize = 40;
+const NOTES_MAX: usize = 6;
+
+/// Gives the names of the clients and their paths tokens, so that they are also hidden in the servers' errors.
+pub(super) fn register(facts: &ClientFacts, names: &Names) {
+    for difference in &facts.differences {
+        client(&difference.client, &|name| names.path(name));
+        names.path(&difference.path);
+    }
+}
+
+fn client(name: &ClientName, shown: &dyn Fn(&str) -> String) -> String {
+    let role = |role: &RoleName| format!("{}, role {}", shown(&role.auth), shown(&role.name));
+    match name {
+        ClientName::Entity { name, role: Some(of) } => format!("{} ({})", shown(name), role(of)),
+        ClientName::Entity { name, role: None } => format!("{} (entity)", shown(name)),
+        ClientName::Role(role) => format!("{} ({})", shown(&role.name), shown(&role.auth)),
+        ClientName::Token { policies } => {
+            format!(
+                "a token with {}",
+                policies.iter().map(|policy| shown(policy)).collect::<Vec<_>>().join(", ")
+            )
+        }
+        ClientName::Operator => "any client with the right".to_owned(),
+        ClientName::Anonymous => "any client without a token".to_owned(),
+    }
+}
+
+fn request(difference: &Difference, path: &str, variant: &str) -> String {
+    format!("{} {path} {variant}", difference.operation).trim_end().to_owned()
+}
+
+fn row(difference: &Difference, accepted: Option<&str>, names: &Names) -> DifferenceRow {
+    let response = |seen: &ResponseSeen| ResponseSeen { status: seen.status, error: names.text(&seen.error) };
+    let rule = difference
+        .rule
+        .as_ref()
+        .map(|rule| format!("policy {}, path \"{}\"", names.path(&rule.policy), names.path(&rule.path)));
+    DifferenceRow {
+        client: client(&difference.client, &|name| names.path(name)),
+        further: 0,
+        request: request(difference, &names.path(&difference.path), &names.text(&difference.variant)),
+        before: response(&difference.before),
+        after: response(&difference.after),
+        access: difference.effect,
+        detail: names.text(&difference.detail),
+        rule: rule.unwrap_or_default(),
+        times_in_log: difference.times,
+        accepted: accepted.map(|reason| if names.are_hidden() { "…".to_owned() } else { reason.to_owned() }),
+    }
+}
+
+pub(super) fn judge(
+    facts: &ClientFacts,
+    accepted: &mut Acceptances,
+    names: &Names,
+    found: &mut Findings,
+) -> ClientSheet {
+    let (mut deciding, mut allowed, mut others) = (Vec::new(), Vec::new(), Vec::new());
+    for difference in &facts.differences {
+        if difference.effect == Effect::Same {
+            others.push(difference);
+            continue;
+        }
+        let (client, request) = (
+            client(&difference.client, &str::to_owned),
+            request(difference, &difference.path, &difference.variant),
+        );
+        match accepted.reason_for(difference, &client, &request) {
+            Some(reason) => allowed.push((difference, reason)),
+            None => deciding.push(difference),
+        }
+    }
+    without_stand_ins(&mut deciding);
+    without_stand_ins(&mut others);
+    deciding.sort_by_key(|difference| telling(difference));
+    let with = |effect| {
+        let clients: BTreeSet<&ClientName> =
+            deciding.iter().filter(|found| found.effect == effect).map(|found| &found.client).collect();
+        clients.into_iter().map(|name| client(name, &|name| names.path(name))).collect()
+    };
+    let mut sheet = ClientSheet::default();
+    (sheet.clients, sheet.requests, sheet.represented) = (facts.clients, facts.requests, facts.represented);
+    (sheet.losing, sheet.gaining, sheet.log) = (with(Effect::Lost), with(Effect::Gained), facts.log.clone());
+    let causes = causes(&deciding);
+    for cause in causes.iter().take(CAUSES_MAX) {
+        add_finding(cause, names, found);
+    }
+    if causes.len() > CAUSES_MAX {
+        let what =
+            format!("Access differs for {} more.", counted((causes.len() - CAUSES_MAX) as u64, "reason"));
+        found.add(Verdict::Fail, what, "The table of responses and `copy.json` have them.");
+    }
+    // Where access differs, other differences follow from that.
+    let explained: BTreeSet<_> = facts
+        .differences
+        .iter()
+        .filter(|found| found.effect != Effect::Same)
+        .map(|found| (&found.client, &found.path))
+        .collect();
+    others.retain(|found| !explained.contains(&(&found.client, &found.path)));
+    let others = merged(others, names);
+    add_notes(&others, found);
+    let all = deciding.len() + allowed.len() + others.len();
+    let deciding = deciding.iter().map(|difference| row(difference, None, names));
+    let allowed = allowed.iter().map(|(difference, reason)| row(difference, Some(reason), names));
+    sheet.differences = deciding.chain(allowed).chain(others).take(ROWS_MAX).collect();
+    sheet.differences_left_out = (all - sheet.differences.len()) as u64;
+    sheet
+}
+
+/// The operator stands in only for clients that nothing names.
+fn without_stand_ins(differences: &mut Vec<&Difference>) {
+    let named = differences.iter().filter(|found| found.client != ClientName::Operator);
+    let named: BTreeSet<_> = named.map(|found| (&found.path, found.effect, found.before.status)).collect();
+    differences.retain(|found| {
+        found.client != ClientName::Operator
+            || found.times > 0
+            || !named.contains(&(&found.path, found.effect, found.before.status))
+    });
+}
+
+/// Sorts first what tells the owner of a client most: what it really sends, and then a rule of its own on a real path.
+fn telling(difference: &Difference) -> impl Ord + use<> {
+    let Difference { times, rule, before, after, operation, variant, .. } = difference;
+    let is_templated = rule.as_ref().is_some_and(|rule| rule.path.contains("{{"));
+    let succeeds = [before, after].iter().any(|side| side.status / 100 == 2);
+    (
+        Reverse(*times),
+        is_of_default(difference),
+        !is_templated,
+        !succeeds,
+        *operation != "read",
+        variant.len(),
+    )
+}
+
+fn is_of_default(difference: &Difference) -> bool {
+    difference.rule.as_ref().is_some_and(|rule| rule.policy.rsplit('/').next() == Some("default"))
+}
+
+/// The differences that one policy, role or key is behind, the most telling first. `sorted` is in that order.
+fn causes<'d>(sorted: &[&'d Difference]) -> Vec<Vec<&'d Difference>> {
+    let mut places: BTreeMap<(Effect, &String), usize> = BTreeMap::new();
+    // A client whose token fails as a whole fails under the policy `default` too. That is no cause of its own.
+    let mut of_client: BTreeMap<(&ClientName, Effect), usize> = BTreeMap::new();
+    let is_general =
+        |found: &Difference| is_of_default(found) || found.path.ends_with("auth/token/renew-self");
+    let (general, own): (Vec<&Difference>, Vec<&Difference>) =
+        sorted.iter().partition(|found| is_general(found));
+    let mut causes: Vec<Vec<&Difference>> = Vec::new();
+    for difference in own.into_iter().chain(general) {
+        let Difference { client, effect, rule, path, .. } = difference;
+        let joined = of_client.get(&(client, *effect)).copied().filter(|_| is_general(difference));
+        let behind = rule.as_ref().map_or(path, |rule| &rule.policy);
+        let place = joined.unwrap_or_else(|| *places.entry((*effect, behind)).or_insert(causes.len()));
+        if place == causes.len() {
+            causes.push(Vec::new());
+        }
+        causes[place].push(difference);
+        of_client.entry((client, *effect)).or_insert(place);
+    }
+    causes.sort_by_cached_key(|cause| {
+        (Reverse(cause.iter().map(|difference| difference.times).sum::<u64>()), cause[0].effect)
+    });
+    causes
+}
+
+fn add_finding(cause: &[&Difference], names: &Names, found: &mut Findings) {
+    let first = row(cause[0], None, names);
+    let mut what = format!("{}: {}", first.client, in_short(&first));
+    let mut others: BTreeSet<&ClientName> = cause.iter().map(|difference| &difference.client).collect();
+    others.remove(&cause[0].client);
+    let others: Vec<String> = others.into_iter().map(|name| client(name, &|name| names.path(name))).collect();
+    if cause.len() > 1 {
+        what += &format!(". Likewise {}", counted(cause.len() as u64 - 1, "more request"));
+    }
+    if !others.is_empty() {
+        what += &format!(", also of {}", listed(&others));
+    }
+    let mut advice = match (&cause[0].client, first.rule.as_str()) {
+        (ClientName::Anonymous, _) => "Find out who sends it.".to_owned(),
+        (_, "") => "Look at the role or key.".to_owned(),
+        (_, rule) => format!("Look at {rule}."),
+    };
+    // A server says more about a token that fails when it is asked for its capabilities.
+    let explained = cause.iter().find(|found| {
+        found.client == cause[0].client
+            && found.operation.starts_with("capabilities")
+            && !found.after.error.is_empty()
+    });
+    let error = explained.map_or(first.after.error, |found| names.text(&found.after.error));
+    match first.access {
+        Effect::Lost if !error.is_empty() => advice += &format!(" The server says: {error}"),
+        Effect::Gained if !first.before.error.is_empty() => {
+            advice += &format!(" The server said before: {}", first.before.error)
+        }
+        _ => {}
+    }
+    found.add(Verdict::Fail, format!("{what}."), advice);
+}
+
+/// For example `read kv/a, 200 before, 403 after; 4,812 times in the log`.
+fn in_short(row: &DifferenceRow) -> String {
+    let status = |seen: &ResponseSeen| {
+        if seen.status == 0 { "no response".to_owned() } else { seen.status.to_string() }
+    };
+    let mut text = match row.detail.as_str() {
+        "" if row.before.status == row.after.status => {
+            format!("{}, {} with another error", row.request, row.after.status)
+        }
+        "" => format!("{}, {} before, {} after", row.request, status(&row.before), status(&row.after)),
+        detail => format!("{}: {detail}", row.request),
+    };
+    match row.times_in_log {
+        0 => {}
+        1 => text += "; once in the log",
+        times => text += &format!("; {} times in the log", thousands(times)),
+    }
+    text
+}
+
+/// One row for all differences of a kind that leave access as it is, those from the log first.
+fn merged(differences: Vec<&Difference>, names: &Names) -> Vec<DifferenceRow> {
+    let mut kinds: BTreeMap<_, Vec<&Difference>> = BTreeMap::new();
+    for difference in differences {
+        let Difference { operation, path, variant, before, after, detail, .. } = difference;
+        let tells_apart = [detail, variant].into_iter().find(|text| !text.is_empty()).unwrap_or(path);
+        let tells_apart = tells_apart.replace(char::is_numeric, "");
+        kinds.entry((*operation, before.status, after.status, tells_apart)).or_default().push(difference);
+    }
+    let merge = |kind: Vec<&Difference>| {
+        let clients: BTreeSet<&ClientName> = kind.iter().map(|difference| &difference.client).collect();
+        let first = kind.iter().min_by_key(|difference| telling(difference))?;
+        let times_in_log = kind.iter().map(|difference| difference.times).sum();
+        Some(DifferenceRow { further: clients.len() as u64 - 1, times_in_log, ..row(first, None, names) })
+    };
+    let mut rows: Vec<DifferenceRow> = kinds.into_values().filter_map(merge).collect();
+    rows.sort_by_key(|row| (successes(row).0 == successes(row).1, Reverse(row.times_in_log)));
+    rows
+}
+
+/// Whether it succeeds before and after.
+fn successes(row: &DifferenceRow) -> (bool, bool) {
+    (row.before.status / 100 == 2, row.after.status / 100 == 2)
+}
+
+fn add_notes(rows: &[DifferenceRow], found: &mut Findings) {
+    const UNKNOWN: &str = "Neither a policy nor a log shows whether yours do. Check them.";
+    let is_telling = |row: &&DifferenceRow| successes(row).0 != successes(row).1 || row.times_in_log > 0;
+    let named: Vec<&DifferenceRow> = rows.iter().filter(is_telling).take(NOTES_MAX).collect();
+    for row in &named {
+        let (what, advice) = match successes(row) {
+            (true, false) => ("A request that clients may send fails now", UNKNOWN),
+            (false, true) => ("A request that clients may send succeeds now", UNKNOWN),
+            _ => ("The same access, but another response", "Check that no client relies on the old one."),
+        };
+        found.add(Verdict::Pass, format!("{what}: {}.", in_short(row)), advice);
+    }
+    if rows.len() > named.len() {
+        let what = format!(
+            "Other statuses, errors or fields with the same access: {}.",
+            counted((rows.len() - named.len()) as u64, "kind")
+        );
+        found.add(Verdict::Pass, what, "Read them in the table of responses.");
+    }
+}

@@ -1,0 +1,338 @@
+//! What decides between GO and NO-GO, and what needs attention all the same.
+
+use super::redact::Names;
+use super::{changes, rollback, version_notes};
+use Verdict::{Fail, Inconclusive, Pass};
+use vaultquake_model::{
+    Cause, CauseEffect, CopyFacts, CopyFinding, CopyStage, Inventory, LogLevel, Rehearsed, ResourceKind,
+    Seen, ThingRow, UpgradeReport, Verdict, is_restriction,
+};
+
+/// A step without an active node for longer than this deserves a word.
+const LONG_MS: f64 = 60_000.0;
+/// Causes that concern one mount. The row of the mount judges them.
+const OF_A_MOUNT: [&str; 7] = [
+    "engine-removed",
+    "engine-pending-removal",
+    "plugin-missing",
+    "plugin-changed",
+    "plugin-file",
+    "plugin-skipped",
+    "mount-read-only",
+];
+
+/// What a server logs when a write to its audit devices fails, which a busy machine causes too.
+const AUDIT_REFUSED: &str = "audit-refused";
+
+#[derive(Default)]
+pub(super) struct Findings(pub Vec<CopyFinding>);
+
+impl Findings {
+    pub fn add(&mut self, verdict: Verdict, what: impl Into<String>, advice: impl Into<String>) {
+        self.0.push(CopyFinding { verdict, what: what.into(), advice: advice.into() });
+    }
+}
+
+/// `sheet` has everything else already.
+pub(super) fn findings(
+    facts: &CopyFacts,
+    rehearsed: Rehearsed,
+    sheet: &UpgradeReport,
+    old: Option<&Inventory>,
+    names: &Names,
+) -> Vec<CopyFinding> {
+    let mut found = Findings::default();
+    // What a change removes is its purpose. The clients show whom it breaks.
+    let of_removals = if rehearsed == Rehearsed::Change { Pass } else { Fail };
+    // A known cause explains the findings after it.
+    known_causes(facts, sheet, &mut found);
+    finished(facts, names, &mut found);
+    things(sheet, &mut found);
+    held(facts, sheet, old, of_removals, names, &mut found);
+    dropped(facts, old, names, &mut found);
+    if let (Rehearsed::Change, Some(old), Some(new)) = (rehearsed, old, &facts.after) {
+        altered(old, new, names, &mut found);
+    }
+    steps(facts, sheet, &mut found);
+    unknown_errors(sheet, &mut found);
+    avoided(old, names, &mut found);
+    found.0.extend(version_notes::findings(&facts.from, &facts.to, old, names));
+    found.0
+}
+
+/// Whether the rehearsal itself was complete.
+fn finished(facts: &CopyFacts, names: &Names, found: &mut Findings) {
+    let was_restored = facts.before.is_some() || !facts.steps.is_empty() || !facts.isolation.is_empty();
+    if let (false, said) = rollback::isolation(facts)
+        && was_restored
+    {
+        let advice = "Check whether production was touched, and do not trust this sheet.";
+        found.add(Inconclusive, said, advice);
+    }
+    if let Some(end) = &facts.broken_off {
+        let why = names.text(&end.why);
+        match (end.by, end.stage) {
+            (Cause::Server, CopyStage::Upgrade) => {
+                found.add(
+                    Fail,
+                    format!("The new version failed: {why}."),
+                    "Do not upgrade before this is explained.",
+                );
+            }
+            (_, CopyStage::WayBack) => {
+                found.add(Pass, format!("The way back was not tested to its end: {why}."), "");
+            }
+            (Cause::Server, _) => {
+                let what = format!(
+                    "The old version already failed in the laboratory, so nothing was upgraded: {why}."
+                );
+                found.add(Inconclusive, what, "Check that snapshot, keys and version belong together.");
+            }
+            (Cause::Keys, _) => {
+                let what = format!("The keys do not open the snapshot: {why}.");
+                found.add(
+                    Inconclusive,
+                    what,
+                    "Pass the keys, and the seal if there is one, that its cluster had when it was taken.",
+                );
+            }
+            (Cause::Other, _) => {
+                let what =
+                    format!("The rehearsal did not finish, for a reason that is not the server's: {why}.");
+                found.add(Inconclusive, what, "Remove the reason and rehearse again.");
+            }
+        }
+    }
+    if facts.broken_off.is_none() && (facts.before.is_none() || facts.after.is_none()) {
+        let what = "The cluster was not looked at both before and after the upgrade.";
+        found.add(Inconclusive, what, "Rehearse again.");
+    }
+    if facts.before.is_some() && facts.after.is_some() && facts.control.is_none() {
+        let what =
+            "Without a restart on the old version, changes that every restart causes look like new ones.";
+        found.add(Pass, what, "");
+    }
+}
+
+/// One finding for each reason, with all things that it concerns.
+fn things(sheet: &UpgradeReport, found: &mut Findings) {
+    let mut reasons: Vec<(&ThingRow, Vec<String>)> = Vec::new();
+    for row in sheet.things.iter().filter(|row| row.verdict == Fail) {
+        let named = format!("{} {}", row.kind.words(), row.path);
+        match reasons.iter_mut().find(|(first, _)| first.why == row.why && first.advice == row.advice) {
+            Some((_, named_so_far)) => named_so_far.push(named),
+            None => reasons.push((row, vec![named])),
+        }
+    }
+    for (first, named) in reasons {
+        let verb = if named.len() == 1 { "does" } else { "do" };
+        found.add(
+            Fail,
+            format!("{} {verb} not work any more. {}", sentence(&named), first.why),
+            first.advice.clone(),
+        );
+    }
+    let unasked = sheet.things.iter().filter(|row| row.after == Seen::Unknown && row.before == Seen::Works);
+    let unasked: Vec<String> = unasked.map(|row| format!("{} {}", row.kind.words(), row.path)).collect();
+    if !unasked.is_empty() {
+        let what = format!("Nobody knows whether {} still work: they could not be asked.", listed(&unasked));
+        found.add(Inconclusive, what, "Rehearse again.");
+    }
+}
+
+/// What the cluster must still hold: secrets, policies, roles, keys and identities.
+fn held(
+    facts: &CopyFacts,
+    sheet: &UpgradeReport,
+    old: Option<&Inventory>,
+    of_removals: Verdict,
+    names: &Names,
+    found: &mut Findings,
+) {
+    let different: u64 = sheet.secrets.iter().map(|row| row.compared - row.same).sum();
+    let secrets = |number: u64| if number == 1 { "1 secret".to_owned() } else { format!("{number} secrets") };
+    if different > 0 {
+        let first: Vec<String> = sheet.secrets.iter().flat_map(|row| row.different.clone()).collect();
+        let what = format!("{} missing or different afterwards: {}.", secrets(different), listed(&first));
+        found.add(Fail, what, "Do not go on before this is explained.");
+    }
+    let unread: u64 = sheet.secrets.iter().filter(|row| !row.is_cut).map(|row| row.not_compared).sum();
+    if unread > 0 {
+        let what = format!("{unread} secrets or folders of secrets could not be compared.");
+        found.add(Inconclusive, what, "Rehearse again.");
+    }
+    for row in sheet.secrets.iter().filter(|row| row.is_cut) {
+        let what = format!("Of {} only the first {} secrets were compared.", row.mount, row.compared);
+        found.add(if row.compared == 0 { Inconclusive } else { Pass }, what, "");
+    }
+    let (Some(old), Some(new)) = (old, &facts.after) else { return };
+    let is_partial = new.unread.some_settings;
+    if is_partial && !old.unread.some_settings {
+        let what = "Not all policies, roles and settings could be read after the upgrade.";
+        found.add(Inconclusive, what, "Rehearse again.");
+    }
+    let compare = if of_removals == Pass { "" } else { "Compare them on both versions before you upgrade." };
+    for (what, paths) in changes::lost(old, new, names) {
+        // What was not read only seems to be gone.
+        let verdict =
+            if is_partial && what.ends_with("gone") { Inconclusive.min(of_removals) } else { of_removals };
+        found.add(verdict, format!("{what}: {}.", listed(&paths)), compare);
+    }
+    for row in &sheet.counts {
+        // Leases end by themselves, and servers tidy up old certificates.
+        let is_steady = !row.what.starts_with("leases") && !row.what.starts_with("certificates");
+        if is_steady && row.before.is_some() && row.after.is_none() {
+            let what = format!("The number of {} could not be read after the upgrade.", row.what);
+            found.add(Inconclusive, what, "Rehearse again.");
+        }
+        if let (Some(before), Some(after)) = (row.before, row.after)
+            && after < before
+            && is_steady
+        {
+            let what = format!("The number of {} went from {before} to {after}.", row.what);
+            found.add(of_removals, what, compare);
+        }
+    }
+    if sheet.answers_changed > 0 {
+        let (changed, compared) = (sheet.answers_changed, sheet.answers_compared);
+        let what = format!("Settings that are answered differently: {changed} of {compared}.");
+        found.add(Pass, what, "Check that no script of yours reads them.");
+    }
+}
+
+/// One finding for each restriction that is gone, and one for all other settings.
+fn dropped(facts: &CopyFacts, old: Option<&Inventory>, names: &Names, found: &mut Findings) {
+    let (Some(old), Some(new)) = (old, &facts.after) else { return };
+    let mut others = Vec::new();
+    for (setting, paths) in changes::dropped(facts.before.as_ref().unwrap_or(old), old, new) {
+        let name = shown(setting, names);
+        let paths: Vec<String> = paths.iter().map(|path| names.path(path)).collect();
+        if !is_restriction(setting) {
+            others.push(format!("`{name}` of {}", paths[0]));
+            continue;
+        }
+        found.add(
+            Fail,
+            format!("A restriction that was set is gone: `{name}` of {}.", listed(&paths)),
+            "Restrict access in another way first, or accept it with `gone` and `setting`.",
+        );
+    }
+    if !others.is_empty() {
+        let what = format!("Settings that had a value and are gone: {}.", listed(&others));
+        found.add(Pass, what, "The table of changed settings has all of them. Check that you rely on none.");
+    }
+}
+
+fn altered(old: &Inventory, new: &Inventory, names: &Names, found: &mut Findings) {
+    for (setting, paths) in changes::altered(old, new) {
+        let paths: Vec<String> = paths.iter().map(|path| names.path(path)).collect();
+        found.add(
+            Fail,
+            format!(
+                "The change alters who is let in or what they get: `{}` of {}.",
+                shown(setting, names),
+                listed(&paths)
+            ),
+            "Not every value can be tried. Check who is concerned, then accept it with `gone` and `setting`.",
+        );
+    }
+}
+
+/// The parts of a setting can be named after paths.
+fn shown<'s>(setting: &'s str, names: &Names) -> &'s str {
+    if names.are_hidden() && setting.contains('/') { "…" } else { setting }
+}
+
+fn steps(facts: &CopyFacts, sheet: &UpgradeReport, found: &mut Findings) {
+    // After a Ctrl-C, for example, nobody waited for the node any more.
+    let is_cut_off = facts.broken_off.as_ref().is_some_and(|end| end.by != Cause::Server);
+    for step in sheet.steps.iter().filter(|step| step.stage == CopyStage::Upgrade) {
+        let node = &step.node;
+        if step.back_ms.is_none() && is_cut_off {
+            let what = format!("The rehearsal ended before {node} was back on {}.", step.to);
+            found.add(Inconclusive, what, "Rehearse again.");
+        } else if step.back_ms.is_none() {
+            let said =
+                step.last_words.first().map(|said| format!(" Its last words: {said}")).unwrap_or_default();
+            let what = format!("{node} did not come back on {}.{said}", step.to);
+            found.add(Fail, what, "Do not upgrade before this is explained.");
+        } else if let Some(ms) = step.active_ms.filter(|ms| *ms > LONG_MS) {
+            let what = format!("When {node} was upgraded, no node was active for {:.0} s.", ms / 1e3);
+            found.add(Pass, what, "Plan a maintenance window. Many certificates and leases make it longer.");
+        }
+    }
+    if let Some(load) = sheet.load.as_ref().filter(|load| load.verdict != Pass) {
+        found.add(load.verdict, format!("The load during the upgrade: {}", load.said), "");
+    }
+}
+
+fn known_causes(facts: &CopyFacts, sheet: &UpgradeReport, found: &mut Findings) {
+    let causes = facts.logs.iter().flat_map(|logs| &logs.groups).filter_map(|group| group.cause.as_ref());
+    let means_of = |ids: &[&str]| -> Vec<&str> {
+        causes
+            .clone()
+            .filter(|cause| ids.contains(&cause.id.as_str()))
+            .map(|cause| cause.means.as_str())
+            .collect()
+    };
+    let (of_a_mount, of_audit) = (means_of(&OF_A_MOUNT), means_of(&[AUDIT_REFUSED]));
+    // With no audit device that works, the new version would not have responded to the inventory.
+    let audits = sheet.things.iter().any(|row| row.kind == ResourceKind::Audit && row.after == Seen::Works);
+    let mut told: Vec<&str> = Vec::new();
+    for row in sheet.logs.iter().filter(|row| row.effect == Some(CauseEffect::Breaks)) {
+        let means = row.means.as_str();
+        if of_a_mount.contains(&means) || told.contains(&means) {
+            continue;
+        }
+        told.push(means);
+        match audits && of_audit.contains(&means) {
+            true => found.add(
+                Pass,
+                "Some audit entries could not be written. Later ones could.",
+                "A busy machine causes that too.",
+            ),
+            false => found.add(Fail, means, row.advice.clone()),
+        }
+    }
+}
+
+/// Reads that would make the server panic. Whoever else sends them should know.
+fn avoided(old: Option<&Inventory>, names: &Names, found: &mut Findings) {
+    for left in old.iter().flat_map(|old| &old.not_asked).filter(|left| left.why.contains("panics")) {
+        found.add(
+            Pass,
+            format!("Not read: {}. {}.", names.path(&left.what), left.why),
+            "Configure the engine, or disable it.",
+        );
+    }
+}
+
+fn unknown_errors(sheet: &UpgradeReport, found: &mut Findings) {
+    let unknown =
+        sheet.logs.iter().filter(|row| row.effect.is_none() && row.level > LogLevel::Warning).count();
+    if unknown > 0 {
+        let kinds =
+            if unknown == 1 { "a kind of error".to_owned() } else { format!("{unknown} kinds of errors") };
+        let what = format!("The new version logs {kinds} that the old one did not.");
+        found.add(Pass, what, "Read them in the table of log messages.");
+    }
+}
+
+/// The first few names, and how many more there are.
+pub(super) fn listed(names: &[String]) -> String {
+    const SHOWN: usize = 5;
+    match names {
+        [] => "none".to_owned(),
+        [one] => one.clone(),
+        names if names.len() > SHOWN => {
+            format!("{} and {} more", names[..SHOWN].join(", "), names.len() - SHOWN)
+        }
+        [most @ .., last] => format!("{} and {last}", most.join(", ")),
+    }
+}
+
+fn sentence(names: &[String]) -> String {
+    let text = listed(names);
+    let mut letters = text.chars();
+    letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
+}

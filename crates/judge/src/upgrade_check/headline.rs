@@ -1,0 +1,76 @@
+//! One sentence for the person who decides.
+
+use super::findings::listed;
+use vaultquake_model::{
+    ClientSheet, Rehearsed, ResourceKind, Seen, Sheet, UpgradeReport, Verdict, counted, thousands,
+};
+
+pub(super) fn headline(sheet: &Sheet) -> String {
+    let copy = &sheet.copy;
+    let versions = match copy.from.product == copy.to.product {
+        true => format!("{} {} to {}", copy.to.product, copy.from.version, copy.to.version),
+        false => {
+            format!("{} {} to {} {}", copy.from.product, copy.from.version, copy.to.product, copy.to.version)
+        }
+    };
+    let step = match sheet.rehearsed {
+        Rehearsed::Upgrade => format!("the upgrade from {versions}"),
+        Rehearsed::Change => "the change".to_owned(),
+        Rehearsed::Nothing => "a restart".to_owned(),
+    };
+    let broken = broken(copy).map(|parts| format!("After {step}, {parts} of this cluster would not work."));
+    let against: Vec<String> = sheet.clients.as_ref().and_then(affected).into_iter().chain(broken).collect();
+    match (copy.verdict, copy.findings.first()) {
+        (Verdict::Pass, _) => passed(sheet, &step),
+        (Verdict::Fail, _) if !against.is_empty() => against.join(" "),
+        (_, Some(first)) => first.what.clone(),
+        (_, None) => format!("Nothing is known about {step}."),
+    }
+}
+
+fn affected(sheet: &ClientSheet) -> Option<String> {
+    let [losing, gaining] = [&sheet.losing, &sheet.gaining].map(|clients| thousands(clients.len() as u64));
+    let all = counted(sheet.clients, "client");
+    match (sheet.losing.len(), sheet.gaining.len()) {
+        (0, 0) => None,
+        (_, 0) => Some(format!("{losing} of {all} would be refused.")),
+        (0, _) => Some(format!("{gaining} of {all} would gain access.")),
+        _ => Some(format!("{losing} of {all} would be refused, and {gaining} would gain access.")),
+    }
+}
+
+fn broken(sheet: &UpgradeReport) -> Option<String> {
+    let of_kind = |kind: ResourceKind| {
+        let broken =
+            sheet.things.iter().filter(|row| row.verdict == Verdict::Fail && row.kind == kind).count();
+        (broken > 0).then(|| counted(broken as u64, kind.words()))
+    };
+    let kinds = [ResourceKind::Mount, ResourceKind::Auth, ResourceKind::Audit, ResourceKind::Connection];
+    let parts: Vec<String> = kinds.into_iter().filter_map(of_kind).collect();
+    (!parts.is_empty()).then(|| listed(&parts))
+}
+
+fn passed(sheet: &Sheet, step: &str) -> String {
+    let data = match sheet.copy.secrets.iter().any(|row| row.is_cut) {
+        true => "all data that was compared",
+        false => "all of its data",
+    };
+    let loaded = sheet.copy.things.iter().filter(|row| row.after == Seen::Works).count() as u64;
+    let Some(clients) = &sheet.clients else {
+        return format!(
+            "This copy of your cluster has {data} after {step}, and loads {}.",
+            counted(loaded, "part")
+        );
+    };
+    let but = match clients.differences.iter().any(|row| row.accepted.is_some()) {
+        true => ", apart from what you accepted",
+        false => "",
+    };
+    format!(
+        "After {step}, all {} have the same access in {}{but}, and the copy has {data}. Clients used {} of its {}.",
+        counted(clients.clients, "client"),
+        counted(clients.requests, "request"),
+        clients.things_used.len(),
+        counted(loaded, "part"),
+    )
+}

@@ -1,0 +1,120 @@
+//! What the cluster held before and after the upgrade: one row for each mount, login, device and connection.
+
+use super::plugins::missing;
+use super::redact::Names;
+use std::collections::BTreeMap;
+use vaultquake_model::{
+    CopyFacts, CopyStage, Inventory, KnownCause, Resource, ResourceKind, Seen, ThingRow, ThingState, Verdict,
+};
+
+/// Things whose state is shown. Roles, keys, policies and quotas are many, so only their changes are.
+const SHOWN: [ResourceKind; 6] = [
+    ResourceKind::Namespace,
+    ResourceKind::Mount,
+    ResourceKind::Auth,
+    ResourceKind::Audit,
+    ResourceKind::Plugin,
+    ResourceKind::Connection,
+];
+
+type Key<'i> = (ResourceKind, &'i str, &'i str);
+
+pub(super) fn by_key(inventory: &Inventory) -> BTreeMap<Key<'_>, &Resource> {
+    let resources = inventory.things.iter();
+    resources
+        .map(|resource| ((resource.kind, resource.namespace.as_str(), resource.path.as_str()), resource))
+        .collect()
+}
+
+pub(super) fn rows(facts: &CopyFacts, old: &Inventory, new: &Inventory, names: &Names) -> Vec<ThingRow> {
+    let (before, after) = (by_key(old), by_key(new));
+    let mut keys: Vec<Key<'_>> = before.keys().chain(after.keys()).copied().collect();
+    keys.sort_unstable();
+    keys.dedup();
+    let shown = keys.into_iter().filter(|(kind, ..)| SHOWN.contains(kind));
+    let rows = shown.filter_map(|key| {
+        let (was, is) = (before.get(&key).copied(), after.get(&key).copied());
+        let now = if is.is_none() && new.unread.has_namespace_of(key.1) { Seen::Unknown } else { seen(is) };
+        row(facts, was, is, now, names)
+    });
+    rows.collect()
+}
+
+fn seen(resource: Option<&Resource>) -> Seen {
+    match resource.map(|resource| &resource.state) {
+        None => Seen::Missing,
+        Some(ThingState::Works) => Seen::Works,
+        Some(ThingState::WithoutPlugin | ThingState::Stuck { .. }) => Seen::Stuck,
+        Some(ThingState::Unknown { .. }) => Seen::Unknown,
+    }
+}
+
+/// Why it does not work and what to do, in the words of whoever knows more: the list of plugins, the log, the server.
+fn reason(facts: &CopyFacts, resource: &Resource, names: &Names) -> (String, String) {
+    let said = match &resource.state {
+        ThingState::Works => String::new(),
+        ThingState::WithoutPlugin => return missing(resource, &facts.from, &facts.to),
+        ThingState::Stuck { why } | ThingState::Unknown { why } => why.clone(),
+    };
+    match logged(facts, resource) {
+        Some(cause) => (cause.means.clone(), cause.advice.clone()),
+        None => (names.text(&said), "Look up its path in the log of the new version.".to_owned()),
+    }
+}
+
+/// The cause of a message about this mount. `skipped` messages only say that there is one.
+fn logged<'f>(facts: &'f CopyFacts, resource: &Resource) -> Option<&'f KnownCause> {
+    let named = format!("path={}/ ", resource.path);
+    let stages = facts.logs.iter().filter(|logs| logs.stage == CopyStage::Upgrade);
+    let mut causes = stages.flat_map(|logs| &logs.groups).filter_map(|group| {
+        let is_named = format!("{} ", group.example).contains(&named);
+        group.cause.as_ref().filter(|cause| is_named && cause.id != "plugin-skipped")
+    });
+    causes.next()
+}
+
+/// `after` is what was seen of `new`.
+fn row(
+    facts: &CopyFacts,
+    old: Option<&Resource>,
+    new: Option<&Resource>,
+    after: Seen,
+    names: &Names,
+) -> Option<ThingRow> {
+    let resource = new.or(old)?;
+    let before = seen(old);
+    let (verdict, (why, advice)) = match (before, after) {
+        (Seen::Missing | Seen::Works, Seen::Works) => (Verdict::Pass, Default::default()),
+        // Vault makes this mount by itself, and nothing of an operator is in it.
+        _ if resource.path == "agent-registry" => {
+            let why = "Vault creates this mount by itself, and OpenBao does not have it.";
+            (Verdict::Pass, (why.to_owned(), "Disable it after the move.".to_owned()))
+        }
+        (Seen::Works, Seen::Missing) => {
+            let why = format!("The new version no longer lists this {}.", resource.kind.words());
+            (Verdict::Fail, (why, "Find out what removed it before you upgrade.".to_owned()))
+        }
+        (Seen::Works, Seen::Stuck) => (Verdict::Fail, reason(facts, resource, names)),
+        (_, Seen::Unknown) | (Seen::Unknown, _) => {
+            let (why, _) = reason(facts, resource, names);
+            (Verdict::Inconclusive, (format!("It could not be asked. {why}"), String::new()))
+        }
+        // It never worked in the laboratory, so the upgrade was not tested on it.
+        (Seen::Stuck | Seen::Missing, _) => {
+            let (why, _) = reason(facts, resource, names);
+            let why = format!("It did not work in the laboratory before the upgrade either. {why}");
+            let advice = "If it works in production, give the laboratory what it needs. `--plugins` is for external plugins.";
+            (Verdict::Inconclusive, (why, advice.to_owned()))
+        }
+    };
+    Some(ThingRow {
+        kind: resource.kind,
+        path: names.path(&resource.full_path()),
+        plugin: resource.plugin.clone(),
+        before,
+        after,
+        verdict,
+        why: why.trim_end().to_owned(),
+        advice,
+    })
+}

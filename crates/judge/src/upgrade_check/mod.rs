@@ -1,0 +1,136 @@
+//! From the facts of a rehearsal on a copy to the sheet that says GO or NO-GO.
+//!
+//! The old version is judged as it was after its own restart. What did not work then is not blamed on the upgrade.
+
+mod accepted;
+mod changes;
+mod clients;
+mod coverage;
+mod findings;
+mod headline;
+mod inventory_rows;
+mod logs;
+mod plugins;
+mod redact;
+mod rollback;
+mod untested;
+mod user_scripts;
+mod version_notes;
+
+use accepted::Acceptances;
+use findings::Findings;
+use redact::Names;
+use vaultquake_model::{
+    Acceptance, COPY_SHEET_VERSION, CopyFacts, CopyStep, KmsOpening, RehearsalFacts, Rehearsed, Seen, Sheet,
+    UpgradeReport, Verdict,
+};
+
+/// Judges only what the copy holds. With `hide_paths`, paths and names of the cluster are replaced by tokens that are the
+/// same in the whole sheet.
+pub fn judge(facts: &CopyFacts, hide_paths: bool) -> UpgradeReport {
+    let mut sheet = Sheet::from(of_contents(facts, Rehearsed::Upgrade, &Names::new(facts, hide_paths)));
+    decide(&mut sheet);
+    sheet.copy
+}
+
+/// Judges what the copy holds and what its clients get. What the operator has accepted decides nothing.
+pub fn judge_rehearsal(
+    facts: &CopyFacts,
+    seen: &RehearsalFacts,
+    accepted: &[Acceptance],
+    hide_paths: bool,
+) -> Sheet {
+    let names = Names::new(facts, hide_paths);
+    seen.clients.iter().for_each(|clients| clients::register(clients, &names));
+    let mut accepted = Acceptances::new(accepted);
+    let facts = accepted.without_what_is_gone(facts);
+    let mut sheet = Sheet::from(of_contents(&facts, seen.rehearsed, &names));
+    (sheet.rehearsed, sheet.checks) = (seen.rehearsed, seen.checks.clone());
+    sheet.kms_opening = seen
+        .kms_opening
+        .clone()
+        .map(|opening| KmsOpening { address: names.path(&opening.address), ..opening });
+    let mut found = Findings::default();
+    if let Some(clients) = &seen.clients {
+        let mut judged = clients::judge(clients, &mut accepted, &names, &mut found);
+        let old = facts.control.as_ref().or(facts.before.as_ref());
+        judged.things_used = coverage::things_used(clients, &sheet.copy.things, old, &names);
+        coverage::judge(clients, &judged, &mut sheet.copy, &mut accepted, &names, &mut found);
+        sheet.clients = Some(judged);
+    }
+    user_scripts::judge(&facts, seen, &sheet.copy, &names, &mut found);
+    accepted.report(&names, &mut found);
+    // Whom it concerns comes before why.
+    sheet.copy.findings.splice(..0, found.0);
+    decide(&mut sheet);
+    sheet
+}
+
+fn decide(sheet: &mut Sheet) {
+    // Stable, so that findings of the same gravity keep their order.
+    sheet.copy.findings.sort_by_key(|finding| std::cmp::Reverse(finding.verdict));
+    sheet.copy.verdict = sheet.copy.findings.first().map_or(Verdict::Pass, |finding| finding.verdict);
+    sheet.copy.headline = headline::headline(sheet);
+}
+
+/// The sheet without its verdict and headline.
+fn of_contents(facts: &CopyFacts, rehearsed: Rehearsed, names: &Names) -> UpgradeReport {
+    let old = facts.control.as_ref().or(facts.before.as_ref());
+    let new = facts.after.as_ref();
+    let (logs, logs_usual) = logs::new(facts, names);
+    let mut sheet = UpgradeReport {
+        version: COPY_SHEET_VERSION,
+        verdict: Verdict::Inconclusive,
+        headline: String::new(),
+        from: facts.from.clone(),
+        to: facts.to.clone(),
+        began_at: facts.began_at,
+        took_ms: facts.took_ms,
+        snapshot_bytes: facts.snapshot.bytes,
+        snapshot_taken_at: facts.snapshot.taken_at,
+        restore_ms: facts.snapshot.restore_ms,
+        paths_hidden: names.are_hidden(),
+        findings: Vec::new(),
+        not_tested: untested::untested(facts, rehearsed, old, names),
+        things: Vec::new(),
+        changes: Vec::new(),
+        answers_compared: 0,
+        answers_changed: 0,
+        secrets: Vec::new(),
+        counts: Vec::new(),
+        logs,
+        logs_usual,
+        steps: facts.steps.iter().map(|step| without_names(step, names)).collect(),
+        load: facts.load.clone(),
+        attempts: logs::attempts(facts, names),
+        way_back: rollback::way_back(facts, old, names),
+        isolation: rollback::isolation(facts).1,
+        kept: facts.kept.clone(),
+    };
+    if let (Some(old), Some(new)) = (old, new) {
+        sheet.things = inventory_rows::rows(facts, old, new, names);
+        // Removing a mount can be the purpose of a change.
+        for row in
+            sheet.things.iter_mut().filter(|row| rehearsed == Rehearsed::Change && row.after == Seen::Missing)
+        {
+            (row.verdict, row.why, row.advice) =
+                (Verdict::Pass, "The change removes it.".to_owned(), String::new());
+        }
+        sheet.secrets = changes::secrets(old, new, names);
+        sheet.counts = changes::counts(old, new, names);
+        let first = facts.before.as_ref().unwrap_or(old);
+        let changes = changes::settings(first, facts.control.as_ref(), new, names);
+        (sheet.changes, sheet.answers_compared, sheet.answers_changed) =
+            (changes.rows, changes.compared, changes.changed);
+    }
+    sheet.findings = findings::findings(facts, rehearsed, &sheet, old, names);
+    sheet
+}
+
+fn without_names(step: &CopyStep, names: &Names) -> CopyStep {
+    let last_words = step.last_words.iter().map(|said| names.text(said)).collect();
+    CopyStep { last_words, ..step.clone() }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,100 @@
+//! Whether the old version can take over again, and the proof that the copy was isolated.
+
+use super::changes;
+use super::inventory_rows::by_key;
+use super::redact::Names;
+use vaultquake_model::{CopyFacts, Inventory, ResourceKind, RollbackResult, ThingState, WayBackRow};
+
+pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names) -> WayBackRow {
+    let (from, to) = (&facts.from, &facts.to);
+    let only_snapshot = format!(
+        "The only way back is the snapshot from before the upgrade, and it lacks everything written since. Take one \
+         right before you start, and keep the programs of {} {}.",
+        from.product, from.version
+    );
+    let (possible, seen) = match &facts.way_back {
+        RollbackResult::NotTried if from.product != to.product => (Some(false), String::new()),
+        RollbackResult::NotTried => {
+            let said =
+                "Not tried. Take a snapshot right before the upgrade and treat it as the only way back.";
+            return WayBackRow { possible: None, said: said.to_owned() };
+        }
+        RollbackResult::Refused { why } => {
+            (Some(false), format!("The old version does not open the store any more: {}. ", names.text(why)))
+        }
+        RollbackResult::Opened { inventory: None } => {
+            let said =
+                "The old version opens the store, but nobody looked whether everything is still there.";
+            return WayBackRow { possible: None, said: said.to_owned() };
+        }
+        RollbackResult::Opened { inventory: Some(found) } => match old.map(|old| lost(facts, old, found)) {
+            None => {
+                let said = "The old version opens the store, but there is nothing to compare it with.";
+                return WayBackRow { possible: None, said: said.to_owned() };
+            }
+            Some((0, 0)) => {
+                let said = "The old version opened the store after the upgrade and found every mount and every secret. \
+                            Take a snapshot all the same.";
+                return WayBackRow { possible: Some(true), said: said.to_owned() };
+            }
+            Some((0, unread)) => {
+                let said = format!(
+                    "The old version opens the store, but {unread} secrets in it could not be compared."
+                );
+                return WayBackRow { possible: None, said };
+            }
+            Some((lost, _)) => {
+                let said = format!(
+                    "The old version opens the store without an error, but misses {lost} mounts, logins \
+                                    or secrets in it. "
+                );
+                (Some(false), said)
+            }
+        },
+    };
+    WayBackRow { possible, said: format!("{seen}{only_snapshot}") }
+}
+
+/// How many mounts, logins and secrets the old version no longer finds, or finds broken or different, and how many
+/// secrets were not compared.
+fn lost(facts: &CopyFacts, old: &Inventory, found: &Inventory) -> (u64, u64) {
+    let now = by_key(found);
+    let resources = old
+        .things
+        .iter()
+        .filter(|resource| matches!(resource.kind, ResourceKind::Mount | ResourceKind::Auth));
+    let resources = resources.filter(|resource| {
+        let now = now.get(&(resource.kind, resource.namespace.as_str(), resource.path.as_str()));
+        now.is_none_or(|now| resource.state == ThingState::Works && now.is_broken())
+    });
+    // Only numbers are shown, so no name needs a token.
+    let secrets = changes::secrets(old, found, &Names::new(facts, false));
+    let different: u64 = secrets.iter().map(|row| row.compared - row.same).sum();
+    (resources.count() as u64 + different, secrets.iter().map(|row| row.not_compared).sum())
+}
+
+/// The sentence about isolation, and whether it was proven.
+pub(super) fn isolation(facts: &CopyFacts) -> (bool, String) {
+    let others: Vec<&str> = facts
+        .isolation
+        .iter()
+        .flat_map(|proof| &proof.interfaces)
+        .filter(|name| *name != "lo")
+        .map(String::as_str)
+        .collect();
+    let looks = facts.isolation.len();
+    if looks == 0 {
+        return (false, "Nothing proves that the copy was isolated.".to_owned());
+    }
+    if !others.is_empty() {
+        return (
+            false,
+            format!("The kernel listed other network interfaces than `lo`: {}.", others.join(", ")),
+        );
+    }
+    let said = format!(
+        "The copy ran without a network: each of {looks} times before a restore or a start, the kernel listed no \
+         interface but `lo`."
+    );
+    (true, said)
+}

@@ -1,0 +1,213 @@
+//! Sheets of hand-built rehearsals with clients, checks and accepted differences.
+
+use super::decisive;
+use crate::upgrade_check::judge_rehearsal;
+use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
+use vaultquake_model::testing::{client_facts, copy_facts, lost_access};
+use vaultquake_model::*;
+
+fn of_clients(seen: &RehearsalFacts, accepted: &[Accepted]) -> Sheet {
+    of(&copy_facts(), seen, accepted)
+}
+
+fn of(facts: &CopyFacts, seen: &RehearsalFacts, accepted: &[Accepted]) -> Sheet {
+    let accepted = accepted.iter().map(|what| Acceptance { what: what.clone(), reason: "intended".into() });
+    judge_rehearsal(facts, seen, &accepted.collect::<Vec<_>>(), false)
+}
+
+fn access(access: Effect, client: &str, request: &str) -> Accepted {
+    Accepted::Access { access, client: Some(client.into()), request: Some(request.into()), policy: None }
+}
+
+#[test]
+fn lost_and_gained_access_are_no_go_and_another_response_is_not() {
+    let with = |effect| of_clients(&client_facts(vec![Difference { effect, ..lost_access() }]), &[]).copy;
+    let lost = with(Effect::Lost);
+    assert_eq!((lost.verdict, lost.headline.as_str()), (Fail, "1 of 214 clients would be refused."));
+    let what = "gitlab-deploy (auth/jwt, role deploy): read secret/data/shop/deploy, 200 before, 403 after; 4,812 times \
+                in the log.";
+    assert_eq!(decisive(&lost), [what]);
+    assert!(lost.findings[0].advice.contains("policy shop, path"), "{}", lost.findings[0].advice);
+    assert_eq!(with(Effect::Gained).headline, "1 of 214 clients would gain access.");
+    assert_eq!(with(Effect::Same).verdict, Pass);
+}
+
+#[test]
+fn only_what_was_used_works() {
+    let sheet = of_clients(&client_facts(Vec::new()), &[]);
+    let used =
+        sheet.clients.unwrap().things_used.into_iter().map(|place| sheet.copy.things[place].path.as_str());
+    assert_eq!(used.collect::<Vec<_>>(), ["secret", "transit", "approle"]);
+    assert_eq!(sheet.copy.not_tested[0].used_by, ["database", "pki", "auth/corp"]);
+}
+
+#[test]
+fn an_entry_accepts_what_it_names_and_nothing_else() {
+    let other = Difference { path: "secret/data/pay/db".into(), ..lost_access() };
+    let seen = client_facts(vec![lost_access(), other]);
+    let verdict = |accepted: Accepted| of_clients(&seen, &[accepted]).copy.verdict;
+    assert_eq!(verdict(access(Effect::Lost, "gitlab-deploy", "read secret/*")), Pass);
+    assert_eq!(verdict(access(Effect::Lost, "gitlab-deploy", "read secret/data/shop/*")), Fail);
+    assert_eq!(verdict(access(Effect::Gained, "gitlab-deploy", "*")), Fail);
+    let unused = of_clients(&seen, &[access(Effect::Lost, "gitlab", "*")]).copy;
+    assert!(
+        unused.verdict == Fail && unused.findings.iter().any(|found| found.what.contains("fit nothing: 1"))
+    );
+}
+
+#[test]
+fn there_is_no_go_over_a_gap() {
+    let changed = |change: fn(&mut ClientFacts)| {
+        let mut seen = client_facts(Vec::new());
+        change(seen.clients.as_mut().unwrap());
+        of_clients(&seen, &[]).copy.verdict
+    };
+    assert_eq!(changed(|_| {}), Pass);
+    assert_eq!(changed(|facts| drop(facts.gaps.insert(Gap::NotParsed, ["odd".into()].into()))), Inconclusive);
+    assert_eq!(changed(|facts| drop(facts.gaps.insert(Gap::NoToken, ["ci".into()].into()))), Inconclusive);
+    assert_eq!(
+        changed(|facts| facts.log.as_mut().unwrap().fates.extend([(LogFate::OverLimit, 1)])),
+        Inconclusive
+    );
+    assert_eq!(
+        changed(|facts| facts.log.as_mut().unwrap().fates = [(LogFate::UnknownClient, 9)].into()),
+        Inconclusive
+    );
+    assert_eq!(of_clients(&RehearsalFacts::default(), &[]).copy.verdict, Inconclusive);
+}
+
+#[test]
+fn a_check_counts_only_if_it_passes_before() {
+    for (before, after, verdict) in [
+        (Some(0), Some(0), Pass),
+        (Some(0), Some(2), Fail),
+        (Some(1), Some(1), Inconclusive),
+        (Some(0), None, Inconclusive),
+    ] {
+        let mut seen = client_facts(Vec::new());
+        seen.checks.push(CheckRun { before, after });
+        assert_eq!(of_clients(&seen, &[]).copy.verdict, verdict, "{before:?} {after:?}");
+    }
+}
+
+#[test]
+fn a_setting_that_is_gone_decides_if_it_had_a_value_and_restricted_access() {
+    let without = |field: &str, digest: u32, accepted: &[Accepted]| {
+        let mut facts = copy_facts();
+        for inventory in [&mut facts.before, &mut facts.control].into_iter().flatten() {
+            inventory
+                .answers
+                .get_mut("auth/approle/role/shop")
+                .unwrap()
+                .fields
+                .insert(format!("/{field}"), digest);
+        }
+        let sheet = of(&facts, &client_facts(Vec::new()), accepted).copy;
+        (sheet.verdict, sheet.findings.iter().any(|found| found.what.contains(field)))
+    };
+    assert_eq!(without("allowed_organizations", 7, &[]), (Fail, true));
+    assert_eq!(without("allowed_organizations", NO_VALUE, &[]), (Pass, false));
+    assert_eq!(without("description", 7, &[]), (Pass, true));
+    let gone =
+        |setting: &str| [Accepted::Gone { path: "auth/approle".into(), setting: Some(setting.into()) }];
+    assert_eq!(without("allowed_organizations", 7, &gone("allowed_organizations")).0, Pass);
+    assert_eq!(without("allowed_organizations", 7, &gone("bound_cidrs")).0, Fail);
+}
+
+#[test]
+fn a_restriction_of_something_that_is_switched_off_is_not_missed() {
+    let mut facts = copy_facts();
+    for inventory in [&mut facts.before, &mut facts.control].into_iter().flatten() {
+        let fields = [("/enabled".to_owned(), NO_VALUE), ("/max_ttl".to_owned(), 7)];
+        inventory.answers.get_mut("sys/config/cors").unwrap().fields.extend(fields);
+    }
+    assert_eq!(of(&facts, &client_facts(Vec::new()), &[]).copy.verdict, Pass);
+}
+
+#[test]
+fn a_policy_that_cannot_be_parsed_is_not_gone() {
+    let mut facts = copy_facts();
+    let policy = facts
+        .after
+        .as_mut()
+        .unwrap()
+        .things
+        .iter_mut()
+        .find(|resource| resource.kind == ResourceKind::Policy);
+    policy.unwrap().state = ThingState::Stuck { why: "failed to parse policy".into() };
+    let sheet = of(&facts, &client_facts(Vec::new()), &[]).copy;
+    assert_eq!(
+        decisive(&sheet),
+        ["Still there, but the server cannot read it (failed to parse policy): shop."]
+    );
+}
+
+#[test]
+fn what_a_change_removes_decides_only_through_the_clients() {
+    let mut facts = copy_facts();
+    facts
+        .after
+        .as_mut()
+        .unwrap()
+        .things
+        .retain(|resource| resource.kind != ResourceKind::Role && resource.path != "pki");
+    let mut seen = client_facts(Vec::new());
+    assert_eq!(of(&facts, &seen, &[]).copy.verdict, Fail);
+    seen.rehearsed = Rehearsed::Change;
+    assert_eq!(of(&facts, &seen, &[]).copy.verdict, Pass);
+    let role = facts.after.as_mut().unwrap().answers.get_mut("auth/approle/role/shop").unwrap();
+    role.fields.insert("/secret_id_bound_cidrs".into(), 7);
+    assert!(
+        decisive(&of(&facts, &seen, &[]).copy)[0]
+            .contains("`secret_id_bound_cidrs` of auth/approle/role/shop")
+    );
+}
+
+#[test]
+fn accepting_one_client_does_not_accept_those_that_the_operator_stands_for() {
+    let seen = client_facts(vec![
+        lost_access(),
+        Difference { client: ClientName::Operator, times: 0, ..lost_access() },
+    ]);
+    assert_eq!(of_clients(&seen, &[]).clients.unwrap().losing.len(), 1);
+    assert_eq!(of_clients(&seen, &[access(Effect::Lost, "gitlab-deploy", "*")]).copy.verdict, Fail);
+}
+
+#[test]
+fn an_entry_for_something_that_is_not_gone_fits_nothing() {
+    let gone = [Accepted::Gone { path: "secret/data/shop/017".into(), setting: None }];
+    let mut facts = copy_facts();
+    assert!(of(&facts, &client_facts(Vec::new()), &gone).copy.findings[0].what.contains("fit nothing"));
+    facts.after.as_mut().unwrap().secrets[0].digests.remove(17);
+    assert_eq!(of(&facts, &client_facts(Vec::new()), &gone).copy.verdict, Pass);
+}
+
+#[test]
+fn audit_entries_that_timed_out_do_not_overrule_a_device_that_works() {
+    let mut facts = copy_facts();
+    let means = "No audit device works.".to_owned();
+    let cause =
+        KnownCause { id: "audit-refused".into(), effect: CauseEffect::Breaks, means, advice: String::new() };
+    let logged = LogGroup {
+        message: "failed to audit request".into(),
+        cause: Some(cause),
+        ..facts.logs[1].groups[0].clone()
+    };
+    facts.logs[1].groups.push(logged);
+    assert_eq!(of(&facts, &client_facts(Vec::new()), &[]).copy.verdict, Pass);
+    facts.after = None;
+    assert_eq!(of(&facts, &client_facts(Vec::new()), &[]).copy.headline, "No audit device works.");
+}
+
+#[test]
+fn hidden_paths_cover_the_clients() {
+    let mut difference = lost_access();
+    difference.after.error = "deploy may not read \"shop\"".into();
+    (difference.variant, difference.detail) = ("with `payroll`".into(), "loses the policy `payroll`".into());
+    let accepted = [Acceptance { what: access(Effect::Gained, "*", "*"), reason: "payroll moves".into() }];
+    let seen = client_facts(vec![Difference { effect: Effect::Gained, ..difference.clone() }, difference]);
+    let text = serde_json::to_string(&judge_rehearsal(&copy_facts(), &seen, &accepted, true)).unwrap();
+    for name in ["gitlab", "deploy", "shop", "auth/jwt", "payroll", "corp", "project"] {
+        assert!(!text.contains(name), "{name}: {text}");
+    }
+}

@@ -1,0 +1,133 @@
+//! What a laboratory without a network cannot test, for everything that this cluster uses.
+
+use super::redact::Names;
+use vaultquake_model::{CopyFacts, Inventory, NotTested, Rehearsed, Resource, ResourceKind};
+
+struct ExternalDependency {
+    /// The plugins that need it. A name that ends with `*` is a beginning.
+    plugins: &'static [&'static str],
+    kinds: &'static [ResourceKind],
+    what: &'static str,
+    advice: &'static str,
+}
+
+use ResourceKind::{Audit, Auth, Connection, Mount};
+
+const WORLDS: [ExternalDependency; 9] = [
+    ExternalDependency {
+        plugins: &["ldap", "openldap", "ad", "radius", "kerberos"],
+        kinds: &[Auth, Mount],
+        what: "Directory services (LDAP, Active Directory, RADIUS, Kerberos)",
+        advice: "Log in through the new version on a test cluster that can reach your directory.",
+    },
+    ExternalDependency {
+        plugins: &["oidc", "jwt", "saml"],
+        kinds: &[Auth],
+        what: "Your identity providers (OIDC, JWT, SAML)",
+        advice: "Log in once with each role on a test cluster that can reach your identity provider.",
+    },
+    ExternalDependency {
+        plugins: &["kubernetes"],
+        kinds: &[Auth, Mount],
+        what: "The API of your Kubernetes",
+        advice: "Log in with a service account on a test cluster, because the new version asks the Kubernetes API.",
+    },
+    ExternalDependency {
+        plugins: &["aws", "azure", "gcp", "gcpkms", "alicloud", "oci", "cf"],
+        kinds: &[Auth, Mount],
+        what: "Cloud accounts",
+        advice: "Issue one credential and log in once with a test account of the cloud.",
+    },
+    ExternalDependency {
+        plugins: &["github", "okta"],
+        kinds: &[Auth],
+        what: "Logins with GitHub and Okta",
+        advice: "Log in once on a test cluster that can reach the service.",
+    },
+    ExternalDependency {
+        plugins: &["*"],
+        kinds: &[Connection],
+        what: "Databases",
+        advice: "Issue one credential of each role against a test database. `upgrade/rolling-engines` tests PostgreSQL.",
+    },
+    ExternalDependency {
+        plugins: &["consul", "nomad", "rabbitmq", "terraform", "mongodbatlas", "venafi*"],
+        kinds: &[Mount],
+        what: "Other services that credentials are issued for",
+        advice: "Issue one credential on a test cluster that can reach the service.",
+    },
+    ExternalDependency {
+        plugins: &["socket", "syslog", "http"],
+        kinds: &[Audit],
+        what: "Collectors of audit entries",
+        advice: "Check after the first upgraded node that entries still arrive.",
+    },
+    ExternalDependency {
+        plugins: &["*"],
+        kinds: &[ResourceKind::Plugin],
+        what: "External plugins and the services behind them",
+        advice: "Start each plugin with the new version on a test cluster.",
+    },
+];
+
+const NO_NETWORK: &str = "The laboratory has no network, so that the copy cannot touch production.";
+
+pub(super) fn untested(
+    facts: &CopyFacts,
+    rehearsed: Rehearsed,
+    old: Option<&Inventory>,
+    names: &Names,
+) -> Vec<NotTested> {
+    let resources = old.map(|old| old.things.as_slice()).unwrap_or_default();
+    let of_world = |world: &ExternalDependency| {
+        let used_by: Vec<String> = resources
+            .iter()
+            .filter(|resource| world.kinds.contains(&resource.kind) && is_of(world, resource))
+            .map(|resource| {
+                let path = names.path(&resource.full_path());
+                if resource.kind == Auth && !names.are_hidden() { format!("auth/{path}") } else { path }
+            })
+            .collect();
+        (!used_by.is_empty()).then(|| NotTested {
+            what: world.what.to_owned(),
+            used_by,
+            why: NO_NETWORK.to_owned(),
+            advice: world.advice.to_owned(),
+        })
+    };
+    let mut untested: Vec<NotTested> = WORLDS.iter().filter_map(of_world).collect();
+    if rehearsed != Rehearsed::Upgrade {
+        return untested;
+    }
+    untested.push(NotTested {
+        what: "Your configuration files and certificates".to_owned(),
+        used_by: Vec::new(),
+        why: "The laboratory starts the servers with a configuration of its own.".to_owned(),
+        advice: "Start the new version once with your configuration on an empty test machine.".to_owned(),
+    });
+    if facts.load.is_none() {
+        untested.push(NotTested {
+            what: "Requests during the upgrade".to_owned(),
+            used_by: Vec::new(),
+            why: "No load ran, so nobody knows how long requests fail while a node is replaced.".to_owned(),
+            advice: "Rehearse `upgrade/rolling` with the same versions.".to_owned(),
+        });
+    }
+    let unasked: u64 = old.iter().flat_map(|old| &old.not_asked).map(|left| left.count).sum();
+    if unasked > 0 {
+        untested.push(NotTested {
+            what: format!("{unasked} questions to the server"),
+            used_by: Vec::new(),
+            why: "They would change something, contain secrets, or their answers always differ.".to_owned(),
+            advice: String::new(),
+        });
+    }
+    untested
+}
+
+fn is_of(world: &ExternalDependency, resource: &Resource) -> bool {
+    world.plugins.iter().any(|name| match name.strip_suffix('*') {
+        Some(beginning) => resource.plugin.starts_with(beginning),
+        None => resource.plugin == *name,
+    })
+}

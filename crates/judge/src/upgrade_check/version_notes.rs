@@ -1,0 +1,110 @@
+//! Changes between two versions that a copy cannot show, because they concern configuration files, clients or what is
+//! around the cluster.
+
+use super::redact::Names;
+use serde_json::Value;
+use vaultquake_model::{CopyFinding, CopyServer, Inventory, ResourceKind, Verdict};
+
+/// The numbers of a version: `1.21.0-beta1` becomes `[1, 21, 0]`.
+fn numbers(version: &str) -> [u64; 3] {
+    let mut parts =
+        version.trim_start_matches('v').split(['.', '-', '+']).map(|part| part.parse().unwrap_or(0));
+    std::array::from_fn(|_| parts.next().unwrap_or(0))
+}
+
+/// Whether the upgrade crosses this version of the product.
+fn crosses(from: &CopyServer, to: &CopyServer, product: &str, version: [u64; 3]) -> bool {
+    let was_before = from.product != product || numbers(&from.version) < version;
+    to.product == product && was_before && numbers(&to.version) >= version
+}
+
+pub(super) fn findings(
+    from: &CopyServer,
+    to: &CopyServer,
+    old: Option<&Inventory>,
+    names: &Names,
+) -> Vec<CopyFinding> {
+    let mut found = Vec::new();
+    let mut note = |what: &str, advice: &str| {
+        found.push(CopyFinding { verdict: Verdict::Pass, what: what.to_owned(), advice: advice.to_owned() });
+    };
+    if from.product == "Vault" && to.product == "OpenBao" {
+        note(
+            "New tokens look different: `s.…` instead of `hvs.…`. Old tokens stay valid.",
+            "Change programs and log filters that recognise tokens by their beginning.",
+        );
+        note(
+            "On Kubernetes the pods get other labels: `openbao-active` instead of `vault-active`.",
+            "Change the selectors of the services before the leader is replaced, or they lose all their pods.",
+        );
+    }
+    if crosses(from, to, "Vault", [1, 20, 0]) {
+        note(
+            "Since Vault 1.20 a node with integrated storage does not start unless `disable_mlock` is set.",
+            "Add `disable_mlock = true` to the configuration of every node. The laboratory did it for its own nodes.",
+        );
+    }
+    if crosses(from, to, "Vault", [1, 20, 3]) {
+        note(
+            "Since Vault 1.20.3 JSON bodies are limited. A text of more than 1 MB is refused.",
+            "If clients send larger values, test them first.",
+        );
+    }
+    if crosses(from, to, "Vault", [2, 0, 0]) || crosses(from, to, "OpenBao", [2, 5, 3]) {
+        note(
+            "`generate-root` and `rekey` now need a token, unless the configuration allows them without one.",
+            "Change your emergency procedures, or set the listener's option before you need it.",
+        );
+    }
+    if crosses(from, to, "OpenBao", [2, 7, 0]) {
+        note(
+            "Since OpenBao 2.7 the seals of the clouds and PKCS#11 are plugins.",
+            "If your nodes unseal themselves, install the KMS plugin before the upgrade, or they stay sealed.",
+        );
+    }
+    if crosses(from, to, "Vault", [1, 17, 0]) {
+        let without = old.iter().flat_map(|old| old.of_kind(ResourceKind::Role)).filter(|role| {
+            let audiences = role.settings.get("bound_audiences");
+            role.settings.get("role_type").and_then(Value::as_str) == Some("jwt")
+                && audiences.and_then(Value::as_array).is_none_or(Vec::is_empty)
+        });
+        let without: Vec<String> = without.map(|role| names.path(&role.full_path())).collect();
+        if !without.is_empty() {
+            note(
+                &format!(
+                    "Since Vault 1.17 a JWT with an audience is refused by roles without `bound_audiences`: {}.",
+                    without.join(", ")
+                ),
+                "Set `bound_audiences` on these roles before the upgrade.",
+            );
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn server(product: &str, version: &str) -> CopyServer {
+        CopyServer { product: product.into(), version: version.into() }
+    }
+
+    #[test]
+    fn only_changes_between_the_two_versions_are_told() {
+        let said = |from: &CopyServer, to: &CopyServer| {
+            let names = Names::new(&vaultquake_model::testing::copy_facts(), false);
+            findings(from, to, None, &names)
+                .into_iter()
+                .map(|finding| finding.what)
+                .collect::<Vec<_>>()
+                .join("\n")
+        };
+        let vault = said(&server("Vault", "1.19.17"), &server("Vault", "1.21.1"));
+        assert!(vault.contains("disable_mlock") && !vault.contains("Kubernetes"), "{vault}");
+        assert_eq!(said(&server("Vault", "1.21.0"), &server("Vault", "1.21.1")), "");
+        assert!(said(&server("OpenBao", "2.6.1"), &server("OpenBao", "2.7.2")).contains("PKCS#11"));
+        assert_eq!(said(&server("OpenBao", "2.7.0"), &server("OpenBao", "2.7.2")), "");
+        assert!(said(&server("Vault", "1.21.1"), &server("OpenBao", "2.7.2")).contains("openbao-active"));
+    }
+}

@@ -1,0 +1,92 @@
+//! A row for each load and phase, and one for the whole run, including the warm-up.
+
+use crate::facts::{Facts, Latencies, LoadOps, PhaseSpan, Timing, timings_within};
+use vaultquake_model::{ErrorKind, LoadRow, Outcome, Phase, RatePlan};
+
+pub fn load_rows(facts: &Facts) -> Vec<LoadRow> {
+    let mut rows = Vec::new();
+    for (index, load) in facts.loads.iter().enumerate() {
+        let within = |start_ms, end_ms| timings_within(&load.timings, start_ms, end_ms);
+        let (mut total, mut all, mut counted_ms) = (0.0, Tally::default(), 0.0);
+        for span in facts.phases.iter().filter(|span| (Phase::WarmUp..=Phase::Recovery).contains(&span.phase))
+        {
+            let timings = within(span.start_ms, span.end_ms);
+            let planned = planned(facts, index, span).unwrap_or(timings.len() as f64);
+            total += planned;
+            let tally = Tally::of(timings);
+            if !timings.is_empty() || planned >= 1.0 {
+                rows.push(tally.row(load, span.phase.name(), planned));
+            }
+            all.add(&Tally::of(within(counted_ms, span.start_ms)));
+            all.add(&tally);
+            counted_ms = span.end_ms.max(span.start_ms);
+        }
+        all.add(&Tally::of(within(counted_ms, f64::INFINITY)));
+        rows.push(all.row(load, "all", total));
+    }
+    rows
+}
+
+/// How many operations the load's rate plans for a phase. `None` for phases after the ramp.
+pub fn planned(facts: &Facts, index: usize, span: &PhaseSpan) -> Option<f64> {
+    let length_s = (span.end_ms - span.start_ms).max(0.0) / 1e3;
+    match (&facts.loads[index].load.rate, span.phase) {
+        (RatePlan::Constant(rate), _) => Some(rate.0 * length_s),
+        (RatePlan::Ramp { stages, .. }, Phase::WarmUp) => stages.first().map(|rate| rate.0 * length_s),
+        (RatePlan::Ramp { .. }, Phase::Steady) => {
+            let stages = facts.stages.iter().filter(|stage| stage.load == index);
+            Some(stages.map(|stage| stage.rate * (stage.end_ms - stage.start_ms) / 1e3).sum())
+        }
+        (RatePlan::Ramp { .. }, _) => None,
+    }
+}
+
+#[derive(Default)]
+struct Tally {
+    send_lags: Latencies,
+    latencies: Latencies,
+    ok: u64,
+    failed: u64,
+    conflicts: u64,
+}
+
+impl Tally {
+    fn of(timings: &[Timing]) -> Self {
+        let mut tally = Self {
+            send_lags: Latencies::of(timings.iter().filter(|timing| timing.was_sent).map(Timing::lag_us)),
+            latencies: Latencies::of(timings.iter().map(Timing::latency_us)),
+            ..Self::default()
+        };
+        for timing in timings {
+            tally.ok += u64::from(timing.outcome == Outcome::Ok);
+            tally.failed += u64::from(timing.outcome == Outcome::Failed);
+            tally.conflicts += u64::from(timing.error == Some(ErrorKind::CasConflict));
+        }
+        tally
+    }
+
+    fn add(&mut self, other: &Self) {
+        self.send_lags.add(&other.send_lags);
+        self.latencies.add(&other.latencies);
+        self.ok += other.ok;
+        self.failed += other.failed;
+        self.conflicts += other.conflicts;
+    }
+
+    fn row(&self, load: &LoadOps, phase: &str, planned: f64) -> LoadRow {
+        LoadRow {
+            name: load.name.clone(),
+            operation: load.load.workload.name().into(),
+            route: load.load.route.to_string(),
+            phase: phase.into(),
+            planned: planned.round() as u64,
+            sent: self.send_lags.count(),
+            ok: self.ok,
+            failed: self.failed,
+            conflicts: self.conflicts,
+            unknown: self.latencies.count() - self.ok - self.failed,
+            send_lag_p99_us: self.send_lags.quantile_us(0.99),
+            latency_us: self.latencies.summary(),
+        }
+    }
+}

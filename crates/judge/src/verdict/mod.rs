@@ -1,0 +1,262 @@
+//! Judges a saved run: makes every figure, row and verdict of `result.json`, and the data for the charts of a report.
+//! It depends on the run folder alone, so judging twice gives the same bytes. The figures come from facts, checkers
+//! and objectives.
+//!
+//! * **A busy machine.** A missed promise of time or service is inconclusive when other programs used more
+//!   than half of the machine.
+//! * **A small machine** can show that a latency is kept, but not always that it is missed. Where the machine
+//!   has no more cores than the cluster has nodes, a latency or throughput is inconclusive if it misses its
+//!   target by no more than the shortage of cores explains (`company`).
+//! * **A single stall** does not invalidate a run. The harness has failed to keep its schedule when more than
+//!   a tenth of all operations were sent late. Latencies and outages, which a stall would falsify, are
+//!   checked where they are judged.
+
+mod action_rows;
+mod catch_panic;
+mod chart_data;
+mod load_rows;
+mod noisy_host;
+mod run_validity;
+#[cfg(test)]
+mod tests;
+
+pub use chart_data::picture;
+
+use crate::facts::{Facts, stale_reads};
+use crate::invariants::{
+    Checker, KnownFindings, SERVER_SOUND, add_metrics, judged, of_the_scenario, unjudged,
+};
+use crate::objectives::{self, LostWrites};
+use catch_panic::guarded;
+use rayon::prelude::*;
+use run_validity::Reason;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::{
+    ChartData, Control, CpuSeconds, Event, InvariantId, InvariantRow, ObjectiveRow, PhaseRow, Rehearsal,
+    RunResult, Verdict, is_exercised, is_invalidated_by_restore,
+};
+
+const RESULT_VERSION: u32 = 1;
+const AFTER_A_RESTORE: &str = "not judged: a restore takes back what was acknowledged after the snapshot";
+
+/// Judges a saved run. If something cannot be judged, its row is inconclusive and says why.
+pub fn judge(run: &SavedRun) -> RunResult {
+    result(&Facts::of(run))
+}
+
+/// The same, with the data for the charts. This takes less time than making them one after the other.
+pub fn judge_and_picture(run: &SavedRun) -> (RunResult, ChartData) {
+    let facts = Facts::of(run);
+    rayon::join(|| result(&facts), || chart_data::of(&facts))
+}
+
+fn result(facts: &Facts) -> RunResult {
+    let validity = run_validity::reasons(facts);
+    let ((mut invariants, lost), load) =
+        rayon::join(|| invariants(facts, validity.is_empty()), || load_rows::load_rows(facts));
+    let mut objectives = objectives(facts, &invariants, lost);
+    objectives.retain(|row| !is_invalidated_by_restore(&facts.run.info.scenario, &row.id));
+    if validity.iter().any(|reason| reason.ours) {
+        let why = "missed, but Vaultquake itself had a problem";
+        objectives.iter_mut().for_each(|row| excuse_the_server(row, why));
+    }
+    noisy_host::excuse_for_busy_machine(facts, &mut objectives, &mut invariants);
+    noisy_host::excuse_for_small_machine(facts, &mut objectives);
+    let verdict = verdict(&objectives, &invariants, &validity);
+    let reasons = reasons(&objectives, &invariants, validity);
+    let info = &facts.run.info;
+    RunResult {
+        version: RESULT_VERSION,
+        scenario: info.scenario.name.clone(),
+        summary: info.scenario.summary.clone(),
+        backend: info.backend.clone(),
+        server: info.servers(),
+        seed: info.seed,
+        started_at: info.started_at,
+        duration_ms: facts.end_ms,
+        verdict,
+        reasons: if verdict == Verdict::Pass { Vec::new() } else { reasons },
+        objectives,
+        invariants,
+        faults: facts.faults.iter().map(|fault| fault.row()).collect(),
+        actions: action_rows::action_rows(facts),
+        stale_reads: stale_reads(facts),
+        rehearsal: rehearsal(facts, verdict),
+        alerts: facts.alerts().map(|seen| seen.rows).unwrap_or_default(),
+        load,
+        budget: objectives::budget(facts),
+        control: control(facts),
+        phases: facts.phases.iter().map(|span| span.row()).collect::<Vec<PhaseRow>>(),
+        overrides: info.overrides.clone(),
+        command: info.command.clone(),
+        failovers: facts.failovers.clone(),
+        outages: facts.outages.clone(),
+    }
+}
+
+/// Only a pass is GO.
+fn rehearsal(facts: &Facts, verdict: Verdict) -> Option<Rehearsal> {
+    let steps = facts.upgrade_steps();
+    let configuration = facts.events().find_map(|(_, event)| match event {
+        Event::ConfigurationCompared { compared, changes } => Some((*compared, changes.clone())),
+        _ => None,
+    });
+    let (compared, changes) = configuration.unzip();
+    let changes = changes.unwrap_or_default();
+    let snapshot = facts.events().find_map(|(_, event)| match event {
+        Event::SnapshotFirst(snapshot) => Some(snapshot.clone()),
+        _ => None,
+    });
+    let lacks_one = snapshot.as_ref().is_some_and(|snapshot| snapshot.trouble.is_some());
+    let go = verdict == Verdict::Pass && !lacks_one;
+    (lacks_one || !steps.is_empty()).then_some(Rehearsal { go, snapshot, steps, compared, changes })
+}
+
+/// All invariants that are expected or have data, and the number of lost writes. `valid` says whether the run can
+/// have a verdict.
+fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
+    let knowledge = KnownFindings::in_run(facts, valid);
+    let mut rows = Vec::new();
+    let mut lost = 0;
+    let scenario = &facts.run.info.scenario;
+    let checked = InvariantId::ALL.into_par_iter().with_max_len(1).filter_map(|id| {
+        let (checker, gating) = (Checker::new(id), scenario.expects(id.name()));
+        let check = || match !gating && is_invalidated_by_restore(scenario, checker.id) {
+            true => Err(AFTER_A_RESTORE.to_owned()),
+            false => guarded(|| (checker.check)(facts)),
+        };
+        (gating || (checker.has_data)(facts)).then(|| (id, gating, check()))
+    });
+    for (id, gating, found) in checked.collect::<Vec<_>>() {
+        rows.push(match found {
+            Ok(found) => {
+                let (mut row, unknown) = judged(id.name(), gating, found, &knowledge);
+                add_metrics(id, facts, &mut row);
+                row.gating |= id == InvariantId::ServerSound && unknown > 0;
+                if id == InvariantId::NoLostWrites {
+                    lost = unknown;
+                }
+                row
+            }
+            Err(why) => unjudged(id.name(), gating, why),
+        });
+    }
+    match guarded(|| of_the_scenario(facts)) {
+        Ok(own) => rows.extend(own.into_iter().map(|(id, found)| judged(&id, true, found, &knowledge).0)),
+        Err(why) => rows.push(unjudged("expectations of the scenario", true, why)),
+    }
+    (rows, lost)
+}
+
+fn objectives(facts: &Facts, invariants: &[InvariantRow], lost: u64) -> Vec<ObjectiveRow> {
+    let unchecked;
+    let row = match invariants.iter().find(|row| row.id == InvariantId::NoLostWrites.name()) {
+        Some(row) => row,
+        None => {
+            unchecked = unjudged(InvariantId::NoLostWrites.name(), false, "no write was acknowledged".into());
+            &unchecked
+        }
+    };
+    let lost = LostWrites { row, lost };
+    objectives::promises(facts)
+        .par_iter()
+        .map(|promise| {
+            let row = guarded(|| objectives::judge(facts, promise, &lost));
+            let row = row.unwrap_or_else(|why| objectives::unjudged(promise, why));
+            let info = &facts.run.info;
+            ObjectiveRow { exercised: is_exercised(&info.scenario, info.backend_kind(), &row.id), ..row }
+        })
+        .collect()
+}
+
+/// Why the harness itself failed, if it did. The run then says nothing about the server.
+pub fn harness_failed(run: &SavedRun) -> Option<String> {
+    run.journal.iter().find_map(|entry| match &entry.event {
+        Event::HarnessError { reason } => Some(reason.clone()),
+        _ => None,
+    })
+}
+
+/// A problem of the harness or the machine is never reported as a failure of the server.
+fn excuse_the_server(row: &mut ObjectiveRow, why: &str) {
+    for part in row.breakdown.iter_mut().filter(|part| part.verdict == Verdict::Fail) {
+        part.verdict = Verdict::Inconclusive;
+    }
+    excuse(&mut row.verdict, &mut row.note, why);
+}
+
+fn excuse(verdict: &mut Verdict, note: &mut String, why: &str) {
+    if *verdict == Verdict::Fail {
+        *verdict = Verdict::Inconclusive;
+        let before = std::mem::take(note);
+        *note = if before.is_empty() { why.into() } else { format!("{why}; {before}") };
+    }
+}
+
+/// The worst of the deciding rows. No pass if the run itself is not valid.
+fn verdict(objectives: &[ObjectiveRow], invariants: &[InvariantRow], validity: &[Reason]) -> Verdict {
+    let objectives = objectives.iter().filter(|row| row.gating).map(|row| row.verdict);
+    let invariants = invariants.iter().filter(|row| row.gating).map(|row| row.verdict);
+    let at_best = if validity.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
+    Verdict::worst(objectives.chain(invariants)).max(at_best)
+}
+
+fn reasons(objectives: &[ObjectiveRow], invariants: &[InvariantRow], validity: Vec<Reason>) -> Vec<String> {
+    // A server that breaks down causes most of the other failures, so it comes first.
+    let (first, others): (Vec<_>, Vec<_>) = invariants
+        .iter()
+        .filter(|row| row.gating && row.verdict != Verdict::Pass)
+        .partition(|row| row.id == SERVER_SOUND && row.verdict == Verdict::Fail);
+    let mut reasons: Vec<String> = first.into_iter().map(reason).collect();
+    reasons.extend(validity.into_iter().map(|reason| reason.text));
+    for row in objectives.iter().filter(|row| row.gating && row.verdict != Verdict::Pass) {
+        let measured = row.measured.map_or("nothing measured".into(), |measured| {
+            match row.unit.as_str() {
+                // Fractions of minutes and hours are hard to read.
+                "min" => format!("measured {:.1} s", measured * 60.0),
+                "h" => format!("measured {:.1} s", measured * 3_600.0),
+                unit => format!("measured {measured:.2} {unit}").trim_end().to_owned(),
+            }
+        });
+        let note = if row.note.is_empty() { String::new() } else { format!(": {}", row.note) };
+        reasons.push(format!("{} {}: promised {}, {measured}{note}", row.id, row.verdict, row.target));
+    }
+    reasons.extend(others.into_iter().map(reason));
+    if !objectives.iter().any(|row| row.gating) && !invariants.iter().any(|row| row.gating) {
+        reasons.push("the scenario expects nothing, so nothing was judged for the verdict".into());
+    }
+    reasons
+}
+
+/// Why an invariant did not pass.
+fn reason(row: &InvariantRow) -> String {
+    let unknown = row.violations.iter().find(|violation| violation.known.is_none());
+    let why = match unknown {
+        Some(violation) if row.verdict == Verdict::Fail || row.note.is_empty() => &violation.summary,
+        _ => &row.note,
+    };
+    format!("{} {}: {why}", row.id, row.verdict)
+}
+
+fn control(facts: &Facts) -> Control {
+    let objective_ms = facts.contamination_ms();
+    let mut cpu_s = CpuSeconds::default();
+    for (_, event) in facts.events() {
+        if let Event::Cpu { servers, harness, siblings, other, steal, .. } = event {
+            cpu_s.servers += servers;
+            cpu_s.harness += harness;
+            cpu_s.siblings += siblings;
+            cpu_s.other += other;
+            cpu_s.steal += steal;
+        }
+    }
+    let contaminated = facts.control.iter().filter(|window| window.contaminates(objective_ms)).count();
+    Control {
+        stall_max_ms: facts.control.iter().map(|window| window.stall_max_ms).fold(0.0, f64::max),
+        echo_p99_ms: facts.control.iter().map(|window| window.echo_p99_ms).fold(0.0, f64::max),
+        contaminated_windows: contaminated as u64,
+        windows: facts.control.len() as u64,
+        side_by_side: facts.run.info.side_by_side,
+        cpu_s,
+    }
+}

@@ -1,0 +1,188 @@
+//! Whether the run itself can have a verdict: whether the faults took effect, the cluster was healthy before and
+//! after them, the folder is complete, and the harness worked. Does not judge the server.
+
+use super::load_rows::planned;
+use crate::facts::{Facts, FaultFact, due_within};
+use crate::objectives;
+use std::collections::BTreeMap;
+use vaultquake_model::{Arrivals, Event, FaultKind, Phase, SUCCESSES_MIN, Target, Verdict};
+
+/// If a smaller share of a load was recorded, it did not run as planned.
+const RECORDED_SHARE_MIN: f64 = 0.95;
+/// An operation that is sent later than this counts as late.
+const SEND_LAG_MAX_US: u64 = 100_000;
+/// If more operations were late, the harness did not keep its schedule. A single stall of the machine stays below
+/// this. It would falsify latencies, so those are checked where they are judged.
+const LATE_SHARE_MAX: f64 = 0.1;
+
+/// Why the run cannot pass.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Reason {
+    pub text: String,
+    /// Whether the harness is the reason. A broken promise then says nothing about the server.
+    pub ours: bool,
+}
+
+pub fn reasons(facts: &Facts) -> Vec<Reason> {
+    let ours = harness(facts).into_iter().map(|text| Reason { text, ours: true });
+    let about_the_run = stops(facts).into_iter().chain(faults(facts)).chain(surroundings(facts));
+    ours.chain(about_the_run.map(|text| Reason { text, ours: false })).collect()
+}
+
+fn harness(facts: &Facts) -> Vec<String> {
+    let run = facts.run;
+    let mut reasons = Vec::new();
+    if run.journal.is_empty() {
+        reasons.push("the journal is missing or empty".into());
+    } else if !run.ended() {
+        reasons.push("the run did not finish: Vaultquake was killed or is still running".into());
+    }
+    reasons.extend(run.damage.iter().map(|damage| format!("the run folder is damaged: {damage}")));
+    for (_, event) in facts.events() {
+        if let Event::HarnessError { reason } = event {
+            reasons.push(format!("Vaultquake failed: {reason}"));
+        }
+    }
+    reasons.extend(unrecorded(facts));
+    let (mut sent, mut late) = (0usize, 0usize);
+    for timing in facts.loads.iter().flat_map(|load| &*load.timings).filter(|timing| timing.was_sent) {
+        sent += 1;
+        late += usize::from(timing.lag_us() > SEND_LAG_MAX_US);
+    }
+    let foreign = facts.contents.of_unknown_loads;
+    if foreign > 0 {
+        reasons.push(format!("{foreign} requests belong to a load that the scenario does not have"));
+    }
+    let late_share = late as f64 / sent.max(1) as f64;
+    if late_share > LATE_SHARE_MAX {
+        reasons.push(format!(
+            "Vaultquake did not keep its schedule: {:.0} % of the requests were sent more than {} ms late",
+            late_share * 1e2,
+            SEND_LAG_MAX_US / 1_000
+        ));
+    }
+    reasons
+}
+
+/// Loads of which fewer operations were recorded in the steady phase than planned.
+fn unrecorded(facts: &Facts) -> Vec<String> {
+    let Some(steady) = facts.phase(Phase::Steady) else { return Vec::new() };
+    let mut reasons = Vec::new();
+    for (index, load) in facts.loads.iter().enumerate() {
+        let recorded = due_within(&load.ops, steady.start_ms, steady.end_ms).len() as f64;
+        let planned = planned(facts, index, steady).unwrap_or(0.0);
+        // What chance can explain: single operations at the edges, and the spread of a Poisson process.
+        let chance = match load.load.arrivals {
+            Arrivals::Constant => 1.0,
+            Arrivals::Poisson => 4.0 * planned.sqrt(),
+        };
+        if recorded < RECORDED_SHARE_MIN * planned - chance {
+            reasons.push(format!(
+                "only {recorded:.0} of {planned:.0} planned requests of {} were recorded in the steady phase",
+                load.name
+            ));
+        }
+    }
+    reasons
+}
+
+fn stops(facts: &Facts) -> Vec<String> {
+    let stop = |(_, event): (f64, &Event)| match event {
+        Event::Aborted { reason } => Some(format!("the run was aborted: {reason}")),
+        Event::Interrupted { signal } => Some(format!("the run was interrupted by {signal}")),
+        Event::NotCompared { what, reason } => Some(format!("{what} could not be compared: {reason}")),
+        _ => None,
+    };
+    facts.events().filter_map(stop).collect()
+}
+
+fn faults(facts: &Facts) -> Vec<String> {
+    let mut reasons: Vec<String> = facts.faults.iter().filter_map(why_invalid).collect();
+    let mut begun: BTreeMap<(FaultKind, String), usize> = BTreeMap::new();
+    for fault in &facts.faults {
+        *begun.entry((fault.kind, fault.target.to_string())).or_default() += 1;
+    }
+    let mut planned: BTreeMap<(FaultKind, String), usize> = BTreeMap::new();
+    for step in &facts.run.info.scenario.timeline {
+        // One request for each node, or one for all of them, as the run did it.
+        let mut done =
+            facts.faults.iter().filter(|fault| fault.kind == step.fault && fault.target == step.target);
+        let one_by_one = step.target == Target::Each && done.all(|fault| fault.nodes.len() <= 1);
+        let nodes = if one_by_one { facts.nodes() } else { 1 };
+        *planned.entry((step.fault, step.target.to_string())).or_default() += usize::from(step.times) * nodes;
+    }
+    for ((kind, target), times) in planned {
+        let done = begun.get(&(kind, target.clone())).copied().unwrap_or(0);
+        if done < times {
+            reasons.push(format!("{kind} {target} was planned {times} times but started {done} times"));
+        }
+    }
+    reasons
+}
+
+fn why_invalid(fault: &FaultFact) -> Option<String> {
+    let FaultFact { id, kind, target, .. } = fault;
+    if let Some(reason) = &fault.not_applied {
+        return Some(format!("fault {id} ({kind} {target}) did not take effect: {reason}"));
+    }
+    if fault.applied.is_none() {
+        return Some(format!("there is no evidence that fault {id} ({kind} {target}) took effect"));
+    }
+    if let Some(reason) = &fault.heal_failed {
+        return Some(format!("fault {id} ({kind} {target}) could not be healed: {reason}"));
+    }
+    fault
+        .over_ms()
+        .is_none()
+        .then(|| format!("there is no evidence that fault {id} ({kind} {target}) was healed"))
+}
+
+/// Checks the health before the first fault, the recovery after the last one, and the number of operations before and
+/// after.
+fn surroundings(facts: &Facts) -> Vec<String> {
+    let mut reasons = Vec::new();
+    let Some(first_ms) = facts.disturbing_faults().map(|fault| fault.requested_ms).reduce(f64::min) else {
+        return reasons;
+    };
+    // Followers fall behind in a storm, and autopilot reports them as unhealthy. So the state before the storm
+    // counts.
+    let storms = facts.faults.iter().filter(|fault| fault.kind == FaultKind::Storm);
+    let first_ms = storms.map(|fault| fault.requested_ms).fold(first_ms, f64::min);
+    match facts.redundancy.full_at(first_ms) {
+        Some(true) => {}
+        Some(false) => reasons.push("not every voter was healthy before the first fault".into()),
+        None => reasons.push("it is not known whether the cluster was healthy before the first fault".into()),
+    }
+    let recovery = objectives::recovery(facts);
+    if recovery.verdict != Verdict::Pass && facts.last_fault_over_ms().is_some() {
+        let within = facts.run.info.scenario.recovery.within;
+        reasons.push(match recovery.measured {
+            Some(seconds) => format!("the cluster did not recover within {within}: it took {seconds:.1} s"),
+            None => format!("{} (time limit of the recovery: {within})", recovery.note),
+        });
+    }
+    for (kind, writes) in [("reads or logins", false), ("writes", true)] {
+        let loads = || facts.loads.iter().filter(|load| load.load.workload.stores_a_version() == writes);
+        if loads().next().is_none() {
+            continue;
+        }
+        // More than enough need not be counted.
+        let succeeded = loads().flat_map(|load| &load.ops).filter(|op| op.is_ok());
+        let before = succeeded.filter(|op| op.done_ms() < first_ms).take(SUCCESSES_MIN).count();
+        if before < SUCCESSES_MIN {
+            reasons.push(format!(
+                "only {before} {kind} succeeded before the first fault; at least {SUCCESSES_MIN} are needed"
+            ));
+        }
+        if let Some(over_ms) = facts.last_fault_over_ms() {
+            let later = loads().flat_map(|load| due_within(&load.ops, over_ms, f64::INFINITY));
+            let after = later.filter(|op| op.is_ok()).take(SUCCESSES_MIN).count();
+            if after < SUCCESSES_MIN {
+                reasons.push(format!(
+                    "only {after} {kind} succeeded after the last fault; at least {SUCCESSES_MIN} are needed"
+                ));
+            }
+        }
+    }
+    reasons
+}

@@ -1,0 +1,453 @@
+//! Runs the loads of a scenario, on threads that do nothing else.
+
+mod remote;
+mod ticker;
+
+pub use remote::{RemoteRunner, serve_run};
+pub use ticker::longest_ramp;
+
+use super::certificates::Certificates;
+use super::ciphertexts::Ciphertexts;
+use super::keyspace::Keyspace;
+use super::outcome::OperationResult;
+use super::ramp::StageMeter;
+use super::route::Router;
+use super::schedule::Schedule;
+use super::workload::driver::{DEADLINE, WorkloadDriver};
+use super::workload::factory::{WorkloadFactory, stock};
+use super::workload::plan::LoadPlan;
+use super::workload::{kv1_write, kv2_write, program};
+use crate::dedicated_runtime::DedicatedRuntime;
+use remote::Shares;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, mpsc};
+use std::time::{Duration, Instant};
+use ticker::Ticker;
+use tokio::sync::{oneshot, watch};
+use vaultquake_client::LoadClient;
+use vaultquake_cluster::backend::ClusterView;
+use vaultquake_model::record::Journal;
+use vaultquake_model::{
+    Connections, ErrorKind, Event, Load, NodeId, Operation, Outcome, RatePlan, Route, Workload,
+};
+
+/// The number of logical clients. Each of them takes part in every load and expects to read what it wrote.
+/// There are few, so that this happens often.
+const CLIENTS: u64 = 8;
+
+/// The requests per second for which another thread is started. One thread can send twice as many.
+const PER_THREAD: f64 = 2_000.0;
+
+/// The part that the loads and the failover probe share.
+pub struct LoadEngine {
+    pub view: Arc<ClusterView>,
+    pub keys: Arc<Keyspace>,
+    pub ciphertexts: Arc<Ciphertexts>,
+    pub certificates: Arc<Certificates>,
+    pub journal: Journal,
+    /// For everything but the loads.
+    wires: Vec<Arc<LoadClient>>,
+    /// Clients of the same nodes for loads with `connections: kept`.
+    kept: Vec<Arc<LoadClient>>,
+    /// The same for `connections: fresh`.
+    fresh: Vec<Arc<LoadClient>>,
+    history: Mutex<Option<mpsc::Sender<Operation>>>,
+    next_id: AtomicU64,
+    /// Counts over all failover probes of a run, so that each write has a key of its own.
+    probe_attempts: AtomicU32,
+    in_flight: AtomicUsize,
+    lacks_stock: AtomicBool,
+    /// Set once it is reported that this machine has no socket left.
+    exhausted: AtomicBool,
+    /// The keys with an acknowledged write, and the newest acknowledged version of each.
+    written: Mutex<BTreeMap<u32, u64>>,
+    last_write_ack_us: AtomicU64,
+    counted_from_us: AtomicU64,
+    /// The successful operations of the loads that were due since `counted_from_us`: first all others, then
+    /// writes.
+    successes: [AtomicUsize; 2],
+}
+
+/// A load that is running. Dropping it stops the load.
+pub struct RunningLoad {
+    stop: Option<oneshot::Sender<()>>,
+    /// Gets a message when the ticker ends, and an error if it failed.
+    ended: mpsc::Receiver<()>,
+    ramp_ended: watch::Receiver<bool>,
+    journal: Journal,
+    /// Requests in flight continue on them until this is dropped.
+    _threads: Vec<DedicatedRuntime>,
+}
+
+struct Lane {
+    index: u16,
+    op: Workload,
+    route: Route,
+    router: Router,
+    /// The service that the requests go through instead of a node.
+    service: Option<(NodeId, Arc<LoadClient>)>,
+    connections: Connections,
+    work: Arc<dyn WorkloadDriver>,
+    meter: Option<StageMeter>,
+}
+
+impl LoadEngine {
+    pub fn new(
+        view: Arc<ClusterView>,
+        keys: Arc<Keyspace>,
+        journal: Journal,
+        wires: Vec<Arc<LoadClient>>,
+        history: mpsc::Sender<Operation>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            view,
+            keys,
+            ciphertexts: Arc::default(),
+            certificates: Arc::default(),
+            journal,
+            kept: wires.iter().map(|client| Arc::new(client.apart())).collect(),
+            fresh: wires.iter().map(|client| Arc::new(client.without_keep_alive())).collect(),
+            wires,
+            history: Mutex::new(Some(history)),
+            next_id: AtomicU64::new(0),
+            probe_attempts: AtomicU32::new(0),
+            in_flight: AtomicUsize::new(0),
+            lacks_stock: AtomicBool::new(false),
+            exhausted: AtomicBool::new(false),
+            written: Mutex::default(),
+            last_write_ack_us: AtomicU64::new(0),
+            counted_from_us: AtomicU64::new(0),
+            successes: Default::default(),
+        })
+    }
+
+    /// Writes every key, so that there is something to read. If a busy machine costs the leader its
+    /// leadership, the next leader gets the writes. Returns the number of unwritten keys if none could be
+    /// written for `patience`.
+    pub async fn seed_keys(&self, patience: Duration) -> usize {
+        const AT_ONCE: usize = 16;
+        const TRIED_EVERY: Duration = Duration::from_millis(250);
+        let mut missing: VecDeque<u32> = self.keys.shared().chain(self.keys.cas()).collect();
+        let mut wrote = Instant::now();
+        while !missing.is_empty() && wrote.elapsed() < patience {
+            let leader = self.view.followed();
+            let batch: Vec<u32> = missing.drain(..AT_ONCE.min(missing.len())).collect();
+            let writes = batch.iter().map(|&key| self.write_directly(leader, key, DEADLINE));
+            let writes = futures_util::future::join_all(writes).await;
+            if writes.iter().any(Operation::is_ok) {
+                wrote = Instant::now();
+            }
+            let refused: Vec<u32> =
+                writes.iter().filter(|write| !write.is_ok()).filter_map(|write| write.key).collect();
+            if !refused.is_empty() {
+                missing.extend(refused);
+                tokio::time::sleep(TRIED_EVERY).await;
+            }
+        }
+        missing.len()
+    }
+
+    /// Creates the ciphertexts and certificates that the first requests need. Returns how many of these
+    /// requests were not acknowledged.
+    pub async fn seed_ciphertexts_and_certs(&self, plan: &LoadPlan, leader: usize) -> usize {
+        let works = self.works(plan);
+        let mut missing = 0;
+        if plan.loads.iter().any(|load| load.program.is_some()) {
+            missing += program::seed(&self.keys, &self.wires[leader], DEADLINE).await;
+        }
+        for (op, count) in stock(&plan.loads) {
+            let work = works.of(op);
+            for number in 0..count {
+                let due = Instant::now();
+                let Some(done) = work.run(&self.wires[leader], number, DEADLINE).await else { continue };
+                missing += usize::from(done.outcome != Outcome::Ok);
+                self.record(self.operation(op, Some(self.view.id(leader)), due, due, done));
+            }
+        }
+        missing
+    }
+
+    #[deprecated = "use `seed_ciphertexts_and_certs`"]
+    pub async fn seed_stock(&self, plan: &LoadPlan, leader: usize) -> usize {
+        self.seed_ciphertexts_and_certs(plan, leader).await
+    }
+
+    fn works(&self, plan: &LoadPlan) -> WorkloadFactory {
+        let (ciphertexts, certificates) = (self.ciphertexts.clone(), self.certificates.clone());
+        let versions = self.written.lock().unwrap();
+        WorkloadFactory::new(
+            self.keys.clone(),
+            &versions,
+            ciphertexts,
+            certificates,
+            plan,
+            self.journal.clone(),
+        )
+    }
+
+    /// Writes one key without a load. The operation is recorded without a load, too.
+    pub async fn write_directly(&self, node: usize, key: u32, deadline: Duration) -> Operation {
+        let due = Instant::now();
+        let (keys, client) = (&self.keys, &self.wires[node]);
+        let (op, done) = match keys.keeps_versions() {
+            true => (Workload::Kv2Write, kv2_write::write(keys, client, key, None, deadline).await),
+            false => (Workload::Kv1Write, kv1_write::write(keys, client, key, deadline).await),
+        };
+        let operation = self.operation(op, Some(self.view.id(node)), due, due, done);
+        self.record(operation.clone());
+        operation
+    }
+
+    fn lane(&self, index: u16, load: &Load, works: &WorkloadFactory, plan: &LoadPlan) -> Arc<Lane> {
+        let is_ramp = matches!(load.rate, RatePlan::Ramp { .. });
+        Arc::new(Lane {
+            index,
+            op: load.workload,
+            route: load.route.clone(),
+            router: Router::new(load.route.clone(), self.view.clone()),
+            service: service(load, &plan.services),
+            connections: load.connections,
+            work: works.of_load(load),
+            meter: is_ramp.then(|| StageMeter::new(plan.ramp_objective_us)),
+        })
+    }
+
+    pub fn start(self: &Arc<Self>, plan: &LoadPlan) -> RunningLoad {
+        self.start_with(plan, Vec::new())
+    }
+
+    /// The same, with other machines that share the reads.
+    pub fn start_with(self: &Arc<Self>, plan: &LoadPlan, remote: Vec<RemoteRunner>) -> RunningLoad {
+        let works = self.works(plan);
+        let lanes: Vec<_> =
+            plan.loads.iter().zip(0..).map(|(load, index)| self.lane(index, load, &works, plan)).collect();
+        let shares = Shares::start(&lanes, remote);
+        let lanes = lanes.into_iter().zip(&plan.loads).map(|(lane, load)| {
+            let seed = plan.seed.wrapping_add(u64::from(lane.index).wrapping_mul(0x9e37_79b9_7f4a_7c15));
+            let schedule = Schedule::new(&load.rate, load.arrivals, plan.warm_up, seed);
+            let schedule = schedule.share(1, shares.runners_of(&lane));
+            (lane, schedule)
+        });
+        let lanes: Vec<_> = lanes.collect();
+        let threads = threads_for(&plan.loads);
+        let senders: Vec<_> = threads.iter().map(|thread| thread.handle().clone()).collect();
+        let (ramp, ramp_ended) = watch::channel(false);
+        let (stop, stopped) = oneshot::channel();
+        let (ends, ended) = mpsc::channel();
+        let ticker = Ticker { engine: self.clone(), stopped, senders, ramp, shares };
+        threads[0].handle().spawn(async move {
+            ticker.run(lanes).await;
+            let _ = ends.send(());
+        });
+        RunningLoad { stop: Some(stop), ended, ramp_ended, journal: self.journal.clone(), _threads: threads }
+    }
+
+    pub fn in_flight(&self) -> usize {
+        self.in_flight.load(Ordering::Relaxed)
+    }
+
+    /// From now on, operations that are due count as successes when they succeed.
+    pub fn count_successes_from_now(&self) {
+        self.successes.iter().for_each(|count| count.store(0, Ordering::Relaxed));
+        self.counted_from_us.store(self.us(Instant::now()), Ordering::Relaxed);
+    }
+
+    /// The operations that were due since `count_successes_from_now` and succeeded: only writes, or all
+    /// others.
+    pub fn successes(&self, writes: bool) -> usize {
+        self.successes[usize::from(writes)].load(Ordering::Relaxed)
+    }
+
+    pub fn last_write_ack_us(&self) -> u64 {
+        self.last_write_ack_us.load(Ordering::Relaxed)
+    }
+
+    pub fn written_keys(&self) -> Vec<u32> {
+        self.written.lock().unwrap().keys().copied().collect()
+    }
+
+    pub(super) fn next_probe_key(&self) -> u32 {
+        self.keys.probe(self.probe_attempts.fetch_add(1, Ordering::Relaxed))
+    }
+
+    /// Closes the history. Operations that finish later are not recorded.
+    pub fn close(&self) {
+        *self.history.lock().unwrap() = None;
+    }
+
+    fn us(&self, instant: Instant) -> u64 {
+        instant.saturating_duration_since(self.journal.zero()).as_micros() as u64
+    }
+
+    async fn perform(self: Arc<Self>, lane: Arc<Lane>, due_at: Instant, draw: u64) {
+        let sent = Instant::now();
+        let _turn = match &lane.meter {
+            Some(meter) => meter.turn().await,
+            None => None,
+        };
+        let picked = lane.router.pick();
+        // The deadline counts from the intended start, like the latency.
+        let deadline = DEADLINE.saturating_sub(due_at.elapsed());
+        let wires = match lane.connections {
+            Connections::Kept => &self.kept,
+            Connections::Fresh => &self.fresh,
+        };
+        let (node, wire) = match &lane.service {
+            Some((service, wire)) => (Some(service), Some(wire)),
+            None => (picked.map(|index| self.view.id(index)), picked.map(|index| &wires[index])),
+        };
+        let done = match wire {
+            Some(wire) => lane.work.run(wire, draw, deadline).await,
+            None => Some(OperationResult::new(Outcome::Failed, Some(ErrorKind::NoNode))),
+        };
+        if let Some(done) = done {
+            // The upper half of the draw does not influence the choice of the key.
+            let client = ((draw >> 32) % CLIENTS) as u16;
+            let operation = Operation {
+                load: Some(lane.index),
+                client: Some(client),
+                route: lane.route.clone(),
+                ..self.operation(lane.op, node, due_at, sent, done)
+            };
+            self.record_of(&lane, operation);
+        } else if lane.work.is_trouble_to_leave_out() && !self.lacks_stock.swap(true, Ordering::Relaxed) {
+            let reason = format!("{} was not sent: no free key, ciphertext or certificate was left", lane.op);
+            self.journal.write(Event::HarnessError { reason });
+        }
+        self.in_flight.fetch_sub(1, Ordering::Relaxed);
+    }
+
+    /// An operation that has just ended, and belongs to no load.
+    fn operation(
+        &self,
+        op: Workload,
+        node: Option<&NodeId>,
+        due: Instant,
+        sent: Instant,
+        done: OperationResult,
+    ) -> Operation {
+        Operation {
+            id: self.next_id.fetch_add(1, Ordering::Relaxed),
+            load: None,
+            client: None,
+            op,
+            route: Route::Leader,
+            node: node.cloned(),
+            due_us: self.us(due),
+            sent_us: self.us(sent),
+            done_us: self.us(Instant::now()),
+            outcome: done.outcome,
+            error: done.error,
+            status: done.status.filter(|_| done.error.is_some()),
+            key: done.key,
+            version: done.version,
+            digest: done.digest,
+            expected: done.expected,
+            index: done.index,
+            subject: done.subject,
+            request: done.request,
+            ttl_s: done.ttl_s,
+            runner: None,
+        }
+    }
+
+    fn record_of(&self, lane: &Lane, operation: Operation) {
+        if let Some(meter) = &lane.meter {
+            meter.record(&operation);
+        }
+        self.record(operation);
+    }
+
+    fn record(&self, operation: Operation) {
+        let Operation { op, load, .. } = operation;
+        if operation.is_ok()
+            && load.is_some()
+            && operation.due_us >= self.counted_from_us.load(Ordering::Relaxed)
+        {
+            self.successes[usize::from(op.stores_a_version())].fetch_add(1, Ordering::Relaxed);
+        }
+        if operation.is_ok() && op.stores_a_version() {
+            if let Some(key) = operation.key {
+                let mut written = self.written.lock().unwrap();
+                let newest = written.entry(key).or_default();
+                *newest = operation.version.unwrap_or_default().max(*newest);
+            }
+            self.last_write_ack_us.fetch_max(operation.done_us, Ordering::Relaxed);
+        }
+        if is_unusual(&operation) {
+            self.view.notify_activity();
+        }
+        if operation.error == Some(ErrorKind::Exhausted) && !self.exhausted.swap(true, Ordering::Relaxed) {
+            let reason = "this machine had no socket or port left for the load".to_owned();
+            self.journal.write(Event::HarnessError { reason });
+        }
+        if let Some(history) = &*self.history.lock().unwrap() {
+            // The history's thread ends only after every sender is dropped.
+            let _ = history.send(operation);
+        }
+    }
+}
+
+impl RunningLoad {
+    /// Resolves when every ramp has ended or the load has stopped. Never resolves for a load with a fixed
+    /// rate.
+    pub async fn ramp_ended(&mut self) {
+        // An error means that the thread is gone. The reason is reported when the load is stopped.
+        let _ = self.ramp_ended.wait_for(|ended| *ended).await;
+    }
+
+    /// Sends no further requests. Requests in flight continue.
+    pub fn stop(&mut self) {
+        if let Some(stop) = self.stop.take() {
+            // It may have ended already.
+            let _ = stop.send(());
+            if self.ended.recv().is_err() {
+                let reason = "the thread that sends the load failed".into();
+                self.journal.write(Event::HarnessError { reason });
+            }
+        }
+    }
+}
+
+impl Drop for RunningLoad {
+    fn drop(&mut self) {
+        self.stop();
+    }
+}
+
+/// One thread costs the least processor time, and a load that needs more gets more of them.
+fn threads_for(loads: &[Load]) -> Vec<DedicatedRuntime> {
+    let rate: f64 = loads.iter().map(|load| load.rate.highest()).sum();
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    (0..threads_at(rate, cores))
+        .map(|_| DedicatedRuntime::start("load").expect("a thread can be started"))
+        .collect()
+}
+
+fn threads_at(rate: f64, at_most: usize) -> usize {
+    ((rate / PER_THREAD).ceil() as usize).clamp(1, at_most)
+}
+
+/// The client of the service that a load goes through.
+fn service(load: &Load, services: &[(String, Arc<LoadClient>)]) -> Option<(NodeId, Arc<LoadClient>)> {
+    let Route::Service(name) = &load.route else { return None };
+    let (_, client) = services.iter().find(|(id, _)| id == name)?;
+    let client = match load.connections {
+        Connections::Kept => client.clone(),
+        Connections::Fresh => Arc::new(client.without_keep_alive()),
+    };
+    Some((NodeId::new(load.route.to_string()), client))
+}
+
+/// Whether something may be happening to the node, beyond an answer that rejects the request.
+fn is_unusual(operation: &Operation) -> bool {
+    let before_sending = matches!(
+        operation.error,
+        Some(ErrorKind::ConnectRefused | ErrorKind::ConnectTimeout | ErrorKind::Connect | ErrorKind::NoNode)
+    );
+    before_sending || operation.outcome == Outcome::Unknown
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,14 @@
+//! What a run records: its settings, its journal, its requests, and what it saw on the nodes.
+
+pub(crate) mod certificate;
+pub(crate) mod crash_log;
+pub(crate) mod credential;
+pub(crate) mod file_scan;
+pub(crate) mod isolation;
+pub(crate) mod journal;
+pub(crate) mod node;
+pub(crate) mod node_agreement;
+pub(crate) mod node_exit;
+pub(crate) mod operation;
+pub(crate) mod run_info;
+pub(crate) mod setting;

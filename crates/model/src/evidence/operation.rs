@@ -1,0 +1,236 @@
+//! Operations: what a client requested, by which route, and what it may conclude from the answer.
+
+use crate::{NodeId, Workload};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// How a client chooses the node for a request.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum Route {
+    /// The node last seen active; the last known leader while none is seen.
+    Leader,
+    /// Each node in turn, whether it runs or not, like a load balancer without health checks.
+    Any,
+    /// The nodes that were last seen as standbys, in turn.
+    Standby,
+    /// The nodes that a Kubernetes service would route to by its readiness probe, in turn.
+    Healthy,
+    Node(NodeId),
+    /// A Kubernetes service in front of the nodes, by its name in the attach file. Nobody knows which node answers.
+    Service(String),
+}
+
+/// Before the name of a service, as in `service:active`.
+const SERVICE: &str = "service:";
+
+impl Route {
+    /// Whether all requests go to one node at a time.
+    pub fn is_one_node(&self) -> bool {
+        matches!(self, Route::Leader | Route::Node(_))
+    }
+
+    pub fn is_service(&self) -> bool {
+        matches!(self, Route::Service(_))
+    }
+}
+
+impl fmt::Display for Route {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Route::Service(name) = self {
+            return f.pad(&format!("{SERVICE}{name}"));
+        }
+        f.pad(match self {
+            Route::Leader => "leader",
+            Route::Any => "any",
+            Route::Standby => "standby",
+            Route::Healthy => "healthy",
+            Route::Node(id) => id.as_str(),
+            Route::Service(name) => name.as_str(),
+        })
+    }
+}
+
+impl From<&str> for Route {
+    fn from(text: &str) -> Self {
+        match text {
+            "leader" => Route::Leader,
+            "any" => Route::Any,
+            "standby" => Route::Standby,
+            "healthy" => Route::Healthy,
+            other => match other.strip_prefix(SERVICE) {
+                Some(name) => Route::Service(name.to_owned()),
+                None => Route::Node(NodeId::new(other)),
+            },
+        }
+    }
+}
+
+impl Serialize for Route {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Route {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(Route::from(String::deserialize(deserializer)?.as_str()))
+    }
+}
+
+/// What the client may conclude from the answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Outcome {
+    /// Acknowledged.
+    Ok,
+    /// Certainly without effect: the request was never sent, or was rejected.
+    Failed,
+    /// The request may take effect, or may have done so already: a timeout, a reset after sending, any 5xx.
+    Unknown,
+}
+
+/// Why an operation was not acknowledged. For `Status`, the operation also has the HTTP status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ErrorKind {
+    ConnectRefused,
+    ConnectTimeout,
+    /// Any other failure before the request was sent: a reset in the TLS handshake, no route.
+    Connect,
+    /// The client or the server rejected the TLS handshake, for example because of an expired certificate.
+    Tls,
+    /// This machine had no socket or port left. This says nothing about the server.
+    Exhausted,
+    /// The connection broke after the request was sent.
+    Reset,
+    /// No answer before the deadline.
+    Timeout,
+    /// An answer with an unexpected status.
+    Status,
+    /// A standby could not forward the request and answered with a redirect.
+    Redirect,
+    /// The policy rejected a request that it may reject, such as one for another tenant's secrets. That is
+    /// the correct answer.
+    Denied,
+    /// The secret does not exist.
+    NotFound,
+    /// The current version is not the expected one.
+    CasConflict,
+    /// No node fits the route at this moment.
+    NoNode,
+    /// The answer does not have the documented format.
+    Malformed,
+    /// The program exited with another code than 0, which is in `status`.
+    Exit,
+    /// A signal that the harness had not sent ended the program. Its number is in `status`.
+    Signal,
+    /// The program could not be started. This says nothing about the server.
+    Spawn,
+}
+
+impl ErrorKind {
+    pub fn name(self) -> &'static str {
+        match self {
+            ErrorKind::ConnectRefused => "connection refused",
+            ErrorKind::ConnectTimeout => "connect timeout",
+            ErrorKind::Connect => "connect failed",
+            ErrorKind::Tls => "TLS handshake refused",
+            ErrorKind::Exhausted => "no socket left on this machine",
+            ErrorKind::Reset => "connection reset",
+            ErrorKind::Timeout => "timeout",
+            ErrorKind::Status => "status",
+            ErrorKind::Redirect => "redirect to the old leader",
+            ErrorKind::Denied => "denied, as it should be",
+            ErrorKind::NotFound => "no such secret",
+            ErrorKind::CasConflict => "version conflict",
+            ErrorKind::NoNode => "no node for the route",
+            ErrorKind::Malformed => "malformed answer",
+            ErrorKind::Exit => "exit code of the program",
+            ErrorKind::Signal => "the program ended by a signal",
+            ErrorKind::Spawn => "the program could not be started",
+        }
+    }
+}
+
+/// One line of the history. Times are microseconds on the run's clock.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Operation {
+    /// Numbers the operations of a run. Within a load they are in the order of the intended start.
+    pub id: u64,
+    /// Index into [`super::Scenario::load`]; `None` for the harness's own failover probe.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub load: Option<u16>,
+    /// The logical client that sent it. Each client takes part in every load.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client: Option<u16>,
+    pub op: Workload,
+    pub route: Route,
+    /// The node that it was sent to; `None` when no node fitted the route.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<NodeId>,
+    /// When it should have been sent.
+    pub due_us: u64,
+    /// When it was passed to the HTTP client.
+    pub sent_us: u64,
+    /// When the answer was complete, or the deadline passed.
+    pub done_us: u64,
+    pub outcome: Outcome,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub error: Option<ErrorKind>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub status: Option<u16>,
+    /// The number of the secret. No shareable file contains its path.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<u32>,
+    /// The version of the secret that was written, read, undeleted or destroyed. KV version 1 has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<u64>,
+    /// The first 16 hex digits of the keyed SHA-256 of the value that was sent or read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub digest: Option<String>,
+    /// For a check-and-set: the version that must be the current one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected: Option<u64>,
+    /// The raft index in the `X-Vault-Index` header of the answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub index: Option<u64>,
+    /// What the operation concerns, where that is not a key: a name or a number that is not secret.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<Box<str>>,
+    /// The server's id of the request. Its audit entries have the same id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub request: Option<Box<str>>,
+    /// The time to live of what the server issued, according to the answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ttl_s: Option<u64>,
+    /// The remote runner that sent it, counted from 2. Its times were taken on another clock, so they prove nothing
+    /// about the order of events. That is why it has no key, version or digest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub runner: Option<u8>,
+}
+
+impl Operation {
+    /// When it should have been sent, on the run's clock.
+    pub fn due_ms(&self) -> f64 {
+        self.due_us as f64 / 1e3
+    }
+
+    /// When it was sent, on the run's clock.
+    pub fn sent_ms(&self) -> f64 {
+        self.sent_us as f64 / 1e3
+    }
+
+    /// When it was answered or given up, on the run's clock.
+    pub fn done_ms(&self) -> f64 {
+        self.done_us as f64 / 1e3
+    }
+
+    /// Counted from the intended start to the answer or the deadline.
+    pub fn latency_us(&self) -> u64 {
+        self.done_us.saturating_sub(self.due_us)
+    }
+
+    pub fn is_ok(&self) -> bool {
+        self.outcome == Outcome::Ok
+    }
+}

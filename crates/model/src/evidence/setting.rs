@@ -1,0 +1,73 @@
+//! Settings that the harness changes while the cluster runs, and what each node answered about them. Their
+//! values are test data.
+
+use crate::NodeId;
+use serde::{Deserialize, Serialize};
+
+/// What the action `settings` does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SettingsStep {
+    /// Writes every setting, reads it on every node, changes it, and reads it again.
+    Change,
+    /// Reads every setting on every node.
+    Check,
+    /// Removes every setting and reads it on every node.
+    Remove,
+}
+
+impl SettingsStep {
+    pub const ALL: [SettingsStep; 3] = [SettingsStep::Change, SettingsStep::Check, SettingsStep::Remove];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            SettingsStep::Change => "change",
+            SettingsStep::Check => "check",
+            SettingsStep::Remove => "remove",
+        }
+    }
+}
+
+/// What all nodes answered about all settings. Each was asked until it answered what had been written, or
+/// until the time was over.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct SettingsRead {
+    /// The node that had received the writes; `None` if the settings were only read again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub written_through: Option<NodeId>,
+    pub nodes: Vec<NodeId>,
+    /// The number of settings that each node was asked for.
+    pub settings: u32,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub wrong: Vec<WrongSetting>,
+    /// Writes that the server refused, each with its answer.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refused: Vec<String>,
+    /// Settings that this server does not have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unknown: Vec<String>,
+    /// Paths that the server describes as readable and writable, and that were not changed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_out: Vec<String>,
+}
+
+/// A setting about which a node did not answer what had been written.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct WrongSetting {
+    pub path: String,
+    pub node: NodeId,
+    /// When the node was asked for the last time.
+    pub t_ms: f64,
+    /// How long it had been asked until then.
+    pub asked_for_ms: f64,
+    /// The first field that differs.
+    pub field: String,
+    /// The value that was written, as JSON; `None` if the setting had been removed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub written: Option<String>,
+    /// The value in the answer, or the status of an answer without values.
+    pub answered: String,
+    /// Why no answer came.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unanswered: Option<String>,
+}

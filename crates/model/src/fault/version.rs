@@ -1,0 +1,42 @@
+//! The two versions of an upgrade, and how a leader makes way for the second.
+
+use serde::{Deserialize, Serialize};
+
+/// One of the two versions of an upgrade, as `--from` and `--to` name them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UpgradeSide {
+    From,
+    To,
+}
+
+impl UpgradeSide {
+    /// The value for this version; `None` where there is no second version.
+    pub fn pick<T>(self, from: T, to: Option<T>) -> Option<T> {
+        match self {
+            UpgradeSide::From => Some(from),
+            UpgradeSide::To => to,
+        }
+    }
+}
+
+/// How a leader gives up leadership before its program is replaced.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum HandOver {
+    /// It hands over while it shuts down.
+    #[default]
+    Stop,
+    /// It steps down first, and another node leads when it shuts down.
+    StepDown,
+}
+
+impl HandOver {
+    pub const ALL: [HandOver; 2] = [HandOver::Stop, HandOver::StepDown];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            HandOver::Stop => "stop",
+            HandOver::StepDown => "step-down",
+        }
+    }
+}

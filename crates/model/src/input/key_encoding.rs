@@ -1,0 +1,22 @@
+//! Decodes an unseal key from hex or Base64.
+
+use base64::Engine;
+use base64::alphabet;
+use base64::engine::DecodePaddingMode;
+use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig};
+
+/// The length of a root key, and of a share of one.
+const KEY_BYTES: [usize; 2] = [32, 33];
+
+const LENIENT: GeneralPurpose = GeneralPurpose::new(
+    &alphabet::STANDARD,
+    GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
+);
+
+/// Decodes one key as a server does: from hexadecimal digits or base64.
+pub(super) fn key_bytes(word: &str) -> Option<Vec<u8>> {
+    let is_hex = word.len().is_multiple_of(2) && word.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let hex = || (0..word.len()).step_by(2).filter_map(|at| u8::from_str_radix(&word[at..at + 2], 16).ok());
+    let bytes = if is_hex { hex().collect() } else { LENIENT.decode(word).ok()? };
+    KEY_BYTES.contains(&bytes.len()).then_some(bytes)
+}

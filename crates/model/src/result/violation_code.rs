@@ -1,0 +1,355 @@
+//! The stable code of each kind of violation. Known findings name codes, so that a summary can be reworded. A code is
+//! never renamed, removed or given to another kind.
+
+use super::code_field::{split_evidence, split_tag, tag};
+use crate::{ACTIONS_ROW, Assertion, InvariantId, KnownFinding, Violation};
+
+/// Stands for the rows of a scenario's own expectations, which are named by their sentences.
+const EXPECTATION_ROWS: &str = "an expectation of a scenario";
+
+macro_rules! violation_codes {
+    ($($row:expr => { $(#[doc = $meaning:literal] $code:ident = $name:literal,)+ })+) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum ViolationCode {
+            $($(#[doc = $meaning] $code,)+)+
+        }
+
+        impl ViolationCode {
+            pub const ALL: &[Self] = &[$($(Self::$code,)+)+];
+
+            /// As written in `result.json` and in known findings.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $($(Self::$code => $name,)+)+
+                }
+            }
+
+            pub fn meaning(self) -> &'static str {
+                match self {
+                    $($(Self::$code => $meaning.trim_start(),)+)+
+                }
+            }
+
+            /// The row of the report in which it occurs.
+            pub fn row(self) -> &'static str {
+                match self {
+                    $($(Self::$code)|+ => $row,)+
+                }
+            }
+        }
+    };
+}
+
+violation_codes! {
+    InvariantId::ServerSound.name() => {
+        /// A server exited on its own.
+        ServerExited = "server-exited",
+        /// A running server serves no requests although its fault is over.
+        ServerNotBack = "server-not-back",
+        /// A server logged a panic, a fatal error, a data race or a goroutine dump.
+        ServerDefect = "server-defect",
+    }
+    InvariantId::NoLostWrites.name() => {
+        /// A node lacks an acknowledged write, and has no newer one.
+        WriteMissing = "write-missing",
+        /// An acknowledged write was changed, or is missing although newer ones exist.
+        WriteLost = "write-lost",
+        /// One version was acknowledged for two values.
+        VersionReused = "version-reused",
+        /// A node returned another version than the requested one.
+        WrongVersionReturned = "wrong-version-returned",
+        /// A key holds a value that no request sent.
+        UnwrittenValueStored = "unwritten-value-stored",
+        /// A key holds the value of a rejected write.
+        RejectedWriteStored = "rejected-write-stored",
+    }
+    InvariantId::LostOnlyNewest.name() => {
+        /// A write was lost although a later one survived.
+        OlderWriteLost = "older-write-lost",
+    }
+    InvariantId::Linearizable.name() => {
+        /// No order of the operations on a key explains their responses.
+        NotLinearizable = "not-linearizable",
+    }
+    InvariantId::Session.name() => {
+        /// A client's write became an older version than its write before.
+        WritesReordered = "writes-reordered",
+        /// A client read older data than it had seen, for longer than promised.
+        StaleRead = "stale-read",
+    }
+    InvariantId::CasExclusive.name() => {
+        /// A check-and-set did not become the next version.
+        CasSkippedVersion = "cas-skipped-version",
+        /// Two check-and-sets on one version were acknowledged.
+        CasTwoWinners = "cas-two-winners",
+        /// The value of a rejected check-and-set was read.
+        RejectedCasRead = "rejected-cas-read",
+    }
+    InvariantId::SingleLeader.name() => {
+        /// Two nodes claimed to lead for too long.
+        TwoLeadersClaimed = "two-leaders-claimed",
+        /// Two nodes acted as the leader at the same time.
+        TwoLeadersActive = "two-leaders-active",
+        /// Two nodes acknowledged the same version of a key.
+        TwoLeadersSameVersion = "two-leaders-same-version",
+    }
+    InvariantId::MinoritySilent.name() => {
+        /// A node that was cut off from the majority acknowledged a write.
+        AcknowledgedWhileCutOff = "acknowledged-while-cut-off",
+    }
+    InvariantId::NodeAgreement.name() => {
+        /// Nodes give different responses after the cluster has settled.
+        NodesDisagree = "nodes-disagree",
+        /// Nodes agreed, but too late.
+        NodesAgreedLate = "nodes-agreed-late",
+        /// The leader was behind other nodes.
+        LeaderBehind = "leader-behind",
+        /// A follower did not apply what the leader had committed.
+        RaftIndexBehind = "raft-index-behind",
+        /// A node does not list keys that were acknowledged long before.
+        KeysNotListed = "keys-not-listed",
+    }
+    InvariantId::Isolation.name() => {
+        /// A tenant was denied its own secret.
+        OwnSecretDenied = "own-secret-denied",
+        /// A client was allowed to use another tenant's secret.
+        ForeignSecretAllowed = "foreign-secret-allowed",
+        /// A request for another tenant's secret got 404 or 405 instead of 403.
+        ForeignSecretNotDenied = "foreign-secret-not-denied",
+    }
+    InvariantId::SealedSilent.name() => {
+        /// A sealed node acknowledged a request.
+        AcknowledgedWhileSealed = "acknowledged-while-sealed",
+    }
+    InvariantId::SealedUnhealthy.name() => {
+        /// A sealed node passed its health check.
+        HealthyWhileSealed = "healthy-while-sealed",
+    }
+    InvariantId::SnapshotEqual.name() => {
+        /// A snapshot lacks a write that was acknowledged before it.
+        SnapshotLacksWrite = "snapshot-lacks-write",
+        /// A snapshot holds a write that was sent after it.
+        SnapshotHasLaterWrite = "snapshot-has-later-write",
+        /// A snapshot holds a value that was never stored there.
+        SnapshotHasWrongValue = "snapshot-has-wrong-value",
+    }
+    InvariantId::AuditOrNothing.name() => {
+        /// A node that could not audit acknowledged a request.
+        AcknowledgedWithoutAudit = "acknowledged-without-audit",
+    }
+    InvariantId::AuditComplete.name() => {
+        /// The audit files lack an acknowledged request or its response.
+        AuditEntryMissing = "audit-entry-missing",
+        /// Two responses have the same request id.
+        RequestIdReused = "request-id-reused",
+    }
+    InvariantId::NoPlaintext.name() => {
+        /// A file of a server contains a secret.
+        PlaintextFound = "plaintext-found",
+    }
+    InvariantId::TokenExpiry.name() => {
+        /// A token, lease or secret id was rejected before its time.
+        RejectedBeforeExpiry = "rejected-before-expiry",
+        /// A token, lease or secret id was accepted after its time.
+        AcceptedAfterExpiry = "accepted-after-expiry",
+        /// A token, lease or secret id was accepted after its revocation.
+        AcceptedAfterRevocation = "accepted-after-revocation",
+        /// A revoked token or lease was accepted by a node that was cut off or down since its revocation.
+        AcceptedAfterMissedRevocation = "accepted-after-missed-revocation",
+        /// A renewal was granted after the maximum TTL.
+        RenewedPastMaxTtl = "renewed-past-max-ttl",
+        /// A renewal was rejected before the expiry.
+        RenewalRejected = "renewal-rejected",
+        /// A token or lease could not be revoked.
+        RevocationFailed = "revocation-failed",
+        /// More uses were granted than allowed.
+        TooManyUses = "too-many-uses",
+        /// A use was rejected although some were left.
+        TooFewUses = "too-few-uses",
+    }
+    InvariantId::LeaseExpiry.name() => {
+        /// Credentials were issued for a user that the database never had.
+        DatabaseUserNeverCreated = "database-user-never-created",
+        /// A database user was removed before its lease ended.
+        DatabaseUserRemovedEarly = "database-user-removed-early",
+        /// A database user was removed after a renewal that was granted as its lease ran out.
+        DatabaseUserRemovedAfterLateRenewal = "database-user-removed-after-late-renewal",
+        /// A database user still existed after its lease ended.
+        DatabaseUserOutlivedLease = "database-user-outlived-lease",
+        /// The database has a user that no request can have created.
+        DatabaseUserUnexplained = "database-user-unexplained",
+        /// A user whose credentials no client received outlived its lease.
+        DatabaseUserOrphaned = "database-user-orphaned",
+        /// The renewal or revocation of a live lease was rejected.
+        LeaseRequestRejected = "lease-request-rejected",
+        /// The database rejected credentials before they expired.
+        CredentialsRejected = "credentials-rejected",
+    }
+    InvariantId::TransitDecrypts.name() => {
+        /// A node does not know an acknowledged version of the key.
+        KeyVersionLost = "key-version-lost",
+        /// The leader encrypted with an older version of the key than before.
+        OldKeyVersionUsed = "old-key-version-used",
+        /// A ciphertext was decrypted to another plaintext.
+        WrongPlaintext = "wrong-plaintext",
+        /// An acknowledged ciphertext was not decrypted.
+        CiphertextRejected = "ciphertext-rejected",
+        /// A violation concerns a version of the key that no acknowledged rotation had brought.
+        UnacknowledgedKeyVersion = "unacknowledged-key-version",
+    }
+    InvariantId::ClientsRecover.name() => {
+        /// A client program was never served again after the faults.
+        ClientNotRecovered = "client-not-recovered",
+    }
+    InvariantId::StormOver.name() => {
+        /// Logins of a storm were never served.
+        StormLoginsUnserved = "storm-logins-unserved",
+        /// Leases of a storm were gone before their time.
+        StormLeasesEndedEarly = "storm-leases-ended-early",
+        /// Leases of a storm remain after their expiry or revocation.
+        StormLeasesRemain = "storm-leases-remain",
+        /// Leases that are not part of the storm are gone.
+        OtherLeasesEnded = "other-leases-ended",
+    }
+    InvariantId::PkiValid.name() => {
+        /// A serial number was issued twice.
+        SerialReused = "serial-reused",
+        /// A certificate cannot be read or verified, or does not fit its role or request.
+        CertificateInvalid = "certificate-invalid",
+        /// A list of revoked certificates is not signed by the authority.
+        CrlSignatureInvalid = "crl-signature-invalid",
+        /// A list of revoked certificates lacks an acknowledged revocation.
+        CrlLacksRevocation = "crl-lacks-revocation",
+        /// A certificate is listed as revoked although nobody requested that.
+        CrlHasUnrequestedRevocation = "crl-has-unrequested-revocation",
+    }
+    InvariantId::ServedThroughEveryNode.name() => {
+        /// A node did not serve one kind of request while the cluster was at rest.
+        NodeNotServing = "node-not-serving",
+    }
+    InvariantId::RetiredRefused.name() => {
+        /// A node accepted replaced key shares or a revoked root token.
+        RetiredKeyAccepted = "retired-key-accepted",
+    }
+    InvariantId::RenewalUnnoticed.name() => {
+        /// A request failed while its node loaded a new certificate.
+        FailedDuringRenewal = "failed-during-renewal",
+    }
+    InvariantId::ExpiredRefused.name() => {
+        /// A new connection to a node with an expired certificate was served.
+        ExpiredCertificateAccepted = "expired-certificate-accepted",
+        /// Handshakes with a node were refused while its certificate was valid.
+        ValidCertificateRefused = "valid-certificate-refused",
+        /// A node did not serve one kind of request while another's certificate had expired.
+        OtherNodeNotServing = "other-node-not-serving",
+    }
+    InvariantId::SettingsKept.name() => {
+        /// A node had a setting and lost it.
+        SettingLost = "setting-lost",
+        /// A removed setting is still there.
+        SettingNotRemoved = "setting-not-removed",
+        /// The node that wrote a setting returns something else.
+        SettingNotKept = "setting-not-kept",
+        /// A setting did not reach the other nodes.
+        SettingNotReplicated = "setting-not-replicated",
+    }
+    ACTIONS_ROW => {
+        /// An action got another status than the scenario expects.
+        ActionWrongStatus = "action-wrong-status",
+        /// An action failed.
+        ActionFailed = "action-failed",
+    }
+    EXPECTATION_ROWS => {
+        /// A node did not respond as expected in time.
+        ExpectationNotMet = "expectation-not-met",
+        /// A node responded as expected, but no longer did at the end of the run.
+        ExpectationNoLongerMet = "expectation-no-longer-met",
+    }
+}
+
+impl ViolationCode {
+    /// The codes that can occur in a row: an invariant, `actions`, or the sentence of an expectation.
+    pub fn of_row(row: &str) -> impl Iterator<Item = Self> {
+        let row = if Assertion::is_sentence(row) { EXPECTATION_ROWS } else { row };
+        Self::ALL.iter().copied().filter(move |code| code.row() == row)
+    }
+}
+
+impl Violation {
+    pub fn new(code: ViolationCode, summary: String, mut evidence: Vec<String>) -> Self {
+        evidence.push(tag(code.name()));
+        Self { summary, known: None, evidence }
+    }
+
+    /// The name of its [`ViolationCode`]. Results of older versions have none.
+    pub fn code(&self) -> Option<&str> {
+        split_evidence(&self.evidence).0
+    }
+
+    /// The evidence without the code.
+    pub fn evidence_lines(&self) -> &[String] {
+        split_evidence(&self.evidence).1
+    }
+}
+
+impl KnownFinding {
+    /// The value of [`Self::matches`] for violations with this code whose summary contains this text.
+    pub fn pattern(code: Option<ViolationCode>, text: &str) -> String {
+        code.map(|code| tag(code.name())).unwrap_or_default() + text
+    }
+
+    /// Whether the violation has the code and the text that the finding names. Circumstances are not compared.
+    pub fn describes(&self, violation: &Violation) -> bool {
+        let (code, text) = split_tag(&self.matches);
+        code.is_none_or(|code| violation.code() == Some(code)) && violation.summary.contains(text)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Users' files name these. Add to the list; never change it.
+    const RELEASED: &str = "
+        server-exited server-not-back server-defect write-missing write-lost version-reused
+        wrong-version-returned unwritten-value-stored rejected-write-stored older-write-lost
+        not-linearizable writes-reordered stale-read cas-skipped-version cas-two-winners rejected-cas-read
+        two-leaders-claimed two-leaders-active two-leaders-same-version acknowledged-while-cut-off
+        nodes-disagree nodes-agreed-late leader-behind raft-index-behind keys-not-listed own-secret-denied
+        foreign-secret-allowed foreign-secret-not-denied acknowledged-while-sealed snapshot-lacks-write
+        snapshot-has-later-write snapshot-has-wrong-value acknowledged-without-audit audit-entry-missing
+        request-id-reused plaintext-found rejected-before-expiry accepted-after-expiry
+        accepted-after-revocation accepted-after-missed-revocation renewed-past-max-ttl renewal-rejected
+        revocation-failed too-many-uses too-few-uses database-user-never-created database-user-removed-early
+        database-user-removed-after-late-renewal database-user-outlived-lease database-user-unexplained
+        database-user-orphaned lease-request-rejected credentials-rejected key-version-lost
+        old-key-version-used wrong-plaintext ciphertext-rejected unacknowledged-key-version
+        client-not-recovered storm-logins-unserved storm-leases-ended-early storm-leases-remain
+        other-leases-ended serial-reused certificate-invalid crl-signature-invalid crl-lacks-revocation
+        crl-has-unrequested-revocation node-not-serving retired-key-accepted failed-during-renewal
+        expired-certificate-accepted valid-certificate-refused other-node-not-serving setting-lost
+        setting-not-removed setting-not-kept setting-not-replicated action-wrong-status action-failed
+        expectation-not-met expectation-no-longer-met
+        healthy-while-sealed";
+
+    #[test]
+    fn the_codes_are_the_released_ones_and_none_is_used_twice() {
+        let mut names: Vec<_> = ViolationCode::ALL.iter().map(|code| code.name()).collect();
+        let mut released: Vec<_> = RELEASED.split_whitespace().collect();
+        names.sort_unstable();
+        released.sort_unstable();
+        released.dedup();
+        assert_eq!(names, released);
+    }
+
+    #[test]
+    fn every_row_has_codes_and_every_code_a_row() {
+        let rows = InvariantId::ALL
+            .map(InvariantId::name)
+            .into_iter()
+            .chain([ACTIONS_ROW, "a answers 200 on each node within 5s"]);
+        let counts: Vec<_> = rows.map(|row| (row, ViolationCode::of_row(row).count())).collect();
+        assert!(counts.iter().all(|(_, count)| *count > 0), "{counts:?}");
+        assert_eq!(counts.iter().map(|(_, count)| count).sum::<usize>(), ViolationCode::ALL.len());
+    }
+}

@@ -1,0 +1,16 @@
+//! Searches bytes for the secrets of a run, in every usual encoding. Reads what it is given and knows nothing
+//! of clusters, journals or verdicts.
+//!
+//! One pass looks for all encodings of all secrets (Aho-Corasick). Files are read in blocks that overlap by
+//! the longest encoding, so no match is lost between two blocks.
+//!
+//! The same pass looks for control words: text that is not secret and must be in the file. A search that does
+//! not find them proves nothing.
+
+mod encodings;
+mod search;
+mod secrets;
+
+pub use encodings::{Encoding, spellings};
+pub use search::{Found, Hit, Search};
+pub use secrets::{RunSecrets, Secret};

@@ -1,0 +1,124 @@
+//! Random faults: what may be drawn, how often, and with which probabilities.
+
+use crate::{Between, Cut, FaultKind, Impairment, LinkFault, Shape, Span, Target};
+use crate::{Disk, ResourceFault, Step, When};
+use serde::{Deserialize, Serialize};
+
+/// The random faults that a scenario may have in place of a timeline.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RandomFaults {
+    /// New faults start for this long after the first one.
+    pub lasting: Span,
+    /// The time from the start of one fault to the start of the next. It is longer when the cluster has not
+    /// recovered by then.
+    pub every: SpanRange,
+    /// The time from injection to heal.
+    pub lasts: SpanRange,
+    /// The faults that may be drawn, with their weights.
+    pub faults: Vec<(FaultKind, u16)>,
+    /// The targets that may be drawn, with their weights.
+    pub targets: Vec<(Target, u16)>,
+    pub quorum: Quorum,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SpanRange {
+    pub from: Span,
+    pub to: Span,
+}
+
+/// Whether faults may take away the majority of the nodes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Quorum {
+    /// Each fault leaves a majority, and the next one starts only after the cluster has recovered.
+    #[default]
+    Keep,
+    /// The next fault starts as soon as there is a leader.
+    MayBreak,
+}
+
+impl Quorum {
+    pub const ALL: [Quorum; 2] = [Quorum::Keep, Quorum::MayBreak];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Quorum::Keep => "keep",
+            Quorum::MayBreak => "may-break",
+        }
+    }
+
+    /// What each fault waits for before it starts.
+    pub fn when(self) -> When {
+        match self {
+            Quorum::Keep => When::Whole,
+            Quorum::MayBreak => When::Led,
+        }
+    }
+}
+
+impl RandomFaults {
+    /// The kinds that need only a target and a time.
+    pub const KINDS: [FaultKind; 13] = [
+        FaultKind::Kill,
+        FaultKind::Stop,
+        FaultKind::Pause,
+        FaultKind::Restart,
+        FaultKind::StepDown,
+        FaultKind::Seal,
+        FaultKind::Isolate,
+        FaultKind::CannotHear,
+        FaultKind::CannotSpeak,
+        FaultKind::Bridge,
+        FaultKind::FillAudit,
+        FaultKind::FillData,
+        FaultKind::Disconnect,
+    ];
+}
+
+impl Step {
+    /// The simplest step of this kind: one fault at the given time.
+    pub fn plain(at: Span, fault: FaultKind, target: Target, heal_after: Option<Span>) -> Self {
+        let strain = match fault {
+            FaultKind::FillAudit => Some(ResourceFault::FullDisk(Disk::Audit)),
+            FaultKind::FillData => Some(ResourceFault::FullDisk(Disk::Data)),
+            FaultKind::Disconnect => Some(ResourceFault::NoNetwork),
+            _ => None,
+        };
+        let impairment = Impairment { cut: Some(Cut::default()), ..Impairment::default() };
+        let link = shape(fault, &target).map(|shape| LinkFault {
+            shape,
+            between: Between::default(),
+            impairment,
+            flap: None,
+        });
+        Step {
+            at,
+            jitter: Span::default(),
+            fault,
+            target,
+            heal_after,
+            times: 1,
+            every: Span::default(),
+            ttl: None,
+            link,
+            strain,
+            rest: None,
+            hand_over: None,
+            when: When::Due,
+            count: None,
+        }
+    }
+}
+
+/// The shape that belongs to a kind of cut.
+fn shape(fault: FaultKind, target: &Target) -> Option<Shape> {
+    Some(match fault {
+        FaultKind::Isolate if *target == Target::All => Shape::Apart,
+        FaultKind::Isolate => Shape::Group,
+        FaultKind::CannotHear => Shape::Deaf,
+        FaultKind::CannotSpeak => Shape::Mute,
+        FaultKind::Bridge => Shape::Bridge,
+        _ => return None,
+    })
+}

@@ -1,0 +1,367 @@
+//! A scenario after validation: every default is filled in, and targets are still roles.
+
+use crate::{
+    Action, ActionKind, AlertWatch, Assertion, Blueprint, FaultKind, HandOver, LinkFault, RandomFaults, Rate,
+    Replaced, ResourceFault, Route, Span, Target, Workload,
+};
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Scenario {
+    pub name: String,
+    pub summary: String,
+    pub blueprint: Blueprint,
+    /// What the blueprint says where the scenario replaced it.
+    #[serde(default, skip_serializing_if = "Replaced::is_nothing")]
+    pub replaced: Replaced,
+    /// The file of the blueprint, unless it is a built-in one.
+    #[serde(skip)]
+    pub blueprint_file: Option<PathBuf>,
+    /// The seed of all random choices, unless the command gives one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seed: Option<u64>,
+    /// Overrides of the server's own defaults.
+    pub server: ServerTuning,
+    pub load: Vec<Load>,
+    /// The number of secrets that all loads share. `None` means as many as are needed to keep every version
+    /// for the read-back.
+    pub keys: Option<u32>,
+    /// How long database credentials live unless they are renewed; `None` for the documented time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lease_ttl: Option<Span>,
+    /// The load runs, but nothing is judged.
+    pub warm_up: Span,
+    /// The load runs undisturbed, and latency objectives are judged.
+    pub steady: Span,
+    /// Faults, with times counted from the end of the steady phase.
+    pub timeline: Vec<Step>,
+    /// What an operator does meanwhile, in the order of time.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub actions: Vec<Action>,
+    /// The random faults from which the timeline is drawn when a run begins.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub random: Option<RandomFaults>,
+    pub recovery: Recovery,
+    /// What Prometheus is expected to report; `None` when no alerts are judged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alerts: Option<AlertWatch>,
+    pub abort_when: Option<AbortWhen>,
+    /// The ids of the objectives and invariants that decide the verdict.
+    pub expect: Vec<String>,
+    /// What some paths must answer after the timeline. They decide the verdict too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub own_expectations: Vec<Assertion>,
+    pub tags: Vec<String>,
+}
+
+impl Scenario {
+    /// Whether the scenario needs a database.
+    pub fn uses_a_database(&self) -> bool {
+        self.load.iter().any(|load| load.workload.is_of_the_database())
+            || self.timeline.iter().any(|step| step.target == Target::Database)
+    }
+
+    /// Whether a KMS keeps the key of the cluster's seal.
+    pub fn uses_a_kms(&self) -> bool {
+        self.blueprint.seal.kind.has_a_kms()
+    }
+
+    /// Whether the scenario revokes the token from the cluster's initialisation.
+    pub fn revokes_root(&self) -> bool {
+        self.timeline.iter().any(|step| step.fault == FaultKind::RevokeRoot)
+    }
+
+    /// Whether the scenario upgrades or downgrades nodes.
+    pub fn replaces_versions(&self) -> bool {
+        self.timeline.iter().any(|step| step.fault.installs().is_some())
+    }
+
+    /// The steps of the timeline and all random faults that may be drawn, because the seed must not decide
+    /// whether a backend can run the scenario.
+    pub fn possible_steps(&self) -> impl Iterator<Item = Step> {
+        let drawable = self.random.iter().flat_map(|random| &random.faults).map(|(kind, _)| {
+            let heal_after = (!kind.is_one_shot()).then(Span::default);
+            Step::plain(Span::default(), *kind, Target::Leader, heal_after)
+        });
+        self.timeline.iter().cloned().chain(drawable)
+    }
+
+    /// The external programs of its loads and actions.
+    pub fn programs_mut(&mut self) -> impl Iterator<Item = &mut Program> {
+        let of_actions = self.actions.iter_mut().filter_map(|action| match &mut action.deed {
+            ActionKind::Run(program) => Some(program),
+            _ => None,
+        });
+        self.load.iter_mut().filter_map(|load| load.program.as_mut()).chain(of_actions)
+    }
+
+    /// Whether it runs a program of another author.
+    pub fn runs_programs(&self) -> bool {
+        self.load.iter().any(|load| load.program.is_some())
+            || self.actions.iter().any(|action| action.program().is_some())
+    }
+
+    /// The time of the last action, from the start of the timeline.
+    pub fn actions_over(&self) -> Span {
+        self.actions.iter().map(Action::over).max().unwrap_or_default()
+    }
+
+    /// Whether this objective or invariant decides the verdict.
+    pub fn expects(&self, id: &str) -> bool {
+        self.expect.iter().any(|expected| expected == id)
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ServerTuning {
+    /// Raft's time scale; `None` for the server's default of 5.
+    pub performance_multiplier: Option<u8>,
+    /// How many old entries of Raft's log a node keeps; `None` for the server's default. Older ones are removed every
+    /// second.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trailing_logs: Option<u32>,
+    /// Nodes serve their metrics without a token, also while they are sealed. By default a token is needed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub open_metrics: bool,
+    /// How long nodes keep metrics. It is scaled together with the alerts that use them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub metrics_retention: Option<Span>,
+    /// Audit devices are created through the server's API, not in its configuration. OpenBao does not start
+    /// serving when its configuration contains a device that Vault's API had created before.
+    #[serde(skip)]
+    pub audit_by_api: bool,
+    /// A snapshot of another cluster is restored into the node, and an operator makes a token with its keys.
+    #[serde(skip)]
+    pub takes_a_copy: bool,
+    /// The folder of external plugins.
+    #[serde(skip)]
+    pub plugins: Option<PathBuf>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Load {
+    pub workload: Workload,
+    pub route: Route,
+    pub rate: RatePlan,
+    pub arrivals: Arrivals,
+    #[serde(default, skip_serializing_if = "Connections::are_kept")]
+    pub connections: Connections,
+    /// The program that the workload `program` runs for each operation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub program: Option<Program>,
+}
+
+impl Load {
+    /// The name in reports. Only the index in the list identifies a load.
+    pub fn name(&self) -> String {
+        format!("{} via {}", self.workload, self.route)
+    }
+}
+
+/// Whether requests share connections. Only a new connection shows a node's certificate.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Connections {
+    /// Open connections are used again.
+    #[default]
+    Kept,
+    /// Each request opens a new connection, and its latency includes the handshake.
+    Fresh,
+}
+
+impl Connections {
+    pub const ALL: [Connections; 2] = [Connections::Kept, Connections::Fresh];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Connections::Kept => "kept",
+            Connections::Fresh => "fresh",
+        }
+    }
+
+    fn are_kept(&self) -> bool {
+        *self == Connections::Kept
+    }
+}
+
+/// An external client program, run once for each operation.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Program {
+    /// The program and its arguments, in which `{server}`, `{mount}` and `{path}` are replaced.
+    pub command: Vec<String>,
+    /// The folder in which it runs, which is the scenario's own.
+    pub folder: String,
+    /// The program is ended after this time.
+    pub timeout: Span,
+    /// Exit codes that mean that the request certainly had no effect.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub failed: Vec<u8>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requires: Option<Requirement>,
+    /// The path of the program on this machine, found before the run.
+    #[serde(skip)]
+    pub found: Option<PathBuf>,
+    /// The path of the server on this machine, for `{server}`.
+    #[serde(skip)]
+    pub server: Option<PathBuf>,
+}
+
+/// A command that must exit with 0 before the run. Otherwise the scenario is skipped.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Requirement {
+    pub command: Vec<String>,
+    /// How to install what is missing.
+    pub get: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RatePlan {
+    Constant(Rate),
+    /// Growing rates, each held for `every`. The ramp replaces the steady phase, and ends early once a stage
+    /// has clearly missed an objective. Never empty.
+    Ramp {
+        stages: Vec<Rate>,
+        every: Span,
+    },
+}
+
+impl RatePlan {
+    /// The highest rate of the plan, per second.
+    pub fn highest(&self) -> f64 {
+        match self {
+            RatePlan::Constant(rate) => rate.0,
+            RatePlan::Ramp { stages, .. } => stages.iter().map(|rate| rate.0).fold(0.0, f64::max),
+        }
+    }
+
+    /// The length of a ramp that does not end early; `None` for a fixed rate.
+    pub fn ramp_length(&self) -> Option<Span> {
+        match self {
+            RatePlan::Constant(_) => None,
+            RatePlan::Ramp { stages, every } => Some(Span(every.0 * stages.len() as u32)),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Arrivals {
+    #[default]
+    Constant,
+    Poisson,
+}
+
+/// One step of the timeline.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Step {
+    pub at: Span,
+    /// A random time up to this length is added to `at`. It is drawn with the run's seed.
+    pub jitter: Span,
+    pub fault: FaultKind,
+    pub target: Target,
+    /// `None` for one-shot faults.
+    pub heal_after: Option<Span>,
+    /// How many times the step happens (at least 1), `every` apart.
+    pub times: u16,
+    pub every: Span,
+    /// For `expire`: the scaled time to live.
+    pub ttl: Option<Span>,
+    /// For network faults.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub link: Option<LinkFault>,
+    /// For faults that limit a node's resources.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub strain: Option<ResourceFault>,
+    /// For `each`: how long the recovered cluster is left undisturbed before the next node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rest: Option<Span>,
+    /// For `upgrade` and `downgrade`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hand_over: Option<HandOver>,
+    #[serde(default, skip_serializing_if = "When::is_due")]
+    pub when: When,
+    /// For `storm`: the number of leases or logins.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count: Option<u32>,
+}
+
+impl Step {
+    /// Whether nodes end, and are started and unsealed again.
+    pub fn restarts_nodes(&self) -> bool {
+        self.fault.restarts_nodes() && !self.target.is_external_service()
+    }
+}
+
+/// What a step waits for after its time has come.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum When {
+    /// Nothing.
+    #[default]
+    Due,
+    /// All earlier faults are over, and the cluster has a leader.
+    Led,
+    /// All earlier faults are over, and the cluster is fully redundant.
+    Whole,
+}
+
+impl When {
+    /// The conditions that a scenario can set.
+    pub const ASKED: [When; 2] = [When::Led, When::Whole];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            When::Due => "due",
+            When::Led => "led",
+            When::Whole => "whole",
+        }
+    }
+
+    pub fn is_due(&self) -> bool {
+        *self == When::Due
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Recovery {
+    /// Full redundancy must be back this long after the last heal.
+    pub within: Span,
+    /// The load goes on for this long after the recovery, so that there are operations to judge.
+    pub hold: Span,
+    /// For `snapshot-equal`: where the snapshot is restored.
+    #[serde(default)]
+    pub restore_into: RestoreInto,
+}
+
+/// On how many nodes a snapshot is restored.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RestoreInto {
+    /// One node, which is enough to read the snapshot.
+    #[default]
+    One,
+    /// As many nodes as the cluster had, as after its total loss.
+    All,
+}
+
+impl RestoreInto {
+    pub const ALL: [RestoreInto; 2] = [RestoreInto::One, RestoreInto::All];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            RestoreInto::One => "one",
+            RestoreInto::All => "all",
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct AbortWhen {
+    /// Stop and heal when no write was acknowledged for this long.
+    pub outage: Span,
+}
+
+/// How many reads and how many writes must succeed before the first fault and after the last one.
+pub const SUCCESSES_MIN: usize = 20;

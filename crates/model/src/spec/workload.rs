@@ -1,0 +1,200 @@
+//! Workloads as data. The crate `load` sends their requests.
+//!
+//! Each has one descriptor, which scenario files, the JSON Schema, the audit check and the checkers read.
+
+use AuditMatch::{ProbeVerb, Removal, RequestId, Revocation, RevokedRole, WrittenKey};
+use KvEffect::{Delete, Destroy, Read, Undelete, Write};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+macro_rules! workloads {
+    ($($(#[$doc:meta])* $workload:ident($name:literal) => $descriptor:expr,)*) => {
+        /// What one request of the load does.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+        pub enum Workload {
+            $($(#[$doc])* #[serde(rename = $name)] $workload,)*
+        }
+
+        impl Workload {
+            pub const VARIANTS: [Workload; [$($name),*].len()] = [$(Workload::$workload,)*];
+            #[deprecated = "use `VARIANTS`; this list keeps its length, and so lacks newer workloads"]
+            pub const ALL: [Workload; 21] = *Self::VARIANTS.first_chunk().unwrap();
+
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Workload::$workload => $name,)*
+                }
+            }
+
+            fn descriptor(self) -> &'static Descriptor {
+                match self {
+                    $(Workload::$workload => &const { $descriptor },)*
+                }
+            }
+        }
+    };
+}
+
+// All workloads, each with its name and its descriptor. Messages list them in this order. New ones go last.
+workloads! {
+    Kv2Read("kv2.read") => kv(2, Read),
+    Kv2Write("kv2.write") => kv(2, Write),
+    /// A write with `cas` set to the newest version that this client knows.
+    Kv2Cas("kv2.cas") => kv(2, Write),
+    /// Soft-deletes the newest version, whichever it is.
+    Kv2Delete("kv2.delete") => kv(2, Delete).audited_by(Removal),
+    /// Restores a soft-deleted version; the history's `version` says which.
+    Kv2Undelete("kv2.undelete") => kv(2, Undelete).audited_by(Removal),
+    /// Permanently removes a version; the history's `version` says which.
+    Kv2Destroy("kv2.destroy") => kv(2, Destroy).audited_by(Removal),
+    /// Reads a secret in a mount of KV version 1, which has no version numbers.
+    Kv1Read("kv1.read") => kv(1, Read),
+    /// Replaces the value of a secret in a mount of KV version 1.
+    Kv1Write("kv1.write") => kv(1, Write).audited_by(WrittenKey),
+    ApproleLogin("approle.login") => ANY_BLUEPRINT,
+    /// A tenant asks for its own or another tenant's secrets. The history's `subject` says who asked whom for
+    /// what.
+    IsolationProbe("isolation.probe") => Descriptor { kv_version: Some(2), ..ANY_BLUEPRINT }.audited_by(ProbeVerb),
+    /// Requests new database credentials; the history's `subject` names the role and the user.
+    DatabaseCreds("database.creds") => engine("database"),
+    /// Renews the lease of credentials.
+    DatabaseRenew("database.renew") => engine("database"),
+    /// Revokes the lease of credentials.
+    DatabaseRevoke("database.revoke") => engine("database").audited_by(Revocation),
+    /// Revokes every lease of one database role; the history's `subject` names the role.
+    DatabaseRevokePrefix("database.revoke-prefix") => engine("database").audited_by(RevokedRole),
+    /// In the history, `subject` is the number of the ciphertext that was returned, `digest` the digest of
+    /// its plaintext and `version` the version of the key.
+    TransitEncrypt("transit.encrypt") => engine("transit"),
+    /// In the history, `subject` is the number of the ciphertext that was sent, and `digest` the digest of
+    /// the plaintext that was returned.
+    TransitDecrypt("transit.decrypt") => engine("transit"),
+    /// The history's fields are those of an encryption. `digest` belongs to the plaintext of the ciphertext
+    /// that was sent.
+    TransitRewrap("transit.rewrap") => engine("transit"),
+    /// In the history, `version` is the newest version of the key.
+    TransitRotate("transit.rotate") => engine("transit"),
+    /// In the history, `subject` is the serial number of the certificate.
+    PkiIssue("pki.issue") => engine("pki"),
+    /// In the history, `subject` is the serial number of the certificate.
+    PkiRevoke("pki.revoke") => engine("pki"),
+    /// Runs an external client program once; the history's `subject` names the secret that it gets.
+    Program("program") => ANY_BLUEPRINT,
+    /// Reads the metadata of a secret, without its value.
+    Kv2Metadata("kv2.metadata") => Descriptor { kv_version: Some(2), ..engine("kv") },
+}
+
+struct Descriptor {
+    engine: Option<&'static str>,
+    kv_version: Option<u8>,
+    kv_effect: Option<KvEffect>,
+    audit_match: AuditMatch,
+}
+
+/// What a request does to a secret of the KV engine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KvEffect {
+    Read,
+    Write,
+    Delete,
+    Undelete,
+    Destroy,
+}
+
+/// How the audit entry of a request is found. A response without a body has no request id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AuditMatch {
+    RequestId,
+    /// By the workload and the key.
+    Removal,
+    WrittenKey,
+    /// By the path alone, because the history has no lease ids.
+    Revocation,
+    RevokedRole,
+    ProbeVerb,
+}
+
+const ANY_BLUEPRINT: Descriptor =
+    Descriptor { engine: None, kv_version: None, kv_effect: None, audit_match: RequestId };
+
+const fn engine(name: &'static str) -> Descriptor {
+    Descriptor { engine: Some(name), ..ANY_BLUEPRINT }
+}
+
+const fn kv(version: u8, effect: KvEffect) -> Descriptor {
+    Descriptor { kv_version: Some(version), kv_effect: Some(effect), ..engine("kv") }
+}
+
+impl Descriptor {
+    const fn audited_by(self, audit_match: AuditMatch) -> Self {
+        Self { audit_match, ..self }
+    }
+}
+
+impl Workload {
+    /// The secret engine that it needs, as a blueprint names it; `None` where every blueprint has what it needs.
+    pub fn engine(self) -> Option<&'static str> {
+        self.descriptor().engine
+    }
+
+    /// The version of the KV engine that it needs; `None` if any will do.
+    pub fn kv_version(self) -> Option<u8> {
+        self.descriptor().kv_version
+    }
+
+    /// `None` if it neither reads nor changes the value of one of the load's secrets.
+    pub fn kv_effect(self) -> Option<KvEffect> {
+        self.descriptor().kv_effect
+    }
+
+    pub fn audit_match(self) -> AuditMatch {
+        self.descriptor().audit_match
+    }
+
+    /// Whether it concerns a secret of the KV engine, which has a number.
+    pub fn has_key(self) -> bool {
+        self.kv_effect().is_some()
+    }
+
+    /// The request that does the same in a mount of this KV version; `None` if the version has none.
+    pub fn in_kv_version(self, version: u8) -> Option<Workload> {
+        match (self, version) {
+            (Workload::Kv2Read, 1) => Some(Workload::Kv1Read),
+            (Workload::Kv2Write, 1) => Some(Workload::Kv1Write),
+            (Workload::Kv1Read, 2) => Some(Workload::Kv2Read),
+            (Workload::Kv1Write, 2) => Some(Workload::Kv2Write),
+            _ => self.kv_version().is_none_or(|needed| needed == version).then_some(self),
+        }
+    }
+
+    /// Whether it reads the value of a secret of the KV engine.
+    pub fn reads_a_secret(self) -> bool {
+        self.kv_effect() == Some(Read)
+    }
+
+    /// Whether an acknowledged request has stored a value: a new version, or in KV version 1 the only one.
+    pub fn stores_a_version(self) -> bool {
+        self.kv_effect() == Some(Write)
+    }
+
+    /// Whether an acknowledged request may have removed a KV version.
+    pub fn removes_a_version(self) -> bool {
+        matches!(self.kv_effect(), Some(Delete | Destroy))
+    }
+
+    /// Whether an acknowledged request returns a ciphertext.
+    pub fn makes_a_ciphertext(self) -> bool {
+        matches!(self, Workload::TransitEncrypt | Workload::TransitRewrap)
+    }
+
+    /// Whether it needs a database in which the server creates roles.
+    pub fn is_of_the_database(self) -> bool {
+        self.engine() == Some("database")
+    }
+}
+
+impl fmt::Display for Workload {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.name())
+    }
+}

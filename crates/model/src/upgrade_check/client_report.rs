@@ -1,0 +1,103 @@
+//! The whole sheet of a rehearsal: what the copy holds, and what its clients get.
+
+use crate::{CheckRun, Effect, KmsOpening, LogShare, Rehearsed, ResponseSeen, UpgradeReport};
+use serde::{Deserialize, Serialize};
+
+/// The content of `copy.json`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Sheet {
+    #[serde(flatten)]
+    pub copy: UpgradeReport,
+    #[serde(default)]
+    pub rehearsed: Rehearsed,
+    #[serde(default)]
+    pub clients: Option<ClientSheet>,
+    #[serde(default)]
+    pub checks: Vec<CheckRun>,
+    #[serde(default)]
+    pub kms_opening: Option<KmsOpening>,
+}
+
+impl From<UpgradeReport> for Sheet {
+    fn from(copy: UpgradeReport) -> Self {
+        Self { copy, rehearsed: Rehearsed::Upgrade, clients: None, checks: Vec::new(), kms_opening: None }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ClientSheet {
+    pub clients: u64,
+    pub requests: u64,
+    /// Requests that other clients with the same rules stood in for.
+    pub represented: u64,
+    /// All clients that lose access, and all that gain some, without what was accepted.
+    pub losing: Vec<String>,
+    pub gaining: Vec<String>,
+    /// Lost and gained access first, then what was accepted, then other responses.
+    pub differences: Vec<DifferenceRow>,
+    /// The number of rows beyond the limit.
+    pub differences_left_out: u64,
+    /// The positions in `things` of what clients used. The others that have `works` there only loaded.
+    pub things_used: Vec<usize>,
+    pub log: Option<LogShare>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct DifferenceRow {
+    pub client: String,
+    /// The number of other clients with the same difference. Only rows that decide nothing are merged.
+    pub further: u64,
+    pub request: String,
+    pub before: ResponseSeen,
+    pub after: ResponseSeen,
+    pub access: Effect,
+    pub detail: String,
+    /// The policy and its rule; empty for a login.
+    pub rule: String,
+    pub times_in_log: u64,
+    /// The operator's reason for accepting it.
+    pub accepted: Option<String>,
+}
+
+/// One entry of the file that `--accept` names. In its texts, `*` stands for any characters.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Acceptance {
+    pub what: Accepted,
+    pub reason: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Accepted {
+    /// All that is given must match.
+    Access { access: Effect, client: Option<String>, request: Option<String>, policy: Option<String> },
+    /// A mount, policy, role or secret that is gone or different, or only one setting of it.
+    Gone { path: String, setting: Option<String> },
+}
+
+/// Whether the text fits a pattern in which `*` stands for any characters.
+pub fn fits_glob(pattern: &str, text: &str) -> bool {
+    let Some((first, rest)) = pattern.split_once('*') else { return pattern == text };
+    let (middle, last) = rest.rsplit_once('*').unwrap_or(("", rest));
+    let inner = text.strip_prefix(first).and_then(|text| text.strip_suffix(last));
+    let found = |inner: &str| {
+        middle.split('*').try_fold(inner, |left, part| Some(left.split_once(part)?.1)).is_some()
+    };
+    inner.is_some_and(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::fits_glob;
+
+    #[test]
+    fn a_star_stands_for_any_characters() {
+        for (pattern, text) in [("a", "a"), ("*", ""), ("read kv/*", "read kv/a/b"), ("a*b*c", "a-c-b-c")] {
+            assert!(fits_glob(pattern, text), "{pattern}");
+        }
+        for (pattern, text) in [("a", "ab"), ("a*a", "a"), ("a*b*c", "a-c"), ("*b", "bc")] {
+            assert!(!fits_glob(pattern, text), "{pattern}");
+        }
+    }
+}

@@ -1,0 +1,8 @@
+//! What `rehearse` observes on a copy of a cluster, and its report.
+
+pub(crate) mod client_observations;
+pub(crate) mod client_report;
+pub(crate) mod inventory;
+pub(crate) mod kms_tunnel;
+pub(crate) mod observations;
+pub(crate) mod report;

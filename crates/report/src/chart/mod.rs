@@ -1,0 +1,57 @@
+//! Charts as inline SVG, without scripts, fonts or other files. Each chart is drawn in a wide and a narrow version,
+//! because a wide chart is unreadable on a phone. Charts compute nothing except what they draw.
+
+mod axis;
+mod buckets;
+mod budget;
+mod failover_phases;
+mod latency_limit;
+mod legend;
+mod node_roles;
+mod operations;
+mod palette;
+mod percentiles;
+mod ramp;
+mod scale;
+mod series;
+mod svg;
+mod timeline;
+mod trend;
+
+pub use budget::budget;
+pub use failover_phases::anatomy;
+pub use operations::operations;
+pub use palette::style_sheet;
+pub use percentiles::percentiles;
+pub use ramp::{knee, ramp};
+pub use timeline::{seconds_per_point, timeline};
+pub use trend::trend_line;
+
+/// The width for which a chart is drawn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Size {
+    Wide,
+    Narrow,
+}
+
+impl Size {
+    pub fn width(self) -> f64 {
+        match self {
+            Size::Wide => 880.0,
+            Size::Narrow => 340.0,
+        }
+    }
+
+    /// Chooses one of two values by the size.
+    pub fn pick<T>(self, wide: T, narrow: T) -> T {
+        match self {
+            Size::Wide => wide,
+            Size::Narrow => narrow,
+        }
+    }
+
+    /// A part of all ids in the drawing, so that the two versions of a chart have different ones.
+    fn id(self, chart: &str) -> String {
+        format!("{chart}-{}", self.pick("w", "n"))
+    }
+}

@@ -1,0 +1,110 @@
+//! The role of each node over time, shown by pattern and label as well as by colour.
+
+use super::palette::ColourRole;
+use super::scale::Linear;
+use super::svg::{Anchor, Label, Style, Svg, fitting_names, text_width};
+use super::{axis::Area, legend::Entry};
+use vaultquake_model::{ChartData, Lane, Role};
+
+pub const LANE: f64 = 22.0;
+const BAR: f64 = 17.0;
+const TERMS: f64 = 18.0;
+
+pub fn height(picture: &ChartData) -> f64 {
+    let terms = if term_changes(picture).is_empty() { 0.0 } else { TERMS };
+    picture.lanes.len() as f64 * LANE + terms
+}
+
+/// `x` converts milliseconds on the run's clock to pixels.
+pub fn draw(svg: &mut Svg, area: Area, x: &Linear, picture: &ChartData) {
+    let mut top = area.top;
+    let names: Vec<&str> = picture.lanes.iter().map(|lane| lane.node.as_str()).collect();
+    for (lane, name) in picture.lanes.iter().zip(fitting_names(&names, area.left - 8.0)) {
+        svg.text(area.left - 6.0, top + 13.0, Label::new(Anchor::End, ColourRole::Text).bold(), &name);
+        for (start, end, role) in segments(lane, x) {
+            segment(svg, start, end, top + 1.0, role);
+        }
+        top += LANE;
+    }
+    let changes = term_changes(picture);
+    if !changes.is_empty() {
+        svg.text(area.left - 6.0, top + 11.0, Label::new(Anchor::End, ColourRole::Muted), "term");
+    }
+    let mut free_from = area.left;
+    for (ms, term) in changes {
+        let at = x.clamped(ms);
+        let text = term.to_string();
+        if ms <= x.to && at >= free_from {
+            svg.line((at, top), (at, top + 12.0), &Style::stroke(ColourRole::Muted, 1.0));
+            svg.text(at + 3.0, top + 11.0, Label::new(Anchor::Start, ColourRole::Muted), &text);
+            free_from = at + text_width(&text) + 8.0;
+        }
+    }
+}
+
+fn segment(svg: &mut Svg, start: f64, end: f64, top: f64, role: Role) {
+    let look = look(svg, role);
+    svg.rect(start, top, end - start, BAR, &look.round(2.0));
+    let words = word(role);
+    if end - start > text_width(words) + 8.0 {
+        let ink = match role {
+            Role::Active => Label::new(Anchor::Middle, ColourRole::OnActive).bold(),
+            Role::Standby => Label::new(Anchor::Middle, ColourRole::Text),
+            Role::Sealed | Role::Confused | Role::Unreachable => {
+                Label::new(Anchor::Middle, ColourRole::Text).halo()
+            }
+        };
+        svg.text((start + end) / 2.0, top + 12.5, ink, words);
+    }
+}
+
+/// The server's own words for the first two are `active` and `standby`.
+fn word(role: Role) -> &'static str {
+    match role {
+        Role::Active => "leader",
+        Role::Standby => "follower",
+        Role::Sealed | Role::Confused | Role::Unreachable => role.name(),
+    }
+}
+
+fn look(svg: &mut Svg, role: Role) -> Style {
+    match role {
+        Role::Active => Style::fill(ColourRole::Active),
+        Role::Standby => Style::fill(ColourRole::Standby),
+        Role::Sealed => Style::pattern(svg.dots(ColourRole::Unknown)).outlined(ColourRole::Unknown, 1.0),
+        Role::Confused => Style::pattern(svg.dots(ColourRole::Tail)).outlined(ColourRole::Tail, 1.0),
+        Role::Unreachable => Style::pattern(svg.hatch(ColourRole::Failed)).outlined(ColourRole::Failed, 1.0),
+    }
+}
+
+/// The roles that occur, in the order of the enum.
+pub fn legend(svg: &mut Svg, picture: &ChartData) -> Vec<Entry> {
+    [Role::Active, Role::Standby, Role::Sealed, Role::Confused, Role::Unreachable]
+        .into_iter()
+        .filter(|role| picture.lanes.iter().any(|lane| lane.segments.iter().any(|(_, seen)| seen == role)))
+        .map(|role| Entry { look: look(svg, role).round(2.0), words: word(role) })
+        .collect()
+}
+
+/// The visible time spans of one role in pixels. Neighbouring ones are joined.
+fn segments(lane: &Lane, x: &Linear) -> Vec<(f64, f64, Role)> {
+    let mut segments: Vec<(f64, f64, Role)> = vec![];
+    for (i, (start_ms, role)) in lane.segments.iter().enumerate() {
+        let end_ms = lane.segments.get(i + 1).map_or(x.to, |(next_ms, _)| *next_ms);
+        let (start, end) = (x.clamped(*start_ms), x.clamped(end_ms));
+        if end <= start {
+            continue;
+        }
+        match segments.last_mut() {
+            Some(last) if last.2 == *role => last.1 = end,
+            _ => segments.push((start, end, *role)),
+        }
+    }
+    segments
+}
+
+fn term_changes(picture: &ChartData) -> Vec<(f64, u64)> {
+    let mut changes = picture.terms.clone();
+    changes.dedup_by_key(|(_, term)| *term);
+    changes
+}

@@ -1,0 +1,149 @@
+//! JUnit XML: one test case for the verdict, and one for each objective and invariant. Only rows that decide the
+//! verdict can fail a CI job. The others pass and have their figure in the output.
+
+use crate::violations::kinds;
+use crate::{labels, rows, summary};
+use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
+use std::time::Duration;
+use vaultquake_model::{InvariantRow, RunResult, SuiteBackend, Verdict};
+
+/// Longer evidence is cut. `result.json` has all lines.
+const EVIDENCE_LINES_MAX: usize = 50;
+const KINDS_MAX: usize = 100;
+
+/// The run as a JUnit report. A fail is a `<failure>`. An inconclusive result is an `<error>`, also if the harness is
+/// the reason.
+pub fn junit(result: &RunResult) -> String {
+    let name = name(result);
+    let mut suite = TestSuite::new(name.as_str());
+    suite.set_time(time(result));
+    suite.extra.insert("timestamp".into(), result.started_at.to_string().into());
+    let server = labels::servers_name(&result.server);
+    let seed = result.seed.to_string();
+    for (name, value) in [
+        ("server", server.as_str()),
+        ("backend", &result.backend),
+        ("seed", &seed),
+        ("command", &result.command),
+    ] {
+        suite.add_property(Property::new(name, value));
+    }
+    suite.add_test_case(verdict_case(result, &name));
+    for row in rows::all_objectives(result).into_iter().map(rows::objective) {
+        let mut text = rows::objective_line(&row);
+        push_sentence(&mut text, &row.note);
+        let detail = row
+            .parts
+            .iter()
+            .map(|part| format!("{}: {} ({}) {}", part.name, part.measured, part.samples, part.verdict));
+        let detail = detail.chain([format!("source: {}", row.source)]).collect::<Vec<_>>().join("\n");
+        suite.add_test_case(case(&name, &row.id, row.gating, row.verdict, &text, &detail));
+    }
+    for row in rows::invariants(result) {
+        let mut text = rows::invariant_line(row);
+        push_sentence(&mut text, &row.note);
+        let detail = violations(row);
+        suite.add_test_case(case(&name, &row.id, row.gating, row.verdict, &text, &detail));
+    }
+    let mut report = Report::new("vaultquake");
+    report.set_time(time(result));
+    report.add_test_suite(suite);
+    written(&report)
+}
+
+/// Writing to memory can only fail because of a bug in the library. CI must still get an error in well-formed XML.
+pub(super) fn written(report: &Report) -> String {
+    report.to_string().unwrap_or_else(|_| UNWRITTEN.to_owned())
+}
+
+const UNWRITTEN: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
+<testsuites name="vaultquake" tests="1" errors="1"><testsuite name="report" tests="1" errors="1">
+<testcase name="verdict"><error message="the JUnit report could not be written; see the JSON file next to it"/></testcase>
+</testsuite></testsuites>
+"#;
+
+/// The name of the scenario, with the backend and the versions if needed, because one night can run a scenario
+/// several times.
+fn name(result: &RunResult) -> String {
+    let pair = match result.server.all() {
+        [from, to] if from.product == to.product => Some(format!("{} → {}", from.version, to.version)),
+        [from, to] => Some(format!("{} → {}", labels::server_name(from), labels::server_name(to))),
+        _ => None,
+    };
+    let backend = Some(result.backend.clone()).filter(|backend| backend != SuiteBackend::Process.name());
+    let apart: Vec<_> = backend.into_iter().chain(pair).collect();
+    match apart.is_empty() {
+        true => result.scenario.clone(),
+        false => format!("{} ({})", result.scenario, apart.join(", ")),
+    }
+}
+
+fn verdict_case(result: &RunResult, name: &str) -> TestCase {
+    let reasons = rows::reasons(result);
+    let sentence = summary::sentence(result, None);
+    let message =
+        reasons.first().cloned().unwrap_or_else(|| labels::verdict_meaning(result.verdict).to_owned());
+    let repeat = format!("repeat: {}", result.command);
+    let detail = reasons.iter().skip(1).chain([&sentence, &repeat]).cloned().collect::<Vec<_>>().join("\n");
+    let mut case = case(name, "verdict", true, result.verdict, &message, &detail);
+    case.set_time(time(result));
+    case
+}
+
+fn case(class: &str, id: &str, gating: bool, verdict: Verdict, text: &str, detail: &str) -> TestCase {
+    let status = match verdict {
+        _ if !gating => TestCaseStatus::success(),
+        Verdict::Pass => TestCaseStatus::success(),
+        Verdict::Fail => problem(NonSuccessKind::Failure, "fail", text, detail),
+        Verdict::Inconclusive => problem(NonSuccessKind::Error, "inconclusive", text, detail),
+    };
+    let shown_as_passed = matches!(status, TestCaseStatus::Success { .. });
+    let mut case = TestCase::new(id, status);
+    case.set_classname(class);
+    if shown_as_passed {
+        let role = if gating { "decides" } else { "shown for information" };
+        case.set_system_out(format!("{verdict} ({role}): {text}\n{detail}").trim_end());
+    }
+    case
+}
+
+fn problem(kind: NonSuccessKind, name: &str, text: &str, detail: &str) -> TestCaseStatus {
+    let mut status = TestCaseStatus::non_success(kind);
+    status.set_type(name).set_message(text).set_description(format!("{text}\n{detail}").trim_end());
+    status
+}
+
+fn violations(row: &InvariantRow) -> String {
+    let mut lines = vec![];
+    let kinds = kinds(row);
+    for kind in kinds.iter().take(KINDS_MAX) {
+        let violation = kind.example;
+        if !kind.is_headline {
+            let known = violation.known.as_ref().map(|id| format!(" [known: {id}]")).unwrap_or_default();
+            lines.push(format!("- {}{known}", kind.sentence));
+        }
+        lines.extend(violation.code().map(|code| format!("    code: {code}")));
+        lines.extend(
+            violation.evidence_lines().iter().take(EVIDENCE_LINES_MAX).map(|line| format!("    {line}")),
+        );
+        if violation.evidence_lines().len() > EVIDENCE_LINES_MAX {
+            let more = violation.evidence_lines().len() - EVIDENCE_LINES_MAX;
+            lines.push(format!("    … {more} more lines of evidence in result.json"));
+        }
+    }
+    if kinds.len() > KINDS_MAX {
+        lines.push(format!("… {} more kinds of violations in result.json", kinds.len() - KINDS_MAX));
+    }
+    lines.join("\n")
+}
+
+fn push_sentence(text: &mut String, note: &str) {
+    if !note.is_empty() {
+        text.push_str(". ");
+        text.push_str(&labels::capitalised(note));
+    }
+}
+
+fn time(result: &RunResult) -> Duration {
+    Duration::try_from_secs_f64(result.duration_ms / 1e3).unwrap_or_default()
+}

@@ -1,0 +1,116 @@
+//! The rehearsal of an upgrade, for the person who decides about the real one. For every medium, without markup.
+
+use crate::number_format;
+use vaultquake_model::{ConfigurationChange, Rehearsal, SnapshotFirst, UpgradeStep};
+
+pub const HEADINGS: [&str; 7] = [
+    "Step",
+    "Node",
+    "Version",
+    "Back after",
+    "Every voter healthy after",
+    "Longest outage",
+    "Served in the pause after",
+];
+
+pub fn word(rehearsal: &Rehearsal) -> &'static str {
+    if rehearsal.go { "GO" } else { "NO-GO" }
+}
+
+pub fn meaning(rehearsal: &Rehearsal) -> &'static str {
+    match rehearsal.go {
+        true => "This rehearsal found nothing against the upgrade.",
+        false => "This rehearsal does not show that the upgrade is safe: see the reasons above.",
+    }
+}
+
+/// One row for each step, matching the headings.
+pub fn rows(rehearsal: &Rehearsal) -> Vec<Vec<String>> {
+    rehearsal.steps.iter().map(row).collect()
+}
+
+/// For example `Snapshot before the upgrade, through n1: 412,345 bytes in 0.2 s, complete, SHA-256 0123456789ab…`, or
+/// why there is no snapshot.
+pub fn snapshot(rehearsal: &Rehearsal) -> Option<String> {
+    let SnapshotFirst { node, bytes, sha256, took_ms, trouble } = rehearsal.snapshot.as_ref()?;
+    let through = node.as_ref().map(|node| format!(", through {node}")).unwrap_or_default();
+    let said = match trouble {
+        Some(why) => format!("none: {why}"),
+        None => {
+            let (digest, took) = (sha256.get(..12).unwrap_or(sha256), number_format::duration(*took_ms));
+            format!("{} bytes in {took}, complete, SHA-256 {digest}…", number_format::count(*bytes))
+        }
+    };
+    Some(format!("Snapshot before the upgrade{through}: {said}"))
+}
+
+fn row(step: &UpgradeStep) -> Vec<String> {
+    let time = |ms: Option<f64>| ms.map_or_else(|| "never".to_owned(), number_format::duration);
+    let led = if step.led { ", leader" } else { "" };
+    let to = step.to.as_deref().unwrap_or("not back");
+    let outage = match (&step.outage_of, step.outage_ms) {
+        (Some(what), ms) => format!("{} ({what})", number_format::duration(ms)),
+        (None, _) => "none".to_owned(),
+    };
+    let served = match &step.rest {
+        None => "no pause".to_owned(),
+        Some(rest) => {
+            let served = number_format::count(rest.asked - rest.unserved.min(rest.asked));
+            format!(
+                "{served} of {} in {}",
+                number_format::count(rest.asked),
+                number_format::duration(rest.lasted_ms)
+            )
+        }
+    };
+    vec![
+        step.fault.clone(),
+        format!("{}{led}", step.node),
+        format!("{} → {to}", step.from),
+        time(step.back_ms),
+        time(step.whole_ms),
+        outage,
+        served,
+    ]
+}
+
+/// Longer lists of changes are cut. `result.json` has all of them.
+const CHANGES_MAX: usize = 40;
+
+/// What changed in the server's configuration: a heading, and one line for each change.
+pub fn changes(rehearsal: &Rehearsal) -> Option<(String, Vec<String>)> {
+    let compared = number_format::count(rehearsal.compared?.into());
+    let heading = match rehearsal.changes.len() {
+        0 => format!("Configuration: all {compared} answers are the same before and after."),
+        many => format!("Configuration: {} of {compared} answers differ after the upgrade.", many),
+    };
+    let line = |change: &ConfigurationChange| {
+        let ConfigurationChange { path, before, after, fields } = change;
+        match (before, after) {
+            (None, _) => format!("{path}: new"),
+            (Some(before), after) if before != after => {
+                format!("{path}: status {before} before, {after} after")
+            }
+            _ => format!("{path}: {}", fields.join(", ")),
+        }
+    };
+    let mut lines: Vec<_> = rehearsal.changes.iter().take(CHANGES_MAX).map(line).collect();
+    let more = rehearsal.changes.len().saturating_sub(CHANGES_MAX);
+    if more > 0 {
+        lines.push(format!("… {more} more in result.json"));
+    }
+    Some((heading, lines))
+}
+
+/// One sentence for each step in which requests failed.
+pub fn errors(rehearsal: &Rehearsal) -> Vec<String> {
+    let told = |step: &UpgradeStep| {
+        let kinds =
+            step.unserved.iter().map(|kind| format!("{} {}", number_format::count(kind.count), kind.error));
+        let kinds: Vec<_> = kinds.collect();
+        (!kinds.is_empty()).then(|| {
+            format!("Requests without success while {} was upgraded: {}.", step.node, kinds.join(", "))
+        })
+    };
+    rehearsal.steps.iter().filter_map(told).collect()
+}

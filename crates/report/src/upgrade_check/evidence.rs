@@ -1,0 +1,234 @@
+//! The sections for the engineer: each part of the cluster before and after, the steps, and what changed.
+
+use super::section::Shape::{Number, Short, Text};
+use super::section::{Section, bytes};
+use crate::number_format;
+use vaultquake_model::{
+    AttemptRow, CopyStage, CopyStep, CountRow, KmsOpening, KmsOutcome, KmsRequests, LogLevel, LogRow,
+    SecretsRow, Seen, SettingsChange, Sheet, ThingRow, UpgradeReport, Verdict,
+};
+
+pub(super) fn sections(whole: &Sheet) -> Vec<Section> {
+    let sheet = &whole.copy;
+    let mut sections = vec![
+        things(sheet, whole.clients.as_ref().map_or(&[], |clients| &clients.things_used)),
+        steps(sheet),
+        secrets(sheet),
+        counts(sheet),
+        changes(sheet),
+        logs(sheet),
+        laboratory(sheet),
+    ];
+    sections.extend(whole.kms_opening.as_ref().map(opening));
+    sections.push(kept(sheet));
+    sections
+}
+
+fn seen(seen: Seen, is_used: bool) -> &'static str {
+    match seen {
+        Seen::Works if is_used => "works",
+        Seen::Works => "loads",
+        Seen::Stuck => "does not work",
+        Seen::Missing => "missing",
+        Seen::Unknown => "unknown",
+    }
+}
+
+/// `used` has the places of the rows that clients used.
+fn things(sheet: &UpgradeReport, used: &[usize]) -> Section {
+    let mut rows: Vec<(usize, &ThingRow)> = sheet.things.iter().enumerate().collect();
+    // What needs a look comes first.
+    rows.sort_by_key(|(_, row)| match row.verdict {
+        Verdict::Fail => 0,
+        Verdict::Inconclusive => 1,
+        Verdict::Pass => 2,
+    });
+    let loads = rows.iter().filter(|(_, row)| row.after == Seen::Works).count();
+    let intro = format!(
+        "{loads} of {} parts load afterwards. Clients used {} of them, and only those are known to work.",
+        rows.len(),
+        used.len()
+    );
+    let row = |(place, row): (usize, &ThingRow)| {
+        let why = match (row.why.as_str(), row.advice.as_str()) {
+            (why, "") => why.to_owned(),
+            (why, advice) => format!("{why} {advice}"),
+        };
+        vec![
+            row.kind.words().to_owned(),
+            row.path.clone(),
+            row.plugin.clone(),
+            seen(row.before, used.contains(&place)).to_owned(),
+            seen(row.after, used.contains(&place)).to_owned(),
+            why,
+        ]
+    };
+    let columns = [
+        ("Part", Short),
+        ("Path", Text),
+        ("Type", Short),
+        ("Before", Short),
+        ("After", Short),
+        ("Why", Text),
+    ];
+    Section::new("What your cluster contains", intro, &columns).with(rows.into_iter().map(row).collect())
+}
+
+fn stage(stage: CopyStage) -> &'static str {
+    match stage {
+        CopyStage::Restore => "restore",
+        CopyStage::Control => "restart, old version",
+        CopyStage::Upgrade => "upgrade",
+        CopyStage::WayBack => "way back",
+    }
+}
+
+fn steps(sheet: &UpgradeReport) -> Section {
+    let time = |ms: Option<f64>, none: &str| ms.map_or_else(|| none.to_owned(), number_format::duration);
+    let row = |step: &CopyStep| {
+        let outage = match (step.outage_ms, &step.outage_of) {
+            (Some(ms), Some(what)) => format!("{} ({what})", number_format::duration(ms)),
+            (ms, _) => time(ms, "not measured"),
+        };
+        let led = if step.led { ", leader" } else { "" };
+        vec![
+            stage(step.stage).to_owned(),
+            format!("{}{led}", step.node),
+            time(step.back_ms, "never"),
+            match step.active_ms {
+                Some(0.0) => "always".to_owned(),
+                ms => time(ms, "unknown"),
+            },
+            outage,
+            step.memory_bytes.map_or_else(|| "unknown".to_owned(), bytes),
+        ]
+    };
+    let columns = [
+        ("Step", Short),
+        ("Node", Short),
+        ("Back after", Number),
+        ("Active node after", Number),
+        ("Longest outage", Number),
+        ("Peak memory", Number),
+    ];
+    let intro = sheet.load.as_ref().map(|load| format!("Load: {}", load.said)).unwrap_or_default();
+    Section::new("Step by step", intro, &columns).with(sheet.steps.iter().map(row).collect())
+}
+
+fn secrets(sheet: &UpgradeReport) -> Section {
+    let row = |row: &SecretsRow| {
+        let counts =
+            [row.compared, row.same, row.compared - row.same, row.not_compared].map(number_format::count);
+        let mut cells = vec![row.mount.clone()];
+        cells.extend(counts);
+        cells.push(row.different.join(", "));
+        cells
+    };
+    let columns = [
+        ("Mount", Text),
+        ("Compared", Number),
+        ("Same", Number),
+        ("Different", Number),
+        ("Not compared", Number),
+        ("First that differ", Text),
+    ];
+    let intro = "Values were compared by digests with a random key that no longer exists.";
+    Section::new("Secrets", intro, &columns).with(sheet.secrets.iter().map(row).collect())
+}
+
+fn counts(sheet: &UpgradeReport) -> Section {
+    let number = |number: Option<u64>| number.map_or_else(|| "unknown".to_owned(), number_format::count);
+    let row = |row: &CountRow| vec![row.what.clone(), number(row.before), number(row.after)];
+    let columns = [("Number of", Text), ("Before", Number), ("After", Number)];
+    Section::new("Numbers", "", &columns).with(sheet.counts.iter().map(row).collect())
+}
+
+fn changes(sheet: &UpgradeReport) -> Section {
+    let (changed, compared) =
+        (number_format::count(sheet.answers_changed), number_format::count(sheet.answers_compared));
+    let intro = format!("{changed} of {compared} answers about settings differ afterwards.");
+    let row = |change: &SettingsChange| {
+        let further = match change.further {
+            0 => String::new(),
+            further => format!(" and {} more", number_format::count(further)),
+        };
+        vec![format!("{}{further}", change.path), change.change.clone()]
+    };
+    let rows = sheet.changes.iter().map(row).collect();
+    let mut section = Section::new("Changed settings", intro, &[("Path", Text), ("Change", Text)]).with(rows);
+    let shown: u64 = sheet.changes.iter().map(|change| change.further + 1).sum();
+    section.more += sheet.answers_changed.saturating_sub(shown) as usize;
+    section
+}
+
+fn logs(sheet: &UpgradeReport) -> Section {
+    let row = |row: &LogRow| {
+        let level = match row.level {
+            LogLevel::Warning => "warning",
+            LogLevel::Error => "error",
+            LogLevel::Fatal => "fatal",
+        };
+        let means = match row.means.as_str() {
+            "" => "Not known. Look it up in the release notes.".to_owned(),
+            means => format!("{means} {}", row.advice),
+        };
+        vec![
+            level.to_owned(),
+            row.message.clone(),
+            number_format::count(row.times),
+            row.nodes.join(", "),
+            means,
+        ]
+    };
+    let columns =
+        [("Level", Short), ("Message", Text), ("Times", Number), ("Nodes", Short), ("What it means", Text)];
+    let intro = format!(
+        "Only the new version logs these. {} further new lines are usual after a restart or without a network.",
+        number_format::count(sheet.logs_usual)
+    );
+    Section::new("New log messages", intro, &columns).with(sheet.logs.iter().map(row).collect())
+}
+
+/// The proof of isolation, and what the copy would have done to the world.
+fn laboratory(sheet: &UpgradeReport) -> Section {
+    let mut intro = sheet.isolation.clone();
+    if sheet.attempts.is_empty() {
+        return Section::new("The laboratory", intro, &[]);
+    }
+    intro.push_str(" None of the following attempts got out.");
+    let row = |row: &AttemptRow| {
+        let stages: Vec<&str> = row.stages.iter().map(|of| stage(*of)).collect();
+        vec![row.what.clone(), row.by.clone(), number_format::count(row.times), stages.join(", ")]
+    };
+    let columns = [("The copy tried to", Text), ("By", Text), ("Times", Number), ("During", Text)];
+    Section::new("The laboratory", intro, &columns).with(sheet.attempts.iter().map(row).collect())
+}
+
+/// Every request that the copy sent to its KMS.
+fn opening(opening: &KmsOpening) -> Section {
+    let row = |row: &KmsRequests| {
+        let outcome = match row.outcome {
+            KmsOutcome::Passed => "passed",
+            KmsOutcome::Failed => "passed, and the KMS failed",
+            KmsOutcome::Refused => "refused",
+            KmsOutcome::Closed => "refused: closed",
+        };
+        let [first, last] = [row.first_at, row.last_at].map(|at| at.strftime("%H:%M:%S").to_string());
+        vec![row.what.clone(), outcome.to_owned(), number_format::count(row.count), first, last]
+    };
+    let intro = format!(
+        "The laboratory had one opening, for the seal `{}` at {}. It was open for {} in all. Each request was one connection.",
+        opening.seal,
+        opening.address,
+        number_format::duration(opening.open_ms)
+    );
+    let columns =
+        [("Request", Text), ("Outcome", Short), ("Times", Number), ("First, UTC", Short), ("Last", Short)];
+    Section::new("The opening to the KMS", intro, &columns).with(opening.requests.iter().map(row).collect())
+}
+
+fn kept(sheet: &UpgradeReport) -> Section {
+    let rows = sheet.kept.iter().map(|kept| vec![kept.clone()]).collect();
+    let intro = "These parts of the copy were not removed. They contain your production data.";
+    Section::new("Kept", intro, &[("What", Text)]).with(rows)
+}

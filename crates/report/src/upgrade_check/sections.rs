@@ -1,0 +1,72 @@
+//! The sections of the sheet without any markup.
+
+use super::section::{Section, Shape};
+use super::{clients, evidence};
+use vaultquake_model::{CopyFinding, NotTested, Rehearsed, Sheet, UpgradeReport, Verdict};
+
+/// All sections that have something to say.
+pub(super) fn sections(whole: &Sheet) -> Vec<Section> {
+    let (sheet, is_upgrade) = (&whole.copy, whole.rehearsed == Rehearsed::Upgrade);
+    let mut sections = vec![against(whole)];
+    sections.extend(clients::log(whole).map(Section::first));
+    sections.extend([not_tested(sheet), attention(sheet, is_upgrade)]);
+    sections.extend(is_upgrade.then(|| way_back(sheet)));
+    sections.extend(clients::sections(whole));
+    sections.extend(evidence::sections(whole));
+    sections.retain(|section| !section.rows.is_empty() || section.columns.is_empty());
+    sections
+}
+
+fn findings(sheet: &UpgradeReport, wanted: impl Fn(&CopyFinding) -> bool) -> Vec<Vec<String>> {
+    let findings = sheet.findings.iter().filter(|finding| wanted(finding));
+    findings.map(|finding| vec![finding.what.clone(), finding.advice.clone()]).collect()
+}
+
+fn against(whole: &Sheet) -> Section {
+    let sheet = &whole.copy;
+    let intro = match whole
+        .clients
+        .as_ref()
+        .is_some_and(|clients| clients.losing.len() + clients.gaining.len() > 0)
+    {
+        true => "Mend each of these, or accept it with --accept, and rehearse again.",
+        false => "",
+    };
+    let columns = [("Finding", Shape::Text), ("What to do", Shape::Text)];
+    let rows = findings(sheet, |finding| finding.verdict != Verdict::Pass);
+    Section::new("Why not", intro, &columns).with(rows).first()
+}
+
+fn not_tested(sheet: &UpgradeReport) -> Section {
+    let columns = [("Not tested", Shape::Text), ("Used by", Shape::Text), ("How to test it", Shape::Text)];
+    let row = |part: &NotTested| {
+        let used_by = match part.used_by.len() {
+            0 => String::new(),
+            many if many > 8 => format!("{} and {} more", part.used_by[..8].join(", "), many - 8),
+            _ => part.used_by.join(", "),
+        };
+        // The name of a part says enough beside the introduction.
+        let what = match part.used_by.is_empty() {
+            true => format!("{}. {}", part.what, part.why),
+            false => part.what.clone(),
+        };
+        vec![what, used_by, part.advice.clone()]
+    };
+    let intro = "The copy had no network, so that it could not touch production. The following parts can fail although \
+                 everything else works.";
+    Section::new("Not tested", intro, &columns).with(sheet.not_tested.iter().map(row).collect()).first()
+}
+
+fn attention(sheet: &UpgradeReport, is_upgrade: bool) -> Section {
+    let columns = [("Change", Shape::Text), ("What to do", Shape::Text)];
+    let rows = findings(sheet, |finding| finding.verdict == Verdict::Pass);
+    let (title, intro) = match is_upgrade {
+        true => ("Before the upgrade", "These changes do not prevent the upgrade, but need a look."),
+        false => ("Before the change", "None of this prevents it."),
+    };
+    Section::new(title, intro, &columns).with(rows).first()
+}
+
+fn way_back(sheet: &UpgradeReport) -> Section {
+    Section::new("Way back", sheet.way_back.said.clone(), &[]).first()
+}

@@ -1,0 +1,33 @@
+//! The sheet for a terminal: the decision, what speaks against it, and what was not tested. The evidence is in the
+//! other reports.
+
+use super::sections::sections;
+use super::{title, word};
+use crate::terminal::{Colours, Lines};
+use vaultquake_model::Sheet;
+
+const ROWS_MAX: usize = 12;
+
+/// Ends with a line break.
+pub fn sheet_terminal(whole: &Sheet, colour: bool) -> String {
+    let sheet = &whole.copy;
+    let ink = Colours { colour };
+    let mut out = Lines::default();
+    out.line(format!("{}  {}", ink.verdict(sheet.verdict, word(sheet)), ink.bold(&title(whole))));
+    out.wrapped(&sheet.headline, "  ", "  ", |text| text.to_owned());
+    for section in sections(whole).iter().filter(|section| section.is_first) {
+        out.line(String::new());
+        out.line(ink.bold(section.title));
+        out.wrapped(&section.intro, "  ", "  ", |text| text.to_owned());
+        for row in section.rows.iter().take(ROWS_MAX) {
+            let (what, rest) =
+                row.split_first().map_or(("", row.as_slice()), |(what, rest)| (what.as_str(), rest));
+            out.wrapped(what, "  - ", "    ", |text| text.to_owned());
+            for cell in rest.iter().filter(|cell| !cell.is_empty()) {
+                out.wrapped(cell, "    ", "    ", |text| ink.dim(text));
+            }
+        }
+        out.more(section.rows.len(), ROWS_MAX, "rows");
+    }
+    out.text
+}

@@ -1,0 +1,189 @@
+//! Does one action of the timeline, again if the scenario allows it, and writes the intent and the answer to
+//! the journal.
+
+use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
+use crate::snapshot::{self, SNAPSHOT};
+use reqwest::Method;
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+use vaultquake_client::{Body, Client, ClientError, Exchange, Response};
+use vaultquake_cluster::backend::Node;
+use vaultquake_model::{Action, ActionEnded, ActionKind, Event};
+
+/// A snapshot of the largest store that the harness writes takes a few seconds.
+const SNAPSHOT_WITHIN: Duration = Duration::from_secs(60);
+
+impl ActionContext {
+    /// `id` is the name of the action in the journal. Returns how it ended.
+    pub async fn perform(&self, id: &str, action: &Action) -> ActionEnded {
+        let journal = &self.context.journal;
+        let what = self.unsecret.clean(&self.names.fill(&action.words()));
+        journal.write(Event::ActionRequested { action: id.to_owned(), what });
+        let within = action.within.unwrap_or_default().0;
+        let began = Instant::now();
+        let mut attempts = 0;
+        loop {
+            attempts += 1;
+            let sent_ms = journal.now_ms();
+            let ended = self.attempt(action).await;
+            let took_ms = began.elapsed().as_secs_f64() * 1e3;
+            let ended = ActionEnded { action: id.to_owned(), attempts, sent_ms, took_ms, ..ended };
+            let is_repeated = !matches!(action.deed, ActionKind::Settings(_)) && began.elapsed() < within;
+            if action.is_met_by(&ended) || !is_repeated {
+                journal.write(Event::ActionEnded(Box::new(ended.clone())));
+                return ended;
+            }
+            tokio::time::sleep(AGAIN_AFTER).await;
+        }
+    }
+
+    async fn attempt(&self, action: &Action) -> ActionEnded {
+        let unsent = |why: &str| ActionEnded { unsent: Some(why.to_owned()), ..ActionEnded::default() };
+        let Some(token) = self.token(action.actor) else { return unsent("the blueprint has no tenant") };
+        if matches!(action.deed, ActionKind::Settings(_)) {
+            self.all_serve().await;
+        }
+        let Some(index) = self.find(&action.node).await else { return unsent("there is no such node now") };
+        let node = &self.context.cluster.nodes()[index];
+        let ended = match &action.deed {
+            ActionKind::Run(program) => self.run_command(program, node, token).await,
+            ActionKind::Settings(step) => {
+                self.do_settings(*step, action.within.unwrap_or_default().0, node, token).await
+            }
+            kind => self.send(kind, node, token).await,
+        };
+        ActionEnded { node: Some(node.id.clone()), ..ended }
+    }
+
+    async fn send(&self, kind: &ActionKind, node: &Node, token: &str) -> ActionEnded {
+        let within = match kind {
+            ActionKind::Snapshot { .. } | ActionKind::Restore { .. } => SNAPSHOT_WITHIN,
+            _ => ANSWERED_WITHIN,
+        };
+        let answered = tokio::time::timeout(within, self.request(kind, node, token)).await;
+        let unanswered = |why: String| ActionEnded {
+            unanswered: Some(self.unsecret.clean(&why)),
+            ..ActionEnded::default()
+        };
+        match answered {
+            Ok(Ok(response)) => ActionEnded {
+                status: Some(response.status),
+                said: self.texts(&response, "errors"),
+                warnings: self.texts(&response, "warnings"),
+                ..ActionEnded::default()
+            },
+            Ok(Err(why)) => unanswered(why),
+            Err(_) => unanswered(format!("none within {} s", within.as_secs())),
+        }
+    }
+
+    /// The error says why there is no answer.
+    async fn request(&self, kind: &ActionKind, node: &Node, token: &str) -> Result<Response, String> {
+        let text = |error: ClientError| error.to_string();
+        let client = Client::new(&node.endpoint).map_err(text)?.with_token(token);
+        let fill = |path: &str| self.names.fill(path);
+        let response = match kind {
+            ActionKind::Read { path } => client.call(Method::GET, &fill(path), None).await,
+            ActionKind::List { path } => client.call(Method::GET, &listing(&fill(path)), None).await,
+            ActionKind::Delete { path } => client.call(Method::DELETE, &fill(path), None).await,
+            ActionKind::Write { path, data } => {
+                client.call(Method::POST, &fill(path), Some(&self.names.fill_in(data))).await
+            }
+            ActionKind::Policy { name, rules } => {
+                let body = json!({ "policy": fill(rules) });
+                client.call(Method::POST, &format!("sys/policies/acl/{}", fill(name)), Some(&body)).await
+            }
+            ActionKind::Snapshot { name } => {
+                let (response, bytes) =
+                    snapshot::save(&client, &self.folder, &format!("taken-{name}")).await?;
+                if response.is_success() {
+                    self.snapshots.lock().unwrap().insert(name.clone(), bytes);
+                }
+                return Ok(response);
+            }
+            ActionKind::Restore { name } => {
+                let taken = self.snapshots.lock().unwrap().get(name).cloned();
+                let bytes = taken.ok_or_else(|| format!("the snapshot `{name}` was not taken"))?;
+                let body = Body::Bytes(bytes);
+                let upload = Exchange { method: Method::POST, path: SNAPSHOT, headers: &[], body };
+                client.exchange(upload).await.map(|(response, _)| response)
+            }
+            ActionKind::Run(_) | ActionKind::Settings(_) => {
+                return Err("this is not a single request".to_owned());
+            }
+        };
+        response.map_err(text)
+    }
+
+    /// The texts that an answer lists under `key`, without secrets.
+    pub(super) fn texts(&self, response: &Response, key: &str) -> Vec<String> {
+        let texts = response.body[key].as_array().into_iter().flatten().filter_map(Value::as_str);
+        texts.map(|text| self.unsecret.clean(text)).collect()
+    }
+}
+
+pub(super) fn listing(path: &str) -> String {
+    format!("{path}?list=true")
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::action::{ActionContext, Names};
+    use crate::fault::testing::{context, journal};
+    use serde_json::json;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::record::RunFolder;
+    use vaultquake_model::{Action, ActionKind, Actor, Event, NodeSelector, Role, Span};
+
+    fn action(status: Option<u16>, within: Option<Span>) -> Action {
+        let deed = ActionKind::Write { path: "{mount}/a".into(), data: json!({ "at": "{prefix}x" }) };
+        Action {
+            at: Span::default(),
+            deed,
+            node: NodeSelector::Leader,
+            actor: Actor::Operator,
+            status,
+            within,
+        }
+    }
+
+    #[tokio::test]
+    async fn an_action_is_repeated_until_it_succeeds_and_its_answer_is_recorded() {
+        let mut asked = 0;
+        let node = Scripted::start(move |what, body| {
+            assert_eq!((what, &body["at"]), ("POST kv/a", &json!("vq-x")));
+            asked += 1;
+            let errors =
+                json!({ "errors": ["not yet: s.0123456789abcdefghijklm"], "data": { "key": "hidden" } });
+            Some(if asked < 3 { (503, errors) } else { (200, json!({ "warnings": ["old"] })) })
+        })
+        .await;
+        let (context, folder) = context(&[&node], None);
+        context.view.saw(0, Role::Active);
+        let names = Names { mount: "kv".into(), prefix: "vq-".into(), tenant: None };
+        let acting = ActionContext::new(context, names, None, RunFolder::at(folder.path()));
+        let once = acting.perform("a1", &action(None, None)).await;
+        assert_eq!((once.status, once.attempts, once.said), (Some(503), 1, vec!["not yet: (secret)".into()]));
+        let ended = acting.perform("a2", &action(None, Some(Span::from_secs(20)))).await;
+        assert_eq!(
+            (ended.status, ended.attempts, &ended.warnings[..]),
+            (Some(200), 2, &["old".to_owned()][..])
+        );
+        let events: Vec<_> = journal(&folder).into_iter().map(|entry| entry.event).collect();
+        assert!(
+            matches!(&events[0], Event::ActionRequested { what, .. } if what == "write kv/a"),
+            "{events:?}"
+        );
+        assert_eq!(events.len(), 4, "{events:?}");
+        assert!(!format!("{events:?}").contains("hidden"));
+    }
+
+    #[tokio::test]
+    async fn without_a_leader_nothing_is_sent() {
+        let node = Scripted::start(|_, _| None).await;
+        let (context, folder) = context(&[&node], None);
+        let acting = ActionContext::new(context, Names::default(), None, RunFolder::at(folder.path()));
+        let ended = acting.perform("a1", &action(None, None)).await;
+        assert!(ended.unsent.is_some() && ended.node.is_none() && ended.status.is_none(), "{ended:?}");
+    }
+}

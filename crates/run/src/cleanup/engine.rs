@@ -1,0 +1,77 @@
+//! Removes what dead runs left on the container engine. Only objects with Vaultquake's label are found.
+
+use super::Cleaned;
+use std::collections::BTreeMap;
+use vaultquake_cluster::docker::{DockerError, Engine, LabelledObject, MadeList, OwnerState, made_file};
+use vaultquake_model::record::RunFolder;
+
+/// Removes what one dead run created on the engine, according to the list in its folder. Without such a list
+/// the engine is not asked.
+pub(super) async fn clean_made(folder: &RunFolder, cleaned: &mut Cleaned) {
+    if let Err(problem) = try_clean_made(folder, cleaned).await {
+        cleaned.trouble.push(problem);
+    }
+}
+
+async fn try_clean_made(folder: &RunFolder, cleaned: &mut Cleaned) -> Result<(), String> {
+    let list = made_file(&folder.private());
+    let made = MadeList::read(&list).map_err(|error| error.to_string())?;
+    let Some(run_id) = made.first().map(|made| made.run_id.as_str()) else { return Ok(()) };
+    let engine = Engine::connect().await.map_err(|error| {
+        let names: Vec<_> = made.iter().map(|made| format!("{} {}", made.kind, made.name)).collect();
+        format!("{} may be left: {error}", names.join(", "))
+    })?;
+    let (removed, trouble) = engine.remove_run(run_id).await;
+    let is_clean = trouble.is_empty();
+    cleaned.trouble.extend(trouble);
+    if !removed.is_empty() {
+        cleaned.did.push(format!("removed {}", removed.join(", ")));
+    }
+    match is_clean {
+        true => MadeList::close(&list).map_err(|error| error.to_string()),
+        false => Ok(()),
+    }
+}
+
+/// Removes what runs left whose folders are elsewhere or lost. Reports nothing when no engine answers,
+/// because then nothing is known to be left.
+pub async fn clean_engine() -> Cleaned {
+    let mut cleaned = Cleaned::default();
+    let found = match Engine::connect().await {
+        Ok(engine) => engine.find_ours(None).await.map(|found| (engine, found)),
+        Err(_) => return cleaned,
+    };
+    match found {
+        Ok((engine, found)) => clean_found(&engine, found, &mut cleaned).await,
+        Err(error) => cleaned.trouble.push(DockerError::to_string(&error)),
+    }
+    cleaned
+}
+
+async fn clean_found(engine: &Engine, found: Vec<LabelledObject>, cleaned: &mut Cleaned) {
+    let mut runs: BTreeMap<String, Vec<LabelledObject>> = BTreeMap::new();
+    for ours in found {
+        runs.entry(ours.run_id.clone()).or_default().push(ours);
+    }
+    for (run_id, all) in runs {
+        // A run is left alone unless all its objects show that it is dead.
+        let unclear = all.iter().find_map(|ours| match ours.standing() {
+            OwnerState::Dead => None,
+            OwnerState::Alive => Some(None),
+            OwnerState::Unclear(why) => Some(Some(why)),
+        });
+        match unclear {
+            None => {
+                let (removed, error) = engine.remove_ours(&all).await;
+                cleaned.did.extend((!removed.is_empty()).then(|| format!("removed {}", removed.join(", "))));
+                cleaned.trouble.extend(error);
+            }
+            Some(None) => {}
+            Some(Some(why)) => {
+                let names: Vec<_> = all.iter().map(|ours| ours.name.as_str()).collect();
+                let names = names.join(", ");
+                cleaned.trouble.push(format!("left alone: run {run_id} ({names}) may be alive: {why}"));
+            }
+        }
+    }
+}

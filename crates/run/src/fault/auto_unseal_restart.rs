@@ -1,0 +1,174 @@
+//! Restarts a node with auto-unseal. A server that cannot reach its KMS exits, or runs without answering. If
+//! it exits it is started again, as a supervisor would do it. Nobody unseals it.
+
+use super::{FaultContext, FaultError};
+use std::time::{Duration, Instant};
+use vaultquake_cluster::backend::ClusterError;
+use vaultquake_model::{Event, NodeId, exit_reason};
+
+/// Between the end of a server and its next start.
+const STARTED_AGAIN_AFTER: Duration = Duration::from_secs(1);
+/// When the KMS and the node have both been up for this long, the node should have unsealed itself.
+const OPENS_WITHIN: Duration = Duration::from_secs(60);
+/// The limit for the whole wait, whatever happens to the KMS.
+const GIVEN_UP_AFTER: Duration = Duration::from_secs(10 * 60);
+const LOOK_EVERY: Duration = Duration::from_millis(25);
+
+/// What was observed during the restart.
+#[derive(Default)]
+struct RestartObservation {
+    starts: u32,
+    /// How the server exited the first time.
+    said: Option<String>,
+    /// The server kept running while its key was unavailable.
+    hung: bool,
+    /// The process was already running when it should have been started.
+    was_running: bool,
+}
+
+enum Look {
+    Open,
+    Ended(String),
+    /// The key was available, but the node did not unseal itself.
+    StaysClosed,
+    /// The key was unavailable for too long to tell.
+    GivenUp,
+}
+
+impl FaultContext {
+    /// Starts a node until it has unsealed itself, and waits until it serves.
+    pub(super) async fn come_back(&self, node: &NodeId) -> Result<String, FaultError> {
+        let began = Instant::now();
+        self.may_start(node)?;
+        let mut seen = RestartObservation::default();
+        let started = loop {
+            let was_away = self.is_key_away();
+            let mut words = Vec::new();
+            let started = match self.cluster.start(node).await {
+                Ok(started) => started,
+                Err(ClusterError::Ended { how, said, .. }) => {
+                    words = said;
+                    how
+                }
+                // Another program was faster, or the process has not exited yet.
+                Err(ClusterError::NotApplicable(why)) => {
+                    seen.was_running = true;
+                    why
+                }
+                Err(error) => error.to_string(),
+            };
+            seen.starts += 1;
+            match self.look(node, began).await? {
+                Look::Open => {
+                    seen.hung = was_away;
+                    break started;
+                }
+                Look::Ended(how) => {
+                    seen.was_running = false;
+                    let said = exit_reason(&words).map_or(how.clone(), |words| format!("{how}: {words}"));
+                    seen.said.get_or_insert(said);
+                    tokio::time::sleep(STARTED_AGAIN_AFTER).await;
+                }
+                // The node was not restarted, so a sealed node says nothing about auto-unseal.
+                Look::StaysClosed if seen.was_running => {
+                    return Err(FaultError::Failed(format!("{started}, but it does not serve requests")));
+                }
+                Look::StaysClosed => {
+                    self.journal_return(node, &seen, false, began);
+                    let why = format!("{node} did not unseal itself within {} s", OPENS_WITHIN.as_secs());
+                    self.not_back(node, why.clone(), None);
+                    return Err(FaultError::Failed(why));
+                }
+                Look::GivenUp => {
+                    return Err(FaultError::Failed(format!("the key of {node} stayed unavailable")));
+                }
+            }
+        };
+        self.journal_return(node, &seen, true, began);
+        let again = match (&seen.said, seen.hung) {
+            (Some(said), _) => {
+                format!("started {} times, because it had exited by itself: {said}; ", seen.starts)
+            }
+            (None, true) => "it waited for its key; ".to_owned(),
+            (None, false) => String::new(),
+        };
+        let took_ms = began.elapsed().as_millis();
+        let serves = self.serves_again(node).await?;
+        Ok(format!(
+            "{again}{started}; it unsealed itself after {took_ms} ms, without an unseal request; {serves}"
+        ))
+    }
+
+    fn is_key_away(&self) -> bool {
+        self.kms.as_ref().is_some_and(|kms| kms.available_for().is_none())
+    }
+
+    /// Waits until a started node is unsealed or has exited, or until the time is up.
+    async fn look(&self, node: &NodeId, began: Instant) -> Result<Look, FaultError> {
+        let client = self.client(node)?;
+        let started = Instant::now();
+        loop {
+            let asked = tokio::time::timeout(OPENS_WITHIN, client.get("sys/seal-status")).await;
+            if let Ok(Ok(response)) = asked
+                && response.body["sealed"] == false
+            {
+                return Ok(Look::Open);
+            }
+            if let Some(ended) = self.cluster.ended(node).await {
+                return Ok(Look::Ended(ended));
+            }
+            let there_for = self.kms.as_ref().map_or(Some(Duration::MAX), |kms| kms.available_for());
+            if there_for.is_some_and(|there_for| there_for >= OPENS_WITHIN)
+                && started.elapsed() >= OPENS_WITHIN
+            {
+                return Ok(Look::StaysClosed);
+            }
+            if began.elapsed() >= GIVEN_UP_AFTER {
+                return Ok(Look::GivenUp);
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+
+    fn journal_return(&self, node: &NodeId, seen: &RestartObservation, opened: bool, began: Instant) {
+        self.journal.write(Event::CameBack {
+            node: node.clone(),
+            opened,
+            starts: seen.starts,
+            said: seen.said.clone(),
+            hung: seen.hung,
+            took_ms: began.elapsed().as_secs_f64() * 1e3,
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fault::testing::{context, journal, keep_seeing};
+    use serde_json::json;
+    use std::sync::Arc;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_cluster::backend::Credentials;
+    use vaultquake_model::Role;
+
+    #[tokio::test]
+    async fn a_node_with_auto_unseal_gets_no_unseal_request() {
+        let mut asked = 0;
+        let node = Scripted::start(move |_, _| {
+            asked += 1;
+            Some((200, json!({ "sealed": asked < 3 })))
+        })
+        .await;
+        let (mut context, folder) = context(&[&node], Some(Ok("process 7 answers".into())));
+        Arc::get_mut(&mut context).unwrap().access = Arc::new(Credentials::default());
+        keep_seeing(&context, 0, Role::Standby);
+        let healed = context.start_and_unseal(&NodeId::new("n1")).await.unwrap();
+        assert!(healed.starts_with("process 7 answers; it unsealed itself after"), "{healed}");
+        assert_eq!(node.count("PUT sys/unseal"), 0);
+        let events: Vec<_> = journal(&folder).into_iter().map(|entry| entry.event).collect();
+        let came_back =
+            |event: &Event| matches!(event, Event::CameBack { opened: true, starts: 1, hung: false, .. });
+        assert!(events.iter().any(came_back), "{events:?}");
+    }
+}

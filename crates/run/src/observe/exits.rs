@@ -1,0 +1,49 @@
+//! Notices nodes that end although the harness did not end them, and records their last words.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use vaultquake_cluster::backend::{Cluster, ClusterView, UnexpectedExit};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, NodeEnded, Role};
+
+const EVERY: Duration = Duration::from_millis(20);
+/// A node may be unreachable for other reasons, and each look at a container costs processor time, which the
+/// nodes need.
+const SLOWEST: Duration = Duration::from_secs(1);
+
+/// A node that does not answer.
+struct Silent {
+    look_at: Instant,
+    pause: Duration,
+    is_told: bool,
+}
+
+pub async fn watch(cluster: Arc<dyn Cluster>, view: Arc<ClusterView>, journal: Journal) {
+    let mut silent: Vec<Option<Silent>> = cluster.nodes().iter().map(|_| None).collect();
+    loop {
+        // A node that stops answering stirs the view.
+        let stirred = view.activity_notified();
+        if view.is_idle() {
+            let _ = tokio::time::timeout(SLOWEST, stirred).await;
+        }
+        tokio::time::sleep(EVERY).await;
+        for (index, node) in cluster.nodes().iter().enumerate() {
+            if view.role(index) != Role::Unreachable {
+                silent[index] = None;
+                continue;
+            }
+            let now = Instant::now();
+            let look = silent[index].get_or_insert(Silent { look_at: now, pause: EVERY / 2, is_told: false });
+            if look.is_told || now < look.look_at {
+                continue;
+            }
+            look.pause = (look.pause * 2).min(SLOWEST);
+            look.look_at = now + look.pause;
+            if let Some(UnexpectedExit { how, killed }) = cluster.ended_by_itself(&node.id).await {
+                look.is_told = true;
+                let said = cluster.files(&node.id).last_words();
+                journal.write(Event::NodeEnded(NodeEnded { node: node.id.clone(), how, killed, said }));
+            }
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! After everything has ended: what the remaining files show. The servers no longer write and the history is
+//! complete, so what is joined is what is there.
+//!
+//! * **Audit entries are joined by request id.** An answer carries the id of its entries, also when a standby
+//!   forwarded the request (then it is the leader's id). Answers without a body have no id and are counted by
+//!   path or by kind. A standby's own attempt at a write leaves a pair of entries whose answer is an error,
+//!   which does not count. What cannot be parsed is skipped up to the next entry, because a full disk leaves
+//!   half lines.
+//! * **A search must find something.** Together with the secrets, it looks for words that must be there: a
+//!   tenant's id in audit files, the name of a policy in stored data, the address or the mount in a server's
+//!   log. A kind of file without its word was not searched. A secret in the harness's own files is a failure
+//!   of the harness (exit code 3).
+//! * **An attached cluster goes on running.** Its files are read where the attach file names them.
+//! * **Small files are always checked.** What a scenario does not ask for is done where all files together
+//!   are at most 256 MiB.
+
+mod audit;
+mod files;
+mod match_without_id;
+mod plaintext;
+
+use std::io;
+use vaultquake_cluster::backend::NodeFiles;
+use vaultquake_cluster::machine::blocking;
+use vaultquake_model::record::{Journal, RunFolder};
+use vaultquake_model::secret_scan::RunSecrets;
+use vaultquake_model::{Event, NodeId, PlaceKind};
+
+/// The files that a run's cluster has left.
+#[derive(Clone)]
+pub struct RunFiles {
+    pub nodes: Vec<NodeRemains>,
+    /// The mount of the load's secrets.
+    pub kv_mount: String,
+    /// A text that every node stores unencrypted: the path of one of the run's policies.
+    pub stored: String,
+}
+
+#[derive(Clone)]
+pub struct NodeRemains {
+    pub id: NodeId,
+    /// The address in the server's configuration, which is also in its log.
+    pub url: String,
+    pub files: NodeFiles,
+}
+
+/// What the scenario requires. Other checks are done only if they take very little time.
+#[derive(Clone, Copy)]
+pub struct RequiredScans {
+    pub audit: bool,
+    pub secrecy: bool,
+}
+
+/// This much is read in less than a second.
+const CHEAP_BYTES: u64 = 256 << 20;
+
+/// Checks the files and writes the results to the journal. Stops early when `is_cancelled`. Does nothing if
+/// the run has no secrets yet.
+pub async fn look_at_rest(
+    folder: &RunFolder,
+    remains: RunFiles,
+    asked: RequiredScans,
+    journal: &Journal,
+    is_cancelled: impl Fn() -> bool + Send + Sync + 'static,
+) -> io::Result<()> {
+    let (folder, journal) = (folder.clone(), journal.clone());
+    blocking(move || {
+        let Some(secrets) = RunSecrets::read(&folder.private())? else { return Ok(()) };
+        let is_cheap = files::total_bytes(&remains) <= CHEAP_BYTES;
+        if asked.audit || is_cheap {
+            let read = audit::read(&folder.history(), &remains, &is_cancelled)?;
+            if !is_cancelled() {
+                journal.write(Event::AuditRead(Box::new(read)));
+            }
+        }
+        if asked.secrecy || is_cheap {
+            let found = plaintext::search(&folder, &remains, &secrets, &is_cancelled)?;
+            if is_cancelled() {
+                return Ok(());
+            }
+            for hit in found.hits.iter().filter(|hit| hit.kind == PlaceKind::RunFolder) {
+                let reason =
+                    format!("the {} is in {} at byte {} ({})", hit.secret, hit.file, hit.offset, hit.form);
+                journal.write(Event::HarnessError { reason });
+            }
+            journal.write(Event::PlaintextSearched(Box::new(found)));
+        }
+        Ok(())
+    })
+    .await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs;
+    use std::time::Instant;
+
+    async fn journal_after(planted: &str) -> String {
+        let place = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(place.path());
+        fs::create_dir(folder.private()).unwrap();
+        fs::write(folder.run_json(), "{}").unwrap();
+        fs::write(folder.history(), planted).unwrap();
+        let journal = Journal::create(&folder.journal(), Instant::now()).unwrap();
+        let remains =
+            RunFiles { nodes: vec![], kv_mount: "secret".into(), stored: "sys/policy/tenant-".into() };
+        let asked = RequiredScans { audit: true, secrecy: true };
+        let look = || look_at_rest(&folder, remains.clone(), asked, &journal, || false);
+        look().await.unwrap();
+        assert_eq!(fs::read_to_string(folder.journal()).unwrap(), "", "there are no secrets yet");
+        let secrets = r#"{"access":{"root_token":"s.0123456789","unseal_keys":[],"tenants":[]},"canary":"vqc0123456789ab"}"#;
+        folder.write_secret("secrets.json", secrets.as_bytes()).unwrap();
+        look().await.unwrap();
+        fs::read_to_string(folder.journal()).unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_secret_in_the_run_folder_is_a_harness_error() {
+        let clean = journal_after("nothing\n").await;
+        assert!(clean.contains("audit_read") && clean.contains("plaintext_searched"), "{clean}");
+        assert!(!clean.contains("harness_error"), "{clean}");
+        let leaking = journal_after("a value: vqc0123456789ab-77\n").await;
+        let why = "the canary is in history.jsonl at byte 9 (raw)";
+        assert!(leaking.contains("harness_error") && leaking.contains(why), "{leaking}");
+        assert!(!leaking.contains("vqc0123456789ab"));
+    }
+}

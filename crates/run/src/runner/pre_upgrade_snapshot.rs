@@ -1,0 +1,79 @@
+//! The first step of an upgrade: a snapshot, which is checked before any node is replaced. Without an intact
+//! snapshot the run stops, as an operator should.
+
+use super::restore::operator_of_leader;
+use super::{Stop, StopReason};
+use crate::fault::FaultContext;
+use crate::snapshot::SNAPSHOT;
+use crate::snapshot_copy::look_into;
+use std::io::{Seek, SeekFrom};
+use std::time::{Duration, Instant};
+use vaultquake_cluster::machine::{blocking, poll_for};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{Event, SnapshotFirst};
+
+/// The name of the file in the private folder, without its extension.
+const NAME: &str = "before-the-upgrade";
+/// Enough for several elections on a busy machine.
+const LED_WITHIN: Duration = Duration::from_secs(60);
+/// Enough for many GB.
+const TAKEN_WITHIN: Duration = Duration::from_secs(60 * 60);
+
+/// Takes the snapshot, checks it and saves it. If any of that fails, the run stops.
+pub(super) async fn snapshot_first(faults: &FaultContext, folder: &RunFolder, stop: &Stop) {
+    tokio::select! {
+        _ = poll_for(LED_WITHIN, || faults.view.leader()) => {}
+        () = stop.asked() => return,
+    }
+    let event = match take(faults, folder).await {
+        Ok(taken) => taken,
+        Err(why) => {
+            let reason = format!("no snapshot before the upgrade, so no node was replaced: {why}");
+            stop.ask(StopReason::Aborted(reason));
+            SnapshotFirst { trouble: Some(why), ..SnapshotFirst::default() }
+        }
+    };
+    faults.journal.write(Event::SnapshotFirst(event));
+}
+
+/// Never holds the whole snapshot in memory.
+async fn take(faults: &FaultContext, folder: &RunFolder) -> Result<SnapshotFirst, String> {
+    let began = Instant::now();
+    let text = |error: &dyn std::fmt::Display| error.to_string();
+    let token = &faults.access.root_token;
+    let (node, operator) = operator_of_leader(faults.cluster.nodes(), &faults.view, token).await?;
+    let mut file = folder.create_snapshot(NAME).map_err(|error| text(&error))?;
+    operator.get_file(SNAPSHOT, &mut file, TAKEN_WITHIN).await.map_err(|error| text(&error))?;
+    let looked = blocking(move || {
+        file.seek(SeekFrom::Start(0))?;
+        Ok(look_into(file))
+    });
+    let seen = looked.await.map_err(|error| text(&error))??;
+    Ok(SnapshotFirst {
+        node: Some(node.id.clone()),
+        bytes: seen.bytes,
+        sha256: seen.sha256,
+        took_ms: began.elapsed().as_secs_f64() * 1e3,
+        trouble: None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fault::testing::{context, keep_seeing};
+    use serde_json::json;
+    use vaultquake_client::testing::Scripted;
+    use vaultquake_model::Role;
+
+    #[tokio::test]
+    async fn without_a_snapshot_the_run_stops_before_any_node_is_replaced() {
+        let node = Scripted::start(|_, _| Some((500, json!({ "errors": ["no space left"] })))).await;
+        let (context, folder) = context(&[&node], None);
+        keep_seeing(&context, 0, Role::Active);
+        let stop = Stop::default();
+        snapshot_first(&context, &RunFolder::make(folder.path()).unwrap(), &stop).await;
+        let Some(StopReason::Aborted(why)) = stop.reason() else { panic!("{:?}", stop.reason()) };
+        assert!(why.starts_with("no snapshot before the upgrade") && why.contains("no space left"), "{why}");
+    }
+}

@@ -1,0 +1,118 @@
+//! Prepares the key of a cluster with auto-unseal, and saves a cluster's keys in the run folder.
+
+use super::RunError;
+use crate::fault::KeepKeys;
+use serde_json::json;
+use std::net::Ipv4Addr;
+use std::path::Path;
+use std::sync::Arc;
+use vaultquake_cluster::backend::SealStanza;
+use vaultquake_cluster::services::{SealKms, SealKmsError};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{Scenario, SealKind, Server};
+
+pub struct SealSetup {
+    /// The seal's part of every node's configuration; `None` where people unseal the nodes.
+    pub stanza: Option<SealStanza>,
+    kms: Option<SealKms>,
+}
+
+impl SealSetup {
+    /// Starts what the scenario's seal needs. `server` runs on this backend, and `binary` is its program on
+    /// this machine.
+    pub async fn start(
+        scenario: &Scenario,
+        backend: &'static str,
+        server: &Server,
+        binary: Option<&Path>,
+        folder: &RunFolder,
+    ) -> Result<Self, RunError> {
+        match scenario.blueprint.seal.kind {
+            SealKind::Shamir => Ok(Self { stanza: None, kms: None }),
+            SealKind::Static if server.product == "vault" => {
+                let what = "HashiCorp Vault has no static seal; only OpenBao has one".to_owned();
+                Err(RunError::Unsupported { backend, what })
+            }
+            SealKind::Static => {
+                Ok(Self { stanza: Some(SealStanza::Static { key: rand::random() }), kms: None })
+            }
+            SealKind::Transit => {
+                let binary = binary.ok_or_else(|| RunError::Unsupported {
+                    backend,
+                    what: "a transit seal needs the server's binary on this machine, to run the server that keeps the key; \
+                           --server names an image"
+                        .to_owned(),
+                })?;
+                let cannot =
+                    |error: std::io::Error| RunError::SetUp(format!("cannot find the run folder: {error}"));
+                let place = std::path::absolute(folder.private().join("kms")).map_err(cannot)?;
+                let log = std::path::absolute(folder.private().join("kms.log")).map_err(cannot)?;
+                Ok(Self::with(SealKms::transit(binary, &place, &log).await.map_err(to_run_error)?))
+            }
+            SealKind::AwsKms if has_no_awskms(server) => {
+                let what = format!(
+                    "{} {} has no built-in awskms seal; releases before OpenBao 2.7 have one, such as --server openbao@2.6.2",
+                    server.product, server.version
+                );
+                Err(RunError::Unsupported { backend, what })
+            }
+            SealKind::AwsKms => Ok(Self::with(SealKms::aws(&folder.private()).await.map_err(to_run_error)?)),
+        }
+    }
+
+    fn with(kms: SealKms) -> Self {
+        Self { stanza: Some(kms.stanza()), kms: Some(kms) }
+    }
+
+    /// Makes the KMS available to the nodes, which reach this machine at `host`.
+    pub fn open_at(self, host: Ipv4Addr) -> Result<Option<Arc<SealKms>>, RunError> {
+        let Some(kms) = self.kms else { return Ok(None) };
+        kms.open_at(host).map_err(to_run_error)?;
+        Ok(Some(Arc::new(kms)))
+    }
+}
+
+/// Saves the keys of a cluster. The search for secrets reads them, and so does a person whose cluster
+/// outlived the harness.
+pub fn keep_in(folder: &RunFolder, canary: &str) -> KeepKeys {
+    let (folder, canary) = (folder.clone(), canary.to_owned());
+    Box::new(move |access| {
+        let secrets = json!({ "access": access, "canary": canary });
+        let written = folder.write_secret("secrets.json", secrets.to_string().as_bytes());
+        written.map(drop).map_err(|error| error.to_string())
+    })
+}
+
+/// For the copy of a cluster that is in use. Its keys stay in memory.
+pub fn in_memory_key_store() -> KeepKeys {
+    Box::new(|_| Ok(()))
+}
+
+/// OpenBao 2.7 moved the seals of cloud providers into plugins.
+fn has_no_awskms(server: &Server) -> bool {
+    let mut parts = server.version.split('.').map(|part| part.parse::<u32>().ok());
+    let version = parts.next().flatten().zip(parts.next().flatten());
+    server.product == "openbao" && version.is_some_and(|version| version >= (2, 7))
+}
+
+fn to_run_error(error: SealKmsError) -> RunError {
+    RunError::SetUp(error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_without_the_seal_is_known_by_its_release() {
+        let has_none = |product: &str, version: &str| {
+            has_no_awskms(&Server { product: product.into(), version: version.into() })
+        };
+        assert!(
+            has_none("openbao", "2.7.0") && has_none("openbao", "2.10.1") && has_none("openbao", "3.0.0")
+        );
+        assert!(
+            !has_none("openbao", "2.6.2") && !has_none("vault", "2.7.0") && !has_none("openbao", "unknown")
+        );
+    }
+}

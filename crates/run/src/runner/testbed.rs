@@ -1,0 +1,454 @@
+//! The ground of a run: a cluster on any backend that is running, set up and healthy.
+
+use super::attached::Attached;
+use super::seal_setup::SealSetup;
+use super::{Progress, RunError};
+use crate::fault::{disk_needs, link_needs};
+use crate::snapshot_copy::CopiedCluster;
+use crate::watchdog::active_node;
+use futures_util::future::BoxFuture;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::docker::{DockerCluster, LinkOptions};
+use vaultquake_cluster::backend::{Cluster, Credentials};
+use vaultquake_cluster::bootstrap::{self, BootstrapError, CreatedResource, Formed, SavedState};
+use vaultquake_cluster::docker::Owner;
+use vaultquake_cluster::launch::{self, NodeSetup, StartOptions};
+use vaultquake_cluster::machine::ports::ReservedPort;
+use vaultquake_cluster::services::{Collector, Database, Installation, SealKms};
+use vaultquake_load::Mounts;
+use vaultquake_model::record::{Journal, RecordError, RunFolder};
+use vaultquake_model::{AttachFile, Blueprint, Event, Scenario, Seal, Server, ServerTuning};
+
+/// The time to find the leader of a cluster that nothing has disturbed.
+const LEADER_WITHIN: Duration = Duration::from_secs(10);
+/// The same for the copy of another cluster, which may be large. No client waits for it.
+const COPY_LED_WITHIN: Duration = Duration::from_secs(5 * 60);
+
+#[derive(Clone)]
+pub enum BackendChoice {
+    /// Child processes of this server binary. `upgrade_to` is the binary for upgraded nodes.
+    Process { binary: PathBuf, upgrade_to: Option<PathBuf> },
+    /// Containers of this image (name or id), in which `program` is the server. `upgrade_to` is the image and
+    /// the program for upgraded nodes. `here` is the binary of the same server on this machine, if there is
+    /// one. Helpers use it.
+    Docker { image: String, program: String, upgrade_to: Option<(String, String)>, here: Option<PathBuf> },
+    /// An attached cluster. `exe` is this program, which is started again as the watchdog. Hooks that upgrade
+    /// a node get `upgrade_to`.
+    Attach { file: Box<AttachFile>, exe: PathBuf, upgrade_to: Option<String> },
+    /// Child processes, whose store is the copy of another cluster.
+    Copied { binary: PathBuf, upgrade_to: Option<PathBuf>, copied: Arc<CopiedCluster> },
+    /// Another backend, with `front` between the harness and its nodes.
+    Behind { backend: Box<BackendChoice>, front: Front },
+}
+
+impl BackendChoice {
+    /// The same backend with the version that nodes have after the upgrade. An earlier version need not
+    /// understand the latest data.
+    pub fn after_upgrades(&self) -> Self {
+        match self {
+            Self::Process { upgrade_to: Some(binary), .. } => {
+                Self::Process { binary: binary.clone(), upgrade_to: None }
+            }
+            Self::Docker { upgrade_to: Some((image, program)), here, .. } => Self::Docker {
+                image: image.clone(),
+                program: program.clone(),
+                upgrade_to: None,
+                here: here.clone(),
+            },
+            Self::Behind { backend, front } => {
+                Self::Behind { backend: Box::new(backend.after_upgrades()), front: front.clone() }
+            }
+            Self::Process { .. } | Self::Docker { .. } | Self::Attach { .. } | Self::Copied { .. } => {
+                self.clone()
+            }
+        }
+    }
+}
+
+/// Puts something, such as proxies, in front of a cluster's nodes. The run sees only the cluster that this
+/// returns. Called once for each cluster that the run starts.
+pub type Front =
+    Arc<dyn Fn(Arc<dyn Cluster>) -> BoxFuture<'static, Result<Arc<dyn Cluster>, String>> + Send + Sync>;
+
+/// Holds the reserved ports for as long as the cluster may need them.
+pub struct Testbed {
+    pub cluster: Arc<dyn Cluster>,
+    ca_file: Option<PathBuf>,
+    /// The beginning of every name that the run creates; empty on a cluster that Vaultquake started.
+    pub prefix: String,
+    /// Present when a KMS keeps the key of the seal.
+    pub kms: Option<Arc<SealKms>>,
+    /// Present when an audit device sends entries to a collector.
+    pub collector: Option<Arc<Collector>>,
+    attached: Option<Attached>,
+    /// Present when the cluster is a copy of another one.
+    pub(super) copied: Option<Arc<CopiedCluster>>,
+    docker: Option<Arc<DockerCluster>>,
+    saved: Option<SavedState>,
+    /// The parent folder for the files and the log of a database that the run starts.
+    private: PathBuf,
+    _ports: Vec<ReservedPort>,
+}
+
+impl Testbed {
+    /// Creates folders and configurations, but starts no node. An attached cluster is only inspected.
+    pub async fn prepare(
+        choice: &BackendChoice,
+        server: &Server,
+        scenario: &Scenario,
+        folder: &RunFolder,
+        run_id: &str,
+    ) -> Result<Self, RunError> {
+        let open_metrics = opens_metrics(server, scenario);
+        let audit_by_api = server.product == "vault";
+        let tuning = ServerTuning { open_metrics, audit_by_api, ..scenario.server.clone() };
+        match choice {
+            BackendChoice::Behind { backend, front } => {
+                let mut testbed = Box::pin(Self::prepare(backend, server, scenario, folder, run_id)).await?;
+                testbed.cluster = front(testbed.cluster).await.map_err(RunError::SetUp)?;
+                // The proxies in front may have certificates of their own.
+                testbed.ca_file = testbed.cluster.ca_file().map(PathBuf::from);
+                Ok(testbed)
+            }
+            BackendChoice::Attach { .. } if scenario.blueprint.seal.kind.opens_itself() => {
+                let what = "the seal of an attached cluster cannot be changed".to_owned();
+                Err(RunError::Unsupported { backend: "attach", what })
+            }
+            BackendChoice::Attach { .. } if scenario.blueprint.has_collector() => {
+                let what = "the audit devices of an attached cluster cannot be changed".to_owned();
+                Err(RunError::Unsupported { backend: "attach", what })
+            }
+            BackendChoice::Attach { file, exe, upgrade_to } => {
+                let attached = Attached::prepare(file, exe, upgrade_to.clone(), scenario, folder).await?;
+                let testbed = Self::new(attached.cluster.clone(), folder)?;
+                Ok(Self {
+                    ca_file: None,
+                    prefix: bootstrap::prefix_of(run_id),
+                    attached: Some(attached),
+                    ..testbed
+                })
+            }
+            BackendChoice::Docker { image, program, upgrade_to, here } => {
+                let seal = SealSetup::start(scenario, "docker", server, here.as_deref(), folder).await?;
+                let upgrade_to =
+                    upgrade_to.as_ref().map(|(image, program)| (image.as_str(), program.as_str()));
+                Self::of_containers(((image, program), upgrade_to), seal, scenario, folder, &tuning, run_id)
+                    .await
+            }
+            BackendChoice::Process { binary, upgrade_to } => {
+                let program = (binary.as_path(), upgrade_to.as_deref());
+                Self::of_processes(program, server, scenario, folder, &tuning, None).await
+            }
+            BackendChoice::Copied { binary, upgrade_to, copied } => {
+                let program = (binary.as_path(), upgrade_to.as_deref());
+                let tuning = copied.tuned(tuning);
+                let testbed =
+                    Self::of_processes(program, server, scenario, folder, &tuning, Some(copied)).await?;
+                Ok(Self { prefix: bootstrap::prefix_of(run_id), copied: Some(copied.clone()), ..testbed })
+            }
+        }
+    }
+
+    fn new(cluster: Arc<dyn Cluster>, folder: &RunFolder) -> Result<Self, RunError> {
+        Ok(Self {
+            ca_file: cluster.ca_file().map(PathBuf::from),
+            cluster,
+            prefix: String::new(),
+            kms: None,
+            collector: None,
+            attached: None,
+            copied: None,
+            docker: None,
+            saved: None,
+            private: absolute(folder.private())?,
+            _ports: Vec::new(),
+        })
+    }
+
+    /// `image` and `upgrade_to` are an image each, and the name of the server's program in it.
+    async fn of_containers(
+        (image, upgrade_to): ((&str, &str), Option<(&str, &str)>),
+        seal: SealSetup,
+        scenario: &Scenario,
+        folder: &RunFolder,
+        tuning: &ServerTuning,
+        run_id: &str,
+    ) -> Result<Self, RunError> {
+        let collector = reserve_collector(&scenario.blueprint)?;
+        let (private, logs) = (absolute(folder.private())?, absolute(folder.logs())?);
+        let setup = NodeSetup {
+            disks: &disk_needs(&scenario.timeline),
+            seal: seal.stanza.as_ref(),
+            collector_port: collector.as_ref().map(Collector::port),
+            ..NodeSetup::new(&scenario.blueprint, tuning, &private, &logs)
+        };
+        let owner = Owner { run_id: run_id.to_owned(), lock: absolute(folder.lock())? };
+        let cluster = setup.containers(owner, image, upgrade_to).await.map_err(setup_failed)?;
+        let host = cluster.gateway();
+        let opened = seal.open_at(host).and_then(|kms| Ok((kms, open_collector(collector, host)?)));
+        let (kms, collector) = match opened {
+            Ok(opened) => opened,
+            Err(error) => {
+                let _ = cluster.tear_down().await;
+                return Err(error);
+            }
+        };
+        let exe = std::env::current_exe()
+            .map_err(|error| RunError::SetUp(format!("cannot find this program: {error}")))?;
+        let needs = link_needs(&scenario.timeline);
+        let cluster = Arc::new(cluster.with_links(LinkOptions { needs, exe, always_beside: false }));
+        Ok(Self { kms, collector, docker: Some(cluster.clone()), ..Self::new(cluster, folder)? })
+    }
+
+    async fn of_processes(
+        (binary, upgrade_to): (&Path, Option<&Path>),
+        server: &Server,
+        scenario: &Scenario,
+        folder: &RunFolder,
+        tuning: &ServerTuning,
+        copied: Option<&Arc<CopiedCluster>>,
+    ) -> Result<Self, RunError> {
+        let seal = SealSetup::start(scenario, "process", server, Some(binary), folder).await?;
+        let collector = reserve_collector(&scenario.blueprint)?;
+        let (private, logs) = (absolute(folder.private())?, absolute(folder.logs())?);
+        let setup = NodeSetup {
+            disks: &disk_needs(&scenario.timeline),
+            seal: seal.stanza.as_ref(),
+            collector_port: collector.as_ref().map(Collector::port),
+            ..NodeSetup::new(&scenario.blueprint, tuning, &private, &logs)
+        };
+        let (cluster, ports) =
+            setup.processes(binary, upgrade_to, link_needs(&scenario.timeline)).map_err(setup_failed)?;
+        if let Some(stanza) = copied.and_then(|copied| copied.seal_stanza()) {
+            cluster
+                .configure(stanza)
+                .map_err(|error| RunError::SetUp(format!("cannot write the seal: {error}")))?;
+        }
+        let cluster = match copied {
+            Some(copied) => cluster.guarded_by(copied.guard()),
+            None => cluster,
+        };
+        let kms = seal.open_at(Ipv4Addr::LOCALHOST)?;
+        let collector = open_collector(collector, Ipv4Addr::LOCALHOST)?;
+        Ok(Self { kms, collector, _ports: ports, ..Self::new(Arc::new(cluster), folder)? })
+    }
+
+    /// Lets the first node start with a store that an earlier run has saved below `root`, or saves its store
+    /// there.
+    pub fn with_saved_states(
+        mut self,
+        root: &Path,
+        choice: &BackendChoice,
+        server: &Server,
+        blueprint: &Blueprint,
+    ) -> Self {
+        // A replaced binary counts as another server, whatever version it reports.
+        let program = match choice {
+            BackendChoice::Process { binary, .. } => {
+                let about = std::fs::metadata(binary).ok();
+                let about = about.and_then(|about| Some((about.len(), about.modified().ok()?)));
+                format!("{} {about:?}", binary.display())
+            }
+            BackendChoice::Docker { image, .. } => image.clone(),
+            BackendChoice::Behind { backend, .. } => {
+                return self.with_saved_states(root, backend, server, blueprint);
+            }
+            // The store is that of the other cluster.
+            BackendChoice::Attach { .. } | BackendChoice::Copied { .. } => return self,
+        };
+        let server = format!("{} {} {program}", server.product, server.version);
+        self.saved = Some(SavedState::of(root, &server, blueprint));
+        self
+    }
+
+    /// Starts the cluster and sets up the blueprint, with a database if the scenario needs one.
+    pub async fn bring_up(
+        &self,
+        scenario: &Scenario,
+        postgres: Option<&Installation>,
+        journal: &Journal,
+        progress: &dyn Progress,
+    ) -> Result<(Credentials, Option<Arc<Database>>), RunError> {
+        let steps = JournalledSteps { journal, progress };
+        let access = self.bring_cluster_up(scenario, journal, &steps).await?;
+        if !scenario.uses_a_database() {
+            return Ok((access, None));
+        }
+        let began = Instant::now();
+        let (database, step) = match (&self.attached, postgres) {
+            (Some(attached), _) => (attached.database().await?, "PostgreSQL of the attach file".to_owned()),
+            (None, Some(installation)) => {
+                let gateway = self.docker.as_ref().map(|docker| docker.gateway());
+                let started =
+                    Database::start(installation, &self.private, gateway).await.map_err(setup_failed)?;
+                (started, format!("PostgreSQL from {installation}"))
+            }
+            (None, None) => return Err(RunError::SetUp("no PostgreSQL was looked for".to_owned())),
+        };
+        bootstrap::Progress::step(&steps, &step, began.elapsed());
+        let database = Arc::new(database);
+        let leader = active_node(self.cluster.nodes(), LEADER_WITHIN).await?;
+        let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
+        let (blueprint, ttl) = (&scenario.blueprint, scenario.lease_ttl);
+        bootstrap::set_up_database(&operator, blueprint, &self.prefix, &database, ttl, &steps).await?;
+        Ok((access, Some(database)))
+    }
+
+    async fn bring_cluster_up(
+        &self,
+        scenario: &Scenario,
+        journal: &Journal,
+        steps: &dyn bootstrap::Progress,
+    ) -> Result<Credentials, RunError> {
+        let began = Instant::now();
+        if let Some(attached) = &self.attached {
+            return attached.bring_up(scenario, &self.prefix, steps).await;
+        }
+        let blueprint = &scenario.blueprint;
+        if let Some(copied) = &self.copied {
+            let mut access = copied.bring_up(&self.cluster, self.ca_file.as_deref(), steps).await?;
+            let leader = active_node(self.cluster.nodes(), COPY_LED_WITHIN).await?;
+            let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
+            bootstrap::apply(&operator, blueprint, &self.prefix, None, &mut access, steps).await?;
+            return Ok(access);
+        }
+        let on_formed = |formed: &Formed| {
+            for (node, asked, voter) in formed.joins.iter().cloned() {
+                let (requested_ms, voter_ms) = (journal.ms_of(asked), journal.ms_of(voter));
+                journal.write(Event::NodeJoined { node, requested_ms, voter_ms });
+            }
+            let took_ms = (formed.ready_at - began).as_secs_f64() * 1e3;
+            journal.write(Event::ClusterReady { took_ms, reused_state: formed.reused_state });
+        };
+        let host = self.docker.as_ref().map_or(Ipv4Addr::LOCALHOST, |docker| docker.gateway());
+        let collector = self.collector.as_ref().map(|collector| SocketAddr::from((host, collector.port())));
+        let options = StartOptions { saved: self.saved.as_ref(), collector, on_formed: Some(&on_formed) };
+        let (mut access, operator) = launch::start(self.cluster.as_ref(), blueprint, options, steps).await?;
+        bootstrap::apply(&operator, blueprint, &self.prefix, None, &mut access, steps).await?;
+        if scenario.revokes_root() {
+            let token = bootstrap::make_operator(&operator).await?;
+            access.initial_root = std::mem::replace(&mut access.root_token, token);
+        }
+        Ok(access)
+    }
+
+    /// Starts the nodes and forms an empty cluster.
+    pub async fn form(&self, seal: &Seal, steps: &dyn bootstrap::Progress) -> Result<Formed, BootstrapError> {
+        let (ca_file, saved) = (self.ca_file.as_deref(), self.saved.as_ref());
+        bootstrap::form(self.cluster.as_ref(), seal, ca_file, saved, steps).await
+    }
+
+    /// The version that an attached cluster reports; `None` for other clusters, whose version is known.
+    pub fn server_version(&self) -> Option<&str> {
+        self.attached.as_ref().map(|attached| attached.cluster.version())
+    }
+
+    /// The product of an attached cluster; `None` for other clusters, whose product is known.
+    pub fn server_product(&self) -> Option<&'static str> {
+        self.attached.as_ref().map(|attached| attached.cluster.product())
+    }
+
+    pub fn may_move(&self) -> bool {
+        self.attached.as_ref().is_some_and(Attached::may_move)
+    }
+
+    /// The CA by which clients trust the nodes, and the files by which nodes recognise a client.
+    pub fn trust(&self) -> (Option<PathBuf>, Option<(PathBuf, PathBuf)>) {
+        match &self.attached {
+            None => (self.ca_file.clone(), None),
+            Some(attached) => attached.trust(),
+        }
+    }
+
+    /// Further variables for clients of an attached cluster, by the last part of their names.
+    pub fn variables(&self) -> Vec<(&'static str, String)> {
+        self.attached.as_ref().map(Attached::variables).unwrap_or_default()
+    }
+
+    /// The mount of the load's secrets.
+    pub fn kv_mount(&self, blueprint: &Blueprint) -> String {
+        Mounts::of(blueprint, &self.prefix).kv.path
+    }
+
+    /// Lists what the run may create on an attached cluster, so that it is removed afterwards.
+    pub fn about_to_make(&self, made: &CreatedResource) -> Result<(), RecordError> {
+        self.attached.as_ref().map_or(Ok(()), |attached| attached.about_to_make(made))
+    }
+
+    /// Whether things that the run creates would outlive it.
+    pub fn is_attached(&self) -> bool {
+        self.attached.is_some()
+    }
+
+    /// Ends everything that the run has started, and leaves an attached cluster as it was.
+    pub async fn tear_down(&self) -> Result<(), RunError> {
+        let torn_down = self.take_cluster_down().await;
+        if let Some(kms) = &self.kms {
+            kms.shut_down();
+        }
+        if let Some(collector) = &self.collector {
+            collector.shut_down();
+        }
+        torn_down
+    }
+
+    /// Ends the nodes before a cluster that was restored from their snapshot is used. A restored Vault node
+    /// forwards requests to the leader in the snapshot until its own cluster has a leader.
+    pub(super) async fn end_nodes(&self) -> Result<(), RunError> {
+        if self.attached.is_some() { Ok(()) } else { self.take_cluster_down().await }
+    }
+
+    async fn take_cluster_down(&self) -> Result<(), RunError> {
+        if let Some(docker) = &self.docker {
+            return docker.tear_down().await.map_err(RunError::SetUp);
+        }
+        self.cluster.shut_down().await;
+        match &self.attached {
+            Some(attached) => attached.tear_down().await,
+            None => Ok(()),
+        }
+    }
+}
+
+/// The servers run in folders of their own, where a relative path would have another meaning.
+fn absolute(path: PathBuf) -> Result<PathBuf, RunError> {
+    std::path::absolute(path).map_err(|error| RunError::SetUp(format!("cannot find the run folder: {error}")))
+}
+
+/// Called before the nodes are prepared, because their configurations contain the port.
+fn reserve_collector(blueprint: &Blueprint) -> Result<Option<Collector>, RunError> {
+    blueprint.has_collector().then(Collector::reserve).transpose().map_err(setup_failed)
+}
+
+/// Called before the nodes are started. If nothing answers at an audit device, the first node does not start.
+fn open_collector(collector: Option<Collector>, host: Ipv4Addr) -> Result<Option<Arc<Collector>>, RunError> {
+    let Some(collector) = collector else { return Ok(None) };
+    collector.open_at(host).map_err(setup_failed)?;
+    Ok(Some(Arc::new(collector)))
+}
+
+fn setup_failed(error: impl std::fmt::Display) -> RunError {
+    RunError::SetUp(error.to_string())
+}
+
+struct JournalledSteps<'a> {
+    journal: &'a Journal,
+    progress: &'a dyn Progress,
+}
+
+impl bootstrap::Progress for JournalledSteps<'_> {
+    fn step(&self, step: &str, took: std::time::Duration) {
+        self.journal.write(Event::SetUp { step: step.to_owned(), took_ms: took.as_secs_f64() * 1e3 });
+        self.progress.step(step, took);
+    }
+}
+
+/// Whether nodes serve their metrics without a token. A standby of Vault serves its own metrics only in this
+/// way. With a token it redirects Prometheus to the active node.
+pub(super) fn opens_metrics(server: &Server, scenario: &Scenario) -> bool {
+    scenario.server.open_metrics || scenario.alerts.is_some() && server.product == "vault"
+}

@@ -1,0 +1,429 @@
+//! The copied cluster, and everything that was seen of it so far.
+
+mod single_node;
+
+use super::audit::keep_audit_short;
+use super::background_reader::{ReadSoFar, Reading};
+use super::baseline_restart::restart_all;
+use super::logs::StagedLogs;
+use super::peak_memory::MemoryWatch;
+use super::restore::OPENS_WITHIN;
+use super::seal;
+use super::secret_scan::find_leak;
+use crate::watchdog::active_node;
+use jiff::Timestamp;
+use serde_json::json;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+use vaultquake_client::{Client, ClientError};
+use vaultquake_cluster::backend::process::StartGuard;
+use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node};
+use vaultquake_cluster::bootstrap::{
+    BootstrapError, Progress, find_ours, join_within, remove, wait_for_redundancy,
+};
+use vaultquake_cluster::sandbox::{CopySeal, KmsOpen, sealed_off};
+use vaultquake_inventory::collect::{self, Options};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{
+    Aborted, COPY_FACTS_VERSION, Cause, CopyFacts, CopyServer, CopyStage, Inventory, IsolationProof,
+    KmsOpening, LogGroup, LogLevel, NodeId, RollbackResult, ServerTuning, SnapshotFacts, StageLogs,
+};
+
+/// Enough for a busy machine, because the cluster had time to recover before. A rehearsal that was broken off may never have a
+/// leader again.
+const LEADER_WITHIN: Duration = Duration::from_secs(60);
+/// Tens of thousands of secrets take more than the usual time on a busy machine.
+const INVENTORY_WITHIN: Duration = Duration::from_secs(2 * 60 * 60);
+/// How often the nodes are looked at while the copy is brought up.
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+
+pub struct CopyPlan {
+    pub snapshot: PathBuf,
+    /// The folder of external plugins.
+    pub plugins: Option<PathBuf>,
+    pub facts: SnapshotFacts,
+    pub unseal_keys: Vec<String>,
+    /// How many of the keys unseal a node.
+    pub threshold: usize,
+    pub from: CopyServer,
+    pub to: CopyServer,
+    pub began_at: Timestamp,
+}
+
+/// Shared by everything that takes part in the rehearsal. Has no `Debug`, because it holds the keys.
+pub struct CopiedCluster {
+    snapshot: PathBuf,
+    plugins: Option<PathBuf>,
+    access: Mutex<Credentials>,
+    /// Present when nodes unseal themselves.
+    seal: Option<CopySeal>,
+    options: Options,
+    facts: Mutex<CopyFacts>,
+    logs: Mutex<StagedLogs>,
+    memory: Mutex<Option<MemoryWatch>>,
+    reading: Mutex<Option<Reading>>,
+}
+
+impl CopiedCluster {
+    pub fn new(plan: CopyPlan) -> Arc<Self> {
+        Self::with_seal(plan, None)
+    }
+
+    /// With a seal, nodes unseal themselves, and the keys of the plan are recovery keys.
+    pub fn with_seal(plan: CopyPlan, seal: Option<CopySeal>) -> Arc<Self> {
+        let CopyPlan { snapshot, plugins, facts, unseal_keys, threshold, from, to, began_at } = plan;
+        let facts = CopyFacts {
+            version: COPY_FACTS_VERSION,
+            from,
+            to,
+            began_at,
+            took_ms: 0.0,
+            snapshot: facts,
+            isolation: Vec::new(),
+            before: None,
+            control: None,
+            after: None,
+            logs: Vec::new(),
+            steps: Vec::new(),
+            attempts: Vec::new(),
+            way_back: RollbackResult::NotTried,
+            load: None,
+            broken_off: None,
+            kept: Vec::new(),
+        };
+        let access = match seal {
+            Some(_) => Credentials { recovery_keys: unseal_keys, ..Credentials::default() },
+            None => Credentials { unseal_keys, threshold, ..Credentials::default() },
+        };
+        Arc::new(Self {
+            snapshot,
+            plugins,
+            access: Mutex::new(access),
+            seal,
+            options: Options { within: INVENTORY_WITHIN, ..Options::default() },
+            facts: Mutex::new(facts),
+            logs: Mutex::default(),
+            memory: Mutex::default(),
+            reading: Mutex::default(),
+        })
+    }
+
+    /// The keys, and the token once there is one.
+    pub fn access(&self) -> Credentials {
+        self.access.lock().unwrap().clone()
+    }
+
+    /// How its servers are configured.
+    pub fn tuned(&self, tuning: ServerTuning) -> ServerTuning {
+        ServerTuning { takes_a_copy: true, plugins: self.plugins.clone(), ..tuning }
+    }
+
+    /// What the configuration of each node needs to unseal itself.
+    pub fn seal_stanza(&self) -> Option<&str> {
+        self.seal.as_ref().map(CopySeal::stanza)
+    }
+
+    /// Lets nodes reach the KMS, if there is one, as long as the result lives.
+    pub fn kms_open(&self) -> KmsOpen {
+        self.seal.as_ref().map(CopySeal::open).unwrap_or_default()
+    }
+
+    /// Lets nodes reach the KMS during `work`. A failure of the KMS ends it soon with [`ClusterError::Failed`], which is
+    /// never the server's.
+    pub async fn with_kms<T>(
+        &self,
+        work: impl Future<Output = Result<T, BootstrapError>>,
+    ) -> Result<T, BootstrapError> {
+        seal::with_kms(self.seal.as_ref(), work).await
+    }
+
+    /// Resolves with the cause when the KMS keeps failing. Never, if there is none.
+    pub(crate) async fn kms_fails(&self) -> String {
+        match &self.seal {
+            Some(seal) => seal::keeps_failing(seal).await,
+            None => std::future::pending().await,
+        }
+    }
+
+    /// To be called when the last node has been started.
+    pub fn kms_close_for_good(&self) {
+        self.seal.iter().for_each(CopySeal::close_for_good);
+    }
+
+    /// What went through the opening so far; `None` if the laboratory has none.
+    pub fn kms_opening(&self) -> Option<KmsOpening> {
+        self.seal.as_ref()?.opening()
+    }
+
+    /// Why the KMS fails, if it does.
+    pub(crate) fn kms_failure(&self) -> Option<String> {
+        Some(self.seal.as_ref()?.failure()?.to_string())
+    }
+
+    /// Makes the KMS the cause of what went wrong, if it has failed. To be called on complete facts.
+    pub fn blame_kms(&self, facts: &mut CopyFacts) {
+        self.seal.iter().for_each(|seal| seal::blame_kms(seal, facts));
+    }
+
+    /// Changes what is known, or reads it.
+    pub fn with_facts<T>(&self, f: impl FnOnce(&mut CopyFacts) -> T) -> T {
+        f(&mut self.facts.lock().unwrap())
+    }
+
+    /// Asks the kernel whether there is a way out, and records the answer. With one, nothing may be restored or started.
+    pub fn prove_isolation(&self, ahead_of: &str) -> Result<(), String> {
+        let interfaces = sealed_off()?;
+        let proof = IsolationProof { at: Timestamp::now(), ahead_of: ahead_of.to_owned(), interfaces };
+        self.with_facts(|facts| facts.isolation.push(proof));
+        Ok(())
+    }
+
+    /// Keeps servers from being started where there is a way out.
+    pub fn guard(self: &Arc<Self>) -> StartGuard {
+        let this = self.clone();
+        Box::new(move |node: &NodeId| match this.seal.as_ref().is_some_and(CopySeal::is_closed) {
+            true => Err("the opening to its KMS is closed".to_owned()),
+            false => this.prove_isolation(&format!("the start of {node}")),
+        })
+    }
+
+    /// Notes why the rehearsal cannot go on. The first reason is kept.
+    pub fn broke_off(&self, stage: CopyStage, by: Cause, why: String) {
+        self.with_facts(|facts| {
+            facts.broken_off.get_or_insert(Aborted { stage, by, why });
+        });
+    }
+
+    /// Forms a cluster of the old version from the snapshot, which its first node may have restored already. Takes its
+    /// inventory before and after a restart of every node. Returns its keys and a root token.
+    pub async fn bring_up(
+        &self,
+        cluster: &Arc<dyn Cluster>,
+        ca_file: Option<&Path>,
+        progress: &dyn Progress,
+    ) -> Result<Credentials, BootstrapError> {
+        let stage = Mutex::new(CopyStage::Restore);
+        let brought_up = tokio::select! {
+            biased;
+            brought_up = self.bring_up_in_stages(cluster, ca_file, &stage, progress) => brought_up,
+            // Nothing else notices it before the last time limit.
+            ended = first_end(cluster.as_ref()) => Err(BootstrapError::Cluster(ended)),
+        };
+        if let Err(error) = &brought_up {
+            self.broke_off(*stage.lock().unwrap(), cause_of(error), error.to_string());
+        }
+        brought_up
+    }
+
+    async fn bring_up_in_stages(
+        &self,
+        cluster: &Arc<dyn Cluster>,
+        ca_file: Option<&Path>,
+        stage: &Mutex<CopyStage>,
+        progress: &dyn Progress,
+    ) -> Result<Credentials, BootstrapError> {
+        let (first, others) = (first_node(cluster.as_ref())?, &cluster.nodes()[1..]);
+        *self.memory.lock().unwrap() = Some(MemoryWatch::start(cluster.clone()));
+        self.logs.lock().unwrap().begin(CopyStage::Restore, cluster.as_ref());
+        let operator = match self.access().root_token.is_empty() {
+            true => self.restore_into(cluster.as_ref(), first, progress).await?,
+            false => self.start_alone(cluster.as_ref(), OPENS_WITHIN).await?,
+        };
+        keep_audit_short(&operator).await;
+        let access = self.access();
+        let before = take("inventory before the upgrade", &operator, &self.options, progress).await?;
+        self.with_facts(|facts| facts.before = Some(before));
+
+        let open = self.kms_open();
+        let began = Instant::now();
+        // Only lets joined nodes become voters sooner.
+        let speed_up = json!({ "server_stabilization_time": "1s" });
+        operator.post("sys/storage/raft/autopilot/configuration", speed_up).await?;
+        let ca_text = ca_file.map(std::fs::read_to_string).transpose().map_err(|error| {
+            BootstrapError::Unexpected(format!("cannot read the CA of the laboratory: {error}"))
+        })?;
+        for node in others {
+            cluster.start(&node.id).await?;
+            let (leader, ca_text) = (&first.endpoint.url, ca_text.as_deref());
+            self.with_kms(join_within(node, leader, ca_text, &access, &operator, OPENS_WITHIN)).await?;
+        }
+        wait_for_redundancy(&operator, cluster.nodes().len(), OPENS_WITHIN).await?;
+        progress.step(&format!("join {} empty nodes as voters", others.len()), began.elapsed());
+
+        *stage.lock().unwrap() = CopyStage::Control;
+        self.logs.lock().unwrap().begin(CopyStage::Control, cluster.as_ref());
+        let began = Instant::now();
+        let (mut steps, version) = (Vec::new(), self.with_facts(|facts| facts.from.version.clone()));
+        let restarted = self.with_kms(restart_all(cluster.as_ref(), &access, &version, &mut steps)).await;
+        self.with_facts(|facts| facts.steps.extend(steps));
+        restarted?;
+        progress.step("restart every node on the old version, as a control", began.elapsed());
+        let leader = active_node(cluster.nodes(), OPENS_WITHIN).await?;
+        drop(open);
+        let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
+        let control = take("inventory after the control restart", &operator, &self.options, progress).await?;
+        let reading = Reading::start(cluster.clone(), &access.root_token, &self.options, &control);
+        *self.reading.lock().unwrap() = Some(reading);
+        self.with_facts(|facts| facts.control = Some(control));
+        self.logs.lock().unwrap().begin(CopyStage::Upgrade, cluster.as_ref());
+        Ok(access)
+    }
+
+    /// Ends the reads that began after the control restart; `None` if there were none.
+    pub fn stop_reading(&self) -> Option<ReadSoFar> {
+        self.reading.lock().unwrap().as_ref().map(Reading::stop)
+    }
+
+    /// Takes the inventory after the upgrade, without what the load created: its names begin with `prefix`. Does nothing if the
+    /// new version does not lead.
+    pub async fn look_again(
+        &self,
+        cluster: &dyn Cluster,
+        prefix: &str,
+        progress: &dyn Progress,
+    ) -> Result<(), BootstrapError> {
+        self.stop_reading();
+        let access = self.access();
+        if access.root_token.is_empty() || self.with_facts(|facts| facts.control.is_none()) {
+            return Ok(());
+        }
+        let leader = active_node(cluster.nodes(), LEADER_WITHIN).await?;
+        let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
+        let version = operator.get("sys/seal-status").await?.body["version"].as_str().map(str::to_owned);
+        let expected = self.with_facts(|facts| facts.to.version.clone());
+        if version != Some(expected) {
+            return Ok(());
+        }
+        let mut ours = find_ours(&operator).await?;
+        // The original may have been used for tests, too.
+        ours.retain(|made| made.name().starts_with(prefix));
+        let (_, left) = remove(&operator, &ours).await;
+        for error in left {
+            progress.step(&format!("left in the copy: {error}"), Duration::ZERO);
+        }
+        let after = take("inventory after the upgrade", &operator, &self.options, progress).await?;
+        self.with_facts(|facts| facts.after = Some(after));
+        Ok(())
+    }
+
+    /// Whether every node answers with the old version. A trouble cannot be due to the upgrade then.
+    pub async fn is_untouched(&self, cluster: &dyn Cluster) -> bool {
+        let old = self.with_facts(|facts| facts.from.version.clone());
+        for node in cluster.nodes() {
+            let Ok(client) = Client::new(&node.endpoint) else { return false };
+            let Ok(status) = client.get("sys/seal-status").await else { return false };
+            if status.body["version"].as_str() != Some(old.as_str()) {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Whether the new version has led, so that the way back can be tried.
+    pub fn was_upgraded(&self) -> bool {
+        self.with_facts(|facts| facts.after.is_some())
+    }
+
+    /// Searches the shareable files of the run for the keys and the token. Returns where the first one is.
+    pub fn find_leak(&self, folder: &RunFolder) -> io::Result<Option<String>> {
+        find_leak(folder, &self.access())
+    }
+
+    /// The last peak of a node's memory that was seen up to this moment.
+    pub fn memory_until(&self, node: &NodeId, moment: Instant) -> Option<u64> {
+        self.memory.lock().unwrap().as_ref()?.until(node, moment)
+    }
+
+    /// Reads the servers' logs. To be called when the servers have ended.
+    pub fn read_logs(&self) {
+        if let Some(memory) = self.memory.lock().unwrap().as_ref() {
+            memory.stop();
+        }
+        let (mut logs, attempts) = self.logs.lock().unwrap().read();
+        self.seal.iter().for_each(|seal| seal::without_closed_opening(seal, &mut logs));
+        self.with_facts(|facts| {
+            // The server says why it did not serve. A time limit does not.
+            if let (RollbackResult::Refused { why }, Some(said)) =
+                (&mut facts.way_back, new_on_the_way_back(&logs))
+            {
+                *why = said;
+            }
+            (facts.logs, facts.attempts) = (logs, attempts);
+        });
+    }
+}
+
+async fn take(
+    step: &str,
+    operator: &Client,
+    options: &Options,
+    progress: &dyn Progress,
+) -> Result<Inventory, ClientError> {
+    let began = Instant::now();
+    let taken = collect::take(operator, options).await?;
+    progress.step(step, began.elapsed());
+    Ok(taken)
+}
+
+/// The gravest error on the way back that the old version did not log before the upgrade. Of equal ones, the most frequent.
+fn new_on_the_way_back(logs: &[StageLogs]) -> Option<String> {
+    let of = |stages: &'static [CopyStage]| {
+        logs.iter().filter(|logs| stages.contains(&logs.stage)).flat_map(|logs| &logs.groups)
+    };
+    let is_new = |group: &&LogGroup| {
+        let mut known = of(&[CopyStage::Restore, CopyStage::Control]);
+        !known.any(|known| (&known.logger, &known.message) == (&group.logger, &group.message))
+    };
+    let worst = of(&[CopyStage::WayBack]).filter(|group| group.level > LogLevel::Warning).find(is_new)?;
+    Some(worst.example.trim_end_matches('.').to_owned())
+}
+
+fn cause_of(error: &BootstrapError) -> Cause {
+    match error {
+        BootstrapError::Cluster(ClusterError::Ended { .. }) => Cause::Server,
+        BootstrapError::WrongKeys(_) => Cause::Keys,
+        _ => Cause::Other,
+    }
+}
+
+fn first_node(cluster: &dyn Cluster) -> Result<&Node, BootstrapError> {
+    cluster.nodes().first().ok_or_else(|| BootstrapError::Unexpected("a cluster needs a node".to_owned()))
+}
+
+/// Resolves when a node ends without being told to.
+pub async fn first_end(cluster: &dyn Cluster) -> ClusterError {
+    loop {
+        tokio::time::sleep(LOOK_EVERY).await;
+        for node in cluster.nodes() {
+            if let Some(end) = cluster.ended_by_itself(&node.id).await {
+                let said = cluster.files(&node.id).last_words();
+                return ClusterError::Ended { node: node.id.clone(), how: end.how, said };
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_inventory::logs::group;
+
+    #[test]
+    fn the_way_back_names_an_error_that_is_new() {
+        let stage = |stage, text: &str| StageLogs { stage, node: NodeId::new("n1"), groups: group(text) };
+        let old = "2026-12-20T23:37:38.436Z [ERROR] core: failed to create mount entry: path=eth/\n";
+        let new = "2026-12-20T23:37:39.436Z [ERROR] core: post-unseal setup failed: error=\"no policy\"\n";
+        let both = format!("{old}{old}{new}");
+        let logs = [stage(CopyStage::Control, old), stage(CopyStage::WayBack, &both)];
+        assert_eq!(
+            new_on_the_way_back(&logs).as_deref(),
+            Some("core: post-unseal setup failed: error=\"no policy\"")
+        );
+        assert_eq!(
+            new_on_the_way_back(&[stage(CopyStage::Control, old), stage(CopyStage::WayBack, old)]),
+            None
+        );
+    }
+}

@@ -1,0 +1,157 @@
+//! The copy as a cluster of one node: the restore, starts on copies of its store, and the way back.
+
+use super::{CopiedCluster, cause_of, first_end, first_node, take};
+use crate::snapshot_copy::audit::keep_audit_short;
+use crate::snapshot_copy::baseline_restart::serve_again;
+use crate::snapshot_copy::generate_root::make_root_token;
+use crate::snapshot_copy::quotas::lift_quotas;
+use crate::snapshot_copy::restore::restore;
+use crate::watchdog::active_node;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+use vaultquake_client::{Client, ClientError};
+use vaultquake_cluster::backend::{Cluster, ClusterError, Node};
+use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
+use vaultquake_inventory::collect::{self, Options};
+use vaultquake_model::{CopyStage, CopyStep, Inventory, RollbackResult};
+
+const WAY_BACK_WITHIN: Duration = Duration::from_secs(5 * 60);
+
+impl CopiedCluster {
+    /// Starts the empty node, and fills it with the snapshot. Returns a client with a root token.
+    pub(super) async fn restore_into(
+        &self,
+        cluster: &dyn Cluster,
+        node: &Node,
+        progress: &dyn Progress,
+    ) -> Result<Client, BootstrapError> {
+        let (client, access) = (Client::new(&node.endpoint)?, self.access());
+        let restored = self.with_kms(async {
+            cluster.start(&node.id).await?;
+            self.prove_isolation("the restore").map_err(BootstrapError::Unexpected)?;
+            let began = Instant::now();
+            restore(cluster, node, &self.snapshot, &access, progress).await?;
+            let restore_ms = began.elapsed().as_secs_f64() * 1e3;
+            self.with_facts(|facts| facts.snapshot.restore_ms = Some(restore_ms));
+            let keys = if access.opens_itself() { &access.recovery_keys } else { &access.unseal_keys };
+            make_root_token(&client, keys).await
+        });
+        let root_token = restored.await?;
+        let operator = client.with_token(&root_token);
+        self.access.lock().unwrap().root_token = root_token;
+        Ok(operator)
+    }
+
+    /// Restores the snapshot into a cluster of one empty node, and lifts its quotas. Returns a client with a root token, and
+    /// the settings of each quota by its path.
+    pub(crate) async fn restore_alone(
+        &self,
+        cluster: &dyn Cluster,
+        progress: &dyn Progress,
+    ) -> Result<(Client, BTreeMap<String, Value>), BootstrapError> {
+        self.logs.lock().unwrap().begin(CopyStage::Restore, cluster);
+        let restored = async {
+            let operator = self.restore_into(cluster, first_node(cluster)?, progress).await?;
+            let quotas = lift_quotas(&operator).await?;
+            keep_audit_short(&operator).await;
+            Ok((operator, quotas))
+        };
+        let restored = tokio::select! {
+            biased;
+            restored = restored => restored,
+            ended = first_end(cluster) => Err(BootstrapError::Cluster(ended)),
+        };
+        restored.inspect_err(|error| self.broke_off(CopyStage::Restore, cause_of(error), error.to_string()))
+    }
+
+    /// Starts the first node on a store that another node has left in its folder, as a cluster of its own. Returns a client
+    /// with the root token once it is active.
+    pub(crate) async fn start_alone(
+        &self,
+        cluster: &dyn Cluster,
+        within: Duration,
+    ) -> Result<Client, BootstrapError> {
+        let (node, access) = (first_node(cluster)?, self.access());
+        // It would wait for the other nodes otherwise.
+        let alone =
+            cluster.store(&node.id).map(|store| store.write_recovery_file(std::slice::from_ref(&store)));
+        alone
+            .transpose()
+            .map_err(|error| ClusterError::Failed(format!("cannot prepare the store: {error}")))?;
+        let started = self.with_kms(async {
+            cluster.start(&node.id).await?;
+            let served = tokio::time::timeout(within, serve_again(node, &access)).await;
+            served.map_err(|_| {
+                BootstrapError::Unexpected(format!("{} did not serve within {} s", node.id, within.as_secs()))
+            })??;
+            Ok(active_node(std::slice::from_ref(node), within).await?)
+        });
+        started.await?;
+        Ok(Client::new(&node.endpoint)?.with_token(&access.root_token))
+    }
+
+    /// An inventory that can be compared with all others of this copy.
+    pub(crate) async fn inventory(
+        &self,
+        step: &str,
+        operator: &Client,
+        progress: &dyn Progress,
+    ) -> Result<Inventory, ClientError> {
+        take(step, operator, &self.options, progress).await
+    }
+
+    /// The inventory of the snapshot without its secrets. The cluster is one empty node.
+    pub async fn look_through(
+        &self,
+        cluster: &dyn Cluster,
+        progress: &dyn Progress,
+    ) -> Result<Inventory, BootstrapError> {
+        let (operator, quotas) = self.restore_alone(cluster, progress).await?;
+        let options = Options { secrets_max: 0, ..self.options.clone() };
+        let mut inventory =
+            take("read the mounts, policies and roles", &operator, &options, progress).await?;
+        for resource in &mut inventory.things {
+            let Some(quota) = quotas.get(&resource.path) else { continue };
+            resource.settings.iter_mut().for_each(|(name, value)| value.clone_from(&quota[name]));
+        }
+        Ok(inventory)
+    }
+
+    /// Starts the old version on another copy of the store, in a cluster of one node.
+    pub async fn try_way_back(&self, cluster: &dyn Cluster, progress: &dyn Progress) {
+        self.logs.lock().unwrap().begin(CopyStage::WayBack, cluster);
+        let began = Instant::now();
+        let way_back = match self.open_with_old_version(cluster).await {
+            Ok(inventory) => RollbackResult::Opened { inventory: inventory.map(Box::new) },
+            // The server was not even started.
+            Err(BootstrapError::Cluster(ClusterError::Failed(why))) => {
+                progress.step(&format!("the way back was not tried: {why}"), began.elapsed());
+                return;
+            }
+            Err(error) => RollbackResult::Refused { why: error.to_string() },
+        };
+        progress.step("start the old version on a copy of the upgraded store", began.elapsed());
+        self.with_facts(|facts| facts.way_back = way_back);
+    }
+
+    /// Without an inventory, the store is open but the operator's token is not known in it.
+    async fn open_with_old_version(
+        &self,
+        cluster: &dyn Cluster,
+    ) -> Result<Option<Inventory>, BootstrapError> {
+        let operator = self.start_alone(cluster, self.way_back_within()).await?;
+        match operator.get("auth/token/lookup-self").await {
+            // The store is open, whatever the inventory says.
+            Ok(_) => Ok(collect::take(&operator, &self.options).await.ok()),
+            Err(_) => Ok(None),
+        }
+    }
+
+    /// Several times as long as the old version has needed before.
+    fn way_back_within(&self) -> Duration {
+        let control = |step: &CopyStep| (step.stage == CopyStage::Control).then_some(step.back_ms?);
+        let slowest_ms = self.with_facts(|facts| facts.steps.iter().filter_map(control).fold(0.0, f64::max));
+        (Duration::from_secs(60) + 4 * Duration::from_secs_f64(slowest_ms / 1e3)).min(WAY_BACK_WITHIN)
+    }
+}

@@ -1,0 +1,39 @@
+//! A cluster that is the copy of another one: restored from its snapshot, opened with its keys, looked through before and
+//! after an upgrade. Runs only in the laboratory ([`crate::laboratory`]).
+//!
+//! * **The snapshot goes into one node,** and two empty ones join. Restoring into a running cluster of three has failed.
+//! * **Operators' ways only.** The copy opens with the operators' unseal keys, and a root token is made from them as after
+//!   the loss of all tokens. Keys and tokens stay in memory.
+//! * **A control restart.** Every node is restarted on the old version before anything else. What changes by that alone is
+//!   not due to the upgrade.
+//! * **The way back is tried on another copy of the store.** Once OpenBao has led, Vault would open the store without its
+//!   mounts, so the old version never touches the store of the rehearsal again.
+//! * **Facts only.** The sheet is made from them elsewhere.
+
+mod audit;
+mod background_reader;
+mod baseline_restart;
+mod cluster;
+mod generate_root;
+mod hang_detection;
+mod leftovers;
+mod logs;
+mod peak_memory;
+mod quotas;
+mod restore;
+mod script;
+mod seal;
+mod secret_scan;
+mod snapshot_file;
+
+pub use background_reader::ReadSoFar;
+pub use cluster::{CopiedCluster, CopyPlan};
+pub use leftovers::{ROOM, WAY_BACK, expect_copy, remove_copy};
+pub use script::OPERATORS_FOLDER;
+pub use snapshot_file::{SealSeen, SnapshotSeen, look_into};
+
+pub(crate) use cluster::first_end;
+pub(crate) use leftovers::SIDES;
+pub(crate) use quotas::lift_quotas;
+pub(crate) use restore::OPENS_WITHIN;
+pub(crate) use script::Script;

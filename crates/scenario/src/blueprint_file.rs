@@ -1,0 +1,115 @@
+//! Finds and reads blueprint files and built-in blueprints. `blueprint_rules` checks them.
+
+use crate::builtin::{BLUEPRINTS, path_of, shipped_files, shipped_text};
+use crate::diagnostic::{Diagnostic, FileErrors};
+use crate::error_collector::ErrorCollector;
+use crate::raw::blueprint::RawBlueprint;
+use crate::server_config;
+use crate::source::Source;
+use crate::suggest::{list, nearest};
+use crate::validate::blueprint;
+use crate::yaml::{self, Text, shorten};
+use std::path::{Path, PathBuf};
+use vaultquake_model::Blueprint;
+use vaultquake_model::input::at_home;
+
+/// The names of the built-in blueprints.
+pub fn built_in_blueprints() -> Vec<&'static str> {
+    let in_their_folder = |(path, _): (&'static str, _)| path.strip_prefix(BLUEPRINTS)?.strip_suffix(".yaml");
+    shipped_files().filter_map(in_their_folder).collect()
+}
+
+/// A built-in blueprint by its name, or a file by its path if `name` contains a slash.
+///
+/// # Errors
+/// The name is unknown, or the file has errors.
+pub fn find_blueprint(name: &str) -> Result<Blueprint, FileErrors> {
+    if name.contains('/') {
+        let path = at_home(name.into()).map_err(|why| Diagnostic::of_file(name, why.to_string(), ""))?;
+        return resolve(&Source::read(&path)?);
+    }
+    match built_in(name) {
+        Some(source) => resolve(&source),
+        None => {
+            Err(Diagnostic::of_file(name, "there is no built-in blueprint of this name", built_in_help(name))
+                .into())
+        }
+    }
+}
+
+/// Like [`find_blueprint`], for the name in a scenario. Paths are relative to the scenario file.
+pub(super) fn find_blueprint_at(checker: &ErrorCollector, text: &Text) -> Result<Blueprint, FileErrors> {
+    let name = text.value.as_str();
+    if !name.contains('/') {
+        return match built_in(name) {
+            Some(source) => resolve(&source),
+            None => {
+                let message = format!("unknown blueprint `{}`", shorten(name));
+                Err(checker.source.at(text.referenced, message, built_in_help(name)).into())
+            }
+        };
+    }
+    let folder = checker.source.path.parent().unwrap_or(Path::new(""));
+    let source = Source::read(&folder.join(name)).map_err(|error| {
+        let message = format!("the blueprint `{}`: {}", shorten(name), error.message);
+        let help = error.help.replace(&format!("{}/", folder.display()), "");
+        checker.source.at(text.referenced, message, help)
+    })?;
+    resolve(&source)
+}
+
+/// Reads a blueprint from text; `path` is named in errors.
+pub fn blueprint_from_text(path: &Path, text: &str) -> Result<Blueprint, FileErrors> {
+    resolve(&Source::from_bytes(path, text.as_bytes().to_vec())?)
+}
+
+fn built_in_help(name: &str) -> String {
+    let built_in = list(built_in_blueprints());
+    let near = nearest(name, built_in_blueprints()).map(|near| format!("did you mean `{near}`? "));
+    let words =
+        format!("built-in blueprints: {built_in}; the path of a file needs a slash, such as `./mine.yaml`");
+    near.unwrap_or_default() + &words
+}
+
+fn built_in(name: &str) -> Option<Source> {
+    let path = built_in_path(name);
+    shipped_text(&path).map(|text| Source::new(path, text))
+}
+
+/// The path that a built-in blueprint of this name has.
+pub(super) fn built_in_path(name: &str) -> PathBuf {
+    path_of(&format!("{BLUEPRINTS}{name}.yaml"))
+}
+
+fn resolve(source: &Source) -> Result<Blueprint, FileErrors> {
+    server_config::refuse(source, "blueprint", "blueprints/alphapulse")?;
+    if let Some(kind) = yaml::declared_kind(source)
+        && kind.value != "blueprint"
+    {
+        let message = format!("this file is of kind `{}`, not a blueprint", shorten(&kind.value));
+        return Err(source.at(kind.referenced, message, "write `kind: blueprint`".into()).into());
+    }
+    let raw: RawBlueprint = yaml::parse(source)?;
+    let mut checker = ErrorCollector::new(source);
+    let blueprint = blueprint::check(&mut checker, &raw);
+    checker.finish(blueprint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_built_in_blueprint_is_valid_and_has_the_name_of_its_file() {
+        for name in built_in_blueprints() {
+            let blueprint = find_blueprint(name).unwrap_or_else(|errors| panic!("{errors}"));
+            assert_eq!(blueprint.name, name);
+        }
+    }
+
+    #[test]
+    fn an_unknown_name_gets_a_suggestion() {
+        let errors = find_blueprint("alphapuls").unwrap_err();
+        assert!(errors.to_string().contains("did you mean `alphapulse`?"), "{errors}");
+    }
+}

@@ -1,0 +1,438 @@
+//! Writes a blueprint file that is like an existing cluster. What a blueprint cannot express is listed at the top of
+//! the file.
+//!
+//! The load of a run needs rights and folders that no existing policy grants. So the file has one policy and one role
+//! of its own for it, next to those of the cluster.
+
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use vaultquake_model::{Inventory, KeyShares, Resource, ResourceKind, Span};
+
+const DAY_S: u64 = 86_400;
+const TENANTS: u8 = 8;
+const NAMED_MAX: usize = 10;
+
+/// The text of a blueprint file. It contains paths, names and policies, but no secret.
+pub fn write_blueprint(inventory: &Inventory) -> String {
+    let mut left_out = LeftOut::default();
+    let mounts = mounts(inventory, &mut left_out);
+    let audit = audit(inventory, &mut left_out);
+    let policies = policies(inventory, &mut left_out);
+    other_resources(inventory, &mut left_out);
+    let KeyShares { shares, threshold } = inventory.key_shares.unwrap_or_else(|| {
+        left_out.add("auto-unseal", "replaced by unseal keys; choose another seal in the scenario");
+        KeyShares { shares: 5, threshold: 3 }
+    });
+    // Clusters of other sizes can only be built by hand.
+    let nodes = inventory.nodes.filter(|nodes| (1..=9).contains(nodes)).unwrap_or(3);
+    let (product, version) = (&inventory.product, &inventory.server_version);
+    let mut text = format!(
+        "# Written from a cluster with {product} {version}. It contains no secret, but names, paths and policies.\n"
+    );
+    text.push_str(&left_out.comments());
+    // Writing to a String cannot fail.
+    let _ = write!(
+        text,
+        "kind: blueprint\nname: my-cluster\nsummary: A cluster with the mounts and policies of one that exists.\n\
+         source: the cluster itself\n\nnodes: {nodes}\nseal: {{ kind: shamir, shares: {shares}, threshold: {threshold} }}\n\
+         tls: {{ enabled: true, min_version: tls12 }}\n{audit}\n# Programs that use the cluster, each with its own \
+         folder and login.\ntenants: {TENANTS}\n\nmounts:\n{}\npolicies:\n{}{policies}\n{}\n\
+         # Replace this with your own promises.\nobjectives:\n  - {{ id: failover.rpo, target: \"= 0\" }}\n\n\
+         # How often a failure like the tested one happens.\nassumed_failures_per_month: 1\n",
+        mounts.text,
+        mounts.policy(),
+        approle(inventory),
+    );
+    text
+}
+
+/// What the file lacks, by reason.
+#[derive(Default)]
+struct LeftOut(BTreeMap<String, Vec<String>>);
+
+impl LeftOut {
+    fn add(&mut self, what: impl Into<String>, why: &str) {
+        self.0.entry(why.to_owned()).or_default().push(what.into());
+    }
+
+    fn comments(&self) -> String {
+        if self.0.is_empty() {
+            return String::new();
+        }
+        let mut text = "#\n# A blueprint cannot express the following parts of the cluster:\n".to_owned();
+        for (why, what) in &self.0 {
+            let more = what.len().saturating_sub(NAMED_MAX);
+            // A name with a line break would end the comment.
+            let names = what.iter().take(NAMED_MAX).map(|name| name.replace(char::is_control, " "));
+            let names = names.collect::<Vec<_>>().join(", ");
+            let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+            let _ = writeln!(text, "# - {names}{more}: {why}");
+        }
+        text
+    }
+}
+
+#[derive(Default)]
+struct Mounts {
+    text: String,
+    /// The rules that let the load use them.
+    rules: String,
+}
+
+impl Mounts {
+    fn allow(&mut self, path: &str, capabilities: &[&str]) {
+        let capabilities: Vec<String> = capabilities.iter().map(|name| format!("{name:?}")).collect();
+        let capabilities = capabilities.join(", ");
+        let _ = writeln!(
+            self.rules,
+            "      path \"{path}\" {{\n        capabilities = [{capabilities}]\n      }}"
+        );
+    }
+
+    fn policy(&self) -> String {
+        format!("  # For the load of a run.\n  - name: load-{{tenant_id}}\n    rules: |\n{}", self.rules)
+    }
+}
+
+fn mounts(inventory: &Inventory, left_out: &mut LeftOut) -> Mounts {
+    let mut mounts = Mounts::default();
+    let mut has_database = false;
+    if !inventory.of_kind(ResourceKind::Mount).any(is_versioned) {
+        mounts.text.push_str("  # The cluster has no such engine, but the load needs one.\n");
+        kv(&mut mounts, "vaultquake-secret");
+    }
+    for mount in inventory.of_kind(ResourceKind::Mount) {
+        let named = format!("{}/ ({})", mount.full_path(), mount.plugin);
+        let path = mount.path.as_str();
+        if !mount.namespace.is_empty() || !is_path(path) {
+            left_out.add(named, "mounts in namespaces or with special characters");
+            continue;
+        }
+        match mount.plugin.as_str() {
+            "kv" if is_versioned(mount) => kv(&mut mounts, path),
+            "kv" | "generic" => left_out.add(named, "key-value engines without versions"),
+            "transit" => {
+                transit(&mut mounts, path, &below(inventory, ResourceKind::Key, path, "keys"), left_out)
+            }
+            "pki" => pki(&mut mounts, path, &below(inventory, ResourceKind::Role, path, "roles"), left_out),
+            "database" if !has_database => {
+                let connections = below(inventory, ResourceKind::Connection, path, "config");
+                let roles = below(inventory, ResourceKind::Role, path, "roles");
+                has_database = database(&mut mounts, path, &connections, &roles, left_out);
+            }
+            "database" => left_out.add(named, "more than one database engine"),
+            _ => left_out.add(named, "engines that no load uses"),
+        }
+    }
+    mounts.allow("sys/leases/renew", &["update"]);
+    mounts.allow("sys/leases/revoke", &["update"]);
+    mounts
+}
+
+/// A key-value engine that a blueprint can have.
+fn is_versioned(mount: &Resource) -> bool {
+    let version = mount.settings.get("version").and_then(Value::as_str);
+    mount.plugin == "kv" && version == Some("2") && mount.namespace.is_empty() && is_path(&mount.path)
+}
+
+fn kv(mounts: &mut Mounts, path: &str) {
+    let _ = writeln!(mounts.text, "  - {{ path: {path}, engine: kv, version: 2 }}");
+    mounts.allow(&format!("{path}/data/tenants/{{tenant_id}}/*"), &["create", "read", "update", "delete"]);
+    mounts.allow(&format!("{path}/undelete/tenants/{{tenant_id}}/*"), &["update"]);
+    mounts.allow(&format!("{path}/destroy/tenants/{{tenant_id}}/*"), &["update"]);
+    mounts.allow(&format!("{path}/metadata/tenants/{{tenant_id}}/*"), &["read", "list", "delete"]);
+}
+
+fn transit(mounts: &mut Mounts, path: &str, keys: &[(&str, &Resource)], left_out: &mut LeftOut) {
+    // The load encrypts, so a key that only signs is of no use.
+    let encrypts = |resource: &Resource| {
+        let kind = resource.settings.get("type").and_then(Value::as_str).unwrap_or_default();
+        kind.starts_with("aes") || kind.starts_with("chacha")
+    };
+    let key =
+        keys.iter().find(|(name, resource)| is_kebab(name) && encrypts(resource)).map(|(name, _)| *name);
+    for (name, _) in keys.iter().filter(|(name, _)| Some(*name) != key) {
+        left_out.add(format!("{path}/keys/{name}"), "further encryption keys");
+    }
+    let Some(key) = key else {
+        let _ = writeln!(mounts.text, "  - {{ path: {path}, engine: transit, empty: true }}");
+        return;
+    };
+    let _ = writeln!(mounts.text, "  - {{ path: {path}, engine: transit, key: {key} }}");
+    for deed in ["encrypt", "decrypt", "rewrap"] {
+        mounts.allow(&format!("{path}/{deed}/{key}"), &["update"]);
+    }
+    mounts.allow(&format!("{path}/keys/{key}/rotate"), &["update"]);
+}
+
+fn pki(mounts: &mut Mounts, path: &str, roles: &[(&str, &Resource)], left_out: &mut LeftOut) {
+    let domain = |role: &Resource| {
+        let domains = role.settings.get("allowed_domains")?.as_array()?.iter().filter_map(Value::as_str);
+        domains.map(str::to_owned).find(|domain| is_domain(domain))
+    };
+    let mut usable = roles.iter().filter(|(name, _)| is_kebab(name));
+    let found = usable.find_map(|(name, role)| Some((*name, *role, domain(role)?)));
+    let chosen = found.as_ref().map(|(name, ..)| *name);
+    for (name, _) in roles.iter().filter(|(name, _)| Some(*name) != chosen) {
+        left_out.add(format!("{path}/roles/{name}"), "further roles for certificates");
+    }
+    let Some((name, role, domain)) = found else {
+        let _ = writeln!(mounts.text, "  - {{ path: {path}, engine: pki, empty: true }}");
+        return;
+    };
+    let (ttl, max_ttl) = (seconds(role, "ttl", DAY_S), seconds(role, "max_ttl", 30 * DAY_S));
+    let (ttl, max_ttl) = (Span::from_secs(ttl.min(max_ttl)), Span::from_secs(max_ttl));
+    let _ = writeln!(
+        mounts.text,
+        "  - path: {path}\n    engine: pki\n    ca: {{ common_name: Test Root CA, ttl: 87600h }}\n    role: {{ name: \
+         {name}, domain: {domain}, ttl: {ttl}, max_ttl: {max_ttl} }}"
+    );
+    mounts.allow(&format!("{path}/issue/{name}"), &["create", "update"]);
+    mounts.allow(&format!("{path}/revoke"), &["update"]);
+}
+
+/// Whether the engine could be written.
+fn database(
+    mounts: &mut Mounts,
+    path: &str,
+    connections: &[(&str, &Resource)],
+    roles: &[(&str, &Resource)],
+    left_out: &mut LeftOut,
+) -> bool {
+    let is_usable = |(name, connection): &&(&str, &Resource)| {
+        connection.plugin == "postgresql-database-plugin" && is_kebab(name)
+    };
+    let of =
+        |role: &Resource| role.settings.get("db_name").and_then(Value::as_str).unwrap_or_default().to_owned();
+    let usable = |connection: &str| {
+        let usable = roles.iter().filter(|(name, role)| is_kebab(name) && of(role) == connection);
+        usable.copied().collect::<Vec<_>>()
+    };
+    let chosen = connections.iter().filter(is_usable).find(|(name, _)| !usable(name).is_empty());
+    for (name, connection) in
+        connections.iter().filter(|(name, _)| chosen.map(|(name, _)| name) != Some(name))
+    {
+        left_out.add(
+            format!("{path}/config/{name} ({})", connection.plugin),
+            "further databases, or not PostgreSQL",
+        );
+    }
+    let Some((connection, _)) = chosen else {
+        left_out.add(
+            format!("{path}/ (database)"),
+            "database engines without a PostgreSQL connection and its roles",
+        );
+        return false;
+    };
+    let usable = usable(connection);
+    let first = usable[0].1;
+    let (ttl, max_ttl) = (seconds(first, "default_ttl", 3_600), seconds(first, "max_ttl", DAY_S));
+    let (ttl, max_ttl) = (Span::from_secs(ttl.min(max_ttl)), Span::from_secs(max_ttl));
+    let _ = writeln!(
+        mounts.text,
+        "  - path: {path}\n    engine: database\n    connection: {connection}\n    default_ttl: {ttl}\n    max_ttl: \
+         {max_ttl}\n    roles:"
+    );
+    for (name, role) in usable {
+        let grants = grants(role).map(|grants| format!(", grants: {}", quoted(&grants))).unwrap_or_default();
+        let _ = writeln!(mounts.text, "      - {{ name: {name}{grants} }}");
+        mounts.allow(&format!("{path}/creds/{name}"), &["read"]);
+    }
+    true
+}
+
+/// The text between GRANT and TO of the first grant on a whole schema. Tables of the cluster do not exist in a test.
+fn grants(role: &Resource) -> Option<String> {
+    let statements = role.settings.get("creation_statements")?.as_array()?;
+    let statements = statements.iter().filter_map(Value::as_str).flat_map(|text| text.split(';'));
+    let grants = statements.filter_map(|statement| {
+        let (_, rest) = statement.split_once("GRANT ")?;
+        Some(rest.split_once(" TO ")?.0.trim().to_owned())
+    });
+    grants.into_iter().find(|grants| grants.contains("IN SCHEMA public") && !grants.contains('{'))
+}
+
+fn audit(inventory: &Inventory, left_out: &mut LeftOut) -> String {
+    let mut text = String::new();
+    for device in inventory.of_kind(ResourceKind::Audit) {
+        if device.plugin == "file" && is_kebab(&device.path) {
+            let _ = writeln!(text, "  - {{ kind: file, name: {} }}", device.path);
+        } else {
+            left_out.add(format!("{}/ ({})", device.path, device.plugin), "audit devices other than files");
+        }
+    }
+    if text.is_empty() { text } else { format!("audit:\n{text}") }
+}
+
+fn policies(inventory: &Inventory, left_out: &mut LeftOut) -> String {
+    let mut text = String::new();
+    for policy in inventory.of_kind(ResourceKind::Policy) {
+        let rules = policy.settings.get("policy").and_then(Value::as_str).unwrap_or_default();
+        // Comments can contain anything, secrets too.
+        let rules = without_comments(rules);
+        let rules: Vec<&str> = rules.lines().map(str::trim_end).filter(|line| !line.is_empty()).collect();
+        // Every server has these two.
+        if matches!(policy.path.as_str(), "root" | "default") {
+            continue;
+        }
+        let is_fine =
+            policy.namespace.is_empty() && is_kebab(&policy.path) && !policy.path.starts_with("load-");
+        if !is_fine || rules.is_empty() {
+            left_out.add(policy.full_path(), "policies in namespaces, without rules, or with special names");
+            continue;
+        }
+        let _ = writeln!(text, "  - name: {}\n    rules: {}", policy.path, quoted(&rules.join("\n")));
+    }
+    text
+}
+
+/// HCL without `# …`, `// …` and `/* … */`. The paths in quotation marks contain the same characters.
+fn without_comments(hcl: &str) -> String {
+    let (mut text, mut rest, mut is_quoted) = (String::with_capacity(hcl.len()), hcl, false);
+    while let Some(letter) = rest.chars().next() {
+        let is_line = rest.starts_with('#') || rest.starts_with("//");
+        if !is_quoted && (is_line || rest.starts_with("/*")) {
+            let end = if is_line { rest.find('\n') } else { rest.find("*/").map(|at| at + 2) };
+            rest = end.map_or("", |end| &rest[end..]);
+            continue;
+        }
+        let escaped = if is_quoted && letter == '\\' { rest.chars().nth(1) } else { None };
+        is_quoted ^= letter == '"';
+        text.push(letter);
+        text.extend(escaped);
+        rest = &rest[letter.len_utf8() + escaped.map_or(0, char::len_utf8)..];
+    }
+    text
+}
+
+fn approle(inventory: &Inventory) -> String {
+    let roles =
+        inventory.of_kind(ResourceKind::Role).filter(|role| role.path.starts_with("auth/approle/role/"));
+    let ttl = roles.map(|role| seconds(role, "token_ttl", 0)).find(|ttl| *ttl > 0).unwrap_or(3_600);
+    format!(
+        "# The load logs in like this. The TTL is that of the cluster's first AppRole role.\napprole:\n  role: \
+         load-{{tenant_id}}\n  policies: [\"load-{{tenant_id}}\"]\n  token_ttl: {}\n",
+        Span::from_secs(ttl)
+    )
+}
+
+fn other_resources(inventory: &Inventory, left_out: &mut LeftOut) {
+    for resource in &inventory.things {
+        let named = || format!("{} ({})", resource.full_path(), resource.plugin);
+        match resource.kind {
+            ResourceKind::Auth if resource.plugin != "approle" => {
+                left_out.add(named(), "logins other than AppRole");
+            }
+            ResourceKind::Namespace => left_out.add(resource.full_path(), "namespaces"),
+            ResourceKind::Quota => left_out.add(resource.full_path(), "quotas"),
+            ResourceKind::Plugin => left_out.add(named(), "external plugins"),
+            _ => {}
+        }
+    }
+}
+
+/// The things of one kind below a folder of a mount, with their names.
+fn below<'i>(
+    inventory: &'i Inventory,
+    kind: ResourceKind,
+    mount: &str,
+    folder: &str,
+) -> Vec<(&'i str, &'i Resource)> {
+    let prefix = format!("{mount}/{folder}/");
+    let root = inventory.of_kind(kind).filter(|resource| resource.namespace.is_empty());
+    root.filter_map(|resource| Some((resource.path.strip_prefix(&prefix)?, resource))).collect()
+}
+
+/// Servers answer with a number of seconds, or with 0 for their default.
+fn seconds(resource: &Resource, setting: &str, default: u64) -> u64 {
+    resource.settings.get(setting).and_then(Value::as_u64).filter(|seconds| *seconds > 0).unwrap_or(default)
+}
+
+/// A text on one line. JSON strings are valid in YAML.
+fn quoted(text: &str) -> String {
+    Value::from(text).to_string()
+}
+
+fn is_kebab(name: &str) -> bool {
+    let is_word =
+        |part: &str| !part.is_empty() && part.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit());
+    name.len() <= 64 && name.split('-').all(is_word)
+}
+
+fn is_path(path: &str) -> bool {
+    let is_part = |part: &str| {
+        !part.is_empty() && part.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_'))
+    };
+    path.split('/').all(is_part)
+}
+
+fn is_domain(domain: &str) -> bool {
+    let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    domain.contains('.') && domain.split('.').all(|part| !part.is_empty() && part.chars().all(allowed))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::blueprint_from_text;
+    use serde_json::json;
+    use std::path::Path;
+    use vaultquake_model::ThingState;
+    use vaultquake_model::testing::moved_copy;
+
+    fn read(text: &str) -> vaultquake_model::Blueprint {
+        blueprint_from_text(Path::new("mine.yaml"), text).unwrap_or_else(|errors| panic!("{errors}\n{text}"))
+    }
+
+    #[test]
+    fn the_file_is_valid_and_names_what_it_lacks() {
+        let mut inventory = moved_copy().before.unwrap();
+        for resource in &mut inventory.things {
+            if resource.kind == ResourceKind::Key {
+                resource.settings.insert("type".into(), json!("aes256-gcm96"));
+            }
+            if resource.kind == ResourceKind::Policy {
+                let rules = "# password: hunter2\n/* hunter2\n*/ path \"secret/data/shop/*\" { // hunter2\n\tcapabilities = [\"read\"]\n}\n";
+                resource.settings.insert("policy".into(), json!(rules));
+            }
+        }
+        let role = |path: &str, settings: Value| Resource {
+            kind: ResourceKind::Role,
+            namespace: String::new(),
+            path: path.into(),
+            plugin: String::new(),
+            plugin_version: None,
+            settings: serde_json::from_value(settings).unwrap(),
+            state: ThingState::Works,
+        };
+        inventory.things.push(role(
+            "database/roles/shop-read",
+            json!({ "db_name": "orders", "default_ttl": 1800, "creation_statements": [
+                "CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}'; GRANT SELECT ON ALL TABLES IN SCHEMA public TO \"{{name}}\";"
+            ]}),
+        ));
+        inventory
+            .things
+            .push(role("pki/roles/web", json!({ "allowed_domains": ["shop.example.com"], "ttl": 3600 })));
+        let text = write_blueprint(&inventory);
+        let blueprint = read(&text);
+        assert_eq!((blueprint.nodes, blueprint.mounts.len()), (3, 4));
+        assert_eq!(blueprint.policies.len(), 2);
+        let (_, database) = blueprint.database().unwrap();
+        assert_eq!(database.roles[0].grants.as_deref(), Some("SELECT ON ALL TABLES IN SCHEMA public"));
+        assert!(text.contains("cloud/aws/ (aws): engines that no load uses"), "{text}");
+        assert!(text.contains("corp (ldap), github (github): logins other than AppRole"), "{text}");
+        assert!(!text.contains("hunter2"), "{text}");
+        assert!(blueprint.policies[1].rules.contains("path \"secret/data/shop/*\" {"), "{text}");
+    }
+
+    #[test]
+    fn an_empty_cluster_gives_a_file_that_works() {
+        let mut inventory = moved_copy().before.unwrap();
+        inventory.things.clear();
+        inventory.key_shares = None;
+        let blueprint = read(&write_blueprint(&inventory));
+        assert_eq!((blueprint.mounts.len(), blueprint.seal.shares), (1, 5));
+    }
+}

@@ -1,0 +1,192 @@
+//! Collects all errors in one file, and parses words and quantities. Knows no rules for scenarios.
+
+use crate::diagnostic::{Diagnostic, FileErrors};
+use crate::source::Source;
+use crate::suggest::{choice, list, nearest, suggest};
+use crate::yaml::{Text, shorten};
+use serde_saphyr::{Location, Spanned};
+use std::collections::HashMap;
+use std::ops::RangeInclusive;
+use std::str::FromStr;
+use vaultquake_model::{QuantityError, Span};
+
+pub(super) struct ErrorCollector<'a> {
+    pub source: &'a Source,
+    found: Vec<Diagnostic>,
+}
+
+impl<'a> ErrorCollector<'a> {
+    pub fn new(source: &'a Source) -> Self {
+        Self { source, found: Vec::new() }
+    }
+
+    pub fn error<T>(&mut self, at: &Spanned<T>, message: impl Into<String>, help: impl Into<String>) {
+        self.error_at(at.referenced, message.into(), help.into());
+    }
+
+    fn error_at(&mut self, at: Location, message: String, help: String) {
+        self.found.push(self.source.at(at, message, help));
+    }
+
+    /// Adds the errors of another file.
+    pub fn absorb(&mut self, errors: FileErrors) {
+        self.found.extend(errors.diagnostics);
+    }
+
+    /// Returns the value if there were no errors. Every function that returns `None` has reported an error.
+    pub fn finish<T>(mut self, value: Option<T>) -> Result<T, FileErrors> {
+        match value {
+            Some(value) if self.found.is_empty() => Ok(value),
+            _ => {
+                self.found.sort_by_key(|diagnostic| (diagnostic.line, diagnostic.column));
+                Err(FileErrors { diagnostics: self.found })
+            }
+        }
+    }
+
+    /// A duration, a rate or a bound.
+    pub fn quantity<T: FromStr<Err = QuantityError>>(&mut self, text: &Text) -> Option<T> {
+        match shorten(&text.value).parse() {
+            Ok(value) => Some(value),
+            Err(QuantityError(words)) => {
+                let (message, help) = words.split_once("; ").unwrap_or((&words, ""));
+                self.error(text, message, help);
+                None
+            }
+        }
+    }
+
+    /// A duration, or `default` if it is missing.
+    pub fn span_or(&mut self, text: Option<&Text>, default: Span) -> Option<Span> {
+        text.map_or(Some(default), |text| self.quantity(text))
+    }
+
+    /// A duration above zero.
+    pub fn positive_span(&mut self, text: &Text, why: &str) -> Option<Span> {
+        let span = self.quantity::<Span>(text)?;
+        if span.0.is_zero() {
+            self.error(text, "0s is too short here", why);
+            return None;
+        }
+        Some(span)
+    }
+
+    pub fn number<T>(&mut self, text: &Text, range: RangeInclusive<T>) -> Option<T>
+    where
+        T: FromStr + PartialOrd + std::fmt::Display,
+    {
+        let number = text.value.trim().parse().ok().filter(|number| range.contains(number));
+        if number.is_none() {
+            let message = format!("`{}` is not a whole number in range", shorten(&text.value));
+            self.error(text, message, format!("from {} to {} is allowed", range.start(), range.end()));
+        }
+        number
+    }
+
+    /// A number that may have decimals.
+    pub fn decimal(&mut self, text: &Text, range: RangeInclusive<f64>) -> Option<f64> {
+        let number = text.value.trim().parse().ok().filter(|number| range.contains(number));
+        if number.is_none() {
+            let message = format!("`{}` is not a number in range", shorten(&text.value));
+            self.error(text, message, format!("from {} to {} is allowed", range.start(), range.end()));
+        }
+        number
+    }
+
+    /// One of a few words; `what` names the kind of word, such as `workload`.
+    pub fn one_of<'w, T: Copy>(
+        &mut self,
+        text: &Text,
+        what: &str,
+        known: impl IntoIterator<Item = (&'w str, T)>,
+    ) -> Option<T> {
+        let known: Vec<(&str, T)> = known.into_iter().collect();
+        let value = known.iter().find(|(word, _)| *word == text.value).map(|(_, value)| *value);
+        if value.is_none() {
+            self.unknown_word(text, what, &known.iter().map(|(word, _)| *word).collect::<Vec<_>>());
+        }
+        value
+    }
+
+    pub fn unknown_word(&mut self, text: &Text, what: &str, known: &[&str]) {
+        let message = format!("unknown {what} `{}`", shorten(&text.value));
+        self.error(text, message, suggest(&text.value, known.iter().copied()));
+    }
+
+    /// Text that is not blank.
+    pub fn not_blank(&mut self, text: &Text, what: &str) -> Option<String> {
+        let trimmed = text.value.trim();
+        if trimmed.is_empty() {
+            self.error(text, format!("the {what} is empty"), "add a value");
+            return None;
+        }
+        Some(trimmed.to_string())
+    }
+
+    /// A name that is safe in paths, reports and command lines.
+    pub fn kebab_case(&mut self, text: &Text, what: &str) -> Option<String> {
+        const CHARS_MAX: usize = 64;
+        let name = &text.value;
+        let fine = name.len() <= CHARS_MAX
+            && name.split('-').all(|part| {
+                !part.is_empty() && part.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit())
+            });
+        if !fine {
+            self.error(
+                text,
+                format!("`{}` is not a valid {what}", shorten(name)),
+                format!(
+                    "use lower-case letters, digits and hyphens, at most {CHARS_MAX}, such as `leader-kill`"
+                ),
+            );
+            return None;
+        }
+        Some(name.clone())
+    }
+
+    /// Reports every repeated word.
+    pub fn no_duplicates<'t>(&mut self, texts: impl IntoIterator<Item = &'t Text>, what: &str) {
+        let mut first_lines = HashMap::new();
+        for text in texts {
+            if let Some(line) = first_lines.insert(text.value.as_str(), text.referenced.line()) {
+                let named = match self.source.confidential {
+                    true => format!("this {what}"),
+                    false => format!("the {what} `{}`", shorten(&text.value)),
+                };
+                let message = format!("{named} appears twice");
+                self.error(text, message, format!("it is already in line {line}"));
+            }
+        }
+    }
+
+    /// A list that must not be empty.
+    pub fn not_empty<T>(&mut self, entries: &Spanned<Vec<T>>, key: &str, help: &str) -> bool {
+        if entries.value.is_empty() {
+            self.error(entries, format!("`{key}` is empty"), help);
+        }
+        !entries.value.is_empty()
+    }
+}
+
+/// The node ids of a cluster that Vaultquake starts: n1 to nN.
+pub(super) fn node_ids(nodes: u8) -> Vec<String> {
+    (1..=nodes).map(|number| format!("n{number}")).collect()
+}
+
+/// The help text for a word that is neither in `words` nor a node of the cluster.
+pub(super) fn words_or_nodes(word: &str, words: &[&str], nodes: u8) -> String {
+    let looks_like_a_node = word
+        .strip_prefix('n')
+        .is_some_and(|rest| !rest.is_empty() && rest.chars().all(|c| c.is_ascii_digit()));
+    if looks_like_a_node {
+        return format!(
+            "the cluster has {nodes} nodes: {}",
+            list(node_ids(nodes).iter().map(String::as_str))
+        );
+    }
+    let known = choice(words.iter().copied(), Some("a node id such as `n1`"));
+    match nearest(word, words.iter().copied()) {
+        Some(near) => format!("did you mean `{near}`? Possible values: {known}"),
+        None => format!("possible values: {known}"),
+    }
+}

@@ -1,0 +1,320 @@
+//! Reads and checks `known-findings.yaml`, which lists known findings about servers. Does not match violations.
+
+use crate::builtin::{shipped_name, shipped_text};
+use crate::diagnostic::FileErrors;
+use crate::error_collector::ErrorCollector;
+use crate::schema_values::{FaultText, InvariantText, NameText, NodePartText, PhaseText, ViolationCodeText};
+use crate::source::Source;
+use crate::yaml::{self, Text, shorten};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_saphyr::Spanned;
+use std::path::{Path, PathBuf};
+use vaultquake_model::{
+    ACTIONS_ROW, Assertion, FaultKind, FindingConditions, InvariantId, KnownFinding, NodeRoleFilter,
+    PRODUCTS, Phase, ViolationCode,
+};
+
+pub(super) const FILE_NAME: &str = "known-findings.yaml";
+
+/// Known findings about servers. A violation that matches one is reported as known and does not affect the verdict.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping with the key `findings`")]
+#[schemars(rename = "known-findings")]
+pub(super) struct RawKnownFindings {
+    /// The findings.
+    findings: Vec<RawFinding>,
+}
+
+/// One known finding.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a mapping with `id`, `server`, `versions`, `invariant`, `code` and so on"
+)]
+#[schemars(rename = "finding")]
+struct RawFinding {
+    /// Id of the finding in reports.
+    #[schemars(with = "NameText")]
+    id: Text,
+    /// The product, such as `openbao`.
+    #[schemars(with = "NameText")]
+    server: Text,
+    /// The exact versions on which it was seen.
+    #[schemars(with = "Vec<String>", length(min = 1))]
+    versions: Spanned<Vec<Text>>,
+    /// What it violates: an invariant, `actions`, or the sentence of an expectation as the report shows it.
+    #[schemars(with = "InvariantText")]
+    invariant: Text,
+    /// Accept only violations with this code, which reports show. A finding needs `code`, `match` or both.
+    #[serde(default)]
+    #[schemars(with = "Option<ViolationCodeText>")]
+    code: Option<Text>,
+    /// Accept only violations whose summary contains this text. Keep the text as specific as possible.
+    #[serde(default, rename = "match")]
+    #[schemars(with = "Option<String>")]
+    matches: Option<Text>,
+    /// Command that reproduces it.
+    #[schemars(with = "String")]
+    command: Text,
+    /// `true`: a run of one of its scenarios fails if the finding does not occur, because this file is then out of
+    /// date.
+    #[schemars(with = "bool")]
+    always: Spanned<bool>,
+    /// Names of the scenarios in which an `always` finding must occur.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<NameText>>")]
+    scenarios: Option<Vec<Text>>,
+    /// Accept only violations that occurred while one of these faults was active.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<FaultText>>")]
+    during: Option<Vec<Text>>,
+    /// Accept only violations that occurred in this phase of a run.
+    #[serde(default)]
+    #[schemars(with = "Option<PhaseText>")]
+    phase: Option<Text>,
+    /// Accept only violations on such a node: the leader, a standby, or a node that a fault had hit.
+    #[serde(default)]
+    #[schemars(with = "Option<NodePartText>")]
+    node: Option<Text>,
+}
+
+/// Reads a `known-findings.yaml`.
+///
+/// # Errors
+/// All errors in the file.
+pub fn load_known_findings(path: &Path) -> Result<Vec<KnownFinding>, FileErrors> {
+    resolve(&Source::read(path)?)
+}
+
+/// Like [`load_known_findings`], from text; `path` is named in errors.
+pub fn known_findings_from_text(path: &Path, text: &str) -> Result<Vec<KnownFinding>, FileErrors> {
+    resolve(&Source::from_bytes(path, text.as_bytes().to_vec())?)
+}
+
+/// The nearest `known-findings.yaml`, in the scenario's folder or above it; `None` if there is none.
+pub fn find_known_findings(scenario_path: &Path) -> Option<PathBuf> {
+    let beside = |path: &Path, is_there: fn(&Path) -> bool| {
+        path.ancestors().skip(1).map(|folder| folder.join(FILE_NAME)).find(|path| is_there(path))
+    };
+    if shipped_name(scenario_path).is_some() {
+        return beside(scenario_path, |path| shipped_text(path).is_some());
+    }
+    // A relative path has no folders above the current one until it is made absolute.
+    beside(&std::path::absolute(scenario_path).ok()?, Path::is_file)
+}
+
+fn resolve(source: &Source) -> Result<Vec<KnownFinding>, FileErrors> {
+    let raw: RawKnownFindings = yaml::parse(source)?;
+    let mut checker = ErrorCollector::new(source);
+    checker.no_duplicates(raw.findings.iter().map(|finding| &finding.id), "finding");
+    let findings: Vec<Option<KnownFinding>> =
+        raw.findings.iter().map(|line| finding(&mut checker, line)).collect();
+    checker.finish(findings.into_iter().collect())
+}
+
+fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFinding> {
+    let id = checker.kebab_case(&raw.id, "finding's id");
+    let server = checker.one_of(&raw.server, "product", PRODUCTS.map(|product| (product, product)));
+    checker.not_empty(&raw.versions, "versions", "name each version it was seen on, such as `[\"2.7.2\"]`");
+    let versions: Vec<Option<String>> =
+        raw.versions.value.iter().map(|text| version(checker, text)).collect();
+    let invariant = row(checker, &raw.invariant);
+    let matches = pattern(checker, raw, invariant.as_deref());
+    let command = checker.not_blank(&raw.command, "command");
+    let scenarios: Vec<Option<String>> =
+        raw.scenarios.iter().flatten().map(|text| checker.kebab_case(text, "scenario's name")).collect();
+    let during = raw.during.iter().flatten();
+    let during: Vec<Option<FaultKind>> = during
+        .map(|text| checker.one_of(text, "fault", FaultKind::ALL.map(|kind| (kind.name(), kind))))
+        .collect();
+    let phase = raw.phase.as_ref();
+    let phase =
+        phase.map(|text| checker.one_of(text, "phase", Phase::ALL.map(|phase| (phase.name(), phase))));
+    let node = raw.node.as_ref();
+    let node = node.map(|text| {
+        checker.one_of(text, "part of a node", NodeRoleFilter::ALL.map(|part| (part.name(), part)))
+    });
+    if raw.always.value && scenarios.is_empty() {
+        let help = "name the scenarios in which it must be seen, such as `scenarios: [leader-kill]`";
+        checker.error(&raw.always, "`always: true` without `scenarios`", help);
+    }
+    Some(KnownFinding {
+        id: id?,
+        server: server?.to_string(),
+        versions: versions.into_iter().collect::<Option<_>>()?,
+        invariant: invariant?,
+        matches: matches?,
+        command: command?,
+        scenarios: scenarios.into_iter().collect::<Option<_>>()?,
+        always: raw.always.value,
+        when: FindingConditions {
+            during: during.into_iter().collect::<Option<_>>()?,
+            phase: phase.map_or(Some(None), |phase| phase.map(Some))?,
+            node: node.map_or(Some(None), |node| node.map(Some))?,
+        },
+    })
+}
+
+/// The code and the text by which the finding recognises its violations.
+fn pattern(checker: &mut ErrorCollector, raw: &RawFinding, row: Option<&str>) -> Option<String> {
+    if raw.code.is_none() && raw.matches.is_none() {
+        let help = "add the `code` that the report shows for the violation";
+        checker.error(&raw.id, "the finding has neither `code` nor `match`", help);
+        return None;
+    }
+    let text = raw.matches.as_ref().map_or(Some(String::new()), |text| checker.not_blank(text, "match"));
+    let code = match &raw.code {
+        Some(code) => Some(violation_code(checker, code, row?)?),
+        None => None,
+    };
+    Some(KnownFinding::pattern(code, &text?))
+}
+
+/// A code of another row would never match.
+fn violation_code(checker: &mut ErrorCollector, text: &Text, row: &str) -> Option<ViolationCode> {
+    let of_row: Vec<_> = ViolationCode::of_row(row).map(|code| (code.name(), code)).collect();
+    let named = ViolationCode::ALL.iter().find(|code| code.name() == text.value);
+    if let Some(code) = named.filter(|code| of_row.iter().all(|(_, own)| own != *code)) {
+        let names: Vec<_> = of_row.iter().map(|(name, _)| format!("`{name}`")).collect();
+        let message = format!("the code `{}` belongs to {}", code.name(), code.row());
+        checker.error(text, message, format!("the codes of `{}` are {}", shorten(row), names.join(", ")));
+        return None;
+    }
+    checker.one_of(text, "code", of_row)
+}
+
+/// The row of the report that the finding violates. Each scenario has its own expectations, so only the form of a
+/// sentence is checked.
+fn row(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
+    let sentence = text.value.trim();
+    if Assertion::is_sentence(sentence) {
+        return Some(sentence.to_owned());
+    }
+    let ids = InvariantId::ALL.map(InvariantId::name).into_iter().chain([ACTIONS_ROW]);
+    checker.one_of(text, "invariant", ids.map(|id| (id, id))).map(str::to_owned)
+}
+
+/// A complete version. Patterns and partial versions match no server.
+fn version(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
+    let written = text.value.trim();
+    let version = written.strip_prefix('v').unwrap_or(written);
+    let release = version.split(['-', '+']).next().unwrap_or_default();
+    let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+    let fine = release.split('.').count() == 3 && release.split('.').all(is_number);
+    if !fine {
+        let message = format!("no server says that its version is `{}`", shorten(written));
+        checker.error(text, message, "name each version in full, such as `[\"2.7.1\", \"2.7.2\"]`");
+    }
+    fine.then(|| version.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(text: &str) -> Result<Vec<KnownFinding>, FileErrors> {
+        known_findings_from_text(Path::new("known-findings.yaml"), text)
+    }
+
+    const STALE: &str = r#"findings:
+  - id: stale-leader
+    server: openbao
+    versions: ["2.6.2", "2.7.2"]
+    invariant: single-leader
+    match: "two nodes answered health 200"
+    command: vaultquake run scenarios/partition/double-unseal.yaml
+    always: true
+    scenarios: [double-unseal]
+"#;
+
+    #[test]
+    fn all_keys_of_a_finding_are_read() {
+        let findings = parse(STALE).unwrap();
+        assert_eq!(findings.len(), 1);
+        assert_eq!(findings[0].matches, "two nodes answered health 200");
+        assert_eq!(findings[0].versions, ["2.6.2", "2.7.2"]);
+        assert!(findings[0].always);
+        assert_eq!(findings[0].when, FindingConditions::default(), "older files name no circumstances");
+        assert_eq!(parse("findings: []\n").unwrap(), []);
+        let tagged = parse(&STALE.replace("2.6.2", "v2.6.2").replace("2.7.2", "2.7.2-beta1+x")).unwrap();
+        assert_eq!(tagged[0].versions, ["2.6.2", "2.7.2-beta1+x"]);
+    }
+
+    #[test]
+    fn a_finding_names_a_code_of_its_invariant_a_text_or_both() {
+        let with = |keys: &str| parse(&STALE.replace("match: \"two nodes answered health 200\"", keys));
+        let code = Some(ViolationCode::TwoLeadersActive);
+        assert_eq!(with("code: two-leaders-active").unwrap()[0].matches, KnownFinding::pattern(code, ""));
+        let both = with("code: two-leaders-active\n    match: n1").unwrap();
+        assert_eq!(both[0].matches, KnownFinding::pattern(code, "n1"));
+        for (keys, words) in [
+            ("", "neither `code` nor `match`"),
+            ("code: two-leader-active", "did you mean `two-leaders-active`"),
+            ("code: stale-read", "the code `stale-read` belongs to session"),
+            ("code: two-leaders-active\n    match: \"\"", "the match is empty"),
+        ] {
+            let errors = with(keys).unwrap_err().to_string();
+            assert!(errors.contains(words), "{errors}");
+        }
+    }
+
+    #[test]
+    fn a_finding_can_violate_the_actions_or_an_expectation_of_a_scenario() {
+        let sentence = "new/a answers 200 on each node within 5s, with data.ttl > 0";
+        for row in ["actions", sentence] {
+            let findings = parse(&STALE.replace("single-leader", row)).unwrap();
+            assert_eq!(findings[0].invariant, row);
+        }
+        let errors = parse(&STALE.replace("single-leader", "action")).unwrap_err().to_string();
+        assert!(errors.contains("did you mean `actions`"), "{errors}");
+    }
+
+    #[test]
+    fn circumstances_are_read_and_unknown_ones_are_refused() {
+        let with =
+            |more: &str| parse(&STALE.replace("    always: true\n", &format!("    always: true\n{more}")));
+        let findings = with("    during: [isolate, pause]\n    phase: fault\n    node: hit\n").unwrap();
+        let during = vec![FaultKind::Isolate, FaultKind::Pause];
+        let when = FindingConditions { during, phase: Some(Phase::Fault), node: Some(NodeRoleFilter::Hit) };
+        assert_eq!(findings[0].when, when);
+        for (more, word) in [
+            ("    during: [isolat]\n", "did you mean `isolate`"),
+            ("    phase: faults\n", "did you mean `fault`"),
+            ("    node: follower\n", "unknown part of a node `follower`"),
+        ] {
+            let errors = with(more).unwrap_err().to_string();
+            assert!(errors.contains(word), "{errors}");
+        }
+    }
+
+    #[test]
+    fn a_finding_that_matches_everything_or_names_no_scenario_is_refused() {
+        for (from, to, word) in [
+            ("match: \"two nodes answered health 200\"", "match: \"\"", "the match is empty"),
+            ("    scenarios: [double-unseal]\n", "", "without `scenarios`"),
+            ("single-leader", "single-leda", "did you mean `single-leader`"),
+            ("[\"2.6.2\", \"2.7.2\"]", "[]", "`versions` is empty"),
+            ("2.6.2", "2.6.*", "version is `2.6.*`"),
+            ("2.6.2", "2.6", "version is `2.6`"),
+            ("openbao", "bao", "unknown product `bao`"),
+        ] {
+            let errors = parse(&STALE.replace(from, to)).unwrap_err().to_string();
+            assert!(errors.contains(word), "{errors}");
+        }
+    }
+
+    #[test]
+    fn the_nearest_file_at_or_above_a_scenario_is_found() {
+        let root = tempfile::tempdir().unwrap();
+        let deep = root.path().join("a/b");
+        std::fs::create_dir_all(&deep).unwrap();
+        let scenario = deep.join("x.yaml");
+        let far = root.path().join(FILE_NAME);
+        std::fs::write(&far, STALE).unwrap();
+        assert_eq!(find_known_findings(&scenario), Some(far));
+        let near = root.path().join("a").join(FILE_NAME);
+        std::fs::write(&near, STALE).unwrap();
+        assert_eq!(find_known_findings(&scenario), Some(near));
+    }
+}

@@ -1,0 +1,280 @@
+//! Describes a scenario for `vaultquake validate`: what will happen when, and what is judged.
+
+use crate::validate::timeline;
+use crate::{overrides, random_timeline};
+use std::fmt::Write;
+use vaultquake_model::{
+    ACTIONS_ROW, Action, ActionKind, Actor, Arrivals, Assertion, BackendKind, Blueprint, Connections,
+    Criterion, FaultKind, HandOver, InvariantId, Load, ObjectiveId, Quorum, RandomFaults, RatePlan, Scenario,
+    Seal, SealKind, Span, SpanRange, Step, Target, When, is_exercised, is_invalidated_by_restore,
+};
+
+/// Several lines of plain text, each with a line break at the end. Times count from the moment at which the cluster is
+/// ready.
+pub fn describe(scenario: &Scenario) -> String {
+    let mut text = format!("{}: {}\n", scenario.name, scenario.summary);
+    section(&mut text, "cluster", cluster(&scenario.blueprint));
+    section(&mut text, "phases", phases(scenario));
+    let mut loads: Vec<String> = scenario.load.iter().map(load).collect();
+    loads.extend(scenario.keys.map(|keys| format!("all loads share {keys} secrets")));
+    section(&mut text, "load", loads);
+    section(&mut text, "timeline", timeline(scenario));
+    section(&mut text, "random faults", scenario.random.as_ref().map(random).unwrap_or_default());
+    let (gating, shown) = judged(scenario);
+    section(&mut text, "expected (decides the verdict)", gating);
+    section(&mut text, "also judged and shown", shown);
+    section(&mut text, "overrides", overrides(scenario));
+    let deviations = scenario.blueprint.deviations.iter();
+    let deviations =
+        deviations.map(|d| format!("{}\n  tested: {}\n  why: {}", d.documented, d.tested, d.why));
+    section(&mut text, "differences from the document", deviations.collect());
+    text
+}
+
+/// A heading with its lines. Prints nothing if there are no lines.
+fn section(text: &mut String, heading: &str, entries: Vec<String>) {
+    if entries.is_empty() {
+        return;
+    }
+    let _ = writeln!(text, "\n{heading}");
+    for line in entries.iter().flat_map(|entry| entry.lines()) {
+        let _ = writeln!(text, "  {line}");
+    }
+}
+
+fn cluster(blueprint: &Blueprint) -> Vec<String> {
+    let tls = match (blueprint.tls.enabled, blueprint.tls.min_version.as_str()) {
+        (false, _) => "without TLS",
+        (true, "tls13") => "TLS 1.3 only",
+        (true, _) => "TLS 1.2 or newer",
+    };
+    let Seal { kind, shares, threshold } = &blueprint.seal;
+    let seal = match kind {
+        SealKind::Shamir => format!("Shamir seal ({threshold} of {shares} key shares)"),
+        kind => format!("{} seal ({threshold} of {shares} recovery key shares)", kind.name()),
+    };
+    vec![
+        format!("blueprint {} ({})", blueprint.name, blueprint.source),
+        format!("{} nodes, {seal}, {tls}, {} tenants", blueprint.nodes, blueprint.tenants),
+    ]
+}
+
+fn phases(scenario: &Scenario) -> Vec<String> {
+    let steady_from = scenario.warm_up;
+    let steady_to = Span(steady_from.0 + scenario.steady.0);
+    let mut lines = vec![
+        format!("{:<10} {:>7} to {:<7} nothing is judged", "warm-up", Span::default(), steady_from),
+        format!("{:<10} {:>7} to {:<7} {}", "steady", steady_from, steady_to, describe_steady(scenario)),
+    ];
+    if !scenario.timeline.is_empty() || !scenario.actions.is_empty() || scenario.random.is_some() {
+        let faults = match &scenario.random {
+            Some(random) => random_timeline::longest(random),
+            None => timeline::length(&scenario.timeline, scenario.blueprint.nodes),
+        };
+        let fault_to = Span(steady_to.0 + faults.max(scenario.actions_over()).0);
+        let each = scenario.timeline.iter().any(|step| step.target == Target::Each);
+        let words =
+            match scenario.random.is_some() || scenario.timeline.iter().any(|step| !step.when.is_due()) {
+                true => "estimate: each fault waits for the cluster",
+                false if each => "minimum: each node waits for the cluster",
+                false => "the timeline below",
+            };
+        lines.push(format!("{:<10} {:>7} to {:<7} {words}", "fault", steady_to, fault_to));
+        lines.push(format!(
+            "{:<10} {:>7} to {:<7} maximum; ends when every voter is healthy, then {} more of load",
+            "recovery",
+            fault_to,
+            Span(fault_to.0 + scenario.recovery.within.0),
+            scenario.recovery.hold
+        ));
+    }
+    if let Some(abort) = &scenario.abort_when {
+        lines.push(format!("the run stops early when no write is acknowledged for {}", abort.outage));
+    }
+    lines
+}
+
+fn describe_steady(scenario: &Scenario) -> &'static str {
+    if scenario.load.iter().any(|load| matches!(load.rate, RatePlan::Ramp { .. })) {
+        "about: once a stage clearly fails, the ramp goes on in smaller steps"
+    } else {
+        "undisturbed; latency is judged here"
+    }
+}
+
+fn load(load: &Load) -> String {
+    let rate = match &load.rate {
+        RatePlan::Constant(rate) => rate.to_string(),
+        RatePlan::Ramp { stages, every } => {
+            let ends = stages.first().zip(stages.last());
+            let ends = ends.map_or(String::new(), |(first, last)| format!("from {first} to {last} "));
+            format!("{ends}in {} stages of {every}", stages.len())
+        }
+    };
+    let arrivals = match load.arrivals {
+        Arrivals::Constant => "",
+        Arrivals::Poisson => ", at random intervals (Poisson)",
+    };
+    let connections = match load.connections {
+        Connections::Kept => "",
+        Connections::Fresh => ", each on a new connection",
+    };
+    format!("{:<26} {rate}{arrivals}{connections}", load.name())
+}
+
+fn timeline(scenario: &Scenario) -> Vec<String> {
+    let start = scenario.warm_up.0 + scenario.steady.0;
+    let first = scenario
+        .replaces_versions()
+        .then(|| format!("{:>7}  snapshot, checked before any node is replaced", Span(start)));
+    let steps = scenario.timeline.iter().map(|step| (step.at, describe_step(step)));
+    let actions = scenario.actions.iter().map(|action| (action.at, describe_action(action)));
+    let mut entries: Vec<(Span, String)> = steps.chain(actions).collect();
+    entries.sort_by_key(|(at, _)| *at);
+    let entries = entries.into_iter().map(|(at, words)| format!("{:>7}  {words}", Span(start + at.0)));
+    first.into_iter().chain(entries).collect()
+}
+
+fn describe_action(action: &Action) -> String {
+    let mut text = action.words();
+    if action.actor == Actor::Operator {
+        text.push_str(", as operator");
+    }
+    let _ = write!(text, ", through {}", action.node);
+    if let Some(status) = action.status {
+        let _ = write!(text, "; must answer {status}");
+    }
+    match (&action.deed, action.within) {
+        (ActionKind::Settings(_), Some(within)) => {
+            let _ = write!(text, "; every node must answer correctly within {within}");
+        }
+        (_, Some(within)) => {
+            let _ = write!(text, "; repeated for up to {within} until it succeeds");
+        }
+        (_, None) => {}
+    }
+    text
+}
+
+fn describe_step(step: &Step) -> String {
+    let mut text = format!("{} {}", step.fault, step.target);
+    if let Some(link) = &step.link {
+        let _ = write!(text, ": {}", link.words());
+    }
+    if let Some(strain) = &step.strain {
+        let _ = write!(text, ": {}", strain.words());
+    }
+    if let Some(count) = step.count {
+        let _ = write!(text, ": {count}");
+    }
+    if let Some(ttl) = step.ttl {
+        let _ = write!(text, " with a TTL of {ttl}");
+    }
+    match (step.fault, step.heal_after, &step.target) {
+        (_, None, _) => {}
+        (FaultKind::Restart, Some(after), Target::Each) => {
+            let _ = write!(text, ", followers first, the leader last; each stays down for {after}");
+        }
+        (FaultKind::Restart, Some(after), _) => {
+            let _ = write!(text, ", down for {after}");
+        }
+        (FaultKind::Upgrade | FaultKind::Downgrade, Some(after), target) => {
+            let order = if *target == Target::Each { ", followers first, the leader last" } else { "" };
+            let _ = write!(text, "{order}; down for {after}");
+        }
+        (_, Some(after), Target::Each) => {
+            let _ = write!(text, ", followers first, the leader last; each healed after {after}");
+        }
+        (_, Some(after), _) => {
+            let _ = write!(text, ", healed after {after}");
+        }
+    }
+    if step.hand_over == Some(HandOver::StepDown) {
+        text.push_str("; the leader steps down first");
+    }
+    if let Some(rest) = step.rest {
+        let _ = write!(text, "; {rest} pause before the next node");
+    }
+    match step.when {
+        When::Due => {}
+        When::Led => text.push_str("; waits until the last fault is over and the cluster has a leader"),
+        When::Whole => text.push_str("; waits until the last fault is over and every voter is healthy"),
+    }
+    if step.times > 1 {
+        let _ = write!(text, "; {} times, every {}", step.times, step.every);
+    }
+    if !step.jitter.0.is_zero() {
+        let _ = write!(text, "; up to {} later, chosen with the seed", step.jitter);
+    }
+    text
+}
+
+fn random(random: &RandomFaults) -> Vec<String> {
+    let list = |words: Vec<(String, u16)>| {
+        let words: Vec<_> = words.into_iter().map(|(word, weight)| format!("{word} {weight}")).collect();
+        words.join(", ")
+    };
+    let faults = random.faults.iter().map(|(kind, weight)| (kind.to_string(), *weight)).collect();
+    let targets = random.targets.iter().map(|(target, weight)| (target.to_string(), *weight)).collect();
+    let quorum = match random.quorum {
+        Quorum::Keep => "the quorum is kept: each fault starts once every voter is healthy again",
+        Quorum::MayBreak => "the quorum may break: each fault starts as soon as the cluster has a leader",
+    };
+    vec![
+        format!(
+            "for {}, one every {}, healed after {}",
+            random.lasting,
+            range(&random.every),
+            range(&random.lasts)
+        ),
+        format!("chosen with the seed, by weight: {}", list(faults)),
+        format!("targets, by weight: {}", list(targets)),
+        quorum.to_owned(),
+    ]
+}
+
+fn range(range: &SpanRange) -> String {
+    if range.from == range.to { range.from.to_string() } else { format!("{} to {}", range.from, range.to) }
+}
+
+/// The rows that decide the verdict, and those that are only shown.
+fn judged(scenario: &Scenario) -> (Vec<String>, Vec<String>) {
+    let actions = (!scenario.actions.is_empty()).then(|| {
+        format!("{ACTIONS_ROW:<19} every action succeeds, or gets the status that the timeline names")
+    });
+    let own = scenario.own_expectations.iter().map(Assertion::words);
+    let gating = scenario.expect.iter().map(|id| promise(scenario, id)).chain(actions).chain(own).collect();
+    (gating, also_judged(scenario).iter().map(|id| promise(scenario, id)).collect())
+}
+
+/// The ids of the rows that a run is designed to judge although the scenario does not expect them. Chance can add one:
+/// a node that happens to be sealed when requests arrive is judged by `sealed-silent`.
+pub fn also_judged(scenario: &Scenario) -> Vec<String> {
+    let timeline =
+        scenario.random.as_ref().map_or_else(|| scenario.timeline.clone(), random_timeline::possible);
+    let scenario = Scenario { timeline, ..scenario.clone() };
+    let promised = scenario.blueprint.objectives.iter().map(|objective| objective.id.as_str());
+    let is_unpromised =
+        |id: &ObjectiveId| id.criterion().limit_from_scenario && scenario.blueprint.objective(*id).is_none();
+    promised
+        .chain(ObjectiveId::ALL.into_iter().filter(is_unpromised).map(|id| id.name()))
+        .chain(InvariantId::ALL.map(|id| id.name()))
+        .filter(|id| !scenario.expects(id) && !is_invalidated_by_restore(&scenario, id))
+        .filter(|id| is_exercised(&scenario, BackendKind::Process, id))
+        .map(str::to_owned)
+        .collect()
+}
+
+fn promise(scenario: &Scenario, id: &str) -> String {
+    if let Some(objective) = scenario.blueprint.objectives.iter().find(|objective| objective.id == id) {
+        let words = objective.words.as_ref().map(|words| format!(": \"{words}\"")).unwrap_or_default();
+        return format!("{id:<19} {:<11} {}{words}", objective.target.to_string(), objective.source);
+    }
+    let meaning = Criterion::find(id).map_or("", |criterion| criterion.meaning);
+    match ObjectiveId::from_name(id) {
+        Some(ObjectiveId::RecoveryRedundancy) => {
+            format!("{id:<19} ≤ {:<9} {meaning}", scenario.recovery.within)
+        }
+        _ => format!("{id:<19} {meaning}"),
+    }
+}

@@ -1,0 +1,375 @@
+//! The raw form of a scenario file, before it is checked. The doc comments become the descriptions in the JSON Schema,
+//! so they are written for authors of scenarios.
+
+pub(crate) mod action;
+pub(crate) mod attach;
+pub(crate) mod blueprint;
+pub(crate) mod expectation;
+pub(crate) mod shared_keys;
+pub(crate) mod step;
+pub(crate) mod suite;
+
+use crate::schema_values::*;
+use crate::yaml::Text;
+use action::{RawEntry, RawTimeline};
+use blueprint::{RawAudit, RawObjective};
+use expectation::{RawExpect, RawExpected};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde::de::{Deserializer, MapAccess, Visitor, value::MapAccessDeserializer};
+use serde_saphyr::Spanned;
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// One scenario is one file and one test. It names a cluster, a load, faults and what must stay true.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping with `name`, `blueprint`, `load` and so on")]
+#[schemars(rename = "scenario")]
+pub(super) struct RawScenario {
+    /// `scenario`; may be omitted.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["scenario"]))]
+    #[expect(dead_code, reason = "looked at before the rest of the file is read")]
+    pub kind: Option<Text>,
+    /// Name of the scenario in reports, run folders and tests.
+    #[schemars(with = "NameText")]
+    pub name: Text,
+    /// One sentence that says what must hold.
+    #[schemars(with = "String")]
+    pub summary: Text,
+    /// The documented deployment under test: the name of a built-in blueprint, or the path of a file. A path contains a
+    /// slash and is relative to this file.
+    #[schemars(with = "String")]
+    pub blueprint: Text,
+    /// Number of nodes, if it differs from the blueprint. Reports show both. An attached cluster keeps its nodes.
+    #[serde(default)]
+    #[schemars(with = "Option<u8>", extend("enum" = [1, 3, 5, 7]))]
+    pub nodes: Option<Text>,
+    /// Your own objectives. They replace those of the blueprint with the same id; reports show both.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<RawObjective>>", length(min = 1))]
+    pub objectives: Option<Spanned<Vec<RawObjective>>>,
+    /// Seed for all random choices, so that the file can repeat one particular run. `--seed` overrides it.
+    #[serde(default)]
+    #[schemars(with = "Option<u64>")]
+    pub seed: Option<Text>,
+    /// Type of the seal, if it differs from the blueprint. With `transit`, another server next to the cluster keeps the
+    /// key. With `awskms`, a program with the API of AWS KMS keeps it; this does not work from OpenBao 2.7 on. With
+    /// `static`, a file next to each node contains it. With these three types the nodes unseal themselves. In the
+    /// timeline, `kms` is the service that keeps the key.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["shamir", "transit", "awskms", "static"]))]
+    pub seal: Option<Text>,
+    /// Audit devices that replace those of the blueprint. For a device of kind `socket`, a collector is started beside the
+    /// cluster; the timeline calls it `collector`.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<RawAudit>>", length(min = 1))]
+    pub audit: Option<Spanned<Vec<RawAudit>>>,
+    /// Server settings that differ from the server's defaults. Reports show them beside the promises.
+    #[serde(default)]
+    pub server: Option<RawServer>,
+    /// What clients do during all phases.
+    #[schemars(with = "Vec<RawLoad>", length(min = 1))]
+    pub load: Spanned<Vec<Spanned<RawLoad>>>,
+    /// Number of secrets that all loads share. With few secrets, requests compete for the same ones. The default is so
+    /// high that the server still keeps every version when it is read back, and that no two check-and-sets compete.
+    #[serde(default)]
+    #[schemars(with = "Option<u32>", range(min = 1, max = 20000))]
+    pub keys: Option<Text>,
+    /// TTL of database credentials unless they are renewed, in whole seconds, at most 5m. Defaults to the
+    /// documented time; reports show both.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub lease_ttl: Option<Text>,
+    /// How long the load runs before anything is judged. Defaults to 3s.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub warm_up: Option<Text>,
+    /// How long the load runs undisturbed; latency is judged in this phase. Defaults to 10s, or to the length of the ramp if
+    /// there is one.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub steady: Option<Text>,
+    /// Faults and actions, and when they happen.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<RawEntry>>")]
+    pub timeline: Option<RawTimeline>,
+    /// Random faults, chosen with the run's seed, instead of a timeline. The run folder lists the chosen faults in
+    /// `schedule.yaml`, which can be run as a scenario.
+    #[serde(default)]
+    #[schemars(with = "Option<RawRandom>")]
+    pub random: Option<Spanned<RawRandom>>,
+    /// What happens after the last fault.
+    #[serde(default)]
+    pub recovery: Option<RawRecovery>,
+    /// Starts a Prometheus that scrapes every node and evaluates the blueprint's alerts. Alerts that are not listed here
+    /// must not fire.
+    #[serde(default)]
+    #[schemars(with = "Option<RawAlerts>")]
+    pub alerts: Option<Spanned<RawAlerts>>,
+    /// When to stop the run early. All faults are then healed, and the verdict is at best inconclusive.
+    #[serde(default)]
+    #[schemars(with = "Option<RawAbortWhen>")]
+    pub abort_when: Option<Spanned<RawAbortWhen>>,
+    /// The objectives and invariants that decide the verdict, and expectations of your own. Reports show all other
+    /// objectives and invariants for information.
+    #[schemars(with = "Vec<RawExpected>", length(min = 1))]
+    pub expect: Spanned<RawExpect>,
+    /// Tags by which `run --tag` and the test runner select scenarios. Scenarios with the tag `ci` run on every change.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<NameText>>")]
+    pub tags: Option<Vec<Text>>,
+}
+
+/// Server settings that differ from the server's defaults.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ performance_multiplier: 1 }`")]
+#[schemars(rename = "server")]
+pub(super) struct RawServer {
+    /// Multiplier for Raft's timeouts, 1 to 10. With the server's default of 5, writes stop for about 11 s after the leader
+    /// is killed.
+    #[serde(default)]
+    #[schemars(with = "Option<u8>", range(min = 1, max = 10))]
+    pub performance_multiplier: Option<Text>,
+    /// Number of old log entries that a node keeps, 1 to 100000. A follower that missed many more gets a snapshot instead.
+    /// Defaults to the server's 10000.
+    #[serde(default)]
+    #[schemars(with = "Option<u32>", range(min = 1, max = 100_000))]
+    pub trailing_logs: Option<Text>,
+    /// `true`: nodes serve metrics without a token (`unauthenticated_metrics_access`), even while they are sealed. By
+    /// default a token is required, and a sealed node cannot check it.
+    #[serde(default)]
+    #[schemars(with = "Option<bool>")]
+    pub open_metrics: Option<bool>,
+}
+
+/// The alerts that must fire, and how their waiting times are scaled.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ scale: 0.1, fires: [] }`")]
+#[schemars(rename = "alerts")]
+pub(super) struct RawAlerts {
+    /// Factor for the documented waiting times and windows of the alerts, so that a run can be shorter. Defaults to 1;
+    /// reports show it. The time for which the server retains metrics is scaled too.
+    #[serde(default)]
+    #[schemars(with = "Option<f64>", range(min = 0.05, max = 1))]
+    pub scale: Option<Text>,
+    /// The alerts that must fire.
+    #[schemars(with = "Vec<RawExpectedAlert>")]
+    pub fires: Vec<Spanned<RawExpectedAlert>>,
+}
+
+/// One alert that must fire.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ alert: VaultDown, within: 20s }`")]
+#[schemars(rename = "expected-alert")]
+pub(super) struct RawExpectedAlert {
+    /// Its name in the blueprint.
+    #[schemars(with = "String")]
+    pub alert: Text,
+    /// Maximum time from the first fault until the alert fires, in real time.
+    #[schemars(with = "DurationText")]
+    pub within: Text,
+}
+
+/// One line of the load: one kind of request, sent open-loop at a given rate.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a mapping such as `{ workload: kv2.read, route: any, rate: 150/s }`"
+)]
+#[schemars(rename = "load")]
+pub(super) struct RawLoad {
+    /// What one request does.
+    #[schemars(with = "WorkloadText")]
+    pub workload: Text,
+    /// Node that receives the requests: `leader` follows the leader, `any` takes all nodes in turn, including those that are
+    /// down, `standby` takes the standbys, `healthy` takes the nodes that would pass a readiness probe; or a node id.
+    #[schemars(with = "RouteText")]
+    pub route: Text,
+    /// A fixed request rate, or a ramp.
+    #[schemars(with = "RawRate")]
+    pub rate: Spanned<RawRate>,
+    /// `constant` (equal intervals between requests) or `poisson` (random intervals, as from independent clients). Defaults
+    /// to `constant`.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["constant", "poisson"]))]
+    pub arrivals: Option<Text>,
+    /// `kept` reuses open connections. `fresh` opens a new connection for each request, so latency includes the handshake;
+    /// clients check the certificate of a node only when they connect. Defaults to `kept`.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["kept", "fresh"]))]
+    pub connections: Option<Text>,
+    /// For `program`: the program and its arguments, run once for each request, without a shell. A plain name is searched
+    /// for beside the clients of `doctor` and on PATH; a path with a slash is relative to this file. `{server}` (the program
+    /// of the server), `{mount}` and `{path}` (the location of a secret) are replaced. Address, token and certificates are
+    /// in the environment (VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT, and the same with BAO_); a value to write is on standard
+    /// input.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<String>>", length(min = 1))]
+    pub command: Option<Spanned<Vec<Text>>>,
+    /// For `program`: time after which it is stopped, together with everything that it started. At most 10s, which is also
+    /// the default.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub timeout: Option<Text>,
+    /// For `program`: exit codes that mean that the request had no effect. Every other code except 0 counts as `unknown`,
+    /// because a program that gives up may not know the outcome of its request.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<u8>>")]
+    pub failed: Option<Spanned<Vec<Text>>>,
+    /// For `program`: a requirement that this machine must meet.
+    #[serde(default)]
+    #[schemars(with = "Option<RawRequirement>")]
+    pub requires: Option<Spanned<RawRequirement>>,
+}
+
+/// A command that must exit with code 0 before the run. Otherwise the scenario is skipped.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a mapping such as `{ command: [python3, -c, import hvac], get: pip install hvac }`"
+)]
+#[schemars(rename = "requirement")]
+pub(super) struct RawRequirement {
+    /// A program and its arguments; it is searched for in the same places as the client program.
+    #[schemars(with = "Vec<String>", length(min = 1))]
+    pub command: Spanned<Vec<Text>>,
+    /// How to install what is missing; shown when the scenario is skipped.
+    #[schemars(with = "String")]
+    pub get: Text,
+}
+
+/// A fixed rate, or a ramp.
+#[derive(Debug, JsonSchema)]
+#[schemars(untagged)]
+#[schemars(rename = "rate-plan")]
+pub(super) enum RawRate {
+    Fixed(#[schemars(with = "RateText")] String),
+    Ramp(Box<RawRamp>),
+}
+
+/// The rate grows in stages until a stage clearly misses an objective. The ramp replaces the steady phase.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a mapping such as `{ from: 200/s, to: 4000/s, step: 200/s, every: 5s }`"
+)]
+#[schemars(rename = "ramp")]
+pub(super) struct RawRamp {
+    /// Rate of the first stage.
+    #[schemars(with = "RateText")]
+    pub from: Text,
+    /// Rate of the last stage.
+    #[schemars(with = "RateText")]
+    pub to: Text,
+    /// Increase from one stage to the next: a rate such as `200/s`, or a factor such as `x1.5`.
+    #[schemars(with = "String")]
+    pub step: Text,
+    /// How long each stage lasts.
+    #[schemars(with = "DurationText")]
+    pub every: Text,
+}
+
+/// Random faults, one after the other; each waits until the previous ones are over.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a mapping such as `{ for: 60s, every: 5s to 12s, lasts: 3s to 10s, faults: { kill: 3, pause: 2 } }`"
+)]
+#[schemars(rename = "random")]
+pub(super) struct RawRandom {
+    /// Time after the first fault during which further faults start.
+    #[serde(rename = "for")]
+    #[schemars(rename = "for", with = "DurationText")]
+    pub lasting: Text,
+    /// Time from the start of one fault to the start of the next: a fixed time such as `8s`, or a range such as `5s to 12s`,
+    /// from which each time is chosen. The next fault starts later if the cluster is not ready; see `quorum`.
+    #[schemars(with = "RangeText")]
+    pub every: Text,
+    /// Time from the injection of a fault until it is healed, such as `3s to 10s`.
+    #[schemars(with = "RangeText")]
+    pub lasts: Text,
+    /// The possible faults and their weights: `{ kill: 3, pause: 1 }` kills three times as often as it pauses.
+    #[schemars(with = "BTreeMap<DrawnText, u16>")]
+    pub faults: Spanned<BTreeMap<String, Text>>,
+    /// The possible targets and their weights. Defaults to `{ leader: 1, follower: 1 }`. `majority` and `all` need
+    /// `quorum: may-break`.
+    #[serde(default)]
+    #[schemars(with = "Option<BTreeMap<AimText, u16>>")]
+    pub targets: Option<Spanned<BTreeMap<String, Text>>>,
+    /// `keep`: each fault leaves a majority, and the next starts once every voter is healthy again. `may-break`: faults may
+    /// break the quorum, and the next starts as soon as the cluster has a leader. Defaults to `keep`.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["keep", "may-break"]))]
+    pub quorum: Option<Text>,
+}
+
+/// What happens after the last fault.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ within: 60s, hold: 5s }`")]
+#[schemars(rename = "recovery")]
+pub(super) struct RawRecovery {
+    /// Every voter must be healthy again this long after the last fault was healed. Defaults to 60s.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub within: Option<Text>,
+    /// How long the load continues after the recovery, so that there are requests to judge. Defaults to 5s.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub hold: Option<Text>,
+    /// For `snapshot-equal`: `one` restores the snapshot on one node. `all` restores it on as many nodes as the cluster has,
+    /// as after a total loss; `node-agreement` then compares those nodes. Defaults to `one`.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["one", "all"]))]
+    pub restore_into: Option<Text>,
+}
+
+/// When to stop early.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ outage: 90s }`")]
+#[schemars(rename = "abort-when")]
+pub(super) struct RawAbortWhen {
+    /// Stops the run when no write was acknowledged for this long.
+    #[schemars(with = "DurationText")]
+    pub outage: Text,
+}
+
+// Not `#[serde(untagged)]`, because that would lose the places in the file and all error messages.
+impl<'de> Deserialize<'de> for RawRate {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct RateVisitor;
+
+        impl<'de> Visitor<'de> for RateVisitor {
+            type Value = RawRate;
+
+            fn expecting(&self, f: &mut fmt::Formatter) -> fmt::Result {
+                f.write_str("a rate such as `150/s`, or a ramp such as ")?;
+                f.write_str("`{ from: 200/s, to: 4000/s, step: 200/s, every: 5s }`")
+            }
+
+            fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<RawRate, E> {
+                Ok(RawRate::Fixed(text.to_string()))
+            }
+
+            // A number without a unit is read as text, so that the message can say that `/s` is missing.
+            fn visit_u64<E: serde::de::Error>(self, number: u64) -> Result<RawRate, E> {
+                Ok(RawRate::Fixed(number.to_string()))
+            }
+
+            fn visit_i64<E: serde::de::Error>(self, number: i64) -> Result<RawRate, E> {
+                Ok(RawRate::Fixed(number.to_string()))
+            }
+
+            fn visit_f64<E: serde::de::Error>(self, number: f64) -> Result<RawRate, E> {
+                Ok(RawRate::Fixed(number.to_string()))
+            }
+
+            fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<RawRate, A::Error> {
+                RawRamp::deserialize(MapAccessDeserializer::new(map))
+                    .map(|ramp| RawRate::Ramp(Box::new(ramp)))
+            }
+        }
+
+        deserializer.deserialize_any(RateVisitor)
+    }
+}

@@ -1,0 +1,322 @@
+//! One step of a timeline, before it is checked. The keys of faults come from the list of all kinds. The doc comments of
+//! the options become their descriptions in the JSON Schema.
+
+use super::shared_keys::{OneOf, keys_of};
+use crate::schema_values::{BandwidthText, BytesText, DurationText, RateText, ShareText};
+use crate::yaml::Text;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde::Deserialize;
+use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer, StrDeserializer};
+use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
+use serde_json::{Value, json};
+use serde_saphyr::Spanned;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::LazyLock;
+use vaultquake_model::{FaultKind, NodeIds, Target};
+
+#[derive(Debug)]
+pub(crate) struct RawStep {
+    pub options: RawOptions,
+    /// In the order of the kinds. A valid step has exactly one.
+    pub faults: Vec<RawFault>,
+}
+
+#[derive(Debug)]
+pub(crate) struct RawFault {
+    pub kind: FaultKind,
+    pub aim: Spanned<RawAim>,
+}
+
+#[derive(Debug)]
+pub(crate) enum RawAim {
+    Word(String),
+    /// Several targets at once.
+    List(Vec<Text>),
+    /// For each node, the nodes that it cannot hear.
+    Map(BTreeMap<String, Vec<Text>>),
+}
+
+impl RawStep {
+    /// Every key that a step may have.
+    pub fn keys() -> &'static [&'static str] {
+        static KEYS: LazyLock<Vec<&'static str>> = LazyLock::new(|| {
+            keys_of::<RawOptions>().iter().copied().chain(FaultKind::ALL.map(FaultKind::name)).collect()
+        });
+        &KEYS
+    }
+
+    /// The target of this kind of fault, if the step has it.
+    pub fn aim(&self, kind: FaultKind) -> Option<&Spanned<RawAim>> {
+        self.faults.iter().find(|fault| fault.kind == kind).map(|fault| &fault.aim)
+    }
+
+    /// The targets that are this word, of faults that support it.
+    pub fn aims_at(&self, word: &str) -> impl Iterator<Item = &Spanned<RawAim>> {
+        let fits =
+            move |fault: &&RawFault| fault.kind.aims().words.contains(&word) && fault.aim.value.is(word);
+        self.faults.iter().filter(fits).map(|fault| &fault.aim)
+    }
+}
+
+impl RawAim {
+    pub fn is(&self, word: &str) -> bool {
+        matches!(self, RawAim::Word(own) if own == word)
+    }
+}
+
+/// The keys of a step beside its fault.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RawOptions {
+    /// Time of the injection, counted from the end of the steady phase.
+    #[schemars(with = "DurationText")]
+    pub at: Text,
+    /// Maximum random delay that is added to `at`. The run's seed determines it.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub jitter: Option<Text>,
+    /// For `storm`: number of leases or logins.
+    #[serde(default)]
+    #[schemars(with = "Option<u32>", range(min = 1, max = 20000))]
+    pub count: Option<Text>,
+    /// For `upgrade` and `downgrade` of a leader: with `stop` it hands over leadership as it stops, with `step-down` before
+    /// it stops. Defaults to `stop`.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["stop", "step-down"]))]
+    pub hand_over: Option<Text>,
+    /// For `each`: how long the recovered cluster is left alone before the next node is disturbed. During this time every
+    /// node must serve every request.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub rest: Option<Text>,
+    /// For `slow-disk`: how many writes reach the disk, such as `20/s`.
+    #[serde(default)]
+    #[schemars(with = "Option<RateText>")]
+    pub writes: Option<Text>,
+    /// For `limit-cpu`: number of CPU cores, from 0.01 to 64.
+    #[serde(default)]
+    #[schemars(with = "Option<f64>", range(min = 0.01, max = 64))]
+    pub cpus: Option<Text>,
+    /// For `limit-memory`: the limit, at least 6MiB. No container starts with less.
+    #[serde(default)]
+    #[schemars(with = "Option<BytesText>")]
+    pub memory: Option<Text>,
+    /// For `clock`: how far it is set ahead, or back if negative: `5m`, `-5m`.
+    #[serde(default)]
+    #[schemars(with = "Option<String>")]
+    pub by: Option<Text>,
+    /// For faults that cut the network: `peers` cuts nodes off from each other, and clients still reach all of them;
+    /// `clients` cuts clients off from the node; `both` does both. Defaults to `peers`.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["peers", "clients", "both"]))]
+    pub between: Option<Text>,
+    /// For faults that cut the network: `black-hole` drops all traffic silently, `reject` resets and refuses connections.
+    /// Defaults to `black-hole`.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["black-hole", "reject"]))]
+    pub how: Option<Text>,
+    /// For faults that cut the network: the link flaps with this period, at least 2s. It is cut for half of each period and
+    /// healed for the other half, until `heal_after`.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub flap: Option<Text>,
+    /// For `degrade`: additional delay in each direction, at most 10s.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub delay: Option<Text>,
+    /// For `degrade`: random variation of `delay`, up to this much more or less.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub spread: Option<Text>,
+    /// For `degrade`: share of packets that are lost in each direction.
+    #[serde(default)]
+    #[schemars(with = "Option<ShareText>")]
+    pub loss: Option<Text>,
+    /// For `degrade`: bandwidth of each link in each direction.
+    #[serde(default)]
+    #[schemars(with = "Option<BandwidthText>")]
+    pub bandwidth: Option<Text>,
+    /// Time from the injection of the fault until it is healed.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub heal_after: Option<Text>,
+    /// Delays the fault until the previous faults are over and the cluster is `whole` (every voter is healthy) or `led` (it
+    /// has a leader). By default the fault does not wait.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["led", "whole"]))]
+    pub when: Option<Text>,
+    /// Total number of injections. Defaults to 1.
+    #[serde(default)]
+    #[schemars(with = "Option<u8>", range(min = 1, max = 100))]
+    pub times: Option<Text>,
+    /// Time from the start of one injection to the start of the next; required when `times` is more than 1.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub every: Option<Text>,
+    /// For `storm: leases`: all leases expire this long after the storm starts; without it they are revoked once all exist.
+    /// For `expire`: the time to live that is tested, in whole seconds, at most 5m. A `renewed-token` may live three times
+    /// as long, a `periodic-token` is renewed for three times as long, and credentials for a limited number of uses are used
+    /// up within it.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub ttl: Option<Text>,
+}
+
+impl<'de> Deserialize<'de> for RawStep {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct StepVisitor;
+
+        impl<'de> Visitor<'de> for StepVisitor {
+            type Value = RawStep;
+
+            fn expecting(&self, f: &mut fmt::Formatter) -> fmt::Result {
+                f.write_str("a mapping such as `{ at: 0s, kill: leader, heal_after: 15s }`")
+            }
+
+            fn visit_map<A: MapAccess<'de>>(self, keys: A) -> Result<RawStep, A::Error> {
+                let mut faults = Vec::new();
+                let sorter = Sorter { keys, faults: &mut faults };
+                let options = RawOptions::deserialize(MapAccessDeserializer::new(sorter))?;
+                faults.sort_by_key(|fault| fault.kind);
+                Ok(RawStep { options, faults })
+            }
+        }
+
+        deserializer.deserialize_struct("step", &[], StepVisitor)
+    }
+}
+
+/// Passes the options on and keeps the faults.
+struct Sorter<'f, A> {
+    keys: A,
+    faults: &'f mut Vec<RawFault>,
+}
+
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for Sorter<'_, A> {
+    type Error = A::Error;
+
+    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, A::Error> {
+        while let Some(key) = self.keys.next_key_seed(OneOf(RawStep::keys()))? {
+            let Some(kind) = FaultKind::ALL.into_iter().find(|kind| kind.name() == key) else {
+                return seed.deserialize(StrDeserializer::<A::Error>::new(key)).map(Some);
+            };
+            if let Some(aim) = aim(&mut self.keys, kind)? {
+                self.faults.push(RawFault { kind, aim });
+            }
+        }
+        Ok(None)
+    }
+
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, A::Error> {
+        self.keys.next_value_seed(seed)
+    }
+}
+
+/// The target after the key of a fault. `None` if there is none, which counts as a missing key.
+fn aim<'de, A: MapAccess<'de>>(keys: &mut A, kind: FaultKind) -> Result<Option<Spanned<RawAim>>, A::Error> {
+    Ok(match kind.aims().nodes {
+        NodeIds::Map => keys.next_value::<Option<_>>()?.map(|map| placed(map, RawAim::Map)),
+        NodeIds::Several => keys.next_value()?,
+        NodeIds::No | NodeIds::One => keys.next_value::<Option<_>>()?.map(|word| placed(word, RawAim::Word)),
+    })
+}
+
+/// Reads a word or a list.
+impl<'de> Deserialize<'de> for RawAim {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct AimVisitor;
+
+        impl<'de> Visitor<'de> for AimVisitor {
+            type Value = RawAim;
+
+            fn expecting(&self, f: &mut fmt::Formatter) -> fmt::Result {
+                f.write_str("a target such as `leader`, or a list such as `[leader, follower]`")
+            }
+
+            fn visit_str<E: de::Error>(self, word: &str) -> Result<RawAim, E> {
+                Ok(RawAim::Word(word.to_owned()))
+            }
+
+            // Numbers and `true` are read as text, so that the message can name the possible targets.
+            fn visit_bool<E: de::Error>(self, word: bool) -> Result<RawAim, E> {
+                Ok(RawAim::Word(word.to_string()))
+            }
+
+            fn visit_u64<E: de::Error>(self, word: u64) -> Result<RawAim, E> {
+                Ok(RawAim::Word(word.to_string()))
+            }
+
+            fn visit_i64<E: de::Error>(self, word: i64) -> Result<RawAim, E> {
+                Ok(RawAim::Word(word.to_string()))
+            }
+
+            fn visit_f64<E: de::Error>(self, word: f64) -> Result<RawAim, E> {
+                Ok(RawAim::Word(word.to_string()))
+            }
+
+            fn visit_seq<A: SeqAccess<'de>>(self, words: A) -> Result<RawAim, A::Error> {
+                Vec::<Text>::deserialize(SeqAccessDeserializer::new(words)).map(RawAim::List)
+            }
+        }
+
+        deserializer.deserialize_any(AimVisitor)
+    }
+}
+
+fn placed<T>(read: Spanned<T>, aim: fn(T) -> RawAim) -> Spanned<RawAim> {
+    Spanned::new(aim(read.value), read.referenced, read.defined)
+}
+
+impl JsonSchema for RawStep {
+    fn schema_name() -> Cow<'static, str> {
+        "step".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let mut schema = RawOptions::json_schema(generator);
+        let about = "One fault. The key is the kind of the fault and the value is its target, such as `kill: leader`. \
+                     Each step has exactly one kind.";
+        schema.insert("description".to_owned(), about.into());
+        if let Some(Value::Object(properties)) = schema.get_mut("properties") {
+            let faults = FaultKind::ALL.map(|kind| (kind.name().to_owned(), property(generator, kind)));
+            properties.extend(faults);
+        }
+        schema
+    }
+}
+
+/// The schema of the target of a fault. Kinds with the same targets share a definition.
+fn property(generator: &mut SchemaGenerator, kind: FaultKind) -> Value {
+    let aims = kind.aims();
+    let mut definition = match aims.nodes {
+        NodeIds::No => json!({ "enum": aims.words }),
+        NodeIds::One => one_of(aims.words),
+        NodeIds::Several => {
+            let several = json!({ "type": "array", "minItems": 1, "items": one_of(&Target::LISTED) });
+            json!({ "anyOf": [one_of(aims.words), several] })
+        }
+        NodeIds::Map => {
+            return json!({
+                "type": ["object", "null"],
+                "additionalProperties": { "type": "array", "items": { "type": "string" } },
+                "default": null,
+                "description": kind.description(),
+            });
+        }
+    };
+    definition["description"] = aims.description.into();
+    generator.definitions_mut().insert(aims.name.to_owned(), definition);
+    let definition = format!("#/$defs/{}", aims.name);
+    json!({
+        "anyOf": [{ "$ref": definition }, { "type": "null" }],
+        "default": null,
+        "description": kind.description(),
+    })
+}
+
+/// One of these words, or a node.
+fn one_of(words: &[&str]) -> Value {
+    json!({ "type": "string", "pattern": format!("^({}|n[1-9][0-9]*)$", words.join("|")) })
+}

@@ -1,0 +1,78 @@
+//! The raw form of a suite file, before it is checked. The doc comments become the descriptions in the JSON Schema, so
+//! they are written for authors of suites.
+
+use crate::schema_values::*;
+use crate::yaml::Text;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_saphyr::Spanned;
+
+/// Groups of scenarios that run at night, a time limit for all of them, and the rotation between nights.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping with `kind: suite`, `name`, `within` and `groups`")]
+#[schemars(rename = "suite")]
+pub(crate) struct RawSuite {
+    /// `suite`.
+    #[schemars(with = "String", extend("enum" = ["suite"]))]
+    pub kind: Text,
+    /// Name of the suite in reports.
+    #[schemars(with = "NameText")]
+    pub name: Text,
+    /// One sentence that says what the suite is for.
+    #[schemars(with = "String")]
+    pub summary: Text,
+    /// Time limit for all runs of a night together. Runs that would end too late are not started, and reports list them.
+    #[schemars(with = "DurationText")]
+    pub within: Text,
+    /// The groups, in the order in which they run. If time is short, the last ones are left out first.
+    #[schemars(with = "Vec<RawGroup>", length(min = 1))]
+    pub groups: Spanned<Vec<Spanned<RawGroup>>>,
+}
+
+/// Scenarios that belong together. Each one runs with each pair of versions on each backend, in this order.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ name: failover, scenarios: [failover] }`")]
+#[schemars(rename = "group")]
+pub(crate) struct RawGroup {
+    /// Name of the group in lists.
+    #[schemars(with = "NameText")]
+    pub name: Text,
+    /// Scenario files and folders of them, relative to this file.
+    #[schemars(with = "Vec<String>", length(min = 1))]
+    pub scenarios: Spanned<Vec<Text>>,
+    /// Backends that run the nodes. Defaults to `[process]`.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<SuiteBackendText>>")]
+    pub backends: Option<Spanned<Vec<Text>>>,
+    /// Server as `product@version`, for scenarios that not every version supports. Defaults to the one that `--server`
+    /// names.
+    #[serde(default)]
+    #[schemars(with = "Option<VersionText>")]
+    pub server: Option<Text>,
+    /// Versions before and after the upgrade, for upgrade scenarios. Defaults to an upgrade from the previous known
+    /// version to the one under test.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<RawUpgradePair>>")]
+    pub upgrades: Option<Spanned<Vec<Spanned<RawUpgradePair>>>>,
+    /// Number of runs of each scenario; each run increases the seed by one. Defaults to 1.
+    #[serde(default)]
+    #[schemars(with = "Option<u16>", range(min = 1, max = 100))]
+    pub repeat: Option<Text>,
+    /// How many of the group's runs each night has, in rotation. Defaults to all.
+    #[serde(default, alias = "a_night")]
+    #[schemars(with = "Option<u16>", range(min = 1, max = 1000))]
+    pub per_night: Option<Text>,
+}
+
+/// The versions before and after an upgrade.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ from: openbao@2.7.1, to: openbao@2.7.2 }`")]
+#[schemars(rename = "upgrade-pair")]
+pub(crate) struct RawUpgradePair {
+    /// Version before the upgrade, as `product@version`.
+    #[schemars(with = "VersionText")]
+    pub from: Text,
+    /// Version after the upgrade, as `product@version`.
+    #[schemars(with = "VersionText")]
+    pub to: Text,
+}

@@ -1,0 +1,434 @@
+//! Turns a scenario file into a checked scenario with all defaults filled in.
+
+use crate::blueprint_file::find_blueprint_at;
+use crate::diagnostic::{Diagnostic, ScenarioErrors};
+use crate::error_collector::ErrorCollector;
+use crate::raw::{RawAbortWhen, RawRecovery, RawScenario};
+use crate::source::Source;
+use crate::validate::{
+    action, alert, assertion, audit, certificate, database, expect, load, overrides, random, seal, timeline,
+};
+use crate::yaml::Text;
+use crate::{random_timeline, server_config, yaml};
+use serde_saphyr::Spanned;
+use std::path::{Path, PathBuf};
+use vaultquake_model::{
+    AbortWhen, ActionKind, InvariantId, Load, Recovery, RestoreInto, Scenario, ScenarioFeatures,
+    ServerTuning, Span,
+};
+
+const WARM_UP_DEFAULT: Span = Span::from_secs(3);
+const STEADY_DEFAULT: Span = Span::from_secs(10);
+const WITHIN_DEFAULT: Span = Span::from_secs(60);
+const HOLD_DEFAULT: Span = Span::from_secs(5);
+/// The maximum that the load chooses by itself.
+const KEYS_MAX: u32 = 20_000;
+/// How long nodes retain metrics, as documented.
+const RETENTION: Span = Span::from_secs(30);
+/// A longer run is more likely a typing mistake. Judging also reads the whole history into memory.
+const RUN_LENGTH_MAX: Span = Span::from_secs(2 * 3600);
+const REQUESTS_MAX: f64 = 20e6;
+
+/// Reads a scenario file and the blueprint that it names.
+///
+/// # Errors
+/// All errors in both files that could be found.
+pub fn load_scenario(path: &Path) -> Result<Scenario, ScenarioErrors> {
+    resolve(&Source::read(path)?)
+}
+
+/// Like [`load_scenario`], from text. `path` is named in errors, and the blueprint's path is relative to it.
+pub fn scenario_from_text(path: &Path, text: &str) -> Result<Scenario, ScenarioErrors> {
+    resolve(&Source::from_bytes(path, text.as_bytes().to_vec())?)
+}
+
+fn resolve(source: &Source) -> Result<Scenario, ScenarioErrors> {
+    server_config::refuse(source, "scenario", "leader-kill")?;
+    refuse_other_kinds(source)?;
+    let raw: RawScenario = yaml::parse(source)?;
+    let mut checker = ErrorCollector::new(source);
+    let scenario = check(&mut checker, &raw);
+    checker.finish(scenario)
+}
+
+/// Checked first. In a file of another kind, every key would be reported as unknown.
+fn refuse_other_kinds(source: &Source) -> Result<(), Diagnostic> {
+    if let Some(nodes) = yaml::listed_nodes(source) {
+        let help = "use it with a scenario: `vaultquake run SCENARIO --backend attach --cluster FILE`";
+        let message = "this is an attach file, not a scenario";
+        return Err(source.at(nodes.referenced, message.into(), help.into()));
+    }
+    let Some(kind) = yaml::declared_kind(source) else { return Ok(()) };
+    let (message, help) = match kind.value.as_str() {
+        "scenario" => return Ok(()),
+        other @ ("blueprint" | "suite") => {
+            (format!("this file is a {other}, not a scenario"), "name a scenario, or a folder of them".into())
+        }
+        other => {
+            let known = ["scenario", "blueprint", "suite"];
+            (format!("unknown kind `{}`", yaml::shorten(other)), crate::suggest::suggest(other, known))
+        }
+    };
+    Err(source.at(kind.referenced, message, help))
+}
+
+fn check(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<Scenario> {
+    let name = checker.kebab_case(&raw.name, "name");
+    let summary = checker.not_blank(&raw.summary, "summary");
+    let mut blueprint = match find_blueprint_at(checker, &raw.blueprint) {
+        Ok(blueprint) => Some(blueprint),
+        Err(errors) => {
+            checker.absorb(errors);
+            None
+        }
+    };
+    let sealed = seal::put_in_place(checker, raw.seal.as_ref(), blueprint.as_mut());
+    let audited = audit::put_in_place(checker, raw.audit.as_ref(), blueprint.as_mut());
+    let replaced = overrides::put_in_place(checker, raw, blueprint.as_mut());
+    // With errors in what the scenario replaces, nothing is checked against the blueprint's own values.
+    let tested = replaced.as_ref().and(blueprint.as_ref());
+    let nodes = tested.map(|blueprint| blueprint.nodes);
+    let seed = match &raw.seed {
+        None => Some(None),
+        Some(text) => checker.number(text, 0..=u64::MAX).map(Some),
+    };
+    let server = server(checker, raw);
+    let load = load::check(checker, &raw.load, tested);
+    let keys = match &raw.keys {
+        None => Some(None),
+        Some(text) => checker.number(text, 1..=KEYS_MAX).map(Some),
+    };
+    let warm_up = checker.span_or(raw.warm_up.as_ref(), WARM_UP_DEFAULT);
+    let steady = steady(checker, raw, load.as_deref());
+    let raw_steps = raw.timeline.as_ref().map(|timeline| timeline.faults.as_slice()).unwrap_or_default();
+    let raw_actions = raw.timeline.as_ref().map(|timeline| timeline.actions.as_slice()).unwrap_or_default();
+    let timeline = timeline::check(checker, raw_steps, nodes);
+    let actions = action::check(checker, raw_actions, &raw.expect.value.named, nodes);
+    let random = random::check(checker, raw.random.as_ref(), raw.timeline.is_some(), nodes);
+    // The faults are not drawn yet, so all possible ones are checked.
+    let possible = match &random {
+        Some(Some(random)) => Some(random_timeline::possible(random)),
+        Some(None) => timeline.clone(),
+        None => None,
+    };
+    no_faults_beside_a_ramp(checker, raw, load.as_deref());
+    let recovery = recovery(checker, raw.recovery.as_ref());
+    let abort_when = abort_when(checker, raw.abort_when.as_ref(), load.as_deref());
+    let alerts = alert::of_scenario(checker, raw.alerts.as_ref(), blueprint.as_ref());
+    let features = ScenarioFeatures {
+        blueprint: tested,
+        load: load.as_deref(),
+        timeline: possible.as_deref(),
+        shares_keys: raw.keys.is_some(),
+        scales_leases: raw.lease_ttl.is_some(),
+        watches_alerts: raw.alerts.is_some(),
+        changes_settings: actions.as_deref().is_none_or(|actions| {
+            actions.iter().any(|action| matches!(action.deed, ActionKind::Settings(_)))
+        }),
+    };
+    let lease_ttl = database::lease_ttl(checker, raw.lease_ttl.as_ref(), load.as_deref());
+    database::needs_one(checker, blueprint.as_ref(), raw_steps);
+    certificate::need_tls(checker, blueprint.as_ref(), raw_steps);
+    // If the seal is unknown, the steps cannot be checked against it.
+    let seal = sealed.and(blueprint.as_ref()).map(|blueprint| blueprint.seal.kind);
+    seal::fits(checker, seal, raw_steps, &raw.expect.value.named);
+    audit::fits(checker, audited.and(blueprint.as_ref()), raw_steps, &raw.expect.value.named);
+    let expect = expect::check(checker, &raw.expect, &features);
+    let own_expectations = assertion::check(checker, &raw.expect.value.own, nodes);
+    check_restore_into(checker, raw.recovery.as_ref(), expect.as_deref());
+    let tags = tags(checker, raw);
+    let (alerts, mut server) = (alerts?, sealed.and(audited).and(server)?);
+    server.metrics_retention = alerts.as_ref().map(|watch| Span(RETENTION.0.mul_f64(watch.scale)));
+    let scenario = Scenario {
+        name: name?,
+        summary: summary?,
+        blueprint: blueprint?,
+        replaced: replaced?,
+        blueprint_file: blueprint_file(checker, &raw.blueprint),
+        seed: seed?,
+        server,
+        load: load?,
+        keys: keys?,
+        lease_ttl: lease_ttl?,
+        warm_up: warm_up?,
+        steady: steady?,
+        timeline: timeline?,
+        actions: actions?,
+        random: random?,
+        recovery: recovery?,
+        alerts,
+        abort_when: abort_when?,
+        expect: expect?,
+        own_expectations: own_expectations?,
+        tags: tags?,
+    };
+    check_size(checker, raw, &scenario);
+    Some(scenario)
+}
+
+fn blueprint_file(checker: &ErrorCollector, text: &Text) -> Option<PathBuf> {
+    let folder = checker.source.path.parent().unwrap_or(Path::new(""));
+    text.value.contains('/').then(|| folder.join(&text.value))
+}
+
+fn server(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<ServerTuning> {
+    let text = raw.server.as_ref().and_then(|server| server.performance_multiplier.as_ref());
+    let performance_multiplier = match text {
+        None => None,
+        Some(text) => Some(checker.number(text, 1..=10)?),
+    };
+    let trailing_logs = match raw.server.as_ref().and_then(|server| server.trailing_logs.as_ref()) {
+        None => None,
+        Some(text) => Some(checker.number(text, 1..=100_000)?),
+    };
+    let open_metrics = raw.server.as_ref().and_then(|server| server.open_metrics).unwrap_or_default();
+    Some(ServerTuning { performance_multiplier, trailing_logs, open_metrics, ..ServerTuning::default() })
+}
+
+fn steady(checker: &mut ErrorCollector, raw: &RawScenario, load: Option<&[Load]>) -> Option<Span> {
+    let ramp = load.and_then(|load| load.iter().find_map(|load| load.rate.ramp_length()));
+    match (&raw.steady, ramp) {
+        (Some(text), Some(length)) => {
+            let help = format!("remove `steady`: the ramp takes its place and lasts up to {length}");
+            checker.error(text, "`steady` cannot be combined with a ramp", help);
+            None
+        }
+        (None, ramp) => Some(ramp.unwrap_or(STEADY_DEFAULT)),
+        (Some(text), None) => checker.positive_span(text, "an undisturbed phase is needed for comparison"),
+    }
+}
+
+fn no_faults_beside_a_ramp(checker: &mut ErrorCollector, raw: &RawScenario, load: Option<&[Load]>) {
+    let has_ramp = load.is_some_and(|load| load.iter().any(|line| line.rate.ramp_length().is_some()));
+    if !has_ramp {
+        return;
+    }
+    let help = |key: &str| format!("faults need a load with a fixed rate; use one, or remove {key}");
+    if let Some(action) = raw.timeline.as_ref().and_then(|timeline| timeline.actions.first()) {
+        let help = "actions need a load with a fixed rate; use one, or remove the actions";
+        checker.error(action, "an action cannot be combined with a ramp", help);
+    }
+    match (raw.timeline.as_ref().and_then(|timeline| timeline.faults.first()), &raw.random) {
+        (Some(step), _) => {
+            checker.error(step, "a fault cannot be combined with a ramp", help("the timeline"))
+        }
+        (None, Some(random)) => {
+            checker.error(random, "faults cannot be combined with a ramp", help("`random`"))
+        }
+        (None, None) => {}
+    }
+}
+
+fn recovery(checker: &mut ErrorCollector, raw: Option<&RawRecovery>) -> Option<Recovery> {
+    let within = match raw.and_then(|raw| raw.within.as_ref()) {
+        None => Some(WITHIN_DEFAULT),
+        Some(text) => checker.positive_span(text, "no cluster recovers immediately"),
+    };
+    let hold = match raw.and_then(|raw| raw.hold.as_ref()) {
+        None => Some(HOLD_DEFAULT),
+        Some(text) => {
+            checker.positive_span(text, "requests after the recovery are needed to show that it lasts")
+        }
+    };
+    let restore_into = match raw.and_then(|raw| raw.restore_into.as_ref()) {
+        None => Some(RestoreInto::default()),
+        Some(text) => {
+            let found = RestoreInto::ALL.into_iter().find(|into| into.name() == text.value);
+            if found.is_none() {
+                checker.unknown_word(text, "number of nodes", &RestoreInto::ALL.map(RestoreInto::name));
+            }
+            found
+        }
+    };
+    Some(Recovery { within: within?, hold: hold?, restore_into: restore_into? })
+}
+
+fn check_restore_into(checker: &mut ErrorCollector, raw: Option<&RawRecovery>, expect: Option<&[String]>) {
+    let restored = raw.and_then(|raw| raw.restore_into.as_ref());
+    let is_expected = |expect: &[String]| expect.iter().any(|id| id == InvariantId::SnapshotEqual.name());
+    if let (Some(text), Some(expect)) = (restored, expect)
+        && !is_expected(expect)
+    {
+        let help =
+            "expect `snapshot-equal`, which takes a snapshot and restores it, or remove `restore_into`";
+        checker.error(text, "`restore_into` needs a snapshot", help);
+    }
+}
+
+/// Outer `None`: an error was found.
+fn abort_when(
+    checker: &mut ErrorCollector,
+    raw: Option<&Spanned<RawAbortWhen>>,
+    load: Option<&[Load]>,
+) -> Option<Option<AbortWhen>> {
+    let Some(raw) = raw else { return Some(None) };
+    if load.is_some_and(|load| !load.iter().any(|line| line.workload.stores_a_version())) {
+        let help = "it counts the time without an acknowledged write; add a write load, or remove it";
+        checker.error(raw, "`abort_when` needs a write load", help);
+    }
+    let outage = checker.positive_span(&raw.value.outage, "every run would stop immediately")?;
+    Some(Some(AbortWhen { outage }))
+}
+
+fn tags(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<Vec<String>> {
+    let tags = raw.tags.as_deref().unwrap_or_default();
+    checker.no_duplicates(tags, "tag");
+    let tags: Vec<Option<String>> = tags.iter().map(|tag| checker.kebab_case(tag, "tag")).collect();
+    tags.into_iter().collect()
+}
+
+/// Limits for the whole run: its maximum duration and the number of requests.
+fn check_size(checker: &mut ErrorCollector, raw: &RawScenario, scenario: &Scenario) {
+    let length = longest_run(scenario);
+    if length > RUN_LENGTH_MAX {
+        let help = format!(
+            "at most {RUN_LENGTH_MAX} is allowed for warm_up, steady, timeline and recovery together; use \
+             `vaultquake run --repeat` for more"
+        );
+        checker.error(&raw.name, format!("this run would take up to {length}"), help);
+        return;
+    }
+    let rate: f64 = scenario.load.iter().map(|load| load.rate.highest()).sum();
+    let requests = rate * length.0.as_secs_f64();
+    if requests > REQUESTS_MAX {
+        let help =
+            format!("at most {} million are possible; use a shorter run or a lower rate", REQUESTS_MAX / 1e6);
+        checker.error(
+            &raw.load,
+            format!("this run would make up to {:.0} million requests", requests / 1e6),
+            help,
+        );
+    }
+}
+
+/// Includes the maximum time for recovery.
+fn longest_run(scenario: &Scenario) -> Span {
+    let timeline = match &scenario.random {
+        Some(random) => random_timeline::longest(random),
+        None => timeline::length(&scenario.timeline, scenario.blueprint.nodes),
+    };
+    let timeline = timeline.max(scenario.actions_over());
+    let recovery = if scenario.timeline.is_empty() && scenario.random.is_none() && scenario.actions.is_empty()
+    {
+        Span::default()
+    } else {
+        Span(scenario.recovery.within.0 + scenario.recovery.hold.0)
+    };
+    Span(scenario.warm_up.0 + scenario.steady.0 + timeline.0 + recovery.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::overrides;
+    use vaultquake_model::{Arrivals, FaultKind, RatePlan, Target};
+
+    const LOAD: &str = "name: x\nsummary: It holds.\nblueprint: alphapulse\nload:\n  \
+                        - { workload: kv2.write, route: leader, rate: 20/s }\nexpect: [no-lost-writes]\n";
+
+    fn parse(more: &str) -> Result<Scenario, ScenarioErrors> {
+        scenario_from_text(Path::new("x.yaml"), &format!("{LOAD}{more}"))
+    }
+
+    #[test]
+    fn every_default_is_filled_in() {
+        let scenario = parse("timeline: [{ at: 1s, restart: follower }]\n").unwrap();
+        assert_eq!(scenario.warm_up, Span::from_secs(3));
+        assert_eq!(scenario.steady, Span::from_secs(10));
+        assert_eq!(
+            scenario.recovery,
+            Recovery {
+                within: Span::from_secs(60),
+                hold: Span::from_secs(5),
+                restore_into: RestoreInto::One
+            }
+        );
+        assert_eq!(scenario.server.performance_multiplier, None);
+        assert_eq!((scenario.abort_when, scenario.tags), (None, vec![]));
+        assert_eq!(scenario.load[0].arrivals, Arrivals::Constant);
+        let step = &scenario.timeline[0];
+        assert_eq!((step.heal_after, step.times), (Some(Span::from_secs(1)), 1));
+    }
+
+    #[test]
+    fn a_ramp_replaces_the_steady_phase() {
+        let text = LOAD
+            .replace("20/s", "{ from: 100/s, to: 300/s, step: 100/s, every: 4s }")
+            .replace("no-lost-writes", "throughput.knee");
+        let scenario = scenario_from_text(Path::new("x.yaml"), &text).unwrap();
+        assert_eq!(scenario.steady, Span::from_secs(12));
+        assert!(matches!(scenario.load[0].rate, RatePlan::Ramp { .. }));
+    }
+
+    #[test]
+    fn steps_are_sorted_and_may_overlap_only_on_different_nodes() {
+        let step = |at: u8, node: &str| format!("  - {{ at: {at}s, pause: {node}, heal_after: 10s }}\n");
+        let two = parse(&format!("timeline:\n{}{}", step(5, "n1"), step(0, "n2"))).unwrap();
+        assert_eq!(two.timeline.iter().map(|step| step.at.as_ms() as u32).collect::<Vec<_>>(), [0, 5_000]);
+        for (first, second) in [("n1", "n1"), ("leader", "n1"), ("leader", "follower")] {
+            let errors = parse(&format!("timeline:\n{}{}", step(0, first), step(5, second))).unwrap_err();
+            assert!(errors.to_string().contains("is still active"), "{errors}");
+        }
+        // An expiry disturbs no node.
+        parse(&format!("timeline:\n{}  - {{ at: 1s, expire: token, ttl: 5s }}\n", step(0, "leader")))
+            .unwrap();
+    }
+
+    #[test]
+    fn a_fault_can_hit_several_nodes_at_once() {
+        let hit = |target: &str| {
+            let scenario = parse(&format!("timeline: [{{ at: 0s, kill: {target}, heal_after: 5s }}]\n"));
+            scenario.unwrap().timeline[0].target.clone()
+        };
+        assert_eq!(hit("[leader, follower]"), Target::Several(vec![Target::Leader, Target::Follower]));
+        assert_eq!(hit("[follower, follower]"), Target::from("follower+follower"));
+        assert_eq!(hit("[n1, n3]"), Target::from("n1+n3"));
+        assert_eq!(hit("[leader]"), Target::Leader);
+        let step = |at: u8, nodes: &str| format!("  - {{ at: {at}s, pause: {nodes}, heal_after: 10s }}\n");
+        parse(&format!("timeline:\n{}{}", step(0, "[n1, n3]"), step(5, "n2"))).unwrap();
+        let errors = parse(&format!("timeline:\n{}{}", step(0, "[n1, n3]"), step(5, "n3"))).unwrap_err();
+        assert!(errors.to_string().contains("is still active"), "{errors}");
+    }
+
+    #[test]
+    fn only_a_cluster_with_a_minority_can_lose_it() {
+        for fault in ["kill", "stop", "pause", "restart", "isolate"] {
+            let scenario = parse(&format!("timeline: [{{ at: 0s, {fault}: minority, heal_after: 5s }}]\n"));
+            assert_eq!(scenario.unwrap().timeline[0].target, Target::Minority, "{fault}");
+        }
+        let folder = tempfile::tempdir().unwrap();
+        let two =
+            include_str!("../shipped/blueprints/alphapulse.yaml").replace("\nnodes: 3\n", "\nnodes: 2\n");
+        std::fs::write(folder.path().join("two.yaml"), two).unwrap();
+        let text = LOAD.replace("alphapulse", "./two.yaml")
+            + "timeline: [{ at: 0s, kill: minority, heal_after: 5s }]\n";
+        let errors = scenario_from_text(&folder.path().join("x.yaml"), &text).unwrap_err().to_string();
+        assert!(errors.contains("a blueprint of 2 nodes has no minority"), "{errors}");
+    }
+
+    #[test]
+    fn changed_settings_are_listed() {
+        let more = "server: { performance_multiplier: 1 }\ntimeline: [{ at: 0s, expire: lease, ttl: 5s }]\n";
+        let scenario = parse(more).unwrap();
+        assert_eq!(scenario.timeline[0].fault, FaultKind::Expire);
+        assert_eq!(
+            overrides(&scenario),
+            ["performance_multiplier 1, the server's default is 5", "lease TTL 1h, tested at 5s"]
+        );
+        assert_eq!(overrides(&parse("server: { performance_multiplier: 5 }\n").unwrap()), [""; 0]);
+        let few = parse("server: { trailing_logs: 100 }\n").unwrap();
+        assert_eq!(few.server.trailing_logs, Some(100));
+        assert_eq!(overrides(&few), ["trailing_logs 100, the server's default is 10000"]);
+    }
+
+    #[test]
+    fn large_files_folders_and_missing_files_are_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("big.yaml");
+        std::fs::write(&path, "# x\n".repeat(300_000)).unwrap();
+        assert!(load_scenario(&path).unwrap_err().to_string().contains("larger than 1 MiB"));
+        assert!(load_scenario(folder.path()).unwrap_err().to_string().contains("not a file"));
+        let missing = load_scenario(&folder.path().join("bigg.yaml")).unwrap_err().to_string();
+        assert!(missing.contains("there is no such file") && missing.contains("big.yaml`?"), "{missing}");
+    }
+}

@@ -1,0 +1,234 @@
+//! Describes the words and quantities of the files for the JSON Schema. The files themselves are checked elsewhere.
+
+use crate::attach::hooks::READY;
+use crate::validate::random::AIMS;
+use crate::validate::service_level;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use std::borrow::Cow;
+use vaultquake_model::{
+    ACTIONS_ROW, Criterion, FaultKind, InvariantId, NodeRoleFilter, ObjectiveId, Phase, RandomFaults,
+    SuiteBackend, Workload,
+};
+
+macro_rules! word {
+    ($type:ident, $name:literal, $schema:expr) => {
+        pub(super) struct $type;
+
+        impl JsonSchema for $type {
+            fn schema_name() -> Cow<'static, str> {
+                $name.into()
+            }
+
+            fn json_schema(_: &mut SchemaGenerator) -> Schema {
+                $schema
+            }
+        }
+    };
+}
+
+word!(
+    DurationText,
+    "duration",
+    json_schema!({ "type": "string", "pattern": r"^\s*([0-9.]+\s*(ms|s|m|h|d)\s*)+$",
+        "description": "A duration with its unit: 250ms, 10s, 1m30s, 1h, 90d." })
+);
+word!(
+    RateText,
+    "rate",
+    json_schema!({ "type": "string", "pattern": r"^\s*[0-9.]+\s*/\s*(s|m)\s*$",
+        "description": "Requests per second or minute: 150/s, 60/m." })
+);
+word!(
+    BoundText,
+    "bound",
+    json_schema!({ "type": "string", "pattern": r"^\s*(<=|>=|≤|≥|<|>|=)\s*[0-9.]+\s*(ms|s|min|h|%|/s)?\s*$",
+        "description": "A comparison, a number and a unit: `< 5 ms`, `>= 99.99 %`, `= 0`." })
+);
+word!(
+    WorkloadText,
+    "workload",
+    json_schema!({ "enum": Workload::VARIANTS.map(Workload::name), "description": "What one request does." })
+);
+word!(
+    RouteText,
+    "route",
+    json_schema!({ "type": "string", "pattern": "^(leader|any|standby|healthy|n[1-9][0-9]*|service:(active|standby|all))$",
+        "description": "How the node is chosen: leader, any, standby, healthy, a node id such as n2, or a service of \
+                        Kubernetes such as service:active." })
+);
+word!(
+    ShareText,
+    "share",
+    json_schema!({ "type": "string", "pattern": r"^\s*[0-9.]+\s*%\s*$", "description": "A percentage: 10%." })
+);
+word!(
+    BandwidthText,
+    "bandwidth",
+    json_schema!({ "type": "string", "pattern": r"^\s*[0-9.]+\s*([kMG]B|[kMG]bit)/s\s*$",
+        "description": "Bytes or bits per second: 1MB/s, 500kB/s, 8Mbit/s." })
+);
+word!(
+    BytesText,
+    "bytes",
+    json_schema!({ "type": "string", "pattern": r"^\s*[0-9.]+\s*([kMG]B|[KMG]iB)\s*$",
+        "description": "An amount of memory: 64MB, 64MiB." })
+);
+word!(
+    RangeText,
+    "duration-range",
+    json_schema!({ "type": "string", "pattern": r"^\s*([0-9.]+(ms|s|m|h|d))+(\s+to\s+([0-9.]+(ms|s|m|h|d))+)?\s*$",
+        "description": "A duration, or a range of durations: 8s, 5s to 12s." })
+);
+word!(
+    DrawnText,
+    "drawn",
+    json_schema!({ "type": "string", "enum": RandomFaults::KINDS.map(FaultKind::name),
+        "description": "A kind of fault that takes only a target and a duration." })
+);
+word!(
+    AimText,
+    "aim",
+    json_schema!({ "type": "string", "enum": AIMS, "description": "A possible target of random faults." })
+);
+word!(
+    ExpectationText,
+    "expectation",
+    json_schema!({ "anyOf": [{ "enum": expectations() }, { "type": "string", "pattern": service_level::pattern() }],
+        "description": "An objective or an invariant." })
+);
+word!(
+    NameText,
+    "name",
+    json_schema!({ "type": "string", "pattern": "^[a-z0-9]+(-[a-z0-9]+)*$", "maxLength": 64,
+        "description": "Lower-case letters, digits and single hyphens." })
+);
+word!(
+    ObjectiveText,
+    "objective-id",
+    json_schema!({ "anyOf": [
+            { "enum": ObjectiveId::ALL.map(ObjectiveId::name).to_vec() },
+            { "type": "string", "pattern": service_level::pattern() },
+        ],
+        "description": "The promised objective." })
+);
+word!(
+    InvariantText,
+    "invariant-id",
+    json_schema!({ "anyOf": [{ "enum": rows() }, { "type": "string", "pattern": " (answers|succeeds) .* within " }],
+        "description": "An invariant, `actions`, or the sentence of an expectation as the report shows it." })
+);
+word!(
+    FaultText,
+    "fault-kind",
+    json_schema!({ "enum": FaultKind::ALL.map(FaultKind::name).to_vec(), "description": "The kind of fault." })
+);
+word!(
+    PhaseText,
+    "phase",
+    json_schema!({ "enum": Phase::ALL.map(Phase::name), "description": "A part of a run." })
+);
+word!(ViolationCodeText, "violation-code", {
+    let codes = vaultquake_model::ViolationCode::ALL.iter();
+    let codes = codes.map(|code| serde_json::json!({ "const": code.name(), "description": format!("{}: {}", code.row(), code.meaning()) }));
+    json_schema!({ "oneOf": codes.collect::<Vec<_>>(), "description": "A kind of violation." })
+});
+word!(
+    NodePartText,
+    "node-part",
+    json_schema!({ "enum": NodeRoleFilter::ALL.map(NodeRoleFilter::name), "description": "The role of a node at that time." })
+);
+
+word!(
+    SuiteBackendText,
+    "suite-backend",
+    json_schema!({ "enum": SuiteBackend::ALL.map(SuiteBackend::name), "description": "The backend that runs the nodes." })
+);
+word!(ReadyHooksText, "ready-hooks", json_schema!({ "enum": READY, "description": "Ready-made hooks." }));
+word!(
+    VersionText,
+    "server-version",
+    json_schema!({ "type": "string", "pattern": "^[A-Za-z0-9.+-]+@[A-Za-z0-9.+-]+$",
+        "description": "Product and version: openbao@2.7.2." })
+);
+
+/// Every id that `expect` accepts.
+pub(super) fn expectations() -> Vec<&'static str> {
+    Criterion::all().map(|criterion| criterion.id).collect()
+}
+
+/// Every id of a row that can be violated.
+fn rows() -> Vec<&'static str> {
+    InvariantId::ALL.into_iter().map(InvariantId::name).chain([ACTIONS_ROW]).collect()
+}
+
+/// An example of a key with its value; `None` for keys that need none.
+pub(super) fn example(key: &str) -> Option<&'static str> {
+    const EXAMPLES: [&str; 64] = [
+        "name: leader-kill",
+        "summary: The leader is killed under load; nothing is lost.",
+        "blueprint: alphapulse",
+        "audit: [{ kind: file, name: audit }, { kind: socket, name: collector }]",
+        "server: { performance_multiplier: 1 }",
+        "performance_multiplier: 1",
+        "trailing_logs: 100",
+        "load: [{ workload: kv2.read, route: any, rate: 150/s }]",
+        "workload: kv2.read",
+        "route: any",
+        "rate: 150/s",
+        "arrivals: poisson",
+        "connections: fresh",
+        "from: 200/s",
+        "to: 4000/s",
+        "step: 200/s",
+        "every: 30s",
+        "warm_up: 3s",
+        "steady: 10s",
+        "timeline: [{ at: 0s, kill: leader, heal_after: 15s }]",
+        "random: { for: 60s, every: 5s to 12s, lasts: 3s to 10s, faults: { kill: 3, pause: 2 } }",
+        "for: 60s",
+        "lasts: 3s to 10s",
+        "faults: { kill: 3, pause: 2, step-down: 1 }",
+        "seed: 42",
+        "when: whole",
+        "at: 0s",
+        "jitter: 2s",
+        "count: 10000",
+        "alerts: { fires: [{ alert: VaultDown, within: 90s }] }",
+        "by: 5m",
+        "between: peers",
+        "how: black-hole",
+        "flap: 4s",
+        "delay: 50ms",
+        "spread: 10ms",
+        "loss: 10%",
+        "bandwidth: 1MB/s",
+        "heal_after: 15s",
+        "times: 3",
+        "ttl: 5s",
+        "recovery: { within: 60s, hold: 5s }",
+        "within: 60s",
+        "hold: 5s",
+        "abort_when: { outage: 90s }",
+        "outage: 90s",
+        "expect: [failover.mttr, no-lost-writes]",
+        "tags: [ci]",
+        "token_file: token",
+        "hooks: { kill: \"…\", start: \"…\" }",
+        "api_addr: https://127.0.0.1:8200",
+        "password_file: password",
+        "target: \"< 5 ms\"",
+        "token_ttl: 1h",
+        "lease_ttl: 5s",
+        "always: false",
+        "command: [\"{server}\", kv, get, \"-mount={mount}\", \"{path}\"]",
+        "timeout: 5s",
+        "failed: [2]",
+        "requires: { command: [python3, -c, import hvac], get: pip install hvac }",
+        "groups: [{ name: failover, scenarios: [failover] }]",
+        "scenarios: [failover]",
+        "backends: [process, docker]",
+        "upgrades: [{ from: openbao@2.7.1, to: openbao@2.7.2 }]",
+    ];
+    let faults = FaultKind::ALL.map(FaultKind::example);
+    faults.into_iter().chain(EXAMPLES).find(|example| example.split(':').next() == Some(key))
+}

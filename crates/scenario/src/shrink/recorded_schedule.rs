@@ -1,0 +1,115 @@
+//! Reads the schedule of a run, as it happened, from its journal.
+
+use crate::Notes;
+use std::time::Duration;
+use vaultquake_model::record::SavedRun;
+use vaultquake_model::{Event, NodeId, Phase, Scenario, Span, Step, Target};
+
+/// A scenario that repeats a run, with comments for the file.
+pub struct Schedule {
+    pub scenario: Scenario,
+    pub notes: Notes,
+}
+
+/// All faults that took effect, with their actual times. `None` for a run with fixed times, which its own file repeats.
+pub fn happened(run: &SavedRun) -> Option<Schedule> {
+    let planned = &run.info.scenario.timeline;
+    // Then each step is one fault, and both have the same number.
+    let is_gated = |step: &Step| !step.when.is_due() && step.times == 1 && step.target != Target::Each;
+    if planned.is_empty() || !planned.iter().all(is_gated) {
+        return None;
+    }
+    let began_ms = run.journal.iter().find_map(|entry| match entry.event {
+        Event::Phase { phase: Phase::Fault } => Some(entry.t_ms),
+        _ => None,
+    })?;
+    let (mut timeline, mut steps, mut left_out) = (Vec::new(), Vec::new(), 0);
+    for (number, step) in (1..).zip(planned) {
+        match Fault::of(run, &format!("f{number}")) {
+            Some(fault) => {
+                let at = span(fault.requested_ms - began_ms);
+                let held = fault.heal_requested_ms.map(|healed_ms| span(healed_ms - fault.requested_ms));
+                let heal_after =
+                    step.heal_after.map(|planned| held.map_or(planned, |held| planned.min(held)));
+                timeline.push(Step { at, heal_after, ..step.clone() });
+                steps.push(fault.words(&step.target));
+            }
+            None => left_out += 1,
+        }
+    }
+    let mut head = vec![
+        "The random faults of a run, with their actual times and nodes. To repeat the run:".to_owned(),
+        format!(
+            "  vaultquake run {} --server {}@{}",
+            super::SCHEDULE,
+            run.info.server.product,
+            run.info.server.version
+        ),
+    ];
+    if left_out > 0 {
+        head.push(format!("Left out: {left_out} that did not start or did not take effect."));
+    }
+    let name = named(&run.info.scenario.name, &format!("seed-{}", run.info.seed));
+    let scenario = Scenario {
+        name,
+        seed: Some(run.info.seed),
+        timeline,
+        random: None,
+        tags: Vec::new(),
+        ..run.info.scenario.clone()
+    };
+    Some(Schedule { scenario, notes: Notes { head, steps } })
+}
+
+/// Maximum length of a scenario name.
+const NAME_MAX: usize = 64;
+
+/// The name with this ending, added only once.
+pub(super) fn named(name: &str, end: &str) -> String {
+    let end = format!("-{end}");
+    let name = name.strip_suffix(&end).unwrap_or(name);
+    let room = NAME_MAX - end.len();
+    let short = name.get(..room).unwrap_or(name).trim_end_matches('-');
+    format!("{short}{end}")
+}
+
+struct Fault<'r> {
+    nodes: &'r [NodeId],
+    requested_ms: f64,
+    heal_requested_ms: Option<f64>,
+}
+
+impl<'r> Fault<'r> {
+    /// `None` if the fault did not start or did not take effect.
+    fn of(run: &'r SavedRun, id: &str) -> Option<Self> {
+        let mut found = None;
+        let mut applied = false;
+        let mut heal_requested_ms = None;
+        for entry in &run.journal {
+            match &entry.event {
+                Event::FaultRequested { fault, nodes, .. } if fault == id => {
+                    found = Some((nodes, entry.t_ms));
+                }
+                Event::FaultApplied { fault, .. } if fault == id => applied = true,
+                Event::HealRequested { fault } if fault == id => heal_requested_ms = Some(entry.t_ms),
+                _ => {}
+            }
+        }
+        let (nodes, requested_ms) = found.filter(|_| applied)?;
+        Some(Self { nodes, requested_ms, heal_requested_ms })
+    }
+
+    fn words(&self, target: &Target) -> String {
+        let nodes: Vec<_> = self.nodes.iter().map(NodeId::as_str).collect();
+        let nodes = nodes.join(", ");
+        if *target == Target::Leader { format!("{nodes}, which led") } else { nodes }
+    }
+}
+
+/// Rounded up to a tenth of a second.
+fn span(ms: f64) -> Span {
+    Span(Duration::from_millis((ms.max(0.0) / 100.0).ceil() as u64 * 100))
+}
+
+/// The faults as they happened.
+pub const SCHEDULE: &str = "schedule.yaml";

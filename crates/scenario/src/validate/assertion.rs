@@ -1,0 +1,78 @@
+//! Checks the expectations of a scenario's own: what a path must answer, on which nodes, and with which fields.
+
+use super::action::{actor, path, status, whom};
+use crate::error_collector::ErrorCollector;
+use crate::raw::expectation::RawExpectation;
+use crate::yaml::{Text, shorten};
+use serde_saphyr::Spanned;
+use std::collections::HashMap;
+use vaultquake_model::{Assertion, FieldCondition, NodeSelector, Span, ValueCondition};
+
+const WITHIN_DEFAULT: Span = Span::from_secs(5);
+
+pub(crate) fn check(
+    checker: &mut ErrorCollector,
+    raw: &[Spanned<RawExpectation>],
+    nodes: Option<u8>,
+) -> Option<Vec<Assertion>> {
+    let all: Vec<Option<Assertion>> = raw.iter().map(|line| one(checker, line, nodes)).collect();
+    let all: Vec<Assertion> = all.into_iter().collect::<Option<_>>()?;
+    // The words name the row in reports.
+    let mut lines = HashMap::new();
+    for (line, expectation) in raw.iter().zip(&all) {
+        if let Some(first) = lines.insert(expectation.words(), line.referenced.line()) {
+            checker.error(line, "this expectation appears twice", format!("it is already in line {first}"));
+        }
+    }
+    Some(all)
+}
+
+fn one(checker: &mut ErrorCollector, line: &Spanned<RawExpectation>, nodes: Option<u8>) -> Option<Assertion> {
+    let raw = &line.value;
+    let asked = match (&raw.read, &raw.list) {
+        (Some(text), None) | (None, Some(text)) => path(checker, text),
+        (Some(_), Some(second)) => {
+            checker.error(
+                second,
+                "this expectation asks two things: `read` and `list`",
+                "use a separate expectation for each",
+            );
+            None
+        }
+        (None, None) => {
+            let help = "add the path that is read, such as `read: new/a`";
+            checker.error(line, "this expectation asks nothing", help);
+            None
+        }
+    };
+    let on = match &raw.on {
+        None => Some(NodeSelector::Each),
+        Some(text) => whom(checker, text, &["each", "leader", "follower"], nodes),
+    };
+    let status = status(checker, raw.status.as_ref());
+    let within = checker.span_or(raw.within.as_ref(), WITHIN_DEFAULT);
+    let actor = actor(checker, raw.actor.as_ref());
+    let fields: Vec<Option<FieldCondition>> =
+        raw.fields.iter().map(|(name, text)| field(checker, name, text)).collect();
+    let fields: Option<Vec<FieldCondition>> = fields.into_iter().collect();
+    Some(Assertion {
+        path: asked?,
+        list: raw.list.is_some(),
+        on: on?,
+        status: status?,
+        within: within?,
+        actor: actor?,
+        fields: fields?,
+    })
+}
+
+fn field(checker: &mut ErrorCollector, name: &str, text: &Text) -> Option<FieldCondition> {
+    let condition = ValueCondition::from(text.value.clone());
+    let compares = text.value.trim().starts_with(['<', '>', '≤', '≥', '=']);
+    if compares && !matches!(condition, ValueCondition::Number(_)) {
+        let message = format!("`{}` compares with no number", shorten(&text.value));
+        checker.error(text, message, "write for example `\"> 0\"`, without a unit");
+        return None;
+    }
+    Some(FieldCondition { name: name.to_owned(), condition })
+}

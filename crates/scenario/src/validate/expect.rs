@@ -1,0 +1,65 @@
+//! Checks `expect`: every id must be known, promised by the blueprint, and testable with this scenario.
+
+use super::{objective, service_level};
+use crate::error_collector::ErrorCollector;
+use crate::raw::expectation::RawExpect;
+use crate::schema_values::expectations;
+use crate::yaml::Text;
+use serde_saphyr::Spanned;
+use vaultquake_model::{Criterion, ObjectiveId, ScenarioFeatures, ServiceLevel};
+
+pub(crate) fn check(
+    checker: &mut ErrorCollector,
+    raw: &Spanned<RawExpect>,
+    features: &ScenarioFeatures,
+) -> Option<Vec<String>> {
+    let RawExpect { named, own } = &raw.value;
+    if named.is_empty() && own.is_empty() {
+        let help = "add what must hold, such as `no-lost-writes`; otherwise nothing is judged";
+        checker.error(raw, "`expect` is empty", help);
+        return None;
+    }
+    let named: Vec<Text> = named.iter().map(objective::normalise_percentile_id).collect();
+    checker.no_duplicates(&named, "expectation");
+    for text in &named {
+        let id = text.value.as_str();
+        if !objective::is_known(checker, text, "objective or invariant", &expectations()) {
+            continue;
+        }
+        if is_not_promised(checker, text, features) {
+            continue;
+        }
+        let missing = match ServiceLevel::of(id) {
+            Some(level) => service_level::missing(&level, features.load, features.timeline),
+            None => Criterion::find(id)
+                .and_then(|criterion| criterion.missing(features))
+                .map(|missing| (missing.why.to_owned(), missing.help.to_owned())),
+        };
+        if let Some((why, help)) = missing {
+            checker.error(text, format!("`{id}` cannot be judged here: {why}"), help);
+        }
+    }
+    Some(named.iter().map(|text| text.value.clone()).collect())
+}
+
+fn is_not_promised(checker: &mut ErrorCollector, text: &Text, features: &ScenarioFeatures) -> bool {
+    let id = text.value.as_str();
+    let Some(blueprint) = features.blueprint else { return false };
+    let needs_a_promise = match ObjectiveId::from_name(id) {
+        Some(objective) => !objective.criterion().limit_from_scenario,
+        None => ServiceLevel::of(id).is_some(),
+    };
+    let missing = needs_a_promise && !blueprint.objectives.iter().any(|objective| objective.id == id);
+    if missing {
+        let promised: Vec<&str> =
+            blueprint.objectives.iter().map(|objective| objective.id.as_str()).collect();
+        let message = format!("the blueprint `{}` promises no `{id}`", blueprint.name);
+        let help = format!(
+            "promise it in the scenario, for example `objectives: [{}]`; the blueprint promises {}",
+            objective::example(id),
+            crate::suggest::list(promised)
+        );
+        checker.error(text, message, help);
+    }
+    missing
+}

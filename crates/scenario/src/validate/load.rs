@@ -1,0 +1,244 @@
+//! Checks loads: known words, possible rates, no duplicates, at most one ramp.
+
+use super::program;
+use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
+use crate::raw::{RawLoad, RawRamp, RawRate};
+use crate::yaml::{Text, shorten};
+use serde_saphyr::{Location, Spanned};
+use std::collections::HashMap;
+use vaultquake_model::{Arrivals, Blueprint, Connections, Load, Rate, RatePlan, Route, Span, Workload};
+
+/// The harness cannot send more from one machine. Above this rate it would measure itself.
+const TOTAL_RATE_MAX: f64 = 50_000.0;
+const STAGES_MAX: usize = 500;
+const ROUTES: [&str; 4] = ["leader", "any", "standby", "healthy"];
+/// Only clusters in Kubernetes have them.
+const SERVICES: [&str; 3] = ["service:active", "service:standby", "service:all"];
+
+pub(crate) fn check(
+    checker: &mut ErrorCollector,
+    raw: &Spanned<Vec<Spanned<RawLoad>>>,
+    blueprint: Option<&Blueprint>,
+) -> Option<Vec<Load>> {
+    let help = "write at least one line such as `- { workload: kv2.read, route: any, rate: 150/s }`";
+    if !checker.not_empty(raw, "load", help) {
+        return None;
+    }
+    no_line_twice(checker, &raw.value);
+    let loads: Vec<Option<Load>> =
+        raw.value.iter().map(|line| load(checker, &line.value, blueprint)).collect();
+    let loads: Vec<Load> = loads.into_iter().collect::<Option<_>>()?;
+    check_revocations(checker, &raw.value, &loads);
+
+    let total: f64 = loads.iter().map(|load| load.rate.highest()).sum();
+    if total > TOTAL_RATE_MAX {
+        checker.error(
+            raw,
+            format!("all loads together send {total:.0} requests per second"),
+            format!(
+                "above about {TOTAL_RATE_MAX:.0}/s the results would show the limits of this machine; use lower rates"
+            ),
+        );
+        return None;
+    }
+    let is_ramp = |line: &&Spanned<RawLoad>| matches!(line.value.rate.value, RawRate::Ramp(_));
+    if let Some(second) = raw.value.iter().filter(is_ramp).nth(1) {
+        let help =
+            "use a fixed rate for one of them: with two ramps, it is unclear which one caused a failure";
+        checker.error(&second.value.rate, "only one load can have a ramp", help);
+        return None;
+    }
+    Some(loads)
+}
+
+/// Without `blueprint`, because it has errors, every engine and every node id is accepted.
+fn load(checker: &mut ErrorCollector, raw: &RawLoad, blueprint: Option<&Blueprint>) -> Option<Load> {
+    let workload = checker.one_of(
+        &raw.workload,
+        "workload",
+        Workload::VARIANTS.map(|workload| (workload.name(), workload)),
+    );
+    if let (Some(blueprint), Some(engine)) = (blueprint, workload.and_then(Workload::engine)) {
+        let mut mounted: Vec<&str> = blueprint.in_use().map(|mount| mount.engine.name()).collect();
+        mounted.dedup();
+        if !mounted.contains(&engine) {
+            let message = format!("the blueprint `{}` has no engine `{engine}`", blueprint.name);
+            let has = crate::suggest::list(mounted);
+            let help =
+                format!("it has {has}; use another blueprint, such as `workflow`, or another workload");
+            checker.error(&raw.workload, message, help);
+        }
+    }
+    let workload = workload.and_then(|workload| in_the_mount(checker, &raw.workload, workload, blueprint));
+    let route = route(checker, &raw.route, blueprint.map(|blueprint| blueprint.nodes));
+    let rate = match &raw.rate.value {
+        RawRate::Fixed(text) => {
+            let text = Spanned::new(text.clone(), raw.rate.referenced, raw.rate.defined);
+            checker.quantity(&text).map(RatePlan::Constant)
+        }
+        RawRate::Ramp(raw) => ramp(checker, raw),
+    };
+    let known = [("constant", Arrivals::Constant), ("poisson", Arrivals::Poisson)];
+    let arrivals = match &raw.arrivals {
+        None => Some(Arrivals::default()),
+        Some(text) => checker.one_of(text, "kind of arrivals", known),
+    };
+    let connections = connections(checker, raw.connections.as_ref(), workload);
+    let program = program::check(checker, raw, workload, rate.as_ref());
+    let (workload, route, rate) = (workload?, route?, rate?);
+    let (arrivals, connections, program) = (arrivals?, connections?, program?);
+    Some(Load { workload, route, rate, arrivals, connections, program })
+}
+
+/// The version of the blueprint's KV mount decides which requests are sent, so that a scenario works with either.
+fn in_the_mount(
+    checker: &mut ErrorCollector,
+    text: &Text,
+    workload: Workload,
+    blueprint: Option<&Blueprint>,
+) -> Option<Workload> {
+    let Some((path, kv)) = blueprint.and_then(Blueprint::kv) else { return Some(workload) };
+    let there = workload.in_kv_version(kv.version);
+    if there.is_none() {
+        let message =
+            format!("`{workload}` is not possible: the KV mount `{path}` has version {}", kv.version);
+        let help =
+            "it supports `kv1.read` and `kv1.write`; use another workload, or a blueprint with `version: 2`";
+        checker.error(text, message, help);
+    }
+    there
+}
+
+fn connections(
+    checker: &mut ErrorCollector,
+    text: Option<&Text>,
+    workload: Option<Workload>,
+) -> Option<Connections> {
+    let Some(text) = text else { return Some(Connections::default()) };
+    if workload == Some(Workload::Program) {
+        let help = "remove it: programs open their own connections";
+        checker.error(text, "the workload `program` does not support `connections`", help);
+        return None;
+    }
+    checker.one_of(text, "kind of connections", Connections::ALL.map(|kind| (kind.name(), kind)))
+}
+
+/// Each revocation needs a certificate that was issued before.
+fn check_revocations(checker: &mut ErrorCollector, lines: &[Spanned<RawLoad>], loads: &[Load]) {
+    let rate_of = |op| -> f64 {
+        let of_op = loads.iter().filter(|load| load.workload == op);
+        of_op.map(|load| load.rate.highest()).sum()
+    };
+    let (issued, revoked) = (rate_of(Workload::PkiIssue), rate_of(Workload::PkiRevoke));
+    let revoking = loads.iter().position(|load| load.workload == Workload::PkiRevoke);
+    if let Some(line) = revoking.map(|index| &lines[index]).filter(|_| revoked > issued) {
+        let message = format!("{revoked}/s certificates are revoked, but only {issued}/s are issued");
+        let help = format!("add a load such as `{{ workload: pki.issue, route: any, rate: {revoked}/s }}`");
+        checker.error(line, message, help);
+    }
+}
+
+/// Without `nodes`, because the blueprint has errors, every node id is accepted.
+fn route(checker: &mut ErrorCollector, text: &Text, nodes: Option<u8>) -> Option<Route> {
+    let word = text.value.as_str();
+    let is_known = ROUTES.contains(&word) || SERVICES.contains(&word);
+    if is_known || nodes.is_none_or(|nodes| node_ids(nodes).iter().any(|id| id == word)) {
+        return Some(Route::from(word));
+    }
+    let help = words_or_nodes(word, &ROUTES, nodes.unwrap_or_default());
+    checker.error(text, format!("unknown route `{}`", shorten(word)), help);
+    None
+}
+
+fn ramp(checker: &mut ErrorCollector, raw: &RawRamp) -> Option<RatePlan> {
+    let (from, to, growth) =
+        (checker.quantity::<Rate>(&raw.from), checker.quantity::<Rate>(&raw.to), growth(checker, &raw.step));
+    let every = checker.quantity::<Span>(&raw.every);
+    let (from, to, growth, every) = (from?, to?, growth?, every?);
+    if to <= from {
+        checker.error(&raw.to, format!("the ramp goes from {from} to {to}"), "`to` must be more than `from`");
+        return None;
+    }
+    let stages = stages(from, to, growth);
+    if stages.len() < 2 {
+        let step = shorten(&raw.step.value);
+        checker.error(&raw.step, format!("a step of {step} is more than the whole ramp"), "make it smaller");
+        return None;
+    }
+    if every < Span::from_secs(1) {
+        let help = "a stage needs a few hundred requests; use at least 1s";
+        checker.error(&raw.every, format!("stages of {every} are too short"), help);
+        return None;
+    }
+    if stages.len() > STAGES_MAX {
+        let help = format!("at most {STAGES_MAX} are allowed; make `step` larger");
+        checker.error(&raw.step, format!("this ramp has more than {STAGES_MAX} stages"), help);
+        return None;
+    }
+    Some(RatePlan::Ramp { stages, every })
+}
+
+/// How the rate grows from one stage to the next.
+#[derive(Clone, Copy)]
+enum Growth {
+    By(Rate),
+    Times(f64),
+}
+
+/// `150/s`, or `x1.5`.
+fn growth(checker: &mut ErrorCollector, text: &Text) -> Option<Growth> {
+    let Some(factor) = text.value.trim().strip_prefix(['x', '×']) else {
+        return checker.quantity::<Rate>(text).map(Growth::By);
+    };
+    let factor = factor.trim().parse().ok().filter(|factor| (1.05..=10.0).contains(factor));
+    if factor.is_none() {
+        let message = format!("`{}` is not a valid growth factor", shorten(&text.value));
+        checker.error(text, message, "write for example x1.5: more than x1.05, at most x10");
+    }
+    factor.map(Growth::Times)
+}
+
+/// Returns one stage too many if the ramp exceeds the maximum, so that the caller can report it.
+fn stages(from: Rate, to: Rate, growth: Growth) -> Vec<Rate> {
+    let nth = |n: usize| match growth {
+        Growth::By(step) => from.0 + step.0 * n as f64,
+        // Rounded to whole requests per second, which are easier to read.
+        Growth::Times(factor) => (from.0 * factor.powi(n as i32)).round(),
+    };
+    // The last step may exceed `to` slightly because of rounding.
+    (0..=STAGES_MAX).map(nth).take_while(|rate| *rate <= to.0 + 1e-9).map(Rate).collect()
+}
+
+fn no_line_twice(checker: &mut ErrorCollector, lines: &[Spanned<RawLoad>]) {
+    let mut first: HashMap<(&str, &str), Location> = HashMap::new();
+    for line in lines {
+        let (workload, route) = (line.value.workload.value.as_str(), line.value.route.value.as_str());
+        // In one mount, the names of both KV versions mean the same.
+        let what = workload.strip_prefix("kv1.").or(workload.strip_prefix("kv2.")).unwrap_or(workload);
+        if let Some(earlier) = first.insert((what, route), line.referenced) {
+            checker.error(
+                line,
+                format!("`{}` via `{}` appears twice", shorten(workload), shorten(route)),
+                format!(
+                    "add its rate to line {}: reports distinguish loads by workload and route",
+                    earlier.line()
+                ),
+            );
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_ramp_has_as_many_stages_as_fit() {
+        let count = |from, to, growth| stages(Rate(from), Rate(to), growth).len();
+        assert_eq!(count(500.0, 12_000.0, Growth::By(Rate(500.0))), 24);
+        assert_eq!(count(1.0, 2.0, Growth::By(Rate(1.0))), 2);
+        assert_eq!(count(0.1, 0.4, Growth::By(Rate(0.1))), 4);
+        assert_eq!(stages(Rate(100.0), Rate(500.0), Growth::Times(2.0)), [100.0, 200.0, 400.0].map(Rate));
+        assert_eq!(count(1.0, 50_000.0, Growth::By(Rate(0.1))), STAGES_MAX + 1);
+    }
+}

@@ -1,0 +1,22 @@
+//! The rules for scenarios and blueprints, one file for each topic. Each turns raw values into the model, or reports errors.
+
+pub(crate) mod action;
+pub(crate) mod alert;
+pub(crate) mod assertion;
+pub(crate) mod audit;
+pub(crate) mod blueprint;
+pub(crate) mod certificate;
+pub(crate) mod database;
+pub(crate) mod expect;
+pub(crate) mod link;
+pub(crate) mod load;
+pub(crate) mod mount;
+pub(crate) mod objective;
+pub(crate) mod overrides;
+pub(crate) mod program;
+pub(crate) mod random;
+pub(crate) mod resource_fault;
+pub(crate) mod seal;
+pub(crate) mod service_level;
+pub(crate) mod target;
+pub(crate) mod timeline;

@@ -1,0 +1,201 @@
+//! Checks loads that run programs: an existing command, a limited time, a limited rate, and no secret among the arguments.
+
+use crate::builtin::shipped_text;
+use crate::error_collector::ErrorCollector;
+use crate::raw::{RawLoad, RawRequirement};
+use crate::yaml::{Text, shorten};
+use serde_saphyr::{Location, Spanned};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use vaultquake_model::{Program, Rate, RatePlan, Requirement, Span, Workload};
+
+/// The time limit of every operation of the load.
+const TIMEOUT_MAX: Span = Span::from_secs(10);
+const TIMEOUT_MIN: Span = Span::from_ms(100);
+/// A process costs the machine hundreds of times as much as a request.
+const RATE_MAX: f64 = 20.0;
+/// In the worst case every program runs until its time limit.
+const AT_ONCE_MAX: f64 = 64.0;
+const FILLED_IN: [&str; 3] = ["{server}", "{mount}", "{path}"];
+
+/// Outer `None`: an error was found.
+pub(crate) fn check(
+    checker: &mut ErrorCollector,
+    raw: &RawLoad,
+    workload: Option<Workload>,
+    rate: Option<&RatePlan>,
+) -> Option<Option<Program>> {
+    if workload != Some(Workload::Program) {
+        return no_program_keys(checker, raw, workload).then_some(None);
+    }
+    let Some(words) = &raw.command else {
+        let help = "add `command: [\"{server}\", kv, get, \"-mount={mount}\", \"{path}\"]` or the like";
+        checker.error(&raw.workload, "`command` is missing for the workload `program`", help);
+        return None;
+    };
+    let command = command(checker, words, &FILLED_IN);
+    let timeout = timeout(checker, raw.timeout.as_ref());
+    let failed = raw.failed.as_ref().map_or(Some(Vec::new()), |codes| {
+        codes.value.iter().map(|code| checker.number(code, 1..=u8::MAX)).collect()
+    });
+    let requires = match &raw.requires {
+        None => Some(None),
+        Some(raw) => requirement(checker, &raw.value).map(Some),
+    };
+    let (command, timeout) = (command?, timeout?);
+    not_too_many(checker, raw, rate, timeout)?;
+    let folder = folder_of(checker).to_string_lossy().into_owned();
+    let (failed, requires) = (failed?, requires?);
+    Some(Some(Program { command, folder, timeout, failed, requires, found: None, server: None }))
+}
+
+/// The folder of the file, in which its programs run.
+pub(crate) fn folder_of<'c>(checker: &ErrorCollector<'c>) -> &'c Path {
+    checker.source.path.parent().unwrap_or(Path::new(""))
+}
+
+fn no_program_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Option<Workload>) -> bool {
+    // The unknown workload was already reported.
+    let Some(workload) = workload else { return true };
+    let keys: [(&str, Option<Location>); 4] = [
+        ("command", raw.command.as_ref().map(|key| key.referenced)),
+        ("timeout", raw.timeout.as_ref().map(|key| key.referenced)),
+        ("failed", raw.failed.as_ref().map(|key| key.referenced)),
+        ("requires", raw.requires.as_ref().map(|key| key.referenced)),
+    ];
+    let mut fine = true;
+    for (key, at) in keys {
+        if let Some(at) = at {
+            fine = false;
+            let message = format!("the workload `{workload}` does not support `{key}`");
+            checker.error(&Spanned::new((), at, at), message, "remove it, or write `workload: program`");
+        }
+    }
+    fine
+}
+
+/// A program and its arguments, in which the words of `filled_in` are replaced.
+pub(crate) fn command(
+    checker: &mut ErrorCollector,
+    words: &Spanned<Vec<Text>>,
+    filled_in: &[&str],
+) -> Option<Vec<String>> {
+    if !checker.not_empty(words, "command", "write the program first, then its arguments") {
+        return None;
+    }
+    let (first, arguments) = words.value.split_first()?;
+    let mut fine = check_program(checker, first);
+    for text in arguments {
+        fine &= only_known_places(checker, text, filled_in);
+    }
+    fine.then(|| words.value.iter().map(|text| text.value.clone()).collect())
+}
+
+/// A name without a slash is not searched for here: the scenario may run on another machine, and is
+/// skipped where the program is missing.
+fn check_program(checker: &mut ErrorCollector, text: &Text) -> bool {
+    let word = text.value.as_str();
+    if word == "{server}" || !word.is_empty() && !word.contains(['/', '{', '}']) {
+        return true;
+    }
+    if !word.contains('/') {
+        let message = format!("`{}` is not a valid program", shorten(word));
+        checker.error(text, message, "write a name, a path with a slash, or `{server}`");
+        return false;
+    }
+    let path = folder_of(checker).join(word);
+    if shipped_text(&path).is_some() {
+        return true;
+    }
+    let why = match path.metadata() {
+        Err(error) => match error.kind() {
+            std::io::ErrorKind::NotFound => "there is no such file".to_owned(),
+            _ => error.to_string(),
+        },
+        Ok(about) if !about.is_file() => "it is not a file".to_owned(),
+        Ok(about) if about.permissions().mode() & 0o111 == 0 => "it is not executable".to_owned(),
+        Ok(_) => return true,
+    };
+    let help =
+        "a path is relative to the folder of this file; a name without a slash is searched for on PATH";
+    checker.error(text, format!("the program `{}`: {why}", shorten(word)), help);
+    false
+}
+
+/// Whether the placeholders in braces are known.
+pub(crate) fn only_known_places(checker: &mut ErrorCollector, text: &Text, filled_in: &[&str]) -> bool {
+    let mut fine = true;
+    for part in text.value.split('{').skip(1) {
+        let Some((word, _)) = part.split_once('}') else { continue };
+        let braced = format!("{{{word}}}");
+        let is_a_word = !word.is_empty() && word.chars().all(|c| c.is_ascii_alphabetic() || c == '_');
+        if !is_a_word || filled_in.contains(&braced.as_str()) {
+            continue;
+        }
+        fine = false;
+        let help = match word {
+            "token" => {
+                "all users of this machine can read arguments; the token is in VAULT_TOKEN and BAO_TOKEN"
+                    .into()
+            }
+            "value" => {
+                "all users of this machine can read arguments; the value is on standard input, as JSON".into()
+            }
+            "address" | "addr" | "url" => "the address is in VAULT_ADDR and BAO_ADDR".into(),
+            _ => format!("possible placeholders: {}", crate::suggest::list(filled_in.iter().copied())),
+        };
+        checker.error(text, format!("unknown placeholder `{}`", shorten(&braced)), help);
+    }
+    fine
+}
+
+fn timeout(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Span> {
+    let Some(text) = text else { return Some(TIMEOUT_MAX) };
+    let timeout = checker.quantity::<Span>(text)?;
+    if !(TIMEOUT_MIN..=TIMEOUT_MAX).contains(&timeout) {
+        let help =
+            format!("from {TIMEOUT_MIN} to {TIMEOUT_MAX} is allowed, as for every request of the load");
+        checker.error(text, format!("a timeout of {timeout} is not allowed"), help);
+        return None;
+    }
+    Some(timeout)
+}
+
+fn requirement(checker: &mut ErrorCollector, raw: &RawRequirement) -> Option<Requirement> {
+    let command = command(checker, &raw.command, &FILLED_IN);
+    let get = checker.not_blank(&raw.get, "way to get it");
+    Some(Requirement { command: command?, get: get? })
+}
+
+fn not_too_many(
+    checker: &mut ErrorCollector,
+    raw: &RawLoad,
+    rate: Option<&RatePlan>,
+    timeout: Span,
+) -> Option<()> {
+    let rate = match rate? {
+        RatePlan::Constant(Rate(rate)) => *rate,
+        RatePlan::Ramp { .. } => {
+            checker.error(
+                &raw.rate,
+                "a program cannot have a ramp",
+                "this machine would be overloaded before the cluster; use a fixed rate",
+            );
+            return None;
+        }
+    };
+    if rate > RATE_MAX {
+        let help = format!(
+            "at most {RATE_MAX}/s: a process costs this machine hundreds of times as much as a request"
+        );
+        checker.error(&raw.rate, format!("{rate} programs per second are too many"), help);
+        return None;
+    }
+    let at_once = rate * timeout.0.as_secs_f64();
+    if at_once > AT_ONCE_MAX {
+        let help = format!("at most {AT_ONCE_MAX}: use a lower rate or a shorter `timeout`");
+        checker.error(&raw.rate, format!("up to {at_once:.0} programs could run at once"), help);
+        return None;
+    }
+    Some(())
+}

@@ -1,0 +1,79 @@
+//! Checks the seal that a scenario selects instead of the blueprint's, and the steps and expectations that depend on it.
+
+use crate::error_collector::ErrorCollector;
+use crate::raw::step::RawStep;
+use crate::yaml::Text;
+use serde_saphyr::Spanned;
+use vaultquake_model::{Blueprint, Deviation, FaultKind, InvariantId, SealKind};
+
+/// The name of the seal in the documents. Blueprints test it with a Shamir seal.
+const DOCUMENTED: &str = "kms";
+
+/// Replaces the seal of the blueprint with that of the scenario. `None`: an error was found.
+pub(crate) fn put_in_place(
+    checker: &mut ErrorCollector,
+    raw: Option<&Text>,
+    blueprint: Option<&mut Blueprint>,
+) -> Option<()> {
+    let Some(text) = raw else { return Some(()) };
+    let kind = checker.one_of(text, "seal", SealKind::ALL.map(|kind| (kind.name(), kind)))?;
+    let Some(blueprint) = blueprint.filter(|blueprint| blueprint.seal.kind != kind) else { return Some(()) };
+    blueprint.seal.kind = kind;
+    let replaced = |deviation: &&mut Deviation| deviation.documented.to_lowercase().contains(DOCUMENTED);
+    for deviation in blueprint.deviations.iter_mut().filter(replaced) {
+        deviation.tested = words(kind).to_owned();
+        deviation.why = format!("The scenario says `seal: {}`. A cloud KMS needs an account.", kind.name());
+    }
+    Some(())
+}
+
+/// The seal as text.
+pub(crate) fn words(kind: SealKind) -> &'static str {
+    match kind {
+        SealKind::Shamir => "Shamir seal, unsealed with key shares",
+        SealKind::Transit => "transit seal: a second server keeps the key, and nodes unseal themselves",
+        SealKind::AwsKms => "AWS KMS: a local program provides its API, and nodes unseal themselves",
+        SealKind::Static => {
+            "static seal: a file beside each node contains the key, and nodes unseal themselves"
+        }
+    }
+}
+
+/// Reports steps and expectations that do not work with the seal.
+pub(crate) fn fits(
+    checker: &mut ErrorCollector,
+    kind: Option<SealKind>,
+    raw_steps: &[Spanned<RawStep>],
+    expect: &[Text],
+) {
+    let Some(kind) = kind else { return };
+    for raw in raw_steps {
+        let raw = &raw.value;
+        for aim in raw.aims_at("kms").filter(|_| !kind.has_a_kms()) {
+            let message = format!("`kms` needs a KMS, which a {} seal does not use", kind.name());
+            let help = "let another server keep the key: add `seal: transit` next to `blueprint`";
+            checker.error(aim, message, help);
+        }
+        if let Some(aim) = raw.aim(FaultKind::Rekey).filter(|_| kind.opens_itself()) {
+            let help = "the recovery keys of such a cluster unseal nothing; use a Shamir seal";
+            checker.error(aim, format!("a {} seal has no unseal key shares to replace", kind.name()), help);
+        }
+        let Some(sealed) = raw.aim(FaultKind::Seal) else { continue };
+        if sealed.value.is("kms") {
+            if kind == SealKind::AwsKms {
+                let help = "stop it with `kill: kms`, or suspend it with `pause: kms`";
+                let message = "only the server that keeps the key of a transit seal can be sealed";
+                checker.error(sealed, message, help);
+            }
+        } else if kind.opens_itself() {
+            let help = "a node that was sealed through its API unseals itself only after a restart; use `restart: leader`";
+            let message = format!("a node with a {} seal cannot be unsealed by hand", kind.name());
+            checker.error(sealed, message, help);
+        }
+    }
+    let restored = expect.iter().find(|text| text.value == InvariantId::SnapshotEqual.name());
+    if let Some(text) = restored.filter(|_| kind.opens_itself()) {
+        let help = "the snapshot is restored into a cluster with another key; use a Shamir seal";
+        checker.error(text, format!("`snapshot-equal` cannot be judged with a {} seal", kind.name()), help);
+    }
+}

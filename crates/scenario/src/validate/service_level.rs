@@ -1,0 +1,53 @@
+//! Checks what a scenario needs so that a service level can be judged, and describes the ids for the JSON Schema.
+
+use vaultquake_model::{Load, Phase, Route, ServiceLevel, Step, Workload};
+
+/// Why the scenario cannot test the service level, and how to fix it. A part of the scenario with errors is `None`.
+pub(crate) fn missing(
+    level: &ServiceLevel,
+    load: Option<&[Load]>,
+    timeline: Option<&[Step]>,
+) -> Option<(String, String)> {
+    let reason = |why: &str, help: &str| Some((why.to_owned(), help.to_owned()));
+    let has_faults = timeline.is_some_and(|steps| !steps.is_empty());
+    let has_ramp = load.is_some_and(|load| load.iter().any(|load| load.rate.ramp_length().is_some()));
+    if level.is_latency() && level.phase.is_none() && has_faults {
+        return reason(
+            "there are faults in the timeline",
+            "latency and throughput are judged in scenarios of their own, without a `timeline`",
+        );
+    }
+    if level.is_latency() && has_ramp {
+        return reason(
+            "a ramp increases the rate until latency is too high",
+            "expect `throughput.knee` here, and latency in a scenario with fixed rates",
+        );
+    }
+    let needs_faults = level.phase.is_some_and(|phase| phase > Phase::Steady);
+    if needs_faults && timeline.is_some_and(<[Step]>::is_empty) {
+        return reason(
+            "there are no faults",
+            "add a `timeline` with a fault such as `kill: leader`, or leave the phase out of the id",
+        );
+    }
+    let sends = |load: &Load| level.includes(load.workload, &load.route);
+    load.is_some_and(|load| !load.iter().any(sends)).then(|| {
+        let route = level.route.clone().unwrap_or(Route::Any);
+        let command = if level.workload == Workload::Program { "command: [my-client], " } else { "" };
+        let example = format!("{{ workload: {}, {command}route: {route}, rate: 20/s }}", level.workload);
+        (format!("there is no load of {}", level.requests()), format!("add a load such as `{example}`"))
+    })
+}
+
+/// The pattern of all ids, for editors.
+pub(crate) fn pattern() -> String {
+    let named = Workload::VARIANTS.into_iter().filter(|workload| workload.kv_version() != Some(1));
+    let operations: Vec<String> =
+        named.map(|workload| ServiceLevel::name_of(workload).replace('.', r"\.")).collect();
+    let phases = ServiceLevel::PHASES.map(|phase| phase.name());
+    format!(
+        r"^({})(\.(leader|any|standby|healthy|n[1-9][0-9]*|service:(active|standby|all)))?(\.({}))?\.(p[0-9]+(\.[0-9]+)?|errors|availability)$",
+        operations.join("|"),
+        phases.join("|")
+    )
+}

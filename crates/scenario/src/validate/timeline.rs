@@ -1,0 +1,374 @@
+//! Checks a timeline: one fault per step, a suitable target, possible times, and no two faults on one node at the same time.
+
+use super::link;
+use super::{resource_fault, target};
+use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
+use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
+use crate::yaml::shorten;
+use serde_saphyr::Spanned;
+use std::time::Duration;
+use vaultquake_model::{FaultKind, HandOver, NodeIds, Span, Step, Target, When};
+
+const EXPIRE_TTL_MAX: Span = Span::from_secs(5 * 60);
+const REPEATS_MAX: u16 = 100;
+/// A smaller cluster has no minority: losing any node breaks the quorum.
+const NODES_MIN_FOR_MINORITY: u8 = 3;
+pub(crate) const STEPS_MAX: usize = 100;
+const STORM_MAX: u32 = 20_000;
+/// After a network fault is healed, probe packets check the links.
+const LINKS_PROVEN_WITHIN: Duration = Duration::from_secs(5);
+
+/// Returns the steps sorted by time.
+pub(crate) fn check(
+    checker: &mut ErrorCollector,
+    raw: &[Spanned<RawStep>],
+    nodes: Option<u8>,
+) -> Option<Vec<Step>> {
+    if let Some(excess) = raw.get(STEPS_MAX) {
+        checker.error(excess, format!("more than {STEPS_MAX} steps"), "split the scenario, or use `times`");
+        return None;
+    }
+    let steps: Vec<Option<Step>> = raw.iter().map(|line| step(checker, line, nodes)).collect();
+    let steps: Vec<Step> = steps.into_iter().collect::<Option<_>>()?;
+    let mut placed: Vec<(&Spanned<RawStep>, Step)> = raw.iter().zip(steps).collect();
+    placed.sort_by_key(|(_, step)| step.at);
+    no_overlap(checker, &placed);
+    Some(placed.into_iter().map(|(_, step)| step).collect())
+}
+
+fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>) -> Option<Step> {
+    let raw = &line.value.options;
+    let at = checker.quantity::<Span>(&raw.at);
+    let jitter = checker.span_or(raw.jitter.as_ref(), Span::default());
+    let given = fault(checker, line)?;
+    let fault = given.kind;
+    let target = target(checker, given, nodes);
+    let heal_after = heal_after(checker, line, fault);
+    let ttl = ttl(checker, line, fault, target.as_ref());
+    let count = count(checker, line, fault);
+    let link = link::check(checker, line, given, nodes);
+    let strain = resource_fault::check(checker, line, given);
+    let rest = rest(checker, raw, target.as_ref());
+    let hand_over = hand_over(checker, raw, fault);
+    let when = when(checker, raw);
+    let (at, jitter, target, heal_after, ttl) = (at?, jitter?, target?, heal_after?, ttl?);
+    let (link, strain, rest) = (link?, strain?, rest?);
+    let (hand_over, when, count) = (hand_over?, when?, count?);
+    link::flap_fits(checker, raw, link.as_ref(), heal_after)?;
+    let every = Span::default();
+    let times = 1;
+    let mut step = Step {
+        at,
+        jitter,
+        fault,
+        target,
+        heal_after,
+        times,
+        every,
+        ttl,
+        link,
+        strain,
+        rest,
+        hand_over,
+        when,
+        count,
+    };
+    (step.times, step.every) = repetition(checker, raw, &step)?;
+    Some(step)
+}
+
+/// The fault of a step. Each step must have exactly one.
+fn fault<'r>(checker: &mut ErrorCollector, line: &'r Spanned<RawStep>) -> Option<&'r RawFault> {
+    match &line.value.faults[..] {
+        [only] => Some(only),
+        [] => {
+            let kinds = FaultKind::ALL.map(FaultKind::name);
+            let help = format!(
+                "add the kind of fault and its target, such as `kill: leader`; possible kinds: {}",
+                crate::suggest::list(kinds)
+            );
+            checker.error(line, "this step has no fault", help);
+            None
+        }
+        [first, second, ..] => {
+            let message = format!("this step has two faults: `{}` and `{}`", first.kind, second.kind);
+            checker.error(&second.aim, message, "use a separate step for each, with its own `at`");
+            None
+        }
+    }
+}
+
+fn target(checker: &mut ErrorCollector, given: &RawFault, nodes: Option<u8>) -> Option<Target> {
+    let (fault, text) = (given.kind, &given.aim);
+    let word = match &text.value {
+        RawAim::Word(word) => word.as_str(),
+        RawAim::List(list) => return target::several(checker, given, list, nodes),
+        RawAim::Map(_) => return Some(Target::Named),
+    };
+    let allowed = fault.aims().words;
+    if allowed.contains(&word) {
+        let target = Target::from(word);
+        if let Some(nodes) = nodes.filter(|nodes| *nodes < NODES_MIN_FOR_MINORITY)
+            && target == Target::Minority
+        {
+            let message = format!("a blueprint of {nodes} nodes has no minority that it can lose");
+            checker.error(text, message, "aim at `leader`, or take a blueprint of three nodes or more");
+            return None;
+        }
+        return Some(target);
+    }
+    let takes_nodes = matches!(fault.aims().nodes, NodeIds::One | NodeIds::Several);
+    let is_node = |nodes| node_ids(nodes).iter().any(|id| id == word);
+    let is_word = Target::is_word(word);
+    if takes_nodes && !is_word && nodes.is_none_or(is_node) {
+        return Some(Target::from(word));
+    }
+    let help = match (takes_nodes, nodes) {
+        (true, Some(nodes)) => words_or_nodes(word, allowed, nodes),
+        _ => format!("possible values: {}", crate::suggest::choice(allowed.iter().copied(), None)),
+    };
+    let message = if is_word || (!takes_nodes && nodes.is_some_and(is_node)) {
+        format!("`{fault}` does not support the target `{word}`")
+    } else {
+        format!("unknown target `{}`", shorten(word))
+    };
+    checker.error(text, message, help);
+    None
+}
+
+/// Outer `None`: an error was found. Inner `None`: nothing to heal.
+fn heal_after(
+    checker: &mut ErrorCollector,
+    line: &Spanned<RawStep>,
+    fault: FaultKind,
+) -> Option<Option<Span>> {
+    match &line.value.options.heal_after {
+        Some(text) if fault.is_one_shot() => {
+            let help = format!("remove `heal_after`: after `{fault}` there is nothing to heal");
+            checker.error(text, format!("`{fault}` takes no `heal_after`"), help);
+            None
+        }
+        Some(text) => checker
+            .positive_span(text, "a fault that is healed at once proves nothing; write for example 15s")
+            .map(Some),
+        None if fault.is_one_shot() => Some(None),
+        None if fault.heals_itself_after().is_some() => Some(fault.heals_itself_after()),
+        None => {
+            let help = "add when it is healed, such as `heal_after: 15s`: every fault must be healed before the run ends";
+            checker.error(line, format!("`{fault}` needs `heal_after`"), help);
+            None
+        }
+    }
+}
+
+/// Outer `None`: an error was found.
+fn rest(checker: &mut ErrorCollector, raw: &RawOptions, target: Option<&Target>) -> Option<Option<Span>> {
+    match (&raw.rest, target) {
+        (None, _) => Some(None),
+        (Some(text), Some(Target::Each) | None) => {
+            checker.positive_span(text, "leave it out if the next node may follow immediately").map(Some)
+        }
+        (Some(text), Some(other)) => {
+            let help = "with several steps, set the time between them with `at`";
+            checker.error(
+                text,
+                format!("`rest` works only with the target `each`, not with `{other}`"),
+                help,
+            );
+            None
+        }
+    }
+}
+
+/// `None`: an error was found.
+fn when(checker: &mut ErrorCollector, raw: &RawOptions) -> Option<When> {
+    let Some(text) = &raw.when else { return Some(When::Due) };
+    checker.one_of(text, "state to wait for", When::ASKED.map(|when| (when.name(), when)))
+}
+
+/// Outer `None`: an error was found.
+fn hand_over(checker: &mut ErrorCollector, raw: &RawOptions, fault: FaultKind) -> Option<Option<HandOver>> {
+    let Some(text) = &raw.hand_over else {
+        return Some(fault.installs().map(|_| HandOver::default()));
+    };
+    if !fault.takes("hand_over") {
+        let help = "`hand_over` belongs to `upgrade` and `downgrade`; elsewhere use `stop: leader` or `step-down: leader`";
+        checker.error(text, format!("`{fault}` takes no `hand_over`"), help);
+        return None;
+    }
+    let found = HandOver::ALL.into_iter().find(|hand_over| hand_over.name() == text.value);
+    if found.is_none() {
+        checker.unknown_word(text, "way to hand over", &HandOver::ALL.map(HandOver::name));
+    }
+    found.map(Some)
+}
+
+/// Outer `None`: an error was found.
+fn count(checker: &mut ErrorCollector, line: &Spanned<RawStep>, fault: FaultKind) -> Option<Option<u32>> {
+    match (&line.value.options.count, fault.takes("count")) {
+        (None, false) => Some(None),
+        (None, true) => {
+            checker.error(line, "`storm` needs `count`", "add the number, such as `count: 10000`");
+            None
+        }
+        (Some(text), false) => {
+            checker.error(text, format!("`{fault}` takes no `count`"), "`count` belongs to `storm` only");
+            None
+        }
+        (Some(text), true) => checker.number(text, 1..=STORM_MAX).map(Some),
+    }
+}
+
+/// Outer `None`: an error was found.
+fn ttl(
+    checker: &mut ErrorCollector,
+    line: &Spanned<RawStep>,
+    fault: FaultKind,
+    target: Option<&Target>,
+) -> Option<Option<Span>> {
+    let raw = &line.value.options;
+    if raw.ttl.is_none() && fault == FaultKind::Storm {
+        return Some(None);
+    }
+    match (&raw.ttl, fault == FaultKind::Expire || target == Some(&Target::Leases)) {
+        (None, false) => Some(None),
+        (None, true) => {
+            let help = "add the TTL to test, such as `ttl: 5s`; reports show it next to the promise";
+            checker.error(line, "`expire` needs `ttl`", help);
+            None
+        }
+        (Some(text), false) => {
+            checker.error(
+                text,
+                format!("`{fault}` takes no `ttl`"),
+                "`ttl` belongs to `expire` and `storm: leases`",
+            );
+            None
+        }
+        (Some(text), true) => {
+            let ttl = checker.quantity::<Span>(text)?;
+            let is_whole = ttl.0.subsec_nanos() == 0 && !ttl.0.is_zero();
+            if !is_whole || ttl > EXPIRE_TTL_MAX {
+                let help =
+                    format!("write whole seconds, from 1s to {EXPIRE_TTL_MAX}: servers count in seconds");
+                checker.error(text, format!("a TTL of {ttl} is not possible here"), help);
+                return None;
+            }
+            Some(Some(ttl))
+        }
+    }
+}
+
+/// The number of repetitions and the time between them.
+fn repetition(checker: &mut ErrorCollector, raw: &RawOptions, step: &Step) -> Option<(u16, Span)> {
+    let times = match &raw.times {
+        None => 1,
+        Some(text) => checker.number(text, 1..=REPEATS_MAX)?,
+    };
+    match (&raw.times, &raw.every) {
+        (Some(text), _) if times > 1 && step.target == Target::Each => {
+            let help = "the end of a round is not known in advance; use `vaultquake run --repeat`";
+            checker.error(text, "`each` cannot be repeated", help);
+            None
+        }
+        (Some(text), None) if times > 1 => {
+            checker.error(text, "`times` needs `every`", "add the time between them, such as `every: 30s`");
+            None
+        }
+        (_, Some(every)) if times == 1 => {
+            let help = "add the number of times, such as `times: 3`, or remove `every`";
+            checker.error(every, "`every` needs `times`", help);
+            None
+        }
+        (_, None) => Some((times, Span::default())),
+        (_, Some(text)) => {
+            let every = checker.positive_span(text, "there must be time between repetitions")?;
+            let taken = Span(hold_length(step) + step.jitter.0);
+            if every <= taken {
+                let help = format!("one repetition takes up to {taken}; make `every` longer than that");
+                checker.error(text, format!("`{}` starts again before it is healed", step.fault), help);
+                return None;
+            }
+            Some((times, every))
+        }
+    }
+}
+
+fn hold_length(step: &Step) -> Duration {
+    step.heal_after.or(step.ttl).unwrap_or_default().0 + step.rest.unwrap_or_default().0
+}
+
+/// The end of the last repetition, from the start of the timeline. For `each` this is the minimum, because the waiting times
+/// between the nodes are not known.
+pub(crate) fn end_of(step: &Step, nodes: u8) -> Span {
+    let rounds = if step.target == Target::Each { u32::from(nodes) } else { 1 };
+    let repeats = u32::from(step.times.saturating_sub(1));
+    Span(step.at.0 + step.jitter.0 + step.every.0 * repeats + hold_length(step) * rounds)
+}
+
+/// Maximum length of the whole timeline.
+pub(crate) fn length(timeline: &[Step], nodes: u8) -> Span {
+    timeline.iter().map(|step| end_of(step, nodes)).max().unwrap_or_default()
+}
+
+/// Two faults may overlap only if both name a node id, because one fault can change which node `leader` is.
+fn no_overlap(checker: &mut ErrorCollector, placed: &[(&Spanned<RawStep>, Step)]) {
+    for (index, (line, later)) in placed.iter().enumerate() {
+        let conflict = placed[..index].iter().find(|(_, earlier)| overlap(earlier, later));
+        let Some((earlier_line, earlier)) = conflict else { continue };
+        let place = format!("line {}", earlier_line.referenced.line());
+        let message = format!(
+            "`{}: {}` may start while `{}: {}` ({place}) is still active",
+            later.fault, later.target, earlier.fault, earlier.target
+        );
+        let help = if !earlier.when.is_due() {
+            "the start of the other is not known in advance; let this one wait too, with `when: whole`"
+        } else if earlier.target == Target::Each {
+            "the end of `each` is not known in advance; put it last, or in a separate scenario"
+        } else if earlier.fault.is_of_links() || later.fault.is_of_links() {
+            "a network fault affects every node; start the next fault at least 5s after its end"
+        } else {
+            "start it after the other is healed, or give each a different node id as its target"
+        };
+        checker.error(line, message, help);
+    }
+}
+
+/// Whether `b`, the later step, could start too early.
+fn overlap(a: &Step, b: &Step) -> bool {
+    // It waits until all earlier faults are over.
+    if !b.when.is_due() {
+        return false;
+    }
+    if a.fault.is_of_credentials() || b.fault.is_of_credentials() {
+        return false;
+    }
+    // A service beside the cluster and the cluster itself may be disturbed at the same time, but each only once.
+    if (a.target.is_external_service() || b.target.is_external_service()) && a.target != b.target {
+        return false;
+    }
+    // A network fault affects the links of every node, and no other fault may disturb its proof.
+    let of_links = a.fault.is_of_links() || b.fault.is_of_links();
+    let (of_a, of_b) = (a.target.node_ids(), b.target.node_ids());
+    let are_named = !of_a.is_empty() && !of_b.is_empty();
+    if are_named && !of_links && of_a.iter().all(|node| !of_b.contains(node)) {
+        return false;
+    }
+    windows(a).any(|(a_start, a_end)| windows(b).any(|(b_start, b_end)| a_start <= b_end && b_start <= a_end))
+}
+
+/// The time windows in which the repetitions affect their nodes.
+fn windows(step: &Step) -> impl Iterator<Item = (Duration, Duration)> {
+    (0..u32::from(step.times)).map(|repeat| {
+        let start = step.at.0 + step.every.0 * repeat;
+        let end = match step.target {
+            Target::Each => Duration::MAX,
+            _ if !step.when.is_due() => Duration::MAX,
+            _ if step.fault.is_of_links() && !step.target.is_external_service() => {
+                start + step.jitter.0 + hold_length(step) + LINKS_PROVEN_WITHIN
+            }
+            _ => start + step.jitter.0 + hold_length(step),
+        };
+        (start, end)
+    })
+}

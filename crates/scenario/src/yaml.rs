@@ -1,0 +1,271 @@
+//! Parses YAML into the raw types, and translates the parser's errors into plain words. Knows no file format of Vaultquake.
+
+use crate::diagnostic::Diagnostic;
+use crate::schema_values;
+use crate::source::Source;
+use crate::suggest::{list, nearest};
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_saphyr::options::{DuplicateKeyPolicy, MergeKeyPolicy};
+use serde_saphyr::{Error, Location, Options, Spanned};
+
+/// A word or quantity with its place in the file. It is interpreted later, so that all errors of a file can be reported at
+/// once.
+pub(super) type Text = Spanned<String>;
+
+/// Files nest at most five levels when written by hand.
+const DEPTH_MAX: usize = 16;
+
+fn options() -> Options {
+    serde_saphyr::options! {
+        budget: serde_saphyr::budget! {
+            max_depth: DEPTH_MAX,
+            max_events: 100_000,
+            max_nodes: 50_000,
+            max_aliases: 100,
+            max_anchors: 100,
+            max_documents: 2,
+        },
+        alias_limits: serde_saphyr::alias_limits! {
+            max_total_replayed_events: 10_000,
+            max_replay_stack_depth: 4,
+            max_alias_expansions_per_anchor: 100,
+        },
+        duplicate_keys: DuplicateKeyPolicy::Error,
+        merge_keys: MergeKeyPolicy::Error,
+        strict_booleans: true,
+        with_snippet: false,
+    }
+}
+
+/// Parses one document. Reports invalid YAML first, then the first value that does not match the raw type.
+pub(super) fn parse<T: DeserializeOwned>(source: &Source) -> Result<T, Diagnostic> {
+    let is_empty = source.text.lines().all(|line| line.trim().is_empty() || line.trim().starts_with('#'));
+    if is_empty {
+        let help = "`vaultquake schema` describes what can stand in it";
+        return Err(Diagnostic::of_file(&source.path, "the file is empty", help));
+    }
+    serde_saphyr::from_str_with_options(&source.text, options()).map_err(|error| {
+        // The parser may report an unknown key before it reaches the unclosed bracket that caused it.
+        let whole = serde_saphyr::from_str_with_options::<IgnoredAny>(&source.text, options());
+        explain(source, whole.err().filter(is_of_syntax).as_ref().unwrap_or(&error))
+    })
+}
+
+fn is_of_syntax(error: &Error) -> bool {
+    matches!(error, Error::ExternalMessage { .. } | Error::Message { .. } | Error::Eof { .. })
+}
+
+/// The `kind` of a file, without checking the rest. `None` if it is missing or the file is broken.
+pub(super) fn declared_kind(source: &Source) -> Option<Text> {
+    #[derive(serde::Deserialize)]
+    struct Declared {
+        kind: Option<Text>,
+    }
+    parse::<Declared>(source).ok()?.kind
+}
+
+/// The `nodes` of a file if they are a list, as in an attach file. A scenario has their number.
+pub(super) fn listed_nodes(source: &Source) -> Option<Spanned<Vec<IgnoredAny>>> {
+    #[derive(serde::Deserialize)]
+    struct Listed {
+        nodes: Option<Spanned<Vec<IgnoredAny>>>,
+    }
+    parse::<Listed>(source).ok()?.nodes
+}
+
+fn explain(source: &Source, error: &Error) -> Diagnostic {
+    if let Error::AliasError { error, .. } = error {
+        return explain(source, error);
+    }
+    let (message, help) = describe_error(error, source.confidential);
+    let mut location = error.location().unwrap_or(Location::UNKNOWN);
+    // The parser names the last key of the mapping. At the top level that can be any line of the file.
+    if matches!(error, Error::SerdeMissingField { .. }) && location.column() == 1 {
+        location = Location::UNKNOWN;
+    }
+    let mut diagnostic = source.at(location, message, help);
+    if diagnostic.help.is_empty() {
+        diagnostic.help = example_for(source, location);
+    }
+    let key = match error {
+        Error::SerdeUnknownField { field, .. } => Some(field),
+        Error::DuplicateMappingKey { key, .. } => key.as_ref(),
+        _ => None,
+    };
+    if let Some(key) = key.filter(|key| source.confidential && is_a_name(key)) {
+        diagnostic.source_line = " ".repeat(diagnostic.column.saturating_sub(1)) + key;
+    }
+    diagnostic
+}
+
+/// Whether the text can only be the name of a key. After a missing quote or colon it may be a secret.
+fn is_a_name(key: &str) -> bool {
+    const CHARS_MAX: usize = 32;
+    key.len() <= CHARS_MAX && key.chars().all(|c| c.is_ascii_lowercase() || matches!(c, '_' | '-'))
+}
+
+/// Message and help text. The last arm handles errors that only a bug of the parser can cause.
+fn describe_error(error: &Error, confidential: bool) -> (String, String) {
+    let named = |key: &str| match confidential && !is_a_name(key) {
+        true => String::new(),
+        false => format!(" `{}`", shorten(key)),
+    };
+    let (message, help): (String, String) = match error {
+        Error::SerdeUnknownField { field, expected, .. } => {
+            let help = match nearest(field, expected.iter().copied()) {
+                Some(near) => format!("did you mean `{near}`?"),
+                None => format!("possible keys: {}", list(expected.iter().copied())),
+            };
+            (format!("unknown key{}", named(field)), help)
+        }
+        Error::SerdeMissingField { field, .. } => {
+            let example =
+                schema_values::example(field).map(str::to_string).unwrap_or_else(|| format!("{field}: …"));
+            (format!("the key `{field}` is missing"), format!("add it, for example `{example}`"))
+        }
+        Error::DuplicateMappingKey { key, .. } => {
+            let key = key.as_deref().map(named).unwrap_or_default();
+            (format!("the key{key} appears twice"), "remove one of them".into())
+        }
+        Error::SerdeInvalidType { unexpected, expected, .. }
+        | Error::SerdeInvalidValue { unexpected, expected, .. } => {
+            (format!("expected {}, but found {}", plain(expected), plain(unexpected)), String::new())
+        }
+        Error::SerdeInvalidLength { .. } => ("this list has the wrong length".into(), String::new()),
+        Error::NullIntoString { .. } => ("a value is missing here".into(), String::new()),
+        Error::InvalidBooleanStrict { .. } => ("expected `true` or `false`".into(), String::new()),
+        Error::InvalidScalar { ty, .. } => (format!("expected {}", plain(ty)), String::new()),
+        Error::Unexpected { expected, .. } => (format!("expected {}", plain(expected)), String::new()),
+        Error::UnexpectedSequenceEnd { .. } | Error::UnexpectedMappingEnd { .. } => {
+            ("a value is missing here".into(), String::new())
+        }
+        Error::TaggedScalarCannotDeserializeIntoString { .. }
+        | Error::UnsupportedTag { .. }
+        | Error::TaggedEnumMismatch { .. }
+        | Error::InvalidBinaryBase64 { .. }
+        | Error::BinaryNotUtf8 { .. } => {
+            ("a YAML tag (`!…`) has no meaning here".into(), "remove the tag".into())
+        }
+        Error::Eof { .. } => ("the file ends too early".into(), String::new()),
+        Error::MultipleDocuments { .. } => (
+            "a second YAML document begins here".into(),
+            "one file is one test: move it to a separate file, or remove the `---`".into(),
+        ),
+        Error::MergeKeyNotAllowed { .. } | Error::MergeValueNotMapOrSeqOfMaps { .. } => (
+            "merge keys (`<<`) are not supported".into(),
+            "write the keys out, so that every part of a scenario can be read by itself".into(),
+        ),
+        Error::UnknownAnchor { .. } => (
+            "this alias (`*…`) refers to an anchor that is not defined before it".into(),
+            "put text that begins with `*` in quotes".into(),
+        ),
+        Error::Budget { .. }
+        | Error::AliasReplayCounterOverflow { .. }
+        | Error::AliasReplayLimitExceeded { .. }
+        | Error::AliasExpansionLimitExceeded { .. }
+        | Error::AliasReplayStackDepthExceeded { .. } => (
+            "this is nested too deeply or repeated too often".into(),
+            format!("at most {DEPTH_MAX} levels, 50000 values and 100 aliases are allowed"),
+        ),
+        Error::ExternalMessage { msg, .. } | Error::Message { msg, .. } => syntax(msg, confidential),
+        Error::InvalidUtf8Input => ("the file is not UTF-8 text".into(), "save it as UTF-8".into()),
+        _ => ("this is not valid YAML".into(), String::new()),
+    };
+    (message, help)
+}
+
+/// An example for the value at a location. Its key precedes it: `key: value`, or `key:` some lines above the entries of
+/// a list. If the location is the key itself, that key is used.
+fn example_for(source: &Source, location: Location) -> String {
+    let (Ok(line), Ok(column)) = (usize::try_from(location.line()), usize::try_from(location.column()))
+    else {
+        return String::new();
+    };
+    let Some(above) = line.checked_sub(1) else { return String::new() };
+    let is_key = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
+    let last_key = |text: &str| {
+        let (before, _) = text.rsplit_once(':')?;
+        let start = before.rfind(|c| !is_key(c)).map_or(0, |at| at + 1);
+        before.get(start..).and_then(schema_values::example)
+    };
+    let this_line = source.text.lines().nth(above).unwrap_or("");
+    let before: String = this_line.chars().take(column.saturating_sub(1)).collect();
+    let key: String = this_line.chars().skip(column.saturating_sub(1)).take_while(|c| is_key(*c)).collect();
+    let is_followed_by_colon = this_line.chars().nth(before.chars().count() + key.len()) == Some(':');
+    let own = if is_followed_by_colon { schema_values::example(&key) } else { None };
+    let nearest_above = || source.text.lines().take(above).filter_map(last_key).last();
+    let example = own.or_else(|| last_key(&before)).or_else(nearest_above);
+    example.map(|example| format!("write for example `{example}`")).unwrap_or_default()
+}
+
+/// Translates messages of the YAML scanner that need an explanation.
+fn syntax(message: &str, confidential: bool) -> (String, String) {
+    let lower = message.to_ascii_lowercase();
+    if lower.contains("tab") {
+        return ("YAML does not allow a tab here".into(), "indent with spaces".into());
+    }
+    if lower.contains("nest") || lower.contains("recursion") || lower.contains("depth") {
+        return ("this is nested too deeply".into(), format!("at most {DEPTH_MAX} levels are allowed"));
+    }
+    if lower.contains("quot") {
+        let help = "close it on the line where it starts";
+        return ("a quote that starts here or earlier is not closed".into(), help.into());
+    }
+    if lower.contains("unclosed bracket") {
+        return ("this bracket is never closed".into(), "add the missing `}` or `]`".into());
+    }
+    if lower.contains("unexpected character") {
+        let help = "remove it; characters such as `@`, `%` and control characters need quotes";
+        return ("this text contains a character that YAML does not allow here".into(), help.into());
+    }
+    if lower.contains("block collection") || lower.contains("block mapping") || lower.contains("indent") {
+        let help = "the keys of a mapping, and the `-` of a list, must start in the same column";
+        return ("the indentation of this line does not match the lines it belongs to".into(), help.into());
+    }
+    if lower.contains("mapping values are not allowed") {
+        let help = "put text that contains `: ` in quotes, and check the indentation of this line";
+        return ("a second `:` is not allowed here".into(), help.into());
+    }
+    let said = if confidential { String::new() } else { format!(": {}", shorten(message)) };
+    (format!("this is not valid YAML{said}"), String::new())
+}
+
+/// Translates type names of serde and the parser into plain words.
+fn plain(name: &str) -> String {
+    let lower = name.to_ascii_lowercase();
+    for (part, words) in [
+        ("string scalar", "a word or a quantity"),
+        ("string", "text"),
+        ("sequence", "a list"),
+        ("seq", "a list"),
+        ("mapping", "a mapping"),
+        ("map", "a mapping"),
+        ("struct", "a mapping"),
+        ("bool", "`true` or `false`"),
+        ("floating point", "a number"),
+        ("float", "a number"),
+        ("integer", "a whole number"),
+        ("unit", "nothing"),
+        ("null", "nothing"),
+    ] {
+        if lower.starts_with(part) {
+            return words.to_string();
+        }
+    }
+    match lower.as_str() {
+        "u8" | "u16" | "u32" | "u64" | "i8" | "i16" | "i32" | "i64" => "a whole number".into(),
+        "f32" | "f64" => "a number".into(),
+        _ => name.to_string(),
+    }
+}
+
+/// Shortens text from the file, so that it fits into a message.
+pub(super) fn shorten(text: &str) -> String {
+    const CHARS_MAX: usize = 60;
+    let mut short: String =
+        text.chars().take(CHARS_MAX).map(|c| if c.is_control() { ' ' } else { c }).collect();
+    if text.chars().count() > CHARS_MAX {
+        short.push('…');
+    }
+    short
+}

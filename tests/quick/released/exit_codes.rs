@@ -1,0 +1,13 @@
+//! The exit codes of the released program.
+
+use vaultquake::cli::Exit;
+use vaultquake::model::Verdict;
+
+#[test]
+fn exit_codes_keep_their_meaning() {
+    let verdicts =
+        [Verdict::Pass, Verdict::Fail, Verdict::Inconclusive].map(|verdict| Exit::from(verdict).code());
+    assert_eq!(verdicts, [0, 1, 2]);
+    let others = [Exit::Trouble, Exit::Usage, Exit::Interrupted].map(Exit::code);
+    assert_eq!(others, [3, 64, 130]);
+}
