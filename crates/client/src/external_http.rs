@@ -1,4 +1,4 @@
-//! Requests to programs other than the server under test. They need no [`crate::vault::Endpoint`].
+//! Requests to programs other than the server under test. They need no [`crate::Endpoint`].
 
 use rustls::{ClientConfig, RootCertStore};
 use std::error::Error;

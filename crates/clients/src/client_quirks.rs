@@ -1,4 +1,4 @@
-//! Ways of asking that some clients have, and that neither a policy nor a log shows. Servers clean a path, and respond at
+//! Quirks in the requests of some clients, which neither a policy nor a log shows. Servers clean a path, and respond at
 //! some, before they audit.
 
 use crate::access_config::Survey;

@@ -262,7 +262,7 @@ impl<'c> Comparison<'c> {
         }
     }
 
-    /// A path or a server's text as the sheet may have it: the same in every rehearsal, and without credentials or
+    /// A path or a server's text as the upgrade report may have it: the same in every rehearsal, and without credentials or
     /// the mail addresses of a log.
     fn shown(&self, text: &str, probe: &Probe) -> String {
         let is_only_in_log =

@@ -1,7 +1,7 @@
 //! Chooses the requests, and who sends them.
 //!
 //! Of the clients that hold a rule under the same circumstances, one or two try all of it. The others send one request for each
-//! templated rule, or else one at all. Where those lose or gain access, the others are asked too.
+//! templated rule, or else one at all. Where those lose or gain access, the others are tested too.
 
 use crate::audit_replay::{self, Logged, Sender};
 use crate::client::{ANONYMOUS, Client, OPERATOR};

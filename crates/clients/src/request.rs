@@ -28,7 +28,7 @@ pub enum Operation {
 }
 
 impl Operation {
-    /// What stands before the path in the sheet and in the file of accepted differences.
+    /// What stands before the path in the upgrade report and in the file of accepted differences.
     pub fn words(self) -> &'static str {
         match self {
             Self::Read => "read",
@@ -73,7 +73,7 @@ pub struct Request {
     pub purpose: Purpose,
     /// See `Difference::variant`.
     pub variant: String,
-    /// Asks for a wrapped response, unless it is 0.
+    /// Requests a wrapped response, unless it is 0.
     pub wrap_ttl_s: u64,
     /// The address that the request claims to come from.
     pub forwarded_for: Option<IpAddr>,

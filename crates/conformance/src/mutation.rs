@@ -24,7 +24,7 @@ pub struct AnswerId {
 }
 
 impl AnswerId {
-    /// Whether an edit of this response also applies to `answer`: it does for the response itself and for later
+    /// Whether an edit of this response also applies to `response`: it does for the response itself and for later
     /// ones to the same request.
     fn reaches(&self, response: &AnswerId) -> bool {
         self.request == response.request && self.number <= response.number

@@ -3,7 +3,7 @@
 //! `run` takes a machine-wide lock, because a run beside another disturbs its measurements.
 //! The runs of one command can share the machine. Each has its own cluster, ports, folder, runtime and stop flag. A signal
 //! stops all of them, and a single thread starts every server. Scenarios that expect latency or throughput come last and run
-//! alone, so the others have to finish only once. If runs shared the machine, such objectives keep their figures but get no
+//! alone, so the others have to finish only once. If runs shared the machine, such objectives keep their values but get no
 //! verdict. The processor time of the other runs' servers is counted separately from that of other programs.
 
 use crate::load_scenarios::LoadedScenario;

@@ -1,4 +1,4 @@
-//! The runtime of commands that ask servers.
+//! The runtime of commands that query servers.
 
 use tokio::runtime::{Builder, Runtime};
 

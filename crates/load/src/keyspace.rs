@@ -185,7 +185,7 @@ impl Keyspace {
         format!("{}-{random:032x}", self.canary)
     }
 
-    /// The digest of a value that an answer contains as base64; `None` if it is not valid base64.
+    /// The digest of a value that a response contains as base64; `None` if it is not valid base64.
     pub fn digest_of_base64(&self, value: &str) -> Option<String> {
         STANDARD.decode(value).ok().map(|bytes| self.digest(bytes))
     }

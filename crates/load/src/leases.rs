@@ -12,7 +12,7 @@ pub struct Lease {
     pub id: String,
     /// The token that requested the credentials.
     pub token: String,
-    /// The time of the answer that issued or renewed the lease.
+    /// The time of the response that issued or renewed the lease.
     since: Instant,
     ttl: Duration,
 }

@@ -1,7 +1,7 @@
 //! Open-loop load: when a request is due never depends on how earlier ones fared. Records every operation;
 //! judges nothing, and knows nothing of faults.
 //!
-//! **Timing.** One thread decides when requests are due, sends them and takes their answers. It does nothing else, so
+//! **Timing.** One thread decides when requests are due, sends them and takes their responses. It does nothing else, so
 //! nothing delays them, and no other thread has to be woken. High rates get further threads. The number of requests in
 //! flight is not limited. Latency counts from the intended start. The send lag is recorded and judged.
 //!
@@ -11,24 +11,24 @@
 //!
 //! **Clients.** Each operation belongs to one of eight logical clients, which take part in every load. So a
 //! session (its own writes, what it read before) has a meaning in an open loop. Standbys may be behind by
-//! design, so a client that reads an older value than before is a figure. It becomes a verdict where a
+//! design, so a client that reads an older value than before is a metric. It becomes a verdict where a
 //! document promises a bound (`staleness`).
 //!
 //! **Secrets.** The history holds the number of a key, its version and a keyed digest of the value. Values
 //! come from the operating system's generator and never from the seed, which is public. All values of a run
 //! begin with one canary, so a leak can be searched for. Ciphertexts, lease ids and passwords stay in memory,
-//! and the private keys of certificates are dropped with the answer that brings them.
+//! and the private keys of certificates are dropped with the response that brings them.
 //!
 //! **Number of keys.** A KV v2 mount keeps ten versions. The number of keys follows from the planned writes,
 //! so that no key gets more than about seven and every acknowledged write can be read back.
 //!
-//! **KV version 1** has workloads of its own, because its answers show something else: no version, and no body after a
+//! **KV version 1** has workloads of its own, because its responses show something else: no version, and no body after a
 //! write. So every line of the history says what it can prove. People need not choose them, because the version of the
 //! mount does. Only the newest value of a key is kept. There are as many keys as planned writes, so that hardly any value
 //! is replaced before it can be read back.
 //!
 //! **What requests need exists before the load.** Decryptions start with a few ciphertexts. Each revocation
-//! uses up a certificate, so there are as many as an outage of 20 s could ask for.
+//! uses up a certificate, so there are as many as an outage of 20 s could request.
 //!
 //! **Fresh connections.** An open connection never sees a new certificate, and neither does a resumed TLS
 //! session. A load with `connections: fresh` opens a connection for each request and resumes no session. Its
@@ -40,9 +40,9 @@
 //! were given up, and at the full rate the probe itself kept a slow disk from recovering for half a minute.
 //! Its operations count in no latency or availability. Its acknowledged writes are read back like all others.
 //!
-//! **The isolation probe.** Every tenant, a client without a token and one with an invented token ask for
+//! **The isolation probe.** Every tenant, a client without a token and one with an invented token request
 //! every tenant's secrets, with thirteen verbs, through every node. Each node gets the whole list. Requests
-//! that change something go to secrets of the probe's own. Denials are answers (`denied` in the history) and
+//! that change something go to secrets of the probe's own. Denials are responses (`denied` in the history) and
 //! no outage.
 //!
 //! **Programs.** A client program is started anew for each operation, as a command line, a cron job or a

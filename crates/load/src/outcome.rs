@@ -1,4 +1,4 @@
-//! What a client may conclude from an answer, or from none.
+//! What a client may conclude from a response, or from none.
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use vaultquake_client::{Failure, RawResponse};
 use vaultquake_model::{ErrorKind, Outcome};
 
-/// The part of an operation that depends on its answer.
+/// The part of an operation that depends on its response.
 #[derive(Clone, Debug, PartialEq)]
 pub struct OperationResult {
     pub outcome: Outcome,
@@ -95,7 +95,7 @@ pub fn of_missing(response: &RawResponse, done: OperationResult) -> OperationRes
     }
 }
 
-/// A 2xx answer that lacks the documented fields. It is acknowledged, but nobody knows what was.
+/// A 2xx response that lacks the documented fields. It is acknowledged, but nobody knows what was.
 pub fn malformed(done: OperationResult) -> OperationResult {
     OperationResult { outcome: Outcome::Unknown, error: Some(ErrorKind::Malformed), ..done }
 }

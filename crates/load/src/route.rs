@@ -33,7 +33,7 @@ impl Router {
         let fitting = || (0..self.view.ids().len()).filter(|&index| fits(index));
         let turn = self.turn.fetch_add(1, Ordering::Relaxed);
         // The nodes are counted and chosen in two steps. If a node changes in between, one turn is lost but
-        // the answer is still correct.
+        // the response is still correct.
         fitting().nth(turn % fitting().count().max(1)).or_else(|| fitting().next())
     }
 }

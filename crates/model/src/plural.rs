@@ -1,4 +1,4 @@
-//! Counts as people read them.
+//! Formats a count with its noun in the singular or plural.
 
 /// A count with thousands separated: `12,345`.
 pub fn thousands(value: u64) -> String {

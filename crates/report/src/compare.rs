@@ -68,7 +68,7 @@ fn scenario(text: &mut String, scenario: &ScenarioComparison) {
     }
 }
 
-/// The range of each figure for scenarios that ran several times. Empty if there are none, otherwise it ends with a
+/// The range of each metric for scenarios that ran several times. Empty if there are none, otherwise it ends with a
 /// line break.
 pub fn spreads(spreads: &[ScenarioSpread]) -> String {
     let mut text = String::new();

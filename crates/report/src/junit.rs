@@ -1,5 +1,5 @@
 //! JUnit XML: one test case for the verdict, and one for each objective and invariant. Only rows that decide the
-//! verdict can fail a CI job. The others pass and have their figure in the output.
+//! verdict can fail a CI job. The others pass and have their value in the output.
 
 use crate::violations::kinds;
 use crate::{labels, rows, summary};

@@ -11,7 +11,7 @@ pub fn title(id: &str) -> &str {
     }
 }
 
-/// How the figure is measured, or what the invariant says. Empty for an unknown id.
+/// How the metric is measured, or what the invariant says. Empty for an unknown id.
 pub fn meaning(id: &str) -> &'static str {
     Criterion::find(id).map_or("", |criterion| criterion.meaning)
 }

@@ -1,5 +1,5 @@
-//! Formats numbers for people. All reports round here and nowhere else, so a figure looks the same in all of them.
-//! This module does not know what a figure means.
+//! Formats numbers for people. All reports round here and nowhere else, so a number looks the same in all of them.
+//! This module does not know what a number means.
 
 pub use vaultquake_model::{counted, thousands as count};
 
@@ -82,12 +82,12 @@ pub fn readable(value: f64, interval: Option<[f64; 2]>, unit: &str) -> (f64, &st
     (unit_ms / readable_ms, readable)
 }
 
-/// A measured figure with its unit, and with as many digits as its interval allows.
+/// A measured number with its unit, and with as many digits as its interval allows.
 pub fn measured(value: f64, unit: &str, interval: Option<[f64; 2]>) -> String {
     with_unit(&number(value, unit, interval), unit)
 }
 
-/// The interval of a measured figure: `11.29 to 11.33 s`. `None` if both ends are equal.
+/// The interval of a measured number: `11.29 to 11.33 s`. `None` if both ends are equal.
 pub fn interval(bounds: [f64; 2], unit: &str) -> Option<String> {
     let [low, high] = bounds;
     if low == high || !low.is_finite() || !high.is_finite() {
@@ -115,7 +115,7 @@ fn number(value: f64, unit: &str, interval: Option<[f64; 2]>) -> String {
     three_digits(value)
 }
 
-/// The number of decimals for a figure and its interval. It follows from the width of the interval, but at least
+/// The number of decimals for a number and its interval. It follows from the width of the interval, but at least
 /// three significant digits remain. For percentages, two digits of the difference from 100 remain. `None` if both
 /// ends of the interval are equal.
 fn decimals([low, high]: [f64; 2], unit: &str) -> Option<usize> {

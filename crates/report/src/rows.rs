@@ -25,7 +25,7 @@ pub struct Row {
     pub parts: Vec<Part>,
 }
 
-/// The same figure for one part of the run.
+/// The same metric for one part of the run.
 #[derive(Clone, Debug, Serialize)]
 pub struct Part {
     pub name: String,
@@ -113,7 +113,7 @@ fn samples(count: u64) -> String {
     number_format::counted(count, "sample")
 }
 
-/// The figure of an objective in one line: `promised < 60 s, measured 11.31 s (11.29 to 11.33 s, 1 sample)`.
+/// The value of an objective in one line: `promised < 60 s, measured 11.31 s (11.29 to 11.33 s, 1 sample)`.
 pub fn objective_line(row: &Row) -> String {
     let around = if row.interval.is_empty() {
         row.samples.clone()

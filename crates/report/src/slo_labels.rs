@@ -12,7 +12,7 @@ pub fn title(id: &str) -> String {
     }
 }
 
-/// How the figure is measured. Empty for an unknown id.
+/// How the metric is measured. Empty for an unknown id.
 pub fn meaning(id: &str) -> &'static str {
     let known = labels::meaning(id);
     match ServiceLevel::of(id).filter(|_| known.is_empty()).map(|level| level.figure) {

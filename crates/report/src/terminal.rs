@@ -145,7 +145,7 @@ fn table(out: &mut Lines, result: &RunResult, ink: Colours) {
     let mut widths_max = WIDTHS_MAX;
     widths_max[INTERVAL] -= id_max - WIDTHS_MAX[ID];
     widths_max[ID] = id_max;
-    // A long figure without an interval takes both columns.
+    // A long number without an interval takes both columns.
     let both_max = widths_max[MEASURED] + 2 + widths_max[INTERVAL];
     let mut widths = heads.each_ref().map(|head| head.width());
     let mut both = 0;

@@ -6,7 +6,7 @@ use vaultquake_model::record::RunFolder;
 
 pub const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
-/// Downloads a snapshot and saves it as `name`. If the server refuses, nothing is saved, and the answer says why.
+/// Downloads a snapshot and saves it as `name`. If the server refuses, nothing is saved, and the response says why.
 pub async fn save(client: &Client, folder: &RunFolder, name: &str) -> Result<(Response, Vec<u8>), String> {
     let download = Exchange { method: Method::GET, path: SNAPSHOT, headers: &[], body: Body::None };
     let (response, bytes) = client.exchange(download).await.map_err(|error| error.to_string())?;

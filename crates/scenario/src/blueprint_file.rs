@@ -1,4 +1,4 @@
-//! Finds and reads blueprint files and built-in blueprints. `blueprint_rules` checks them.
+//! Finds and reads blueprint files and built-in blueprints. `validate::blueprint` checks them.
 
 use crate::builtin::{BLUEPRINTS, path_of, shipped_files, shipped_text};
 use crate::diagnostic::{Diagnostic, FileErrors};

@@ -1,4 +1,4 @@
-//! Lists for reports where a scenario differs from the server's defaults or from the documented figures.
+//! Lists for reports where a scenario differs from the server's defaults or from the documented values.
 
 use crate::validate::{audit, seal};
 use vaultquake_model::{FaultKind, Objective, Scenario, Target};

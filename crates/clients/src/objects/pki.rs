@@ -137,7 +137,7 @@ fn csr(key: &KeyPair, name: &str, change: fn(&mut CertificateParams)) -> Option<
     params.serialize_request(key).ok()?.pem().ok()
 }
 
-/// The private keys of certificate requests, by the type and size that roles ask for.
+/// The private keys of certificate requests, by the type and size that roles request.
 #[derive(Default)]
 struct Keys(BTreeMap<String, Option<KeyPair>>);
 

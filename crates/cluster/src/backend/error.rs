@@ -10,7 +10,7 @@ pub enum ClusterError {
     NotApplicable(String),
     #[error("{0}")]
     Failed(String),
-    /// A node was started, but its process ended before it answered.
+    /// A node was started, but its process ended before it responded.
     #[error("{node}: {how}: {}", beginning(said))]
     Ended { node: NodeId, how: String, said: Vec<String> },
     #[error(transparent)]

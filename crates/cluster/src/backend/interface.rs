@@ -238,7 +238,7 @@ pub trait Cluster: Send + Sync {
         Err(ClusterError::NotApplicable(format!("the certificate of {node} cannot be replaced")))
     }
 
-    /// Starts a node that is down; returns once its API answers, sealed or not.
+    /// Starts a node that is down; returns once its API responds, sealed or not.
     async fn start(&self, node: &NodeId) -> Result<String, ClusterError>;
 
     /// The files that a node writes; empty if we may not read them.

@@ -2,7 +2,7 @@
 //!
 //! A backend knows processes and addresses; it knows nothing of scenarios, load or verdicts.
 //!
-//! * **One table says what each backend can do** (`capabilities`). `lacks` answers from it before anything
+//! * **One table says what each backend can do** (`capabilities`). `lacks` decides from it before anything
 //!   starts, and `doctor` prints it.
 //! * **One map describes the network.** It holds every direction of every link that is disturbed. The shapes
 //!   of network faults are pure functions in `model`, and a backend makes the whole network match the map at

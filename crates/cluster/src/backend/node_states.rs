@@ -148,7 +148,7 @@ impl ClusterView {
         self.activity_notified()
     }
 
-    /// To be called if a slow answer is better than none, because nobody measures how soon a hang is noticed.
+    /// To be called if a slow response is better than none, because nobody measures how soon a hang is noticed.
     pub fn use_long_timeouts(&self) {
         self.is_patient.store(true, Ordering::Relaxed);
     }
@@ -158,7 +158,7 @@ impl ClusterView {
         self.use_long_timeouts()
     }
 
-    /// Whether observers wait longer for each answer.
+    /// Whether observers wait longer for each response.
     pub fn is_patient(&self) -> bool {
         self.is_patient.load(Ordering::Relaxed)
     }

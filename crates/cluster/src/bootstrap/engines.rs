@@ -64,7 +64,7 @@ async fn mount(operator: &Client, path: &str, engine: &Engine) -> Result<bool, B
     Ok(false)
 }
 
-/// A new KV v2 mount answers 400 until it has upgraded itself.
+/// A new KV v2 mount returns 400 until it has upgraded itself.
 async fn wait_for_kv(operator: &Client, path: &str) -> Result<(), BootstrapError> {
     vaultquake_client::wait_until(
         "the KV v2 mount is ready",
@@ -93,7 +93,7 @@ async fn make_transit_key(operator: &Client, path: &str, key: &str) -> Result<()
 async fn make_authority(operator: &Client, path: &str, pki: &Pki) -> Result<(), BootstrapError> {
     let tune = json!({ "max_lease_ttl": seconds(pki.ca_ttl) });
     operator.post(&format!("sys/mounts/{path}/tune"), tune).await?;
-    // The server answers 404 if there is no issuer.
+    // The server returns 404 if there is no issuer.
     let issuers = operator.call(Method::GET, &format!("{path}/issuers?list=true"), None).await?;
     if issuers.status == 404 {
         let ca = json!({ "common_name": pki.ca_name, "ttl": seconds(pki.ca_ttl) });

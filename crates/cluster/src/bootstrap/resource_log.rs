@@ -85,7 +85,7 @@ pub async fn find_ours(operator: &Client) -> Result<Vec<CreatedResource>, Bootst
 }
 
 /// Removes the objects in `made` that still exist, in reverse order of their creation. Continues after a failure, unless
-/// the node did not answer. Returns what was removed, and messages that name what could not be removed.
+/// the node did not respond. Returns what was removed, and messages that name what could not be removed.
 pub async fn remove(operator: &Client, made: &[CreatedResource]) -> (Vec<CreatedResource>, Vec<String>) {
     let (mut removed, mut trouble) = (Vec::new(), Vec::new());
     for (index, one) in made.iter().enumerate().rev() {
@@ -161,7 +161,7 @@ async fn remove_secrets(operator: &Client, mount: &str) {
         folders.extend(below);
         let removals = secrets.iter().map(|path| async move { operator.delete(path).await.is_ok() });
         let removed = stream::iter(removals).buffer_unordered(REMOVED_AT_ONCE);
-        // A node that does not answer would cost its deadline for every secret.
+        // A node that does not respond would cost its deadline for every secret.
         if !removed.all(|is_removed| async move { is_removed }).await {
             return;
         }
@@ -220,7 +220,7 @@ async fn audit_devices(operator: &Client) -> Result<Vec<(String, Value)>, Client
     Ok(devices.into_iter().map(|(path, device)| (path.trim_end_matches('/').to_owned(), device)).collect())
 }
 
-/// Sends a LIST request. The server answers 404 if there are no entries.
+/// Sends a LIST request. The server returns 404 if there are no entries.
 async fn list(operator: &Client, path: &str) -> Result<Vec<String>, ClientError> {
     let response = operator.call(Method::GET, &format!("{path}?list=true"), None).await?;
     if !response.is_success() && response.status != 404 {

@@ -1,7 +1,7 @@
 //! Unseals a node once.
 //!
 //! Each key is posted until the first 200 and then never again: a second post while a join is pending starts
-//! two leadership loops in that node, and such a leader never steps down once it is cut off. Where an answer is
+//! two leadership loops in that node, and such a leader never steps down once it is cut off. Where a response is
 //! missing or unclear, the node's seal status decides whether the key is posted again.
 
 use super::BootstrapError;
@@ -92,7 +92,7 @@ mod tests {
     use serde_json::Value;
     use vaultquake_client::testing::{Scripted, ScriptedResponse};
 
-    /// A node that needs `threshold` keys, accepts all of them, and answers the first post as `first` says.
+    /// A node that needs `threshold` keys, accepts all of them, and responds to the first post as `first` says.
     async fn node(threshold: usize, takes_first: bool, first: ScriptedResponse) -> Scripted {
         let (mut taken, mut posts) = (0, 0);
         Scripted::start(move |what, _: &Value| {

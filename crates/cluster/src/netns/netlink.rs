@@ -2,7 +2,7 @@
 //! responses.
 //!
 //! This is our own code for two reasons. No crate can wait for packets and for a timeout at once and also respond to
-//! packets in any order. And none can write the one rule that some kernels need (see `hold`).
+//! packets in any order. And none can write the one rule that some kernels need (see `nfqueue_rule`).
 
 use rustix::io::Errno;
 use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType, netlink};

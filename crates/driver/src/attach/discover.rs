@@ -25,12 +25,12 @@ pub(super) struct DiscoveredNode {
     pub api_addr: String,
     /// Notes for the user.
     pub remarks: Vec<String>,
-    /// Whether its API answers.
+    /// Whether its API responds.
     pub answers: bool,
 }
 
 /// # Errors
-/// The node does not answer as expected, or is sealed.
+/// The node does not respond as expected, or is sealed.
 pub(super) async fn discover(connection: &Connection) -> Result<Discovery, CommandError> {
     let Connection { endpoint, token, .. } = connection;
     let url = endpoint.url.as_str();
@@ -45,7 +45,7 @@ pub(super) async fn discover(connection: &Connection) -> Result<Discovery, Comma
             "the node at {url} is {state} and cannot list the cluster; use another node"
         )));
     }
-    // A standby answers with a status other than 200.
+    // A standby responds with a status other than 200.
     let health = client.call(Method::GET, "sys/health", None).await.map_err(CommandError::setup)?.body;
     let (mut nodes, incomplete) = match token {
         Some(token) => match members(&client.with_token(token), url).await {

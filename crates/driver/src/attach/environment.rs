@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use vaultquake_model::input::read_token;
 use vaultquake_model::{AttachFile, AttachNode, HeaderText, NodeId};
 
-/// Asks the cluster for its nodes. `notify` reports which variables are used.
+/// Queries the cluster for its nodes. `notify` reports which variables are used.
 pub fn from_environment(notify: &mut dyn FnMut(&str)) -> Result<AttachFile, CommandError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime =
@@ -41,7 +41,7 @@ async fn described(
     for node in away {
         notify(&format!("left out: {}", node.remarks.join(", ")));
     }
-    // Behind a load balancer or a forwarded port, only the given address answers.
+    // Behind a load balancer or a forwarded port, only the given address responds.
     if nodes.is_empty() {
         notify("only the given address is used, because no address that the cluster lists answers");
         let api_addr = connection.endpoint.url.clone();

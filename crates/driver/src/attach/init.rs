@@ -1,4 +1,4 @@
-//! `vaultquake attach init`: asks a cluster for its nodes and writes a file that describes it. Changes nothing on the
+//! `vaultquake attach init`: queries a cluster for its nodes and writes a file that describes it. Changes nothing on the
 //! cluster and overwrites no file.
 
 use super::connection::{Connection, Options, variable_of_this_process};
@@ -92,7 +92,7 @@ mod tests {
         }
     }
 
-    /// The answers that every node gives without a token.
+    /// The responses that every node gives without a token.
     fn open(what: &str) -> Option<Value> {
         Some(match what {
             "GET sys/seal-status" => json!({ "sealed": false, "initialized": true, "type": "shamir" }),

@@ -61,7 +61,7 @@ pub async fn connect(
     Ok((SubjectChoice::Address { endpoint, token, destructive }, server))
 }
 
-/// A standby may answer reads with older data than was just written, so requests go to the active node.
+/// A standby may respond to reads with older data than was just written, so requests go to the active node.
 async fn active_behind(
     standby: &Client,
     addr: &str,

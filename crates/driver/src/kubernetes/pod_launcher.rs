@@ -24,7 +24,7 @@ use vaultquake_kubernetes::runner::{HOME, Placement, Runner, own_program, unpack
 use vaultquake_scenario::as_typed;
 
 const NEWS_EVERY: Duration = Duration::from_secs(1);
-/// After this time without an answer, somebody looks whether the pod still exists.
+/// After this time without a response, somebody looks whether the pod still exists.
 const SILENT_FOR: Duration = Duration::from_secs(30);
 /// A connection to the API may break. Then the run goes on without being watched.
 const GIVEN_UP_AFTER: Duration = Duration::from_secs(300);

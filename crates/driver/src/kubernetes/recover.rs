@@ -28,7 +28,7 @@ pub async fn recover(api: &KubeApi, layout: &Layout<'_>, options: &KubeOptions) 
     }
     if options.disposable.is_some() {
         for pod in layout.pod_names() {
-            // A server that was not paused ignores it, and one that does not answer is reported below.
+            // A server that was not paused ignores it, and one that does not respond is reported below.
             let _ = run(api, "resume", &Order { pod: &pod, ..Order::default() }).await;
         }
     }

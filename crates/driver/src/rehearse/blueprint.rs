@@ -24,7 +24,7 @@ const WRITTEN: &str = "blueprint.yaml";
 /// Where `vaultquake clean` looks if this command was killed.
 const RUNS: &str = "reports";
 
-/// The text of the blueprint, or the exit code with which the laboratory ended without one.
+/// The text of the blueprint, or the exit code with which the sandbox ended without one.
 pub fn blueprint_of_snapshot(
     options: &SnapshotOptions,
     allow_unpinned: bool,
@@ -49,7 +49,7 @@ pub fn blueprint_of_snapshot(
     Ok(Ok(text))
 }
 
-/// The part inside the laboratory.
+/// The part inside the sandbox.
 pub(super) fn write_blueprint_of(
     job: &Job,
     voters: Option<u8>,

@@ -1,4 +1,4 @@
-//! `vaultquake rehearse` outside the laboratory: what is tested, and with which servers.
+//! `vaultquake rehearse` outside the sandbox: what is tested, and with which servers.
 
 use super::job::{Installed, Rehearsal, Task};
 use super::sandbox_launcher::CheckedSnapshot;
@@ -63,7 +63,7 @@ fn planned(from: &Installed, to: &Installed, bytes: u64) -> Result<LoadedScenari
     let scenario = &mut planned.scenario;
     // The copy brings its own audit devices.
     scenario.blueprint.audit.clear();
-    // The inventories compare what the copy holds, and `node-agreement` would ask every node for every path of it. The
+    // The inventories compare what the copy holds, and `node-agreement` would query every node for every path of it. The
     // promise behind `failover.mttr` is that of another cluster.
     scenario.expect.retain(|id| {
         ![InvariantId::NodeAgreement.name(), ObjectiveId::FailoverMttr.name()].contains(&id.as_str())

@@ -1,4 +1,4 @@
-//! What a command tells the program inside the laboratory, as one line of JSON.
+//! What a command tells the program inside the sandbox, as one line of JSON.
 
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
@@ -65,13 +65,13 @@ pub struct Rehearsal {
 }
 
 impl Rehearsal {
-    /// Where the laboratory shows the audit logs. At their own paths, the audit devices of the copy would write to them.
+    /// Where the sandbox shows the audit logs. At their own paths, the audit devices of the copy would write to them.
     pub fn audit_logs_inside(&self) -> Vec<PathBuf> {
         let inside = |path: &PathBuf| Path::new("/audit-logs").join(path.strip_prefix("/").unwrap_or(path));
         self.audit_logs.iter().map(inside).collect()
     }
 
-    /// What the laboratory shows for the operator, each with its path there.
+    /// What the sandbox shows for the operator, each with its path there.
     pub fn shown(&self) -> Vec<(PathBuf, PathBuf)> {
         let folder = self.folder_of_commands.iter().map(|folder| (folder.clone(), OPERATORS_FOLDER.into()));
         let commands = self.change.iter().chain(&self.checks);

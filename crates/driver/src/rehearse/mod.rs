@@ -1,8 +1,8 @@
 //! `vaultquake rehearse`: an upgrade or a change on a copy of somebody's own cluster.
 //!
-//! The command checks everything that can be checked without a server. Then it starts itself again in a laboratory
+//! The command checks everything that can be checked without a server. Then it starts itself again in a sandbox
 //! without a network, where the copy is restored, upgraded and looked through. The keys go there through a pipe. When the
-//! pipe closes, the laboratory ends, so nothing goes on after this command was killed.
+//! pipe closes, the sandbox ends, so nothing goes on after this command was killed.
 
 mod accepted_differences;
 mod blueprint;

@@ -99,7 +99,7 @@ pub fn space(out: &Path, bytes: u64) -> Result<(), CommandError> {
     })
 }
 
-/// An unknown figure prevents nothing.
+/// An unknown metric prevents nothing.
 fn enough(
     free_mib: io::Result<u64>,
     needed_mib: u64,

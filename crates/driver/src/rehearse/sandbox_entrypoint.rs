@@ -1,4 +1,4 @@
-//! The program inside the laboratory.
+//! The program inside the sandbox.
 
 use super::blueprint::write_blueprint_of;
 use super::job::{Job, STOP, Task};
@@ -75,7 +75,7 @@ fn readable(job: &Job) -> Vec<PathBuf> {
     programs.chain([job.snapshot.clone()]).chain(job.plugins.clone()).collect()
 }
 
-/// Waits for the command outside. When it is gone, everything in the laboratory ends with this process.
+/// Waits for the command outside. When it is gone, everything in the sandbox ends with this process.
 fn listen(stop: Stop) {
     std::thread::spawn(move || {
         for line in io::stdin().lines().map_while(Result::ok) {

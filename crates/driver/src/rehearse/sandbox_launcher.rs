@@ -1,4 +1,4 @@
-//! What every command that restores a snapshot does outside the laboratory: checks, the start of the laboratory, and the
+//! What every command that restores a snapshot does outside the sandbox: checks, the start of the sandbox, and the
 //! removal of the copy.
 
 use super::job::{Installed, Job, STOP, Task};
@@ -139,12 +139,12 @@ impl CheckedSnapshot {
     }
 }
 
-/// The laboratory has another working directory.
+/// The sandbox has another working directory.
 fn absolute(path: &Path) -> Result<PathBuf, CommandError> {
     path.canonicalize().map_err(|error| CommandError::setup(format!("{}: {error}", path.display())))
 }
 
-/// Runs the job in a laboratory, and passes on that it should stop. The laboratory ends with this process, and its
+/// Runs the job in a sandbox, and passes on that it should stop. The sandbox ends with this process, and its
 /// opening with this function.
 fn run_job(job: &Job, seal: Option<AutoSeal>, interrupts: &Interrupts) -> Result<Exit, CommandError> {
     let failed = |error: std::io::Error| CommandError::setup(format!("cannot start the laboratory: {error}"));

@@ -1,4 +1,4 @@
-//! `--seal`: decides from the snapshot whether the laboratory needs its one opening, and checks the KMS before anything starts.
+//! `--seal`: decides from the snapshot whether the sandbox needs its one opening, and checks the KMS before anything starts.
 
 use crate::error::{CommandError, usage};
 use std::ffi::OsString;
@@ -8,7 +8,7 @@ use vaultquake_cluster::sandbox::{KmsRelay, OperatorSeal};
 /// The seal of a cluster that unseals itself.
 pub struct AutoSeal {
     pub relay: KmsRelay,
-    /// The environment variables with its credentials, which the laboratory does not inherit.
+    /// The environment variables with its credentials, which the sandbox does not inherit.
     pub secret_variables: Vec<OsString>,
 }
 

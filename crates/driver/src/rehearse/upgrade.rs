@@ -1,4 +1,4 @@
-//! Rehearses inside the laboratory: first the requests of the clients on two single nodes, then the upgrade of three.
+//! Rehearses inside the sandbox: first the requests of the clients on two single nodes, then the upgrade of three.
 
 use super::job::{Job, Rehearsal};
 use super::write_report::write_sheet;
@@ -17,7 +17,7 @@ use vaultquake_run::runner::{
 };
 use vaultquake_run::snapshot_copy::CopiedCluster;
 
-/// Rehearses, and writes the sheet.
+/// Rehearses, and writes the upgrade report.
 pub fn upgrade(
     job: &Job,
     rehearsal: &Rehearsal,

@@ -1,4 +1,4 @@
-//! Puts the facts together, judges them, and writes the sheet.
+//! Puts the facts together, judges them, and writes the upgrade report.
 
 use super::accepted_differences;
 use super::job::Rehearsal;
@@ -21,7 +21,7 @@ const HTML: &str = "copy.html";
 const MARKDOWN: &str = "copy.md";
 const ACCEPT: &str = "to-accept.yaml";
 
-/// Writes the sheet in all forms and prints it. Only a pass is GO. `zero` is the start of the run's clock.
+/// Writes the upgrade report in all forms and prints it. Only a pass is GO. `zero` is the start of the run's clock.
 pub fn write_sheet(
     rehearsal: &Rehearsal,
     folder: &RunFolder,

@@ -18,7 +18,7 @@ pub(super) struct Catalogue {
 }
 
 impl Catalogue {
-    /// Also adds the plugins that the operators registered to `things`.
+    /// Also adds the plugins that the operators registered to `resources`.
     pub async fn read(reader: &NamespaceReader<'_>, resources: &mut Vec<Resource>) -> Self {
         let Ok(data) = reader.data("sys/plugins/catalog").await else { return Self::default() };
         let mut names = BTreeSet::new();

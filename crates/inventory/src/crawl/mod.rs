@@ -1,7 +1,7 @@
 //! Everything that can be read through a server's API without changing anything.
 //!
 //! * What can be read is found in the server's own description of its API (OpenAPI) and in its lists.
-//! * One table (`volatile`) holds what may differ between two responses, and what is skipped because the request
+//! * One table (`volatile_fields`) holds what may differ between two responses, and what is skipped because the request
 //!   would change something. Each entry has a reason.
 
 mod url_escape;

@@ -1,4 +1,4 @@
-//! The conditions of a run, apart from the server. They must be the same if two figures are compared.
+//! The conditions of a run, apart from the server. They must be the same if two metrics are compared.
 
 use std::collections::BTreeSet;
 use vaultquake_model::{PastRun, Replaced, RunInfo};

@@ -1,10 +1,10 @@
-//! The runs of one command: the range of each figure for a scenario that ran several times.
+//! The runs of one command: the range of each metric for a scenario that ran several times.
 
 use super::metrics::{self, sample};
 use std::collections::BTreeMap;
 use vaultquake_model::{FigureSpread, RunResult, ScenarioSpread};
 
-/// For each scenario with several runs: the figures that were measured in at least two of them.
+/// For each scenario with several runs: the metrics that were measured in at least two of them.
 pub fn spreads(results: &[RunResult]) -> Vec<ScenarioSpread> {
     let mut by_scenario: BTreeMap<&str, Vec<&RunResult>> = BTreeMap::new();
     for result in results {

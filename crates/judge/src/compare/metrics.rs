@@ -1,14 +1,14 @@
-//! The figures of results: their names, whether higher or lower is better, and the range of several of them.
+//! The metrics of results: their names, whether higher or lower is better, and the range of several of them.
 
 use vaultquake_model::{Bound, Comparison, Direction, ObjectiveRow, RunResult, Sample, Verdict};
 
-/// A measured figure of a run.
+/// A measured metric of a run.
 pub struct Metric<'r> {
     pub id: &'r str,
     pub unit: &'r str,
     pub direction: Direction,
     pub value: f64,
-    /// Whether the figure says something about the server. A figure from a disturbed machine is shown but not
+    /// Whether the metric says something about the server. A metric from a disturbed machine is shown but not
     /// counted.
     pub counts: bool,
     pub verdict: Verdict,
@@ -27,8 +27,8 @@ pub fn of(result: &RunResult) -> impl Iterator<Item = Metric<'_>> {
     })
 }
 
-/// Whether the row is inconclusive only because the promise lies within its interval. Such a figure is as good as any
-/// other. Leaving it out would remove exactly the figures close to the promise.
+/// Whether the row is inconclusive only because the promise lies within its interval. Such a metric is as good as any
+/// other. Leaving it out would remove exactly the values close to the promise.
 fn is_only_close(row: &ObjectiveRow) -> bool {
     match (row.interval, row.target.parse::<Bound>()) {
         (Some([low, high]), Ok(bound)) => (low..=high).contains(&bound.value),

@@ -12,7 +12,7 @@ const DEVIATIONS: f64 = 3.0;
 /// The ratio between the median deviation and the standard deviation of normal noise.
 const NORMAL: f64 = 1.4826;
 
-/// By scenario, backend and machine. Figures are sorted by id.
+/// By scenario, backend and machine. Metrics are sorted by id.
 pub fn trends(runs: &[PastRun]) -> Vec<ScenarioTrend> {
     let mut by_conditions: BTreeMap<(String, String), Vec<&PastRun>> = BTreeMap::new();
     for run in runs {

@@ -1,5 +1,5 @@
-//! Compares two sets of runs: whether a figure is significantly different. It uses the rank test of Mann and Whitney,
-//! which assumes no distribution, with Holm's correction for the number of figures.
+//! Compares two sets of runs: whether a metric is significantly different. It uses the rank test of Mann and Whitney,
+//! which assumes no distribution, with Holm's correction for the number of metrics.
 
 use super::conditions::differing;
 use super::metrics::{self, Metric, sample};
@@ -109,7 +109,7 @@ fn chance(a: &[f64], b: &[f64]) -> f64 {
 /// Applies Holm's correction to all comparisons, and then judges them.
 fn correct(scenarios: &mut [ScenarioComparison]) {
     let tested = scenarios.iter_mut().flat_map(|scenario| &mut scenario.figures).filter(|f| f.p.is_some());
-    // A figure that is the same in every run cannot differ by chance, so it does not count.
+    // A value that is the same in every run cannot differ by chance, so it does not count.
     let (still, mut figures): (Vec<_>, Vec<_>) = tested.partition(|figure| figure.is_constant());
     still.into_iter().for_each(|figure| figure.change = Change::NoneShown);
     figures.sort_by(|one, other| one.p.unwrap_or(1.0).total_cmp(&other.p.unwrap_or(1.0)));

@@ -7,7 +7,7 @@ use vaultquake_model::{Bound, Event, ObjectiveId, Unit};
 /// The limit for a disturbed window if the blueprint promises no latency.
 pub const DEFAULT_CONTAMINATION_MS: f64 = 5.0;
 
-/// If more of the time was disturbed, the figure describes the machine and not the server.
+/// If more of the time was disturbed, the metric describes the machine and not the server.
 pub const CONTAMINATED_SHARE_MAX: f64 = 0.1;
 
 #[derive(Clone, Copy, Debug, PartialEq)]

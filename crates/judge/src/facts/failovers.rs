@@ -41,7 +41,7 @@ impl Survivors<'_> {
         self.everyone || !self.fault.down().contains(node)
     }
 
-    /// A service may still have asked the old leader.
+    /// A service may still have queried the old leader.
     fn served(&self, op: &Operation) -> bool {
         !op.route.is_service() && op.node.as_ref().is_some_and(|node| self.has(node))
     }
@@ -71,7 +71,7 @@ fn failover(facts: &Facts, marks: &[LogMark], fault: &FaultFact, applied_ms: f64
         marks.iter().filter(move |mark| mark.t_ms >= since_ms && mark.t_ms < until_ms)
     };
     let elected = in_logs().find(|mark| mark.mark == Mark::Elected && survivors.has(&mark.node));
-    // A write that was sent while the old leader could still answer says nothing about the new one. A follower may
+    // A write that was sent while the old leader could still respond says nothing about the new one. A follower may
     // have forwarded it to the old leader.
     let gone_ms = lost_ms.or(first_error_ms).map_or(applied_ms, |t_ms| t_ms.max(applied_ms));
     let since_ms = [elected.map(|mark| mark.t_ms), active.map(|(segment, _)| segment.start_ms)];

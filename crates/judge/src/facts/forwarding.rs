@@ -1,4 +1,4 @@
-//! Standbys that forward every request. An answer through them comes from the leader. Only the Raft index that they
+//! Standbys that forward every request. A response through them comes from the leader. Only the Raft index that they
 //! applied says something about their own data.
 
 use super::Facts;

@@ -54,7 +54,7 @@ impl KeyOp {
         self.number(2)
     }
 
-    /// Whether its node certainly led from before it was sent until after its answer.
+    /// Whether its node certainly led from before it was sent until after its response.
     pub fn is_by_leader(&self) -> bool {
         self.flags & BY_LEADER != 0
     }

@@ -1,5 +1,5 @@
 //! Latency distributions as HDR histograms with three significant digits. Rows and charts use them, so both show the
-//! same figure.
+//! same value.
 
 use hdrhistogram::Histogram;
 use vaultquake_model::LatencySummary;

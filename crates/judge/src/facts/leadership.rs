@@ -1,4 +1,4 @@
-//! When each node certainly led, and therefore which answers came from the leader.
+//! When each node certainly led, and therefore which responses came from the leader.
 
 use super::{Facts, RoleTrack};
 use vaultquake_model::{NodeId, Operation, Role};
@@ -7,7 +7,7 @@ use vaultquake_model::{NodeId, Operation, Role};
 ///
 /// A node leads from the first to the last of consecutive polls that saw it active. Another node may also have been
 /// active just before or after the polls that saw it. So its claim is extended to the neighbouring polls that saw
-/// another role, and this time counts for nobody. A node that does not answer claims nothing. Meanwhile, a node that
+/// another role, and this time counts for nobody. A node that does not respond claims nothing. Meanwhile, a node that
 /// still claims to lead is judged as the leader.
 pub struct Leadership {
     /// By node. The times do not overlap, are sorted, and are in milliseconds.
@@ -33,7 +33,7 @@ impl Leadership {
         Self { led: led.collect() }
     }
 
-    /// Whether the node of this request led from before it was sent until after its answer.
+    /// Whether the node of this request led from before it was sent until after its response.
     pub fn answered(&self, op: &Operation) -> bool {
         let Some(node) = &op.node else { return false };
         let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());

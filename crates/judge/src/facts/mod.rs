@@ -1,5 +1,5 @@
 //! The data of a run folder in order: phases, faults, roles, loads, outages, failovers, ramp stages. This module
-//! measures and does not judge. `check`, `slo` and `analyse` set limits and verdicts. It uses no clock, files or
+//! measures and does not judge. `invariants`, `objectives` and `verdict` set limits and verdicts. It uses no clock, files or
 //! network, so the same folder always gives the same facts.
 //!
 //! * **Elections come from the server's own log.** `storage.raft: entering leader state` names the winner.
@@ -7,9 +7,9 @@
 //!   `core: acquired lock, enabling active operation`. The report shows that moment beside the first
 //!   acknowledged write, so there are two independent sources.
 //! * **Nodes without a quorum.** A node is cut off when it cannot exchange packets with a majority in both
-//!   directions. An answer needs the way back, and a TCP connection needs both ways.
+//!   directions. A response needs the way back, and a TCP connection needs both ways.
 //! * **Stale reads** of such a node are compared with what had been acknowledged when the read was sent. They
-//!   are measured and are no violation: a standby may answer with the data that it has.
+//!   are measured and are no violation: a standby may respond with the data that it has.
 
 mod alerts;
 mod by_time;

@@ -11,8 +11,8 @@ const MOMENT_MS: f64 = 2_500.0;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Redundancy {
     changes: Vec<(f64, bool)>,
-    /// The times at which autopilot answered. Only changes are recorded, but each record of the term shows that it
-    /// still answers.
+    /// The times at which autopilot responded. Only changes are recorded, but each record of the term shows that it
+    /// still responds.
     heard_ms: Vec<f64>,
 }
 
@@ -49,19 +49,19 @@ impl Redundancy {
         Self { changes, heard_ms }
     }
 
-    /// Whether redundancy was full at `t_ms`. `None` before the first answer of autopilot.
+    /// Whether redundancy was full at `t_ms`. `None` before the first response of autopilot.
     pub fn full_at(&self, t_ms: f64) -> Option<bool> {
         self.changes.iter().take_while(|change| change.0 <= t_ms).last().map(|change| change.1)
     }
 
-    /// When autopilot first answered in `[from_ms, until_ms)`.
+    /// When autopilot first responded in `[from_ms, until_ms)`.
     pub fn first_heard_ms(&self, from_ms: f64, until_ms: f64) -> Option<f64> {
         let first = self.heard_ms.partition_point(|t_ms| *t_ms < from_ms);
         self.heard_ms.get(first).copied().filter(|t_ms| *t_ms < until_ms)
     }
 
     /// The moment from which redundancy was full without interruption until `until_ms`. Autopilot must have said so
-    /// at or after `from_ms`. Earlier answers are no evidence, and an autopilot that no longer answers gives none.
+    /// at or after `from_ms`. Earlier responses are no evidence, and an autopilot that no longer responds gives none.
     /// The last such time span counts, because autopilot can still report full redundancy shortly after a node is
     /// lost.
     pub fn full_from(&self, from_ms: f64, until_ms: f64) -> Option<f64> {

@@ -40,7 +40,7 @@ impl RoleTrack {
     }
 
     /// The first time span of more than `longest_ms` in `[from_ms, until_ms]` without data about the node. A node
-    /// that was last seen down is known to be down, because only changes and answers are recorded.
+    /// that was last seen down is known to be down, because only changes and responses are recorded.
     pub fn unwatched(&self, from_ms: f64, until_ms: f64, longest_ms: f64) -> Option<(f64, f64)> {
         let within = self.polled_ms.iter().copied().filter(|t_ms| (from_ms..until_ms).contains(t_ms));
         let mut last_ms = from_ms;

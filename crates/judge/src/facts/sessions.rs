@@ -1,8 +1,8 @@
-//! Reads that no leader answered: how often their answers were stale, by how much, and whether a client noticed. A
+//! Reads that no leader served: how often their responses were stale, by how much, and whether a client noticed. A
 //! client notices if its own write is missing, or if it read a newer version before.
 //!
-//! A client is one of the logical clients of the load ([`Operation::client`]). It sends each request after the answer
-//! to the one before. The age of an answer is the time between the first acknowledgement of a newer version and the
+//! A client is one of the logical clients of the load ([`Operation::client`]). It sends each request after the response
+//! to the one before. The age of a response is the time between the first acknowledgement of a newer version and the
 //! sending of the read. The real age can only be higher, because both times are measured at the clients.
 
 use super::version_order::{Age, VersionedOp};
@@ -18,17 +18,17 @@ pub struct Sessions<'a> {
     pub stale: Vec<StaleRead<'a>>,
     /// Two writes of one client to one key, where the later write got the older version.
     pub backwards: Vec<[&'a Operation; 2]>,
-    /// Whether standbys forwarded the reads, so that the leader answered them after all.
+    /// Whether standbys forwarded the reads, so that the leader served them after all.
     pub forwarded: bool,
 }
 
-/// A read whose answer was already stale when the read was sent.
+/// A read whose response was already stale when the read was sent.
 pub struct StaleRead<'a> {
     pub read: &'a Operation,
     /// The first acknowledged write of a newer version.
     pub newer: &'a Operation,
     pub by_us: u64,
-    /// What the same client had written or read before and this answer does not contain.
+    /// What the same client had written or read before and this response does not contain.
     pub missed: Option<&'a Operation>,
 }
 
@@ -49,7 +49,7 @@ impl<'a> Sessions<'a> {
     fn add<'k>(&mut self, operations: &[VersionedOp<'k>], facts: &Facts<'a>) {
         let is_write = |(_, op): &&VersionedOp| op.op.stores_a_version();
         let writes = Newer::of(operations.iter().filter(is_write).copied());
-        // The writes of each client, and all that it did. Needed only where an answer was older than some write.
+        // The writes of each client, and all that it did. Needed only where a response was older than some write.
         let own = LazyCell::new(|| {
             let mut own: HashMap<u16, Vec<VersionedOp>> = HashMap::new();
             for &(age, op) in operations {
@@ -158,7 +158,7 @@ impl<'a> Newer<'a> {
         self.ages[..*known].last().is_none_or(|newest| !newest.is_newer_than(age))
     }
 
-    /// The newest state that an answer had shown before `op` was sent.
+    /// The newest state that a response had shown before `op` was sent.
     pub fn newest_before(&self, op: &Operation) -> Option<Age> {
         let known = self.first.partition_point(|first| first.done_us < op.sent_us);
         self.ages[..known].last().copied()

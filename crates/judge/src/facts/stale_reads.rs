@@ -1,7 +1,7 @@
-//! The answers of nodes that were cut off from the majority, and how old they were.
+//! The responses of nodes that were cut off from the majority, and how old they were.
 //!
-//! An answer is stale if a newer version of its key had been acknowledged before the read was sent. This is no
-//! violation, because a standby may answer with the data that it has. The age of the answers is measured.
+//! A response is stale if a newer version of its key had been acknowledged before the read was sent. This is no
+//! violation, because a standby may respond with the data that it has. The age of the responses is measured.
 
 use super::Facts;
 use super::sessions::Newer;
@@ -53,7 +53,7 @@ fn lies_in(op: &Operation, times: &[(f64, f64)]) -> bool {
     })
 }
 
-/// How long after the heal the node still gave an answer without a write that had been acknowledged before the heal.
+/// How long after the heal the node still gave a response without a write that had been acknowledged before the heal.
 /// `None` if it never did.
 fn stale_after_heal_ms(
     facts: &Facts,
@@ -129,8 +129,8 @@ impl<'f, 'a> Acknowledged<'f, 'a> {
         Self { values, of_key: of_key.collect() }
     }
 
-    /// How many versions newer than the answer had been acknowledged when the read was sent, and how long ago the
-    /// first of them was. `None` if the answer was the newest version.
+    /// How many versions newer than the response had been acknowledged when the read was sent, and how long ago the
+    /// first of them was. `None` if the response was the newest version.
     fn lacks(&self, read: &Operation) -> Option<(u64, f64)> {
         let (newer, writes) = self.of_key.get(&read.key?)?;
         let age = self.values.age(read)?;

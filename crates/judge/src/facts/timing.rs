@@ -39,7 +39,7 @@ impl Timing {
     }
 }
 
-/// Whether the server answered correctly. This includes a refused check-and-set if another version was there, and a
+/// Whether the server responded correctly. This includes a refused check-and-set if another version was there, and a
 /// denied request for another tenant's secret.
 pub fn is_served(op: &Operation) -> bool {
     op.is_ok() || matches!(op.error, Some(ErrorKind::CasConflict | ErrorKind::Denied))

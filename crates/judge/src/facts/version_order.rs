@@ -1,4 +1,4 @@
-//! Which of two answers about a secret shows the newer state. KV version 2 numbers the versions. KV version 1 numbers
+//! Which of two responses about a secret shows the newer state. KV version 2 numbers the versions. KV version 1 numbers
 //! nothing. There the load's values are unique, so a value identifies its write, and times say which write came first.
 
 use super::key_op::{KeyOp, value_of};
@@ -49,7 +49,7 @@ impl<'a> Values<'a> {
                 );
             }
         }
-        // A read can show earlier than the answer to the write that the value had been stored.
+        // A read can show earlier than the response to the write that the value had been stored.
         for read in of_version_1.iter().filter(|op| op.op.reads_a_secret() && op.is_ok()) {
             let of_value = read.key.zip(read.digest.as_deref().map(value_of));
             if let Some(value) = of_value.and_then(|of_value| values.get_mut(&of_value)) {
@@ -64,7 +64,7 @@ impl<'a> Values<'a> {
         self.0.get(&(key, value_of(digest)))
     }
 
-    /// The place of what an operation stored or found. `None` if its answer does not show it.
+    /// The place of what an operation stored or found. `None` if its response does not show it.
     pub fn age(&self, op: &Operation) -> Option<Age> {
         self.age_at(op.key?, &KeyOp::of(op, 0, false))
     }

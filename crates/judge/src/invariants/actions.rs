@@ -1,7 +1,7 @@
 //! The actions of the timeline must succeed, or end with the status that the scenario names.
 //!
 //! A failure is the server's only if nothing else explains it. It is inconclusive if a fault was active and the server
-//! gave no clear answer, or if the server refused a request although the scenario names no status: then the request may
+//! gave no clear response, or if the server refused a request although the scenario names no status: then the request may
 //! be wrong. The exit code of a command says nothing about the server, but the status in its output does.
 
 use super::{Checked, line, sentences, violation};
@@ -98,7 +98,7 @@ mod tests {
         Action { at: Span::default(), deed, node, actor: Actor::Operator, status, within: None }
     }
 
-    /// The action is sent at 13 s and gets this answer 100 ms later.
+    /// The action is sent at 13 s and gets this response 100 ms later.
     fn run(builder: RunBuilder, action: Action, response: ActionEnded) -> SavedRun {
         let requested = Event::ActionRequested { action: "a1".into(), what: action.words() };
         let ended = ActionEnded {

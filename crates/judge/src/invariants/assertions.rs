@@ -1,7 +1,7 @@
-//! Expectations of a scenario's own: what a path must answer after the timeline, and still at the end of the run.
+//! User-defined assertions: what a path must return after the timeline, and still at the end of the run.
 //!
-//! The nodes were asked until they answered as expected or the time was over, so the last answer counts. A node that
-//! did not answer at all is silent, not wrong.
+//! The nodes were queried until they responded as expected or the time was over, so the last response counts. A node that
+//! did not respond at all is silent, not wrong.
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
@@ -61,7 +61,7 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
     Checked { checked: (first.len() + last.len()) as u64, coverage, note: sentences(doubts), violations }
 }
 
-/// The last answer of each node, after the timeline or at the end of the run.
+/// The last response of each node, after the timeline or at the end of the run.
 fn answers<'f>(facts: &Facts<'f>, number: usize, at_end: bool) -> Responses<'f> {
     let of_this = facts.run.journal.iter().filter_map(|entry| match &entry.event {
         Event::NodeAnswered(response) if response.expectation == number && response.at_end == at_end => {
@@ -91,7 +91,7 @@ mod tests {
         }
     }
 
-    /// Every node answers as expected, except that `changed` may change the answers.
+    /// Every node responds as expected, except that `changed` may change the responses.
     fn run(changed: impl Fn(&mut NodeAnswered)) -> SavedRun {
         let mut builder = steady_run();
         for (at_end, sent_ms) in [(false, 20e3), (true, 30e3)] {

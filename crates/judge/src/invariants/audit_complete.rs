@@ -1,8 +1,8 @@
 //! `audit-complete`: every acknowledged request is in an audit file, with its request and its response.
 //!
 //! When a standby forwards a write, its own audit entries show a failed attempt, so the leader's entries count.
-//! Answers without a request id are counted for each path: there must not be more answers than audited requests. If
-//! the files of a node could not be read, missing entries prove nothing. If two answers share an id, it cannot show
+//! Responses without a request id are counted for each path: there must not be more responses than audited requests. If
+//! the files of a node could not be read, missing entries prove nothing. If two responses share an id, it cannot show
 //! that both were audited.
 
 use super::{Checked, line, not_listed, sentences, through, violation};
@@ -67,7 +67,7 @@ fn describe(facts: &Facts, missing: &Unaudited) -> Violation {
     violation(Code::AuditEntryMissing, summary, ops.into_iter().map(line).chain([line(missing)]).collect())
 }
 
-/// Two answers with the same request id.
+/// Two responses with the same request id.
 fn repeated(facts: &Facts) -> Vec<Violation> {
     let mut first: HashMap<&str, &Operation> = HashMap::new();
     let mut found = Vec::new();

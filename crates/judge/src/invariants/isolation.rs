@@ -1,7 +1,7 @@
 //! `isolation`: no tenant can access another tenant's secrets, and each can access its own.
 //!
 //! A request for another tenant's secret must be answered with 403. A success (2xx) is a leak. So are 404 and 405:
-//! the server checks the policy first, so these answers show that the policy allowed the request. Other answers, or
+//! the server checks the policy first, so these responses show that the policy allowed the request. Other responses, or
 //! none, prove nothing.
 //!
 //! A tenant must not get 403 for its own secrets if the blueprint allows the request. A request counts as allowed if
@@ -205,7 +205,7 @@ mod tests {
         run
     }
 
-    /// The correct answers: no tenant may patch, and n1 is down during the fault.
+    /// The correct responses: no tenant may patch, and n1 is down during the fault.
     fn right(probe: Probe, name: &str, t_ms: f64) -> Option<u16> {
         match (name, t_ms as u64) {
             ("n1", 10_000..20_000) => None,

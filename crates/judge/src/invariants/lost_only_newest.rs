@@ -3,7 +3,7 @@
 //! The surviving nodes may lack acknowledged writes, because the lost majority could acknowledge them alone. But a
 //! node always holds an unbroken beginning of the Raft log. So if a write is missing, all later ones must be missing
 //! too. A loss is a violation if a write that was sent after its acknowledgement still exists, or if the lost write
-//! itself was sent after the nodes were lost. The number of lost writes is reported as a figure.
+//! itself was sent after the nodes were lost. The number of lost writes is reported as a metric.
 
 use super::no_lost_writes::{self, Loss};
 use super::{Checked, line, sentences, violation};

@@ -8,7 +8,7 @@
 //!   price of that step and are shown beside it. Whether two versions work together shows between the steps,
 //!   when autopilot reports every voter healthy and no fault is active. Each kind of operation is then
 //!   counted on each node separately: a standby that no longer forwards requests still looks healthy in
-//!   everything that it answers itself.
+//!   everything that it serves itself.
 //! * **Certificates.** `expired-refused` begins when every node of the fault has been refused, and ends when
 //!   the heal is requested. `renewal-unnoticed` attributes every failure to the renewal, from its request
 //!   until 2 s after the signal.

@@ -4,7 +4,7 @@
 //!
 //! * its key is gone, or the newest version of the key is older,
 //! * the server should still keep the version but does not,
-//! * the version holds another value, or the server answers with another version, or
+//! * the version holds another value, or the server responds with another version, or
 //! * the server acknowledged the same version for two values.
 //!
 //! KV v2 deletes the oldest versions of a key. These are only checked for the last point. A write with an unknown

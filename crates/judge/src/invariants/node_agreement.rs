@@ -1,11 +1,11 @@
 //! `node-agreement`: all nodes return the same data once replication has caught up.
 //!
-//! Standbys answer from their own caches. A standby that missed a change returns old data to every client that asks
+//! Standbys respond from their own caches. A standby that missed a change returns old data to every client that queries
 //! it. So the harness reads everything readable from every node, and repeats for a few seconds what differs. A
-//! difference that remains is a violation. The note lists the answers that agreed late. A standby may be behind for a
+//! difference that remains is a violation. The note lists the responses that agreed late. A standby may be behind for a
 //! moment, but a leader never.
 //!
-//! Standbys of Vault's community edition forward every request to the leader, so their answers always agree. For them
+//! Standbys of Vault's community edition forward every request to the leader, so their responses always agree. For them
 //! the applied Raft index is compared: it must reach the index that the leader had committed.
 
 use super::{Checked, line, sentences, violation};
@@ -16,11 +16,11 @@ use vaultquake_model::{
     ViolationCode as Code,
 };
 
-/// With fewer answers, most of the server's paths were not read.
+/// With fewer responses, most of the server's paths were not read.
 const COMPARED_MIN: u32 = 50;
 /// The load has ended, and a standby receives a change within a tenth of a second. The documents allow one second.
 const BEHIND_MAX_MS: f64 = 2_000.0;
-/// The note names this many late answers.
+/// The note names this many late responses.
 const NAMED_MAX: usize = 3;
 
 pub fn has_data(facts: &Facts) -> bool {
@@ -39,7 +39,7 @@ pub fn check(facts: &Facts) -> Checked {
         return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: Vec::new() };
     };
     let ComparisonDetails { absent, late, short_lists } = details;
-    // A node that does not answer is silent, not different.
+    // A node that does not respond is silent, not different.
     let unanswered =
         |difference: &NodeDifference| difference.answers.iter().any(|response| response.status == 0);
     let (silent, disagreeing): (Vec<_>, Vec<_>) =
@@ -90,7 +90,7 @@ fn lasting_difference(difference: &NodeDifference) -> Violation {
     )
 }
 
-/// Names the answers that agreed late, with the time that it took.
+/// Names the responses that agreed late, with the time that it took.
 fn settled(settled_late: u32, late: &[LateAgreement]) -> String {
     if settled_late == 0 {
         return String::new();
@@ -112,7 +112,7 @@ fn settled(settled_late: u32, late: &[LateAgreement]) -> String {
 fn late_difference(facts: &Facts, t_ms: f64, late: &LateAgreement) -> Option<Violation> {
     let led = late.behind.iter().find(|node| {
         let track = facts.roles.iter().find(|track| track.node == **node);
-        // It must have led all the time. A new leader may still have been a standby when it was asked.
+        // It must have led all the time. A new leader may still have been a standby when it was queried.
         track.is_some_and(|track| {
             [t_ms - late.at_most_ms, t_ms].iter().all(|t_ms| track.at(*t_ms) == Some(Role::Active))
         })
@@ -179,7 +179,7 @@ mod tests {
         steady_run().event(30_000.0, compared).build()
     }
 
-    /// Enough answers without lasting differences.
+    /// Enough responses without lasting differences.
     fn agreed(details: ComparisonDetails) -> SavedRun {
         let settled_late = details.late.len() as u32;
         let (left_out, differences) = (Vec::new(), Vec::new());

@@ -152,7 +152,7 @@ fn describe_end(facts: &Facts, end: End, defects: &mut Vec<JournalEvent<ServerDe
 fn changed_before(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
     let track = facts.roles.iter().find(|track| track.node == *node)?;
     let until = track.segments.partition_point(|segment| segment.start_ms <= t_ms);
-    // The first poll without an answer is closer to the real end than the check of the process.
+    // The first poll without a response is closer to the real end than the check of the process.
     let gone_ms = track.segments[..until].last().filter(|last| last.role == Role::Unreachable);
     let gone_ms = gone_ms.map_or(t_ms, |gone| gone.start_ms);
     let last = track.segments[..until].iter().rposition(|segment| segment.role != Role::Unreachable)?;
@@ -244,7 +244,7 @@ mod tests {
         Event::NotBack(RecoveryFailure { node: node("n2"), why, ended, said: vec!["core: it hangs".into()] })
     }
 
-    /// n2 steps down at 20 s and gives its last answer 60 ms later.
+    /// n2 steps down at 20 s and gives its last response 60 ms later.
     fn stepped_down() -> RunBuilder {
         steady_run()
             .role("n2", 5_000.0, Role::Active, 4_980.0)

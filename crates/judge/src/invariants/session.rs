@@ -1,8 +1,8 @@
 //! `session`: a client always reads its own writes and never an older value than before, on any node.
 //!
-//! Standbys answer reads themselves. A read without the index header may therefore return old data, which is how they
-//! are meant to work. So old answers are measured, and they are violations only if a document limits their age
-//! (objective `staleness`). Without such a limit the row is inconclusive and shows the figures. If the writes of one
+//! Standbys serve reads themselves. A read without the index header may therefore return old data, which is how they
+//! are meant to work. So old responses are measured, and they are violations only if a document limits their age
+//! (objective `staleness`). Without such a limit the row is inconclusive and shows the metrics. If the writes of one
 //! client are stored in the wrong order, that is always a violation. KV version 1 does not show the order of writes.
 
 use super::{Checked, line, sentences, through, violation};
@@ -98,7 +98,7 @@ mod tests {
         (if found.violations.is_empty() { found.coverage } else { Verdict::Fail }, found)
     }
 
-    /// Client 0 writes version 2. 60 ms later, a standby answers a read with version 1.
+    /// Client 0 writes version 2. 60 ms later, a standby responds to a read with version 1.
     fn behind(client: u16) -> Vec<Operation> {
         let read = by_client(client, via("n2", read(1, 100, 101)));
         vec![by_client(9, write(1, 10, 20)), write(2, 30, 40), read]

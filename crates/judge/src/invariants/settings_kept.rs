@@ -1,12 +1,12 @@
 //! `settings-kept`: every node learns of every changed setting, and keeps it until it is changed again.
 //!
-//! An action changes many settings and asks every node for each. A node may need a moment to learn of a change, so only
-//! answers that were still wrong when the time was over count. The worst differences come first:
+//! An action changes many settings and queries every node for each. A node may need a moment to learn of a change, so only
+//! responses that were still wrong when the time was over count. The worst differences come first:
 //!
 //! * A setting **was lost** if the node had it, and no longer has it although nobody changed it.
 //! * It **is still there** if the node that removed it still has it, or if it came back.
-//! * It **was not kept** if the node that wrote it answers something else, for example because it dropped a field.
-//! * It **did not reach** a node if only nodes that did not receive the request answer something else.
+//! * It **was not kept** if the node that wrote it returns something else, for example because it dropped a field.
+//! * It **did not reach** a node if only nodes that did not receive the request return something else.
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
@@ -101,7 +101,7 @@ fn defect(reads: &[&SettingsRead], wrong: &WrongSetting) -> Defect {
     }
 }
 
-/// One violation for each setting and node, with every wrong answer as evidence.
+/// One violation for each setting and node, with every wrong response as evidence.
 fn violations<'f>(found: impl Iterator<Item = Vec<(Defect, &'f WrongSetting)>>) -> Vec<Violation> {
     let worst = found.filter_map(|responses| {
         let (defect, wrong) = *responses.iter().min_by_key(|(defect, _)| *defect)?;
@@ -153,7 +153,7 @@ mod tests {
     use vaultquake_model::FaultKind;
     use vaultquake_model::testing::*;
 
-    /// What n2 answered in one step: the value that was written, or something else.
+    /// What n2 returned in one step: the value that was written, or something else.
     fn wrong(name: &str, written: Option<&str>, answered: &str) -> WrongSetting {
         WrongSetting {
             path: "sys/config/cors".into(),

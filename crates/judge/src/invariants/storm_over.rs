@@ -58,7 +58,7 @@ fn of_logins(made: &Event, found: &mut Checked) -> String {
 fn of_leases(facts: &Facts, storm: &Event, found: &mut Checked) -> String {
     let Event::StormMade { fault, made, kept, due_ms, took_ms, .. } = storm else { return String::new() };
     let of_this = |name: &String| name == fault;
-    // A revocation without an answer may have taken effect.
+    // A revocation without a response may have taken effect.
     let revoked_ms = facts.events().find_map(|(_, event)| match event {
         Event::StormRevoked { fault, sent_ms, .. } if of_this(fault) => Some(*sent_ms),
         _ => None,

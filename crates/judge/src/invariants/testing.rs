@@ -95,7 +95,7 @@ pub fn read_nothing(sent_ms: u64, done_ms: u64) -> Operation {
     Operation { outcome: Outcome::Failed, error: Some(ErrorKind::NotFound), status: Some(404), ..op }
 }
 
-/// The same operation without an answer, so its outcome is unknown.
+/// The same operation without a response, so its outcome is unknown.
 pub fn unanswered(op: Operation) -> Operation {
     let (outcome, error) = (Outcome::Unknown, Some(ErrorKind::Timeout));
     Operation { outcome, error, version: None, done_us: op.sent_us + 10_000_000, ..op }

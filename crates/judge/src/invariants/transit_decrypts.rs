@@ -21,12 +21,12 @@ pub fn has_data(facts: &Facts) -> bool {
     facts.has_operation(Workload::makes_a_ciphertext)
 }
 
-/// The answers of one node at the end of the run.
+/// The responses of one node at the end of the run.
 #[derive(Default)]
 struct FinalResponses<'f> {
     digests: BTreeMap<u32, &'f str>,
     refused: BTreeMap<u32, &'f str>,
-    /// Set if the node was asked for every ciphertext: the newest version of the key that it knows.
+    /// Set if the node was queried for every ciphertext: the newest version of the key that it knows.
     done: Option<Option<u64>>,
 }
 
@@ -131,7 +131,7 @@ fn responses_by_node<'f>(facts: &'f Facts) -> BTreeMap<&'f NodeId, FinalResponse
     nodes
 }
 
-/// Marks a version of the key that no acknowledged rotation can have created before the answer. A leader can hold a
+/// Marks a version of the key that no acknowledged rotation can have created before the response. A leader can hold a
 /// version that it never shared with the other nodes.
 fn doubt(facts: &Facts, op: &Operation) -> &'static str {
     let brought = |other: &Operation| {
@@ -156,7 +156,7 @@ fn named(facts: &Facts, number: u32, op: &Operation) -> String {
     format!("ciphertext {number} (version {version} of the key{})", doubt(facts, op))
 }
 
-/// Compares the answers at the end of the run and returns their number.
+/// Compares the responses at the end of the run and returns their number.
 fn at_the_end(
     facts: &Facts,
     of_number: &BTreeMap<u32, &Operation>,
@@ -196,7 +196,7 @@ fn at_the_end(
     compared
 }
 
-/// Compares the answers during the load and returns their number.
+/// Compares the responses during the load and returns their number.
 fn during_the_load(
     facts: &Facts,
     of_number: &BTreeMap<u32, &Operation>,

@@ -70,7 +70,7 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
 }
 
 /// Why this machine may be the reason that an alert fired. A busy machine delays servers, so scrapes time out and
-/// answers are late. If the machine has no more cores than the cluster has nodes, the load alone can do that.
+/// responses are late. If the machine has no more cores than the cluster has nodes, the load alone can do that.
 fn the_machines(facts: &Facts, row: &AlertRow) -> Option<String> {
     row.firing_ms?;
     if was_busy(facts) {

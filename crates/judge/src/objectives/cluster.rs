@@ -6,7 +6,7 @@ use crate::facts::confidence_interval::{quantile_ranks, samples_for_quantile};
 use crate::facts::{Facts, Latencies};
 use vaultquake_model::{Bound, Comparison, Event, NodeId, Verdict};
 
-/// How often the harness asks for the voters while the cluster starts.
+/// How often the harness polls the voters while the cluster starts.
 const VOTERS_POLL_MS: f64 = 50.0;
 /// The server reports the remaining time to live in whole seconds, counted down from the login.
 const TTL_COUNTDOWN_MS: f64 = 2_000.0;

@@ -11,7 +11,7 @@ use vaultquake_model::{Bound, Certificate, Comparison, Event, Verdict, Workload}
 /// The server counts in whole seconds.
 const WHOLE_SECOND_MS: f64 = 1_000.0;
 
-/// How long each certificate was valid after it was issued, which happened between the request and its answer.
+/// How long each certificate was valid after it was issued, which happened between the request and its response.
 pub fn certificate_ttl(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
     let ends_ms: BTreeMap<&str, f64> = facts

@@ -6,7 +6,7 @@ use super::verdict_of;
 use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, is_served, longest_outage_ms};
 use vaultquake_model::{Bound, FaultKind, InvariantRow, NodeId, Outage, Unit, Verdict};
 
-/// How often autopilot is asked.
+/// How often autopilot is queried.
 const AUTOPILOT_POLL_MS: f64 = 200.0;
 /// Fewer requests after the fault do not show that there was no outage.
 const OPERATIONS_MIN: u64 = 20;
@@ -185,7 +185,7 @@ pub fn recovery(facts: &Facts, bound: Bound) -> Measurement {
     match facts.redundancy.full_from(over_ms, until_ms) {
         Some(full_ms) => {
             let took_ms = full_ms - over_ms;
-            // If redundancy was already full before, autopilot's next answer about the term confirms it.
+            // If redundancy was already full before, autopilot's next response about the term confirms it.
             let unchanged = facts.redundancy.full_at(over_ms) == Some(true);
             let resolution_ms = if unchanged { took_ms } else { AUTOPILOT_POLL_MS };
             let figure = Measurement::polled(&bound, took_ms / 1e3, resolution_ms / 1e3);

@@ -1,4 +1,4 @@
-//! A measured figure with its verdict, and the row that combines the figures of its parts.
+//! A measured metric with its verdict, and the row that combines the metrics of its parts.
 
 use super::verdict_of;
 use std::cmp::Ordering;
@@ -15,7 +15,7 @@ pub struct Measurement {
 }
 
 impl Measurement {
-    /// A figure without a measurement.
+    /// A metric without a measurement.
     pub fn unknown(why: impl Into<String>) -> Self {
         Self { measured: None, interval: None, samples: 0, verdict: Verdict::Inconclusive, note: why.into() }
     }
@@ -39,7 +39,7 @@ impl Measurement {
         Self { measured: Some(measured), interval: Some(interval), samples: 1, verdict, note }
     }
 
-    /// Keeps the figure and makes the verdict inconclusive.
+    /// Keeps the value and makes the verdict inconclusive.
     pub fn doubted(self, why: String) -> Self {
         Self { verdict: Verdict::Inconclusive, note: why, ..self }
     }
@@ -51,7 +51,7 @@ impl Measurement {
     }
 }
 
-/// The figure of a row and those of its parts.
+/// The metric of a row and those of its parts.
 pub struct Judged {
     pub figure: Measurement,
     pub breakdown: Vec<Breakdown>,
@@ -64,13 +64,13 @@ impl From<Measurement> for Judged {
 }
 
 impl Judged {
-    /// Keeps the figures and makes the verdicts inconclusive, also those of the parts.
+    /// Keeps the values and makes the verdicts inconclusive, also those of the parts.
     pub fn doubted(mut self, why: String) -> Self {
         self.breakdown.iter_mut().for_each(|part| part.verdict = Verdict::Inconclusive);
         Self { figure: self.figure.doubted(why), ..self }
     }
 
-    /// The worst part gives the row its figure, by verdict and then by value. Unless the row simply passes, its note
+    /// The worst part gives the row its value, by verdict and then by value. Unless the row simply passes, its note
     /// names the part.
     pub fn worst(bound: &Bound, parts: Vec<(String, Measurement)>, none: &str) -> Self {
         let breakdown = parts.iter().map(|(name, figure)| figure.breakdown(name)).collect();

@@ -7,7 +7,7 @@
 //! * **An alert can have two expressions:** the documented one, and a working one where the documented one
 //!   does not work. Prometheus loads both, and the working one is judged. If the documented one fires after
 //!   all, the row fails, so that the blueprint stays true.
-//! * **Runs that share the machine** keep their latency and throughput figures and lose those verdicts.
+//! * **Runs that share the machine** keep their latency and throughput metrics and lose those verdicts.
 
 mod alerts;
 mod audit;
@@ -36,13 +36,13 @@ use vaultquake_model::{
     ServiceLevel, Unit, Verdict, Workload, is_exercised, needs_the_whole_machine,
 };
 
-/// What one row judges: an objective of the blueprint, or a figure that only the scenario expects.
+/// What one row judges: an objective of the blueprint, or a metric that only the scenario expects.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Promise {
     pub id: String,
     pub gating: bool,
     pub source: String,
-    /// `None` if no document promises this figure.
+    /// `None` if no document promises this value.
     pub target: Option<Bound>,
     /// The target as reports show it.
     pub shown: String,
@@ -50,7 +50,7 @@ pub struct Promise {
     words: String,
 }
 
-/// All objectives of the blueprint, then the figures that only the scenario expects.
+/// All objectives of the blueprint, then the metrics that only the scenario expects.
 pub fn promises(facts: &Facts) -> Vec<Promise> {
     let scenario = &facts.run.info.scenario;
     let expected = |id: &str| scenario.expects(id);
@@ -134,7 +134,7 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         ObjectiveId::Alerts => alerts::judge(facts, bound),
         ObjectiveId::Quorum => quorum::judge(facts, bound),
         ObjectiveId::BackupEncrypted => audit::backups(facts, bound),
-        // `level` judges these.
+        // `service_level` judges these.
         ObjectiveId::ReadP50 | ObjectiveId::ReadP99 | ObjectiveId::WriteP99
         // No run can measure these.
         | ObjectiveId::TokenRenewal | ObjectiveId::AuditRetention | ObjectiveId::BackupInterval | ObjectiveId::UnsealKeys
@@ -147,7 +147,7 @@ pub fn exercises(scenario: &Scenario, backend: &str, id: &str) -> bool {
     is_exercised(scenario, BackendKind::from_name(backend), id)
 }
 
-/// Figures that need the whole machine get no verdict if other runs shared it.
+/// Metrics that need the whole machine get no verdict if other runs shared it.
 fn unless_disturbed(facts: &Facts, promise: &Promise, judged: Judged) -> Judged {
     let at_once = facts.run.info.side_by_side;
     if at_once <= 1 || !needs_the_whole_machine(&promise.id) {

@@ -24,7 +24,7 @@ pub fn judge(facts: &Facts, bound: Bound, workload: Option<Workload>) -> Judged 
     over_the_run(facts, &bound, parts, is_served, &none)
 }
 
-/// The share of correct answers or of errors for a service level: in its phase, or like [`judge`] over the whole run.
+/// The share of correct responses or of errors for a service level: in its phase, or like [`judge`] over the whole run.
 pub fn of_level(facts: &Facts, bound: Bound, level: &ServiceLevel) -> Judged {
     let counts: Counts = match level.figure {
         LevelFigure::Errors => is_error,

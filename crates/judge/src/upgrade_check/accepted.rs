@@ -27,7 +27,7 @@ impl<'a> Acceptances<'a> {
         Some(&self.entries[at].reason)
     }
 
-    /// `client` and `request` are as the sheet writes them when it hides nothing.
+    /// `client` and `request` are as the upgrade report writes them when it hides nothing.
     pub fn reason_for(&mut self, difference: &Difference, client: &str, request: &str) -> Option<&'a str> {
         let short_name = match &difference.client {
             ClientName::Entity { name, .. } => name,

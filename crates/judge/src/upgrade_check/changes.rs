@@ -8,7 +8,7 @@ use vaultquake_model::{
     SettingsAnswer, SettingsChange, ThingState, is_restriction,
 };
 
-/// The sheet names the first of many. Their number is always complete.
+/// The report names the first of many. Their number is always complete.
 const NAMED_MAX: usize = 20;
 const CHANGES_MAX: usize = 200;
 

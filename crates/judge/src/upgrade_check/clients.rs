@@ -1,4 +1,4 @@
-//! Which clients get another response: the rows of the sheet, and one finding for each cause.
+//! Which clients get another response: the rows of the upgrade report, and one finding for each cause.
 
 use super::accepted::Acceptances;
 use super::findings::{Findings, listed};
@@ -10,7 +10,7 @@ use vaultquake_model::{
     counted, thousands,
 };
 
-/// The sheet says how many more there are, and always names all clients.
+/// The report says how many more there are, and always names all clients.
 const ROWS_MAX: usize = 5_000;
 const CAUSES_MAX: usize = 40;
 const NOTES_MAX: usize = 6;
@@ -197,7 +197,7 @@ fn add_finding(cause: &[&Difference], names: &Names, found: &mut Findings) {
         (_, "") => "Look at the role or key.".to_owned(),
         (_, rule) => format!("Look at {rule}."),
     };
-    // A server says more about a token that fails when it is asked for its capabilities.
+    // A server says more about a token that fails when it is queried for its capabilities.
     let explained = cause.iter().find(|found| {
         found.client == cause[0].client
             && found.operation.starts_with("capabilities")

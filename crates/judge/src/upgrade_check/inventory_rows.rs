@@ -99,7 +99,7 @@ fn row(
             let (why, _) = reason(facts, resource, names);
             (Verdict::Inconclusive, (format!("It could not be asked. {why}"), String::new()))
         }
-        // It never worked in the laboratory, so the upgrade was not tested on it.
+        // It never worked in the sandbox, so the upgrade was not tested on it.
         (Seen::Stuck | Seen::Missing, _) => {
             let (why, _) = reason(facts, resource, names);
             let why = format!("It did not work in the laboratory before the upgrade either. {why}");

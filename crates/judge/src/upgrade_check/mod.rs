@@ -1,4 +1,4 @@
-//! From the facts of a rehearsal on a copy to the sheet that says GO or NO-GO.
+//! From the facts of a rehearsal on a copy to the upgrade report that says GO or NO-GO.
 //!
 //! The old version is judged as it was after its own restart. What did not work then is not blamed on the upgrade.
 
@@ -26,7 +26,7 @@ use vaultquake_model::{
 };
 
 /// Judges only what the copy holds. With `hide_paths`, paths and names of the cluster are replaced by tokens that are the
-/// same in the whole sheet.
+/// same in the whole report.
 pub fn judge(facts: &CopyFacts, hide_paths: bool) -> UpgradeReport {
     let mut sheet = Sheet::from(of_contents(facts, Rehearsed::Upgrade, &Names::new(facts, hide_paths)));
     decide(&mut sheet);
@@ -73,7 +73,7 @@ fn decide(sheet: &mut Sheet) {
     sheet.copy.headline = headline::headline(sheet);
 }
 
-/// The sheet without its verdict and headline.
+/// The upgrade report without its verdict and headline.
 fn of_contents(facts: &CopyFacts, rehearsed: Rehearsed, names: &Names) -> UpgradeReport {
     let old = facts.control.as_ref().or(facts.before.as_ref());
     let new = facts.after.as_ref();

@@ -1,10 +1,10 @@
-//! Names and paths of the cluster, as they are or as tokens.
+//! Optional redaction: replaces the names and paths of the cluster by tokens.
 
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 use vaultquake_model::CopyFacts;
 
-/// With tokens, nothing that an operator named stays in the sheet.
+/// With tokens, nothing that an operator named stays in the upgrade report.
 pub(super) struct Names {
     /// `None` if names are shown.
     tokens: Option<RefCell<HashMap<String, usize>>>,

@@ -1,4 +1,4 @@
-//! What a laboratory without a network cannot test, for everything that this cluster uses.
+//! What a sandbox without a network cannot test, for everything that this cluster uses.
 
 use super::redact::Names;
 use vaultquake_model::{CopyFacts, Inventory, NotTested, Rehearsed, Resource, ResourceKind};

@@ -1,4 +1,4 @@
-//! Lists what each action of the timeline did and what came of it. Whether that is right is judged by `check`.
+//! Lists what each action of the timeline did and what came of it. Whether that is right is judged by `invariants`.
 
 use crate::facts::Facts;
 use vaultquake_model::{ActionEnded, ActionRow, Event};

@@ -1,12 +1,12 @@
-//! Judges a saved run: makes every figure, row and verdict of `result.json`, and the data for the charts of a report.
-//! It depends on the run folder alone, so judging twice gives the same bytes. The figures come from facts, checkers
+//! Judges a saved run: makes every metric, row and verdict of `result.json`, and the data for the charts of a report.
+//! It depends on the run folder alone, so judging twice gives the same bytes. The metrics come from facts, checkers
 //! and objectives.
 //!
 //! * **A busy machine.** A missed promise of time or service is inconclusive when other programs used more
 //!   than half of the machine.
 //! * **A small machine** can show that a latency is kept, but not always that it is missed. Where the machine
 //!   has no more cores than the cluster has nodes, a latency or throughput is inconclusive if it misses its
-//!   target by no more than the shortage of cores explains (`company`).
+//!   target by no more than the shortage of cores explains (`noisy_host`).
 //! * **A single stall** does not invalidate a run. The harness has failed to keep its schedule when more than
 //!   a tenth of all operations were sent late. Latencies and outages, which a stall would falsify, are
 //!   checked where they are judged.

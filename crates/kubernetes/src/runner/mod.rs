@@ -320,7 +320,7 @@ impl Runner {
         Ok(PodOutput { text: ran.stdout, asks, ended })
     }
 
-    /// Responds to a request. `trouble` is empty if all went well.
+    /// Responds to a request. `error` is empty if all went well.
     pub async fn answer(&self, ask: &CommandRequest, error: &str) -> Result<(), KubeError> {
         let id = &ask.id;
         self.put(&format!("answer-{id}"), error.as_bytes(), "600").await?;

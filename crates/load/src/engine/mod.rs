@@ -440,7 +440,7 @@ fn service(load: &Load, services: &[(String, Arc<LoadClient>)]) -> Option<(NodeI
     Some((NodeId::new(load.route.to_string()), client))
 }
 
-/// Whether something may be happening to the node, beyond an answer that rejects the request.
+/// Whether something may be happening to the node, beyond a response that rejects the request.
 fn is_unusual(operation: &Operation) -> bool {
     let before_sending = matches!(
         operation.error,

@@ -84,7 +84,7 @@ async fn keys_that_an_old_leader_rejects_are_written_to_the_next_one() {
 
 #[tokio::test]
 async fn the_failover_probe_slows_down_while_writes_are_held_up() {
-    // The server accepts connections but never answers.
+    // The server accepts connections but never responds.
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let endpoint = Endpoint::new(&format!("http://{}", silent.local_addr().unwrap()), None).unwrap();
     let (engine, history, _folder) = engine_at(&[&endpoint], KeyspacePlan { shared: 0, cas: 0 });
@@ -158,7 +158,7 @@ async fn only_a_load_with_fresh_connections_opens_one_for_each_request() {
 async fn a_failed_thread_ends_the_ramp_and_is_reported() {
     let server = Scripted::start(|_, _| None).await;
     let (engine, _history, folder) = engine(&server, KeyspacePlan { shared: 1, cas: 0 });
-    // No file can ask for this rate, because nobody can say when the second request is due.
+    // No file can request this rate, because nobody can say when the second request is due.
     let mut load = engine.start(&plan_of(vec![reads(Rate(0.0), Connections::Kept)]));
     tokio::time::timeout(Duration::from_secs(5), load.ramp_ended()).await.unwrap();
     load.stop();

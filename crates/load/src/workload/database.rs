@@ -103,7 +103,7 @@ impl DatabaseWork {
         let path = format!("{}/creds/{role}", self.plan.mount);
         let response = client.get(&path, Some(&token), deadline).await;
         let (done, given) = read::<CredentialsResponse>(response);
-        // The role is known even if the request has no answer.
+        // The role is known even if the request has no response.
         let mut subject = format!("{role}/");
         let Some(CredentialsResponse { lease_id, lease_duration, data }) = given else {
             return OperationResult { subject: Some(subject.into()), ..done };
@@ -160,7 +160,7 @@ impl DatabaseWork {
     }
 }
 
-/// The outcome, and the body of an acknowledged answer if it can be parsed.
+/// The outcome, and the body of an acknowledged response if it can be parsed.
 fn read<T: DeserializeOwned>(response: Result<RawResponse, Failure>) -> (OperationResult, Option<T>) {
     let response = match response {
         Err(failure) => return (of_failure(failure), None),

@@ -10,7 +10,7 @@ pub const DEADLINE: Duration = Duration::from_secs(10);
 
 #[async_trait]
 pub trait WorkloadDriver: Send + Sync {
-    /// Sends one operation through `wire`. `draw` makes all random choices. Returns `None` when nothing could
+    /// Sends one operation through `client`. `draw` makes all random choices. Returns `None` when nothing could
     /// be sent because no key was free. That is no operation.
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult>;
 

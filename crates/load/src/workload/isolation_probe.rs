@@ -1,4 +1,4 @@
-//! `isolation.probe`: a tenant asks for another tenant's secrets or for its own. A client without a token and
+//! `isolation.probe`: a tenant requests another tenant's secrets or its own. A client without a token and
 //! one with an invented token ask too.
 //!
 //! Requests that change something are sent only for secrets of the probe's own. A server that wrongly allows

@@ -1,4 +1,4 @@
-//! `kv1.read`: a tenant's credential in a mount of KV version 1. The answer contains only the value.
+//! `kv1.read`: a tenant's credential in a mount of KV version 1. The response contains only the value.
 
 use super::driver::WorkloadDriver;
 use crate::keyspace::Keyspace;
@@ -13,7 +13,7 @@ pub struct Kv1Read {
     pub keys: Arc<Keyspace>,
 }
 
-/// The digest of the value in the answer to a read. The read-back uses this too.
+/// The digest of the value in the response to a read. The read-back uses this too.
 pub fn read_value(keys: &Keyspace, response: &RawResponse) -> Option<String> {
     #[derive(Deserialize)]
     struct Body<'a> {
@@ -88,7 +88,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_answer_without_the_value_proves_nothing() {
-        // Version 2 answers in this form.
+        // Version 2 responds in this form.
         let (_, done) = read(200, json!({ "data": { "data": { "api_secret": "a value" } } })).await;
         assert_eq!((done.outcome, done.error), (Outcome::Unknown, Some(ErrorKind::Malformed)));
         let (_, done) = read(404, json!({ "errors": [] })).await;

@@ -1,4 +1,4 @@
-//! `kv1.write`: a new value for a tenant's credential in a mount of KV version 1. The answer has no body, and the
+//! `kv1.write`: a new value for a tenant's credential in a mount of KV version 1. The response has no body, and the
 //! old value is gone.
 
 use super::driver::WorkloadDriver;

@@ -43,7 +43,7 @@ pub fn read_secret(keys: &Keyspace, response: &RawResponse) -> Option<(u64, Stri
     Some((body.data.metadata.version, keys.digest(body.data.data.api_secret)))
 }
 
-/// Interprets a 404. It may mean that the version is deleted, which is a valid answer.
+/// Interprets a 404. It may mean that the version is deleted, which is a valid response.
 fn missing(response: &RawResponse, done: OperationResult) -> OperationResult {
     #[derive(Deserialize)]
     struct Deleted {

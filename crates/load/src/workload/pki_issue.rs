@@ -1,5 +1,5 @@
 //! `pki.issue`: requests a certificate for the role's name. Its private key is dropped together with the
-//! answer.
+//! response.
 
 use super::driver::WorkloadDriver;
 use crate::certificates::Certificates;
@@ -57,7 +57,7 @@ impl WorkloadDriver for PkiIssue {
     }
 }
 
-/// Serial number and certificate of an answer.
+/// Serial number and certificate of a response.
 fn issued(body: &[u8]) -> Option<(String, Vec<u8>)> {
     let issued = serde_json::from_slice::<Body>(body).ok()?.data;
     let der = CertificateDer::from_pem_slice(issued.certificate.as_bytes()).ok()?;

@@ -19,7 +19,7 @@ pub struct Transit {
     pub mount: TransitMount,
 }
 
-/// The engine's answer with a ciphertext.
+/// The engine's response with a ciphertext.
 #[derive(Deserialize)]
 pub struct Sealed {
     pub ciphertext: String,
@@ -32,7 +32,7 @@ struct Body<T> {
 }
 
 impl Transit {
-    /// Sends a request. Returns the outcome and the answer's `data`, which is `None` if it is missing or not
+    /// Sends a request. Returns the outcome and the response's `data`, which is `None` if it is missing or not
     /// as documented.
     pub async fn ask<T: DeserializeOwned>(
         &self,

@@ -79,7 +79,7 @@ impl Blueprint {
 }
 
 impl Scenario {
-    /// Whether the verdict depends on figures that another run on this machine would disturb.
+    /// Whether the verdict depends on metrics that another run on this machine would disturb.
     pub fn asks_for_exclusive_use(&self) -> bool {
         self.expect.iter().any(|id| needs_the_whole_machine(id))
     }

@@ -15,7 +15,7 @@ pub enum DefectKind {
     FatalError,
     /// Only a server that was built with the race detector reports these.
     DataRace,
-    /// Goroutines were dumped without a panic, and nobody had asked for the dump.
+    /// Goroutines were dumped without a panic, and nobody had requested the dump.
     Dump,
 }
 
@@ -92,7 +92,7 @@ impl DefectSearch {
             return;
         };
         match kind {
-            // A person asked for this dump.
+            // A person requested this dump.
             Heading::Quit => (self.is_open, self.is_explained) = (false, true),
             Heading::Goroutine if self.is_explained && self.is_open => self.add(line),
             Heading::Goroutine if self.is_explained => {}

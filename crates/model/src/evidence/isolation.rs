@@ -95,7 +95,7 @@ impl Probe {
         (1..=tenants).flat_map(of_owner)
     }
 
-    /// Whether a tenant asks for its own secrets.
+    /// Whether a tenant requests its own secrets.
     pub fn is_own(self) -> bool {
         self.asker == Requester::Tenant(self.owner)
     }

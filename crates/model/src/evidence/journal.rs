@@ -170,14 +170,14 @@ pub enum Event {
     },
     /// The action succeeded, or was given up.
     ActionEnded(Box<ActionEnded>),
-    /// A node answered an expectation of the scenario's own. Written when the answer changes, and for the last one.
+    /// A node responded to an expectation of the scenario's own. Written when the response changes, and for the last one.
     NodeAnswered(Box<NodeAnswered>),
-    /// Every node was asked about every setting that an action had changed.
+    /// Every node was queried about every setting that an action had changed.
     SettingsRead(Box<SettingsRead>),
 
     /// A node with auto-unseal was started. `opened` is false when it stayed sealed although its key had long
     /// been available. `starts` counts the starts, each after an exit of its own. `said` holds how it exited
-    /// the first time and its last words. `hung` is true when it ran but did not answer, or stayed sealed,
+    /// the first time and its last words. `hung` is true when it ran but did not respond, or stayed sealed,
     /// until its key was available.
     CameBack {
         node: NodeId,
@@ -196,7 +196,7 @@ pub enum Event {
     NotBack(RecoveryFailure),
 
     /// A replaced secret was tried: `key shares` on a restarted node, or the `root token`. `accepted` is
-    /// absent where the node gave no clear answer.
+    /// absent where the node gave no clear response.
     RetiredTried {
         what: String,
         node: NodeId,
@@ -273,7 +273,7 @@ pub enum Event {
         healthy: u8,
         failure_tolerance: u8,
     },
-    /// `sys/health?standbyok=true` of one node. Status 0: no answer within the deadline.
+    /// `sys/health?standbyok=true` of one node. Status 0: no response within the deadline.
     Health {
         node: NodeId,
         status: u16,
@@ -291,7 +291,7 @@ pub enum Event {
         renewable: bool,
     },
 
-    /// The control probe's figures for about one second. The window is `window_ms` long and ends at `t_ms`.
+    /// The control probe's metrics for about one second. The window is `window_ms` long and ends at `t_ms`.
     Control {
         window_ms: f64,
         stall_p99_ms: f64,
@@ -328,7 +328,7 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "EndRule::is_left_alone")]
         end: EndRule,
     },
-    /// An action on a credential through one node. `granted` is `None` when the node gave no clear answer.
+    /// An action on a credential through one node. `granted` is `None` when the node gave no clear response.
     Acted {
         fault: String,
         subject: String,
@@ -336,11 +336,11 @@ pub enum Event {
         node: NodeId,
         sent_ms: f64,
         granted: Option<bool>,
-        /// `None` without an answer.
+        /// `None` without a response.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         status: Option<u16>,
     },
-    /// A node was asked whether a credential is valid. `alive` is `None` when the node gave no clear answer.
+    /// A node was asked whether a credential is valid. `alive` is `None` when the node gave no clear response.
     Sighting {
         fault: String,
         subject: String,
@@ -372,15 +372,15 @@ pub enum Event {
         key: u32,
         reason: String,
     },
-    /// These standbys forward every request to the active node and answer none themselves. They are asked
+    /// These standbys forward every request to the active node and serve none themselves. They are queried
     /// once, before the load.
     StandbysForward {
         nodes: Vec<NodeId>,
     },
-    /// Every node was asked for everything that can be read, after the cluster had settled.
+    /// Every node was queried for everything that can be read, after the cluster had settled.
     NodesCompared {
         compared: u32,
-        /// How many answers differed at first and agreed later.
+        /// How many responses differed at first and agreed later.
         settled_late: u32,
         /// Paths that were not compared, each with the reason.
         left_out: Vec<String>,
@@ -399,7 +399,7 @@ pub enum Event {
         node: NodeId,
         refused: Vec<(u32, String)>,
     },
-    /// The node was asked to decrypt all ciphertexts. `unanswered` counts those without a clear answer.
+    /// The node was asked to decrypt all ciphertexts. `unanswered` counts those without a clear response.
     /// `key_version` is the newest version of the key that the node knows.
     DecryptionDone {
         node: NodeId,
@@ -465,7 +465,7 @@ pub enum Event {
     /// The result of the search for the run's secrets, after the servers had ended.
     PlaintextSearched(Box<PlaintextSearch>),
 
-    /// A login with database credentials. `worked` is absent where the database could not be asked.
+    /// A login with database credentials. `worked` is absent where the database could not be queried.
     CredentialsTried {
         subject: String,
         sent_ms: f64,
@@ -508,7 +508,7 @@ pub enum Event {
         median_ms: Option<f64>,
         p99_ms: Option<f64>,
     },
-    /// All leases of a storm were revoked by their prefix. `status` is absent when there was no answer.
+    /// All leases of a storm were revoked by their prefix. `status` is absent when there was no response.
     StormRevoked {
         fault: String,
         sent_ms: f64,
@@ -539,7 +539,7 @@ pub enum Event {
         previous_ms: f64,
     },
     /// The alerts are no longer watched. `missing` lists metrics in the rules that no node ever exported.
-    /// `troubles` lists problems with the rules or with asking Prometheus.
+    /// `troubles` lists problems with the rules or with querying Prometheus.
     AlertsWatched {
         looks: u64,
         longest_gap_ms: f64,

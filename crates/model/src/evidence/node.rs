@@ -31,11 +31,11 @@ impl fmt::Display for NodeId {
 pub enum Role {
     Active,
     Standby,
-    /// Answers, but serves no secret: sealed or not initialised (`sys/leader` answers 503 for both).
+    /// Responds, but serves no secret: sealed or not initialised (`sys/leader` returns 503 for both).
     Sealed,
-    /// The node gave any other answer.
+    /// The node gave any other response.
     Confused,
-    /// The connection was refused or reset, or no answer came before the poll's deadline.
+    /// The connection was refused or reset, or no response came before the poll's deadline.
     Unreachable,
 }
 

@@ -1,4 +1,4 @@
-//! The comparison of all nodes at the end of a run: where their answers differ. It contains only names of
+//! The comparison of all nodes at the end of a run: where their responses differ. It contains only names of
 //! fields and digests.
 
 use crate::{NodeId, Unread};
@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 /// What the comparison shows besides lasting differences.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ComparisonDetails {
-    /// Nodes that could not be asked.
+    /// Nodes that could not be queried.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub absent: Vec<Unread>,
-    /// Of the answers that agreed late, those that differed longest.
+    /// Of the responses that agreed late, those that differed longest.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub late: Vec<LateAgreement>,
     /// Lists that lack keys which the load had written.
@@ -18,7 +18,7 @@ pub struct ComparisonDetails {
     pub short_lists: Vec<ShortList>,
 }
 
-/// A path for which the nodes return different answers.
+/// A path for which the nodes return different responses.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeDifference {
     /// Below `/v1/`.
@@ -31,21 +31,21 @@ pub struct NodeDifference {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeAnswer {
     pub node: NodeId,
-    /// 0 without an answer.
+    /// 0 without a response.
     pub status: u16,
     /// The digest of the body, without the fields that may differ.
     pub digest: String,
 }
 
-/// A path for which the nodes agreed only when they were asked again. `first` holds the first answers.
+/// A path for which the nodes agreed only when they were queried again. `first` holds the first responses.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LateAgreement {
     #[serde(flatten)]
     pub first: NodeDifference,
-    /// The answers differed for at least `at_least_ms` and at most `at_most_ms`.
+    /// The responses differed for at least `at_least_ms` and at most `at_most_ms`.
     pub at_least_ms: f64,
     pub at_most_ms: f64,
-    /// Nodes that, when asked again, still lacked what another node had returned before.
+    /// Nodes that, when queried again, still lacked what another node had returned before.
     pub behind: Vec<NodeId>,
 }
 

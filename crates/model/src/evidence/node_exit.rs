@@ -1,4 +1,4 @@
-//! Nodes that end by themselves or do not come back, and the defects in their logs, as the journal stores
+//! Nodes that exit unexpectedly or do not recover, and the defects in their logs, as the journal stores
 //! them.
 
 use crate::{DefectKind, NodeId, Unread};
@@ -29,7 +29,7 @@ pub struct RecoveryFailure {
     pub said: Vec<String>,
 }
 
-/// A [`super::Defect`] in the log of a node.
+/// A [`crate::Defect`] in the log of a node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ServerDefect {
     pub node: NodeId,

@@ -1,4 +1,4 @@
-//! Operations: what a client requested, by which route, and what it may conclude from the answer.
+//! Operations: what a client requested, by which route, and what it may conclude from the response.
 
 use crate::{NodeId, Workload};
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ pub enum Route {
     /// The nodes that a Kubernetes service would route to by its readiness probe, in turn.
     Healthy,
     Node(NodeId),
-    /// A Kubernetes service in front of the nodes, by its name in the attach file. Nobody knows which node answers.
+    /// A Kubernetes service in front of the nodes, by its name in the attach file. Nobody knows which node responds.
     Service(String),
 }
 
@@ -77,7 +77,7 @@ impl<'de> Deserialize<'de> for Route {
     }
 }
 
-/// What the client may conclude from the answer.
+/// What the client may conclude from the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Outcome {
@@ -103,14 +103,14 @@ pub enum ErrorKind {
     Exhausted,
     /// The connection broke after the request was sent.
     Reset,
-    /// No answer before the deadline.
+    /// No response before the deadline.
     Timeout,
-    /// An answer with an unexpected status.
+    /// A response with an unexpected status.
     Status,
-    /// A standby could not forward the request and answered with a redirect.
+    /// A standby could not forward the request and responded with a redirect.
     Redirect,
     /// The policy rejected a request that it may reject, such as one for another tenant's secrets. That is
-    /// the correct answer.
+    /// the correct response.
     Denied,
     /// The secret does not exist.
     NotFound,
@@ -118,7 +118,7 @@ pub enum ErrorKind {
     CasConflict,
     /// No node fits the route at this moment.
     NoNode,
-    /// The answer does not have the documented format.
+    /// The response does not have the documented format.
     Malformed,
     /// The program exited with another code than 0, which is in `status`.
     Exit,
@@ -157,7 +157,7 @@ impl ErrorKind {
 pub struct Operation {
     /// Numbers the operations of a run. Within a load they are in the order of the intended start.
     pub id: u64,
-    /// Index into [`super::Scenario::load`]; `None` for the harness's own failover probe.
+    /// Index into [`crate::Scenario::load`]; `None` for the harness's own failover probe.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub load: Option<u16>,
     /// The logical client that sent it. Each client takes part in every load.
@@ -172,7 +172,7 @@ pub struct Operation {
     pub due_us: u64,
     /// When it was passed to the HTTP client.
     pub sent_us: u64,
-    /// When the answer was complete, or the deadline passed.
+    /// When the response was complete, or the deadline passed.
     pub done_us: u64,
     pub outcome: Outcome,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -191,7 +191,7 @@ pub struct Operation {
     /// For a check-and-set: the version that must be the current one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<u64>,
-    /// The raft index in the `X-Vault-Index` header of the answer.
+    /// The raft index in the `X-Vault-Index` header of the response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
     /// What the operation concerns, where that is not a key: a name or a number that is not secret.
@@ -200,7 +200,7 @@ pub struct Operation {
     /// The server's id of the request. Its audit entries have the same id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub request: Option<Box<str>>,
-    /// The time to live of what the server issued, according to the answer.
+    /// The time to live of what the server issued, according to the response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ttl_s: Option<u64>,
     /// The remote runner that sent it, counted from 2. Its times were taken on another clock, so they prove nothing
@@ -225,7 +225,7 @@ impl Operation {
         self.done_us as f64 / 1e3
     }
 
-    /// Counted from the intended start to the answer or the deadline.
+    /// Counted from the intended start to the response or the deadline.
     pub fn latency_us(&self) -> u64 {
         self.done_us.saturating_sub(self.due_us)
     }

@@ -1,4 +1,4 @@
-//! Settings that the harness changes while the cluster runs, and what each node answered about them. Their
+//! Settings that the harness changes while the cluster runs, and what each node returned about them. Their
 //! values are test data.
 
 use crate::NodeId;
@@ -28,7 +28,7 @@ impl SettingsStep {
     }
 }
 
-/// What all nodes answered about all settings. Each was asked until it answered what had been written, or
+/// What all nodes returned about all settings. Each was queried until it returned what had been written, or
 /// until the time was over.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SettingsRead {
@@ -36,11 +36,11 @@ pub struct SettingsRead {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub written_through: Option<NodeId>,
     pub nodes: Vec<NodeId>,
-    /// The number of settings that each node was asked for.
+    /// The number of settings that each node was queried for.
     pub settings: u32,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub wrong: Vec<WrongSetting>,
-    /// Writes that the server refused, each with its answer.
+    /// Writes that the server refused, each with its response.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refused: Vec<String>,
     /// Settings that this server does not have.
@@ -51,23 +51,23 @@ pub struct SettingsRead {
     pub left_out: Vec<String>,
 }
 
-/// A setting about which a node did not answer what had been written.
+/// A setting about which a node did not return what had been written.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct WrongSetting {
     pub path: String,
     pub node: NodeId,
-    /// When the node was asked for the last time.
+    /// When the node was queried for the last time.
     pub t_ms: f64,
-    /// How long it had been asked until then.
+    /// How long it had been queried until then.
     pub asked_for_ms: f64,
     /// The first field that differs.
     pub field: String,
     /// The value that was written, as JSON; `None` if the setting had been removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub written: Option<String>,
-    /// The value in the answer, or the status of an answer without values.
+    /// The value in the response, or the status of a response without values.
     pub answered: String,
-    /// Why no answer came.
+    /// Why no response came.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unanswered: Option<String>,
 }

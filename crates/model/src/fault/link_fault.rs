@@ -147,7 +147,7 @@ impl LinkFault {
     }
 
     /// The nodes that can no longer talk to a majority, which includes themselves. Talking needs both
-    /// directions: where one is cut, no answer arrives and no TCP connection is possible.
+    /// directions: where one is cut, no response arrives and no TCP connection is possible.
     pub fn without_quorum(&self, all: &[NodeId], hit: &[NodeId]) -> BTreeSet<NodeId> {
         if self.impairment.cut.is_none() || !self.between.peers() {
             return BTreeSet::new();

@@ -16,7 +16,7 @@ pub enum ResourceFault {
     Memory { limit: ByteCount },
     /// The node has no network interface.
     NoNetwork,
-    /// Requests to a service outside the cluster arrive this much later, and so do the answers.
+    /// Requests to a service outside the cluster arrive this much later, and so do the responses.
     SlowAnswers { delay: Span },
     /// The clock of the node's host is this many seconds ahead, or behind if negative.
     Clock { by_s: i64 },

@@ -1,5 +1,5 @@
 //! Reads the text that users give Vaultquake: keys, tokens and paths, in the formats in which people save
-//! them. Error messages say what is wrong and never quote a possible secret. Asks no server.
+//! them. Error messages say what is wrong and never quote a possible secret. Queries no server.
 
 mod decode;
 mod hcl;

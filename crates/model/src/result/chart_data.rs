@@ -19,7 +19,7 @@ pub struct ChartData {
     pub machine: Option<crate::Machine>,
 }
 
-/// Per-second figures of one load.
+/// Per-second metrics of one load.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Series {
     pub name: String,

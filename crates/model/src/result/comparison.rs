@@ -33,7 +33,7 @@ pub enum Change {
     NoneShown,
     /// Too few runs to show any difference.
     TooFewRuns,
-    /// The last run's figure is inconclusive, and not only because it lies close to its promise.
+    /// The last run's metric is inconclusive, and not only because it lies close to its promise.
     NotCounted,
 }
 
@@ -50,7 +50,7 @@ impl Change {
     }
 }
 
-/// The values of one figure in several runs.
+/// The values of one metric in several runs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Sample {
     pub runs: usize,
@@ -67,17 +67,17 @@ pub struct FigureComparison {
     pub direction: Direction,
     pub a: Sample,
     pub b: Sample,
-    /// Per set, the runs whose figure is inconclusive, and not only because it lies close to its promise. They
+    /// Per set, the runs whose metric is inconclusive, and not only because it lies close to its promise. They
     /// are in no sample.
     pub not_counted: [usize; 2],
     /// The probability of a difference at least this large if nothing had changed, corrected for the number
-    /// of figures; null where there are too few runs.
+    /// of metrics; null where there are too few runs.
     pub p: Option<f64>,
     pub change: Change,
 }
 
 impl FigureComparison {
-    /// Whether the figure has the same value in all runs of both sets.
+    /// Whether the metric has the same value in all runs of both sets.
     pub fn is_constant(&self) -> bool {
         let values = [self.a.min, self.a.max, self.b.min, self.b.max];
         values.iter().all(|value| *value == values[0])
@@ -113,7 +113,7 @@ impl RunComparison {
         self.scenarios.iter().any(|scenario| scenario.figures.iter().any(|figure| figure.change == change))
     }
 
-    /// Whether at least one figure had enough runs.
+    /// Whether at least one metric had enough runs.
     pub fn has_enough_runs(&self) -> bool {
         let told =
             |figure: &FigureComparison| !matches!(figure.change, Change::TooFewRuns | Change::NotCounted);
@@ -126,7 +126,7 @@ impl RunComparison {
     }
 }
 
-/// How the figures of one scenario vary over the repeated runs of one command.
+/// How the metrics of one scenario vary over the repeated runs of one command.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ScenarioSpread {
     pub scenario: String,
@@ -141,14 +141,14 @@ pub struct FigureSpread {
     pub sample: Sample,
 }
 
-/// One run's figure in a trend.
+/// One run's metric in a trend.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct TrendPoint {
     pub started_at: jiff::Timestamp,
     pub value: f64,
-    /// The verdict of this figure.
+    /// The verdict of this metric.
     pub verdict: Verdict,
-    /// Whether the figure says something about the server. Other figures are shown, but are in no band.
+    /// Whether the metric says something about the server. Other metrics are shown, but are in no band.
     pub counts: bool,
     pub server: String,
 }
@@ -163,7 +163,7 @@ pub struct Band {
     pub runs: usize,
 }
 
-/// One figure of one scenario, over time.
+/// One metric of one scenario, over time.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct FigureTrend {
     pub id: String,

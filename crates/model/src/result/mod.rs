@@ -77,7 +77,7 @@ fn yes() -> bool {
     true
 }
 
-/// The same figure for one part of the data: an operation and route, a node, or a fault.
+/// The same metric for one part of the data: an operation and route, a node, or a fault.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Breakdown {
     pub part: String,
@@ -202,7 +202,7 @@ pub struct ProbeRow {
     pub delay_ms: Option<DelayMs>,
 }
 
-/// Reads that a node still answered while it was cut off from the majority; or all other reads, for
+/// Reads that a node still served while it was cut off from the majority; or all other reads, for
 /// comparison.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct StaleReads {
@@ -216,17 +216,17 @@ pub struct StaleReads {
     /// was healed, and those that were not.
     pub answered: u64,
     pub unanswered: u64,
-    /// From the first cut to the last answer of the node.
+    /// From the first cut to the last response of the node.
     pub last_answer_ms: Option<f64>,
-    /// Answers that were older than a write which had been acknowledged before the read was sent.
+    /// Responses that were older than a write which had been acknowledged before the read was sent.
     pub stale: u64,
-    /// The most acknowledged versions that an answer lacked.
+    /// The most acknowledged versions that a response lacked.
     pub versions_behind_max: u64,
-    /// The longest time between a read and the first acknowledged write that its answer lacked.
+    /// The longest time between a read and the first acknowledged write that its response lacked.
     pub behind_max_ms: f64,
-    /// The operation in the history whose answer was the oldest.
+    /// The operation in the history whose response was the oldest.
     pub oldest: Option<u64>,
-    /// How long after the heal the node still gave an answer that lacked a write from before the heal; null
+    /// How long after the heal the node still gave a response that lacked a write from before the heal; null
     /// when it never did.
     pub stale_after_heal_ms: Option<f64>,
 }
@@ -279,7 +279,7 @@ pub struct LoadRow {
     pub sent: u64,
     pub ok: u64,
     pub failed: u64,
-    /// The part of `failed` that was rejected because another version was current. That is a correct answer,
+    /// The part of `failed` that was rejected because another version was current. That is a correct response,
     /// not a failure.
     #[serde(default)]
     pub conflicts: u64,

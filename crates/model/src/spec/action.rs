@@ -17,7 +17,7 @@ pub struct Action {
     pub deed: ActionKind,
     pub node: NodeSelector,
     pub actor: Actor,
-    /// The expected status of the answer; `None` for any success.
+    /// The expected status of the response; `None` for any success.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
     /// The action is repeated for this long until it succeeds. For settings: how long a node may take to learn
@@ -82,14 +82,14 @@ impl Actor {
     }
 }
 
-/// Who is asked. A role is resolved to a node at the moment of the request.
+/// Who is queried. A role is resolved to a node at the moment of the request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub enum NodeSelector {
     Leader,
     /// One node that is not the leader.
     Follower,
-    /// Every node. Only expectations ask all of them.
+    /// Every node. Only expectations query all of them.
     Each,
     Node(NodeId),
 }
@@ -165,12 +165,12 @@ pub(crate) fn is_success(status: u16) -> bool {
     (200..300).contains(&status)
 }
 
-/// How an action ended. Of several attempts, this is the last one. It contains no body of an answer.
+/// How an action ended. Of several attempts, this is the last one. It contains no body of a response.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ActionEnded {
     /// The name of the action in this run: `a1`, `a2`, …
     pub action: String,
-    /// `None` if no node could be asked.
+    /// `None` if no node could be queried.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<NodeId>,
     pub attempts: u32,
@@ -178,7 +178,7 @@ pub struct ActionEnded {
     pub sent_ms: f64,
     /// From the first attempt to the end of the last one.
     pub took_ms: f64,
-    /// The status of the answer. For a command, the status that its output names.
+    /// The status of the response. For a command, the status that its output names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
     /// For a command that ended by itself.
@@ -190,7 +190,7 @@ pub struct ActionEnded {
     /// The warnings of the server.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
-    /// Why a request got no answer.
+    /// Why a request got no response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unanswered: Option<String>,
     /// Why nothing was sent, for example because no node led.

@@ -1,4 +1,4 @@
-//! Expectations of a scenario's own: what a path must answer on some nodes after the timeline. The answer is
+//! User-defined assertions: what a path must return on some nodes after the timeline. The response is
 //! recorded without its texts, because they may be secret.
 
 use super::action::is_success;
@@ -18,17 +18,17 @@ pub struct Assertion {
     /// `None` for any success.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
-    /// From the end of the recovery. Until then the node may answer otherwise.
+    /// From the end of the recovery. Until then the node may respond otherwise.
     pub within: Span,
     pub actor: Actor,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fields: Vec<FieldCondition>,
 }
 
-/// A condition for one field of the answer.
+/// A condition for one field of the response.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FieldCondition {
-    /// The path of the field in the answer: `data.ttl`.
+    /// The path of the field in the response: `data.ttl`.
     pub name: String,
     pub condition: ValueCondition,
 }
@@ -44,7 +44,7 @@ pub enum ValueCondition {
     Equal(String),
 }
 
-/// What a node answered for one field.
+/// What a node returned for one field.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SeenField {
@@ -88,7 +88,7 @@ impl fmt::Display for ValueCondition {
 }
 
 impl FieldCondition {
-    /// Looks the field up in the body of an answer.
+    /// Looks the field up in the body of a response.
     pub fn look(&self, body: &Value) -> SeenField {
         let pointer = self.name.replace('~', "~0").replace('/', "~1").replace('.', "/");
         match body.pointer(&format!("/{pointer}")) {
@@ -162,7 +162,7 @@ impl Assertion {
         [" answers ", " succeeds "].iter().any(|verb| text.contains(verb)) && text.contains(" within ")
     }
 
-    /// Whether a node answered as expected. An answer that did not come never does.
+    /// Whether a node responded as expected. A response that did not come never does.
     pub fn is_met_by(&self, response: &NodeAnswered) -> bool {
         self.has_status(response) && self.fields_with(response).all(|(field, seen)| field.holds(seen))
     }
@@ -202,7 +202,7 @@ impl Assertion {
     }
 }
 
-/// The answer of one node to an expectation of the scenario's own.
+/// The response of one node to an expectation of the scenario's own.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeAnswered {
     /// The place of the expectation in the scenario, counted from 0.
@@ -212,7 +212,7 @@ pub struct NodeAnswered {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub at_end: bool,
     pub sent_ms: f64,
-    /// How long the node had been asked until this answer came.
+    /// How long the node had been queried until this response came.
     pub asked_for_ms: f64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
@@ -222,7 +222,7 @@ pub struct NodeAnswered {
     /// One for each field that the expectation names, in the same order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub seen: Vec<SeenField>,
-    /// Why no answer came.
+    /// Why no response came.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unanswered: Option<String>,
 }

@@ -108,7 +108,7 @@ pub struct AttachNode {
     pub data_dir: Option<PathBuf>,
 }
 
-/// A service in front of the nodes, such as one of Kubernetes. Nobody knows which node answers.
+/// A service in front of the nodes, such as one of Kubernetes. Nobody knows which node responds.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AttachService {
     pub id: String,

@@ -136,7 +136,7 @@ impl<'de> Deserialize<'de> for Bound {
 /// One promise of a blueprint.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Objective {
-    /// Which figure: the name of an [`ObjectiveId`](super::ObjectiveId), or a service level.
+    /// Which metric: the name of an [`ObjectiveId`](crate::ObjectiveId), or a service level.
     pub id: String,
     pub target: Bound,
     /// The document that promises it.

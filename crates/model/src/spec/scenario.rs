@@ -49,7 +49,7 @@ pub struct Scenario {
     pub abort_when: Option<AbortWhen>,
     /// The ids of the objectives and invariants that decide the verdict.
     pub expect: Vec<String>,
-    /// What some paths must answer after the timeline. They decide the verdict too.
+    /// What some paths must return after the timeline. They decide the verdict too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub own_expectations: Vec<Assertion>,
     pub tags: Vec<String>,

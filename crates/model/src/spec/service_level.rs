@@ -1,4 +1,4 @@
-//! Service levels: objectives whose id names an operation and a figure, such as `read.p95`, `write.leader.p99.9` or
+//! Service levels: objectives whose id names an operation and a metric, such as `read.p95`, `write.leader.p99.9` or
 //! `login.fault.errors`.
 
 use crate::{Phase, Route, Workload};
@@ -24,9 +24,9 @@ pub struct ServiceLevel {
 pub enum LevelFigure {
     /// A percentile of the latency, above 0 and below 100.
     Percentile(f64),
-    /// The share of requests without a correct answer.
+    /// The share of requests without a correct response.
     Errors,
-    /// The share of requests with a correct answer.
+    /// The share of requests with a correct response.
     Availability,
 }
 

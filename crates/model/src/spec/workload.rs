@@ -52,7 +52,7 @@ workloads! {
     /// Replaces the value of a secret in a mount of KV version 1.
     Kv1Write("kv1.write") => kv(1, Write).audited_by(WrittenKey),
     ApproleLogin("approle.login") => ANY_BLUEPRINT,
-    /// A tenant asks for its own or another tenant's secrets. The history's `subject` says who asked whom for
+    /// A tenant requests its own or another tenant's secrets. The history's `subject` says who asked whom for
     /// what.
     IsolationProbe("isolation.probe") => Descriptor { kv_version: Some(2), ..ANY_BLUEPRINT }.audited_by(ProbeVerb),
     /// Requests new database credentials; the history's `subject` names the role and the user.

@@ -8,7 +8,7 @@ use crate::record::SavedRun;
 use crate::*;
 use std::collections::BTreeMap;
 
-/// The answer to one operation.
+/// The response to one operation.
 #[derive(Clone, Copy)]
 pub struct Response {
     latency_ms: f64,
@@ -50,7 +50,7 @@ pub struct RunBuilder {
     /// The acknowledged versions of each key: (number, digest).
     stored: BTreeMap<u32, Vec<(u64, String)>>,
     index: u64,
-    /// A node, and the times between which it answers reads with the data of the first time.
+    /// A node, and the times between which it responds to reads with the data of the first time.
     frozen: Option<(NodeId, f64, f64)>,
 }
 
@@ -428,7 +428,7 @@ pub fn kill_run() -> RunBuilder {
         .traffic(1, 23e3, 40e3, |_| Response::ok(2.0))
 }
 
-/// The leader n1 is cut off from the others at 12 s. It claims to lead until 14.7 s, but answers reads for
+/// The leader n1 is cut off from the others at 12 s. It claims to lead until 14.7 s, but serves reads for
 /// longer. n2 acknowledges writes from 23 s on, and the network is restored at 40 s.
 pub fn isolated_run() -> RunBuilder {
     let impairment = Impairment { cut: Some(Cut::BlackHole), ..Impairment::default() };

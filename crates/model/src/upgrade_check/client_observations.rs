@@ -1,10 +1,10 @@
-//! What the clients of a copied cluster got before and after an upgrade or a change. Facts only; the sheet judges them.
+//! What the clients of a copied cluster got before and after an upgrade or a change. Facts only; the upgrade report judges them.
 
 use crate::{Aborted, KmsOpening};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What a rehearsal saw beside [`super::CopyFacts`].
+/// What a rehearsal saw beside [`crate::CopyFacts`].
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct RehearsalFacts {

@@ -1,4 +1,4 @@
-//! The whole sheet of a rehearsal: what the copy holds, and what its clients get.
+//! The whole upgrade report of a rehearsal: what the copy holds, and what its clients get.
 
 use crate::{CheckRun, Effect, KmsOpening, LogShare, Rehearsed, ResponseSeen, UpgradeReport};
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,7 @@
 //! What a cluster holds: mounts, logins, policies, secrets and so on, as read through its API.
 //!
 //! An inventory contains no value of a secret. It does contain paths and the text of policies, so it belongs into
-//! `private/`; the sheet that is made from it can be shared.
+//! `private/`; the upgrade report that is made from it can be shared.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -85,14 +85,14 @@ pub enum ResourceKind {
     Quota,
 }
 
-/// Whether a thing answered when it was asked.
+/// Whether a thing responded when it was queried.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "state", rename_all = "snake_case")]
 pub enum ThingState {
     Works,
     /// The server lists it, but does not contain its plugin.
     WithoutPlugin,
-    /// The server lists it, but it does not answer.
+    /// The server lists it, but it does not respond.
     Stuck {
         why: String,
     },
@@ -185,7 +185,7 @@ pub struct NotAsked {
 pub struct NotRead {
     /// The namespaces whose mounts could not be listed, each with a slash at the end.
     pub namespaces: Vec<String>,
-    /// Some questions about settings got no answer.
+    /// Some requests for settings got no response.
     pub some_settings: bool,
     pub cuts: Vec<CutList>,
 }
@@ -205,7 +205,7 @@ impl NotRead {
         self.namespaces.iter().any(|namespace| path.starts_with(namespace))
     }
 
-    /// Whether nobody asked for the setting at this path.
+    /// Whether nobody requested the setting at this path.
     pub fn has_setting(&self, path: &str) -> bool {
         self.has_namespace_of(path) || self.cuts.iter().any(|cut| cut.is_before(path))
     }

@@ -1,4 +1,4 @@
-//! What went through the one opening of a laboratory, to the KMS that unseals the copied cluster.
+//! What went through the sandbox's only tunnel, to the KMS that unseals the copied cluster.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! What was seen while a copy of a cluster was restored and upgraded in a laboratory. Facts only; the sheet judges them.
+//! What was seen while a copy of a cluster was restored and upgraded in a sandbox. Facts only; the upgrade report judges them.
 
 use crate::{Inventory, NodeId, Verdict};
 use jiff::Timestamp;
@@ -26,7 +26,7 @@ pub struct CopyFacts {
     pub logs: Vec<StageLogs>,
     /// In the order in which the nodes were restarted or upgraded.
     pub steps: Vec<CopyStep>,
-    /// What the servers tried to reach outside the laboratory.
+    /// What the servers tried to reach outside the sandbox.
     pub attempts: Vec<EgressAttempt>,
     pub way_back: RollbackResult,
     /// The judged load on mounts of our own.
@@ -123,7 +123,7 @@ pub enum CauseEffect {
     Breaks,
     /// Something needs attention.
     Warns,
-    /// Only because the laboratory has no network.
+    /// Only because the sandbox has no network.
     OnlyHere,
     /// Every restart causes it.
     Usual,
@@ -151,7 +151,7 @@ pub struct CopyStep {
     pub last_words: Vec<String>,
 }
 
-/// A kind of attempt to reach something outside the laboratory. None got out.
+/// A kind of attempt to reach something outside the sandbox. None got out.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct EgressAttempt {
     pub stage: CopyStage,

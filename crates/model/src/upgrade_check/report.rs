@@ -1,4 +1,4 @@
-//! The sheet that says what an upgrade does to one particular cluster. It contains no value of a secret.
+//! The upgrade report: what an upgrade does to one particular cluster. It contains no value of a secret.
 
 use crate::{CauseEffect, CopyLoad, CopyServer, CopyStage, CopyStep, LogLevel, ResourceKind, Verdict};
 use jiff::Timestamp;
@@ -20,26 +20,26 @@ pub struct UpgradeReport {
     pub snapshot_bytes: u64,
     pub snapshot_taken_at: Option<Timestamp>,
     pub restore_ms: Option<f64>,
-    /// Paths are replaced by tokens such as `path-12`, which are the same in the whole sheet.
+    /// Paths are replaced by tokens such as `path-12`, which are the same in the whole report.
     pub paths_hidden: bool,
     /// What decides the verdict and what needs attention, the most serious first.
     pub findings: Vec<CopyFinding>,
     pub not_tested: Vec<NotTested>,
     pub things: Vec<ThingRow>,
     pub changes: Vec<SettingsChange>,
-    /// How many answers were compared, and how many of them differ.
+    /// How many responses were compared, and how many of them differ.
     pub answers_compared: u64,
     pub answers_changed: u64,
     pub secrets: Vec<SecretsRow>,
     pub counts: Vec<CountRow>,
     pub logs: Vec<LogRow>,
-    /// New lines that every restart causes, or that only the missing network of the laboratory causes.
+    /// New lines that every restart causes, or that only the missing network of the sandbox causes.
     pub logs_usual: u64,
     pub steps: Vec<CopyStep>,
     pub load: Option<CopyLoad>,
     pub attempts: Vec<AttemptRow>,
     pub way_back: WayBackRow,
-    /// The proof that nothing could leave the laboratory, in one sentence.
+    /// The proof that nothing could leave the sandbox, in one sentence.
     pub isolation: String,
     pub kept: Vec<String>,
 }
@@ -52,7 +52,7 @@ pub struct CopyFinding {
     pub advice: String,
 }
 
-/// A part of the cluster that a laboratory without a network cannot test.
+/// A part of the cluster that a sandbox without a network cannot test.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NotTested {
     pub what: String,
@@ -87,7 +87,7 @@ pub enum Seen {
     Unknown,
 }
 
-/// An answer of the server, a role or a policy that is different after the upgrade.
+/// A response of the server, a role or a policy that is different after the upgrade.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SettingsChange {
     /// The first path with this change.

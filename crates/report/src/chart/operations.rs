@@ -1,4 +1,4 @@
-//! A few requests for one secret. Each is a bar from its sending to its answer, one below the other. This shows at a
+//! A few requests for one secret. Each is a bar from its sending to its response, one below the other. This shows at a
 //! glance why they fit no order.
 
 use super::Size;
@@ -21,7 +21,7 @@ const ROWS_MAX: usize = 40;
 pub fn operations(operations: &[Operation], id: &str, size: Size) -> Option<String> {
     let shown = &operations[..operations.len().min(ROWS_MAX)];
     let from_us = shown.iter().map(|op| op.sent_us).min().filter(|_| shown.len() > 1)?;
-    // A request without an answer reaches to the right edge.
+    // A request without a response reaches to the right edge.
     let ends = shown.iter().map(|op| if is_open(op) { op.sent_us } else { op.done_us });
     let to_us = ends.max()?.max(from_us + 1);
     let ms = |us: u64| us.saturating_sub(from_us) as f64 / 1e3;

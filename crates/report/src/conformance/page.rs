@@ -74,7 +74,7 @@ fn render(result: &ConformanceResult) -> Result<String, minijinja::Error> {
     })
 }
 
-/// All cases that at least one server was asked, by engine and in the order of the catalogue.
+/// All cases that ran on at least one server, by engine and in the order of the catalogue.
 fn groups(result: &ConformanceResult) -> Vec<Group> {
     let mut groups: Vec<Group> = Vec::new();
     let Some(first) = result.servers.first() else { return groups };

@@ -1,4 +1,4 @@
-//! The sheet in GitHub-flavoured Markdown, for a ticket or a pull request.
+//! The upgrade report in GitHub-flavoured Markdown, for a ticket or a pull request.
 
 use super::section::{Section, Shape};
 use super::sections::sections;

@@ -1,4 +1,4 @@
-//! The sheet about an upgrade of one particular cluster, as HTML, Markdown and text. All of them show the same
+//! The upgrade report about an upgrade of one particular cluster, as HTML, Markdown and text. All of them show the same
 //! sections in the same order: the decision, what speaks against it, what was not tested, then the evidence.
 
 mod clients;
@@ -15,17 +15,17 @@ pub use terminal::sheet_terminal;
 
 use vaultquake_model::{Rehearsed, Sheet, UpgradeReport, Verdict};
 
-/// Like [`sheet_html`], for a sheet without clients.
+/// Like [`sheet_html`], for an upgrade report without clients.
 pub fn copy_html(sheet: &UpgradeReport) -> String {
     sheet_html(&sheet.clone().into())
 }
 
-/// Like [`sheet_markdown`], for a sheet without clients.
+/// Like [`sheet_markdown`], for an upgrade report without clients.
 pub fn copy_markdown(sheet: &UpgradeReport) -> String {
     sheet_markdown(&sheet.clone().into())
 }
 
-/// Like [`sheet_terminal`], for a sheet without clients.
+/// Like [`sheet_terminal`], for an upgrade report without clients.
 pub fn copy_terminal(sheet: &UpgradeReport, colour: bool) -> String {
     sheet_terminal(&sheet.clone().into(), colour)
 }
@@ -46,7 +46,7 @@ fn title(sheet: &Sheet) -> String {
     }
 }
 
-/// Names and values for the top of the sheet.
+/// Names and values for the top of the report.
 fn about(sheet: &UpgradeReport) -> Vec<(&'static str, String)> {
     const TIME: &str = "%Y-%m-%d %H:%M UTC";
     let began = sheet.began_at.strftime(TIME).to_string();

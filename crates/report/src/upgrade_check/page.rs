@@ -1,4 +1,4 @@
-//! The sheet as one HTML page, in the style of the other reports.
+//! The upgrade report as one HTML page, in the style of the other reports.
 
 use super::{about, clients, sections, title, word};
 use crate::{chart, sanitize};

@@ -24,7 +24,7 @@ pub(super) struct Section {
     pub is_first: bool,
 }
 
-/// Longer tables are cut. The saved sheet has all rows.
+/// Longer tables are cut. The saved report has all rows.
 const ROWS_MAX: usize = 300;
 
 impl Section {

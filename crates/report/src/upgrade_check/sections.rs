@@ -1,4 +1,4 @@
-//! The sections of the sheet without any markup.
+//! The sections of the upgrade report without any markup.
 
 use super::section::{Section, Shape};
 use super::{clients, evidence};

@@ -1,4 +1,4 @@
-//! The sheet for a terminal: the decision, what speaks against it, and what was not tested. The evidence is in the
+//! The upgrade report for a terminal: the decision, what speaks against it, and what was not tested. The evidence is in the
 //! other reports.
 
 use super::sections::sections;

@@ -1,4 +1,4 @@
-//! Asks the nodes what the scenario expects of them, and writes each new answer to the journal.
+//! Queries the nodes for the scenario's assertions, and writes each new response to the journal.
 
 use super::execute::listing;
 use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
@@ -10,8 +10,8 @@ use vaultquake_cluster::backend::Node;
 use vaultquake_model::{Assertion, Event, NodeAnswered, NodeSelector};
 
 impl ActionContext {
-    /// Asks all nodes at the same time, each until it answers as expected or the time for it is over. At the
-    /// end of the run each is asked once.
+    /// Queries all nodes at the same time, each until it responds as expected or the time for it is over. At the
+    /// end of the run each is queried once.
     pub async fn ask(&self, expectations: &[Assertion], at_end: bool) {
         let mut asked = Vec::new();
         for (number, expectation) in expectations.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Does one action of the timeline, again if the scenario allows it, and writes the intent and the answer to
+//! Does one action of the timeline, again if the scenario allows it, and writes the intent and the response to
 //! the journal.
 
 use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
@@ -77,7 +77,7 @@ impl ActionContext {
         }
     }
 
-    /// The error says why there is no answer.
+    /// The error says why there is no response.
     async fn request(&self, kind: &ActionKind, node: &Node, token: &str) -> Result<Response, String> {
         let text = |error: ClientError| error.to_string();
         let client = Client::new(&node.endpoint).map_err(text)?.with_token(token);
@@ -115,7 +115,7 @@ impl ActionContext {
         response.map_err(text)
     }
 
-    /// The texts that an answer lists under `key`, without secrets.
+    /// The texts that a response lists under `key`, without secrets.
     pub(super) fn texts(&self, response: &Response, key: &str) -> Vec<String> {
         let texts = response.body[key].as_array().into_iter().flatten().filter_map(Value::as_str);
         texts.map(|text| self.unsecret.clean(text)).collect()

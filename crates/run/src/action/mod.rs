@@ -2,10 +2,10 @@
 //! what came to the journal. The runner decides when; what it means is judged afterwards, from the folder.
 //!
 //! * **Intent first.** `action_requested` is on disk before anything is sent.
-//! * **No secret is written.** Bodies of answers are not kept. Error texts and the last lines of commands
+//! * **No secret is written.** Bodies of responses are not kept. Error texts and the last lines of commands
 //!   are, without the run's own secrets and without words that look like a token. The whole output of
 //!   commands is in the private folder.
-//! * **Redirects are answers.** A standby that answers 307 has not served the request.
+//! * **Redirects are responses.** A standby that returns 307 has not served the request.
 //! * **On an attached cluster** an action reaches only names with the run's own prefix (`limits`). What it
 //!   can create there is listed before, so that it is removed after the run.
 
@@ -63,7 +63,7 @@ impl ActionContext {
         Self { context, names, programs, folder, unsecret, snapshots, settings }
     }
 
-    /// The index of the node that is asked. A busy machine may delay the polls, so a missing one is waited
+    /// The index of the node that is queried. A busy machine may delay the polls, so a missing one is waited
     /// for.
     async fn find(&self, whom: &NodeSelector) -> Option<usize> {
         poll_for(FOUND_WITHIN, || self.of_now(whom)).await

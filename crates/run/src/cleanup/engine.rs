@@ -6,7 +6,7 @@ use vaultquake_cluster::docker::{DockerError, Engine, LabelledObject, MadeList, 
 use vaultquake_model::record::RunFolder;
 
 /// Removes what one dead run created on the engine, according to the list in its folder. Without such a list
-/// the engine is not asked.
+/// the engine is not queried.
 pub(super) async fn clean_made(folder: &RunFolder, cleaned: &mut Cleaned) {
     if let Err(problem) = try_clean_made(folder, cleaned).await {
         cleaned.trouble.push(problem);
@@ -33,7 +33,7 @@ async fn try_clean_made(folder: &RunFolder, cleaned: &mut Cleaned) -> Result<(),
     }
 }
 
-/// Removes what runs left whose folders are elsewhere or lost. Reports nothing when no engine answers,
+/// Removes what runs left whose folders are elsewhere or lost. Reports nothing when no engine responds,
 /// because then nothing is known to be left.
 pub async fn clean_engine() -> Cleaned {
     let mut cleaned = Cleaned::default();

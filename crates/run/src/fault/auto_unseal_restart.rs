@@ -1,4 +1,4 @@
-//! Restarts a node with auto-unseal. A server that cannot reach its KMS exits, or runs without answering. If
+//! Restarts a node with auto-unseal. A server that cannot reach its KMS exits, or runs without responding. If
 //! it exits it is started again, as a supervisor would do it. Nobody unseals it.
 
 use super::{FaultContext, FaultError};

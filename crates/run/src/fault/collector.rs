@@ -26,9 +26,9 @@ const ASKED_WHILE_GONE: Duration = Duration::from_secs(2);
 const ASKED_EVERY: Duration = Duration::from_millis(50);
 /// Requests that were held up are answered first.
 const ARRIVES_WITHIN: Duration = Duration::from_secs(30);
-/// The server sends an entry before it answers the request.
+/// The server sends an entry before it responds to the request.
 const BEHIND_ITS_ANSWER: Duration = Duration::from_secs(1);
-/// Every server answers this request, and audits it.
+/// Every server responds to this request, and audits it.
 const AUDITED: &str = "auth/token/lookup-self";
 
 impl From<CollectorError> for FaultError {
@@ -75,7 +75,7 @@ impl JointFault for CollectorOutage {
     }
 }
 
-/// How the leader answers requests that it must audit. Ends after `asked_for`, or as soon as a request is
+/// How the leader responds to requests that it must audit. Ends after `asked_for`, or as soon as a request is
 /// kept waiting.
 async fn leader_reaction(context: &FaultContext, asked_for: Duration) -> Result<String, FaultError> {
     let Some(leader) = context.view.leader().map(|index| context.view.id(index)) else {

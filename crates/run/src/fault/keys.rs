@@ -38,7 +38,7 @@ fn unless_refused(response: Response, node: &NodeId, path: &str) -> Result<Respo
     }
 }
 
-/// A field of an answer, which is in `data` or at the top level. Some answers have it in both places.
+/// A field of a response, which is in `data` or at the top level. Some responses have it in both places.
 fn part<'a>(body: &'a Value, name: &str) -> &'a Value {
     if body["data"][name].is_null() { &body[name] } else { &body["data"][name] }
 }

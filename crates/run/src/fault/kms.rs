@@ -1,4 +1,4 @@
-//! Faults of the KMS that keeps the key of the cluster's seal: it is gone, silent or slow, or answers with
+//! Faults of the KMS that keeps the key of the cluster's seal: it is gone, silent or slow, or responds with
 //! errors. No node is touched. A running node already has its key, but a starting node needs the KMS.
 
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
@@ -10,11 +10,11 @@ use vaultquake_model::{NodeId, Span};
 pub enum Disturbed {
     /// It refuses connections.
     Killed,
-    /// It accepts connections but does not answer.
+    /// It accepts connections but does not respond.
     Paused,
-    /// It answers every request with an error.
+    /// It responds to every request with an error.
     Sealed,
-    /// Requests and answers each take this much longer.
+    /// Requests and responses each take this much longer.
     Slow(Span),
 }
 

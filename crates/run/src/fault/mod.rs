@@ -7,8 +7,8 @@
 //!   its packets meet.
 //! * **A network fault is measured.** Probe packets go in every direction between every two nodes, past the
 //!   servers. All must arrive before and after the fault. During the fault, none may arrive where the link is
-//!   cut, and all must arrive where it is open. Delays must match what was asked for, and losses must be
-//!   plausible for the share that was asked for. Bandwidth is set and not measured, and the evidence says so.
+//!   cut, and all must arrive where it is open. Delays must match what was requested, and losses must be
+//!   plausible for the share that was requested. Bandwidth is set and not measured, and the evidence says so.
 //! * **On an attached cluster a hook isolates a node,** and no probe packets can be sent. There the nodes show the cut: a
 //!   leader that stops leading, a follower that stops following.
 //! * **Degraded nodes do not count as down:** a full audit disk, a slow disk, little processor time, an
@@ -22,7 +22,7 @@
 //!   for its expiry and nothing else.
 //! * **Lost nodes are replaced as an operator would do it.** Where no majority is left, the server's own
 //!   recovery file tells the survivors that they are alone. A survivor has the beginning of the log and need
-//!   not have been in the majority. So the newest writes may be missing, which is a figure. A write that is
+//!   not have been in the majority. So the newest writes may be missing, which is a metric. A write that is
 //!   missing from the middle is a violation.
 //! * **A node with auto-unseal is restarted as a supervisor would do it,** and nobody unseals it. Whether it
 //!   opened is judged only once its key was available for a minute, and never for a process that had not
@@ -32,7 +32,7 @@
 //!   held up by turns. The fault is healed once an audit entry has arrived for a request through each node.
 //! * **Storms create role tokens,** so their leases can be counted by prefix.
 //! * **There is no way back from OpenBao to Vault.** Once OpenBao has led, Vault opens the store and finds
-//!   none of its mounts. From then on no heal and no step starts Vault on it (`way_back`).
+//!   none of its mounts. From then on no heal and no step starts Vault on it (`downgrade_guard`).
 
 mod auto_unseal_restart;
 mod certificate;
@@ -421,7 +421,7 @@ impl FaultContext {
             return Ok(String::new());
         };
         let index_of = |body: &serde_json::Value, name: &str| body[name].as_u64();
-        // A leader that is just stepping down cannot answer, so there is nothing to compare with.
+        // A leader that is just stepping down cannot respond, so there is nothing to compare with.
         let Ok(response) = self.client(leader)?.get("sys/leader").await else { return Ok(String::new()) };
         let Some(goal) = index_of(&response.body, "raft_committed_index").filter(|goal| *goal > 0) else {
             return Ok(String::new());

@@ -1,4 +1,4 @@
-//! `pause`: SIGSTOP. The process keeps its connections open but does not answer, like a machine that hangs.
+//! `pause`: SIGSTOP. The process keeps its connections open but does not respond, like a machine that hangs.
 
 use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};

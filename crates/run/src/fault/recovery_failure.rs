@@ -10,7 +10,7 @@ use vaultquake_model::{Event, NodeId, RecoveryFailure};
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 impl FaultContext {
-    /// Starts a node. If it exits instead of answering, its last words are written to the journal.
+    /// Starts a node. If it exits instead of responding, its last words are written to the journal.
     pub(super) async fn start(&self, node: &NodeId) -> Result<String, ClusterError> {
         self.may_start(node)?;
         let started = self.cluster.start(node).await;

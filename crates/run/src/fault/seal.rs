@@ -10,7 +10,7 @@ use vaultquake_model::NodeId;
 
 pub struct Seal;
 
-/// The part of Vault's answer by which a standby rejects `sys/seal`.
+/// The part of Vault's response by which a standby rejects `sys/seal`.
 pub const STANDBYS_CANNOT: &str = "cannot seal when in standby mode";
 const SEALED_WITHIN: Duration = Duration::from_secs(5);
 

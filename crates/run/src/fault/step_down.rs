@@ -25,7 +25,7 @@ impl NodeFault for StepDown {
             let why = format!("{node} answered {} to sys/step-down: {}", response.status, response.errors());
             return Err(FaultError::Failed(why));
         }
-        // A node that steps down may not answer for a while. Its silence alone says nothing about who leads.
+        // A node that steps down may not respond for a while. Its silence alone says nothing about who leads.
         let other = || context.view.leader().filter(|leader| *leader != index);
         let left = context
             .wait_for_role(node, LEAVES_WITHIN, "no longer the leader", |role| {

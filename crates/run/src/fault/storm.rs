@@ -63,7 +63,7 @@ impl Nodes {
         Ok(Self { clients: Arc::new(clients), view: context.view.clone() })
     }
 
-    /// Sends a request to the current leader. `None` without a leader or without an answer in time.
+    /// Sends a request to the current leader. `None` without a leader or without a response in time.
     async fn lead(&self, method: Method, path: &str, body: Option<&Value>) -> Option<Response> {
         let client = &self.clients[self.view.leader()?];
         timeout(ANSWER_WITHIN, client.call(method, path, body)).await.ok()?.ok()
@@ -82,7 +82,7 @@ impl Nodes {
         false
     }
 
-    /// The number of leases below a prefix; `None` without a clear answer.
+    /// The number of leases below a prefix; `None` without a clear response.
     async fn leases(&self, prefix: &str) -> Option<u64> {
         let list = Method::from_bytes(b"LIST").expect("LIST is a token");
         let response = self.lead(list, &format!("sys/leases/lookup/{prefix}/"), None).await?;
@@ -190,7 +190,7 @@ impl LeaseStorm {
     }
 }
 
-/// Creates leases below a prefix and repeats each request until it succeeds. A request whose answer was lost
+/// Creates leases below a prefix and repeats each request until it succeeds. A request whose response was lost
 /// may have created a lease too.
 async fn make(
     nodes: &Nodes,
@@ -220,7 +220,7 @@ async fn make(
     .await
 }
 
-/// The body that the server's own command line sends: the answer does not wait until the last lease is
+/// The body that the server's own command line sends: the response does not wait until the last lease is
 /// revoked. With thousands of leases it still takes minutes, so the caller has to repeat the request.
 fn queued() -> Value {
     json!({ "sync": false })

@@ -12,7 +12,7 @@ const EVERY: Duration = Duration::from_millis(200);
 /// The maximum number of different problems. A repeated one is reported once.
 const TROUBLES_MAX: usize = 10;
 
-/// Asks until it is ended.
+/// Polls until it is ended.
 pub struct AlertObserver {
     stop: oneshot::Sender<()>,
     task: JoinHandle<()>,

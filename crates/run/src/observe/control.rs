@@ -31,7 +31,7 @@ impl ControlProbe {
         let thread = std::thread::Builder::new()
             .name("control".into())
             .spawn(move || {
-                // Without an echo there are no figures, and no window is written.
+                // Without an echo there are no metrics, and no window is written.
                 let _ = Echo::open().and_then(|echo| measure(&to, echo, &stopped));
             })
             .expect("a thread can be started");
@@ -54,7 +54,7 @@ impl Drop for ControlProbe {
     }
 }
 
-/// A connection from the harness to itself. A thread that does nothing else answers it and ends with it.
+/// A connection from the harness to itself. A thread that does nothing else responds to it and ends with it.
 struct Echo {
     client: TcpStream,
 }
@@ -128,7 +128,7 @@ mod tests {
         let journal = Journal::create(&path, Instant::now()).unwrap();
         let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
         let client = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
-        // The other end of this connection does not answer.
+        // The other end of this connection does not respond.
         drop(listener);
         let stop = Arc::new(AtomicBool::new(false));
         let stopped = stop.clone();

@@ -48,7 +48,7 @@ struct Reading {
 }
 
 impl Reading {
-    /// `None` if the kernel does not provide the figures. Then nothing is written, and the report shows none.
+    /// `None` if the kernel does not provide the metrics. Then nothing is written, and the report shows none.
     fn take(cluster: &Arc<dyn Cluster>, siblings: &ParallelRuns) -> Option<Self> {
         let machine = cpu::machine().ok()?;
         Some(Self {
@@ -70,7 +70,7 @@ impl Processes {
     }
 
     /// The CPU time since `before`. A new process counts in full. For one that has ended, only the last known
-    /// figure counts.
+    /// value counts.
     fn since(&self, before: &Self) -> f64 {
         self.0.iter().map(|(pid, s)| s - before.0.get(pid).copied().unwrap_or(0.0)).sum::<f64>().max(0.0)
     }

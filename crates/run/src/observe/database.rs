@@ -62,7 +62,7 @@ async fn look(database: &Database, session: &mut Option<Session>) -> Result<Vec<
 }
 
 /// Waits until no role of this run is left, for at most `within`, and writes the remaining ones to the
-/// journal. Writes nothing if the database does not answer.
+/// journal. Writes nothing if the database does not respond.
 pub async fn wait_for_no_roles(database: &Database, within: Duration, journal: &Journal) {
     let began = Instant::now();
     let mut session = None;

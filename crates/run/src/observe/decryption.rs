@@ -48,7 +48,7 @@ struct Asking<'a> {
     journal: &'a Journal,
 }
 
-/// The node's answer to a batch. Ciphertexts without a clear answer are in neither list.
+/// The node's response to a batch. Ciphertexts without a clear response are in neither list.
 #[derive(Default)]
 struct BatchResponse {
     plaintexts: Vec<(u32, String)>,
@@ -111,7 +111,7 @@ impl Asking<'_> {
         self.journal.write(Event::DecryptionDone { node: node.clone(), unanswered, key_version });
     }
 
-    /// `None` without a clear answer.
+    /// `None` without a clear response.
     async fn ask(&self, batch: &[Arc<Ciphertext>]) -> Option<BatchResponse> {
         let input: Vec<_> = batch.iter().map(|one| json!({ "ciphertext": one.text })).collect();
         let body = json!({ "batch_input": input }).to_string();
@@ -121,7 +121,7 @@ impl Asking<'_> {
             return None;
         }
         let mut said = BatchResponse::default();
-        // If the server rejects one ciphertext, it answers 400 for the whole batch, but still gives a result
+        // If the server rejects one ciphertext, it returns 400 for the whole batch, but still gives a result
         // for each.
         if let Ok(Body { data }) = serde_json::from_slice::<Body>(&response.body) {
             if data.batch_results.len() != batch.len() {

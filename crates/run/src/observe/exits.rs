@@ -1,4 +1,4 @@
-//! Notices nodes that end although the harness did not end them, and records their last words.
+//! Detects nodes that exit unexpectedly, and records the tail of their logs.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ const EVERY: Duration = Duration::from_millis(20);
 /// nodes need.
 const SLOWEST: Duration = Duration::from_secs(1);
 
-/// A node that does not answer.
+/// A node that does not respond.
 struct Silent {
     look_at: Instant,
     pause: Duration,
@@ -21,7 +21,7 @@ struct Silent {
 pub async fn watch(cluster: Arc<dyn Cluster>, view: Arc<ClusterView>, journal: Journal) {
     let mut silent: Vec<Option<Silent>> = cluster.nodes().iter().map(|_| None).collect();
     loop {
-        // A node that stops answering stirs the view.
+        // A node that stops responding stirs the view.
         let stirred = view.activity_notified();
         if view.is_idle() {
             let _ = tokio::time::timeout(SLOWEST, stirred).await;

@@ -1,4 +1,4 @@
-//! Finds out whether standbys answer reads themselves, as in OpenBao, or forward every request, as in Vault's
+//! Finds out whether standbys serve reads themselves, as in OpenBao, or forward every request, as in Vault's
 //! community edition. A read through a forwarding standby says nothing about its own store.
 
 use reqwest::Method;
@@ -7,7 +7,7 @@ use vaultquake_cluster::backend::Node;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, NodeId};
 
-/// This header forbids the node to forward the request. A standby that would forward it answers with a
+/// This header forbids the node to forward the request. A standby that would forward it responds with a
 /// redirect.
 const ALONE: (&str, &str) = ("X-Vault-No-Request-Forwarding", "true");
 const REDIRECT: u16 = 307;
@@ -23,7 +23,7 @@ pub async fn note_forwarding(
     for (_, node) in nodes.iter().enumerate().filter(|(index, _)| *index != leader) {
         let client = Client::new(&node.endpoint)?.with_token(token);
         let asked = Exchange { method: Method::GET, path: "sys/mounts", headers: &[ALONE], body: Body::None };
-        // A node without an answer is skipped here. The observers watch it all the time.
+        // A node without a response is skipped here. The observers watch it all the time.
         if let Ok((response, _)) = client.exchange(asked).await
             && response.status == REDIRECT
         {

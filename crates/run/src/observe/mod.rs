@@ -1,19 +1,19 @@
 //! Watches a cluster from outside while load and faults run, and writes what it saw to the journal. It never
 //! changes the cluster and never judges.
 //!
-//! * **Roles come from `sys/leader`.** One answer without a token has the role, the seal state and the raft
-//!   indices. Each node is asked on a connection of its own: every 20 ms from the first fault on and after
+//! * **Roles come from `sys/leader`.** One response without a token has the role, the seal state and the raft
+//!   indices. Each node is queried on a connection of its own: every 20 ms from the first fault on and after
 //!   anything unusual, and every 200 ms before. The term comes from autopilot about once a second, because
 //!   nothing cheaper has it.
 //! * **Standbys that forward every request** (Vault's community edition) say nothing about themselves. Each
-//!   is asked once not to forward, and one that answers with a redirect is known for it. Reads through it
-//!   count as answers of the leader. Of its own store, only the index that it applies counts.
-//! * **The database says which credentials exist.** It is asked ten times a second, and one in four
+//!   is asked once not to forward, and one that responds with a redirect is known for it. Reads through it
+//!   count as responses of the leader. Of its own store, only the index that it applies counts.
+//! * **The database says which credentials exist.** It is queried ten times a second, and one in four
 //!   credentials is tried with a login. What the server says of its leases is no evidence.
 //! * **Certificates are judged by other libraries.** A certificate is not secret, so the journal holds those
 //!   that were issued, the authority as it was before the load, and the revocation list that each node serves
 //!   at the end. `webpki` and `x509-parser` verify them from the run folder alone.
-//! * **Every node decrypts every ciphertext** after the cluster has settled. What a node refuses is asked
+//! * **Every node decrypts every ciphertext** after the cluster has settled. What a node refuses is requested
 //!   again for a few seconds, and only digests are written down. During the load a standby's refusal does not
 //!   count: it may not have the newest version of the key yet.
 //! * **An unexpected exit is the server's own.** Each backend knows which processes it ended. The reason is
@@ -65,7 +65,7 @@ pub struct Observers {
     tasks: JoinSet<()>,
     control: control::ControlProbe,
     journal: Journal,
-    /// For the observers that ask the nodes, so that nothing in this program delays them.
+    /// For the observers that query the nodes, so that nothing in this program delays them.
     _asking: DedicatedRuntime,
 }
 

@@ -254,7 +254,7 @@ mod tests {
         }
     }
 
-    /// A server with one key and two versions. It answers requests for the first version with version
+    /// A server with one key and two versions. It responds to requests for the first version with version
     /// `answered`.
     async fn holding(answered: u64, mut troubles: Vec<Option<u16>>) -> Scripted {
         Scripted::start(move |what, _| {

@@ -14,9 +14,9 @@ use vaultquake_model::{Event, NodeId, Role};
 const EVERY: Duration = Duration::from_millis(20);
 /// The interval while the cluster is calm.
 const CALM_EVERY: Duration = Duration::from_millis(200);
-/// A node without an answer for this long counts as unreachable. This limits how late a hang is noticed.
+/// A node without a response for this long counts as unreachable. This limits how late a hang is noticed.
 const DEADLINE: Duration = Duration::from_millis(250);
-/// The same for a patient view. On a busy machine even healthy nodes answer late.
+/// The same for a patient view. On a busy machine even healthy nodes respond late.
 const PATIENT_DEADLINE: Duration = Duration::from_secs(5);
 const BATCH_EVERY: Duration = Duration::from_secs(1);
 

@@ -1,4 +1,4 @@
-//! The ground on an attached cluster. It is found, checked, used with names of Vaultquake's own, and left as
+//! The testbed on an attached cluster. It is found, checked, used with names of Vaultquake's own, and left as
 //! it was.
 
 use super::RunError;

@@ -143,7 +143,7 @@ impl Collecting<'_> {
         let is_lost = self.scenario.recovery.restore_into == RestoreInto::All;
         if self.scenario.expects(NODE_AGREEMENT) && !is_lost && !self.stop.is_asked() {
             let listed = self.engine.keys.lists(&self.engine.written_keys());
-            // A node that never answers makes each of many hundred requests wait until its deadline.
+            // A node that never responds makes each of many hundred requests wait until its deadline.
             let compared = tokio::select! {
                 compared = observe::compare_nodes(self.nodes, self.operator_token, &listed, self.journal) => compared,
                 () = self.stop.asked() => return,

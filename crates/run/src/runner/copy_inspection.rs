@@ -41,7 +41,7 @@ pub(super) async fn inspect_copy_after_run(
         copied.broke_off(CopyStage::Upgrade, by, error.to_string());
     }
     testbed.end_nodes().await?;
-    // Without an answer the sheet says that the way back was not tried.
+    // Without a response the upgrade report says that the rollback was not tried.
     if is_of_server
         && copied.was_upgraded()
         && let Err(error) = try_way_back(request, folder, testbed, binary, copied, progress).await

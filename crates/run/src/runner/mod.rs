@@ -11,7 +11,7 @@
 //!   first one. Every write that was acknowledged before the snapshot was requested must be there. Writes
 //!   that were in flight may be there, and nothing else. An attached cluster gives no place to restore into,
 //!   so the row is inconclusive.
-//! * **The first cluster ends before the restored one is asked.** A Vault node that was restored from a
+//! * **The first cluster ends before the restored one is queried.** A Vault node that was restored from a
 //!   snapshot forwards requests to the leader that the snapshot names, until its own cluster has one.
 //! * **`Front` puts a test's proxies in front of the nodes.** Tests plant bugs in this way, also where no
 //!   attach file can help: a leader that is cut off, a full audit disk, a restored snapshot. Faults act on

@@ -1,4 +1,4 @@
-//! The ground of a run: a cluster on any backend that is running, set up and healthy.
+//! The testbed of a run: a cluster on any backend that is running, set up and healthy.
 
 use super::attached::Attached;
 use super::seal_setup::SealSetup;
@@ -34,7 +34,7 @@ pub enum BackendChoice {
     Process { binary: PathBuf, upgrade_to: Option<PathBuf> },
     /// Containers of this image (name or id), in which `program` is the server. `upgrade_to` is the image and
     /// the program for upgraded nodes. `here` is the binary of the same server on this machine, if there is
-    /// one. Helpers use it.
+    /// one. Services use it.
     Docker { image: String, program: String, upgrade_to: Option<(String, String)>, here: Option<PathBuf> },
     /// An attached cluster. `exe` is this program, which is started again as the watchdog. Hooks that upgrade
     /// a node get `upgrade_to`.
@@ -424,7 +424,7 @@ fn reserve_collector(blueprint: &Blueprint) -> Result<Option<Collector>, RunErro
     blueprint.has_collector().then(Collector::reserve).transpose().map_err(setup_failed)
 }
 
-/// Called before the nodes are started. If nothing answers at an audit device, the first node does not start.
+/// Called before the nodes are started. If nothing responds at an audit device, the first node does not start.
 fn open_collector(collector: Option<Collector>, host: Ipv4Addr) -> Result<Option<Arc<Collector>>, RunError> {
     let Some(collector) = collector else { return Ok(None) };
     collector.open_at(host).map_err(setup_failed)?;

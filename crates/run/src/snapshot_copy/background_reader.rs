@@ -18,7 +18,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 pub struct ReadSoFar {
     pub secrets: usize,
     pub same: u64,
-    /// Answers with another value, or with none.
+    /// Responds with another value, or with none.
     pub different: u64,
     /// Expected while a node is away.
     pub unanswered: u64,

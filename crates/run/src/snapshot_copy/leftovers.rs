@@ -16,7 +16,7 @@ pub const WAY_BACK: &str = "way-back";
 /// The folder for the two sides whose responses are compared.
 pub const SIDES: &str = "sides";
 const NODES: &str = "nodes";
-/// The empty folder in which the file system of the laboratory is put together.
+/// The empty folder in which the file system of the sandbox is put together.
 pub const ROOM: &str = "room";
 
 /// To be called before anything of the copied cluster is written.

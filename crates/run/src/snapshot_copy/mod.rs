@@ -1,5 +1,5 @@
 //! A cluster that is the copy of another one: restored from its snapshot, opened with its keys, looked through before and
-//! after an upgrade. Runs only in the laboratory ([`crate::laboratory`]).
+//! after an upgrade. Runs only in the sandbox (`vaultquake_cluster::sandbox`).
 //!
 //! * **The snapshot goes into one node,** and two empty ones join. Restoring into a running cluster of three has failed.
 //! * **Operators' ways only.** The copy opens with the operators' unseal keys, and a root token is made from them as after
@@ -8,7 +8,7 @@
 //!   not due to the upgrade.
 //! * **The way back is tried on another copy of the store.** Once OpenBao has led, Vault would open the store without its
 //!   mounts, so the old version never touches the store of the rehearsal again.
-//! * **Facts only.** The sheet is made from them elsewhere.
+//! * **Facts only.** The upgrade report is made from them elsewhere.
 
 mod audit;
 mod background_reader;

@@ -124,7 +124,7 @@ async fn restore_once(
 
     let began = Instant::now();
     *stage.lock().unwrap() = Stage::Load;
-    // The answer comes before the restore is done. The node then seals itself, because it has another key now. If its seal
+    // The response comes before the restore is done. The node then seals itself, because it has another key now. If its seal
     // decrypts that key, it goes on as the other cluster instead.
     let is_sealed = wait_until("the node has taken the snapshot", OPENS_WITHIN, EVERY, || async {
         let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?.body;

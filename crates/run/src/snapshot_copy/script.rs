@@ -1,4 +1,4 @@
-//! Runs a command of the operator against one server of the laboratory.
+//! Runs a command of the operator against one server of the sandbox.
 
 use rustix::process::Signal;
 use std::ffi::OsString;
@@ -11,7 +11,7 @@ use std::time::Duration;
 use vaultquake_cluster::backend::Credentials;
 use vaultquake_cluster::machine::{ChildProcess, poll_until};
 
-/// Where the laboratory shows the folder in which the operator started the rehearsal.
+/// Where the sandbox shows the folder in which the operator started the rehearsal.
 pub const OPERATORS_FOLDER: &str = "/operator";
 const WITHIN: Duration = Duration::from_secs(10 * 60);
 const SHOWN_LINES: usize = 10;
@@ -59,7 +59,7 @@ impl Script<'_> {
 
     fn shell(&self, home: &Path) -> Command {
         let mut shell = Command::new("/bin/sh");
-        // They would name production, or a proxy that the laboratory cannot reach.
+        // They would name production, or a proxy that the sandbox cannot reach.
         for (name, _) in std::env::vars_os() {
             let upper = name.to_string_lossy().to_uppercase();
             if upper.starts_with("VAULT_") || upper.starts_with("BAO_") || upper.ends_with("_PROXY") {

@@ -72,7 +72,7 @@ pub async fn undo(folder: &RunFolder, say: &mut (dyn FnMut(&str) + Send)) -> Cle
     undone
 }
 
-/// The faults that may not be healed and the objects that may exist, by the files of the run. Asks no node.
+/// The faults that may not be healed and the objects that may exist, by the files of the run. Queries no node.
 pub fn possible_leftovers(folder: &RunFolder) -> Vec<String> {
     let private = folder.private();
     let open = open_intents(&intents_file(&private)).unwrap_or_default();
@@ -240,7 +240,7 @@ async fn heal(
         how += &take_in(cluster, node).await?;
     } else if status.body["sealed"] == true {
         let access = keys.as_ref().map_err(|error| format!("it is up again but sealed: {error}"))?;
-        // Read only now, because no node could answer while the whole cluster was down.
+        // Read only now, because no node could respond while the whole cluster was down.
         let needed = status.body["t"].as_u64().filter(|_| status.body["type"] == "shamir").unwrap_or(0);
         let needed = needed as usize;
         if access.unseal_keys.len() < needed {

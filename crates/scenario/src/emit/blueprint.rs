@@ -344,7 +344,7 @@ fn below<'i>(
     root.filter_map(|resource| Some((resource.path.strip_prefix(&prefix)?, resource))).collect()
 }
 
-/// Servers answer with a number of seconds, or with 0 for their default.
+/// Servers respond with a number of seconds, or with 0 for their default.
 fn seconds(resource: &Resource, setting: &str, default: u64) -> u64 {
     resource.settings.get(setting).and_then(Value::as_u64).filter(|seconds| *seconds > 0).unwrap_or(default)
 }

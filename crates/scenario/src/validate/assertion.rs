@@ -1,4 +1,4 @@
-//! Checks the expectations of a scenario's own: what a path must answer, on which nodes, and with which fields.
+//! Checks user-defined assertions: what a path must return, on which nodes, and with which fields.
 
 use super::action::{actor, path, status, whom};
 use crate::error_collector::ErrorCollector;

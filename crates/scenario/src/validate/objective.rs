@@ -55,7 +55,7 @@ fn objective(checker: &mut ErrorCollector, raw: &RawObjective, document: &str) -
     Some(Objective { id: id.to_string(), target, source: source?, words: words? })
 }
 
-/// Many people write `read.p999` for `read.p99.9`. The id has the point, so that a figure has one name in all reports.
+/// Many people write `read.p999` for `read.p99.9`. The id has the point, so that a metric has one name in all reports.
 pub(crate) fn normalise_percentile_id(text: &Text) -> Text {
     let level = ServiceLevel::of(&text.value).map(|level| level.to_string());
     let is_same = |level: &String| level.replace('.', "") == text.value.replace('.', "");
@@ -71,7 +71,7 @@ pub(crate) fn is_known(checker: &mut ErrorCollector, text: &Text, what: &str, kn
     }
     match ServiceLevel::of(id).map(|level| level.to_string()) {
         Some(level) if level == id => return true,
-        // With two names for one figure, reports and comparisons would not find it.
+        // With two names for one metric, reports and comparisons would not find it.
         Some(level) => {
             let message = format!("`{}` has another name here", shorten(id));
             checker.error(text, message, format!("write `{level}`"));

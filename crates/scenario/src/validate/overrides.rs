@@ -1,4 +1,4 @@
-//! Puts what a scenario sets itself into its blueprint: the number of nodes, and objectives.
+//! Applies a scenario's overrides to its blueprint: the number of nodes, and objectives.
 
 use super::objective;
 use crate::error_collector::ErrorCollector;

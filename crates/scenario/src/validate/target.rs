@@ -1,4 +1,4 @@
-//! Checks a list of targets: each must be a node of its own.
+//! Checks a list of targets: each must be a different node.
 
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::step::RawFault;

@@ -184,12 +184,12 @@ impl AttachCluster {
         self.cluster_id.as_deref()
     }
 
-    /// `openbao` or `vault`, as the first node that answers shows.
+    /// `openbao` or `vault`, as the first node that responds shows.
     pub fn product(&self) -> &'static str {
         self.product
     }
 
-    /// The version that the first node that answers reports; empty if none answers.
+    /// The version that the first node that responds reports; empty if none responds.
     pub fn version(&self) -> &str {
         &self.version
     }

@@ -26,19 +26,19 @@ const IN_STEP_WITHIN: Duration = Duration::from_secs(10);
 const CUT_SEEN_WITHIN: Duration = Duration::from_secs(30);
 const BACK_WITHIN: Duration = Duration::from_secs(60);
 
-/// Asks all nodes about one of them.
+/// Queries all nodes about one of them.
 pub struct Contact<'a> {
     node: &'a Node,
     client: Client,
     others: Vec<Client>,
-    /// Without a token autopilot cannot be asked.
+    /// Without a token autopilot cannot be queried.
     token: Option<String>,
 }
 
 /// What the nodes show at one moment.
 #[derive(Clone, Debug, Default)]
 struct NodeStates {
-    /// Whether the node claims to lead; `None` if it does not answer.
+    /// Whether the node claims to lead; `None` if it does not respond.
     leads: Option<bool>,
     /// The newest entry that the node has applied; 0 if it names none.
     index: u64,
@@ -92,7 +92,7 @@ impl<'a> Contact<'a> {
         }
     }
 
-    /// The newest entry that the node has applied. If it does not answer, no later entry proves anything.
+    /// The newest entry that the node has applied. If it does not respond, no later entry proves anything.
     pub async fn index(&self) -> u64 {
         let look = self.look().await;
         look.leads.map_or(u64::MAX, |_| look.index)

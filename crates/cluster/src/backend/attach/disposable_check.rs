@@ -22,7 +22,7 @@ pub enum Consent {
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
-/// The `cluster_id` in each node's `sys/health`; `None` if the node does not answer or is sealed.
+/// The `cluster_id` in each node's `sys/health`; `None` if the node does not respond or is sealed.
 pub async fn read_cluster_ids(nodes: &[Node]) -> Vec<(NodeId, Option<String>)> {
     let asked = nodes.iter().map(|node| async {
         let health = health(node).await;

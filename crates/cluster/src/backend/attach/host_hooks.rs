@@ -16,7 +16,7 @@ use vaultquake_model::{HookName, NodeId};
 const UNDO_AFTER: &str = "VQ_UNDO_AFTER_S";
 const SHIFT: &str = "VQ_SHIFT_S";
 
-/// Nodes report whole seconds, and the answer takes time.
+/// Nodes report whole seconds, and the response takes time.
 const CLOCK_SLACK_S: f64 = 3.0;
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 const CLOCK_SEEN_WITHIN: Duration = Duration::from_secs(10);

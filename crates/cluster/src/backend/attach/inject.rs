@@ -16,7 +16,7 @@ use vaultquake_client::wait_until;
 use vaultquake_model::record::RecordError;
 use vaultquake_model::{AttachNode, HookName, NodeId};
 
-/// A node must answer within this time, both before it is disturbed and after it is healed.
+/// A node must respond within this time, both before it is disturbed and after it is healed.
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 /// A paused node must leave a request unanswered for this long.
 const HANG_DEADLINE: Duration = Duration::from_secs(1);
@@ -26,7 +26,7 @@ const STOPPED_WITHIN: Duration = Duration::from_secs(30);
 const BACK_WITHIN: Duration = Duration::from_secs(60);
 
 impl AttachCluster {
-    /// Asks the nodes for their cluster id again, right before one of them is disturbed or healed. If the whole
+    /// Queries the nodes for their cluster id again, right before one of them is disturbed or healed. If the whole
     /// cluster is down, a heal may rely on the recorded id, because it undoes what was done to that very cluster.
     pub(super) async fn permit(&self, heals: bool) -> Result<&str, ClusterError> {
         match (judge(self.file.disposable.as_deref(), &read_cluster_ids(&self.nodes).await), &self.cluster_id)
@@ -200,7 +200,7 @@ impl AttachCluster {
         }
     }
 
-    /// Runs the hook that brings a node back, and waits until the node answers.
+    /// Runs the hook that brings a node back, and waits until the node responds.
     pub(super) async fn bring_back(
         &self,
         id: &NodeId,
@@ -253,7 +253,7 @@ impl AttachCluster {
     }
 }
 
-/// Waits until a node that was told to stop has done so, or answers again with `version`. Returns what it does, in
+/// Waits until a node that was told to stop has done so, or responds again with `version`. Returns what it does, in
 /// words.
 async fn old_version_gone(node: &Node, version: &str) -> Result<String, String> {
     match react(node, ANSWER_WITHIN).await {

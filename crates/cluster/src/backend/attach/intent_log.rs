@@ -1,4 +1,4 @@
-//! The log of intents: what is about to be done to a node that outlives the harness. It is on disk before anything is
+//! The write-ahead log of faults: what is about to be done to a node that outlives the harness. It is on disk before anything is
 //! done, so that another process can undo it.
 
 use jiff::Timestamp;

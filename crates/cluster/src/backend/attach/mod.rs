@@ -7,7 +7,7 @@
 //!   written to `private/made.jsonl`, and synced, before they are created. Harm to a node is written to
 //!   `private/intents.jsonl` before its hook runs. The watchdog and `vaultquake clean` undo what these two
 //!   files list.
-//! * **An upgrade through a hook waits until the old version no longer answers.** A server closes its port
+//! * **An upgrade through a hook waits until the old version no longer responds.** A server closes its port
 //!   within milliseconds of SIGTERM, but the process of a leader ends up to a second later.
 
 mod cluster;

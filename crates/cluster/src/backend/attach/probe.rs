@@ -40,7 +40,7 @@ impl Reaction {
 
 pub const POLL_EVERY: Duration = Duration::from_millis(20);
 
-/// Requests `sys/seal-status` over a new connection. Any response counts as an answer.
+/// Requests `sys/seal-status` over a new connection. Any status counts as a response.
 pub async fn react(node: &Node, within: Duration) -> Reaction {
     match tokio::time::timeout(within, TcpStream::connect(node.endpoint.current())).await {
         Err(_) => return Reaction::Silent,

@@ -1,5 +1,5 @@
 //! Clusters for unit tests, whose hooks are one shell line each. The only node of the first is a thread of this process and
-//! answers unless the file `down` exists. The second has three nodes that can be cut off, and clocks.
+//! responds unless the file `down` exists. The second has three nodes that can be cut off, and clocks.
 
 use serde_json::json;
 use std::io::{Read, Write};

@@ -7,8 +7,8 @@
 //! * **Certificates are mounted as a folder,** not as files: a file that replaces a mounted file is not
 //!   visible in the container.
 //! * **A killed container looks like a lost machine.** Its network vanishes with it, so packets to it get no
-//!   answer and connections are not refused. The kernel closes open connections when the process ends. The
-//!   moment of effect is taken before the engine is asked, as with a signal, and the evidence says how long
+//!   response and connections are not refused. The kernel closes open connections when the process ends. The
+//!   moment of effect is taken before the engine is queried, as with a signal, and the evidence says how long
 //!   the engine took.
 //! * **The kernel enforces resource limits.** Limits for processor time and memory are set through the
 //!   engine, the limit for disk writes in the control group of the container (version 1 or 2). A limit must

@@ -344,7 +344,7 @@ impl Cluster for DockerCluster {
         if matches!(signal, Signal::Kill | Signal::Stop) {
             slot.told_to_end.store(true, Ordering::Relaxed);
         }
-        // The effect lies between this moment and the engine's answer. The earlier one is used, so that the whole
+        // The effect lies between this moment and the engine's response. The earlier one is used, so that the whole
         // outage is counted.
         let at = Instant::now();
         match signal {
@@ -469,7 +469,7 @@ impl Cluster for DockerCluster {
 
     async fn ended_by_itself(&self, id: &NodeId) -> Option<UnexpectedExit> {
         let (_, slot) = self.slot(id).ok()?;
-        // Asking the engine costs processor time that the other nodes need.
+        // Querying the engine costs processor time that the other nodes need.
         if slot.told_to_end.load(Ordering::Relaxed) {
             return None;
         }

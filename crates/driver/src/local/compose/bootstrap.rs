@@ -30,7 +30,7 @@ pub struct Bootstrapped {
 /// the unseal keys and the attach file to `out`.
 ///
 /// # Errors
-/// The files do not exist, a node does not answer, or a node is already initialised.
+/// The files do not exist, a node does not respond, or a node is already initialised.
 pub async fn bootstrap(
     blueprint: &Blueprint,
     out: &Path,
@@ -81,7 +81,7 @@ pub async fn bootstrap(
     Ok(Bootstrapped { cluster_id, endpoints, token_file: token_file(&out), attach_file: path })
 }
 
-/// Waits until the node answers, and checks that it is not initialised.
+/// Waits until the node responds, and checks that it is not initialised.
 async fn is_new(node: &Node, out: &Path) -> Result<(), ComposeError> {
     let (id, url) = (node.id.clone(), node.endpoint.url.clone());
     let client = Client::new(&node.endpoint).map_err(BootstrapError::from)?;

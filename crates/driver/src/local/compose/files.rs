@@ -122,7 +122,7 @@ pub fn write_cluster_at(
         .map_err(|error| io("cannot write", &compose, error))
 }
 
-/// Writes the Compose file of the helpers, with new random passwords.
+/// Writes the Compose file of the services, with new random passwords.
 ///
 /// # Errors
 /// The files already exist, or a file cannot be written.

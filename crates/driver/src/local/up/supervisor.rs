@@ -129,7 +129,7 @@ async fn tend(cluster: &Arc<ProcessCluster>, folder: &UpFolder, stop: &Stop) -> 
                 continue;
             }
             let (cluster, id) = (cluster.clone(), node.id.clone());
-            // `start` waits until the node answers. The loop must go on for the other nodes meanwhile.
+            // `start` waits until the node responds. The loop must go on for the other nodes meanwhile.
             tokio::spawn(async move {
                 if let Err(error) = cluster.start(&id).await {
                     errln!("cannot start {id}: {error}");

@@ -43,7 +43,7 @@ impl Lease<'_> {
         self.earliest_ms.min(self.may_end_ms)
     }
 
-    /// The same, but based only on answers that arrived before `op` was sent, and without `op` itself.
+    /// The same, but based only on responses that arrived before `op` was sent, and without `op` itself.
     pub fn certain_until_as_of_ms(&self, op: &Operation) -> f64 {
         let before = |other: &&&Operation| other.id != op.id && other.done_ms() <= op.sent_ms();
         let renewals = self.touched.iter().filter(before).filter(|other| renews(other));
@@ -132,7 +132,7 @@ fn lease<'f>(given: &'f Operation, touching: &[&'f Operation]) -> Option<Lease<'
         let about = op.subject.as_deref().unwrap_or_default();
         let concerns = match op.op {
             // Credentials requested before the revocation by prefix was answered may be covered by it. A revocation
-            // without an answer may still be running.
+            // without a response may still be running.
             Workload::DatabaseRevokePrefix => {
                 about.strip_suffix('/') == Some(role)
                     && (op.outcome == Outcome::Unknown || given.sent_ms() <= op.done_ms())

@@ -1,13 +1,13 @@
 //! `lease-expiry`: database credentials work as long as their lease and no longer, according to the database
 //! itself.
 //!
-//! The server begins to count between the request and its answer. So a lease ends no sooner than request plus
-//! time to live, and no later than answer plus time to live. Renewals move both limits. A revocation can end
-//! the lease as soon as it is sent, and must have ended it by its answer.
+//! The server begins to count between the request and its response. So a lease ends no sooner than request plus
+//! time to live, and no later than response plus time to live. Renewals move both limits. A revocation can end
+//! the lease as soon as it is sent, and must have ended it by its response.
 //!
 //! A role that is dropped before the first limit is a violation. So is a role that is still there after the
 //! second limit and the time that the server is granted (`grace`). The note gives the longest delay. A
-//! request without a clear answer may have created, extended or ended a lease, now or later: it excuses the
+//! request without a clear response may have created, extended or ended a lease, now or later: it excuses the
 //! server and proves nothing.
 //!
 //! User names contain a mark of the run, so the roles of others are never counted.
@@ -44,7 +44,7 @@ pub fn has_data(facts: &Facts) -> bool {
 struct Tally {
     ran_out: usize,
     revoked: usize,
-    /// The lease ended through a revocation without a clear answer, or through its time to live.
+    /// The lease ended through a revocation without a clear response, or through its time to live.
     ended_somehow: usize,
     unfinished: usize,
     unseen: usize,

@@ -155,7 +155,7 @@ fn a_renewal_moves_the_end_both_ways() {
     assert_eq!(found(&run(&prolonged, renewed(), quiet())).0, Verdict::Pass);
     // Dropped as if it had not been renewed.
     assert!(only(&run(&fates(), renewed(), quiet())).contains("before its time"));
-    // A renewal without an answer may have taken effect or not.
+    // A renewal without a response may have taken effect or not.
     let perhaps = || renewed().into_iter().map(unknown).collect();
     assert_eq!(found(&run(&prolonged, perhaps(), quiet())).0, Verdict::Pass);
     assert_eq!(found(&run(&fates(), perhaps(), quiet())).0, Verdict::Pass);
@@ -227,7 +227,7 @@ fn what_is_revoked_ends_then_and_not_later() {
     assert_eq!(found_late.violations.len(), 6, "{:#?}", found_late.violations);
     let other = revoked(Workload::DatabaseRevokePrefix, "readwrite/");
     assert_eq!(found(&run(&fates(), other, quiet())).0, Verdict::Pass);
-    // A revocation without an answer can explain an early end, but does not require one.
+    // A revocation without a response can explain an early end, but does not require one.
     let perhaps = || all().into_iter().map(unknown).collect();
     assert_eq!(found(&run(&fates(), perhaps(), quiet())).0, Verdict::Pass);
     assert_eq!(found(&run(&early, perhaps(), quiet())).0, Verdict::Pass);

@@ -1,4 +1,4 @@
-//! What the database showed of its roles each time it was asked.
+//! What the database showed of its roles each time it was queried.
 
 use super::line;
 use crate::facts::Facts;
@@ -22,7 +22,7 @@ pub(super) struct Track<'f> {
 pub(super) struct Watch<'f> {
     pub was_reached: bool,
     pub tracks: BTreeMap<&'f str, Track<'f>>,
-    /// The times in which the database could not be asked.
+    /// The times in which the database could not be queried.
     pub away: Vec<(f64, f64)>,
     /// The last look of the run, and when it began.
     pub left: Option<(f64, &'f Entry, &'f [String])>,
@@ -59,7 +59,7 @@ impl<'f> Watch<'f> {
         watch
     }
 
-    /// Whether the database could be asked all the time.
+    /// Whether the database could be queried all the time.
     pub fn reachable_within(&self, from_ms: f64, to_ms: f64) -> bool {
         self.was_reached && self.away.iter().all(|(gone_ms, back_ms)| to_ms < *gone_ms || *back_ms < from_ms)
     }

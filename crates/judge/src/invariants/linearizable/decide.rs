@@ -16,7 +16,7 @@ pub enum Decision {
 /// What shows that the key is not linearizable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Counterexample {
-    /// Two answers contradict each other, whatever their times are.
+    /// Two responses contradict each other, whatever their times are.
     Answers(Contradiction),
     /// The times of two steps contradict each other.
     Pair([usize; 2]),

@@ -1,4 +1,4 @@
-//! A violation in a sentence.
+//! Describes a linearizability violation in one sentence.
 
 use super::decide::Counterexample;
 use super::key::Contradiction;

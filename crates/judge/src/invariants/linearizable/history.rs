@@ -9,7 +9,7 @@ use vaultquake_model::{ErrorKind, Outcome};
 /// Makes the steps, and counts them and what was left out.
 #[derive(Default)]
 pub struct History {
-    /// The number of answers that came from the leader: reads, and refused check-and-sets.
+    /// The number of responses that came from the leader: reads, and refused check-and-sets.
     pub observations: u64,
     /// The number of reads from nodes that did not certainly lead all the time.
     pub reads_left_out: u64,
@@ -56,7 +56,7 @@ impl History {
         }
     }
 
-    /// Whether the answer to a read counts, because the leader gave it.
+    /// Whether the response to a read counts, because the leader gave it.
     fn counts(&mut self, op: &KeyOp) -> bool {
         let counts = op.is_by_leader();
         let tally = if counts { &mut self.observations } else { &mut self.reads_left_out };

@@ -7,13 +7,13 @@ use foldhash::{HashMap, HashMapExt};
 /// The steps of one key, with the step that created each version.
 pub struct Key<'s> {
     pub steps: &'s [Step],
-    /// The step that created each version, from version 1 on. `None` if no answer names it.
+    /// The step that created each version, from version 1 on. `None` if no response names it.
     pub makers: Vec<Option<usize>>,
     /// Writes with an unknown outcome that no read saw, by the time at which they were sent.
     pub loose: Vec<usize>,
 }
 
-/// A contradiction between answers, whatever their times are.
+/// A contradiction between responses, whatever their times are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Contradiction {
     /// Two different requests created the same version.
@@ -114,7 +114,7 @@ impl<'s> Key<'s> {
         Ok(Self { steps, makers, loose })
     }
 
-    /// The newest version that an answer names, or 0.
+    /// The newest version that a response names, or 0.
     pub fn newest(&self) -> usize {
         self.makers.len()
     }

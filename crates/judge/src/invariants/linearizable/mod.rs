@@ -1,16 +1,16 @@
-//! `linearizable`: the answers of the leader fit one order of all requests to a key, in which each request
-//! takes effect between its sending and its answer.
+//! `linearizable`: the responses of the leader fit one order of all requests to a key, in which each request
+//! takes effect between its sending and its response.
 //!
-//! **Which answers count.** A read counts when polls saw its node active before it was sent and after it was
+//! **Which responses count.** A read counts when polls saw its node active before it was sent and after it was
 //! answered, and no other node can have been active at any moment between ([`crate::facts::Leadership`]). All
 //! other reads (of standbys, of a leader that is being replaced) are left out, and the note counts them.
-//! `session` judges them. A standby's refusal of a check-and-set does not count either, nor does its answer
+//! `session` judges them. A standby's refusal of a check-and-set does not count either, nor does its response
 //! that there is nothing to delete: both come from its own, perhaps old, data. Acknowledged writes count
 //! whichever node took them, because there is one log. A request of unknown outcome may have taken effect at
 //! any time since, or never. A request that was refused for certain had no effect.
 //!
 //! **How a key is decided.** The server hands out version numbers and the load never uses a value twice, so
-//! the order of writes is known. Each key is decided by bounds on the moments of its versions (`chain`). That
+//! the order of writes is known. Each key is decided by bounds on the moments of its versions (`version_chain`). That
 //! is exact and near-linear: `cargo bench --bench linearizable` prints time and memory for up to ten million
 //! operations. Only two cases need a search (`search`): deletions, which may hit one version or the next, and
 //! unknown check-and-sets that compete with unknown writes. The search is bounded. A key for which it gives

@@ -1,7 +1,7 @@
 //! Decides a key of KV version 1, which holds one value and numbers nothing.
 //!
 //! The load never uses a value twice, so each read identifies its write. All requests that stored or found one value
-//! make up its span: the key held the value from the first of their answers until the last of them was sent. A value
+//! make up its span: the key held the value from the first of their responses until the last of them was sent. A value
 //! without such a time (one request, or several at once) can have been there for a single moment between the two. The
 //! requests fit one order exactly if
 //!
@@ -53,7 +53,7 @@ pub enum Clash {
 struct Span {
     /// `None` before the first write.
     write: Option<usize>,
-    /// The first answer, and when it came. 0 before the first write.
+    /// The first response, and when it came. 0 before the first write.
     shown: Option<usize>,
     shown_us: u64,
     /// The request that was sent last.
@@ -111,7 +111,7 @@ pub fn clash(accesses: &[Access]) -> Option<Clash> {
             AccessKind::Write(_) | AccessKind::Refused(_) => {}
         }
     }
-    // A write without an answer that no read saw may never have taken effect.
+    // A write without a response that no read saw may never have taken effect.
     let seen = spans.into_values().filter(|span| span.shown.is_some());
     let (mut lasting, moments): (Vec<Span>, Vec<Span>) = seen.chain([nothing]).partition(Span::lasts);
     lasting.sort_by_key(|span| (span.shown_us, span.asked_us));
@@ -187,7 +187,7 @@ mod tests {
         })
     }
 
-    /// Requests with correct answers. With `lies`, some reads then return another value, and some times are wrong.
+    /// Requests with correct responses. With `lies`, some reads then return another value, and some times are wrong.
     fn history(rng: &mut StdRng, lies: u32) -> Vec<Access> {
         let spread = [2u64, 6, 15][rng.random_range(0..3)];
         let mut held = None;

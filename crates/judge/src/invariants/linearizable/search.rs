@@ -1,5 +1,5 @@
 //! Searches for an order of the steps of one key. It is needed if the key has deletions, which may hit one version or
-//! the next, so that the bounds in `chain` cannot decide. The search gives up after a number of configurations that
+//! the next, so that the bounds in `version_chain` cannot decide. The search gives up after a number of configurations that
 //! grows with the history. This also limits its memory.
 //!
 //! A configuration says which steps are done, what the newest version is, and whether it is deleted. The search never
@@ -264,7 +264,7 @@ impl<'k, 's> Order<'k, 's> {
         }
     }
 
-    /// Versions that no answer names can only explain a refusal.
+    /// Versions that no response names can only explain a refusal.
     fn needs_unseen_versions(&self, from: &Configuration) -> bool {
         let left = (from.low..self.closed.len() as u32).filter(|place| !from.ahead.contains(place));
         left.map(|place| self.closed[place as usize]).any(|step| match step.kind {

@@ -14,10 +14,10 @@ pub struct Step {
     pub at: u32,
 }
 
-/// The request and its answer.
+/// The request and its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Stores `value` as the next version. `version` is the number from the answer. `expected` is set for a
+    /// Stores `value` as the next version. `version` is the number from the response. `expected` is set for a
     /// check-and-set.
     Write {
         value: u64,

@@ -1,6 +1,6 @@
 //! The reference for the tests of the decision. It tries every order of a few steps on a simple model of the store:
 //! slow, obvious, and without any code of the checker. It also makes small random histories of one key with correct
-//! answers, and then perhaps falsifies one.
+//! responses, and then perhaps falsifies one.
 
 use super::step::{Kind, OPEN, Step};
 use rand::RngExt;
@@ -13,7 +13,7 @@ struct Store {
 }
 
 impl Store {
-    /// Whether the store could have given this answer.
+    /// Whether the store could have given this response.
     fn apply(&mut self, step: &Step) -> bool {
         let newest = self.versions.len() as u64;
         match step.kind {

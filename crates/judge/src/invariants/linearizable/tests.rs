@@ -169,7 +169,7 @@ fn deletions_count_when_the_leader_answered_them() {
     let (summary, evidence) = broken([deleted, vec![read(1, 80, 81)]].concat());
     assert!(summary.contains("2 requests to key 7 fit no order"), "{summary}");
     assert_eq!(evidence.len(), 2);
-    // The answer of a standby does not count.
+    // The response of a standby does not count.
     passes(vec![write(1, 10, 20), via("n2", delete(30, 40)), read(1, 50, 51)]);
 }
 

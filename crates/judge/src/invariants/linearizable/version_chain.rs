@@ -1,5 +1,5 @@
 //! Decides a key without deletions. The order of its versions is known, so the question is only whether each version
-//! can have become the newest at a time that fits all answers.
+//! can have become the newest at a time that fits all responses.
 //!
 //! Let `t(n)` be the moment at which version n became the newest. These moments grow with n.
 //!
@@ -12,7 +12,7 @@
 //! and the key is linearizable exactly if that solution keeps the upper bounds. This is exact and takes near-linear
 //! time.
 //!
-//! If no answer names the request that created a version, one of the writes with an unknown outcome did. Taking the
+//! If no response names the request that created a version, one of the writes with an unknown outcome did. Taking the
 //! earliest one gives the least solution again. The search has to decide only one case: unknown check-and-sets and
 //! unknown writes compete for a version, and a refusal makes it matter which one created it.
 
@@ -74,7 +74,7 @@ pub fn solve(key: &Key) -> Chain {
     }
     let mut moments: Vec<u64> = (0..=newest + 1).map(|n| earliest[n].as_ref().map_or(0, |b| b.us)).collect();
     let competing = pool.competing;
-    // The remaining writes may have created more versions that no answer names. They need not exist for any answer,
+    // The remaining writes may have created more versions that no response names. They need not exist for any response,
     // so the least solution uses all of them.
     let highest = conflicts.iter().map(|conflict| conflict.expected).max().unwrap_or(0);
     while moments.len() <= highest + 2 {
@@ -175,7 +175,7 @@ fn least(moments: &mut [u64], conflicts: &mut Vec<Conflict>, until: &[u64]) -> b
     }
 }
 
-/// Writes with an unknown outcome. Each may have created a version whose request no answer names.
+/// Writes with an unknown outcome. Each may have created a version whose request no response names.
 struct Pool {
     /// Plain writes, the latest first.
     plain: Vec<usize>,

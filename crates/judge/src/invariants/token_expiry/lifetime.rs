@@ -101,7 +101,7 @@ impl Lifetime {
                 story.push(format!("renewed {times} times through {}", names(through)));
                 gap |= times < RENEWALS_MIN;
                 let last_ms = lives.iter().map(|life| life.until_ms).fold(0.0, f64::max);
-                // A renewal without a clear answer may still take effect at any time.
+                // A renewal without a clear response may still take effect at any time.
                 let is_certain = subject.acts.iter().all(|acted| acted.granted.is_some());
                 if most_ms.is_finite() {
                     if last_ms < most_ms - DEAD_MARGIN_MS {

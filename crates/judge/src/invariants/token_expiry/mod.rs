@@ -1,11 +1,11 @@
 //! `token-expiry`: tokens expire neither early nor late. The same holds for leases and secret ids, whatever
 //! ends them: their time to live, the limit of their renewals, the number of their uses, or a revocation.
 //!
-//! The server starts to count at an unknown moment before its answer arrives. So a token works too long only if a
-//! request well after "answer plus time to live" is accepted. It ends too early only if it is rejected well before
+//! The server starts to count at an unknown moment before its response arrives. So a token works too long only if a
+//! request well after "response plus time to live" is accepted. It ends too early only if it is rejected well before
 //! that moment.
 //!
-//! Only granted requests move these limits. A request without an answer moves neither. A node that was cut off since
+//! Only granted requests move these limits. A request without a response moves neither. A node that was cut off since
 //! the last renewal may not know of it, but no node may accept an expired token.
 
 mod lifetime;

@@ -96,7 +96,7 @@ fn a_node_that_is_down_at_the_end_of_the_token_need_not_answer() {
     assert_eq!(verdict(&run).0, Verdict::Pass);
 }
 
-/// A credential created at 2 s with a time to live of 5 s. Each node is asked for it every 250 ms from 2.25 s to
+/// A credential created at 2 s with a time to live of 5 s. Each node is queried for it every 250 ms from 2.25 s to
 /// 29.75 s. The acts say what was done with it: when, through which node, and whether it was granted.
 fn subject(
     name: &str,
@@ -224,7 +224,7 @@ fn one_use_too_many_or_too_few_fails() {
     let (fewer, found) = verdict(&run(&[yes, yes, no, no, no]));
     assert_eq!(fewer, Verdict::Fail);
     assert_eq!(found.violations[0].summary, "s allows 3 uses, but n3 rejected it after 2");
-    // The use without an answer may have been the third.
+    // The use without a response may have been the third.
     assert_eq!(verdict(&run(&[yes, None, yes, no, no, no])).0, Verdict::Pass);
     assert_eq!(verdict(&run(&[yes, yes, yes, no])).0, Verdict::Inconclusive);
 }

@@ -1,6 +1,6 @@
 //! Credentials that end with their last use, whichever nodes the uses go through.
 //!
-//! One use too many is proof. A use without a clear answer may have counted or not. So it can explain a refusal, but
+//! One use too many is proof. A use without a clear response may have counted or not. So it can explain a refusal, but
 //! it never proves a use too many.
 
 use super::{Found, Subject, names, was_down};

@@ -345,7 +345,7 @@ fn recovery_redundancy() {
     assert_eq!(within(never(), 60).verdict, Inconclusive);
     let momentary = kill_run().redundancy(39_945.0, 3, 2, 0).redundancy(40_150.0, 3, 3, 1);
     check(momentary, "recovery.redundancy", Pass, Some(3.0), "");
-    // Full redundancy from before the fault is no evidence. Autopilot must have answered after the heal.
+    // Full redundancy from before the fault is no evidence. Autopilot must have responded after the heal.
     let silent = || {
         kill_run_heard(|t_ms, event| {
             !(t_ms > 12_000.0 && matches!(event, Event::Redundancy { .. } | Event::Term { .. }))

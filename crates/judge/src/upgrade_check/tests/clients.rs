@@ -1,4 +1,4 @@
-//! Sheets of hand-built rehearsals with clients, checks and accepted differences.
+//! Upgrade reports of hand-built rehearsals with clients, checks and accepted differences.
 
 use super::decisive;
 use crate::upgrade_check::judge_rehearsal;

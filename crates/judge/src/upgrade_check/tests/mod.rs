@@ -1,4 +1,4 @@
-//! Sheets of hand-built rehearsals that pass, fail and are inconclusive.
+//! Upgrade reports of hand-built rehearsals that pass, fail and are inconclusive.
 
 mod clients;
 

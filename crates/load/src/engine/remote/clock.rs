@@ -1,12 +1,12 @@
-//! Translates the times of a remote runner to the clock of the run, as NTP does it: the quickest recent answer counts, and
+//! Translates the times of a remote runner to the clock of the run, as NTP does it: the quickest recent response counts, and
 //! is wrong by half of its round trip at most.
 
 use std::collections::VecDeque;
 
-/// Older answers are forgotten, because clocks drift.
+/// Older responses are forgotten, because clocks drift.
 const KEPT: usize = 30;
 
-/// The round trip of each answer, and the offset that it shows.
+/// The round trip of each response, and the offset that it shows.
 #[derive(Default)]
 pub struct RemoteClock(VecDeque<(u64, i64)>);
 

@@ -1,4 +1,4 @@
-//! The side of the run: tells remote runners what to send, and records what they saw.
+//! The coordinator: tells remote runners what to send, and records what they saw.
 
 use super::channel::{Channel, Input, Order, Output, WorkerConfig, WorkerMessage};
 use super::clock::RemoteClock;
@@ -11,7 +11,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::interval;
 use vaultquake_model::{Event, Operation, Rate};
 
-/// The first answers wait for the start of the runner.
+/// The first responses wait for the start of the runner.
 const FIRST_CLOCKS: usize = 8;
 const CLOCK_EVERY: Duration = Duration::from_secs(1);
 /// As often as the roles of the nodes are polled.

@@ -1,4 +1,4 @@
-//! The side of the remote runner: sends its share of the reads with an engine of its own, and reports every request.
+//! The worker in a remote runner: sends its share of the reads with an engine of its own, and reports every request.
 
 use super::channel::{Channel, Input, Order, Output, WorkerConfig, WorkerMessage};
 use super::coordinator::Shares;
@@ -100,7 +100,7 @@ impl Runner {
         let tenant = |(tenant_id, token)| TenantAccess { tenant_id, token, ..TenantAccess::default() };
         let tenants = tenants.into_iter().map(tenant).collect();
         let keys = Keyspace::new(KeyspacePlan { shared: keys, cas: 0 }, mount, tenants, String::new());
-        // The run sees every trouble of a read in its operation, and writes it to its own journal.
+        // The run sees every error of a read in its operation, and writes it to its own journal.
         let journal =
             Journal::create(Path::new("/dev/null"), Instant::now()).map_err(|error| error.to_string())?;
         let (recorded, history) = mpsc::channel();

@@ -1,4 +1,4 @@
-//! The settings that are changed, from `catalogue.yaml`, and how an answer shows that a node has a setting.
+//! The settings that are changed, from `catalogue.yaml`, and how a response shows that a node has a setting.
 //! This file sends nothing.
 
 use reqwest::Method;
@@ -42,7 +42,7 @@ pub struct Setting {
     pub change: Option<String>,
     /// Where it is read, if not at `path`.
     pub read: Option<String>,
-    /// The part of the answer's data that has the fields.
+    /// The part of the response's data that has the fields.
     pub under: Option<String>,
     /// Written instead of deleting the path.
     pub reset: Option<Fields>,
@@ -67,7 +67,7 @@ pub enum State {
     Removed,
 }
 
-/// Why an answer does not show the setting as it was written.
+/// Why a response does not show the setting as it was written.
 #[derive(Debug, Default, PartialEq)]
 pub struct Difference {
     pub field: String,
@@ -119,7 +119,7 @@ impl Setting {
         Some((echo.sent.as_str(), echo.value(self.written(state))?))
     }
 
-    /// `None` if the answer shows what was written, or that the setting is gone.
+    /// `None` if the response shows what was written, or that the setting is gone.
     pub fn difference(&self, state: State, response: &Response) -> Option<Difference> {
         let (wanted, shown) = (self.with_echo(state), self.shown(response));
         if state == State::Removed && self.reset.is_none() {
@@ -150,7 +150,7 @@ impl Setting {
         fields
     }
 
-    /// The part of the answer that has the fields, with the header that came back.
+    /// The part of the response that has the fields, with the header that came back.
     fn shown(&self, response: &Response) -> Value {
         let data = &response.body["data"];
         let mut shown = self.under.as_ref().map_or(data, |under| &data[under]).clone();
@@ -170,7 +170,7 @@ impl Echo {
     }
 }
 
-/// Whether the answer has the value. Objects may have more fields than were written.
+/// Whether the response has the value. Objects may have more fields than were written.
 fn is_kept(written: &Value, answered: &Value) -> bool {
     match (written, answered) {
         (Value::Object(written), Value::Object(_)) => {
@@ -242,7 +242,7 @@ mod tests {
         assert_eq!(unknown, difference("meta", Some(r#"{"x":"two"}"#), "unknown (status 404)"));
     }
 
-    /// The answers of OpenBao 2.7.2. Its followers do not learn of these changes.
+    /// The responses of OpenBao 2.7.2. Its followers do not learn of these changes.
     #[test]
     fn answers_of_a_leader_are_right_and_those_of_a_follower_are_not() {
         let catalogue = Catalogue::committed().unwrap();

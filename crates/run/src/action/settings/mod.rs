@@ -1,9 +1,9 @@
-//! Changes, reads and removes every setting of the catalogue. The journal gets what each node answered.
+//! Changes, reads and removes every setting of the catalogue. The journal gets what each node returned.
 //!
-//! * **Every node is asked the same.** A standby may answer from its own memory, so it must know each change.
+//! * **Every node is asked the same.** A standby may respond from its own memory, so it must know each change.
 //! * **Nothing is changed while a node is missing.** Each step waits until all nodes serve. A node that stays
 //!   away is recorded as silent, not as wrong.
-//! * **All values are test data** of the catalogue. Of an answer, only fields that were written are recorded.
+//! * **All values are test data** of the catalogue. Of a response, only fields that were written are recorded.
 
 mod catalogue;
 mod uncovered;
@@ -53,7 +53,7 @@ impl ActionContext {
         }
     }
 
-    /// Returns what was done. The error says why a write got no answer.
+    /// Returns what was done. The error says why a write got no response.
     async fn settings_step(
         &self,
         step: SettingsStep,
@@ -100,7 +100,7 @@ impl ActionContext {
         read: &mut SettingsRead,
     ) -> Result<(), String> {
         let mut settings = std::mem::take(&mut held.settings);
-        // Also if a request gets no answer: what was kept until then has this state.
+        // Also if a request gets no response: what was kept until then has this state.
         held.state = state;
         if state == State::Removed {
             // A setting may need an earlier one.
@@ -120,7 +120,7 @@ impl ActionContext {
         Ok(())
     }
 
-    /// Asks all nodes at the same time and writes the result to the journal.
+    /// Queries all nodes at the same time and writes the result to the journal.
     async fn read_settings(&self, held: &Held, within: Duration, token: &str, read: SettingsRead) {
         let nodes = self.context.cluster.nodes();
         let asked = nodes.iter().map(|node| self.ask_for_settings(held, within, token, node));
@@ -131,7 +131,7 @@ impl ActionContext {
         self.context.journal.write(Event::SettingsRead(Box::new(read)));
     }
 
-    /// Asks for each setting until the answer is right or the time is over. Returns what is still wrong then.
+    /// Reads each setting until the response is right or the time is over. Returns what is still wrong then.
     async fn ask_for_settings(
         &self,
         held: &Held,
@@ -168,7 +168,7 @@ impl ActionContext {
                     unanswered,
                 };
                 if is_silent && began.elapsed() >= within {
-                    // Each further request could take as long, and the others were not asked for long enough.
+                    // Each further request could take as long, and the others were not queried for long enough.
                     return vec![found];
                 }
                 wrong.push(found);
@@ -183,7 +183,7 @@ impl ActionContext {
     }
 }
 
-/// Sends a request, again for this long if it is refused. The error says why there is no answer.
+/// Sends a request, again for this long if it is refused. The error says why there is no response.
 async fn send(
     client: &Client,
     (method, path, body): (Method, &str, Option<Value>),
@@ -199,7 +199,7 @@ async fn send(
     }
 }
 
-/// What is wrong with the answer; `None` if it is right.
+/// What is wrong with the response; `None` if it is right.
 async fn read(client: &Client, setting: &Setting, state: State) -> Result<Option<Difference>, String> {
     let headers: Vec<(&str, &str)> = setting.header(state).into_iter().collect();
     let (method, path) = (Method::GET, setting.read_path());

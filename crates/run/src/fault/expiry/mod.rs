@@ -1,5 +1,5 @@
 //! `expire` and `revoke` create tokens, leases and secret ids like the documented ones, except for what is
-//! tested. These are used, renewed or revoked through one node after another, and every node is asked about
+//! tested. These are used, renewed or revoked through one node after another, and every node is queried about
 //! them until after their end.
 //!
 //! The journal says how each of them ends (`EndRule`): by itself, at the limit of its renewals, after its

@@ -1,5 +1,5 @@
 //! Renews, uses and revokes a credential through one node after another. Each request is written to the
-//! journal with its answer.
+//! journal with its response.
 
 use super::probe::{ProbeRequest, ProbeResponse};
 use crate::fault::{FaultContext, FaultError};
@@ -9,13 +9,13 @@ use vaultquake_client::Client;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{CredentialAction, Event, NodeId};
 
-/// A node that has not answered by then is skipped.
+/// A node that has not responded by then is skipped.
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 /// The pause before the next node is tried.
 const AGAIN_AFTER: Duration = Duration::from_millis(250);
 /// Uses begin this long after the credential was created, when every node knows it.
 pub const KNOWN_AFTER: Duration = Duration::from_secs(1);
-/// For this long after the expected end, nodes that have not rejected the credential yet are still asked.
+/// For this long after the expected end, nodes that have not rejected the credential yet are still queried.
 const REFUSED_WITHIN: Duration = Duration::from_secs(20);
 /// A revocation that fails is repeated at this interval, up to this many times.
 const REVOKE_EVERY: Duration = Duration::from_secs(1);
@@ -65,7 +65,7 @@ impl CredentialClient {
     }
 
     /// Renews the credential after each third of its time to live, through the next node, until a renewal is
-    /// rejected or `until` has passed. A node without a clear answer is skipped at once.
+    /// rejected or `until` has passed. A node without a clear response is skipped at once.
     pub async fn renew(self, ttl: Duration, until: Duration) {
         let began = Instant::now();
         let mut due = began + ttl / 3;
@@ -122,7 +122,7 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
     use vaultquake_client::testing::Scripted;
 
-    /// A server that shares its request counter with others and chooses its answer by the counter. 0 closes
+    /// A server that shares its request counter with others and chooses its response by the counter. 0 closes
     /// the connection.
     async fn counting(count: &Arc<AtomicU32>, answer: impl Fn(u32) -> u16 + Send + 'static) -> Scripted {
         let count = count.clone();
@@ -133,7 +133,7 @@ mod tests {
         .await
     }
 
-    /// The nodes that were asked, and their answers.
+    /// The nodes that were queried, and their responses.
     fn acted(folder: &tempfile::TempDir) -> Vec<(String, Option<bool>)> {
         let events = journal(folder).into_iter().filter_map(|entry| match entry.event {
             Event::Acted { node, granted, .. } => Some((node.as_str().to_owned(), granted)),

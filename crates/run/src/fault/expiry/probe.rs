@@ -1,4 +1,4 @@
-//! The requests that test a credential, and which answers are clear.
+//! The requests that test a credential, and which responses are clear.
 
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -16,10 +16,10 @@ pub struct ProbeRequest {
     refusals: &'static [u16],
 }
 
-/// A node's answer.
+/// A node's response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProbeResponse {
-    /// `None` when the answer was not clear.
+    /// `None` when the response was not clear.
     pub granted: Option<bool>,
     pub status: Option<u16>,
 }
@@ -32,13 +32,13 @@ impl ProbeRequest {
         Self::new(Method::GET, "auth/token/lookup-self", Some(token), None, &[403])
     }
 
-    /// Asks whether the lease exists. The answer "invalid lease" has status 400.
+    /// Asks whether the lease exists. The response "invalid lease" has status 400.
     pub fn lease(lease_id: &str, operator_token: &str) -> Self {
         let body = json!({ "lease_id": lease_id });
         Self::new(Method::PUT, "sys/leases/lookup", Some(operator_token), Some(body), &[400, 404])
     }
 
-    /// Asks whether the secret id can log in. The answer "invalid role or secret ID" has status 400.
+    /// Asks whether the secret id can log in. The response "invalid role or secret ID" has status 400.
     pub fn login(mount: &str, role_id: &str, secret_id: &str) -> Self {
         let body = json!({ "role_id": role_id, "secret_id": secret_id });
         Self::new(Method::POST, &format!("auth/{mount}/login"), None, Some(body), &[400])

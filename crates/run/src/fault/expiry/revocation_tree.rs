@@ -24,7 +24,7 @@ const ASK_EVERY: Duration = Duration::from_millis(250);
 /// The maximum time of the watch. It is long, so that a revocation through a node that is temporarily cut off
 /// is seen too.
 const WATCH_AT_MOST: Duration = Duration::from_secs(60);
-/// The last answers have arrived this long after the last question.
+/// The last responses have arrived this long after the last request.
 const ANSWERED_AFTER: Duration = Duration::from_secs(2);
 
 struct Token {

@@ -1,4 +1,4 @@
-//! Asks every node about one credential until it has clearly ended. Each node is asked on a connection of its
+//! Queries every node about one credential until it has clearly ended. Each node is queried on a connection of its
 //! own.
 
 use super::probe::ProbeRequest;
@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use vaultquake_client::Client;
 use vaultquake_model::Event;
 
-/// After a node has clearly rejected the credential, it is asked for this much longer, because the credential
+/// After a node has clearly rejected the credential, it is queried for this much longer, because the credential
 /// must not become valid again.
 const DEAD_FOR: Duration = Duration::from_secs(2);
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
@@ -19,11 +19,11 @@ pub struct Watch<'a> {
     pub fault: &'a str,
     pub subject: &'a str,
     pub question: ProbeRequest,
-    /// How often each node is asked.
+    /// How often each node is queried.
     pub every: Duration,
     /// The watch lasts at least this long.
     pub at_least: Duration,
-    /// The watch lasts at most this long, whatever the answers are.
+    /// The watch lasts at most this long, whatever the responses are.
     pub at_most: Duration,
     /// Ends the watch when it is set.
     pub over: Arc<AtomicBool>,

@@ -24,7 +24,7 @@ const OF_THE_LOAD: [&str; 10] = [
     "sys/storage/raft/configuration",
 ];
 
-/// The answers by path, below `/v1/`.
+/// The responses by path, below `/v1/`.
 pub struct Configuration {
     said: BTreeMap<String, NodeResponse>,
 }

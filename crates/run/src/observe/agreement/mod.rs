@@ -1,13 +1,13 @@
-//! After everything has settled: asks every node for everything that can be read, and journals where their
-//! answers differ. Nothing is written to the cluster.
+//! After everything has settled: queries every node for everything that can be read, and journals where their
+//! responses differ. Nothing is written to the cluster.
 //!
 //! * What can be read is found in the server's own description of its API (OpenAPI) and in its lists. There
 //!   is no list of known problems.
-//! * `readable` decides what may differ, and what is not asked for because the question would change something.
-//! * Answers are compared here. Only the names of fields and digests are written down.
+//! * `vaultquake_inventory::crawl` decides what may differ, and what is skipped because the request would change something.
+//! * Responses are compared here. Only the names of fields and digests are written down.
 //! * An upgrade uses the same walk to compare the configuration before the load with the one at the end,
 //!   without what a load creates by itself. A path that only the new version describes is reported as new and
-//!   nothing else, because it was not asked for before.
+//!   nothing else, because it was not requested before.
 
 mod changes;
 
@@ -28,17 +28,17 @@ use vaultquake_model::{
 
 /// The number of concurrent requests to one node.
 const AT_ONCE: usize = 8;
-/// A standby learns of changes a little later. Paths with different answers are asked again this many times,
+/// A standby learns of changes a little later. Paths with different responses are queried again this many times,
 /// with this pause.
 const AGAIN: u32 = 6;
 const AGAIN_AFTER: Duration = Duration::from_millis(500);
 /// The maximum number of late agreements in the journal.
 const LATE_MAX: usize = 50;
 
-/// The answer of one node, without the fields that may differ.
+/// The response of one node, without the fields that may differ.
 #[derive(Clone, PartialEq)]
 struct NodeResponse {
-    /// 0 without an answer.
+    /// 0 without a response.
     status: u16,
     body: Value,
 }
@@ -115,7 +115,7 @@ pub async fn compare_nodes(
     Ok(())
 }
 
-/// The start and end of a round of requests, and the answer of each node.
+/// The start and end of a round of requests, and the response of each node.
 type Round = ((f64, f64), Vec<NodeResponse>);
 
 struct TimedResponses {
@@ -186,7 +186,7 @@ fn short(
     missing.map(|(node, keys)| ShortList { node: node.clone(), asked_ms, keys }).collect()
 }
 
-/// The answers of all nodes for each path.
+/// The responses of all nodes for each path.
 async fn read_from_all(clients: &[Client], paths: &[impl AsRef<str>]) -> Vec<Vec<NodeResponse>> {
     let of_node = clients.iter().map(|client| async move {
         futures_util::stream::iter(paths)
@@ -206,7 +206,7 @@ async fn ask(client: &Client, path: &str) -> NodeResponse {
     }
 }
 
-/// Only a digest, because the answer may be secret.
+/// Only a digest, because the response may be secret.
 fn answer(node: &Node, said: &NodeResponse) -> NodeAnswer {
     let digest = Sha256::digest(said.body.to_string());
     let digest = digest.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
@@ -243,7 +243,7 @@ mod tests {
     use serde_json::json;
     use vaultquake_client::testing::Scripted;
 
-    /// Special values of `ttl`: the server is sealed, or it answers 61 twice and then 60.
+    /// Special values of `ttl`: the server is sealed, or it returns 61 twice and then 60.
     const SEALED: u64 = 0;
     const CATCHES_UP: u64 = 1;
 

@@ -1,7 +1,7 @@
 //! Joins the acknowledged operations of the load with the audit entries of all nodes.
 //!
-//! The answer to a request contains an id, and so do its audit entries. If a standby forwarded the request,
-//! it is the leader's id. Answers without a body have no id; these are counted by path or by kind. A
+//! The response to a request contains an id, and so do its audit entries. If a standby forwarded the request,
+//! it is the leader's id. Responses without a body have no id; these are counted by path or by kind. A
 //! standby's own attempt also leaves a pair of entries, but its response is an error, so only responses
 //! without an error count.
 
@@ -317,7 +317,7 @@ mod tests {
             ctx
         }
 
-        /// Adds an operation of the load. `key` is for operations whose answers have no body.
+        /// Adds an operation of the load. `key` is for operations whose responses have no body.
         fn did(mut self, id: u64, op: &str, outcome: &str, request: Option<&str>) -> Self {
             let operation = json!({ "id": id, "load": 0, "op": op, "route": "any", "node": "n2", "due_us": 0,
                 "sent_us": 0, "done_us": 9, "outcome": outcome, "key": 7, "request": request });

@@ -1,4 +1,4 @@
-//! Requests whose answers have no body and therefore no id. Maps an operation of the history and an audit
+//! Requests whose responses have no body and therefore no id. Maps an operation of the history and an audit
 //! entry to the same value.
 
 use vaultquake_load::{key_of_path, key_of_value_path, verb_of_probe};
@@ -52,7 +52,7 @@ impl AuditMatchKey {
         Some(Self::Removal(removal, key))
     }
 
-    /// The same for a mount of KV version 1. The loads of such a run send no other requests without an answer's body
+    /// The same for a mount of KV version 1. The loads of such a run send no other requests without a response's body
     /// to it.
     pub fn of_entry_of_values(mount: &str, path: &str, operation: &str) -> Option<Self> {
         let key = key_of_value_path(mount, path).filter(|_| matches!(operation, "create" | "update"));

@@ -1,9 +1,9 @@
 //! After everything has ended: what the remaining files show. The servers no longer write and the history is
 //! complete, so what is joined is what is there.
 //!
-//! * **Audit entries are joined by request id.** An answer carries the id of its entries, also when a standby
-//!   forwarded the request (then it is the leader's id). Answers without a body have no id and are counted by
-//!   path or by kind. A standby's own attempt at a write leaves a pair of entries whose answer is an error,
+//! * **Audit entries are joined by request id.** A response carries the id of its entries, also when a standby
+//!   forwarded the request (then it is the leader's id). Responses without a body have no id and are counted by
+//!   path or by kind. A standby's own attempt at a write leaves a pair of entries whose response is an error,
 //!   which does not count. What cannot be parsed is skipped up to the next entry, because a full disk leaves
 //!   half lines.
 //! * **A search must find something.** Together with the secrets, it looks for words that must be there: a

@@ -152,7 +152,7 @@ impl CopiedCluster {
         self.seal.iter().for_each(CopySeal::close_for_good);
     }
 
-    /// What went through the opening so far; `None` if the laboratory has none.
+    /// What went through the opening so far; `None` if the sandbox has none.
     pub fn kms_opening(&self) -> Option<KmsOpening> {
         self.seal.as_ref()?.opening()
     }
@@ -172,7 +172,7 @@ impl CopiedCluster {
         f(&mut self.facts.lock().unwrap())
     }
 
-    /// Asks the kernel whether there is a way out, and records the answer. With one, nothing may be restored or started.
+    /// Asks the kernel whether there is a way out, and records the response. With one, nothing may be restored or started.
     pub fn prove_isolation(&self, ahead_of: &str) -> Result<(), String> {
         let interfaces = sealed_off()?;
         let proof = IsolationProof { at: Timestamp::now(), ahead_of: ahead_of.to_owned(), interfaces };
@@ -308,7 +308,7 @@ impl CopiedCluster {
         Ok(())
     }
 
-    /// Whether every node answers with the old version. A trouble cannot be due to the upgrade then.
+    /// Whether every node responds with the old version. An error cannot be due to the upgrade then.
     pub async fn is_untouched(&self, cluster: &dyn Cluster) -> bool {
         let old = self.with_facts(|facts| facts.from.version.clone());
         for node in cluster.nodes() {

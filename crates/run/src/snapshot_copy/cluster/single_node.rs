@@ -1,4 +1,4 @@
-//! The copy as a cluster of one node: the restore, starts on copies of its store, and the way back.
+//! The copy as a cluster of one node: the restore, starts on copies of its store, and the rollback.
 
 use super::{CopiedCluster, cause_of, first_end, first_node, take};
 use crate::snapshot_copy::audit::keep_audit_short;
