@@ -107,39 +107,7 @@ fn table(out: &mut Lines, result: &RunResult, ink: Colours) {
         return;
     }
     let heads = ["", "promise", "limit", "measured", "interval", "samples", "verdict"].map(str::to_owned);
-    let mut cells = vec![];
-    for row in rows::objectives(result) {
-        let mark = if row.gating { "*" } else { "" };
-        let samples = row.samples.split(' ').next().unwrap_or_default().to_owned();
-        let note = if row.verdict == Verdict::Pass { String::new() } else { row.note };
-        let line = [
-            mark.to_owned(),
-            row.id,
-            row.promised,
-            row.measured,
-            row.interval,
-            samples,
-            row.verdict.name().to_owned(),
-        ];
-        cells.push((line, row.gating, note));
-    }
-    for row in rows::invariants(result) {
-        let mark = if row.gating { "*" } else { "" };
-        let nothing = row.checked == 0 && row.violations.is_empty();
-        let measured = if nothing { "no data".to_owned() } else { counted(row) };
-        let note = if row.verdict == Verdict::Pass { String::new() } else { row.note.clone() };
-        let line = [
-            mark.to_owned(),
-            row.id.clone(),
-            "always".to_owned(),
-            measured,
-            String::new(),
-            number_format::count(row.checked),
-            row.verdict.name().to_owned(),
-        ];
-        cells.push((line, row.gating, note));
-    }
-    cells.sort_by_key(|(_, gating, _)| !gating);
+    let mut cells = cells(result);
     let id_widths = cells.iter().map(|(line, _, _)| line[ID].width()).filter(|width| *width <= ID_MAX);
     let id_max = id_widths.fold(WIDTHS_MAX[ID], usize::max);
     let mut widths_max = WIDTHS_MAX;
@@ -191,6 +159,44 @@ fn table(out: &mut Lines, result: &RunResult, ink: Colours) {
         }
         out.more(unexercised.len(), LINES_MAX, "of them");
     }
+}
+
+/// The cells of each row, whether it decides the verdict, and its note. Deciding rows come first.
+fn cells(result: &RunResult) -> Vec<([String; 7], bool, String)> {
+    let mut cells = vec![];
+    for row in rows::objectives(result) {
+        let mark = if row.gating { "*" } else { "" };
+        let samples = row.samples.split(' ').next().unwrap_or_default().to_owned();
+        let note = if row.verdict == Verdict::Pass { String::new() } else { row.note };
+        let line = [
+            mark.to_owned(),
+            row.id,
+            row.promised,
+            row.measured,
+            row.interval,
+            samples,
+            row.verdict.name().to_owned(),
+        ];
+        cells.push((line, row.gating, note));
+    }
+    for row in rows::invariants(result) {
+        let mark = if row.gating { "*" } else { "" };
+        let nothing = row.checked == 0 && row.violations.is_empty();
+        let measured = if nothing { "no data".to_owned() } else { counted(row) };
+        let note = if row.verdict == Verdict::Pass { String::new() } else { row.note.clone() };
+        let line = [
+            mark.to_owned(),
+            row.id.clone(),
+            "always".to_owned(),
+            measured,
+            String::new(),
+            number_format::count(row.checked),
+            row.verdict.name().to_owned(),
+        ];
+        cells.push((line, row.gating, note));
+    }
+    cells.sort_by_key(|(_, gating, _)| !gating);
+    cells
 }
 
 fn joined(cells: &[String; 7], widths: &[usize; 7]) -> String {

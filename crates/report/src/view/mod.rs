@@ -10,6 +10,7 @@ use crate::{actions, alerts, labels, network, number_format, rehearsal, summary}
 use charts::{BudgetView, Chart, FailoverView, Ramp, Titled};
 use serde::Serialize;
 use vaultquake_model::{ChartData, FaultRow, InvariantRow, Outcome, RunResult};
+use vaultquake_model::{ErrorCount, LoadRow};
 
 /// Longer lists are cut. `result.json` has all rows.
 const ROWS_MAX: usize = 200;
@@ -168,33 +169,8 @@ pub fn view(result: &RunResult, picture: &ChartData) -> View {
         links: table(&network::links(result), Vec::clone),
         stale_headings: network::STALE_HEADINGS,
         stale_reads: table(&network::stale_reads(result), Vec::clone),
-        errors: table(&picture.errors, |error| {
-            let outcome = match error.outcome {
-                Outcome::Ok => "acknowledged",
-                Outcome::Failed => "failed",
-                Outcome::Unknown => "unknown",
-            };
-            vec![
-                error.load.clone(),
-                error.node.clone(),
-                error.error.clone(),
-                outcome.to_owned(),
-                number_format::count(error.count),
-                number_format::moment(error.first_ms),
-                number_format::moment(error.last_ms),
-            ]
-        }),
-        load: table(&result.load, |row| {
-            let mut cells = vec![row.name.clone(), row.phase.clone()];
-            cells.extend([row.planned, row.sent, row.ok, row.failed, row.unknown].map(number_format::count));
-            let latency = &row.latency_us;
-            cells.extend(
-                [latency.p50, latency.p90, latency.p99, latency.p999, latency.max]
-                    .map(number_format::latency),
-            );
-            cells.push(number_format::latency(row.send_lag_p99_us));
-            cells
-        }),
+        errors: table(&picture.errors, error_row),
+        load: table(&result.load, load_row),
         ramps: charts::ramps(result, picture),
         budget: charts::budget(result),
         deviations: picture.deviations.clone(),
@@ -203,6 +179,34 @@ pub fn view(result: &RunResult, picture: &ChartData) -> View {
         command: result.command.clone(),
         generator: concat!("Vaultquake ", env!("CARGO_PKG_VERSION")),
     }
+}
+
+fn load_row(row: &LoadRow) -> Vec<String> {
+    let mut cells = vec![row.name.clone(), row.phase.clone()];
+    cells.extend([row.planned, row.sent, row.ok, row.failed, row.unknown].map(number_format::count));
+    let latency = &row.latency_us;
+    cells.extend(
+        [latency.p50, latency.p90, latency.p99, latency.p999, latency.max].map(number_format::latency),
+    );
+    cells.push(number_format::latency(row.send_lag_p99_us));
+    cells
+}
+
+fn error_row(error: &ErrorCount) -> Vec<String> {
+    let outcome = match error.outcome {
+        Outcome::Ok => "acknowledged",
+        Outcome::Failed => "failed",
+        Outcome::Unknown => "unknown",
+    };
+    vec![
+        error.load.clone(),
+        error.node.clone(),
+        error.error.clone(),
+        outcome.to_owned(),
+        number_format::count(error.count),
+        number_format::moment(error.first_ms),
+        number_format::moment(error.last_ms),
+    ]
 }
 
 fn table<T>(items: &[T], cells: impl Fn(&T) -> Vec<String>) -> Table {

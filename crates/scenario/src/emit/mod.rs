@@ -85,17 +85,7 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     line("lease_ttl", scenario.lease_ttl.as_ref().map(|ttl| ttl as &dyn Display));
     line("warm_up", Some(&scenario.warm_up));
     line("steady", Some(&scenario.steady));
-    if !scenario.timeline.is_empty() || !scenario.actions.is_empty() {
-        text += "timeline:\n";
-    }
-    for (index, step) in scenario.timeline.iter().enumerate() {
-        let note = notes.steps.get(index).filter(|note| !note.is_empty());
-        let note = note.map(|note| format!(" # {note}")).unwrap_or_default();
-        let _ = writeln!(text, "  - {{ {} }}{note}", step_words(step).join(", "));
-    }
-    for action in &scenario.actions {
-        let _ = writeln!(text, "  - {}", action::action(action));
-    }
+    text += &timeline(scenario, notes);
     let recovery = &scenario.recovery;
     let into = match recovery.restore_into {
         RestoreInto::One => String::new(),
@@ -112,6 +102,22 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
         let _ = writeln!(text, "tags: [{}]", scenario.tags.join(", "));
     }
     Ok(text)
+}
+
+fn timeline(scenario: &Scenario, notes: &Notes) -> String {
+    let mut text = String::new();
+    if !scenario.timeline.is_empty() || !scenario.actions.is_empty() {
+        text += "timeline:\n";
+    }
+    for (index, step) in scenario.timeline.iter().enumerate() {
+        let note = notes.steps.get(index).filter(|note| !note.is_empty());
+        let note = note.map(|note| format!(" # {note}")).unwrap_or_default();
+        let _ = writeln!(text, "  - {{ {} }}{note}", step_words(step).join(", "));
+    }
+    for action in &scenario.actions {
+        let _ = writeln!(text, "  - {}", action::action(action));
+    }
+    text
 }
 
 /// Any text as a JSON string, which is also valid YAML.

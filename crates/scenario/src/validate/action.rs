@@ -42,7 +42,7 @@ pub(crate) fn check(
 fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option<u8>) -> Option<Action> {
     let raw = &line.value;
     let at = checker.quantity::<Span>(&raw.at);
-    let deed = deed(checker, line);
+    let deed = kind(checker, line);
     let node = match &raw.node {
         None => Some(NodeSelector::Leader),
         Some(text) => whom(checker, text, &["leader", "follower"], nodes),
@@ -88,7 +88,50 @@ fn place<T>(value: Option<&Spanned<T>>) -> Option<Location> {
 }
 
 /// What the action does. Each action does exactly one thing.
-fn deed(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<ActionKind> {
+fn kind(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<ActionKind> {
+    let raw = &line.value;
+    check_keys(checker, line)?;
+    if let Some(text) = &raw.write {
+        return Some(ActionKind::Write {
+            path: path(checker, text)?,
+            data: data(checker, raw.data.as_ref())?,
+        });
+    }
+    if let Some(text) = &raw.delete {
+        return Some(ActionKind::Delete { path: path(checker, text)? });
+    }
+    if let Some(text) = &raw.read {
+        return Some(ActionKind::Read { path: path(checker, text)? });
+    }
+    if let Some(text) = &raw.list {
+        return Some(ActionKind::List { path: path(checker, text)? });
+    }
+    if let Some(text) = &raw.snapshot {
+        return Some(ActionKind::Snapshot { name: checker.kebab_case(text, "name")? });
+    }
+    if let Some(text) = &raw.restore {
+        return Some(ActionKind::Restore { name: checker.kebab_case(text, "name")? });
+    }
+    if let Some(text) = &raw.policy {
+        let Some(rules) = &raw.rules else {
+            let help = "add them, such as `rules: 'path \"new/*\" { capabilities = [\"read\"] }'`";
+            checker.error(text, "`policy` needs `rules`", help);
+            return None;
+        };
+        return Some(ActionKind::Policy {
+            name: path(checker, text)?,
+            rules: checker.not_blank(rules, "policy")?,
+        });
+    }
+    if let Some(text) = &raw.settings {
+        let steps = SettingsStep::ALL.map(|step| (step.name(), step));
+        return checker.one_of(text, "step", steps).map(ActionKind::Settings);
+    }
+    program(checker, raw).map(ActionKind::Run)
+}
+
+/// An action does exactly one thing, and has only the options of that.
+fn check_keys(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<()> {
     let raw = &line.value;
     let keys: [(&str, Option<Location>); 9] = [
         ("write", place(raw.write.as_ref())),
@@ -140,46 +183,7 @@ fn deed(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<Actio
             checker.error(&Spanned::new((), at, at), format!("`{key}` takes no `{other}`"), help);
         }
     }
-    if !fine {
-        return None;
-    }
-    if let Some(text) = &raw.write {
-        return Some(ActionKind::Write {
-            path: path(checker, text)?,
-            data: data(checker, raw.data.as_ref())?,
-        });
-    }
-    if let Some(text) = &raw.delete {
-        return Some(ActionKind::Delete { path: path(checker, text)? });
-    }
-    if let Some(text) = &raw.read {
-        return Some(ActionKind::Read { path: path(checker, text)? });
-    }
-    if let Some(text) = &raw.list {
-        return Some(ActionKind::List { path: path(checker, text)? });
-    }
-    if let Some(text) = &raw.snapshot {
-        return Some(ActionKind::Snapshot { name: checker.kebab_case(text, "name")? });
-    }
-    if let Some(text) = &raw.restore {
-        return Some(ActionKind::Restore { name: checker.kebab_case(text, "name")? });
-    }
-    if let Some(text) = &raw.policy {
-        let Some(rules) = &raw.rules else {
-            let help = "add them, such as `rules: 'path \"new/*\" { capabilities = [\"read\"] }'`";
-            checker.error(text, "`policy` needs `rules`", help);
-            return None;
-        };
-        return Some(ActionKind::Policy {
-            name: path(checker, text)?,
-            rules: checker.not_blank(rules, "policy")?,
-        });
-    }
-    if let Some(text) = &raw.settings {
-        let steps = SettingsStep::ALL.map(|step| (step.name(), step));
-        return checker.one_of(text, "step", steps).map(ActionKind::Settings);
-    }
-    program(checker, raw).map(ActionKind::Run)
+    fine.then_some(())
 }
 
 fn data(checker: &mut ErrorCollector, raw: Option<&Spanned<Value>>) -> Option<Value> {
