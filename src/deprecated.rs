@@ -1,6 +1,6 @@
 //! Functions of the library that were replaced, under their old names and signatures.
 
-use crate::observe::{compare_nodes_and_lists, read_back_from_leader, read_restored_from};
+use crate::api::observe::{compare_nodes_and_lists, read_back_from_leader, read_restored_from};
 use std::time::Duration;
 use vaultquake_client::{ClientError, LoadClient};
 use vaultquake_cluster::backend::Node;

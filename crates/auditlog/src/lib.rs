@@ -6,19 +6,19 @@
 //! Internal: the library is the crate `vaultquake`.
 
 mod decompress;
-mod entry;
+mod entry_fields;
 mod error;
 mod line_formats;
-mod lines;
+mod line_splitter;
 mod reader;
 mod request_body;
 mod request_counter;
-mod summary;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
 mod tests;
+mod traffic_summary;
 
 pub use error::{Cause, LogError};
 pub use reader::{check, read};
-pub use summary::{DISTINCT_MAX, ITEMS_MAX, Identity, Operation, Outcome, Request, Traffic, UNKNOWN};
+pub use traffic_summary::{DISTINCT_MAX, ITEMS_MAX, Identity, Operation, Outcome, Request, Traffic, UNKNOWN};

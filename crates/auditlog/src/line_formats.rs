@@ -1,7 +1,7 @@
 //! Finds the entries in a line: behind any prefix, after a cut entry, and in the records of container runtimes and collectors.
 
-use crate::entry::{Entry, Kind};
-use crate::lines::LINE_MAX;
+use crate::entry_fields::{Entry, Kind};
+use crate::line_splitter::LINE_MAX;
 use memchr::memmem::Finder;
 use serde::Deserialize;
 use serde::de::IgnoredAny;

@@ -1,12 +1,12 @@
 //! Checks the files that someone named, and reads them.
 
 use crate::decompress::{self, Gauge};
-use crate::entry::{Entry, Kind};
+use crate::entry_fields::{Entry, Kind};
 use crate::error::{Cause, LogError, quoted};
 use crate::line_formats::Unwrapper;
-use crate::lines::{self, LINE_MAX};
+use crate::line_splitter::{self, LINE_MAX};
 use crate::request_counter::Tally;
-use crate::summary::Traffic;
+use crate::traffic_summary::Traffic;
 use std::collections::{HashMap, HashSet};
 use std::fs;
 use std::io::{self, BufRead};
@@ -52,7 +52,7 @@ fn read_file(file: &Path, length: u64, tally: &mut Tally, report: &mut dyn FnMut
                 tally.add(entry);
             }
         };
-        lines::split(decompress::open(file, length, &gauge)?, |line| {
+        line_splitter::split(decompress::open(file, length, &gauge)?, |line| {
             found.line(line, &mut add);
             let position = gauge.position.get();
             report(match kind {
@@ -127,7 +127,7 @@ fn begins_with_entry(file: &Path) -> Result<bool, Cause> {
     let mut text = decompress::open(file, decompress::length(file)?, &gauge)?;
     let head = String::from_utf8_lossy(text.fill_buf()?).into_owned();
     let mut searched = 0;
-    lines::split(text, |line| {
+    line_splitter::split(text, |line| {
         found.line(line, &mut |_| ());
         searched += line.map_or(BEGINNING, str::len);
         let is_done = found.has_request || found.has_response || searched >= BEGINNING;

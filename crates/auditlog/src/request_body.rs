@@ -1,6 +1,6 @@
 //! What is kept of a request's data: its keys and its shape, and of its strings only those that are no secret.
 
-use crate::summary::{ITEMS_MAX, UNKNOWN};
+use crate::traffic_summary::{ITEMS_MAX, UNKNOWN};
 use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};

@@ -1,8 +1,8 @@
 //! Counts equal requests, in bounded memory.
 
-use crate::entry::Entry;
+use crate::entry_fields::Entry;
 use crate::request_body::{Keeper, push_shape, push_text};
-use crate::summary::{DISTINCT_MAX, Identity, Request, Traffic};
+use crate::traffic_summary::{DISTINCT_MAX, Identity, Request, Traffic};
 use jiff::Timestamp;
 use std::cmp::Reverse;
 use std::collections::HashMap;

@@ -1,7 +1,7 @@
 //! Small entries in the shapes that the servers write, and the forms in which logs are kept.
 
 use crate::reader::{check, read};
-use crate::summary::Traffic;
+use crate::traffic_summary::Traffic;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::io::Write;

@@ -1,6 +1,6 @@
 //! From files to traffic.
 
-use crate::lines::LINE_MAX;
+use crate::line_splitter::LINE_MAX;
 use crate::testing::{ENCODINGS, WRAPPINGS, at, entry, gzip, refusal, traffic, with_data};
 use crate::{Cause, DISTINCT_MAX, Identity, Operation, Outcome, Request, Traffic, UNKNOWN, check, read};
 use proptest::prelude::*;

@@ -1,9 +1,9 @@
 //! The client for set-up and control: one node, JSON in both directions. It never follows a redirect.
 
 use crate::external_http::reason;
-use crate::handshake::judged_as;
 use crate::hosts_file::Resolver;
-use crate::{DefaultHeaders, Endpoint, TlsMaterial, TlsVersions, trace};
+use crate::tls_handshake::judged_as;
+use crate::{DefaultHeaders, Endpoint, TlsMaterial, TlsVersions, request_log};
 use futures_util::future::BoxFuture;
 use reqwest::Method;
 use reqwest::header::{HOST, HeaderMap, HeaderValue};
@@ -202,7 +202,7 @@ pub(super) fn receive(
     let no_answer =
         |error: reqwest::Error| ClientError::NoAnswer { what: what.to_owned(), why: reason(&error) };
     Box::pin(async move {
-        let response = trace::send(request).await.map_err(no_answer)?;
+        let response = request_log::send(request).await.map_err(no_answer)?;
         let status = response.status().as_u16();
         let headers = response.headers().clone();
         let bytes = response.bytes().await.map_err(no_answer)?;
@@ -233,7 +233,7 @@ where
             Err(_) => "no answer in time".to_owned(),
         };
         if last != logged {
-            tracing::debug!("waiting until {what}; last status: {}", trace::redact_status(&last));
+            tracing::debug!("waiting until {what}; last status: {}", request_log::redact_status(&last));
             logged.clone_from(&last);
         }
         if began.elapsed() >= within {

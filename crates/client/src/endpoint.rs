@@ -1,7 +1,7 @@
 //! The address of a node's API, and the certificates to trust there.
 
 use crate::DefaultHeaders;
-use crate::endpoint_error::EndpointError;
+use crate::endpoint_config_error::EndpointError;
 use crate::hosts_file::Addresses;
 use crate::tls_material::TlsMaterial;
 use hyper::header::HeaderValue;

@@ -46,7 +46,7 @@ impl Client {
         let no_answer =
             |error: reqwest::Error| ClientError::NoAnswer { what: what.clone(), why: reason(&error) };
         let request = self.request(Method::GET, path).timeout(within);
-        let mut response = crate::trace::send(request).await.map_err(no_answer)?;
+        let mut response = crate::request_log::send(request).await.map_err(no_answer)?;
         let status = response.status().as_u16();
         if !response.status().is_success() {
             let headers = response.headers().clone();

@@ -16,26 +16,26 @@
 
 pub mod certificates;
 mod client;
+mod connection_diagnosis;
 mod default_headers;
-mod diagnosis;
 mod endpoint;
-mod endpoint_error;
+mod endpoint_config_error;
 pub mod external_http;
 mod file_transfer;
-mod handshake;
 mod hosts_file;
 mod load_client;
+mod request_log;
 pub mod testing;
+mod tls_handshake;
 mod tls_material;
-mod trace;
 pub mod url_path;
 
 pub use client::{Body, Client, ClientError, Exchange, Response, wait_until};
+pub use connection_diagnosis::{ConnectProblem, diagnose};
 pub use default_headers::DefaultHeaders;
-pub use diagnosis::{ConnectProblem, diagnose};
 pub use endpoint::Endpoint;
-pub use endpoint_error::EndpointError;
+pub use endpoint_config_error::EndpointError;
 pub use file_transfer::ProgressCallback;
-pub use handshake::{Handshake, HandshakeOutcome, fingerprint, tls_handshake};
 pub use load_client::{Failure, LoadClient, RawResponse, is_exhaustion, request};
+pub use tls_handshake::{Handshake, HandshakeOutcome, fingerprint, tls_handshake};
 pub use tls_material::{TlsMaterial, TlsVersions};

@@ -1,7 +1,7 @@
 //! Certificates and keys in the formats in which people save them: PEM, also with other text around it, or
 //! DER.
 
-use crate::endpoint_error::EndpointError;
+use crate::endpoint_config_error::EndpointError;
 use rustls::client::{VerifierBuilderError, WebPkiServerVerifier};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};

@@ -1,6 +1,6 @@
 //! The tools of a case: requests to the server under test, with names that belong to the case.
 
-use crate::mutation::{Received, Recorder, request_name};
+use crate::response_mutation::{Received, Recorder, request_name};
 use crate::{CaseError, Checked, Response, ServerUnderTest};
 use futures_util::future::BoxFuture;
 use reqwest::Method;

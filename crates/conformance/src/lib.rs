@@ -20,28 +20,28 @@
 
 mod case;
 mod case_error;
+mod case_runner;
 mod cases;
 mod catalogue;
 pub mod config_service;
 mod context;
-mod divergence;
 mod initialised_server;
-mod mutation;
-mod proof;
+mod known_divergences;
+mod prove_cases_can_fail;
 mod response;
+mod response_mutation;
 mod server_under_test;
 mod standalone_server;
-mod suite;
 
 pub use case::{Case, Cases, Concurrency, Source, matching};
 pub use case_error::{CaseError, Checked, outcome};
+pub use case_runner::{Limits, run};
 pub use catalogue::all;
 pub use context::CaseContext;
-pub use divergence::Divergences;
 pub use initialised_server::InitialisedServer;
-pub use proof::Proof;
-pub use proof::prove;
+pub use known_divergences::Divergences;
+pub use prove_cases_can_fail::Proof;
+pub use prove_cases_can_fail::prove;
 pub use response::Response;
 pub use server_under_test::{ServerUnderTest, SubjectChoice, SubjectError};
 pub use standalone_server::{SpareConfig, StandaloneServer, Storage};
-pub use suite::{Limits, run};

@@ -1,6 +1,6 @@
 //! The responses that cases check, and the expectations with which they check them.
 
-use crate::mutation::{AnswerId, CheckedPart, Received, Recorder, text_of};
+use crate::response_mutation::{AnswerId, CheckedPart, Received, Recorder, text_of};
 use crate::{CaseError, Checked};
 use serde_json::Value;
 use std::sync::Arc;

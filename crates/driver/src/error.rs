@@ -2,7 +2,7 @@
 
 use crate::exit::Exit;
 use crate::frontend::errln;
-use crate::preflight::add_cache_hint;
+use crate::writable_folders::add_cache_hint;
 use vaultquake_cluster::server::ServerError;
 
 /// Why a command cannot go on, and the exit code that follows.

@@ -1,7 +1,7 @@
 //! Writes the included files to disk for scenarios that need them there: programs run in the scenario's folder, and the
 //! blueprint file is kept with the run.
 
-use crate::preflight::add_cache_hint;
+use crate::writable_folders::add_cache_hint;
 use std::fs::{self, Permissions};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{self, Write};

@@ -1,13 +1,13 @@
 //! `vaultquake shrink`: runs ever smaller schedules of a failed run, and keeps the smallest one that still fails.
 
-use crate::console::Console;
 use crate::error::{CommandError, usage};
-use crate::execute::run_blocking;
+use crate::execute_run::run_blocking;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
 use crate::interrupts::Interrupts;
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::options::{Backend, RunOptions, ServerChoice, ShrinkOptions};
+use crate::progress_output::Console;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::write_reports::judge_and_report;
 use std::collections::BTreeSet;

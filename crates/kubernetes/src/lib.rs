@@ -7,11 +7,11 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
-pub mod addresses;
 pub mod api;
 pub mod check;
+pub mod discover_cluster;
 pub mod hook;
-pub mod layout;
 pub mod objects;
-pub mod role;
+pub mod pod_hosts_file;
+pub mod rbac_role;
 pub mod runner;

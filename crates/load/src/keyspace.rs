@@ -4,7 +4,7 @@
 //! The path of a key contains a tenant's id and is not secret. Values come from the operating system's
 //! generator, never from the run's seed, because the seed is in shareable files.
 
-use super::mounts::KvMount;
+use super::mount_paths::KvMount;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use rand::RngExt;

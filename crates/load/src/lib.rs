@@ -60,30 +60,30 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
-mod certificates;
-mod ciphertexts;
+mod choose_node;
+mod classify_response;
+mod database_leases;
 mod dedicated_runtime;
 mod engine;
 mod failover_probe;
+mod issued_certificates;
 mod keyspace;
-mod leases;
-mod mounts;
-mod outcome;
+mod mount_paths;
 mod ramp;
-mod route;
 mod schedule;
+mod stored_ciphertexts;
 mod timer;
 mod workload;
 
-pub use certificates::{Certificate, Certificates};
-pub use ciphertexts::{Ciphertext, Ciphertexts};
+pub use database_leases::Leases;
 pub use dedicated_runtime::DedicatedRuntime;
 pub use engine::{LoadEngine, RemoteRunner, RunningLoad, longest_ramp, serve_run};
 pub use failover_probe::FailoverProbe;
+pub use issued_certificates::{Certificate, Certificates};
 pub use keyspace::{Keyspace, KeyspacePlan, key_of_path, key_of_value_path};
-pub use leases::Leases;
-pub use mounts::{KvMount, Mounts, PkiMount, TransitMount};
+pub use mount_paths::{KvMount, Mounts, PkiMount, TransitMount};
 pub use schedule::Schedule;
+pub use stored_ciphertexts::{Ciphertext, Ciphertexts};
 pub use workload::database::DatabasePlan;
 pub use workload::isolation_probe::verb_of_probe;
 pub use workload::kv1_read::read_value;

@@ -2,7 +2,7 @@
 //! verdict can fail a CI job. The others pass and have their value in the output.
 
 use crate::violations::kinds;
-use crate::{labels, rows, summary};
+use crate::{labels, result_rows, summary_sentence};
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 use std::time::Duration;
 use vaultquake_model::{InvariantRow, RunResult, SuiteBackend, Verdict};
@@ -29,8 +29,8 @@ pub fn junit(result: &RunResult) -> String {
         suite.add_property(Property::new(name, value));
     }
     suite.add_test_case(verdict_case(result, &name));
-    for row in rows::all_objectives(result).into_iter().map(rows::objective) {
-        let mut text = rows::objective_line(&row);
+    for row in result_rows::all_objectives(result).into_iter().map(result_rows::objective) {
+        let mut text = result_rows::objective_line(&row);
         push_sentence(&mut text, &row.note);
         let detail = row
             .parts
@@ -39,8 +39,8 @@ pub fn junit(result: &RunResult) -> String {
         let detail = detail.chain([format!("source: {}", row.source)]).collect::<Vec<_>>().join("\n");
         suite.add_test_case(case(&name, &row.id, row.gating, row.verdict, &text, &detail));
     }
-    for row in rows::invariants(result) {
-        let mut text = rows::invariant_line(row);
+    for row in result_rows::invariants(result) {
+        let mut text = result_rows::invariant_line(row);
         push_sentence(&mut text, &row.note);
         let detail = violations(row);
         suite.add_test_case(case(&name, &row.id, row.gating, row.verdict, &text, &detail));
@@ -79,8 +79,8 @@ fn name(result: &RunResult) -> String {
 }
 
 fn verdict_case(result: &RunResult, name: &str) -> TestCase {
-    let reasons = rows::reasons(result);
-    let sentence = summary::sentence(result, None);
+    let reasons = result_rows::reasons(result);
+    let sentence = summary_sentence::sentence(result, None);
     let message =
         reasons.first().cloned().unwrap_or_else(|| labels::verdict_meaning(result.verdict).to_owned());
     let repeat = format!("repeat: {}", result.command);

@@ -13,15 +13,15 @@ mod labels;
 mod markdown;
 mod network;
 mod number_format;
-mod rehearsal;
-mod rows;
+mod result_rows;
 mod sanitize;
 mod slo_labels;
 mod suite;
-mod summary;
+mod summary_sentence;
 mod terminal;
 mod trend;
 mod upgrade_check;
+mod upgrade_steps;
 mod view;
 mod violations;
 

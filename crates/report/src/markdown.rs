@@ -2,7 +2,9 @@
 //! how much. Text from outside is escaped, so it can neither format anything nor mention anybody.
 
 use crate::violations::{headline, kinds};
-use crate::{actions, alerts, labels, network, number_format, rehearsal, rows, sanitize, summary};
+use crate::{
+    actions, alerts, labels, network, number_format, result_rows, sanitize, summary_sentence, upgrade_steps,
+};
 use std::fmt::Write;
 use vaultquake_model::{Failover, RunResult, Verdict};
 
@@ -21,11 +23,11 @@ pub fn markdown(result: &RunResult) -> String {
         &mut text,
         format_args!("## {icon} {} {}\n", labels::verdict_word(result.verdict), escape(&result.scenario)),
     );
-    push(&mut text, format_args!("{}\n", escape(&summary::sentence(result, None))));
-    for reason in rows::reasons(result).iter().take(ROWS_MAX) {
+    push(&mut text, format_args!("{}\n", escape(&summary_sentence::sentence(result, None))));
+    for reason in result_rows::reasons(result).iter().take(ROWS_MAX) {
         push(&mut text, format_args!("- {}", escape(reason)));
     }
-    push_more(&mut text, rows::reasons(result).len(), ROWS_MAX, "reasons");
+    push_more(&mut text, result_rows::reasons(result).len(), ROWS_MAX, "reasons");
     rehearsal_rows(&mut text, result);
     alert_rows(&mut text, result);
     promises(&mut text, result);
@@ -53,7 +55,7 @@ pub fn markdown(result: &RunResult) -> String {
 }
 
 fn promises(text: &mut String, result: &RunResult) {
-    let objectives = rows::objectives(result);
+    let objectives = result_rows::objectives(result);
     if objectives.is_empty() {
         push(text, format_args!("\nNo objective was judged."));
         return;
@@ -83,7 +85,7 @@ fn promises(text: &mut String, result: &RunResult) {
 }
 
 fn unexercised(text: &mut String, result: &RunResult) {
-    let unexercised = rows::unexercised(result);
+    let unexercised = result_rows::unexercised(result);
     if unexercised.is_empty() {
         return;
     }
@@ -95,7 +97,7 @@ fn unexercised(text: &mut String, result: &RunResult) {
 }
 
 fn invariants(text: &mut String, result: &RunResult) {
-    let invariants = rows::invariants(result);
+    let invariants = result_rows::invariants(result);
     if invariants.is_empty() {
         return;
     }
@@ -114,7 +116,7 @@ fn invariants(text: &mut String, result: &RunResult) {
                 icon(row.verdict),
                 escape(title),
                 row.verdict,
-                escape(&rows::counts_line(row)),
+                escape(&result_rows::counts_line(row)),
             ),
         );
         let kinds = kinds(row);
@@ -163,7 +165,7 @@ fn outages(text: &mut String, result: &RunResult) {
                 escape(&outage.route),
                 number_format::moment(outage.start_ms),
                 number_format::moment(outage.end_ms),
-                number_format::duration(summary::length_ms(outage)),
+                number_format::duration(summary_sentence::length_ms(outage)),
                 escape(outage.fault.as_deref().unwrap_or("none")),
             ),
         );
@@ -191,16 +193,16 @@ fn failovers(text: &mut String, result: &RunResult) {
 
 fn rehearsal_rows(text: &mut String, result: &RunResult) {
     let Some(upgrade) = &result.rehearsal else { return };
-    let (word, meaning) = (rehearsal::word(upgrade), rehearsal::meaning(upgrade));
+    let (word, meaning) = (upgrade_steps::word(upgrade), upgrade_steps::meaning(upgrade));
     push(text, format_args!("\n**Rehearsal of the upgrade: {word}.** {meaning}\n"));
-    if let Some(snapshot) = rehearsal::snapshot(upgrade) {
+    if let Some(snapshot) = upgrade_steps::snapshot(upgrade) {
         push(text, format_args!("{}\n", escape(&snapshot)));
     }
-    table(text, &rehearsal::HEADINGS, &rehearsal::rows(upgrade));
-    for sentence in rehearsal::errors(upgrade).iter().take(ROWS_MAX) {
+    table(text, &upgrade_steps::HEADINGS, &upgrade_steps::rows(upgrade));
+    for sentence in upgrade_steps::errors(upgrade).iter().take(ROWS_MAX) {
         push(text, format_args!("\n{}", escape(sentence)));
     }
-    if let Some((heading, lines)) = rehearsal::changes(upgrade) {
+    if let Some((heading, lines)) = upgrade_steps::changes(upgrade) {
         push(text, format_args!("\n{heading}\n"));
         for line in lines {
             push(text, format_args!("- `{}`", code(&line)));

@@ -2,7 +2,7 @@
 //! Each run has its own report.
 
 use crate::markdown::{escape, icon};
-use crate::{labels, number_format, rows, sanitize, summary};
+use crate::{labels, number_format, result_rows, sanitize, summary_sentence};
 use minijinja::value::Serde;
 use minijinja::{Value, context};
 use serde::Serialize;
@@ -22,10 +22,10 @@ pub fn said(result: &RunResult) -> String {
     let failed =
         objectives.chain(invariants).filter(|(_, gating, verdict)| *gating && *verdict == Verdict::Fail);
     let failed: Vec<_> = failed.map(|(id, ..)| id.as_str()).collect();
-    let reasons = rows::reasons(result);
+    let reasons = result_rows::reasons(result);
     let gravest = reasons.iter().find(|reason| failed.iter().any(|id| reason.starts_with(id)));
     let told = gravest.or(reasons.first());
-    told.map_or_else(|| summary::sentence(result, None), |reason| reason.to_string())
+    told.map_or_else(|| summary_sentence::sentence(result, None), |reason| reason.to_string())
 }
 
 /// The result of the whole night, in the order of the exit codes. A failure of the harness comes first, because it

@@ -3,7 +3,7 @@
 
 use crate::sanitize::visible as clean;
 use crate::violations::{counted, kinds};
-use crate::{labels, number_format, rehearsal, rows, summary};
+use crate::{labels, number_format, result_rows, summary_sentence, upgrade_steps};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 use vaultquake_model::{Failover, RunResult, Verdict};
 
@@ -32,11 +32,11 @@ pub fn terminal(result: &RunResult, colour: bool) -> String {
         ink.bold(&format!(" {scenario}")),
         ink.dim(&rest)
     ));
-    out.wrapped(&summary::sentence(result, None), "  ", "  ", |text| text.to_owned());
-    for reason in rows::reasons(result).iter().take(LINES_MAX) {
+    out.wrapped(&summary_sentence::sentence(result, None), "  ", "  ", |text| text.to_owned());
+    for reason in result_rows::reasons(result).iter().take(LINES_MAX) {
         out.wrapped(reason, "  - ", "    ", |text| ink.bold(text));
     }
-    out.more(rows::reasons(result).len(), LINES_MAX, "reasons");
+    out.more(result_rows::reasons(result).len(), LINES_MAX, "reasons");
     steps(&mut out, result, ink);
     out.line(String::new());
     table(&mut out, result, ink);
@@ -52,12 +52,12 @@ pub fn terminal(result: &RunResult, colour: bool) -> String {
 fn steps(out: &mut Lines, result: &RunResult, ink: Colours) {
     let Some(upgrade) = &result.rehearsal else { return };
     out.line(String::new());
-    let word = format!("rehearsal: {}", rehearsal::word(upgrade));
+    let word = format!("rehearsal: {}", upgrade_steps::word(upgrade));
     out.line(format!("  {}", ink.verdict(result.verdict, &word)));
-    if let Some(snapshot) = rehearsal::snapshot(upgrade) {
+    if let Some(snapshot) = upgrade_steps::snapshot(upgrade) {
         out.wrapped(&snapshot, "  ", "    ", str::to_owned);
     }
-    for row in rehearsal::rows(upgrade).into_iter().take(LINES_MAX) {
+    for row in upgrade_steps::rows(upgrade).into_iter().take(LINES_MAX) {
         let [step, node, version, back, whole, outage, served] = &row[..] else { continue };
         let line = format!(
             "{step} {node}: {version}; back after {back}, every voter healthy after {whole}; longest outage \
@@ -75,7 +75,10 @@ pub fn terminal_many(results: &[RunResult], colour: bool) -> String {
     for result in results {
         let name = padded(&fit(&clean(&result.scenario), longest), longest);
         let took = padded_left(&number_format::duration(result.duration_ms), 9);
-        let why = rows::reasons(result).into_iter().next().unwrap_or_else(|| summary::sentence(result, None));
+        let why = result_rows::reasons(result)
+            .into_iter()
+            .next()
+            .unwrap_or_else(|| summary_sentence::sentence(result, None));
         let room = COLUMNS - 12 - 2 - longest - 2 - 9 - 2;
         let word = padded(labels::verdict_word(result.verdict), 12);
         let why = fit(&clean(&why), room);
@@ -102,7 +105,7 @@ const INTERVAL: usize = 4;
 const ID_MAX: usize = 25;
 
 fn table(out: &mut Lines, result: &RunResult, ink: Colours) {
-    if rows::nothing_was_judged(result) {
+    if result_rows::nothing_was_judged(result) {
         out.line("  Nothing was judged: there is no objective and no invariant with data.".to_owned());
         return;
     }
@@ -151,7 +154,7 @@ fn table(out: &mut Lines, result: &RunResult, ink: Colours) {
         }
     }
     out.line(ink.dim("  * decides the verdict; the other rows are shown for information"));
-    let unexercised = rows::unexercised(result);
+    let unexercised = result_rows::unexercised(result);
     if !unexercised.is_empty() {
         out.line(ink.dim("  not tested by this scenario:"));
         for (id, reason) in unexercised.iter().take(LINES_MAX) {
@@ -164,7 +167,7 @@ fn table(out: &mut Lines, result: &RunResult, ink: Colours) {
 /// The cells of each row, whether it decides the verdict, and its note. Deciding rows come first.
 fn cells(result: &RunResult) -> Vec<([String; 7], bool, String)> {
     let mut cells = vec![];
-    for row in rows::objectives(result) {
+    for row in result_rows::objectives(result) {
         let mark = if row.gating { "*" } else { "" };
         let samples = row.samples.split(' ').next().unwrap_or_default().to_owned();
         let note = if row.verdict == Verdict::Pass { String::new() } else { row.note };
@@ -179,7 +182,7 @@ fn cells(result: &RunResult) -> Vec<([String; 7], bool, String)> {
         ];
         cells.push((line, row.gating, note));
     }
-    for row in rows::invariants(result) {
+    for row in result_rows::invariants(result) {
         let mark = if row.gating { "*" } else { "" };
         let nothing = row.checked == 0 && row.violations.is_empty();
         let measured = if nothing { "no data".to_owned() } else { counted(row) };
@@ -216,9 +219,9 @@ fn joined(cells: &[String; 7], widths: &[usize; 7]) -> String {
 }
 
 fn violations(out: &mut Lines, result: &RunResult, ink: Colours) {
-    for row in rows::invariants(result).into_iter().filter(|row| !row.violations.is_empty()) {
+    for row in result_rows::invariants(result).into_iter().filter(|row| !row.violations.is_empty()) {
         out.line(String::new());
-        let heading = format!("{}: {}", row.id, rows::invariant_line(row));
+        let heading = format!("{}: {}", row.id, result_rows::invariant_line(row));
         out.wrapped(&heading, "  ", "    ", |text| ink.bold(text));
         let kinds = kinds(row);
         for kind in kinds.iter().take(KINDS_MAX) {

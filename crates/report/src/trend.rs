@@ -109,7 +109,7 @@ fn run_row(run: &PastRun) -> RunRow {
         scenario: result.scenario.clone(),
         backend: result.backend.clone(),
         verdict: result.verdict.name(),
-        sentence: crate::summary::sentence(result, None),
+        sentence: crate::summary_sentence::sentence(result, None),
     }
 }
 

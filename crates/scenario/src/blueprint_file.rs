@@ -1,11 +1,11 @@
 //! Finds and reads blueprint files and built-in blueprints. `validate::blueprint` checks them.
 
 use crate::builtin::{BLUEPRINTS, path_of, shipped_files, shipped_text};
+use crate::detect_server_config;
 use crate::diagnostic::{Diagnostic, FileErrors};
 use crate::error_collector::ErrorCollector;
 use crate::raw::blueprint::RawBlueprint;
-use crate::server_config;
-use crate::source::Source;
+use crate::source_file::Source;
 use crate::suggest::{list, nearest};
 use crate::validate::blueprint;
 use crate::yaml::{self, Text, shorten};
@@ -82,7 +82,7 @@ pub(super) fn built_in_path(name: &str) -> PathBuf {
 }
 
 fn resolve(source: &Source) -> Result<Blueprint, FileErrors> {
-    server_config::refuse(source, "blueprint", "blueprints/alphapulse")?;
+    detect_server_config::refuse(source, "blueprint", "blueprints/alphapulse")?;
     if let Some(kind) = yaml::declared_kind(source)
         && kind.value != "blueprint"
     {

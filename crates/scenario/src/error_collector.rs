@@ -1,7 +1,7 @@
 //! Collects all errors in one file, and parses words and quantities. Knows no rules for scenarios.
 
 use crate::diagnostic::{Diagnostic, FileErrors};
-use crate::source::Source;
+use crate::source_file::Source;
 use crate::suggest::{choice, list, nearest, suggest};
 use crate::yaml::{Text, shorten};
 use serde_saphyr::{Location, Spanned};

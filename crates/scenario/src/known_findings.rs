@@ -4,7 +4,7 @@ use crate::builtin::{shipped_name, shipped_text};
 use crate::diagnostic::FileErrors;
 use crate::error_collector::ErrorCollector;
 use crate::schema_values::{FaultText, InvariantText, NameText, NodePartText, PhaseText, ViolationCodeText};
-use crate::source::Source;
+use crate::source_file::Source;
 use crate::yaml::{self, Text, shorten};
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -4,12 +4,12 @@ use crate::blueprint_file::find_blueprint_at;
 use crate::diagnostic::{Diagnostic, ScenarioErrors};
 use crate::error_collector::ErrorCollector;
 use crate::raw::{RawAbortWhen, RawRecovery, RawScenario};
-use crate::source::Source;
+use crate::source_file::Source;
 use crate::validate::{
     action, alert, assertion, audit, certificate, database, expect, load, overrides, random, seal, timeline,
 };
 use crate::yaml::Text;
-use crate::{random_timeline, server_config, yaml};
+use crate::{detect_server_config, random_timeline, yaml};
 use serde_saphyr::Spanned;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
@@ -43,7 +43,7 @@ pub fn scenario_from_text(path: &Path, text: &str) -> Result<Scenario, ScenarioE
 }
 
 fn resolve(source: &Source) -> Result<Scenario, ScenarioErrors> {
-    server_config::refuse(source, "scenario", "leader-kill")?;
+    detect_server_config::refuse(source, "scenario", "leader-kill")?;
     refuse_other_kinds(source)?;
     let raw: RawScenario = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);

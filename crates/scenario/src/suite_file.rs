@@ -3,10 +3,10 @@
 use crate::builtin;
 use crate::diagnostic::FileErrors;
 use crate::error_collector::ErrorCollector;
-use crate::find::find_scenarios;
-use crate::lookup::look_for;
+use crate::find_scenario_files::find_scenarios;
+use crate::lookup_by_name::look_for;
 use crate::raw::suite::{RawGroup, RawSuite, RawUpgradePair};
-use crate::source::Source;
+use crate::source_file::Source;
 use crate::yaml::{self, Text, shorten};
 use std::path::{Path, PathBuf};
 use vaultquake_model::{Group, Span, Suite, SuiteBackend, UpgradePair};

@@ -2,7 +2,7 @@
 
 use crate::diagnostic::Diagnostic;
 use crate::schema_values;
-use crate::source::Source;
+use crate::source_file::Source;
 use crate::suggest::{list, nearest};
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_saphyr::options::{DuplicateKeyPolicy, MergeKeyPolicy};

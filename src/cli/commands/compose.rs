@@ -2,10 +2,10 @@
 
 use crate::cli::args::ComposeArgs;
 use std::path::Path;
-use vaultquake_driver::console::Console;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::local::compose::{self, COMPOSE_FILE, ComposeError};
+use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::runtime::runtime;
 use vaultquake_model::Blueprint;
 use vaultquake_scenario::find_blueprint;

@@ -17,7 +17,7 @@ pub fn run(args: RunArgs) -> Exit {
     };
     match options.backend {
         Backend::Kubernetes => kube::run(&options),
-        _ => vaultquake_driver::run::run(&options),
+        _ => vaultquake_driver::run_scenarios::run(&options),
     }
 }
 

@@ -1,11 +1,11 @@
 //! `vaultquake up` and `vaultquake down`.
 
 use crate::cli::args::UpArgs;
-use vaultquake_driver::console::{Console, TaskConsole};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::local::up::{self, Down, UpError, UpFolder, UpRequest, state_root};
+use vaultquake_driver::progress_output::{Console, TaskConsole};
 use vaultquake_driver::runtime::runtime;
 use vaultquake_driver::server_under_test::server_binary;
 use vaultquake_model::ServerTuning;

@@ -1,6 +1,6 @@
-//! Commit 6fb018e counts as released: files, saved runs and calls of the library that worked there must keep working. The
-//! data next to this file shows what that commit accepted and returned, so it is never renewed. Starts no server. The
-//! command lines are tested in `src/cli/args/mod.rs`.
+//! What was released must keep working: the files and saved runs of commit 6fb018e, and the library of 0e6e1ea. The data next
+//! to this file shows what these commits accepted and returned, so it is never renewed. Starts no server. The command lines
+//! are tested in `src/cli/args`.
 
 mod api;
 mod exit_codes;

@@ -8,7 +8,7 @@ mod connection;
 mod request_encoder;
 mod response_parser;
 
-use crate::handshake::taking_ended;
+use crate::tls_handshake::taking_ended;
 use crate::{Endpoint, TlsVersions};
 use bytes::Bytes;
 use connection::Connection;

@@ -1,6 +1,6 @@
 //! Images: built here from a server's program, or pulled by name.
 
-use super::archive::{Recipe, check_static, write};
+use super::image_tarball::{Recipe, check_static, write};
 use super::{ContainerPlan, DockerError, Engine, Owner};
 use crate::machine::Sha256;
 use bollard::models::CreateImageInfo;

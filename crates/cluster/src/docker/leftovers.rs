@@ -1,6 +1,6 @@
 //! Finds everything on the engine that has Vaultquake's label, and removes it. Nothing without the label is touched.
 
-use super::owner::{RUN, standing};
+use super::owner_labels::{RUN, standing};
 use super::{DockerError, Engine, OwnerState};
 use bollard::query_parameters::{
     ListContainersOptions, ListNetworksOptions, ListVolumesOptions, RemoveContainerOptions,

@@ -17,28 +17,28 @@
 //!   which is no fault of a scenario. So a run watches for the end of the engine's event stream. It then ends
 //!   as a failure of the harness (exit code 3) and removes what it can.
 
-mod archive;
+mod connect;
 mod container;
-mod engine;
+mod engine_watch;
 mod error;
 mod image;
+mod image_tarball;
 mod leftovers;
 mod limits;
 mod network;
-mod owner;
+mod owner_labels;
 mod resource_log;
 mod sidecar;
 mod subnet;
-mod watch;
 
+pub use connect::{Engine, EngineInfo};
 pub use container::{Bind, ContainerPlan, ContainerState, LogStream};
-pub use engine::{Engine, EngineInfo};
+pub use engine_watch::EngineWatch;
 pub use error::DockerError;
 pub use image::{Image, ImageSource, image_name};
 pub use leftovers::LabelledObject;
 pub use limits::CpuUse;
-pub use owner::{Owner, OwnerState};
+pub use owner_labels::{Owner, OwnerState};
 pub use resource_log::{CreatedObject, MadeList, made_file};
 pub use sidecar::{Sidecar, SidecarPlan};
 pub use subnet::{Subnet, candidates};
-pub use watch::EngineWatch;

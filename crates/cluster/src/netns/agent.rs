@@ -3,13 +3,13 @@
 //!
 //! The agent removes its rules when it ends: at the end of its input, at SIGTERM, or when nobody reads its responses.
 
-use super::clock::now_ns;
+use super::agent_protocol::{Request, RequestMessage, Response, ResponseMessage};
+use super::monotonic_clock::now_ns;
+use super::nfqueue_delay::Queue;
 use super::nfqueue_rule;
 use super::node_impairments::Part;
 use super::probes::Probes;
-use super::protocol::{Request, RequestMessage, Response, ResponseMessage};
-use super::queue::Queue;
-use super::{rules, table};
+use super::{nft_command, nft_rules};
 use crate::machine::priority;
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -44,12 +44,12 @@ struct Agent {
 
 async fn run() -> Result<(), String> {
     let mut terminated = signal(SignalKind::terminate()).map_err(|error| error.to_string())?;
-    table::apply(&rules::prepare()).await?;
+    nft_command::apply(&nft_rules::prepare()).await?;
     let served = tokio::select! {
         served = serve() => served,
         _ = terminated.recv() => Ok(()),
     };
-    table::apply(&rules::remove()).await?;
+    nft_command::apply(&nft_rules::remove()).await?;
     served
 }
 
@@ -108,7 +108,7 @@ impl Agent {
                 sending.map(|()| Response::Sending).map_err(|error| error.to_string())
             }
             Request::ProbeSeen { probe } => Ok(Response::Seen { packets: self.probes.seen(probe) }),
-            Request::Show => table::show().await.map(Response::Table),
+            Request::Show => nft_command::show().await.map(Response::Table),
         };
         response.unwrap_or_else(Response::Failed)
     }
@@ -118,12 +118,12 @@ impl Agent {
         // again by the new one.
         match &self.queue {
             Ok(queue) => queue.set(part)?,
-            Err(why) if rules::needs_hold(part) => return Err(why.clone()),
+            Err(why) if nft_rules::needs_hold(part) => return Err(why.clone()),
             Err(_) => {}
         }
-        table::apply(&rules::set(part, self.queue.is_ok())).await?;
+        nft_command::apply(&nft_rules::set(part, self.queue.is_ok())).await?;
         let at_ns = now_ns();
-        let stands = table::show().await?;
+        let stands = nft_command::show().await?;
         let rules = stands.lines().filter(|line| line.contains("counter")).count();
         Ok(Response::Set { at_ns, rules })
     }

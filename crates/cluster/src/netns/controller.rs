@@ -1,9 +1,9 @@
 //! Controls the link agents of all nodes together, with one map of the links.
 
-use super::clock::instant_of;
-use super::connection::{Abilities, AgentLauncher, Connection, unexpected};
+use super::agent_connection::{Abilities, AgentLauncher, Connection, unexpected};
+use super::agent_protocol::{Request, Response};
+use super::monotonic_clock::instant_of;
 use super::node_impairments::Part;
-use super::protocol::{Request, Response};
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};

@@ -25,24 +25,24 @@
 //!   there all the while.
 
 mod agent;
-mod clock;
-mod connection;
+mod agent_connection;
+mod agent_files;
+mod agent_launcher;
+mod agent_protocol;
 mod controller;
 mod delay_queue;
-mod files;
-mod namespace;
-mod netlink;
+mod monotonic_clock;
+mod nfqueue_delay;
+mod nfqueue_netlink;
 mod nfqueue_rule;
+mod nft_command;
+mod nft_rules;
 mod node_impairments;
 mod probes;
-mod protocol;
-mod queue;
-mod rules;
-mod table;
 mod traffic_shaping;
 
 pub use agent::main;
-pub use connection::{AgentLauncher, Pipe};
+pub use agent_connection::{AgentLauncher, Pipe};
+pub use agent_files::agent_files;
+pub use agent_launcher::{NamespaceOf, try_agent};
 pub use controller::{Controller, Effect, Member, NetnsError, Seen};
-pub use files::agent_files;
-pub use namespace::{NamespaceOf, try_agent};

@@ -1,8 +1,8 @@
 //! The rule in the chain `hold` that hands packets to us. Depending on the kernel, it has one of two forms.
 
-use super::netlink::{ACK, APPEND, CREATE, Messages, REQUEST, Socket, attribute, nest, text};
-use super::rules::{HOLD, TABLE};
-use super::table;
+use super::nfqueue_netlink::{ACK, APPEND, CREATE, Messages, REQUEST, Socket, attribute, nest, text};
+use super::nft_command;
+use super::nft_rules::{HOLD, TABLE};
 use std::io;
 
 /// The number of the packet queue, which each namespace has for itself. It is high, so that it does not collide with
@@ -19,7 +19,7 @@ const INET: u8 = 1;
 /// packets are held back, as text.
 pub async fn fill() -> Result<String, String> {
     let rule = format!("add rule {TABLE} {HOLD} queue num {QUEUE} bypass\n");
-    let refused = match table::apply(&rule).await {
+    let refused = match nft_command::apply(&rule).await {
         Ok(()) => return Ok("nftables queue".to_owned()),
         Err(refused) => refused,
     };

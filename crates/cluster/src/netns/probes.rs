@@ -1,7 +1,7 @@
 //! Probe packets that are sent and received inside the namespaces. The rules treat them like the packets of the
 //! servers.
 
-use super::clock::now_ns;
+use super::monotonic_clock::now_ns;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};

@@ -1,7 +1,7 @@
 //! One connection through a proxy, from its handshake to its end.
 
-use super::network::{Direction, Network};
-use super::pump::{FailedEnd, Pump};
+use super::copy_bytes::{FailedEnd, Pump};
+use super::link_state::{Direction, Network};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::TcpStream;

@@ -1,7 +1,7 @@
 //! A front: a stable port at which the proxy accepts connections for a party.
 
 use super::connection::{Line, carry};
-use super::network::Network;
+use super::link_state::Network;
 use super::peer_lookup::Dialers;
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -27,19 +27,19 @@
 //! Probes do not involve the servers. They are records with their own times, sent through the same proxy to a
 //! listener behind it. Like packets, they do not depend on the way back.
 
+mod bandwidth_limit;
 mod connection;
+mod copy_bytes;
+mod link_state;
 mod listener;
-mod network;
-mod pacer;
 mod peer_lookup;
 mod probe;
-mod pump;
 #[cfg(test)]
 mod tests;
 mod thread;
 
+pub use copy_bytes::{QUEUE_MAX, WINDOW};
 pub use listener::Front;
 pub use peer_lookup::{Dialers, NodePids};
 pub use probe::ProbeResult;
-pub use pump::{QUEUE_MAX, WINDOW};
 pub use thread::{Applied, Proxy};

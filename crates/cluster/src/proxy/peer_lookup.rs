@@ -1,6 +1,6 @@
 //! Finds out which node opened a connection: the one whose process holds the other end.
 
-use super::network::Network;
+use super::link_state::Network;
 use crate::machine::sockets;
 use std::io;
 use std::net::{SocketAddr, SocketAddrV4};

@@ -1,7 +1,7 @@
 //! Probes a link: sends small records that contain their own time to a listener behind the proxy.
 
-use super::network::Network;
-use super::network::Registration;
+use super::link_state::Network;
+use super::link_state::Registration;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! The thread in which all proxies of a cluster run, and the functions to control it.
 
+use super::link_state::Network;
 use super::listener::{Front, serve};
-use super::network::Network;
 use super::probe::{ProbeResult, probe};
 use crate::machine::priority;
 use std::collections::HashMap;

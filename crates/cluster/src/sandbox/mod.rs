@@ -21,7 +21,7 @@ mod interfaces;
 mod kms_tunnel;
 mod loopback;
 mod rootfs;
-mod system_log;
+mod syslog_sink;
 mod unshare;
 
 pub use core_dumps::keep_no_dumps;

@@ -1,6 +1,6 @@
 //! The second of the two starts: the file system of the sandbox, its processes and its loopback interface.
 
-use super::{LaboratoryError, loopback, system_log};
+use super::{LaboratoryError, loopback, syslog_sink};
 use rustix::mount::{
     MountFlags, MountPropagationFlags, UnmountFlags, mount, mount_bind, mount_bind_recursive, mount_change,
     mount_remount, unmount,
@@ -90,7 +90,8 @@ pub fn furnish_with(room: &SandboxSpec, moved: &[(PathBuf, PathBuf)]) -> Result<
     leave_the_old_root(root)
         .map_err(|error| LaboratoryError::refused("the file system cannot be exchanged", error))?;
     loopback::switch_on().map_err(LaboratoryError::set_up("the loopback interface cannot be switched on"))?;
-    system_log::discard_syslog(Path::new("/dev/log")).map_err(LaboratoryError::set_up("there is no /dev/log"))
+    syslog_sink::discard_syslog(Path::new("/dev/log"))
+        .map_err(LaboratoryError::set_up("there is no /dev/log"))
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

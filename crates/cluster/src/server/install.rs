@@ -1,7 +1,7 @@
 //! Installs a version in the cache. Only one run at a time downloads it, and nothing unchecked is put in place.
 
 use super::cache::{Slot, remove_leftovers, sha256_of};
-use super::path::is_program;
+use super::find_in_path::is_program;
 use super::unpack::PART_PREFIX;
 use super::{Origin, Product, ProvisionOptions, ServerBinary, ServerError, platform, release, wheel};
 use crate::machine::FileLock;

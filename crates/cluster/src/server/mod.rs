@@ -5,16 +5,16 @@
 mod binary;
 mod cache;
 mod error;
+mod find_in_path;
 mod install;
-mod list;
+mod list_versions;
 mod options;
-mod path;
-mod pins;
+mod parse_spec;
+mod pinned_hashes;
 mod pip;
 mod provision;
 mod release;
 pub(crate) mod release_error;
-mod spec;
 mod strip_capabilities;
 mod subprocess;
 mod unpack;
@@ -23,16 +23,16 @@ mod wheel;
 pub use binary::{Origin, ServerBinary};
 pub use cache::{cache_folder, sha256_of};
 pub use error::ServerError;
-pub use list::{Listed, list};
+pub use find_in_path::{find_in_path, read_version};
+pub use list_versions::{Listed, list};
 pub use options::ProvisionOptions;
 pub use options::VaultReleases;
-pub use path::{find_in_path, read_version};
-pub use pins::needed_mib;
-pub use pins::{OFFICIAL, Pin, platform};
+pub use parse_spec::{Product, ServerSpec, SpecError};
+pub use pinned_hashes::needed_mib;
+pub use pinned_hashes::{OFFICIAL, Pin, platform};
 pub use pip::{DownloadTrouble, Pip, download_wheel, find_pip};
 pub use provision::{on_path, provision};
 pub use release::ReleaseError;
-pub use spec::{Product, ServerSpec, SpecError};
 
 /// The free space that a download of OpenBao needs.
 #[deprecated = "use `needed_mib`, which also knows Vault"]

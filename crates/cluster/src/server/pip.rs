@@ -3,7 +3,7 @@
 //! Nothing in the package is executed or installed. Only wheels are accepted, because a source package executes code
 //! when it is built.
 
-use super::path::find_in_path;
+use super::find_in_path::find_in_path;
 use super::subprocess::run;
 use super::{Product, ServerError};
 use std::ffi::OsStr;

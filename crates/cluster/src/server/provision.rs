@@ -3,9 +3,9 @@
 
 use super::binary::{Origin, ServerBinary};
 use super::cache::sha256_of;
+use super::find_in_path::{find_in_path, is_program, query_version};
 use super::install::from_cache;
 use super::options::ProvisionOptions;
-use super::path::{find_in_path, is_program, query_version};
 use super::strip_capabilities::unmarked;
 use super::{Product, ServerError, ServerSpec};
 use std::ffi::OsStr;

@@ -1,8 +1,8 @@
 //! Which values Redis may hold, and that the cache never brings back an older value.
 
 use super::add;
-use super::service::{Service, value};
-use super::traffic::{Writes, numbered, race};
+use super::concurrent_clients::{Writes, numbered, race};
+use super::service_client::{Service, value};
 use crate::{Cases, Checked};
 use std::time::Duration;
 

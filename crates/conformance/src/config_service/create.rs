@@ -1,7 +1,7 @@
 //! Creating a configuration: the response, and the one place where it is stored.
 
 use super::add;
-use super::service::value;
+use super::service_client::value;
 use crate::{Cases, Checked, Response};
 use reqwest::Method;
 use serde_json::{Value, json};

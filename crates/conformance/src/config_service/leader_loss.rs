@@ -2,9 +2,9 @@
 //! check the same record.
 
 use super::add_alone;
-use super::service::{Service, found, value};
-use super::traffic::{Fate, KeyState, Read, Traffic, Write, first, found_in, numbered};
-use super::under_test::ServiceUnderTest;
+use super::concurrent_clients::{Fate, KeyState, Read, Traffic, Write, first, found_in, numbered};
+use super::service_client::{Service, found, value};
+use super::service_process::ServiceUnderTest;
 use crate::{CaseError, Cases, Checked, Response};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -222,7 +222,7 @@ impl Key {
         }
     }
 
-    fn found_in(&self, response: &Result<(u16, Value), String>) -> super::traffic::Found {
+    fn found_in(&self, response: &Result<(u16, Value), String>) -> super::concurrent_clients::Found {
         let begins = |canary: &str| {
             let value = response.as_ref().ok().and_then(|(_, body)| body["value"].as_str());
             value.is_some_and(|value| value.starts_with(canary))
@@ -358,14 +358,18 @@ fn judged(traffics: &[Traffic], statuses: &[Status], killed: Instant) -> Result<
 }
 
 /// Describes a value that should be there at the end and is not.
-fn missing_at_the_end(traffic: &Traffic, key: &str, found: &super::traffic::Found) -> Option<String> {
+fn missing_at_the_end(
+    traffic: &Traffic,
+    key: &str,
+    found: &super::concurrent_clients::Found,
+) -> Option<String> {
     let last = traffic.writes.iter().rposition(|write| write.fate == Fate::Acknowledged)?;
     let may_be = |number: u64| {
         let later = traffic.writes[last..].iter().filter(|write| write.fate != Fate::Refused);
         later.into_iter().any(|write| write.became == KeyState::Number(number))
     };
     match found {
-        super::traffic::Found::Number(number, _) if may_be(*number) => None,
+        super::concurrent_clients::Found::Number(number, _) if may_be(*number) => None,
         other => Some(format!(
             "{key}: {:?} was acknowledged, but {other:?} was found",
             traffic.writes[last].became
@@ -375,7 +379,7 @@ fn missing_at_the_end(traffic: &Traffic, key: &str, found: &super::traffic::Foun
 
 #[cfg(test)]
 mod tests {
-    use super::super::traffic::Found;
+    use super::super::concurrent_clients::Found;
     use super::*;
 
     fn record(outage_ms: u64) -> (Traffic, Instant) {

@@ -18,21 +18,21 @@
 //!   from the other, which is a known difference.
 
 mod cache;
-mod change;
 mod cluster_control;
+mod concurrent_clients;
 mod create;
-mod document;
 mod leader_loss;
 mod outage;
 mod read;
-mod service;
-mod traffic;
-mod under_test;
+mod service_client;
+mod service_process;
+mod status_endpoint;
+mod update_delete;
 
-pub use under_test::{BackingCluster, ServiceChoice, ServiceUnderTest};
+pub use service_process::{BackingCluster, ServiceChoice, ServiceUnderTest};
 
 use crate::{Case, Cases, Checked, Source};
-use service::Service;
+use service_client::Service;
 use std::sync::Arc;
 
 /// All cases about the configuration service.
@@ -40,9 +40,9 @@ pub fn cases() -> Vec<Case> {
     let mut cases = Cases::default();
     create::register(&mut cases);
     read::register(&mut cases);
-    change::register(&mut cases);
+    update_delete::register(&mut cases);
     cache::register(&mut cases);
-    document::register(&mut cases);
+    status_endpoint::register(&mut cases);
     outage::register(&mut cases);
     leader_loss::register(&mut cases);
     cases.into_cases()

@@ -2,9 +2,9 @@
 //! recorded responses.
 
 use super::add_alone;
-use super::service::{Service, found, says, value};
-use super::under_test::ServiceUnderTest;
-use crate::mutation::{Received, request_name};
+use super::service_client::{Service, found, says, value};
+use super::service_process::ServiceUnderTest;
+use crate::response_mutation::{Received, request_name};
 use crate::{CaseError, Cases, Checked, Response};
 use reqwest::Method;
 use serde_json::{Value, json};

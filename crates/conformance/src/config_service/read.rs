@@ -2,7 +2,7 @@
 
 use super::add;
 use super::create::has_times;
-use super::service::{Service, value};
+use super::service_client::{Service, value};
 use crate::{Cases, Checked};
 use reqwest::Method;
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 
 use super::connection::{Connection, Options, variable_of_this_process};
 use super::discover::discover;
-use super::template::attach_file;
+use super::file_template::attach_file;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};

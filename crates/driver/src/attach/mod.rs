@@ -2,14 +2,14 @@
 
 mod connection;
 mod discover;
-mod environment;
+mod file_template;
+mod from_env;
 mod init;
-mod policy;
-mod template;
+mod token_policy;
 
-pub use environment::from_environment;
+pub use from_env::from_environment;
 pub use init::init;
-pub use policy::POLICY;
+pub use token_policy::POLICY;
 
 use crate::error::{CommandError, usage};
 use crate::options::ConnectionOptions;

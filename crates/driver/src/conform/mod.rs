@@ -3,14 +3,14 @@
 mod existing_server;
 mod service;
 
-use crate::console::{Console, TaskConsole};
 use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
 use crate::interrupts::Interrupts;
 use crate::options::{ConformFormat, ConformOptions, LocalBackend, ServerChoice};
-use crate::preflight::check_out;
+use crate::progress_output::{Console, TaskConsole};
 use crate::server_under_test::{in_containers, server_binary};
+use crate::writable_folders::check_out;
 use std::sync::Arc;
 use std::time::Instant;
 use vaultquake_cluster::machine::{self, FileLock};

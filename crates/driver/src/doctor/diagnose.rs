@@ -2,7 +2,7 @@
 
 use super::Probes;
 use crate::options::DEFAULT_SERVER;
-use crate::preflight::{CACHE_HINT, REPORTS_HINT};
+use crate::writable_folders::{CACHE_HINT, REPORTS_HINT};
 use vaultquake_cluster::docker::EngineInfo;
 use vaultquake_cluster::server::{Listed, Product, needed_mib};
 

@@ -2,12 +2,12 @@
 //!
 //! [`probe`] examines the machine, and [`diagnose`] judges the results without touching anything.
 
-mod abilities;
+mod backend_abilities;
 mod diagnose;
 mod probe;
 mod render;
 
-pub use abilities::{AbilityRow, ability_table};
+pub use backend_abilities::{AbilityRow, ability_table};
 pub use diagnose::{Diagnosis, State, diagnose};
 pub use probe::{Probes, probe};
 pub use render::render;

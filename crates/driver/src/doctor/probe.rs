@@ -1,7 +1,7 @@
 //! Examines this machine. Starts and ends short-lived processes, and reserves ports and releases them.
 
 use crate::client_programs::{SearchPath, check_requirement};
-use crate::preflight::try_folder;
+use crate::writable_folders::try_folder;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::docker::{DockerError, Engine, EngineInfo};
 use vaultquake_cluster::machine::{self, children, free_disk_mib, lock, ports};

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use vaultquake_kubernetes::addresses::refresh;
 use vaultquake_kubernetes::api::KubeApi;
+use vaultquake_kubernetes::pod_hosts_file::refresh;
 
 /// Pods get a new address when they are replaced.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

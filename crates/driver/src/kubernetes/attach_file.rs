@@ -6,15 +6,15 @@ use super::connect::{KubeFailure, open, runtime, trouble};
 use crate::exit::Exit;
 use crate::options::KubeOptions;
 use crate::options::{Backend, RunOptions};
-use crate::preflight::check_out;
-use crate::run;
+use crate::run_scenarios;
+use crate::writable_folders::check_out;
 use serde_json::{Value, json};
 use std::path::{PathBuf, absolute};
-use vaultquake_kubernetes::addresses::refresh;
 use vaultquake_kubernetes::api::KubeApi;
+use vaultquake_kubernetes::discover_cluster::Layout;
 use vaultquake_kubernetes::hook::has_chaos_mesh;
-use vaultquake_kubernetes::layout::Layout;
-use vaultquake_kubernetes::role::further_runners;
+use vaultquake_kubernetes::pod_hosts_file::refresh;
+use vaultquake_kubernetes::rbac_role::further_runners;
 
 /// Refuses at once what the first fault would only find out.
 pub async fn check_features(api: &KubeApi, options: &KubeOptions) -> Result<(), KubeFailure> {
@@ -147,5 +147,5 @@ pub fn run_here(args: &RunOptions) -> Result<Exit, KubeFailure> {
     })?;
     let (cluster, addresses) = file;
     let _watcher = AddressWatcher::start(api, &addresses).map_err(trouble)?;
-    Ok(run::run(&RunOptions { backend: Backend::Attach, cluster: Some(cluster), ..args.clone() }))
+    Ok(run_scenarios::run(&RunOptions { backend: Backend::Attach, cluster: Some(cluster), ..args.clone() }))
 }

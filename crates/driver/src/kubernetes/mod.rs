@@ -2,21 +2,21 @@
 
 mod address_watcher;
 mod attach_file;
-mod check;
 mod clean;
 mod connect;
-mod hook;
+mod heal_after_pod_death;
+mod hook_command;
+mod lint_deployment;
 mod node_hooks;
 mod pod_entrypoint;
 mod pod_launcher;
-mod recover;
-mod role;
+mod print_role;
 
-pub use check::check;
 pub use clean::clean;
-pub use hook::hook;
+pub use hook_command::hook;
+pub use lint_deployment::check;
 pub use pod_entrypoint::{pack, relay, runner};
-pub use role::role;
+pub use print_role::role;
 
 use crate::exit::Exit;
 use crate::frontend::errln;

@@ -18,9 +18,9 @@ use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use vaultquake_cluster::machine::own_program;
-use vaultquake_kubernetes::addresses::refresh;
 use vaultquake_kubernetes::api::KubeApi;
-use vaultquake_kubernetes::role::RUNNER;
+use vaultquake_kubernetes::pod_hosts_file::refresh;
+use vaultquake_kubernetes::rbac_role::RUNNER;
 use vaultquake_kubernetes::runner::{self, CONTAINER, HOME};
 
 /// The command outside says that it is alive every second. A connection may break for a while.

@@ -2,24 +2,24 @@
 
 use super::attach_file::{Files, check_features, describe_cluster};
 use super::connect::{KubeFailure, open, runtime, trouble};
+use super::heal_after_pod_death::recover;
 use super::node_hooks::run_command;
-use super::recover::recover;
-use super::role::required_api_actions;
+use super::print_role::required_api_actions;
 use crate::exit::Exit;
 use crate::frontend::{self, errln};
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::options::KubeOptions;
 use crate::options::RunOptions;
-use crate::preflight::check_out;
 use crate::shell::verbosity_flag;
+use crate::writable_folders::check_out;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::signal::unix::{SignalKind, signal};
 use vaultquake_kubernetes::api::KubeApi;
+use vaultquake_kubernetes::discover_cluster::Layout;
 use vaultquake_kubernetes::hook::{DISPOSABLE, evicted, pods_on};
-use vaultquake_kubernetes::layout::Layout;
-use vaultquake_kubernetes::role::{cluster_role, further_runners};
+use vaultquake_kubernetes::rbac_role::{cluster_role, further_runners};
 use vaultquake_kubernetes::runner::{HOME, Placement, Runner, own_program, unpack};
 use vaultquake_scenario::as_typed;
 

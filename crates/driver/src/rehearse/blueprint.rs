@@ -1,13 +1,13 @@
 //! `vaultquake blueprint from-snapshot`: restores a snapshot only to see what its cluster is like.
 
-use super::job::{Job, Task};
+use super::sandbox_job::{Job, Task};
 use super::sandbox_launcher::CheckedSnapshot;
-use crate::console::Console;
 use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::errln;
 use crate::load_scenarios::load_scenarios;
 use crate::options::SnapshotOptions;
+use crate::progress_output::Console;
 use crate::runtime::runtime;
 use std::fs;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! `vaultquake rehearse` outside the sandbox: what is tested, and with which servers.
 
-use super::job::{Installed, Rehearsal, Task};
+use super::sandbox_job::{Installed, Rehearsal, Task};
 use super::sandbox_launcher::CheckedSnapshot;
 use super::{accepted_differences, preflight};
 use crate::error::{CommandError, usage};

@@ -7,9 +7,9 @@
 mod accepted_differences;
 mod blueprint;
 mod command;
-mod job;
 mod preflight;
 mod sandbox_entrypoint;
+mod sandbox_job;
 mod sandbox_launcher;
 mod seal;
 mod upgrade;

@@ -2,7 +2,7 @@
 
 use crate::error::{CommandError, usage};
 use crate::options::RehearseOptions;
-use crate::preflight::REPORTS_HINT;
+use crate::writable_folders::REPORTS_HINT;
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::PermissionsExt;

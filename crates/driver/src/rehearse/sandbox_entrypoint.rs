@@ -1,7 +1,7 @@
 //! The program inside the sandbox.
 
 use super::blueprint::write_blueprint_of;
-use super::job::{Job, STOP, Task};
+use super::sandbox_job::{Job, STOP, Task};
 use super::upgrade::upgrade;
 use crate::exit::Exit;
 use crate::frontend::errln;

@@ -1,18 +1,18 @@
 //! What every command that restores a snapshot does outside the sandbox: checks, the start of the sandbox, and the
 //! removal of the copy.
 
-use super::job::{Installed, Job, STOP, Task};
 use super::preflight;
+use super::sandbox_job::{Installed, Job, STOP, Task};
 use super::seal::{self, AutoSeal, no_relay};
-use crate::console::Console;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::interrupts::Interrupts;
 use crate::options::ServerChoice;
 use crate::options::SnapshotOptions;
-use crate::preflight::check_out;
+use crate::progress_output::Console;
 use crate::server_under_test::{ServerUnderTest, as_process};
 use crate::shell::verbosity_flag;
+use crate::writable_folders::check_out;
 use rustix::process::Signal;
 use std::io::Write;
 use std::path::{Path, PathBuf};

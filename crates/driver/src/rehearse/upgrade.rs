@@ -1,10 +1,10 @@
 //! Rehearses inside the sandbox: first the requests of the clients on two single nodes, then the upgrade of three.
 
-use super::job::{Job, Rehearsal};
+use super::sandbox_job::{Job, Rehearsal};
 use super::write_report::write_sheet;
-use crate::console::Console;
-use crate::execute::run_blocking;
+use crate::execute_run::run_blocking;
 use crate::exit::Exit;
+use crate::progress_output::Console;
 use crate::runtime::runtime;
 use crate::write_reports::judge_and_report;
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! Puts the facts together, judges them, and writes the upgrade report.
 
 use super::accepted_differences;
-use super::job::Rehearsal;
+use super::sandbox_job::Rehearsal;
 use crate::exit::Exit;
 use crate::frontend::{outln, wants_colour};
 use std::collections::BTreeMap;

@@ -12,7 +12,7 @@ use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
 use crate::options::{Backend, RunOptions};
-use crate::preflight::check_out;
+use crate::writable_folders::check_out;
 use plan::{Night, Plan, expand_suite};
 use runner::SuiteRunner;
 use std::fmt::Write;

@@ -3,14 +3,14 @@
 use super::plan::{Plan, SuiteEntry, fits};
 use super::rounded;
 use crate::client_programs::{SearchPath, find_programs};
-use crate::console::Console;
 use crate::error::CommandError;
-use crate::execute::{RunOutcome, execute_run};
+use crate::execute_run::{RunOutcome, execute_run};
 use crate::exit::Exit;
 use crate::frontend::{outln, wants_colour};
 use crate::interrupts::Interrupts;
-use crate::jobs::Job;
 use crate::options::{Backend, RunOptions};
+use crate::parallel_jobs::Job;
+use crate::progress_output::Console;
 use crate::run_index::write_index;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::upgrade_versions::{resolve_versions, version_before};

@@ -1,9 +1,9 @@
 //! Groups the warnings and errors in a server's log, and names the causes that are known.
 
 mod known_messages;
-mod line;
+mod parse_line;
 
-use line::{Line, general, general_logger, parsed, without_credentials};
+use parse_line::{Line, general, general_logger, parsed, without_credentials};
 use std::collections::BTreeMap;
 use vaultquake_model::{CopyStage, EgressAttempt, LogGroup, LogLevel};
 

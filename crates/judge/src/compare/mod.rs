@@ -10,7 +10,7 @@
 //! * **Inconclusive metrics.** A metric counts when it is inconclusive only because its target lies within
 //!   its interval. A metric from a disturbed machine is shown and does not count.
 
-mod conditions;
+mod comparable_runs;
 mod metric_ranges;
 mod metrics;
 mod trends;

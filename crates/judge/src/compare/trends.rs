@@ -1,6 +1,6 @@
 //! Runs in the order of time: whether the last one is within the range of the earlier ones.
 
-use super::conditions::line;
+use super::comparable_runs::line;
 use super::metrics::{self, Metric, median, sorted};
 use std::collections::BTreeMap;
 use vaultquake_model::{Band, Change, Direction, FigureTrend, PastRun, ScenarioTrend, TrendPoint};

@@ -1,7 +1,7 @@
 //! Compares two sets of runs: whether a metric is significantly different. It uses the rank test of Mann and Whitney,
 //! which assumes no distribution, with Holm's correction for the number of metrics.
 
-use super::conditions::differing;
+use super::comparable_runs::differing;
 use super::metrics::{self, Metric, sample};
 use statrs::stats_tests::Alternative;
 use statrs::stats_tests::mannwhitneyu::{MannWhitneyUMethod, mannwhitneyu};

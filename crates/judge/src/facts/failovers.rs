@@ -1,6 +1,6 @@
 //! What each fault on the leader cost, phase by phase, from the moment when it took effect.
 
-use super::server_log::{LogMark, Mark, marks};
+use super::leadership_from_logs::{LogMark, Mark, marks};
 use super::{Facts, FaultFact, is_served};
 use vaultquake_model::{Failover, FailoverPhases, FaultKind, NodeId, Operation, Role, Route};
 

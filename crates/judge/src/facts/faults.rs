@@ -1,6 +1,6 @@
 //! Each requested fault, with its effect and its heal.
 
-use super::network::NetworkFact;
+use super::network_faults::NetworkFact;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Event, FaultKind, FaultRow, NodeId, ResourceFault, Target};
 

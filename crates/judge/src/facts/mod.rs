@@ -12,7 +12,7 @@
 //!   are measured and are no violation: a standby may respond with the data that it has.
 
 mod alerts;
-mod by_time;
+mod compact_operation;
 pub mod confidence_interval;
 mod control_probe;
 mod cpu_contention;
@@ -23,48 +23,48 @@ mod faults;
 mod file_scan;
 mod forwarding;
 mod history_by_key;
-mod key_op;
+mod history_by_load;
+mod history_index;
 mod latency;
 mod leadership;
-mod loads;
-mod network;
-mod operations;
+mod leadership_from_logs;
+mod network_faults;
 mod outages;
 mod phases;
 mod quiet_periods;
 mod ramp;
 mod redundancy;
+mod request_timing;
 mod roles;
-mod server_log;
-mod sessions;
+mod sort_by_time;
 mod stale_reads;
-mod timing;
+mod stale_sessions;
 mod upgrade_steps;
 mod version_order;
 
 pub use alerts::AlertsSeen;
+pub use compact_operation::KeyOp;
 pub use control_probe::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
 pub use faults::FaultFact;
 pub use file_scan::{audit_doubts, not_read, search_doubts};
 pub use forwarding::AppliedIndex;
 pub use history_by_key::{Duplicate, Secret};
-pub use key_op::KeyOp;
+pub use history_by_load::{LoadOps, Part, due_within, timings_within};
 pub use latency::Latencies;
 pub use leadership::Leadership;
-pub use loads::{LoadOps, Part, due_within, timings_within};
-pub use network::NetworkFact;
+pub use network_faults::NetworkFact;
 pub use outages::{LISTED_OUTAGE_MS, longest_outage_ms};
 pub use phases::PhaseSpan;
 pub use quiet_periods::QuietPeriod;
 pub use ramp::{MIN_ACHIEVED_SHARE, STAGE_ERROR_PERCENT_MAX, StageFact, sent_too_late, sent_too_late_at};
 pub use redundancy::Redundancy;
+pub use request_timing::{Timing, is_served};
 pub use roles::{RoleSegment, RoleTrack};
-pub use sessions::{Sessions, StaleRead};
 pub use stale_reads::stale_reads;
-pub use timing::{Timing, is_served};
+pub use stale_sessions::{Sessions, StaleRead};
 pub use version_order::{Age, Value, Values};
 
-use operations::Contents;
+use history_index::Contents;
 use std::sync::OnceLock;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Entry, Event, Failover, FaultKind, Operation, Outage, Phase};
@@ -110,8 +110,8 @@ impl<'a> Facts<'a> {
         let redundancy = Redundancy::of(run);
         let leadership = Leadership::of_roles(&roles);
         let by_load = || {
-            let (loads, writes, contents) = operations::index_history(run);
-            let parts = loads::parts(&loads);
+            let (loads, writes, contents) = history_index::index_history(run);
+            let parts = history_by_load::parts(&loads);
             let within_ms = run.info.scenario.recovery.within.as_ms();
             let outages = outages::outages(&parts, &faults, within_ms);
             (loads, writes, contents, parts, outages)

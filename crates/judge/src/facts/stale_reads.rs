@@ -4,7 +4,7 @@
 //! violation, because a standby may respond with the data that it has. The age of the responses is measured.
 
 use super::Facts;
-use super::sessions::Newer;
+use super::stale_sessions::Newer;
 use super::version_order::{Values, VersionedOp};
 use std::collections::BTreeMap;
 use vaultquake_model::{NodeId, Operation, StaleReads};

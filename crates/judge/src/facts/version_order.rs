@@ -1,7 +1,7 @@
 //! Which of two responses about a secret shows the newer state. KV version 2 numbers the versions. KV version 1 numbers
 //! nothing. There the load's values are unique, so a value identifies its write, and times say which write came first.
 
-use super::key_op::{KeyOp, value_of};
+use super::compact_operation::{KeyOp, value_of};
 use foldhash::HashMap;
 use vaultquake_model::{ErrorKind, Operation};
 

@@ -8,7 +8,7 @@
 //! * Other nodes stop serving. They need not, because nodes talk to each other with certificates of their own.
 
 use super::no_ack_window::{self, Labels, Silenced};
-use super::unserved::unserved;
+use super::unserved_requests::unserved;
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, FaultFact, is_served};
 use std::collections::BTreeMap;

@@ -23,11 +23,11 @@ mod expired_refused;
 mod finding_conditions;
 mod isolation;
 mod known_findings;
+mod kv1_newest_value;
 mod lease_expiry;
 mod linearizable;
 mod lost_only_newest;
 mod minority_silent;
-mod newest_value;
 mod no_ack_window;
 mod no_lost_writes;
 mod no_plaintext;
@@ -48,7 +48,7 @@ mod storm_over;
 mod testing;
 mod token_expiry;
 mod transit_decrypts;
-mod unserved;
+mod unserved_requests;
 
 pub use known_findings::{KnownFindings, judged};
 

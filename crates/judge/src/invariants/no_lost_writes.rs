@@ -14,7 +14,7 @@
 //! holds a value that was already there before the write was sent. Writes that another one may have replaced prove
 //! nothing.
 
-use super::newest_value::{Foreign, WriteStatus, fate, foreign};
+use super::kv1_newest_value::{Foreign, WriteStatus, fate, foreign};
 use super::{Checked, line, sentences, violation, why_incomplete};
 use crate::facts::{Duplicate, Facts, RoleTrack, Values};
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,7 +4,7 @@
 //! forwards to it. Standbys still serve what they can serve alone, but forwarded requests fail. So each kind of
 //! request is counted separately, on each node, in each pause between the steps.
 
-use super::unserved::unserved;
+use super::unserved_requests::unserved;
 use super::{Checked, no_ack_window, sentences};
 use crate::facts::{Facts, QuietPeriod};
 use std::collections::BTreeMap;

@@ -6,7 +6,7 @@
 //! with the value of that request, and must have been sent before the snapshot was complete. KV version 1 keeps only the
 //! newest value of a key, so nothing is said about writes that another one may have replaced.
 
-use super::newest_value::{Foreign, WriteStatus, fate, foreign};
+use super::kv1_newest_value::{Foreign, WriteStatus, fate, foreign};
 use super::no_lost_writes::{RETAINED_VERSIONS, removed};
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;

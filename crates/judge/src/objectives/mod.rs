@@ -11,13 +11,13 @@
 
 mod alerts;
 mod audit;
+mod availability;
 mod cluster;
-mod engines;
+mod credential_lifetimes;
 mod failover;
 mod latency;
 mod measurement;
 mod quorum;
-mod ratio;
 mod service_level;
 mod staleness;
 #[cfg(test)]
@@ -25,9 +25,9 @@ mod tests;
 mod throughput;
 mod unseal;
 
+pub use availability::budget;
 pub use failover::LostWrites;
 pub use measurement::Measurement;
-pub use ratio::budget;
 
 use crate::facts::Facts;
 use measurement::Judged;
@@ -111,9 +111,9 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         ObjectiveId::ThroughputNode => throughput::node(facts, bound),
         ObjectiveId::ThroughputCluster => throughput::cluster(facts, bound),
         ObjectiveId::ThroughputKnee => throughput::knee(facts, bound),
-        ObjectiveId::Availability => ratio::judge(facts, bound, None),
+        ObjectiveId::Availability => availability::judge(facts, bound, None),
         ObjectiveId::Staleness => staleness::judge(facts, bound),
-        ObjectiveId::AuthSuccess => ratio::judge(facts, bound, Some(Workload::ApproleLogin)),
+        ObjectiveId::AuthSuccess => availability::judge(facts, bound, Some(Workload::ApproleLogin)),
         ObjectiveId::FailoverRto => failover::rto(facts, bound),
         ObjectiveId::FailoverMttr => failover::mttr(facts, bound),
         ObjectiveId::FailoverRpo => failover::rpo(lost, bound),
@@ -123,9 +123,9 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         ObjectiveId::NodeJoin => cluster::join(facts, bound),
         ObjectiveId::HealthLatency => cluster::health(facts, bound),
         ObjectiveId::TokenTtl => cluster::token_ttl(facts, bound, &promise.words),
-        ObjectiveId::DbTtl => engines::credentials_ttl(facts, bound),
-        ObjectiveId::PkiTtl => engines::certificate_ttl(facts, bound),
-        ObjectiveId::Rotation => engines::rotation(facts, bound),
+        ObjectiveId::DbTtl => credential_lifetimes::credentials_ttl(facts, bound),
+        ObjectiveId::PkiTtl => credential_lifetimes::certificate_ttl(facts, bound),
+        ObjectiveId::Rotation => credential_lifetimes::rotation(facts, bound),
         ObjectiveId::TlsMin => cluster::tls_min(facts, bound),
         ObjectiveId::UnsealAuto => unseal::auto(facts, bound),
         ObjectiveId::AuditCoverage => audit::coverage(facts, bound),

@@ -1,14 +1,14 @@
 //! Service levels that people name themselves: a percentile, an error rate or the availability of one operation.
 
 use super::measurement::Judged;
-use super::{latency, ratio};
+use super::{availability, latency};
 use crate::facts::Facts;
 use vaultquake_model::{Bound, LevelFigure, ServiceLevel};
 
 pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel) -> Judged {
     match level.figure {
         LevelFigure::Percentile(percent) => latency::judge(facts, bound, level, percent),
-        LevelFigure::Errors | LevelFigure::Availability => ratio::of_level(facts, bound, level),
+        LevelFigure::Errors | LevelFigure::Availability => availability::of_level(facts, bound, level),
     }
 }
 

@@ -1,7 +1,7 @@
 //! What decides between GO and NO-GO, and what needs attention all the same.
 
 use super::redact::Names;
-use super::{changes, rollback, version_notes};
+use super::{inventory_changes, rollback, version_notes};
 use Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::{
     Cause, CauseEffect, CopyFacts, CopyFinding, CopyStage, Inventory, LogLevel, Rehearsed, ResourceKind,
@@ -172,7 +172,7 @@ fn held(
         found.add(Inconclusive, what, "Rehearse again.");
     }
     let compare = if of_removals == Pass { "" } else { "Compare them on both versions before you upgrade." };
-    for (what, paths) in changes::lost(old, new, names) {
+    for (what, paths) in inventory_changes::lost(old, new, names) {
         // What was not read only seems to be gone.
         let verdict =
             if is_partial && what.ends_with("gone") { Inconclusive.min(of_removals) } else { of_removals };
@@ -204,7 +204,7 @@ fn held(
 fn dropped(facts: &CopyFacts, old: Option<&Inventory>, names: &Names, found: &mut Findings) {
     let (Some(old), Some(new)) = (old, &facts.after) else { return };
     let mut others = Vec::new();
-    for (setting, paths) in changes::dropped(facts.before.as_ref().unwrap_or(old), old, new) {
+    for (setting, paths) in inventory_changes::dropped(facts.before.as_ref().unwrap_or(old), old, new) {
         let name = shown(setting, names);
         let paths: Vec<String> = paths.iter().map(|path| names.path(path)).collect();
         if !is_restriction(setting) {
@@ -224,7 +224,7 @@ fn dropped(facts: &CopyFacts, old: Option<&Inventory>, names: &Names, found: &mu
 }
 
 fn altered(old: &Inventory, new: &Inventory, names: &Names, found: &mut Findings) {
-    for (setting, paths) in changes::altered(old, new) {
+    for (setting, paths) in inventory_changes::altered(old, new) {
         let paths: Vec<String> = paths.iter().map(|path| names.path(path)).collect();
         found.add(
             Fail,

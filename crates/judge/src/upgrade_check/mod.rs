@@ -3,13 +3,13 @@
 //! The old version is judged as it was after its own restart. What did not work then is not blamed on the upgrade.
 
 mod accepted;
-mod changes;
 mod clients;
 mod coverage;
 mod findings;
 mod headline;
+mod inventory_changes;
 mod inventory_rows;
-mod logs;
+mod new_log_messages;
 mod plugins;
 mod redact;
 mod rollback;
@@ -77,7 +77,7 @@ fn decide(sheet: &mut Sheet) {
 fn of_contents(facts: &CopyFacts, rehearsed: Rehearsed, names: &Names) -> UpgradeReport {
     let old = facts.control.as_ref().or(facts.before.as_ref());
     let new = facts.after.as_ref();
-    let (logs, logs_usual) = logs::new(facts, names);
+    let (logs, logs_usual) = new_log_messages::new(facts, names);
     let mut sheet = UpgradeReport {
         version: COPY_SHEET_VERSION,
         verdict: Verdict::Inconclusive,
@@ -102,7 +102,7 @@ fn of_contents(facts: &CopyFacts, rehearsed: Rehearsed, names: &Names) -> Upgrad
         logs_usual,
         steps: facts.steps.iter().map(|step| without_names(step, names)).collect(),
         load: facts.load.clone(),
-        attempts: logs::attempts(facts, names),
+        attempts: new_log_messages::attempts(facts, names),
         way_back: rollback::way_back(facts, old, names),
         isolation: rollback::isolation(facts).1,
         kept: facts.kept.clone(),
@@ -116,10 +116,10 @@ fn of_contents(facts: &CopyFacts, rehearsed: Rehearsed, names: &Names) -> Upgrad
             (row.verdict, row.why, row.advice) =
                 (Verdict::Pass, "The change removes it.".to_owned(), String::new());
         }
-        sheet.secrets = changes::secrets(old, new, names);
-        sheet.counts = changes::counts(old, new, names);
+        sheet.secrets = inventory_changes::secrets(old, new, names);
+        sheet.counts = inventory_changes::counts(old, new, names);
         let first = facts.before.as_ref().unwrap_or(old);
-        let changes = changes::settings(first, facts.control.as_ref(), new, names);
+        let changes = inventory_changes::settings(first, facts.control.as_ref(), new, names);
         (sheet.changes, sheet.answers_compared, sheet.answers_changed) =
             (changes.rows, changes.compared, changes.changed);
     }

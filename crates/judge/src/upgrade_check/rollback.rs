@@ -1,6 +1,6 @@
 //! Whether the old version can take over again, and the proof that the copy was isolated.
 
-use super::changes;
+use super::inventory_changes;
 use super::inventory_rows::by_key;
 use super::redact::Names;
 use vaultquake_model::{CopyFacts, Inventory, ResourceKind, RollbackResult, ThingState, WayBackRow};
@@ -68,7 +68,7 @@ fn lost(facts: &CopyFacts, old: &Inventory, found: &Inventory) -> (u64, u64) {
         now.is_none_or(|now| resource.state == ThingState::Works && now.is_broken())
     });
     // Only numbers are shown, so no name needs a token.
-    let secrets = changes::secrets(old, found, &Names::new(facts, false));
+    let secrets = inventory_changes::secrets(old, found, &Names::new(facts, false));
     let different: u64 = secrets.iter().map(|row| row.compared - row.same).sum();
     (resources.count() as u64 + different, secrets.iter().map(|row| row.not_compared).sum())
 }

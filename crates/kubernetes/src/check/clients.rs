@@ -1,7 +1,7 @@
 //! What clients of the services will notice.
 
 use super::{Checked, Finding, Weight};
-use crate::layout::{Layout, Product, active_selector};
+use crate::discover_cluster::{Layout, Product, active_selector};
 use crate::objects::{label, name};
 
 /// The servers label their own pods, so the pod of a lost node keeps the label of the leader.

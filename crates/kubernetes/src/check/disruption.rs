@@ -1,7 +1,7 @@
 //! What drains, evictions and updates will do.
 
 use super::{Checked, Finding, Weight};
-use crate::layout::Layout;
+use crate::discover_cluster::Layout;
 use crate::objects::{label, name, selects};
 use serde_json::Value;
 

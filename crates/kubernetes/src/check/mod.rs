@@ -8,7 +8,7 @@ mod disruption;
 mod placement;
 mod server;
 
-use crate::layout::Layout;
+use crate::discover_cluster::Layout;
 use std::fmt::Write;
 
 /// How bad a finding is. The worst come first.

@@ -1,7 +1,7 @@
 //! Where the pods and their data are.
 
 use super::{Checked, Finding, Weight};
-use crate::layout::Layout;
+use crate::discover_cluster::Layout;
 use crate::objects::{name, selects};
 use serde_json::Value;
 

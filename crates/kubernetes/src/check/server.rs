@@ -1,7 +1,7 @@
 //! How the servers start, unseal and end.
 
 use super::{Checked, Finding, Weight};
-use crate::layout::Layout;
+use crate::discover_cluster::Layout;
 use serde_json::Value;
 
 const NO_CONFIGURATION: &str = "the server's configuration, because it is in no ConfigMap that may be read";

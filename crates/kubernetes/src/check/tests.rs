@@ -1,7 +1,7 @@
 //! Every rule on the layout of the charts: as it is by default, broken, and fixed.
 
 use super::{Checked, Weight, check};
-use crate::layout::Layout;
+use crate::discover_cluster::Layout;
 use crate::objects::Objects;
 
 const CHART: &str = include_str!("../testing/openbao.yaml");

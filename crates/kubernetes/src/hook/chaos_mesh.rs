@@ -5,7 +5,7 @@
 
 use super::{Order, STARTED_WITHIN, of_a_fault, peers, pod, watch, watch_for};
 use crate::api::{KubeApi, KubeError};
-use crate::role::cut_name;
+use crate::rbac_role::cut_name;
 use serde_json::{Value, json};
 
 pub const PLURAL: &str = "networkchaos";

@@ -3,7 +3,7 @@
 use super::{Order, SEEN_WITHIN, pod, replaced, request_eviction, uid};
 use crate::api::{KubeApi, KubeError};
 use crate::objects::name;
-use crate::role::RUNNER;
+use crate::rbac_role::RUNNER;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 

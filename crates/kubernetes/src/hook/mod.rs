@@ -3,15 +3,15 @@
 //! Nothing is done in a namespace without the label `vaultquake-disposable` with the id of the cluster.
 
 pub(crate) mod chaos_mesh;
+mod delete_volume;
 mod drain;
-mod policies;
-mod volume;
+mod network_policies;
 
 pub use chaos_mesh::has_chaos_mesh;
 pub use drain::{evicted, pods_on, uncordon};
 
 use crate::api::{KubeApi, KubeError};
-use crate::layout::server_of;
+use crate::discover_cluster::server_of;
 use crate::objects::{label, name};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -81,12 +81,12 @@ pub async fn run(api: &KubeApi, hook: &str, order: &Order<'_>) -> Result<String,
         "pause" => signal(api, order.pod, "STOP").await,
         "resume" => signal(api, order.pod, "CONT").await,
         "isolate" if order.chaos_mesh => chaos_mesh::cut(api, order).await,
-        "isolate" => policies::cut(api, order).await,
+        "isolate" => network_policies::cut(api, order).await,
         "heal-isolate" if order.chaos_mesh => chaos_mesh::heal(api, order.pod).await,
-        "heal-isolate" => policies::heal(api, order.pod).await,
+        "heal-isolate" => network_policies::heal(api, order.pod).await,
         "upgrade" => upgrade(api, order).await,
         "evict" => evict(api, order.pod).await,
-        "lose-volume" => volume::lose(api, order.pod).await,
+        "lose-volume" => delete_volume::lose(api, order.pod).await,
         "drain" => drain::drain(api, order).await,
         "heal-drain" => drain::heal(api, order).await,
         _ => Err(KubeError::failed(hook, "there is no such hook for pods")),

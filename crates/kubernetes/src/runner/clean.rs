@@ -4,7 +4,7 @@ use super::Runner;
 use crate::api::{KubeApi, KubeError};
 use crate::hook::{OURS, chaos_mesh};
 use crate::objects::name;
-use crate::role::RUNNER;
+use crate::rbac_role::RUNNER;
 use serde_json::json;
 
 /// What runs create beside their pod. The account is last, because the other objects refer to it.

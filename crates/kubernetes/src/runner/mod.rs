@@ -9,21 +9,21 @@
 //! * **Further runner pods** only share the reads. They belong to the first, so Kubernetes removes them with it.
 
 mod clean;
-mod files;
-mod pod;
+mod pod_manifest;
 mod program_bundle;
+mod results_archive;
 
 pub use clean::{clean, remove_cuts};
-pub use files::{pack, unpack};
-pub use pod::{CONTAINER, HOME, Placement, manifest};
+pub use pod_manifest::{CONTAINER, HOME, Placement, manifest};
 pub use program_bundle::{ProgramBundle, own_program};
+pub use results_archive::{pack, unpack};
 
 use crate::api::{KubeApi, KubeError};
+use crate::discover_cluster::Layout;
 use crate::hook::{OURS, Owner};
-use crate::layout::Layout;
 use crate::objects::label;
-use crate::role::{ACCOUNT, ApiAction, RUNNER as POD, Scope, objects};
-use files::compress;
+use crate::rbac_role::{ACCOUNT, ApiAction, RUNNER as POD, Scope, objects};
+use results_archive::compress;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

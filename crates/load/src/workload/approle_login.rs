@@ -1,8 +1,8 @@
 //! `approle.login`: a tenant's application logs in and gets a token.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, malformed, of_failure, of_status};
 use crate::keyspace::Keyspace;
-use crate::outcome::{OperationResult, malformed, of_failure, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::json;

@@ -4,10 +4,10 @@
 //! Passwords and lease ids stay in memory. User names are not secret. By them the watch of the database knows
 //! to which run a role belongs.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, concluded, malformed, of_failure, of_status};
+use crate::database_leases::{Lease, Leases};
 use crate::keyspace::Keyspace;
-use crate::leases::{Lease, Leases};
-use crate::outcome::{OperationResult, concluded, malformed, of_failure, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

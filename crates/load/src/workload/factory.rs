@@ -1,21 +1,21 @@
 //! Creates the object that sends the requests of a workload.
 
 use super::database::{DatabasePlan, DatabaseWork};
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
 use super::pki_issue::PkiIssue;
 use super::pki_revoke::PkiRevoke;
 use super::program::{ProgramPlan, ProgramWork};
-use super::transit::Transit;
 use super::transit_decrypt::TransitDecrypt;
 use super::transit_encrypt::TransitEncrypt;
 use super::transit_rewrap::TransitRewrap;
 use super::transit_rotate::TransitRotate;
+use super::transit_shared::Transit;
 use super::{approle_login, isolation_probe};
 use super::{kv1_read, kv1_write, kv2_cas, kv2_contended_cas, kv2_metadata, kv2_read, kv2_remove, kv2_write};
-use crate::certificates::Certificates;
-use crate::ciphertexts::Ciphertexts;
+use crate::issued_certificates::Certificates;
 use crate::keyspace::Keyspace;
-use crate::mounts::Mounts;
+use crate::mount_paths::Mounts;
+use crate::stored_ciphertexts::Ciphertexts;
 use crate::workload::plan::LoadPlan;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -4,9 +4,9 @@
 //! Requests that change something are sent only for secrets of the probe's own. A server that wrongly allows
 //! them harms no load. Only reads are sent for a secret of the load.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, of_failure, of_status};
 use crate::keyspace::Keyspace;
-use crate::outcome::{OperationResult, of_failure, of_status};
 use async_trait::async_trait;
 use bytes::Bytes;
 use http_body_util::Full;

@@ -1,8 +1,8 @@
 //! `kv1.read`: a tenant's credential in a mount of KV version 1. The response contains only the value.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, malformed, of_failure, of_missing, of_status};
 use crate::keyspace::Keyspace;
-use crate::outcome::{OperationResult, malformed, of_failure, of_missing, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use std::sync::Arc;

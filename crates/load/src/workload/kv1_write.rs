@@ -1,9 +1,9 @@
 //! `kv1.write`: a new value for a tenant's credential in a mount of KV version 1. The response has no body, and the
 //! old value is gone.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, concluded};
 use crate::keyspace::Keyspace;
-use crate::outcome::{OperationResult, concluded};
 use async_trait::async_trait;
 use serde_json::json;
 use std::sync::Arc;

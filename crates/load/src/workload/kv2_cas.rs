@@ -1,10 +1,10 @@
 //! `kv2.cas`: a check-and-set write on the newest version that this client knows. Only one operation of all
 //! loads uses a key at a time, so the load itself never causes a conflict.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
 use super::kv2_write::write;
+use crate::classify_response::{OperationResult, of_failure, of_status};
 use crate::keyspace::Keyspace;
-use crate::outcome::{OperationResult, of_failure, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use std::collections::{BTreeMap, VecDeque};

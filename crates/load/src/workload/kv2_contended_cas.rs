@@ -2,11 +2,11 @@
 //! check-and-set on it. Several may do so at once, and at most one of those with the same version may
 //! succeed.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
 use super::kv2_cas::current_version;
 use super::kv2_write::write;
+use crate::classify_response::OperationResult;
 use crate::keyspace::Keyspace;
-use crate::outcome::OperationResult;
 use async_trait::async_trait;
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -1,8 +1,8 @@
 //! `kv2.metadata`: the metadata of a secret without its value, as a client polls it to notice a new version.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, malformed, of_failure, of_missing, of_status};
 use crate::keyspace::Keyspace;
-use crate::outcome::{OperationResult, malformed, of_failure, of_missing, of_status};
 use async_trait::async_trait;
 use serde_json::Value;
 use std::sync::Arc;

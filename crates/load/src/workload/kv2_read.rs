@@ -1,8 +1,8 @@
 //! `kv2.read`: the newest version of a tenant's credential.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, malformed, of_failure, of_missing, of_status};
 use crate::keyspace::Keyspace;
-use crate::outcome::{OperationResult, malformed, of_failure, of_missing, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use std::sync::Arc;

@@ -1,10 +1,10 @@
 //! `kv2.delete` soft-deletes the newest version at that time. `kv2.undelete` restores the version that was
 //! the newest before it was sent, and `kv2.destroy` permanently destroys that version.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
 use super::kv2_cas::current_version;
+use crate::classify_response::{OperationResult, concluded};
 use crate::keyspace::Keyspace;
-use crate::outcome::{OperationResult, concluded};
 use async_trait::async_trait;
 use bytes::Bytes;
 use serde_json::json;

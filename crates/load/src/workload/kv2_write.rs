@@ -1,8 +1,8 @@
 //! `kv2.write`: a new version of a tenant's credential, with a value that was never used before.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, malformed, of_failure, of_status};
 use crate::keyspace::Keyspace;
-use crate::outcome::{OperationResult, malformed, of_failure, of_status};
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::json;

@@ -2,7 +2,7 @@
 
 mod approle_login;
 pub mod database;
-pub mod driver;
+pub mod driver_trait;
 pub mod factory;
 pub mod isolation_probe;
 pub mod kv1_read;
@@ -17,8 +17,8 @@ mod pki_issue;
 mod pki_revoke;
 pub(crate) mod plan;
 pub mod program;
-mod transit;
 mod transit_decrypt;
 mod transit_encrypt;
 mod transit_rewrap;
 mod transit_rotate;
+mod transit_shared;

@@ -1,11 +1,11 @@
 //! `pki.issue`: requests a certificate for the role's name. Its private key is dropped together with the
 //! response.
 
-use super::driver::WorkloadDriver;
-use crate::certificates::Certificates;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, malformed, of_failure, of_status};
+use crate::issued_certificates::Certificates;
 use crate::keyspace::Keyspace;
-use crate::mounts::PkiMount;
-use crate::outcome::{OperationResult, malformed, of_failure, of_status};
+use crate::mount_paths::PkiMount;
 use async_trait::async_trait;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;

@@ -1,11 +1,11 @@
 //! `pki.revoke`: revokes a certificate that was issued before. Only one request is sent for each, so that its
 //! result is clear.
 
-use super::driver::WorkloadDriver;
-use crate::certificates::Certificates;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, malformed, of_failure, of_status};
+use crate::issued_certificates::Certificates;
 use crate::keyspace::Keyspace;
-use crate::mounts::PkiMount;
-use crate::outcome::{OperationResult, malformed, of_failure, of_status};
+use crate::mount_paths::PkiMount;
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::json;

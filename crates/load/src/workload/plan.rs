@@ -1,6 +1,6 @@
 //! What a run tells the load before it starts.
 
-use crate::mounts::Mounts;
+use crate::mount_paths::Mounts;
 use crate::workload::database::DatabasePlan;
 use crate::workload::program::ProgramPlan;
 use std::sync::Arc;

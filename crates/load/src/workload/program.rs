@@ -5,9 +5,9 @@
 //! data to write is on its standard input. Its output may contain secrets, so a limited part of it is saved
 //! in the private folder.
 
-use super::driver::WorkloadDriver;
+use super::driver_trait::WorkloadDriver;
+use crate::classify_response::{OperationResult, concluded};
 use crate::keyspace::Keyspace;
-use crate::outcome::{OperationResult, concluded};
 use async_trait::async_trait;
 use serde_json::json;
 use std::collections::BTreeMap;

@@ -1,9 +1,9 @@
 //! `transit.decrypt`: decrypts a ciphertext that was acknowledged before. The history holds the digest of the
 //! result.
 
-use super::driver::WorkloadDriver;
-use super::transit::Transit;
-use crate::outcome::{OperationResult, malformed};
+use super::driver_trait::WorkloadDriver;
+use super::transit_shared::Transit;
+use crate::classify_response::{OperationResult, malformed};
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::json;

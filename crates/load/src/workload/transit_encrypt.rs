@@ -1,8 +1,8 @@
 //! `transit.encrypt`: encrypts a plaintext that was never used before.
 
-use super::driver::WorkloadDriver;
-use super::transit::{Sealed, Transit};
-use crate::outcome::{OperationResult, malformed};
+use super::driver_trait::WorkloadDriver;
+use super::transit_shared::{Sealed, Transit};
+use crate::classify_response::{OperationResult, malformed};
 use async_trait::async_trait;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;

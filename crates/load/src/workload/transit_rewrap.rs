@@ -1,9 +1,9 @@
 //! `transit.rewrap`: encrypts an acknowledged ciphertext again with the newest version of the key. The result
 //! is another ciphertext of the same plaintext.
 
-use super::driver::WorkloadDriver;
-use super::transit::{Sealed, Transit};
-use crate::outcome::{OperationResult, malformed};
+use super::driver_trait::WorkloadDriver;
+use super::transit_shared::{Sealed, Transit};
+use crate::classify_response::{OperationResult, malformed};
 use async_trait::async_trait;
 use serde_json::json;
 use std::time::Duration;

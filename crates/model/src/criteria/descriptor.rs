@@ -1,7 +1,7 @@
 //! What an objective or invariant says about itself. Validation, plans, the judge and reports read it from here.
 
 use super::features::ScenarioFeatures;
-use super::preconditions::Precondition;
+use super::scenario_requirements::Precondition;
 use crate::{BackendKind, Scenario, Unit};
 
 pub struct Criterion {

@@ -2,7 +2,7 @@
 
 use super::descriptor::{Applies, Criterion, criteria};
 use super::features::divides;
-use super::preconditions::*;
+use super::scenario_requirements::*;
 
 criteria! {
     /// What must hold in a run. Results list invariants in this order. New ones go to the end.

@@ -4,13 +4,13 @@ mod descriptor;
 mod features;
 mod invariants;
 mod objectives;
-mod preconditions;
+mod scenario_requirements;
 
 pub use descriptor::{Applies, Criterion};
 pub use features::ScenarioFeatures;
 pub use invariants::InvariantId;
 pub use objectives::ObjectiveId;
-pub use preconditions::Precondition;
+pub use scenario_requirements::Precondition;
 
 use crate::{
     ActionKind, BackendKind, Blueprint, Bound, KvEffect, Load, Objective, Phase, Scenario, ServiceLevel,

@@ -3,7 +3,7 @@
 use super::descriptor::{Applies, Criterion, criteria};
 use super::features::{divides, is_ramp, takes_the_leader_away};
 use super::invariants::InvariantId;
-use super::preconditions::*;
+use super::scenario_requirements::*;
 use crate::{BackendKind, Load, Scenario, Unit, Workload};
 
 criteria! {

@@ -1,19 +1,19 @@
 //! Reads the text that users give Vaultquake: keys, tokens and paths, in the formats in which people save
 //! them. Error messages say what is wrong and never quote a possible secret. Queries no server.
 
-mod decode;
+mod expand_tilde;
+mod guess_content;
 mod hcl;
-mod home;
 mod key_encoding;
-mod kind;
-mod lines;
-mod token;
+mod read_small_file;
+mod text_encoding;
+mod token_file;
 mod unseal_keys;
 
-pub use decode::{NotText, decode};
+pub use expand_tilde::{NoHome, at_home};
+pub use guess_content::{Kind, is_token, kind_of};
 pub use hcl::{Hcl, HclError};
-pub use home::{NoHome, at_home};
-pub use kind::{Kind, is_token, kind_of};
-pub use lines::{InputError, read_bytes, read_text, shown};
-pub use token::{read_password, read_token};
+pub use read_small_file::{InputError, read_bytes, read_text, shown};
+pub use text_encoding::{NotText, decode};
+pub use token_file::{read_password, read_token};
 pub use unseal_keys::{read_unseal_keys, read_unseal_or_recovery_keys};

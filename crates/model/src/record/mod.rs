@@ -5,16 +5,16 @@
 //! lines, and each line reaches the kernel whole. A SIGKILL can therefore cut off the newest lines, but never
 //! damage a line in the middle.
 
-mod durable;
-mod folder;
+mod fsync_log;
+mod history_line_parser;
 mod jsonl_reader;
 mod jsonl_writer;
-mod operation_line;
 mod previous_runs;
-mod read;
+mod read_run;
+mod run_folder;
 
-pub use durable::DurableLines;
-pub use folder::{BLUEPRINT, PRIVATE_DIR, RunFolder, find_run_folders, put_whole};
+pub use fsync_log::DurableLines;
 pub use jsonl_writer::{HistoryWriter, Journal, RecordError};
 pub use previous_runs::{SUITE_JSON, find_past_runs, read_suite};
-pub use read::{ReadError, SavedRun, read_run};
+pub use read_run::{ReadError, SavedRun, read_run};
+pub use run_folder::{BLUEPRINT, PRIVATE_DIR, RunFolder, find_run_folders, put_whole};

@@ -3,29 +3,29 @@
 
 mod axis;
 mod buckets;
-mod budget;
+mod error_budget;
 mod failover_phases;
 mod latency_limit;
 mod legend;
+mod load_panels;
 mod node_roles;
-mod operations;
 mod palette;
 mod percentiles;
 mod ramp;
 mod scale;
-mod series;
 mod svg;
 mod timeline;
 mod trend;
+mod violation_history;
 
-pub use budget::budget;
+pub use error_budget::budget;
 pub use failover_phases::anatomy;
-pub use operations::operations;
 pub use palette::style_sheet;
 pub use percentiles::percentiles;
 pub use ramp::{knee, ramp};
 pub use timeline::{seconds_per_point, timeline};
 pub use trend::trend_line;
+pub use violation_history::operations;
 
 /// The width for which a chart is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

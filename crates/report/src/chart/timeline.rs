@@ -5,7 +5,7 @@ use super::axis::{Area, grid};
 use super::palette::ColourRole;
 use super::scale::{Linear, time_ticks_s};
 use super::svg::{Anchor, Label, Style, Svg, bold_width, fitting, text_width};
-use super::{Size, legend, node_roles, series};
+use super::{Size, legend, load_panels, node_roles};
 use crate::{labels, number_format};
 use vaultquake_model::{ChartData, FaultRow, RunResult};
 
@@ -27,13 +27,13 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
     let rows = placed.iter().flatten().map(|(row, _)| row + 1).max().unwrap_or(0);
     let head = PHASES + rows as f64 * FAULT_LABEL + 8.0;
     let lanes_height = node_roles::height(picture) + 12.0;
-    let plots_bottom = head + lanes_height + picture.series.len() as f64 * series::HEIGHT;
+    let plots_bottom = head + lanes_height + picture.series.len() as f64 * load_panels::HEIGHT;
 
     // The legend needs patterns before the height of the drawing is known, so it is first drawn on a scratch canvas.
     let id = size.id("timeline");
     let entries = |svg: &mut Svg| {
         let mut entries = node_roles::legend(svg, picture);
-        entries.extend(series::legend(svg, picture));
+        entries.extend(load_panels::legend(svg, picture));
         entries
     };
     let legend_height = legend::height(&entries(&mut Svg::new(&id, 0.0, 0.0, "", "")), width);
@@ -57,9 +57,9 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
     node_roles::draw(&mut svg, area, &x, picture);
     let mut top = area.bottom;
     for load in &picture.series {
-        let area = Area { left, right, top, bottom: top + series::HEIGHT };
-        series::draw(&mut svg, area, &x, size, load, result, picture);
-        top += series::HEIGHT;
+        let area = Area { left, right, top, bottom: top + load_panels::HEIGHT };
+        load_panels::draw(&mut svg, area, &x, size, load, result, picture);
+        top += load_panels::HEIGHT;
     }
     for (fault, place) in result.faults.iter().zip(&placed) {
         marks(&mut svg, fault, place.as_ref(), &x, plots_bottom);
@@ -73,7 +73,7 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
 pub fn seconds_per_point(result: &RunResult, picture: &ChartData, size: Size) -> Option<usize> {
     let (from_ms, to_ms) = span_ms(result, picture)?;
     let seconds = ((to_ms - from_ms) / 1e3) as usize;
-    let wide = super::buckets::seconds_per_bucket(seconds, series::points_max(size));
+    let wide = super::buckets::seconds_per_bucket(seconds, load_panels::points_max(size));
     (wide > 1).then_some(wide)
 }
 

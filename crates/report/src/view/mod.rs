@@ -4,9 +4,9 @@
 mod charts;
 
 use crate::chart::{self, Size};
-use crate::rows::{self, Row};
+use crate::result_rows::{self, Row};
 use crate::violations::{headline, kinds};
-use crate::{actions, alerts, labels, network, number_format, rehearsal, summary};
+use crate::{actions, alerts, labels, network, number_format, summary_sentence, upgrade_steps};
 use charts::{BudgetView, Chart, FailoverView, Ramp, Titled};
 use serde::Serialize;
 use vaultquake_model::{ChartData, FaultRow, InvariantRow, Outcome, RunResult};
@@ -121,27 +121,27 @@ pub fn view(result: &RunResult, picture: &ChartData) -> View {
         verdict: result.verdict.name(),
         word: labels::verdict_word(result.verdict),
         verdict_meaning: labels::verdict_meaning(result.verdict),
-        reasons: rows::reasons(result),
-        sentence: summary::sentence(result, nodes),
+        reasons: result_rows::reasons(result),
+        sentence: summary_sentence::sentence(result, nodes),
         facts: facts(result),
-        nothing_judged: rows::nothing_was_judged(result),
-        objectives: rows::objectives(result),
-        unexercised: rows::unexercised(result),
+        nothing_judged: result_rows::nothing_was_judged(result),
+        objectives: result_rows::objectives(result),
+        unexercised: result_rows::unexercised(result),
         sources,
-        invariants: rows::invariants(result).into_iter().map(invariant).collect(),
+        invariants: result_rows::invariants(result).into_iter().map(invariant).collect(),
         timeline: charts::both(|size| chart::timeline(result, picture, size)),
         timeline_note: chart::seconds_per_point(result, picture, Size::Wide).map(|seconds| {
             format!("Each point joins {seconds} seconds; latencies are those of the worst second in it.")
         }),
         percentiles: charts::percentiles(result, picture),
         rehearsal: result.rehearsal.as_ref().map(|upgrade| RehearsalView {
-            word: rehearsal::word(upgrade),
-            meaning: rehearsal::meaning(upgrade),
-            snapshot: rehearsal::snapshot(upgrade),
-            headings: rehearsal::HEADINGS,
-            rows: rehearsal::rows(upgrade),
-            errors: rehearsal::errors(upgrade),
-            changes: rehearsal::changes(upgrade),
+            word: upgrade_steps::word(upgrade),
+            meaning: upgrade_steps::meaning(upgrade),
+            snapshot: upgrade_steps::snapshot(upgrade),
+            headings: upgrade_steps::HEADINGS,
+            rows: upgrade_steps::rows(upgrade),
+            errors: upgrade_steps::errors(upgrade),
+            changes: upgrade_steps::changes(upgrade),
         }),
         alerts: AlertsView { headings: alerts::HEADINGS, rows: alerts::rows(result) },
         faults: table(&result.faults, fault_row),
@@ -160,7 +160,7 @@ pub fn view(result: &RunResult, picture: &ChartData) -> View {
                 outage.route.clone(),
                 number_format::moment(outage.start_ms),
                 number_format::moment(outage.end_ms),
-                number_format::duration(summary::length_ms(outage)),
+                number_format::duration(summary_sentence::length_ms(outage)),
                 outage.fault.clone().unwrap_or_else(|| "none".to_owned()),
             ]
         }),
@@ -247,7 +247,7 @@ fn invariant(row: &InvariantRow) -> Invariant {
         verdict: row.verdict.name(),
         checked: number_format::count(row.checked),
         headline: headline(row),
-        line: rows::counts_line(row),
+        line: result_rows::counts_line(row),
         note: row.note.clone(),
         violations: violations.collect(),
         more,

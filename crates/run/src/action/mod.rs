@@ -10,14 +10,14 @@
 //!   can create there is listed before, so that it is removed after the run.
 
 mod assertions;
+mod attached_limits;
 mod command;
 mod execute;
-mod limits;
 mod placeholders;
 mod redact;
 mod settings;
 
-pub use limits::{creations, refusal};
+pub use attached_limits::{creations, refusal};
 pub use placeholders::Names;
 
 use crate::fault::FaultContext;

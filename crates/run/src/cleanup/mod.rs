@@ -1,13 +1,13 @@
 //! Removes what killed runs left on this machine, on its container engine and on attached clusters. Never
 //! touches anything of a live run, or anything without Vaultquake's name or label.
 
-mod cluster;
-mod engine;
-mod run;
+mod attached_cluster;
+mod docker_leftovers;
+mod run_folders;
 
-pub use cluster::clean_cluster;
-pub use engine::clean_engine;
-pub use run::{clean_out, clean_run};
+pub use attached_cluster::clean_cluster;
+pub use docker_leftovers::clean_engine;
+pub use run_folders::{clean_out, clean_run};
 
 use std::path::PathBuf;
 

@@ -4,7 +4,7 @@
 //! A hook cuts a node off from every other node. So it cannot stand in for a group whose nodes still need each other,
 //! such as a majority.
 
-use super::link::Link;
+use super::network::Link;
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
 use futures_util::future::join_all;
 use std::time::Duration;

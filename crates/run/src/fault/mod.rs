@@ -34,38 +34,38 @@
 //! * **There is no way back from OpenBao to Vault.** Once OpenBao has led, Vault opens the store and finds
 //!   none of its mounts. From then on no heal and no step starts Vault on it (`downgrade_guard`).
 
+mod audit_collector;
 mod auto_unseal_restart;
-mod certificate;
-mod clock;
-mod collector;
+mod certificate_renewal;
+mod clock_skew;
 mod database;
 mod downgrade_guard;
 mod evict;
 mod expiry;
 mod isolate;
-mod keys;
+mod key_rotation;
 mod kill;
 mod kms;
-mod link;
+mod lease_storm;
 mod link_evidence;
-mod lose;
+mod lose_nodes;
+mod network;
 mod pause;
 mod per_node;
 mod recovery_failure;
+mod resolve_target;
 mod resource;
 mod restart;
 mod rotate_audit;
 mod seal;
 mod step_down;
 mod stop;
-mod storm;
-mod target;
 #[cfg(test)]
 pub mod testing;
 mod upgrade;
 
+pub use resolve_target::{TargetError, resolve};
 pub use seal::STANDBYS_CANNOT;
-pub use target::{TargetError, resolve};
 
 use per_node::PerNode;
 
@@ -240,15 +240,19 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
     match step.fault {
         FaultKind::Kill if step.target == Target::Database => Box::new(database::DatabaseOutage::Killed),
         FaultKind::Stop if step.target == Target::Database => Box::new(database::DatabaseOutage::Stopped),
-        FaultKind::Kill if step.target == Target::Collector => Box::new(collector::CollectorOutage::Gone),
-        FaultKind::Pause if step.target == Target::Collector => Box::new(collector::CollectorOutage::Hanging),
+        FaultKind::Kill if step.target == Target::Collector => {
+            Box::new(audit_collector::CollectorOutage::Gone)
+        }
+        FaultKind::Pause if step.target == Target::Collector => {
+            Box::new(audit_collector::CollectorOutage::Hanging)
+        }
         FaultKind::Kill | FaultKind::Pause | FaultKind::Seal | FaultKind::Degrade
             if step.target == Target::Kms =>
         {
             Box::new(disturbed_kms(step))
         }
         FaultKind::Kill => Box::new(PerNode(kill::Kill)),
-        FaultKind::Lose => Box::new(lose::Lose),
+        FaultKind::Lose => Box::new(lose_nodes::Lose),
         FaultKind::Stop => Box::new(PerNode(stop::Stop)),
         FaultKind::Pause => Box::new(PerNode(pause::Pause)),
         FaultKind::Evict => Box::new(PerNode(evict::Evict::Pod)),
@@ -258,11 +262,11 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
         FaultKind::StepDown => Box::new(PerNode(step_down::StepDown)),
         FaultKind::Seal => Box::new(PerNode(seal::Seal)),
         FaultKind::RotateAudit => Box::new(PerNode(rotate_audit::RotateAudit)),
-        FaultKind::RenewCertificate => Box::new(PerNode(certificate::Renew)),
-        FaultKind::ExpireCertificate => Box::new(PerNode(certificate::Expire)),
-        FaultKind::Rekey => Box::new(PerNode(keys::Rekey)),
-        FaultKind::RotateKeyring => Box::new(PerNode(keys::RotateKeyring)),
-        FaultKind::RevokeRoot => Box::new(PerNode(keys::RevokeRoot)),
+        FaultKind::RenewCertificate => Box::new(PerNode(certificate_renewal::Renew)),
+        FaultKind::ExpireCertificate => Box::new(PerNode(certificate_renewal::Expire)),
+        FaultKind::Rekey => Box::new(PerNode(key_rotation::Rekey)),
+        FaultKind::RotateKeyring => Box::new(PerNode(key_rotation::RotateKeyring)),
+        FaultKind::RevokeRoot => Box::new(PerNode(key_rotation::RevokeRoot)),
         FaultKind::Upgrade | FaultKind::Downgrade => Box::new(PerNode(upgrade::Replace {
             edition: step.fault.installs().expect("upgrades and downgrades install a version"),
             hand_over: step.hand_over.unwrap_or_default(),
@@ -272,9 +276,11 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
             credential: credential_of(step),
         }),
         FaultKind::Storm if step.target == Target::Logins => {
-            Box::new(storm::LoginStorm { count: step.count.unwrap_or(1) })
+            Box::new(lease_storm::LoginStorm { count: step.count.unwrap_or(1) })
         }
-        FaultKind::Storm => Box::new(storm::LeaseStorm { count: step.count.unwrap_or(1), ttl: step.ttl }),
+        FaultKind::Storm => {
+            Box::new(lease_storm::LeaseStorm { count: step.count.unwrap_or(1), ttl: step.ttl })
+        }
         FaultKind::Revoke => Box::new(expiry::Revoke { credential: credential_of(step) }),
         FaultKind::Isolate if isolate::fits_hooks(step) => Box::new(isolate::Isolate::new(step)),
         FaultKind::Isolate
@@ -283,7 +289,7 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
         | FaultKind::Bridge
         | FaultKind::Ring
         | FaultKind::Partition
-        | FaultKind::Degrade => Box::new(link::Link::new(step.link.clone())),
+        | FaultKind::Degrade => Box::new(network::Link::new(step.link.clone())),
         FaultKind::FillAudit
         | FaultKind::FillData
         | FaultKind::SlowDisk
@@ -295,7 +301,7 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
             match strain {
                 ResourceFault::Clock { by_s } => {
                     let heal_after = step.heal_after.unwrap_or_default();
-                    Box::new(PerNode(clock::Clock { by_s, heal_after }))
+                    Box::new(PerNode(clock_skew::Clock { by_s, heal_after }))
                 }
                 strain => Box::new(PerNode(resource::LimitResource(strain))),
             }

@@ -21,10 +21,11 @@
 
 mod agreement;
 mod alerts;
+mod approle_token;
 mod certificates;
-mod control;
+mod control_probe;
 mod cpu;
-mod database;
+mod database_roles;
 mod decryption;
 mod exits;
 mod file_scan;
@@ -34,20 +35,19 @@ mod read_back;
 mod roles;
 mod server_logs;
 mod term;
-mod tls;
-mod token;
+mod tls_versions;
 
 pub use agreement::{Configuration, Listed, compare_nodes};
 pub use alerts::AlertObserver;
+pub use approle_token::look_up_token;
 pub use certificates::{note_authority, note_certificates};
-pub use database::wait_for_no_roles;
+pub use database_roles::wait_for_no_roles;
 pub use decryption::decrypt_everywhere;
 pub use file_scan::{NodeRemains, RequiredScans, RunFiles, look_at_rest};
 pub use forwarding::note_forwarding;
 pub use read_back::{ReadSource, read_back, read_restored};
 pub use server_logs::look_through_logs;
-pub use tls::probe_tls;
-pub use token::look_up_token;
+pub use tls_versions::probe_tls;
 pub use vaultquake_inventory::crawl::writable;
 
 use std::sync::Arc;
@@ -63,7 +63,7 @@ use vaultquake_model::record::Journal;
 /// All observers that run during the load. Dropping this stops them.
 pub struct Observers {
     tasks: JoinSet<()>,
-    control: control::ControlProbe,
+    control: control_probe::ControlProbe,
     journal: Journal,
     /// For the observers that query the nodes, so that nothing in this program delays them.
     _asking: DedicatedRuntime,
@@ -96,10 +96,10 @@ impl Observers {
             tasks.spawn_on(term::watch(wires, view, token.to_owned(), journal.clone()), asking.handle());
         }
         if let Some(database) = database {
-            tasks.spawn(database::watch(database, journal.clone()));
+            tasks.spawn(database_roles::watch(database, journal.clone()));
         }
         tasks.spawn(cpu::watch(cluster, siblings, journal.clone()));
-        let control = control::ControlProbe::start(journal.clone());
+        let control = control_probe::ControlProbe::start(journal.clone());
         Ok(Self { tasks, control, journal, _asking: asking })
     }
 

@@ -12,13 +12,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
-use vaultquake_clients::Clients;
 use vaultquake_cluster::backend::node_config::{self, for_comparison};
 use vaultquake_cluster::backend::{ClusterError, DataDir, Signal};
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_cluster::machine::{blocking, copy_below};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Aborted, Cause, CheckRun, CopyStage, RehearsalFacts, Rehearsed, Scenario, Server};
+use vaultquake_replay::Clients;
 
 /// What is compared, and how.
 pub struct SidesPlan<'p> {
@@ -248,7 +248,7 @@ impl<'s> Sides<'s> {
     async fn compare_clients(&self, seen: &mut RehearsalFacts) -> Result<(), Aborted> {
         let server = |side: &Side| {
             let endpoint = &side.ground.cluster.nodes()[0].endpoint;
-            vaultquake_clients::Server::new(endpoint, side.ca_file()?, &self.copied.access().root_token)
+            vaultquake_replay::Server::new(endpoint, side.ca_file()?, &self.copied.access().root_token)
                 .map_err(ours)
         };
         self.old.fill(&self.restored).await?;

@@ -1,7 +1,7 @@
 //! The phases of a run, in order.
 
+use super::blame_server::aborted_if_a_server_broke_down;
 use super::copy_inspection::{inspect_copy_after_run, with_kms_of_copy};
-use super::server_logs::aborted_if_a_server_broke_down;
 use super::sizing::longest;
 use super::under_load::Run;
 use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan};

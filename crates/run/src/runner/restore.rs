@@ -1,7 +1,7 @@
 //! Takes a snapshot under load, restores it into a new cluster and reads the data there. The new cluster has
 //! one node, or as many as the first one, as after its total loss.
 
-use super::collect::NODE_AGREEMENT;
+use super::collect_evidence::NODE_AGREEMENT;
 use super::{BackendChoice, RunError, Stop, Testbed};
 use crate::observe::{self, Listed, ReadSource};
 use crate::snapshot;

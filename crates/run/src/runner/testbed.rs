@@ -1,6 +1,6 @@
 //! The testbed of a run: a cluster on any backend that is running, set up and healthy.
 
-use super::attached::Attached;
+use super::attached_testbed::Attached;
 use super::seal_setup::SealSetup;
 use super::{Progress, RunError};
 use crate::fault::{disk_needs, link_needs};

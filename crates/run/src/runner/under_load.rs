@@ -1,11 +1,11 @@
 //! The part of a run between the setup and the teardown: observers, load, faults, recovery and the read-back.
 
 use super::abort_monitor::watch_for_abort;
-use super::collect::{Collecting, read_configuration};
+use super::collect_evidence::{Collecting, read_configuration};
 use super::load_plan::{database_plan, program_plan, service_wires};
 use super::pre_upgrade_snapshot::snapshot_first;
 use super::recovery::{hold, join_watchers, record_redundancy};
-use super::remote::remote_runners;
+use super::remote_runners::remote_runners;
 use super::restore::{Restoring, take_snapshot};
 use super::seal_setup::{in_memory_key_store, keep_in};
 use super::sizing::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};

@@ -10,30 +10,30 @@
 //!   mounts, so the old version never touches the store of the rehearsal again.
 //! * **Facts only.** The upgrade report is made from them elsewhere.
 
-mod audit;
 mod background_reader;
 mod baseline_restart;
 mod cluster;
 mod generate_root;
 mod hang_detection;
 mod leftovers;
-mod logs;
+mod lift_quotas;
+mod logs_by_stage;
 mod peak_memory;
-mod quotas;
 mod restore;
-mod script;
 mod seal;
 mod secret_scan;
 mod snapshot_file;
+mod truncate_audit;
+mod user_script;
 
 pub use background_reader::ReadSoFar;
 pub use cluster::{CopiedCluster, CopyPlan};
 pub use leftovers::{ROOM, WAY_BACK, expect_copy, remove_copy};
-pub use script::OPERATORS_FOLDER;
 pub use snapshot_file::{SealSeen, SnapshotSeen, look_into};
+pub use user_script::OPERATORS_FOLDER;
 
 pub(crate) use cluster::first_end;
 pub(crate) use leftovers::SIDES;
-pub(crate) use quotas::lift_quotas;
+pub(crate) use lift_quotas::lift_quotas;
 pub(crate) use restore::OPENS_WITHIN;
-pub(crate) use script::Script;
+pub(crate) use user_script::Script;

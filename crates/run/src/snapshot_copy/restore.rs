@@ -4,7 +4,7 @@
 //! begins again.
 
 use super::hang_detection::Activity;
-use super::logs::read_part;
+use super::logs_by_stage::read_part;
 use std::fs::File;
 use std::path::Path;
 use std::sync::{Arc, Mutex};

@@ -8,7 +8,7 @@ pub(crate) mod request_settings;
 use crate::diagnostic::FileErrors;
 use crate::error_collector::ErrorCollector;
 use crate::raw::attach::{RawAttach, RawNode, RawPostgres, RawService};
-use crate::source::Source;
+use crate::source_file::Source;
 use crate::yaml::{self, Text};
 use request_settings as requests;
 use reqwest::Url;

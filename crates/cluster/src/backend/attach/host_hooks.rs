@@ -3,10 +3,10 @@
 //!
 //! A host may undo such a fault by itself after VQ_UNDO_AFTER_S. So it ends even if this machine is gone.
 
-use super::cluster::AttachCluster;
-use super::connectivity::Contact;
+use super::attached_cluster::AttachCluster;
 use super::disposable_check::health;
 use super::intent_log::OpenFault;
+use super::peer_contact::Contact;
 use crate::backend::{ClusterError, FaultEvidence, HostFault, Hosts, Node};
 use async_trait::async_trait;
 use std::time::{Duration, Instant};

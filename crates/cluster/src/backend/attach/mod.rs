@@ -10,19 +10,19 @@
 //! * **An upgrade through a hook waits until the old version no longer responds.** A server closes its port
 //!   within milliseconds of SIGTERM, but the process of a leader ends up to a second later.
 
-mod cluster;
-mod connectivity;
+mod attached_cluster;
 mod disposable_check;
-mod hooks;
 mod host_hooks;
-mod inject;
+mod inject_fault;
 mod intent_log;
-mod probe;
+mod node_probe;
+mod peer_contact;
 mod readiness;
+mod run_hook;
 pub mod testing;
 
-pub use cluster::{AttachCluster, nodes_of, services_of};
+pub use attached_cluster::{AttachCluster, nodes_of, services_of};
 pub use disposable_check::{Consent, judge, product_of, read_cluster_ids};
-pub use hooks::HOOK_WITHIN;
 pub use intent_log::{HookProcess, Intent, IntentLog, OpenFault, OpenIntent, intents_file, open_intents};
 pub use readiness::unready;
+pub use run_hook::HOOK_WITHIN;

@@ -1,8 +1,8 @@
 //! The cluster of containers: creates their network, starts and signals them, and collects evidence.
 
-use super::evidence::{CONNECT_WITHIN, connecting, describe_state, visible_pid};
-use super::links::{LinkOptions, NodeLinks};
-use super::log::LogCopy;
+use super::copy_log::LogCopy;
+use super::describe_container::{CONNECT_WITHIN, connecting, describe_state, visible_pid};
+use super::link_agents::{LinkOptions, NodeLinks};
 use crate::backend::licence::{Licence, licence};
 use crate::backend::node_config::NodeAddresses;
 use crate::backend::node_folders::{self, NodeFolder, NodeServices};

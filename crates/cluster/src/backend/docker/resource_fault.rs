@@ -1,6 +1,6 @@
 //! Takes resources away from a container, and collects the evidence for it.
 
-use super::evidence::{CONNECT_WITHIN, FOUND_AGAIN_WITHIN, connecting, describe_state};
+use super::describe_container::{CONNECT_WITHIN, FOUND_AGAIN_WITHIN, connecting, describe_state};
 use super::nodes::{DockerCluster, REACTS_WITHIN, Slot};
 use crate::backend::{ClusterError, FaultEvidence, Node};
 use crate::machine::DiskThrottle;

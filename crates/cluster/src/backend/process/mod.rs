@@ -4,7 +4,7 @@
 //! ports of the proxies. In all other scenarios there is nothing between the nodes.
 
 mod child;
-mod links;
+mod link_proxies;
 mod nodes;
 
 pub use super::capabilities::CANNOT_LOSE;

@@ -1,7 +1,7 @@
 //! The cluster of child processes: creates their folders, reserves ports, sends signals and collects evidence.
 
 use super::child::spawn_server;
-use super::links::{FrontPorts, NodeLinks};
+use super::link_proxies::{FrontPorts, NodeLinks};
 use crate::backend::node_config::NodeAddresses;
 use crate::backend::node_folders::{self, NodeFolder, NodeServices, PreparedNodes};
 use crate::backend::{

@@ -1,6 +1,6 @@
 //! Whether the tunnel is open, and everything that was tried through it.
 
-use super::kms::{KmsFailure, Operation};
+use super::kms_requests::{KmsFailure, Operation};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -15,15 +15,15 @@
 
 mod access_log;
 mod aws_sigv4;
-mod filter;
-mod kms;
 mod kms_connection;
+mod kms_requests;
+mod parse_seal_stanza;
 mod relay;
+mod request_allowlist;
 mod sandbox_end;
-mod stanza;
 
-pub use kms::KmsFailure;
+pub use kms_requests::KmsFailure;
+pub use parse_seal_stanza::OperatorSeal;
 pub use relay::KmsRelay;
 pub use sandbox_end::KMS_SOCKET;
 pub use sandbox_end::{CopySeal, KmsOpen, SealPlan};
-pub use stanza::OperatorSeal;

@@ -1,12 +1,12 @@
 //! The end of the KMS tunnel outside the sandbox. It alone knows the credentials and can reach the KMS.
 
 use super::access_log::{Ledger, Order};
-use super::filter::{Refusal, admit};
-use super::kms::{Api, Kms, KmsFailure, Operation};
 use super::kms_connection::BODY_BYTES_MAX;
+use super::kms_requests::{Api, Kms, KmsFailure, Operation};
+use super::parse_seal_stanza::{KeySource, OperatorSeal};
+use super::request_allowlist::{Refusal, admit};
 use super::sandbox_end::{KMS_SOCKET, socket_in};
 use super::sandbox_end::{Reach, SealPlan};
-use super::stanza::{KeySource, OperatorSeal};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;

@@ -1,8 +1,8 @@
 //! The end of the KMS tunnel inside the sandbox: the stanza for its nodes, and the switch.
 
 use super::access_log::{Order, Report};
-use super::kms::KmsFailure;
-use super::stanza::StaticKey;
+use super::kms_requests::KmsFailure;
+use super::parse_seal_stanza::StaticKey;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::fs::File;

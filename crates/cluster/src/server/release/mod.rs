@@ -7,7 +7,7 @@
 //! must be signed with that key.
 
 mod fetch;
-mod list;
+mod sha256sums;
 mod signature;
 #[cfg(test)]
 mod tests;
@@ -20,8 +20,8 @@ use super::unpack::{ExtractError, Extracted, extract};
 use super::{Product, ProvisionOptions, ServerError, needed_mib, platform};
 use crate::machine::free_disk_mib;
 use fetch::{Fetcher, Stopped, public_roots};
-use list::sha256_in;
 use reqwest::{StatusCode, Url};
+use sha256sums::sha256_in;
 use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -2,7 +2,7 @@
 //! no home folder and no agent, and trusts only the key that it is given.
 
 use super::ReleaseError;
-use crate::server::path::find_in_path;
+use crate::server::find_in_path::find_in_path;
 use crate::server::subprocess::run;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;

@@ -14,10 +14,10 @@ pub fn register(cases: &mut Cases) {
         SOURCE,
         "a policy is listed by its name and read back unchanged, including its comments",
         |ctx| async move {
-            let name = ctx.policy("documented", super::documents::WORKFLOW_SERVICE).await?;
+            let name = ctx.policy("documented", super::documented_policies::WORKFLOW_SERVICE).await?;
             ctx.list("sys/policies/acl").await?.is(200)?.lists_drawn("/data/keys", &name)?;
             let read = ctx.get(&format!("sys/policies/acl/{name}")).await?;
-            read.is(200)?.has("/data/policy", super::documents::WORKFLOW_SERVICE)?;
+            read.is(200)?.has("/data/policy", super::documented_policies::WORKFLOW_SERVICE)?;
             Ok(())
         },
     );

@@ -1,6 +1,6 @@
 //! The policy of the workflow document's service, and the requests that the document's client sends with it.
 
-use super::documents::{NOTHING, NOTIFICATION, WORKFLOW_SERVICE};
+use super::documented_policies::{NOTHING, NOTIFICATION, WORKFLOW_SERVICE};
 use crate::cases::kv2::Kv2;
 use crate::{CaseContext, Cases, Checked, Source, SpareConfig, Storage};
 use serde_json::json;

@@ -3,6 +3,7 @@
 mod audit;
 mod audit_fields;
 mod audit_log;
+mod failed_recovery;
 mod health;
 mod init;
 mod leases;
@@ -11,7 +12,6 @@ mod leases_revoke;
 mod metrics;
 mod peers;
 mod raft;
-mod recovery;
 mod snapshot;
 mod unseal;
 
@@ -26,7 +26,7 @@ pub fn register(cases: &mut Cases) {
     raft::register(cases);
     peers::register(cases);
     snapshot::register(cases);
-    recovery::register(cases);
+    failed_recovery::register(cases);
     leases::register(cases);
     leases_revoke::register(cases);
     metrics::register(cases);

@@ -7,7 +7,7 @@
 //! A role can also be late only because other requests kept the database busy, or because the machine was busy. Such
 //! a role is undecided: neither late nor in time.
 
-use super::watch::Watch;
+use super::database_roles::Watch;
 use crate::facts::{Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS, Facts};
 use vaultquake_model::{Operation, Role, Span, Workload};
 

@@ -12,21 +12,21 @@
 //!
 //! User names contain a mark of the run, so the roles of others are never counted.
 
+mod database_roles;
 mod grace;
-mod leases;
+mod lease_bounds;
 #[cfg(test)]
 mod tests;
-mod watch;
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
+use database_roles::{Track, Watch};
 use grace::Grace;
-use leases::{EndReason, Lease, leases};
+use lease_bounds::{EndReason, Lease, leases};
 use std::collections::BTreeSet;
 use vaultquake_model::{
     Entry, Event, Operation, Outcome, Span, Verdict, Violation, ViolationCode as Code, Workload,
 };
-use watch::{Track, Watch};
 
 /// The server partly counts in whole seconds, and times are measured at both ends.
 const EARLY_MARGIN_MS: f64 = 500.0;

@@ -1,9 +1,9 @@
 //! Decides whether the steps of one key are linearizable, with the cheapest method that can tell.
 
-use super::key::{Contradiction, Key};
 use super::search::{Search, search};
 use super::step::Step;
 use super::version_chain::{self, Chain};
+use super::version_origins::{Contradiction, Key};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Decision {

@@ -1,9 +1,9 @@
 //! Describes a linearizability violation in one sentence.
 
 use super::decide::Counterexample;
-use super::key::Contradiction;
-use super::register::{Access, AccessKind, Clash};
+use super::kv1_register::{Access, AccessKind, Clash};
 use super::step::{Kind, Step};
+use super::version_origins::Contradiction;
 use crate::invariants::through;
 use vaultquake_model::Operation;
 

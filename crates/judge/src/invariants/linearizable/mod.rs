@@ -24,9 +24,8 @@
 
 mod decide;
 mod describe;
-mod history;
-mod key;
-mod register;
+mod history_to_steps;
+mod kv1_register;
 mod search;
 mod shrink;
 mod step;
@@ -35,12 +34,13 @@ mod testing;
 #[cfg(test)]
 mod tests;
 mod version_chain;
+mod version_origins;
 
 use super::{Checked, line, sentences, violation, why_incomplete};
 use crate::facts::{Facts, Secret};
 use decide::{Counterexample, Decision, decide};
-use history::History;
-use register::{Access, clash};
+use history_to_steps::History;
+use kv1_register::{Access, clash};
 use step::Step;
 use vaultquake_model::{Operation, Verdict, Violation, ViolationCode as Code};
 

@@ -9,8 +9,8 @@
 //! * A step that only observes is taken as soon as it fits.
 //! * A deletion with an unknown outcome is taken only right before the read that shows it.
 
-use super::key::Key;
 use super::step::{Kind, Step};
+use super::version_origins::Key;
 use std::collections::HashSet;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

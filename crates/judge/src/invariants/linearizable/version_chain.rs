@@ -16,8 +16,8 @@
 //! earliest one gives the least solution again. The search has to decide only one case: unknown check-and-sets and
 //! unknown writes compete for a version, and a refusal makes it matter which one created it.
 
-use super::key::Key;
 use super::step::{Kind, OPEN};
+use super::version_origins::Key;
 use std::collections::HashMap;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! The coordinator: tells remote runners what to send, and records what they saw.
 
-use super::channel::{Channel, Input, Order, Output, WorkerConfig, WorkerMessage};
-use super::clock::RemoteClock;
+use super::clock_offset::RemoteClock;
+use super::protocol::{Channel, Input, Order, Output, WorkerConfig, WorkerMessage};
 use crate::engine::{Lane, LoadEngine};
 use crate::workload::plan::LoadPlan;
 use std::sync::Arc;

@@ -9,9 +9,9 @@
 //! * **Silence ends it.** A runner that hears nothing stops sending. A run that loses a runner has failed itself, and says
 //!   nothing about the server.
 
-mod channel;
-mod clock;
+mod clock_offset;
 mod coordinator;
+mod protocol;
 mod worker;
 
 pub use coordinator::RemoteRunner;

@@ -1,12 +1,12 @@
 //! The worker in a remote runner: sends its share of the reads with an engine of its own, and reports every request.
 
-use super::channel::{Channel, Input, Order, Output, WorkerConfig, WorkerMessage};
 use super::coordinator::Shares;
+use super::protocol::{Channel, Input, Order, Output, WorkerConfig, WorkerMessage};
 use crate::dedicated_runtime::DedicatedRuntime;
 use crate::engine::ticker::Ticker;
 use crate::engine::{Lane, LoadEngine, threads_for};
 use crate::keyspace::{Keyspace, KeyspacePlan};
-use crate::mounts::Mounts;
+use crate::mount_paths::Mounts;
 use crate::schedule::Schedule;
 use crate::workload::plan::LoadPlan;
 use rand::rngs::StdRng;

@@ -6,11 +6,11 @@
 //! last renewal, with its last use, or by a revocation. The successful requests determine when it must be
 //! valid, and from when on it must be rejected.
 
-mod mint;
+mod create_credentials;
 mod operations;
+mod poll_until_expired;
 mod probe;
 mod revocation_tree;
-mod watch;
 
 use super::{FaultContext, Injected, JointFault};
 use vaultquake_cluster::backend::Ability;

@@ -1,10 +1,10 @@
 //! Creates credentials and revokes one through each node. For each node there is a lease, or a token with a
 //! child and an orphan.
 
-use super::mint::{Issuer, revocation_of_lease};
+use super::create_credentials::{Issuer, revocation_of_lease};
 use super::operations::CredentialClient;
+use super::poll_until_expired::Watch;
 use super::probe::ProbeRequest;
-use super::watch::Watch;
 use super::{Expire, Revoke};
 use crate::fault::{Applied, FaultContext, FaultError};
 use serde_json::json;

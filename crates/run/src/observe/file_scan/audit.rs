@@ -6,7 +6,7 @@
 //! without an error count.
 
 use super::RunFiles;
-use super::files::{is_compressed, name, with_rotated};
+use super::find_files::{is_compressed, name, with_rotated};
 use super::match_without_id::AuditMatchKey;
 use serde::Deserialize;
 use std::borrow::Cow;

@@ -15,7 +15,7 @@
 //!   are at most 256 MiB.
 
 mod audit;
-mod files;
+mod find_files;
 mod match_without_id;
 mod plaintext;
 
@@ -66,7 +66,7 @@ pub async fn look_at_rest(
     let (folder, journal) = (folder.clone(), journal.clone());
     blocking(move || {
         let Some(secrets) = RunSecrets::read(&folder.private())? else { return Ok(()) };
-        let is_cheap = files::total_bytes(&remains) <= CHEAP_BYTES;
+        let is_cheap = find_files::total_bytes(&remains) <= CHEAP_BYTES;
         if asked.audit || is_cheap {
             let read = audit::read(&folder.history(), &remains, &is_cancelled)?;
             if !is_cancelled() {

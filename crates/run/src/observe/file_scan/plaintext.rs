@@ -1,7 +1,7 @@
 //! Searches all written files for the run's secrets: audit files, server logs, stored data, snapshots, and
 //! the shareable part of the run folder.
 
-use super::files::{below, is_compressed, name, with_rotated};
+use super::find_files::{below, is_compressed, name, with_rotated};
 use super::{NodeRemains, RunFiles};
 use flate2::read::GzDecoder;
 use std::fs::File;

@@ -2,14 +2,14 @@
 
 mod single_node;
 
-use super::audit::keep_audit_short;
 use super::background_reader::{ReadSoFar, Reading};
 use super::baseline_restart::restart_all;
-use super::logs::StagedLogs;
+use super::logs_by_stage::StagedLogs;
 use super::peak_memory::MemoryWatch;
 use super::restore::OPENS_WITHIN;
 use super::seal;
 use super::secret_scan::find_leak;
+use super::truncate_audit::keep_audit_short;
 use crate::watchdog::active_node;
 use jiff::Timestamp;
 use serde_json::json;

@@ -1,11 +1,11 @@
 //! The copy as a cluster of one node: the restore, starts on copies of its store, and the rollback.
 
 use super::{CopiedCluster, cause_of, first_end, first_node, take};
-use crate::snapshot_copy::audit::keep_audit_short;
 use crate::snapshot_copy::baseline_restart::serve_again;
 use crate::snapshot_copy::generate_root::make_root_token;
-use crate::snapshot_copy::quotas::lift_quotas;
+use crate::snapshot_copy::lift_quotas::lift_quotas;
 use crate::snapshot_copy::restore::restore;
+use crate::snapshot_copy::truncate_audit::keep_audit_short;
 use crate::watchdog::active_node;
 use serde_json::Value;
 use std::collections::BTreeMap;

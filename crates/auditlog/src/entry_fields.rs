@@ -1,0 +1,222 @@
+//! The fields of an audit entry that matter, and what they mean. All other fields are skipped without being copied.
+
+use crate::traffic_summary::{Identity, Operation, Outcome};
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+/// A string that is copied only if it has escapes. Serde copies every `Cow` that is directly in an `Option`.
+#[derive(Deserialize)]
+struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
+
+fn text<'a>(field: &'a Option<Text>) -> &'a str {
+    field.as_ref().map_or("", |text| &text.0)
+}
+
+#[derive(Deserialize, Clone, Copy, PartialEq)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Kind {
+    Request,
+    Response,
+}
+
+#[derive(Deserialize)]
+#[serde(bound(deserialize = "'de: 'a"))]
+pub(crate) struct Entry<'a> {
+    #[serde(rename = "type")]
+    pub kind: Kind,
+    /// Collectors may replace it with a number.
+    time: Option<&'a RawValue>,
+    auth: Option<Auth<'a>>,
+    request: RequestEntry<'a>,
+    response: Option<ResponseEntry<'a>>,
+    error: Option<Text<'a>>,
+}
+
+#[derive(Deserialize)]
+#[serde(bound(deserialize = "'de: 'a"))]
+struct Auth<'a> {
+    client_token: Option<Text<'a>>,
+    entity_id: Option<Text<'a>>,
+    token_policies: Option<Vec<Text<'a>>>,
+    token_type: Option<Text<'a>>,
+    metadata: Option<Metadata<'a>>,
+    policy_results: Option<PolicyResults>,
+}
+
+#[derive(Deserialize)]
+#[serde(bound(deserialize = "'de: 'a"))]
+struct Metadata<'a> {
+    role_name: Option<Text<'a>>,
+    role: Option<Text<'a>>,
+    cert_name: Option<Text<'a>>,
+    username: Option<Text<'a>>,
+}
+
+#[derive(Deserialize)]
+struct PolicyResults {
+    #[serde(default)]
+    allowed: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(bound(deserialize = "'de: 'a"))]
+struct RequestEntry<'a> {
+    operation: Text<'a>,
+    namespace: Option<Namespace<'a>>,
+    path: Option<Text<'a>>,
+    data: Option<&'a RawValue>,
+    /// Collectors may write it as `60.0` or as a string.
+    wrap_ttl: Option<&'a RawValue>,
+    request_uri: Option<Text<'a>>,
+}
+
+#[derive(Deserialize)]
+#[serde(bound(deserialize = "'de: 'a"))]
+struct Namespace<'a> {
+    path: Option<Text<'a>>,
+}
+
+#[derive(Deserialize)]
+#[serde(bound(deserialize = "'de: 'a"))]
+struct ResponseEntry<'a> {
+    data: Option<&'a RawValue>,
+}
+
+const REFUSALS: [&str; 3] = ["permission denied", "invalid token", "missing client token"];
+/// Not the word "readonly" alone, which is a popular name for roles and appears in their errors.
+const FORWARDED: [&str; 2] = ["cannot write to readonly storage", "please forward to the active node"];
+const REDACTED: &str = "redacted";
+
+impl Entry<'_> {
+    /// Not so for the test that a device writes when it is enabled, nor for the attempt of a standby that then forwards the
+    /// request to the active node, which logs it again. The token store of a standby says only "invalid request", so its
+    /// attempts remain, as failures.
+    pub fn counts(&self) -> bool {
+        let is_test = self.kind == Kind::Request && text(&self.request.path) == "sys/audit/test";
+        let error = text(&self.error);
+        !(is_test && self.identity().is_none() || FORWARDED.iter().any(|words| error.contains(words)))
+    }
+
+    pub fn time(&self) -> Option<jiff::Timestamp> {
+        self.time?.get().trim_matches('"').parse().ok()
+    }
+
+    pub fn identity(&self) -> Option<Identity> {
+        // The token that comes with a login says nothing about who logs in.
+        let auth = self.auth.as_ref().filter(|_| self.kind == Kind::Response || !self.is_login())?;
+        let mut token_policies: Vec<_> =
+            auth.token_policies.iter().flatten().map(|policy| policy.0.as_ref().to_owned()).collect();
+        token_policies.sort_unstable();
+        let entity_id = text(&auth.entity_id).to_owned();
+        if token_policies.is_empty() && entity_id.is_empty() && text(&auth.client_token).is_empty() {
+            return None;
+        }
+        let roles =
+            auth.metadata.iter().flat_map(|of| [&of.role_name, &of.role, &of.cert_name, &of.username]);
+        let role = roles.map(text).find(|role| !role.is_empty()).unwrap_or_default().to_owned();
+        Some(Identity { entity_id, token_policies, role, is_batch: text(&auth.token_type) == "batch" })
+    }
+
+    pub fn operation(&self) -> Operation {
+        match self.request.operation.0.as_ref() {
+            "read" => Operation::Read,
+            "list" => Operation::List,
+            "create" => Operation::Create,
+            "update" => Operation::Update,
+            "patch" => Operation::Patch,
+            "delete" => Operation::Delete,
+            _ => Operation::Other,
+        }
+    }
+
+    pub fn namespace(&self) -> String {
+        let path = self.request.namespace.as_ref().map_or("", |namespace| text(&namespace.path));
+        match path.trim_matches('/') {
+            "" => String::new(),
+            path => format!("{path}/"),
+        }
+    }
+
+    /// Paths are never hashed, and old clients put tokens and accessors into them.
+    pub fn path(&self) -> String {
+        let path = text(&self.request.path);
+        if let Some((action, secret)) = path.strip_prefix("auth/token/").and_then(|rest| rest.split_once('/'))
+            && !secret.is_empty()
+            && ["lookup", "renew", "revoke"].iter().any(|verb| action.starts_with(verb))
+        {
+            return format!("auth/token/{action}/{REDACTED}");
+        }
+        if !path.contains('.') {
+            return path.to_owned();
+        }
+        path.split('/').map(|part| if is_token(part) { REDACTED } else { part }).collect::<Vec<_>>().join("/")
+    }
+
+    pub fn data(&self) -> Option<&RawValue> {
+        self.request.data
+    }
+
+    /// Vault hashes the parameters of a read in the data, and also logs them in clear in the URI.
+    pub fn query(&self) -> &str {
+        let is_read = matches!(self.operation(), Operation::Read | Operation::List);
+        text(&self.request.request_uri).split_once('?').filter(|_| is_read).map_or("", |(_, query)| query)
+    }
+
+    pub fn wrap_ttl(&self) -> u64 {
+        self.request.wrap_ttl.and_then(|ttl| ttl.get().trim_matches('"').parse::<f64>().ok()).unwrap_or(0.0)
+            as u64
+    }
+
+    pub fn outcome(&self) -> Outcome {
+        let error = text(&self.error);
+        // Engines and logins say "permission denied" too, so the words count only where the ACL gave no result.
+        let is_denied = match self.auth.as_ref().and_then(|auth| auth.policy_results.as_ref()) {
+            Some(results) => !results.allowed,
+            None => REFUSALS.iter().any(|words| error.contains(words)) && !self.is_login(),
+        };
+        if is_denied {
+            Outcome::Denied
+        } else if !error.is_empty() || self.response.as_ref().and_then(|of| of.data).is_some_and(is_error) {
+            Outcome::Failed
+        } else if self.kind == Kind::Request {
+            Outcome::Unknown
+        } else {
+            Outcome::Succeeded
+        }
+    }
+
+    fn is_login(&self) -> bool {
+        let below = text(&self.request.path).strip_prefix("auth/").unwrap_or_default();
+        let mut parts =
+            below.split('/').skip(1).take_while(|part| !matches!(*part, "role" | "roles" | "users"));
+        parts.any(|part| part == "login")
+    }
+}
+
+fn is_token(part: &str) -> bool {
+    let Some((prefix, rest)) = part.split_once('.') else { return false };
+    // A dot and the id of a namespace may follow.
+    let random = rest.split('.').next().unwrap_or_default();
+    match prefix {
+        "hvs" | "hvb" | "hvr" => random.len() >= 24,
+        "s" | "r" => random.len() == 24 && random.bytes().all(|byte| byte.is_ascii_alphanumeric()),
+        "b" => random.len() >= 64,
+        _ => false,
+    }
+}
+
+/// The rule of the servers: `error` beside other keys is a secret's own field. An engine may also set the status itself. Its 404
+/// is no error here, like the 404 of any read that finds nothing.
+fn is_error(data: &RawValue) -> bool {
+    let json = data.get();
+    if json.len() > 64 << 10 || !(json.contains("\"error\"") || json.contains("\"http_status_code\"")) {
+        return false;
+    }
+    let fields: BTreeMap<String, &RawValue> = serde_json::from_str(json).unwrap_or_default();
+    let status = fields.get("http_status_code").and_then(|status| status.get().parse::<u16>().ok());
+    let has_error = fields.get("error").is_some_and(|error| error.get() != "null");
+    has_error && fields.keys().all(|key| key == "error" || key == "data")
+        || status.is_some_and(|status| status >= 400 && status != 404)
+}

@@ -1,0 +1,203 @@
+//! Least privilege: the policies of the documents' other services.
+
+use super::documented_policies::{AUDIT, CONSCIOUSNESS_ENGINE, LLM_AGENT, NOTIFICATION, WORKFLOW_CI};
+use crate::{CaseContext, Cases, Checked, Source};
+use serde_json::json;
+
+const SOURCE: Source = Source::Workflow;
+
+/// Expects that the policy allows reading `allowed` and refuses `refused`.
+async fn reads_only(ctx: &CaseContext, rules: &str, allowed: &[&str], refused: &[&str]) -> Checked {
+    let kv = ctx.kv2_at("secret").await?;
+    for secret in allowed.iter().chain(refused) {
+        kv.quiet_put(secret, json!({ "name": secret })).await?;
+    }
+    let service = kv.by(&ctx.under(rules).await?);
+    for secret in allowed {
+        service.get(secret).await?.is(200)?.has("/data/data/name", *secret)?;
+        service.put(secret, json!({ "name": "other" })).await?.is(403)?;
+    }
+    for secret in refused {
+        service.get(secret).await?.is(403)?.error_has("permission denied")?.lacks("/data")?;
+    }
+    Ok(())
+}
+
+/// Expects that the policy allows requesting credentials of the roles `allowed` and not of `refused`.
+async fn asks_only_for(ctx: &CaseContext, rules: &str, allowed: &[&str], refused: &[&str]) -> Checked {
+    let path = ctx.mount("database", "database", json!({})).await?;
+    let service = ctx.under(rules).await?;
+    for role in allowed {
+        // The engine has no roles, so a request that the policy allows gets this error.
+        let own = service.get(&format!("{path}/creds/{role}")).await?;
+        own.is_one_of(&[400, 404, 500])?.error_has("unknown role")?;
+    }
+    for role in refused {
+        service.get(&format!("{path}/creds/{role}")).await?.is(403)?.error_has("permission denied")?;
+    }
+    Ok(())
+}
+
+pub fn register(cases: &mut Cases) {
+    of_the_workflow(cases);
+    of_others(cases);
+}
+
+fn of_the_workflow(cases: &mut Cases) {
+    cases.add(
+        "policy/llm-agent/secrets",
+        SOURCE,
+        "the agent service can read the keys of both language models, and no notification or CI secrets",
+        |ctx| async move {
+            reads_only(&ctx, LLM_AGENT, &["openai", "anthropic"], &["smtp", "twilio", "ci/openai"]).await
+        },
+    );
+    cases.add(
+        "policy/llm-agent/database-role",
+        SOURCE,
+        "the agent service can request credentials only for its own database role",
+        |ctx| async move {
+            let others = ["notification-readwrite", "audit-readonly", "workflow-readwrite"];
+            asks_only_for(&ctx, LLM_AGENT, &["llm-agent-readwrite"], &others).await
+        },
+    );
+    cases.add(
+        "policy/notification/secrets",
+        SOURCE,
+        "the notification service can read `smtp` and `twilio`, and no language model's key",
+        |ctx| async move {
+            reads_only(&ctx, NOTIFICATION, &["smtp", "twilio"], &["openai", "anthropic"]).await
+        },
+    );
+    cases.add(
+        "policy/notification/database-role",
+        SOURCE,
+        "the notification service can request credentials only for its own database role",
+        |ctx| async move {
+            let others = ["llm-agent-readwrite", "audit-readwrite", "notification-readonly"];
+            asks_only_for(&ctx, NOTIFICATION, &["notification-readwrite"], &others).await
+        },
+    );
+    cases.add(
+        "policy/audit/database-roles",
+        SOURCE,
+        "the audit service can request credentials only for its own two database roles",
+        |ctx| async move {
+            let others = ["llm-agent-readwrite", "notification-readwrite"];
+            asks_only_for(&ctx, AUDIT, &["audit-readonly", "audit-readwrite"], &others).await
+        },
+    );
+    cases.add(
+        "policy/audit/no-secrets",
+        SOURCE,
+        "the audit service cannot read any secret",
+        |ctx| async move { reads_only(&ctx, AUDIT, &[], &["openai", "smtp", "audit"]).await },
+    );
+    cases.add(
+        "policy/ci/secrets",
+        SOURCE,
+        "CI can read the secrets below `ci/` and no others",
+        |ctx| async move {
+            reads_only(&ctx, WORKFLOW_CI, &["ci/openai", "ci/deep/er"], &["openai", "cii/openai", "ci"]).await
+        },
+    );
+    cases.add(
+        "policy/ci/database-role",
+        SOURCE,
+        "CI can request credentials for the read-only database role, not for the read-write one",
+        |ctx| async move {
+            asks_only_for(&ctx, WORKFLOW_CI, &["workflow-readonly"], &["workflow-readwrite"]).await
+        },
+    );
+}
+
+fn of_others(cases: &mut Cases) {
+    cases.add(
+        "policy/consciousness/secrets",
+        Source::Consciousness,
+        "the engine can read the secrets below its own name and no others",
+        |ctx| async move {
+            let kv = ctx.kv2_at("consciousness").await?;
+            let refused = ["api-gateway/keys", "consciousness-engine2/keys", "consciousness-engine"];
+            for secret in refused.iter().chain(&["consciousness-engine/keys"]) {
+                kv.quiet_put(secret, json!({ "name": secret })).await?;
+            }
+            let engine = kv.by(&ctx.under(CONSCIOUSNESS_ENGINE).await?);
+            let own = engine.get("consciousness-engine/keys").await?;
+            own.is(200)?.has("/data/data/name", "consciousness-engine/keys")?;
+            for secret in refused {
+                engine.get(secret).await?.is(403)?.error_has("permission denied")?.lacks("/data")?;
+            }
+            Ok(())
+        },
+    );
+    cases.add(
+        "policy/consciousness/may-not-store-sessions",
+        Source::Consciousness,
+        "the engine's policy allows only `read`, so the engine cannot write or list its secrets",
+        |ctx| async move {
+            let kv = ctx.kv2_at("consciousness").await?;
+            kv.quiet_put("consciousness-engine/keys", json!({ "name": "keys" })).await?;
+            let engine = kv.by(&ctx.under(CONSCIOUSNESS_ENGINE).await?);
+            engine.put("consciousness-engine/session", json!({ "name": "session" })).await?.is(403)?;
+            engine.put("consciousness-engine/keys", json!({ "name": "other" })).await?.is(403)?;
+            engine.list("consciousness-engine/").await?.is(403)?.lacks("/data")?;
+            kv.list("consciousness-engine/").await?.is(200)?.has("/data/keys", json!(["keys"]))?;
+            kv.get("consciousness-engine/keys").await?.is(200)?.has("/data/data/name", "keys")?;
+            Ok(())
+        },
+    );
+    cases.add(
+        "policy/consciousness/database-role",
+        Source::Consciousness,
+        "the engine can request credentials only for its own database role",
+        |ctx| async move {
+            asks_only_for(&ctx, CONSCIOUSNESS_ENGINE, &["consciousness-engine"], &["api-gateway"]).await
+        },
+    );
+    cases.add(
+        "policy/consciousness/certificates",
+        Source::Consciousness,
+        "the engine can request certificates from `pki-internal` only for its own role",
+        |ctx| async move {
+            let path = ctx.mount("pki-internal", "pki", json!({})).await?;
+            let engine = ctx.under(CONSCIOUSNESS_ENGINE).await?;
+            let name = json!({ "common_name": "engine.example.com" });
+            let own = engine.post(&format!("{path}/issue/consciousness-services"), name.clone()).await?;
+            own.is(400)?.error_has("unknown role")?;
+            engine.post(&format!("{path}/issue/other"), name).await?.is(403)?.lacks("/data")?;
+            Ok(())
+        },
+    );
+    cases.add(
+        "policy/config-service/token-with-the-default-policy",
+        Source::ConfigService,
+        "a token created with `-policy=default`, as documented, can store a configuration",
+        |ctx| async move {
+            let kv = ctx.kv2_at("secret").await?;
+            let body = json!({ "policies": ["default"], "ttl": "1h" });
+            let token = ctx.quietly().post("auth/token/create", body).await?.text("/auth/client_token")?;
+            let service = kv.by(&ctx.as_token(&token));
+            let value = json!({ "value": "super_secret_password_123" });
+            service.put("production/auth-service/database_password", value).await?.is(200)?;
+            Ok(())
+        },
+    );
+    cases.add(
+        "policy/config-service/default-policy-opens-no-secret",
+        Source::ConfigService,
+        "the `default` policy does not allow reading, writing or listing `secret/`",
+        |ctx| async move {
+            let kv = ctx.kv2_at("secret").await?;
+            kv.quiet_put("production/a/key", json!({ "value": "1" })).await?;
+            let body = json!({ "policies": ["default"], "ttl": "1h" });
+            let token = ctx.quietly().post("auth/token/create", body).await?.text("/auth/client_token")?;
+            let service = kv.by(&ctx.as_token(&token));
+            service.get("production/a/key").await?.is(403)?.lacks("/data")?;
+            service.put("production/a/key", json!({ "value": "2" })).await?.is(403)?;
+            service.list("production/").await?.is(403)?.lacks("/data")?;
+            kv.get("production/a/key").await?.is(200)?.has("/data/data/value", "1")?;
+            Ok(())
+        },
+    );
+}

@@ -1,0 +1,115 @@
+//! Proves that cases can fail. Each run edits one part of a response that the case checks, and the case must
+//! then fail.
+
+use crate::case::Concurrency;
+use crate::case_runner::follow;
+use crate::response_mutation::{Edit, Recorder};
+use crate::{Case, CaseError, Limits, ServerUnderTest};
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+
+/// The result for one case.
+#[derive(Clone, Debug)]
+pub struct Proof {
+    pub case: &'static str,
+    /// The number of edited runs. It is 0 if the case did not conform without edits.
+    pub edits: usize,
+    /// Descriptions of the edits that the case did not notice.
+    pub missed: Vec<String>,
+    /// Why there were no edited runs.
+    pub skipped: Option<String>,
+}
+
+/// Runs every case once without edits, and then once for each edit of each part that it checked.
+pub async fn prove(
+    subject: &Arc<ServerUnderTest>,
+    cases: &[Case],
+    limits: Limits,
+    finished: &(dyn Fn(&Proof) + Sync),
+) -> Vec<Proof> {
+    let places = Semaphore::new(limits.at_once.max(1));
+    let (alone, beside): (Vec<_>, Vec<_>) =
+        cases.iter().enumerate().partition(|(_, case)| case.company == Concurrency::Alone);
+    let mut running: FuturesUnordered<_> = beside
+        .into_iter()
+        .map(|(index, case)| {
+            let places = &places;
+            async move {
+                let proof = one(subject, case, places, limits).await;
+                finished(&proof);
+                (index, proof)
+            }
+        })
+        .collect();
+    let mut proofs = Vec::new();
+    while let Some(proof) = running.next().await {
+        proofs.push(proof);
+    }
+    // These cases would disturb each other, and even another run of themselves.
+    let only_place = Semaphore::new(1);
+    for (index, case) in alone {
+        let proof = match subject.may_disturb {
+            true => one(subject, case, &only_place, limits).await,
+            false => Proof {
+                case: case.id,
+                edits: 0,
+                missed: Vec::new(),
+                skipped: Some("the permission to disturb the server is missing".into()),
+            },
+        };
+        finished(&proof);
+        proofs.push((index, proof));
+    }
+    proofs.sort_by_key(|(index, _)| *index);
+    proofs.into_iter().map(|(_, proof)| proof).collect()
+}
+
+async fn one(subject: &Arc<ServerUnderTest>, case: &Case, places: &Semaphore, limits: Limits) -> Proof {
+    let mut proof = Proof { case: case.id, edits: 0, missed: Vec::new(), skipped: None };
+    let recorder = Arc::new(Recorder::default());
+    {
+        let _place = places.acquire().await;
+        if let Err(stop) = follow(subject, case, recorder.clone(), limits.case_within).await {
+            proof.skipped = Some(match stop {
+                CaseError::Differs { observed, .. } => format!("it already fails: {observed}"),
+                CaseError::NotApplicable(why) | CaseError::NotJudged(why) | CaseError::Broken(why) => why,
+            });
+            return proof;
+        }
+    }
+    let looks = recorder.looks();
+    if looks.is_empty() {
+        proof.missed.push("it checks nothing".into());
+    }
+    let edits = looks.into_iter().flat_map(|(answer, look)| {
+        let changes = look.changes();
+        changes.iter().map(move |&change| Edit { answer: answer.clone(), look: look.clone(), change })
+    });
+    let mut running: FuturesUnordered<_> = edits
+        .map(|edit| async move {
+            let _place = places.acquire().await;
+            let words = format!(
+                "{:?} {:?} in answer {} to {}",
+                edit.change, edit.look, edit.answer.number, edit.answer.request
+            );
+            let recorder = Arc::new(Recorder::editing(edit));
+            let checked = follow(subject, case, recorder.clone(), limits.case_within).await;
+            match checked {
+                Err(CaseError::Differs { .. }) if recorder.applied() => None,
+                _ if !recorder.applied() => {
+                    Some(format!("{words}: the request was not repeated; {checked:?}"))
+                }
+                Ok(()) => Some(format!("{words}: not noticed")),
+                Err(stop) => Some(format!("{words}: {stop:?}")),
+            }
+        })
+        .collect();
+    while let Some(missed) = running.next().await {
+        proof.edits += 1;
+        proof.missed.extend(missed);
+    }
+    proof.missed.sort();
+    proof
+}

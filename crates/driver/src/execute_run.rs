@@ -1,0 +1,222 @@
+//! One run of one scenario, from its folder to its printed verdict.
+
+use crate::exit::Exit;
+use crate::frontend::{errln, outln, wants_colour};
+use crate::options::{Backend, RunOptions};
+use crate::parallel_jobs::Job;
+use crate::progress_output::{Console, TaskConsole};
+use crate::server_under_test::ServerUnderTest;
+use crate::shell::shell_quote;
+use crate::write_reports::{JudgedRun, judge_and_report};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Instant;
+use vaultquake_cluster::machine::priority;
+use vaultquake_cluster::server::cache_folder;
+use vaultquake_cluster::services::find_prometheus;
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{RunResult, Scenario};
+use vaultquake_report as report;
+use vaultquake_run::runner::{self, ParallelRuns, Progress, RunError, RunRequest, Stop, StopReason};
+use vaultquake_scenario::{as_typed, overrides, with_faults_drawn};
+
+/// The outcome of one run.
+pub enum RunOutcome {
+    Judged {
+        result: Box<RunResult>,
+        exit: Exit,
+        folder: PathBuf,
+        harness_failed: Option<String>,
+    },
+    /// The harness or the setup failed. The reason is already on the terminal.
+    HarnessError(String),
+    Unsupported(String),
+}
+
+pub fn execute_run(
+    options: &RunOptions,
+    job: &Job,
+    target: &ServerUnderTest,
+    terminal: &Arc<Console>,
+    siblings: &ParallelRuns,
+    stop: &Stop,
+) -> RunOutcome {
+    let Job { planned, seed, .. } = *job;
+    let scenario = &planned.scenario.name;
+    let name = match (siblings.at_most(), options.repeat) {
+        (1, _) => None,
+        (_, 1) => Some(scenario.clone()),
+        (_, _) => Some(format!("{scenario}-{seed}")),
+    };
+    let lines = Arc::new(terminal.part(name));
+    let trouble = |text: String| {
+        lines.last(|| errln!("vaultquake: {scenario}: {text}"));
+        RunOutcome::HarnessError(text)
+    };
+    let (started_at, zero) = (jiff::Timestamp::now(), Instant::now());
+    let folder = match RunFolder::create(&options.out, started_at, scenario, seed) {
+        Ok(folder) => folder,
+        Err(error) => return trouble(error.to_string()),
+    };
+    terminal.line(&format!("{scenario}: {} (seed {seed})", planned.scenario.summary));
+    let request = request(options, job, target, siblings);
+    let progress: Arc<dyn Progress> = lines.clone();
+    let ended = run_blocking(request, &folder, started_at, zero, progress, stop);
+    let setup_error = match ended {
+        Ok(()) => None,
+        Err(RunError::Unsupported { backend, what }) => {
+            let _ = std::fs::remove_dir_all(folder.root());
+            return RunOutcome::Unsupported(format!("unsupported on the {backend} backend: {what}"));
+        }
+        Err(error) => Some(error),
+    };
+    let judged = judge_and_report(&folder);
+    if let Some(error) = setup_error {
+        if !error.last_lines().is_empty() {
+            lines.last(|| errln!("the last lines of the hook:\n  {}", error.last_lines().join("\n  ")));
+        }
+        // Nothing was measured. The reports say so, and the terminal shows only the reason.
+        return trouble(format!("{error}\n  files of the run: {}", folder.root().display()));
+    }
+    let judged = match judged {
+        Ok(judged) => judged,
+        Err(error) => {
+            // The first write that failed is the cause. The error of the report only follows from it.
+            let cause = match stop.reason() {
+                Some(StopReason::Trouble(why)) => format!("{why}\n  then {error}"),
+                _ => error.to_string(),
+            };
+            let folder = folder.root().display();
+            return trouble(format!("{cause}\n  files of the run: {folder}"));
+        }
+    };
+    print_verdict(judged, &folder, &lines, stop)
+}
+
+fn print_verdict(judged: JudgedRun, folder: &RunFolder, lines: &TaskConsole, stop: &Stop) -> RunOutcome {
+    if judged.exit() == Exit::Pass {
+        // Raft data and raw audit files are kept as evidence of a failure. After a pass they would only use up disk space.
+        let _ = std::fs::remove_dir_all(folder.private().join("nodes"));
+    }
+    // The journal may lack the reason for the stop, for example if the disk was full.
+    let error = match stop.reason() {
+        Some(StopReason::Trouble(why)) => Some(why),
+        _ => judged.harness_failed.clone(),
+    };
+    let exit = if error.is_some() { Exit::Trouble } else { judged.exit() };
+    lines.last(|| {
+        outln!("{}", report::terminal(&judged.result, wants_colour()));
+        outln!("report: {}", folder.root().join("report.html").display());
+        if let Some(why) = &error {
+            errln!("vaultquake: Vaultquake itself failed in this run: {why}");
+        }
+    });
+    let folder = folder.root().to_path_buf();
+    RunOutcome::Judged { result: Box::new(judged.result), exit, folder, harness_failed: error }
+}
+
+fn request(options: &RunOptions, job: &Job, target: &ServerUnderTest, siblings: &ParallelRuns) -> RunRequest {
+    let Job { planned, seed, .. } = *job;
+    let mut drawn = Scenario { seed: None, ..with_faults_drawn(&planned.scenario, seed) };
+    if options.backend == Backend::Attach {
+        drawn.keep_documented_nodes();
+    }
+    RunRequest {
+        overrides: overrides(&drawn).into_iter().chain(target.overrides.clone()).collect(),
+        scenario: drawn,
+        seed,
+        backend: target.backend.clone(),
+        server: target.server.clone(),
+        upgraded_to: target.upgraded_to.clone(),
+        out: options.out.clone(),
+        command: repeat_command(options, &planned.path, seed),
+        known_findings: planned.known_findings.clone(),
+        saved_states: cache_folder().ok().filter(|_| options.reuse).map(|cache| cache.join("states")),
+        siblings: siblings.clone(),
+        postgres: target.postgres.clone(),
+        prometheus: find_prometheus(&std::env::var_os("PATH").unwrap_or_default()).ok(),
+    }
+}
+
+pub fn run_blocking(
+    request: RunRequest,
+    folder: &RunFolder,
+    started_at: jiff::Timestamp,
+    zero: Instant,
+    progress: Arc<dyn Progress>,
+    stop: &Stop,
+) -> Result<(), RunError> {
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .on_thread_start(priority::raise_thread_priority)
+        .build();
+    let runtime = runtime.map_err(|error| RunError::SetUp(format!("cannot start the runtime: {error}")))?;
+    runtime.block_on(async {
+        runner::run(request, folder.clone(), started_at, zero, progress, stop.clone()).await.map(|_| ())
+    })
+}
+
+fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
+    let scenario = as_typed(path);
+    let mut command = format!("vaultquake run {} --seed {seed}", shell_quote(&scenario.to_string_lossy()));
+    if options.server.server != crate::options::DEFAULT_SERVER {
+        command += &format!(" --server {}", shell_quote(&options.server.server));
+    }
+    for (option, server) in [("--from", &options.from), ("--to", &options.to)] {
+        if let Some(server) = server {
+            command += &format!(" {option} {}", shell_quote(server));
+        }
+    }
+    if options.server.allow_unpinned {
+        command += " --allow-unpinned";
+    }
+    if options.reuse {
+        command += " --reuse";
+    }
+    if options.backend == Backend::Docker {
+        command += " --backend docker";
+    }
+    if options.kube.is_named() {
+        return command + &options.kube.as_typed();
+    }
+    if options.backend == Backend::Attach {
+        command += " --backend attach";
+    }
+    if let Some(cluster) = &options.cluster {
+        command += &format!(" --cluster {}", shell_quote(&cluster.to_string_lossy()));
+    }
+    command
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::options::ServerChoice;
+    use vaultquake_scenario::find_named;
+
+    #[test]
+    fn the_command_that_repeats_a_run_parses_to_the_same_arguments() {
+        let server = ServerChoice { server: "openbao=/opt/my bao".into(), allow_unpinned: true };
+        let options = RunOptions { server, ..RunOptions::default() };
+        let command = repeat_command(&options, Path::new("my runs/it's.yaml"), 7);
+        let shown = std::process::Command::new("sh")
+            .args(["-c", &format!("vaultquake() {{ printf '%s\\n' \"$@\"; }}; {command}")])
+            .output()
+            .unwrap();
+        let words = String::from_utf8(shown.stdout).unwrap();
+        let expected = [
+            "run",
+            "my runs/it's.yaml",
+            "--seed",
+            "7",
+            "--server",
+            "openbao=/opt/my bao",
+            "--allow-unpinned",
+        ];
+        assert_eq!(words.lines().collect::<Vec<_>>(), expected, "{command}");
+        assert_eq!(shell_quote("scenarios/a.yaml"), "scenarios/a.yaml");
+        let shipped = find_named(&["leader-kill".into()]).unwrap().remove(0);
+        let command = repeat_command(&options, &shipped, 7);
+        assert!(command.starts_with("vaultquake run failover/leader-kill --seed 7 "), "{command}");
+    }
+}

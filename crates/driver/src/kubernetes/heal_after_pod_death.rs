@@ -1,0 +1,132 @@
+//! Heals a cluster from outside after its runner pod has died. Kubernetes starts pods by itself. What is left are
+//! cuts, cordoned nodes, paused and sealed servers, and what the run created in the cluster.
+
+use crate::options::KubeOptions;
+use serde_json::{Value, json};
+use std::path::{Path, absolute};
+use std::time::Duration;
+use tokio::net::TcpListener;
+use vaultquake_client::{Client, wait_until};
+use vaultquake_cluster::backend::attach::AttachCluster;
+use vaultquake_cluster::bootstrap::unseal;
+use vaultquake_kubernetes::api::KubeApi;
+use vaultquake_kubernetes::discover_cluster::Layout;
+use vaultquake_kubernetes::hook::{Order, run};
+use vaultquake_kubernetes::runner::remove_cuts;
+use vaultquake_run::cleanup::clean_cluster;
+use vaultquake_scenario::attach_file_from_text;
+
+const ANSWERS_WITHIN: Duration = Duration::from_secs(120);
+const UNSEALED_WITHIN: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Returns what could not be done, one sentence each.
+pub async fn recover(api: &KubeApi, layout: &Layout<'_>, options: &KubeOptions) -> Vec<String> {
+    let mut trouble = Vec::new();
+    if let Err(error) = remove_cuts(api).await {
+        trouble.push(error.to_string());
+    }
+    if options.disposable.is_some() {
+        for pod in layout.pod_names() {
+            // A server that was not paused ignores it, and one that does not respond is reported below.
+            let _ = run(api, "resume", &Order { pod: &pod, ..Order::default() }).await;
+        }
+    }
+    if !options.drain.is_empty() {
+        for pod in layout.pod_names() {
+            let nodes = options.drain.as_slice();
+            let order = Order { pod: &pod, nodes, ..Order::default() };
+            if let Err(error) = run(api, "heal-drain", &order).await {
+                trouble.push(error.to_string());
+            }
+        }
+    }
+    if let Err(why) = open_and_clean(api, layout, options, &mut trouble).await {
+        trouble.push(why);
+    }
+    trouble
+}
+
+async fn open_and_clean(
+    api: &KubeApi,
+    layout: &Layout<'_>,
+    options: &KubeOptions,
+    trouble: &mut Vec<String>,
+) -> Result<(), String> {
+    let text = |error: &dyn std::fmt::Display| error.to_string();
+    let scheme = if layout.is_tls() { "https" } else { "http" };
+    let mut nodes = Vec::new();
+    for pod in layout.pod_names() {
+        let port = forward(api, &pod, layout.port()).await.map_err(|error| text(&error))?;
+        let name = options.tls_server_name.clone().unwrap_or_else(|| layout.host_of(&pod));
+        nodes.push(
+            json!({ "id": pod, "api_addr": format!("{scheme}://127.0.0.1:{port}"), "tls_server_name": name }),
+        );
+    }
+    let path = |path: &Path| absolute(path).map(|path| json!(path)).map_err(|error| text(&error));
+    let mut file = json!({ "nodes": nodes });
+    let files = [
+        ("token_file", &options.token_file),
+        ("unseal_keys_file", &options.unseal_keys_file),
+        ("ca_cert", &options.ca_cert),
+    ];
+    for (key, named) in files {
+        if let Some(named) = named {
+            file[key] = path(named)?;
+        }
+    }
+    if let Some(id) = &options.disposable {
+        file["disposable"] = Value::from(id.as_str());
+    }
+    let file = attach_file_from_text(Path::new("cluster.yaml"), &file.to_string())
+        .map_err(|errors| text(&errors))?;
+    let scratch = tempfile::tempdir().map_err(|error| text(&error))?;
+    for node in vaultquake_cluster::backend::attach::nodes_of(&file).map_err(|error| text(&error))? {
+        let client = Client::new(&node.endpoint).map_err(|error| text(&error))?;
+        let what = format!("{} answers", node.id);
+        let status = wait_until(&what, ANSWERS_WITHIN, POLL_INTERVAL, || async {
+            client.get("sys/seal-status").await.map_err(|error| error.to_string())
+        });
+        let status = match status.await {
+            Ok(status) => status,
+            Err(error) => {
+                trouble.push(error.to_string());
+                continue;
+            }
+        };
+        if status.body["sealed"] != true {
+            continue;
+        }
+        let cluster = AttachCluster::attach(&file, scratch.path(), scratch.path(), None).await;
+        let keys = cluster.and_then(|cluster| cluster.unseal_keys());
+        let keys = keys.map_err(|error| text(&error))?;
+        if let Err(error) = unseal(&client, &keys, UNSEALED_WITHIN).await {
+            trouble.push(format!("{} is still sealed: {error}", node.id));
+        }
+    }
+    if options.disposable.is_none() {
+        trouble.push("mounts and policies whose names begin with vq- may be left".to_owned());
+        return Ok(());
+    }
+    let cleaned = clean_cluster(&file).await.map_err(|error| text(&error))?;
+    trouble.extend(cleaned.trouble);
+    Ok(())
+}
+
+/// A port of this machine that leads to a pod through the API server, for as long as this program runs.
+async fn forward(api: &KubeApi, pod: &str, port: u16) -> std::io::Result<u16> {
+    let listener = TcpListener::bind(("127.0.0.1", 0)).await?;
+    let own = listener.local_addr()?.port();
+    let (api, pod) = (api.clone(), pod.to_owned());
+    tokio::spawn(async move {
+        while let Ok((mut client, _)) = listener.accept().await {
+            let (api, pod) = (api.clone(), pod.clone());
+            tokio::spawn(async move {
+                if let Ok(mut server) = api.connect(&pod, port).await {
+                    let _ = tokio::io::copy_bidirectional(&mut client, &mut server).await;
+                }
+            });
+        }
+    });
+    Ok(own)
+}

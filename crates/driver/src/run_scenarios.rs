@@ -1,0 +1,267 @@
+//! Runs the scenarios of a command line: checks the options, finds what they need, and runs the jobs.
+
+use crate::client_programs::{SearchPath, find_programs};
+use crate::error::{CommandError, usage};
+use crate::execute_run::{RunOutcome, execute_run};
+use crate::exit::Exit;
+use crate::frontend::{errln, outln, wants_colour};
+use crate::interrupts::Interrupts;
+use crate::load_scenarios::{LoadedScenario, load_scenarios};
+use crate::options::{Backend, RunOptions};
+use crate::parallel_jobs::{Round, jobs, rounds};
+use crate::progress_output::Console;
+use crate::server_under_test::{ServerUnderTest, resolve_server};
+use crate::suite;
+use crate::upgrade_versions::resolve_versions;
+use crate::writable_folders::check_out;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+use vaultquake_judge::compare;
+use vaultquake_model::{RunResult, Scenario};
+use vaultquake_report as report;
+use vaultquake_run::runner::{ParallelRuns, Stop};
+
+/// Runs the scenarios or the suite of `args`, whose paths must be resolved. Kubernetes has a `run` of its own.
+pub fn run(options: &RunOptions) -> Exit {
+    if let Some(exit) = suite::run(options) {
+        return exit;
+    }
+    match load_scenarios(&options.paths, options.tag.as_deref()) {
+        Ok(planned) => run_scenarios(options, planned).unwrap_or_else(CommandError::report),
+        Err(errors) => {
+            errln!("{errors}");
+            Exit::Usage
+        }
+    }
+}
+
+fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Result<Exit, CommandError> {
+    if planned.is_empty() {
+        let why = options.tag.as_ref().map_or("was found".into(), |tag| untagged(options, tag));
+        return Err(CommandError {
+            exit: Exit::Inconclusive,
+            why: format!("no scenario {why}"),
+            missing: false,
+        });
+    }
+    let first_seed = first_seed(options)?;
+    if options.seed.is_some() {
+        planned.iter_mut().for_each(|planned| planned.scenario.seed = None);
+    }
+    check_options(options, &planned)?;
+    let terminal = Console::new();
+    let interrupts = Interrupts::listen()?;
+    check_out(&options.out).map_err(CommandError::setup)?;
+    let found = planned.len();
+    let servers = find_requirements(options, &mut planned, &terminal)?;
+    let rounds = rounds(jobs(&planned, options.repeat, first_seed), options.jobs);
+    warn_of_too_many(&rounds, &terminal);
+    let _lock = terminal.lock_machine()?;
+    let Some(ended) = run_rounds(options, &rounds, &servers, &terminal, &interrupts) else {
+        return Ok(Exit::Interrupted);
+    };
+    let (results, mut exits): (Vec<_>, Vec<_>) = ended.into_iter().unzip();
+    print_summary(&results.into_iter().flatten().collect::<Vec<_>>());
+    if planned.len() < found && options.deny_skips {
+        exits.push(Exit::Trouble);
+    }
+    if exits.is_empty() {
+        return Err(nothing_judged(false));
+    }
+    Ok(Exit::worst(exits))
+}
+
+fn first_seed(options: &RunOptions) -> Result<u64, CommandError> {
+    let (seed, repeat) = (options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000)), options.repeat);
+    match seed.checked_add(u64::from(repeat) - 1) {
+        Some(_) => Ok(seed),
+        None => {
+            Err(usage(format!("--seed {seed} is too large for --repeat {repeat}: seeds end at {}", u64::MAX)))
+        }
+    }
+}
+
+/// Refuses options that contradict each other or the scenarios.
+fn check_options(options: &RunOptions, planned: &[LoadedScenario]) -> Result<(), CommandError> {
+    if options.jobs > 1 && options.backend == Backend::Attach {
+        let why =
+            "--jobs needs a separate cluster for each run, and --backend attach has only one: remove --jobs";
+        return Err(usage(why));
+    }
+    if options.backend == Backend::Attach
+        && options.cluster.is_none()
+        && let Some(planned) =
+            planned.iter().find(|planned| planned.scenario.possible_steps().next().is_some())
+    {
+        return Err(usage(format!(
+            "{} has faults, and only a file can allow them: write it with `vaultquake attach init`, and add \
+             --cluster FILE",
+            planned.scenario.name
+        )));
+    }
+    let upgrades = |planned: &LoadedScenario| planned.scenario.replaces_versions();
+    if (options.from.is_some() || options.to.is_some()) && !planned.iter().any(upgrades) {
+        return Err(usage("--from and --to work only with upgrade scenarios, and none was named"));
+    }
+    Ok(())
+}
+
+/// Finds the servers, the database and the client programs, and skips the scenarios for which one of them is missing.
+fn find_requirements(
+    options: &RunOptions,
+    planned: &mut Vec<LoadedScenario>,
+    terminal: &Console,
+) -> Result<Servers, CommandError> {
+    let skip = |planned: &LoadedScenario, why: &str| {
+        terminal.line(&format!("skipped {}: {why}", planned.scenario.name))
+    };
+    let mut servers = match Servers::find(options, planned, &mut |text| terminal.line(text)) {
+        Err(error) if error.missing => {
+            planned.iter().for_each(|planned| skip(planned, &error.why));
+            return Err(nothing_judged(options.deny_skips));
+        }
+        found => found?,
+    };
+    if planned.iter().any(|planned| planned.scenario.uses_a_database())
+        && let Err(error) = servers.find_postgres(&mut |text| terminal.line(text))
+    {
+        if !error.missing {
+            return Err(error);
+        }
+        planned
+            .extract_if(.., |planned| planned.scenario.uses_a_database())
+            .for_each(|planned| skip(&planned, &error.why));
+    }
+    let search_path = SearchPath::of_this_machine();
+    planned.retain_mut(|planned| {
+        let program = servers.of(&planned.scenario).program.as_deref();
+        find_programs(&mut planned.scenario, program, &search_path)
+            .inspect_err(|why| skip(planned, why))
+            .is_ok()
+    });
+    if planned.is_empty() { Err(nothing_judged(options.deny_skips)) } else { Ok(servers) }
+}
+
+/// The result and the exit code of each run, in the order of the jobs. `None` after a signal.
+fn run_rounds(
+    options: &RunOptions,
+    rounds: &[Round],
+    servers: &Servers,
+    terminal: &Arc<Console>,
+    interrupts: &Interrupts,
+) -> Option<Vec<(Option<RunResult>, Exit)>> {
+    let unsupported = Mutex::new(BTreeSet::new());
+    let mut ended = Vec::new();
+    for round in rounds {
+        let siblings = ParallelRuns::at_once(round.at_once);
+        ended.extend(round.run_all(|job| {
+            let path = &job.planned.path;
+            if unsupported.lock().unwrap().contains(path) {
+                return Some(None);
+            }
+            // A stop of its own for each run: a stopped run must not stop the next ones.
+            let stop = Stop::default();
+            let _registered = interrupts.register(&stop)?;
+            Some(
+                match execute_run(options, job, servers.of(&job.planned.scenario), terminal, &siblings, &stop)
+                {
+                    RunOutcome::Judged { result, exit, .. } => Some((Some(*result), exit)),
+                    RunOutcome::HarnessError(_) => Some((None, Exit::Trouble)),
+                    // The backend does not support the scenario. This affects no exit code and is the same for every seed.
+                    RunOutcome::Unsupported(why) => {
+                        if unsupported.lock().unwrap().insert(path.clone()) {
+                            terminal.line(&format!("{}: {why}", job.planned.scenario.name));
+                        }
+                        None
+                    }
+                },
+            )
+        }));
+        if interrupts.caught() {
+            return None;
+        }
+    }
+    ended.sort_by_key(|(place, _)| *place);
+    Some(ended.into_iter().filter_map(|(_, ended)| ended).collect())
+}
+
+fn print_summary(results: &[RunResult]) {
+    if results.len() > 1 {
+        outln!("\n{}", report::terminal_many(results, wants_colour()));
+        let spreads = report::spreads(&compare::spreads(results));
+        if !spreads.is_empty() {
+            outln!("{}", spreads.trim_end());
+        }
+    }
+}
+
+/// The servers under test. Upgrade scenarios start with another version than the others.
+enum Servers {
+    One(Box<ServerUnderTest>),
+    Two { plain: Box<ServerUnderTest>, upgrading: Box<ServerUnderTest> },
+}
+
+impl Servers {
+    fn find(
+        options: &RunOptions,
+        planned: &[LoadedScenario],
+        progress: &mut dyn FnMut(&str),
+    ) -> Result<Self, CommandError> {
+        let some_upgrade = planned.iter().any(|planned| planned.scenario.replaces_versions());
+        let all_upgrade = planned.iter().all(|planned| planned.scenario.replaces_versions());
+        Ok(match (some_upgrade, all_upgrade) {
+            (false, _) => Self::One(resolve_server(options, progress)?.into()),
+            (true, true) => Self::One(resolve_versions(options, progress)?.into()),
+            (true, false) => Self::Two {
+                plain: resolve_server(options, progress)?.into(),
+                upgrading: resolve_versions(options, progress)?.into(),
+            },
+        })
+    }
+
+    fn of(&self, scenario: &Scenario) -> &ServerUnderTest {
+        match self {
+            Self::One(target) => target,
+            Self::Two { upgrading, .. } if scenario.replaces_versions() => upgrading,
+            Self::Two { plain, .. } => plain,
+        }
+    }
+
+    fn find_postgres(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), CommandError> {
+        match self {
+            Self::One(target) => target.find_postgres(progress),
+            Self::Two { plain, upgrading } => {
+                plain.find_postgres(progress)?;
+                upgrading.postgres.clone_from(&plain.postgres);
+                Ok(())
+            }
+        }
+    }
+}
+
+/// Each run needs at least one core, or the runs disturb each other's measurements.
+fn warn_of_too_many(rounds: &[Round], terminal: &Console) {
+    let at_once = rounds.iter().map(|round| u32::from(round.at_once)).max().unwrap_or(1);
+    let cores = vaultquake_cluster::machine::facts().cores;
+    if at_once > 1 && at_once > cores {
+        terminal.line(&format!(
+            "{at_once} parallel runs on {cores} cores will slow each other down; use at most --jobs {cores}"
+        ));
+    }
+}
+
+fn nothing_judged(deny_skips: bool) -> CommandError {
+    let exit = if deny_skips { Exit::Trouble } else { Exit::Inconclusive };
+    CommandError { exit, why: "nothing was judged".to_owned(), missing: false }
+}
+
+/// Names the tags that exist.
+fn untagged(options: &RunOptions, tag: &str) -> String {
+    let all = load_scenarios(&options.paths, None).unwrap_or_default();
+    let tags: BTreeSet<_> =
+        all.iter().flat_map(|planned| &planned.scenario.tags).map(String::as_str).collect();
+    match tags.is_empty() {
+        true => format!("has the tag `{tag}`; there are no tags"),
+        false => format!("has the tag `{tag}`; possible tags: {}", Vec::from_iter(tags).join(", ")),
+    }
+}

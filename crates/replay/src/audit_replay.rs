@@ -1,0 +1,313 @@
+//! Turns the requests of audit logs into requests to the copy.
+//!
+//! A log has a hash in place of each value. The snapshot has the salt, so the names that the copy knows
+//! anyway can be hashed. Nothing else is ever hashed, so no secret is guessed.
+
+use crate::client_identity::{ANONYMOUS, Client, Finder};
+use crate::compared_server::Server;
+use crate::engine_requests::Objects;
+use crate::parameter_limit_requests::allowed_value;
+use crate::policy_requests::Rules;
+use crate::progress::Counter;
+use crate::read_access_config::Survey;
+use crate::request::{MADE_UP, Operation, Purpose, Request, spellings, strings, text};
+use crate::response::{Outcome, Response};
+use ring::hmac;
+use serde_json::Value;
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, HashMap};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+use vaultquake_auditlog as auditlog;
+use vaultquake_auditlog::{ITEMS_MAX, Traffic, UNKNOWN};
+use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_model::{LogFate, LogShare};
+
+/// One distinct request of the logs.
+pub struct Logged {
+    pub request: auditlog::Request,
+    pub sender: Sender,
+}
+
+pub enum Sender {
+    Client(usize),
+    /// Our own login with the role at this path stands in for it.
+    Role(String),
+}
+
+/// The names that the copy knows, by their hashes in the logs of its audit devices.
+///
+/// The salts are read from the store. OpenBao disables a device that its configuration no longer declares, and leaves
+/// its salt there.
+pub async fn hashes(server: &Server, survey: &Survey, objects: &Objects) -> HashMap<String, String> {
+    let mut names = names(survey, objects);
+    if let Some(api) = server.as_root(&Request::bare(Operation::Read, "sys/internal/specs/openapi")).await {
+        choices(&api.body, &mut names);
+    }
+    let mut hashes = HashMap::new();
+    for device in server.list("sys/raw/audit/").await.unwrap_or_default() {
+        let read = server.read(&format!("sys/raw/audit/{device}salt")).await.unwrap_or_default();
+        let Some(salt) = read["value"].as_str() else { continue };
+        let key = hmac::Key::new(hmac::HMAC_SHA256, salt.as_bytes());
+        hashes.extend(
+            names.iter().filter(|name| !name.is_empty()).map(|name| (hash(&key, name), name.clone())),
+        );
+    }
+    hashes
+}
+
+fn hash(salt: &hmac::Key, name: &str) -> String {
+    let tag = hmac::sign(salt, name.as_bytes());
+    tag.as_ref().iter().fold("hmac-sha256:".to_owned(), |text, byte| text + &format!("{byte:02x}"))
+}
+
+fn names(survey: &Survey, objects: &Objects) -> BTreeSet<String> {
+    let mut names = objects.names.clone();
+    for (name, policy) in &survey.policies {
+        // Servers store the name of a policy in small letters, however clients write it.
+        let name = &name[policy.namespace.len()..];
+        let capital = name.chars().take(1).flat_map(char::to_uppercase).chain(name.chars().skip(1)).collect();
+        names.extend([name.to_owned(), capital, name.to_uppercase(), policy.text.clone()]);
+        let limits =
+            policy.rules.iter().flat_map(|rule| rule.allowed.values().chain(rule.denied.values())).flatten();
+        names.extend(limits.flat_map(|value| strings(value).into_iter().chain([text(value)])));
+    }
+    for mount in survey.mounts.values() {
+        names.extend([mount.plugin.clone(), mount.accessor.clone(), mount.path.clone()]);
+    }
+    for role in survey.roles.values() {
+        names.insert(role.name.clone());
+        names.extend(role.settings.as_object().into_iter().flatten().flat_map(|(_, value)| spellings(value)));
+    }
+    names.extend(survey.entities.values().flat_map(|entity| entity.values.values().cloned()));
+    names
+}
+
+/// The values that the description of the API names.
+fn choices(described: &Value, found: &mut BTreeSet<String>) {
+    for (name, value) in described.as_object().into_iter().flatten() {
+        match name.as_str() {
+            "enum" | "default" if !value.is_object() => found.extend(spellings(value)),
+            _ => choices(value, found),
+        }
+    }
+}
+
+pub async fn read(
+    files: &[PathBuf],
+    known: HashMap<String, String>,
+    progress: &dyn Progress,
+) -> Result<Traffic, String> {
+    let bytes: u64 = files.iter().filter_map(|file| Some(file.metadata().ok()?.len())).sum();
+    let counter = Counter::new("read the audit logs, in MB", (bytes >> 20) as usize, progress);
+    let (files, done) = (files.to_owned(), Arc::new(AtomicU64::new(0)));
+    let told = done.clone();
+    let mut reading = tokio::task::spawn_blocking(move || {
+        auditlog::read(&files, &known, &mut |bytes, _| told.store(bytes, Ordering::Relaxed))
+    });
+    loop {
+        if let Ok(read) = tokio::time::timeout(Duration::from_secs(1), &mut reading).await {
+            return read.map_err(|error| error.to_string())?.map_err(|error| error.to_string());
+        }
+        counter.set((done.load(Ordering::Relaxed) >> 20) as usize);
+    }
+}
+
+/// Finds the client of each request. The share counts those that have none.
+pub fn assign(traffic: Traffic, survey: &Survey, clients: &mut Vec<Client>) -> (Vec<Logged>, LogShare) {
+    let mut share = LogShare::default();
+    (share.requests, share.distinct) = (traffic.total, traffic.requests.len() as u64);
+    (share.first, share.last) = (traffic.first, traffic.last);
+    (share.damaged_lines, share.damaged_files) = (traffic.damaged_lines, traffic.damaged_files.len() as u64);
+    (share.hashes, share.hashes_recognised) = (traffic.hashes, traffic.hashes_recognised);
+    count(&mut share, LogFate::OverLimit, traffic.over_limit);
+    let roles: HashMap<(&str, String), &String> = survey
+        .roles
+        .values()
+        .map(|role| ((role.mount.path.as_str(), role.name.to_lowercase()), &role.path))
+        .collect();
+    let (mut finder, mut logged) = (Finder::new(survey, clients), Vec::new());
+    for request in traffic.requests {
+        let identity = request.identity.map(|number| &traffic.identities[number]);
+        let path = format!("{}{}", request.namespace, request.path);
+        let method = survey.mount_of(&path).filter(|(mount, rest)| mount.is_auth && is_login(rest));
+        let sender = match (method, identity) {
+            _ if operation(request.operation).is_none() => Err(LogFate::NotSent),
+            (Some((method, _)), identity) => {
+                let role = identity
+                    .and_then(|identity| roles.get(&(method.path.as_str(), identity.role.to_lowercase())));
+                role.map(|path| Sender::Role((*path).clone())).ok_or(LogFate::NoCredential)
+            }
+            (None, Some(identity)) if identity.token_policies == ["response-wrapping"] => {
+                Err(LogFate::NoToken)
+            }
+            (None, Some(identity)) => {
+                finder.find(identity, &request.namespace).map(Sender::Client).ok_or(LogFate::UnknownClient)
+            }
+            (None, None) if request.outcome == auditlog::Outcome::Denied => Err(LogFate::NoToken),
+            (None, None) => Ok(Sender::Client(ANONYMOUS)),
+        };
+        match sender {
+            Ok(sender) => logged.push(Logged { request, sender }),
+            Err(fate) => count(&mut share, fate, request.times),
+        }
+    }
+    (logged, share)
+}
+
+pub fn count(share: &mut LogShare, fate: LogFate, times: u64) {
+    if times > 0 {
+        *share.fates.entry(fate).or_default() += times;
+    }
+}
+
+fn is_login(below_mount: &str) -> bool {
+    below_mount == "login" || below_mount.starts_with("login/") || below_mount.starts_with("oidc/")
+}
+
+fn operation(logged: auditlog::Operation) -> Option<Operation> {
+    Some(match logged {
+        auditlog::Operation::Read => Operation::Read,
+        auditlog::Operation::List => Operation::List,
+        auditlog::Operation::Create | auditlog::Operation::Update => Operation::Update,
+        auditlog::Operation::Patch => Operation::Patch,
+        auditlog::Operation::Delete => Operation::Delete,
+        auditlog::Operation::Other => return None,
+    })
+}
+
+/// The request with something in place of each unknown value. If some of that is made up, also the request without it.
+pub fn to_send(
+    logged: &auditlog::Request,
+    client: &Client,
+    rules: &Rules,
+) -> Option<(Request, Option<Request>)> {
+    let path = format!("{}{}", logged.namespace, logged.path);
+    let mut request = Request::new(operation(logged.operation)?, path, Value::Null);
+    (request.purpose, request.wrap_ttl_s) = (Purpose::Logged, logged.wrap_ttl);
+    let Some(fields) = logged.data.as_object().filter(|fields| !fields.is_empty()) else {
+        return Some((request, None));
+    };
+    let is_of_secret = rules.secret_body(&request.path).is_some();
+    // The names of a secret's fields are the user's own.
+    if !is_of_secret {
+        request.variant =
+            format!("with {}", fields.keys().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", "));
+    }
+    let uses = rules.objects.uses(&request.path).iter().filter(|used| used.operation == request.operation);
+    let mut uses: Vec<Request> = uses.filter_map(|used| rules.personal(used.clone(), client)).collect();
+    // The use that is most like the request gives its values first.
+    let likeness =
+        |used: &Request| fields.iter().filter(|(name, value)| used.body.get(name) == Some(value)).count();
+    uses.sort_by_key(|used| Reverse(likeness(used)));
+    request.before = uses.first().and_then(|used| used.before.clone());
+    let mut bodies: Vec<Value> = uses.into_iter().map(|used| used.body).collect();
+    bodies.extend(rules.secret_body(&request.path));
+    let rule = request.has_body().then(|| rules.behind(client, &request.path)).flatten();
+    let filled = |bodies: &[Value], or_else: Option<&str>| {
+        let replacement = |name: &str| {
+            let used =
+                || bodies.iter().find_map(|body| body.get(name).filter(|value| !value.is_object()).cloned());
+            let allowed = rule.as_ref().and_then(|held| allowed_value(held.rule, name));
+            allowed.or_else(used).or(or_else.map(Value::from))
+        };
+        replaced(&logged.data, "", logged.longest_array, &replacement)
+    };
+    let (whole, mut without) =
+        (filled(&bodies, Some(MADE_UP))?, filled(&bodies[..bodies.len().min(1)], None)?);
+    if is_of_secret && let Some(data) = whole.get("data") {
+        without["data"] = data.clone();
+    }
+    let fallback = (without != whole).then(|| Request { body: without, ..request.clone() });
+    Some((Request { body: whole, ..request }, fallback))
+}
+
+/// `None` if the value is unknown and has no replacement. `name` is that of its field. An array that the
+/// reader has cut gets the length `longest` again.
+fn replaced(
+    value: &Value,
+    name: &str,
+    longest: usize,
+    replacement: &dyn Fn(&str) -> Option<Value>,
+) -> Option<Value> {
+    Some(match value {
+        Value::String(text) if text == UNKNOWN => replacement(name)?,
+        Value::Array(items) => {
+            let length = if items.len() == ITEMS_MAX { longest } else { items.len() };
+            let items = items
+                .iter()
+                .cycle()
+                .take(length)
+                .filter_map(|item| replaced(item, name, longest, replacement));
+            items.flat_map(|item| item.as_array().cloned().unwrap_or_else(|| vec![item])).collect()
+        }
+        Value::Object(fields) => fields
+            .iter()
+            .filter_map(|(name, value)| Some((name.clone(), replaced(value, name, longest, replacement)?)))
+            .collect(),
+        known => known.clone(),
+    })
+}
+
+/// How far the old version of the copy did what production did.
+pub fn fate(logged: auditlog::Outcome, before: &Response) -> LogFate {
+    use auditlog::Outcome::{Denied, Failed, Succeeded, Unknown};
+    match (logged, before.outcome()) {
+        (Denied, Outcome::Denied) | (Succeeded | Unknown, Outcome::Success | Outcome::Absent) => {
+            LogFate::Replayed
+        }
+        (Failed, Outcome::Denied | Outcome::Error | Outcome::Unsupported) => LogFate::Replayed,
+        (Denied, _) | (_, Outcome::Denied | Outcome::Unsupported) => LogFate::NotAsInProduction,
+        (Failed, _) | (_, Outcome::Error) => LogFate::PermissionOnly,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client_identity::all_clients;
+    use crate::engine_requests::tests::cluster;
+    use serde_json::json;
+
+    fn bodies(path: &str, data: Value) -> (Value, Option<Value>) {
+        let (survey, objects) = cluster();
+        let logged = auditlog::Request {
+            identity: None,
+            operation: auditlog::Operation::Update,
+            namespace: String::new(),
+            path: path.to_owned(),
+            data,
+            longest_array: 0,
+            wrap_ttl: 0,
+            outcome: auditlog::Outcome::Succeeded,
+            times: 1,
+        };
+        let rules = Rules::new(&survey, &survey, &objects);
+        let (request, fallback) = to_send(&logged, &all_clients(&survey)[0], &rules).unwrap();
+        (request.body, fallback.map(|fallback| fallback.body))
+    }
+
+    #[test]
+    fn an_unknown_value_is_replaced_by_one_that_the_engine_takes() {
+        let batch = json!({ "batch_input": [{ "plaintext": UNKNOWN }], "type": "known" });
+        assert_eq!(
+            bodies("transit/encrypt/a", batch),
+            (json!({ "batch_input": [{ "plaintext": "" }], "type": "known" }), None)
+        );
+        let (whole, without) =
+            bodies("kv/data/a/db", json!({ "data": { "k": UNKNOWN }, "options": { "cas": UNKNOWN } }));
+        assert_eq!(whole["options"]["cas"], MADE_UP);
+        assert_eq!(without, Some(json!({ "data": { "k": MADE_UP }, "options": {} })));
+    }
+
+    #[test]
+    fn a_request_counts_as_replayed_only_if_the_copy_responds_as_production_did() {
+        let of = |logged, status| fate(logged, &Response { status, body: Value::Null });
+        assert_eq!(of(auditlog::Outcome::Succeeded, 200), LogFate::Replayed);
+        assert_eq!(of(auditlog::Outcome::Succeeded, 500), LogFate::PermissionOnly);
+        assert_eq!(of(auditlog::Outcome::Succeeded, 403), LogFate::NotAsInProduction);
+        assert_eq!(of(auditlog::Outcome::Denied, 200), LogFate::NotAsInProduction);
+    }
+}

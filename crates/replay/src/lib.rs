@@ -1,0 +1,206 @@
+//! Sends the requests of a cluster's own clients to two copies of it, and compares the responses.
+//!
+//! * **One state.** [`Clients::prepare`] makes tokens, credentials and ciphertexts on the old version. The caller then
+//!   copies that store, starts the other side on it, and calls [`Clients::compare`].
+//! * **Side by side.** Each request goes to both at once, so a difference can be tried again right away.
+//! * **The servers decide.** Policies only choose the requests. No table of versions takes part.
+//! * **Only for copies.** It overwrites passwords, trusted keys and secrets.
+//!
+//! Internal: the library is the crate `vaultquake`.
+
+mod access_diff;
+mod audit_replay;
+mod client_identity;
+mod compared_server;
+mod engine_requests;
+mod logins;
+mod paired_request;
+mod parameter_limit_requests;
+mod policy_parser;
+mod policy_requests;
+mod progress;
+mod read_access_config;
+mod request;
+mod request_order;
+mod request_plan;
+mod response;
+mod response_content;
+mod run_and_diff;
+mod unusual_requests;
+
+pub use compared_server::Server;
+
+use audit_replay::Logged;
+use client_identity::{ANONYMOUS, Client};
+use compared_server::for_each;
+use engine_requests::Objects;
+use logins::Logins;
+use paired_request::Sides;
+use policy_requests::Rules;
+use progress::Counter;
+use read_access_config::Survey;
+use request::{MADE_UP, Operation, Request, text};
+use request_plan::Plan;
+use run_and_diff::Comparison;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::time::Instant;
+use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_model::{ClientFacts, Gap, LogShare};
+
+/// The clients of a copy, ready to send their requests.
+pub struct Clients {
+    survey: Survey,
+    objects: Objects,
+    logins: Logins,
+    clients: Vec<Client>,
+    log: Option<(Vec<Logged>, LogShare)>,
+}
+
+impl Clients {
+    /// With audit logs, the server must allow `sys/raw`.
+    pub async fn prepare(
+        old: &Server,
+
+        audit_logs: &[PathBuf],
+        progress: &dyn Progress,
+    ) -> Result<Self, String> {
+        let began = Instant::now();
+        disable_audit(old).await;
+        let mut survey = Survey::take(old).await?;
+        let objects = Objects::find(old, &mut survey).await;
+        let Survey { policies, roles, entities, .. } = &survey;
+        let step = format!(
+            "read {} policies, {} roles and {} entities",
+            policies.len(),
+            roles.len(),
+            entities.len()
+        );
+        progress.step(&step, began.elapsed());
+        let mut traffic = None;
+        if !audit_logs.is_empty() {
+            let known = audit_replay::hashes(old, &survey, &objects).await;
+            traffic = Some(audit_replay::read(audit_logs, known, progress).await?);
+        }
+        let began = Instant::now();
+        let logins = Logins::prepare(old, &mut survey).await?;
+        let made_up = log_in_for_templates(old, &logins, &mut survey).await;
+        progress.step(&format!("make credentials for {} roles", logins.of_role.len()), began.elapsed());
+        let mut clients = client_identity::all_clients(&survey);
+        // An auth method need not record the role in the entity.
+        for (id, role) in made_up {
+            clients.retain(|client| {
+                client.entity.as_ref() != Some(&id) || client.role.as_ref().is_some_and(|own| *own != role)
+            });
+            clients.push(Client::of_entity(&id, &survey.entities[&id], survey.roles.get(&role)));
+        }
+        let log = traffic.map(|traffic| audit_replay::assign(traffic, &survey, &mut clients));
+        let counter = Counter::new("make a token for each client", clients.len() - ANONYMOUS - 1, progress);
+        client_identity::make_tokens(old, &survey, &mut clients, &|| counter.add(1)).await;
+        Ok(Self { survey, objects, logins, clients, log })
+    }
+
+    /// Both servers run on copies of the store that [`Self::prepare`] left.
+    pub async fn compare(
+        self,
+        old: &Server,
+        new: &Server,
+        progress: &dyn Progress,
+    ) -> Result<ClientFacts, String> {
+        let Self { mut survey, objects, logins, mut clients, log } = self;
+        let after = Survey::take(new).await?;
+        // Without it, nobody would try the rules that a change has added.
+        after
+            .gaps
+            .get(&Gap::NotParsed)
+            .into_iter()
+            .flatten()
+            .for_each(|name| survey.note(Gap::NotParsed, name));
+        let lacking = for_each(clients.iter_mut().skip(ANONYMOUS + 1), async |client| {
+            let policies = client.token_policies_in(&after);
+            let is_changed = policies != client.token_policies_in(&survey);
+            if is_changed {
+                client.new_token = client.make_token(new, &after, &policies).await;
+            }
+            let is_lacking = client.token.is_none() || is_changed && client.new_token.is_none();
+            is_lacking.then(|| {
+                client
+                    .role
+                    .clone()
+                    .or(client.entity_in(&survey).map(|entity| entity.name.clone()))
+                    .unwrap_or_else(|| client.token_policies.iter().cloned().collect::<Vec<_>>().join(", "))
+            })
+        });
+        lacking.await.iter().flatten().for_each(|name| survey.note(Gap::NoToken, name));
+
+        let added = after
+            .roles
+            .values()
+            .filter(|role| !survey.roles.contains_key(&role.path) && role.name != MADE_UP);
+        clients.extend(
+            added.filter(|role| role.policies().iter().any(|name| name != "default")).map(Client::of_role),
+        );
+        logins.trust_again(new).await;
+
+        let rules = Rules::new(&survey, &after, &objects);
+        let (has_log, (log, mut share)) = (log.is_some(), log.unwrap_or_default());
+        let mut plan = Plan::default();
+        // What really happened comes first, on the state as the snapshot has it.
+        plan.add_logins_and_log(&clients, &rules, &logins, log, &mut share);
+        plan.add_uses(&clients, &rules);
+        plan.add_aliases(&clients, &rules);
+        plan.add_habits(&rules);
+        plan.add_rules(&clients, &rules);
+        let mut facts = ClientFacts::default();
+        (facts.gaps, facts.log) = (survey.gaps.clone(), has_log.then_some(share));
+        let unresolved = plan.untried_templates(&rules);
+        facts.gaps.extend((!unresolved.is_empty()).then_some((Gap::NoTemplateValue, unresolved)));
+        Comparison::run(Sides { old, new }, (&rules, &clients), plan, facts, progress).await
+    }
+}
+
+/// Devices would only slow the requests down, and one whose collector is out of reach would fail some.
+async fn disable_audit(server: &Server) {
+    let devices = server.read("sys/audit").await.unwrap_or_default();
+    let mut devices: Vec<_> = devices.as_object().into_iter().flatten().collect();
+    // The request to disable one has to be audited by another.
+    devices.sort_by_key(|(_, device)| device["type"] != "socket");
+    for (device, _) in devices {
+        server
+            .as_root(&Request::bare(Operation::Delete, format!("sys/audit/{}", device.trim_end_matches('/'))))
+            .await;
+    }
+}
+
+/// Templates need an entity. So where a role gives a templated policy and nobody has logged in with it yet, we do.
+/// Returns the id of each entity that this adds to the survey, with the path of its role.
+async fn log_in_for_templates(
+    server: &Server,
+    logins: &Logins,
+    survey: &mut Survey,
+) -> Vec<(String, String)> {
+    let with_entity =
+        client_identity::all_clients(survey).into_iter().filter(|client| client.entity.is_some());
+    let with_entity: BTreeSet<String> = with_entity.filter_map(|client| client.role).collect();
+    let mut made = Vec::new();
+    for (path, logins) in logins.of_role.iter().filter(|(path, _)| !with_entity.contains(*path)) {
+        let role = &survey.roles[path];
+        let namespace = role.mount.namespace.clone();
+        if !role.gives_templates(survey) {
+            continue;
+        }
+        let Some(login) = server.send(&logins[0], None).await.filter(|login| login.succeeded()) else {
+            continue;
+        };
+        let id = text(&login.body["auth"]["entity_id"]);
+        let read = server.read(&format!("{namespace}identity/entity/id/{id}")).await;
+        if let Some(data) = read.filter(|data| data["id"] == id) {
+            survey
+                .entities
+                .entry(id.clone())
+                .or_insert_with(|| read_access_config::entity(&namespace, &data, &BTreeMap::new()));
+            made.push((id, path.clone()));
+        }
+    }
+    made
+}

@@ -1,0 +1,144 @@
+//! Logins with certificates that we sign: one that a role allows, and one for each of its restrictions that is not met.
+
+use super::{login, renewal};
+use crate::read_access_config::Role;
+use crate::request::{MADE_UP, Request, filled, first_filled, strings};
+use rcgen::{
+    BasicConstraints, CertificateParams, CertifiedIssuer, CustomExtension, DistinguishedName, DnType,
+    ExtendedKeyUsagePurpose, IsCa, KeyPair, KeyUsagePurpose, SanType, date_time_ymd,
+};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use tempfile::{NamedTempFile, TempPath};
+use x509_parser::pem::parse_x509_pem;
+
+/// Each restriction with a value that it does not allow.
+const RESTRICTIONS: [(&str, &str); 7] = [
+    ("allowed_names", "other.invalid"),
+    ("allowed_common_names", "other.invalid"),
+    ("allowed_dns_sans", "other.invalid"),
+    ("allowed_email_sans", "other@other.invalid"),
+    ("allowed_uri_sans", "spiffe://other.invalid/a"),
+    ("allowed_organizational_units", "Other"),
+    ("allowed_organizations", "Other"),
+];
+
+pub(super) struct Authority {
+    trusted: CertifiedIssuer<'static, KeyPair>,
+    foreign: CertifiedIssuer<'static, KeyPair>,
+}
+
+impl Authority {
+    pub fn new() -> Result<Self, String> {
+        let issuer = |name: &str| {
+            let mut params = CertificateParams::default();
+            params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+            params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+            params.distinguished_name.push(DnType::CommonName, name);
+            KeyPair::generate()
+                .and_then(|key| CertifiedIssuer::self_signed(params, key))
+                .map_err(|error| error.to_string())
+        };
+        Ok(Self { trusted: issuer(MADE_UP)?, foreign: issuer("foreign")? })
+    }
+
+    /// The certificate that the role has to trust, and the logins.
+    pub fn logins(&self, role: &Role) -> Option<(String, Vec<Request>)> {
+        let (key, other_key) = (KeyPair::generate().ok()?, KeyPair::generate().ok()?);
+        let allowed = params(&role.name, &role.settings);
+        let own = allowed.signed_by(&key, &self.trusted).ok()?.pem();
+        let trusted =
+            if is_authority(&role.settings["certificate"]) { self.trusted.pem() } else { own.clone() };
+        let right = Request { certificate: files(own, &key), ..login(role, json!({ "name": role.name })) };
+        let showing = |request: Request, params: &CertificateParams, key: &KeyPair, issuer| {
+            Some(Request { certificate: files(params.signed_by(key, issuer).ok()?.pem(), key), ..request })
+        };
+        let mut next = allowed.clone();
+        next.not_before = date_time_ymd(2000, 1, 1);
+        let renewal = renewal(role, &right);
+        let mut logins = vec![
+            right.clone(),
+            showing(
+                right.varied("with a certificate of another authority", Value::Null),
+                &allowed,
+                &other_key,
+                &self.foreign,
+            )?,
+            showing(
+                right.habit("with a certificate that was issued again", Value::Null),
+                &next,
+                &key,
+                &self.trusted,
+            )?,
+            showing(
+                renewal.habit("with the next certificate", Value::Null),
+                &next,
+                &other_key,
+                &self.trusted,
+            )?,
+        ];
+        let wrong = RESTRICTIONS.iter().map(|(name, other)| (*name, json!([other])));
+        for (name, other) in wrong.chain([("required_extensions", Value::Null)]) {
+            if !strings(&role.settings[name]).is_empty() {
+                let mut settings = role.settings.clone();
+                settings[name] = other;
+                let request = right.varied(format!("with a certificate outside of {name}"), Value::Null);
+                logins.push(showing(request, &params(&role.name, &settings), &other_key, &self.trusted)?);
+            }
+        }
+        Some((trusted, logins))
+    }
+}
+
+/// A role trusts either an authority or one certificate of a client.
+fn is_authority(pem: &Value) -> bool {
+    let pem = pem.as_str().and_then(|pem| parse_x509_pem(pem.as_bytes()).ok());
+    pem.is_none_or(|(_, pem)| pem.parse_x509().ok().is_none_or(|certificate| certificate.is_ca()))
+}
+
+fn files(certificate: String, key: &KeyPair) -> Option<Arc<[TempPath; 2]>> {
+    let file = |text: String| {
+        let path = NamedTempFile::new().ok()?.into_temp_path();
+        std::fs::write(&path, text).ok().map(|()| path)
+    };
+    Some(Arc::new([file(certificate)?, file(key.serialize_pem())?]))
+}
+
+/// A certificate that these settings allow.
+fn params(role: &str, settings: &Value) -> CertificateParams {
+    let allowed = |name: &str| first_filled(&settings[name]);
+    let mut params = CertificateParams::default();
+    // With these it has the identifiers of both keys, as real certificates do.
+    (params.is_ca, params.use_authority_key_identifier_extension) = (IsCa::ExplicitNoCa, true);
+    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+    params.distinguished_name = DistinguishedName::new();
+    let common_name = allowed("allowed_common_names").or(allowed("allowed_names"));
+    for (kind, value) in [
+        (DnType::CommonName, common_name.or(Some(format!("{MADE_UP}-{role}")))),
+        (DnType::OrganizationalUnitName, allowed("allowed_organizational_units")),
+        (DnType::OrganizationName, allowed("allowed_organizations")),
+    ] {
+        value.into_iter().for_each(|value| params.distinguished_name.push(kind.clone(), value));
+    }
+    let ascii = |name: &str| allowed(name)?.try_into().ok();
+    let names = [
+        ascii("allowed_dns_sans").map(SanType::DnsName),
+        ascii("allowed_email_sans").map(SanType::Rfc822Name),
+        ascii("allowed_uri_sans").map(SanType::URI),
+    ];
+    params.subject_alt_names = names.into_iter().flatten().collect();
+    params.custom_extensions =
+        strings(&settings["required_extensions"]).iter().filter_map(|text| extension(text)).collect();
+    params
+}
+
+/// From `OID:VALUE`.
+fn extension(required: &str) -> Option<CustomExtension> {
+    const UTF8_STRING: u8 = 0x0c;
+    let (oid, value) = required.split_once(':')?;
+    let oid: Vec<u64> = oid.split('.').map(|number| number.parse().ok()).collect::<Option<_>>()?;
+    let value = filled(value);
+    // Longer values need another form of the length.
+    let length = u8::try_from(value.len()).ok().filter(|length| *length < 0x80)?;
+    Some(CustomExtension::from_oid_content(&oid, [&[UTF8_STRING, length], value.as_bytes()].concat()))
+}

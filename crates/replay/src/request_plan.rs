@@ -1,0 +1,235 @@
+//! Chooses the requests, and who sends them.
+//!
+//! Of the clients that hold a rule under the same circumstances, one or two try all of it. The others send one request for each
+//! templated rule, or else one at all. Where those lose or gain access, the others are tested too.
+
+use crate::audit_replay::{self, Logged, Sender};
+use crate::client_identity::{ANONYMOUS, Client, OPERATOR};
+use crate::logins::Logins;
+use crate::policy_parser::Rule;
+use crate::policy_requests::{ClientRule, Rules};
+use crate::request::{Operation, Request};
+use crate::request_order::is_never_sent;
+use crate::unusual_requests;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use vaultquake_auditlog as auditlog;
+use vaultquake_model::{LogFate, LogShare};
+
+/// With more groups than this, one client tries each.
+const TRIED_TWICE_MAX: usize = 1_000;
+
+/// One request of one client.
+pub struct Probe {
+    pub client: usize,
+    pub request: Request,
+    /// Sent if the old version cannot use what was made up in the request.
+    pub fallback: Option<Box<Request>>,
+    pub source: Source,
+}
+
+#[derive(Clone, Copy)]
+pub enum Source {
+    /// The place of the rule's group in the plan.
+    Rule(usize),
+    Log {
+        times: u64,
+        outcome: auditlog::Outcome,
+    },
+    /// The role behind a request that the logs have this often.
+    Behind {
+        times: u64,
+    },
+    /// A login, which concerns all clients of the role. The logs have it this often.
+    Role {
+        times: u64,
+    },
+    Other,
+}
+
+/// The clients that hold a rule under the same circumstances.
+pub struct Group<'s> {
+    pub rule: ClientRule<'s>,
+    /// Those that did not try all of it, each with the rule's path for it.
+    pub others: Vec<(usize, String)>,
+    /// The number of requests that try it.
+    pub requests: usize,
+}
+
+#[derive(Default)]
+pub struct Plan<'s> {
+    pub probes: Vec<Probe>,
+    pub groups: Vec<Group<'s>>,
+}
+
+impl<'s> Plan<'s> {
+    fn add(&mut self, client: usize, source: Source, requests: impl IntoIterator<Item = Request>) {
+        self.probes.extend(requests.into_iter().map(|request| Probe {
+            client,
+            request,
+            fallback: None,
+            source,
+        }));
+    }
+
+    pub fn add_rules(&mut self, clients: &[Client], rules: &Rules<'s>) {
+        let (mut places, mut known) = (BTreeMap::new(), HashMap::new());
+        let mut unusual = vec![0; clients.len()];
+        let with_token =
+            clients.iter().enumerate().skip(ANONYMOUS + 1).filter(|(_, client)| client.token.is_some());
+        for (number, client) in with_token {
+            let (held, class) = (rules.held_by(client), rules.class_of(client));
+            unusual[number] = class.unusual.len();
+            // One request shows whether its token works as a whole.
+            let mut is_checked = held.iter().any(ClientRule::is_personal);
+            // Comparing each rule with all others takes long, and is the same for clients with the same rules.
+            let key: Vec<_> = held
+                .iter()
+                .map(|rule| (rule.policy, rule.number, rule.is_personal().then(|| rule.pattern.clone())))
+                .collect();
+            let likenesses =
+                known.entry((key, class)).or_insert_with_key(|(_, class)| rules.likenesses(class, &held));
+            for (rule, likeness) in held.iter().zip(likenesses) {
+                let place = *places.entry(*likeness).or_insert(self.groups.len());
+                if place == self.groups.len() {
+                    self.groups.push(Group { rule: rule.clone(), others: Vec::new(), requests: 0 });
+                }
+                self.groups[place].others.push((number, rule.pattern.clone()));
+                if rule.is_personal() || !is_checked && !rule.rule.grants("deny") {
+                    is_checked = true;
+                    self.add(number, Source::Rule(place), [rules.spot_check(number, rule)]);
+                }
+            }
+        }
+        for place in 0..self.groups.len() {
+            let mut holders = std::mem::take(&mut self.groups[place].others);
+            // The token of a client with unusual values may fail everywhere, and would show nothing.
+            holders.sort_by_key(|(number, _)| unusual[*number]);
+            let every = holders.len().div_ceil(if self.groups.len() > TRIED_TWICE_MAX { 1 } else { 2 });
+            for (at, holder) in holders.into_iter().enumerate() {
+                if at % every != 0 {
+                    self.groups[place].others.push(holder);
+                    continue;
+                }
+                let requests = self.groups[place].requests_of(&holder, clients, rules);
+                self.groups[place].requests = requests.len();
+                self.add(holder.0, Source::Rule(place), requests);
+            }
+        }
+    }
+
+    /// The policies with a template for which no client has a value.
+    pub fn untried_templates(&self, rules: &Rules) -> BTreeSet<String> {
+        let tried: BTreeSet<_> =
+            self.groups.iter().map(|group| (group.rule.policy, &group.rule.rule.path)).collect();
+        let is_untried =
+            |name: &str, rule: &Rule| rule.is_templated() && !tried.contains(&(name, &rule.path));
+        let policies =
+            rules.old.policies.iter().filter(|(name, policy)| name[policy.namespace.len()..] != *"default");
+        policies
+            .filter(|(name, policy)| policy.rules.iter().any(|rule| is_untried(name, rule)))
+            .map(|(name, _)| name.clone())
+            .collect()
+    }
+
+    /// The operator uses every key and role, whether a policy names it or not.
+    pub fn add_uses(&mut self, clients: &[Client], rules: &Rules) {
+        let uses = rules
+            .objects
+            .all_uses()
+            .filter_map(|request| rules.personal(request.clone(), &clients[OPERATOR]));
+        self.add(OPERATOR, Source::Other, uses);
+    }
+
+    /// A token keeps its entity and groups when their aliases are gone, and the next login does not.
+    pub fn add_aliases(&mut self, clients: &[Client], rules: &Rules) {
+        let read = |path: String| Request::bare(Operation::ReadRole, path);
+        for (number, client) in clients.iter().enumerate() {
+            let (Some(old), Some(new)) = (client.entity_in(rules.old), client.entity_in(rules.new)) else {
+                continue;
+            };
+            let gone =
+                old.aliases.iter().filter(|alias| new.aliases.iter().all(|other| other.id != alias.id));
+            let paths = gone.map(|alias| format!("{}identity/entity-alias/id/{}", old.namespace, alias.id));
+            self.add(number, Source::Other, paths.map(read));
+        }
+        self.add(
+            OPERATOR,
+            Source::Other,
+            rules.old.group_aliases.difference(&rules.new.group_aliases).cloned().map(read),
+        );
+    }
+
+    pub fn add_habits(&mut self, rules: &Rules) {
+        self.add(OPERATOR, Source::Other, unusual_requests::with_token(rules.old, rules.objects));
+        self.add(ANONYMOUS, Source::Other, unusual_requests::without_token());
+    }
+
+    /// Also adds the logins, because those of the logs count for ours.
+    pub fn add_logins_and_log(
+        &mut self,
+        clients: &[Client],
+        rules: &Rules,
+        logins: &Logins,
+        log: Vec<Logged>,
+        share: &mut LogShare,
+    ) {
+        let mut logins_of: BTreeMap<String, u64> = BTreeMap::new();
+        for Logged { request: logged, sender } in log {
+            let number = match sender {
+                Sender::Client(number) => number,
+                Sender::Role(path) => {
+                    *logins_of.entry(path).or_default() += logged.times;
+                    continue;
+                }
+            };
+            let has_token = number == ANONYMOUS || clients[number].token.is_some();
+            let Some((mut request, fallback)) =
+                audit_replay::to_send(&logged, &clients[number], rules).filter(|_| has_token)
+            else {
+                audit_replay::count(share, LogFate::UnknownClient, logged.times);
+                continue;
+            };
+            let ends_the_operator = number == OPERATOR && request.path.ends_with("token/revoke-self");
+            if is_never_sent(&request, rules.old) || ends_the_operator {
+                request = Request::bare(Operation::Capabilities, request.path);
+            }
+            let roles =
+                rules.objects.uses(&request.path).iter().filter(|used| used.operation == Operation::ReadRole);
+            let is_given = logged.outcome == auditlog::Outcome::Succeeded;
+            self.add(number, Source::Behind { times: logged.times }, roles.filter(|_| is_given).cloned());
+            let source = Source::Log { times: logged.times, outcome: logged.outcome };
+            self.probes.push(Probe { client: number, request, fallback: fallback.map(Box::new), source });
+        }
+        let first_of_role: BTreeMap<&String, usize> = clients
+            .iter()
+            .enumerate()
+            .rev()
+            .filter_map(|(number, client)| Some((client.role.as_ref()?, number)))
+            .collect();
+        for (path, number) in first_of_role {
+            let times = logins_of.remove(path).unwrap_or(0);
+            match logins.of_role.get(path).and_then(|logins| logins.split_first()) {
+                Some((right, others)) => {
+                    self.add(number, Source::Role { times }, [right.clone()]);
+                    self.add(number, Source::Other, others.to_vec());
+                }
+                None => self.add(number, Source::Role { times }, [Request::bare(Operation::ReadRole, path)]),
+            }
+        }
+    }
+}
+
+impl Group<'_> {
+    pub fn requests_of(
+        &self,
+        (number, pattern): &(usize, String),
+        clients: &[Client],
+        rules: &Rules,
+    ) -> Vec<Request> {
+        rules.requests(
+            *number,
+            &clients[*number],
+            &ClientRule { pattern: pattern.clone(), ..self.rule.clone() },
+        )
+    }
+}

@@ -1,0 +1,165 @@
+//! The run in one sentence, based only on the result. It claims nothing that was not measured.
+
+use crate::{labels, network, number_format, violations};
+use vaultquake_model::{FaultRow, InvariantId, InvariantRow, ObjectiveId, Outage, RunResult, Verdict};
+
+/// For example `OpenBao 2.7.2, 3 nodes, leader n2 killed: writes stopped for 11.3 s, reads did not stop; none of
+/// 1,234 acknowledged writes was lost.` `nodes` is the number of watched nodes, if known.
+pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
+    let mut subject = vec![labels::servers_name(&result.server)];
+    if let Some(nodes) = nodes.filter(|nodes| *nodes > 0) {
+        subject.push(number_format::counted(nodes as u64, "node"));
+    }
+    if let Some(faults) = faults(&result.faults) {
+        subject.push(faults);
+    } else if has_operations(result) {
+        subject.push("undisturbed".to_owned());
+    }
+    let mut findings = vec![];
+    // A server that breaks down is the most important news.
+    findings.extend(broke_down(result));
+    if has_operations(result) {
+        findings.push(service(result));
+    }
+    findings.extend(latency(result));
+    findings.extend(network::stale_phrase(result));
+    findings.extend(restored(result));
+    findings.extend(lost_writes(result));
+    if findings.is_empty() {
+        findings.push("nothing was measured".to_owned());
+    }
+    format!("{}: {}.", subject.join(", "), findings.join("; "))
+}
+
+fn broke_down(result: &RunResult) -> Option<String> {
+    let row = result
+        .invariants
+        .iter()
+        .find(|row| row.id == InvariantId::ServerSound.name() && row.verdict == Verdict::Fail)?;
+    violations::headline(row)
+}
+
+fn has_operations(result: &RunResult) -> bool {
+    result.load.iter().any(|row| row.sent > 0)
+}
+
+fn faults(faults: &[FaultRow]) -> Option<String> {
+    let first = faults.first()?;
+    let without_effect = faults.iter().filter(|fault| fault.applied_ms.is_none()).count();
+    let what = match faults.len() {
+        1 if without_effect == 1 => return Some(labels::fault_without_effect(first)),
+        1 => labels::fault_phrase(first),
+        2 | 3 => faults.iter().map(labels::fault_phrase).collect::<Vec<_>>().join(", then "),
+        many => format!("{many} faults, starting with: {}", labels::fault_phrase(first)),
+    };
+    match without_effect {
+        0 => Some(what),
+        n => Some(format!("{what} ({n} without effect)")),
+    }
+}
+
+/// How long each kind of request had no success. If there was no such gap, the share that failed.
+fn service(result: &RunResult) -> String {
+    let kinds = [
+        ("writes", &["kv2.write", "kv2.cas", "kv1.write"][..]),
+        ("reads", &["kv2.read", "kv1.read"]),
+        ("logins", &["approle.login"]),
+    ];
+    let mut phrases = vec![];
+    let mut any_failed = false;
+    for (noun, operations) in kinds {
+        let asked = |operation: &str| operations.contains(&operation);
+        if !result.load.iter().any(|row| asked(&row.operation) && row.sent > 0) {
+            continue;
+        }
+        let worst = result
+            .outages
+            .iter()
+            .filter(|outage| asked(&outage.operation))
+            .max_by(|a, b| length_ms(a).total_cmp(&length_ms(b)));
+        let whole = result.load.iter().filter(|row| asked(&row.operation) && row.phase == "all");
+        let (failed, attempted) = whole.fold((0, 0), |(failed, attempted), row| {
+            let refused = row.failed.saturating_sub(row.conflicts);
+            (failed + refused + row.unknown, attempted + row.ok + row.failed + row.unknown)
+        });
+        any_failed |= failed > 0;
+        phrases.push(match worst {
+            Some(outage) => format!("{noun} stopped for {}", number_format::duration(length_ms(outage))),
+            None if failed > 0 => {
+                let share = number_format::percent(failed as f64 * 100.0 / attempted as f64);
+                format!("{share} of {noun} failed (no gap of 100 ms or more)")
+            }
+            None => format!("{noun} did not stop"),
+        });
+    }
+    match phrases.len() {
+        0 => "no outage could be measured".to_owned(),
+        _ if result.outages.is_empty() && !any_failed => "no outage was seen".to_owned(),
+        _ => phrases.join(", "),
+    }
+}
+
+pub fn length_ms(outage: &Outage) -> f64 {
+    outage.end_ms - outage.start_ms
+}
+
+/// Without faults, the latency is the main result.
+fn latency(result: &RunResult) -> Option<String> {
+    if !result.faults.is_empty() {
+        return None;
+    }
+    let shown = [
+        (ObjectiveId::ReadP99, "read p99"),
+        (ObjectiveId::WriteP99, "write p99"),
+        (ObjectiveId::ThroughputNode, "highest sustained rate"),
+    ];
+    let figures: Vec<String> = shown
+        .into_iter()
+        .filter_map(|(id, name)| {
+            let row = result.objectives.iter().find(|row| row.id == id.name() && row.measured.is_some())?;
+            Some(format!("{name} {}", crate::result_rows::objective(row).measured))
+        })
+        .collect();
+    (!figures.is_empty()).then(|| figures.join(", "))
+}
+
+/// Says that a snapshot was restored completely. If it was not, the reasons say so.
+fn restored(result: &RunResult) -> Option<String> {
+    let is_whole =
+        |row: &&InvariantRow| row.id == InvariantId::SnapshotEqual.name() && row.verdict == Verdict::Pass;
+    let row = result.invariants.iter().find(is_whole)?;
+    let after = match &row.metrics {
+        Some(metrics) => {
+            metrics.restore_ms.map(|ms| format!("served requests {:.1} s after the upload", ms / 1e3))
+        }
+        // Older results have the number only in the note.
+        None => row.note.split("; ").find(|part| part.starts_with("served")).map(str::to_owned),
+    };
+    let after = after.map(|served| format!("; the cluster restored from it {served}")).unwrap_or_default();
+    Some(format!("a snapshot contained all {} versions{after}", number_format::count(row.checked)))
+}
+
+fn lost_writes(result: &RunResult) -> Option<String> {
+    let row =
+        result.invariants.iter().find(|row| row.id == InvariantId::NoLostWrites.name() && row.checked > 0)?;
+    let of = number_format::counted(row.checked, "acknowledged write");
+    if row.violations.is_empty() {
+        return Some(match row.verdict {
+            Verdict::Pass => format!("none of {of} was lost"),
+            _ => format!("{of} checked, without a clear answer"),
+        });
+    }
+    let counted = result
+        .objectives
+        .iter()
+        .find(|row| row.id == ObjectiveId::FailoverRpo.name())
+        .and_then(|row| row.measured);
+    let (new, known) = (violations::count(row, false), violations::count(row, true));
+    let (lost, remark) = match counted {
+        Some(lost) if lost >= 1.0 => (lost as u64, ""),
+        _ if new == 0 => (known, " (a known finding)"),
+        _ => (new, ""),
+    };
+    let verb = if lost == 1 { "was" } else { "were" };
+    Some(format!("{} of {of} {verb} lost{remark}", number_format::count(lost)))
+}
