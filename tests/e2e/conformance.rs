@@ -14,8 +14,7 @@ use vaultquake_conformance::{Case, Concurrency, Divergences, Limits, ServerUnder
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{CaseOutcome, CaseResult, CaseStatus, Server};
 use vaultquake_scenario as scenario;
-use vaultquake_test_support::Unmet;
-use vaultquake_test_support::default_server;
+use vaultquake_test_support::{Unmet, default_server};
 
 /// One cluster for all tests.
 struct Bench {

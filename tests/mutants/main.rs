@@ -32,8 +32,7 @@ use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, pro
 use vaultquake_cluster::services::Installation;
 use vaultquake_model::record::{RunFolder, SavedRun};
 use vaultquake_run::watchdog;
-use vaultquake_test_support::Unmet;
-use vaultquake_test_support::{default_postgres, default_server};
+use vaultquake_test_support::{Unmet, default_postgres, default_server};
 
 /// The table of bugs and checkers, written whenever the saved runs are judged.
 const TABLE: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/planted-bugs.md");

@@ -1,7 +1,8 @@
 //! Reads audit logs of Vault and OpenBao as people have them, and sums them up as distinct requests.
 //!
-//! A file passes through `decompress` (compression, encoding), `lines`, `line_formats` (prefixes, container logs) and `entry`
-//! (what the fields mean). `request_counter` counts the requests, with what `request_body` keeps of their parameters.
+//! A file passes through `decompress` (compression, encoding), `line_splitter`, `line_formats` (prefixes, container logs) and
+//! `entry_fields` (what the fields mean). `request_counter` counts the requests, with what `request_body` keeps of
+//! their parameters.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

@@ -1,8 +1,7 @@
 //! The two versions of a server that upgrade scenarios need.
 
 use crate::error::{CommandError, usage};
-use crate::options::DEFAULT_SERVER;
-use crate::options::{Backend, RunOptions, ServerChoice};
+use crate::options::{Backend, DEFAULT_SERVER, RunOptions, ServerChoice};
 use crate::server_under_test::{ServerUnderTest, as_process, in_containers, resolve_server};
 use vaultquake_cluster::server::{OFFICIAL, Product, ServerSpec, platform};
 use vaultquake_model::Server;

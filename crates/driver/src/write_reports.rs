@@ -119,9 +119,8 @@ fn write_reports(folder: &RunFolder, picture: &ChartData, result: &RunResult) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::Event;
-    use vaultquake_model::Verdict;
     use vaultquake_model::testing::kill_run;
+    use vaultquake_model::{Event, Verdict};
 
     #[test]
     fn a_secret_in_a_report_is_a_failure_of_the_harness() {

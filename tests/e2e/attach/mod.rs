@@ -14,8 +14,7 @@ use libtest_mimic::Failed;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
-use vaultquake_test_support::Unmet;
-use vaultquake_test_support::default_server;
+use vaultquake_test_support::{Unmet, default_server};
 
 type Test = fn(&fixture::Ground) -> Result<(), Failed>;
 

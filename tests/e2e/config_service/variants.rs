@@ -17,8 +17,7 @@ use vaultquake_conformance::{Case, Concurrency, Divergences, Limits, ServerUnder
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{CaseOutcome, CaseStatus, Server};
 use vaultquake_scenario as scenario;
-use vaultquake_test_support::Unmet;
-use vaultquake_test_support::default_server;
+use vaultquake_test_support::{Unmet, default_server};
 
 pub struct Variant {
     /// The name for `--broken`.

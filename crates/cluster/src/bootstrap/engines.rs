@@ -2,12 +2,10 @@
 
 use super::BootstrapError;
 use reqwest::Method;
-use serde_json::Value;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::time::Duration;
 use vaultquake_client::Client;
-use vaultquake_model::Span;
-use vaultquake_model::{Engine, Kv, Pki};
+use vaultquake_model::{Engine, Kv, Pki, Span};
 
 /// Enables the engine and sets it up. Returns a remark for the progress line if the engine existed before.
 pub(super) async fn enable(

@@ -1,7 +1,6 @@
 //! Probes a link: sends small records that contain their own time to a listener behind the proxy.
 
-use super::link_state::Network;
-use super::link_state::Registration;
+use super::link_state::{Network, Registration};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;

@@ -3,8 +3,7 @@
 //! changing its address.
 
 use super::aws_kms::{AWS_KEY, AwsKms};
-use super::transit_kms::TransitServer;
-use super::transit_kms::{BACK_WITHIN, Done, EVERY, failed};
+use super::transit_kms::{BACK_WITHIN, Done, EVERY, TransitServer, failed};
 use crate::backend::SealStanza;
 use crate::machine::poll_until;
 use crate::machine::ports::{self, ReservedPort};

@@ -11,7 +11,7 @@
 //!   load. The cases check the records of these outages, so many cases take no longer than one, and an edited
 //!   record can make each of them fail separately. This is possible only for a service that Vaultquake starts in
 //!   front of its own cluster, because it stops no other cluster.
-//! * **Values contain the number of their write,** so a record shows which value is old (`traffic`). Three things
+//! * **Values contain the number of their write,** so a record shows which value is old (`concurrent_clients`). Three things
 //!   can bring back an old value after an acknowledged write: a slow read that fills the cache after the write
 //!   emptied it, a standby or a former leader that is behind, and a write whose response was lost.
 //! * **If the document contradicts itself, both sentences are cases.** A service that follows one of them differs

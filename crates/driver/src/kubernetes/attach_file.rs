@@ -4,8 +4,7 @@
 use super::address_watcher::AddressWatcher;
 use super::connect::{KubeFailure, open, runtime, trouble};
 use crate::exit::Exit;
-use crate::options::KubeOptions;
-use crate::options::{Backend, RunOptions};
+use crate::options::{Backend, KubeOptions, RunOptions};
 use crate::run_scenarios;
 use crate::writable_folders::check_out;
 use serde_json::{Value, json};

@@ -2,8 +2,7 @@
 //! in it as resources.
 
 use super::allowlist::kept;
-use super::denylist::below;
-use super::denylist::{names_max, skip_reason};
+use super::denylist::{below, names_max, skip_reason};
 use super::namespace_reader::{NamespaceReader, refused};
 use crate::crawl::{Scope, walk_within, without};
 use futures_util::StreamExt;

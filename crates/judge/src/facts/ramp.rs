@@ -2,8 +2,10 @@
 
 use super::confidence_interval::quantile_ranks;
 use super::cpu_contention::{OTHERS_CORES_MAX, others_cores, shared_cores, stolen_share};
-use super::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, Latencies, LoadOps, PhaseSpan};
-use super::{Timing, due_within, timings_within};
+use super::{
+    CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, Latencies, LoadOps, PhaseSpan, Timing, due_within,
+    timings_within,
+};
 use std::collections::BTreeSet;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Bound, Event, Operation, Outcome, Phase};

@@ -80,9 +80,8 @@ impl Occasion {
 mod tests {
     use super::*;
     use crate::invariants::{line, violation};
-    use vaultquake_model::ViolationCode as Code;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{FaultKind, Operation, Phase};
+    use vaultquake_model::{FaultKind, Operation, Phase, ViolationCode as Code};
 
     /// A write through this node, under way at this moment. n1 is cut off from 12 s to 41 s.
     fn fits(name: &str, sent_ms: f64, when: FindingConditions) -> bool {

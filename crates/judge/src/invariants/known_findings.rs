@@ -120,9 +120,8 @@ pub fn judged(
 mod tests {
     use super::*;
     use crate::invariants::violation;
-    use vaultquake_model::FaultKind;
-    use vaultquake_model::ViolationCode as Code;
     use vaultquake_model::testing::steady_run;
+    use vaultquake_model::{FaultKind, ViolationCode as Code};
 
     fn finding(always: bool) -> KnownFinding {
         KnownFinding {

@@ -1,9 +1,8 @@
 //! Decodes an unseal key from hex or Base64.
 
-use base64::Engine;
-use base64::alphabet;
 use base64::engine::DecodePaddingMode;
 use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig};
+use base64::{Engine, alphabet};
 
 /// The length of a root key, and of a share of one.
 const KEY_BYTES: [usize; 2] = [32, 33];

@@ -1,7 +1,8 @@
 //! Random faults: what may be drawn, how often, and with which probabilities.
 
-use crate::{Between, Cut, FaultKind, Impairment, LinkFault, Shape, Span, Target};
-use crate::{Disk, ResourceFault, Step, When};
+use crate::{
+    Between, Cut, Disk, FaultKind, Impairment, LinkFault, ResourceFault, Shape, Span, Step, Target, When,
+};
 use serde::{Deserialize, Serialize};
 
 /// The random faults that a scenario may have in place of a timeline.

@@ -9,8 +9,7 @@ use crate::violations::{headline, kinds};
 use crate::{actions, alerts, labels, network, number_format, summary_sentence, upgrade_steps};
 use charts::{BudgetView, Chart, FailoverView, Ramp, Titled};
 use serde::Serialize;
-use vaultquake_model::{ChartData, FaultRow, InvariantRow, Outcome, RunResult};
-use vaultquake_model::{ErrorCount, LoadRow};
+use vaultquake_model::{ChartData, ErrorCount, FaultRow, InvariantRow, LoadRow, Outcome, RunResult};
 
 /// Longer lists are cut. `result.json` has all rows.
 const ROWS_MAX: usize = 200;

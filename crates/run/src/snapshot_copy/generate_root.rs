@@ -1,9 +1,8 @@
 //! Makes a root token from the unseal keys, as operators do after they have lost all tokens.
 
-use base64::Engine;
-use base64::alphabet;
 use base64::engine::DecodePaddingMode;
 use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig};
+use base64::{Engine, alphabet};
 use reqwest::Method;
 use serde_json::json;
 use vaultquake_client::Client;

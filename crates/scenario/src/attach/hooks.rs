@@ -5,8 +5,7 @@
 //! word and must not start an option.
 
 use super::file;
-use super::hook_presets::{Commands, Details, HOST, ID, PEERS};
-use super::hook_presets::{in_docker, in_kubernetes, over_ssh};
+use super::hook_presets::{Commands, Details, HOST, ID, PEERS, in_docker, in_kubernetes, over_ssh};
 use crate::error_collector::ErrorCollector;
 use crate::raw::attach::{RawAttach, RawNode, RawSharedHooks, RawWrittenHooks};
 use crate::suggest::suggest;

@@ -1,7 +1,6 @@
 //! Writes the files of a run folder that repeat the run: the schedule, the smallest schedule, and the files that both need.
 
-use super::recorded_schedule::SCHEDULE;
-use super::recorded_schedule::{Schedule, happened, named};
+use super::recorded_schedule::{SCHEDULE, Schedule, happened, named};
 use super::search::{Shrunk, Smallest};
 use crate::{Notes, as_file};
 use serde_json::json;

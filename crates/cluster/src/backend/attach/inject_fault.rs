@@ -3,8 +3,7 @@
 //!
 //! The exit status of a hook is never evidence. Only what the node shows afterwards is.
 
-use super::attached_cluster::AttachCluster;
-use super::attached_cluster::unrecorded;
+use super::attached_cluster::{AttachCluster, unrecorded};
 use super::disposable_check::{Consent, health, judge, read_cluster_ids};
 use super::intent_log::{HookProcess, OpenFault};
 use super::node_probe::{POLL_EVERY, Reaction, react, react_until};

@@ -17,7 +17,7 @@
 //! up is inconclusive.
 //!
 //! **KV version 1** numbers nothing, but its values are unique, too. That decides every key without a search
-//! (`register`). Writes that were lost and replaced before anybody read them leave no trace there.
+//! (`kv1_register`). Writes that were lost and replaced before anybody read them leave no trace there.
 //!
 //! **What a violation shows.** It comes with the smallest part of the key's history that still cannot be
 //! ordered (`shrink`). The history is shrunk by allowing more, never by leaving an effect out.
