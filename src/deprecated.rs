@@ -1,13 +1,12 @@
 //! Functions of the library that were replaced, under their old names and signatures.
 
-use crate::api::observe::{compare_nodes_and_lists, read_back_from_leader, read_restored_from};
 use std::time::Duration;
 use vaultquake_client::{ClientError, LoadClient};
 use vaultquake_cluster::backend::Node;
 use vaultquake_load::Keyspace;
 use vaultquake_model::NodeId;
 use vaultquake_model::record::Journal;
-use vaultquake_run::observe::{Listed, ReadSource};
+use vaultquake_run::observe::{self, Listed, ReadSource};
 
 #[deprecated = "use `read_back_from_leader`, which follows the leader and repeats failed reads"]
 pub async fn read_back(
@@ -19,7 +18,7 @@ pub async fn read_back(
     journal: &Journal,
 ) {
     let holder = || Some(ReadSource { node, wire });
-    read_back_from_leader(keys, written, holder, token, Duration::ZERO, journal).await;
+    observe::read_back(keys, written, holder, token, Duration::ZERO, journal).await;
 }
 
 #[deprecated = "use `read_restored_from`"]
@@ -32,10 +31,10 @@ pub async fn read_restored(
 ) -> Result<(), String> {
     // The events of a restored store name no node.
     let node = NodeId::new("restored");
-    read_restored_from(keys, written, ReadSource { node: &node, wire }, token, journal).await
+    observe::read_restored(keys, written, ReadSource { node: &node, wire }, token, journal).await
 }
 
 #[deprecated = "use `compare_nodes_and_lists`, which also finds keys that no node lists"]
 pub async fn compare_nodes(nodes: &[Node], token: &str, journal: &Journal) -> Result<(), ClientError> {
-    compare_nodes_and_lists(nodes, token, &Listed::new(), journal).await
+    observe::compare_nodes(nodes, token, &Listed::new(), journal).await
 }

@@ -16,16 +16,18 @@ const ACCEPTED: &[(&str, &str, &str)] = &[
         "the records of a run contain its scenario, and all of them name nodes and faults",
     ),
     ("model::spec::*", "model::spec::scenario", "the parts of a scenario contain steps and programs"),
-    ("cluster::backend::interface", "cluster::backend::*", "a cluster offers its hosts and links"),
     (
         "conformance::server_under_test",
         "conformance::*",
         "it owns the servers and the service that cases use",
     ),
-    ("conformance::config_service::under_test", "conformance::config_service::*", "cases share one outage"),
+    (
+        "conformance::config_service::service_process",
+        "conformance::config_service::*",
+        "cases share one outage",
+    ),
     ("load::engine::remote", "load::engine::ticker", "a remote worker runs a ticker of its own"),
     ("scenario::schema_values", "scenario::*", "the schema lists the values that the rules accept"),
-    ("scenario::yaml", "scenario::schema", "errors suggest the keys that the schema has"),
 ];
 
 /// The paths in `code`, with those of `use a::{b, c as d}` one by one, each with the name under which it is known.
@@ -40,7 +42,8 @@ fn paths(code: &str) -> Vec<(String, String)> {
         let (path, after) = (&rest[start..end], &rest[end..]);
         match after.strip_prefix('{').and_then(|list| list.split_once('}')) {
             Some((list, _)) if path.ends_with("::") => {
-                found.extend(list.split(',').map(|leaf| format!("{path}{}", leaf.trim())));
+                let leaves = list.split(',').map(str::trim).filter(|leaf| !leaf.is_empty());
+                found.extend(leaves.map(|leaf| format!("{path}{leaf}")));
             }
             _ if path.contains("::") => found.push(path.to_owned()),
             _ => {}

@@ -12,7 +12,7 @@ mod signature;
 #[cfg(test)]
 mod tests;
 
-pub use crate::server::release_error::ReleaseError;
+use super::ReleaseError;
 
 use super::cache::{Slot, remove_leftovers, sha256_of};
 use super::options::VaultReleases;
