@@ -13,7 +13,7 @@ use crate::read_access_config::Survey;
 use crate::request::{MADE_UP, Operation, Purpose, Request, spellings, strings, text};
 use crate::response::{Outcome, Response};
 use ring::hmac;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
@@ -48,8 +48,11 @@ pub async fn hashes(server: &Server, survey: &Survey, objects: &Objects) -> Hash
     }
     let mut hashes = HashMap::new();
     for device in server.list("sys/raw/audit/").await.unwrap_or_default() {
-        let read = server.read(&format!("sys/raw/audit/{device}salt")).await.unwrap_or_default();
-        let Some(salt) = read["value"].as_str() else { continue };
+        // Otherwise the server takes a salt that begins with `4` for LZ4 data, and fails to read it.
+        let as_stored = json!({ "compressed": false });
+        let read = Request::new(Operation::Read, format!("sys/raw/audit/{device}salt"), as_stored);
+        let Some(read) = server.as_root(&read).await else { continue };
+        let Some(salt) = read.body["data"]["value"].as_str() else { continue };
         let key = hmac::Key::new(hmac::HMAC_SHA256, salt.as_bytes());
         hashes.extend(
             names.iter().filter(|name| !name.is_empty()).map(|name| (hash(&key, name), name.clone())),
@@ -269,7 +272,6 @@ mod tests {
     use super::*;
     use crate::client_identity::all_clients;
     use crate::engine_requests::tests::cluster;
-    use serde_json::json;
 
     fn bodies(path: &str, data: Value) -> (Value, Option<Value>) {
         let (survey, objects) = cluster();
