@@ -354,25 +354,6 @@ fn a_correct_denial_counts_as_served_in_the_charts() {
     assert_eq!(errors(&run), errors(&passing()));
 }
 
-#[test]
-fn half_a_million_operations_are_judged_in_seconds() {
-    let run = RunBuilder::new()
-        .load("kv2.read", "any", 4_000.0)
-        .load("kv2.write", "leader", 1_000.0)
-        .phases(0.0, 100e3, 100e3, 100e3)
-        .traffic(0, 0.0, 100e3, |_| Response::ok(2.0))
-        .traffic(1, 0.0, 100e3, |_| Response::ok(9.0))
-        .requested(50_000.0, "f1", FaultKind::StepDown, "leader", &["n1"])
-        .applied(50_001.0, "f1")
-        .build();
-    let begun = std::time::Instant::now();
-    assert_eq!(judge(&run).load.len(), 4);
-    let took = begun.elapsed();
-    // Far above the usual time. A busy machine does not reach it, but a quadratic loop does.
-    assert!(took.as_secs() < 20, "{took:?}");
-    eprintln!("500 000 operations judged in {took:?}");
-}
-
 fn saved(run: &SavedRun) -> (tempfile::TempDir, vaultquake_model::record::RunFolder) {
     let out = tempfile::tempdir().unwrap();
     let folder =

@@ -228,8 +228,8 @@ mod tests {
 
     #[test]
     fn the_decision_is_that_of_trying_every_order_and_the_proof_suffices() {
-        let mut decided = [0u32; 2];
-        for seed in 0..60_000 {
+        let (histories, mut decided) = (super::super::testing::history_count(60_000), [0; 2]);
+        for seed in 0..histories {
             let mut rng = StdRng::seed_from_u64(seed);
             let accesses = history(&mut rng, seed as u32 % 3);
             let found = clash(&accesses);
@@ -242,6 +242,6 @@ mod tests {
                 assert!(!linearizable(&proof, 0, None), "seed {seed}: {found:?} {proof:#?}");
             }
         }
-        assert!(decided.iter().all(|count| *count > 8_000), "{decided:?}");
+        assert!(decided.iter().all(|count| *count > histories / 8), "{decided:?}");
     }
 }

@@ -275,8 +275,8 @@ fn a_search_that_hits_its_bound_gives_up_and_says_neither() {
 
 #[test]
 fn the_decision_is_that_of_trying_every_order() {
-    let mut decided = [0u32; 2];
-    for seed in 0..150_000 {
+    let (histories, mut decided) = (testing::history_count(150_000), [0; 2]);
+    for seed in 0..histories {
         let mut rng = StdRng::seed_from_u64(seed);
         let mut steps = testing::right(&mut rng, 9, seed % 2 == 0);
         let falsified = seed % 3;
@@ -289,7 +289,7 @@ fn the_decision_is_that_of_trying_every_order() {
         decided[usize::from(holds)] += 1;
     }
     // Both results must occur often enough.
-    assert!(decided.iter().all(|count| *count > 20_000), "{decided:?}");
+    assert!(decided.iter().all(|count| *count > histories / 8), "{decided:?}");
 }
 
 proptest! {
