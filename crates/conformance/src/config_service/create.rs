@@ -7,34 +7,22 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 pub fn register(cases: &mut Cases) {
-    add(
-        cases,
-        "config-service/create/answers-as-documented",
-        "a creation returns the configuration as version 1, with its creation and update times",
-        |service| async move {
-            let value = value("plain");
-            let created = service.create("retries", &value, false).await?;
-            created.succeeds()?.has("/key", "retries")?.has("/value", value)?.has("/is_encrypted", false)?;
-            created.has("/environment", service.environment.as_str())?;
-            created.has("/service_name", service.service_name.as_str())?.has("/version", 1)?;
-            has_times(&created)
-        },
-    );
-    add(
-        cases,
-        "config-service/create/encrypted-value-returned",
-        "the response to creating an encrypted configuration contains its value",
-        |service| async move {
-            let value = value("secret");
-            let created = service.create("api_key", &value, true).await?;
-            created
-                .succeeds()?
-                .has("/value", value.as_str())?
-                .has("/is_encrypted", true)?
-                .has("/version", 1)?;
-            Ok(())
-        },
-    );
+    let meaning = "a creation returns the configuration as version 1, with its creation and update times";
+    add(cases, "config-service/create/answers-as-documented", meaning, |service| async move {
+        let value = value("plain");
+        let created = service.create("retries", &value, false).await?;
+        created.succeeds()?.has("/key", "retries")?.has("/value", value)?.has("/is_encrypted", false)?;
+        created.has("/environment", service.environment.as_str())?;
+        created.has("/service_name", service.service_name.as_str())?.has("/version", 1)?;
+        has_times(&created)
+    });
+    let meaning = "the response to creating an encrypted configuration contains its value";
+    add(cases, "config-service/create/encrypted-value-returned", meaning, |service| async move {
+        let value = value("secret");
+        let created = service.create("api_key", &value, true).await?;
+        created.succeeds()?.has("/value", value.as_str())?.has("/is_encrypted", true)?.has("/version", 1)?;
+        Ok(())
+    });
     for (id, meaning, is_encrypted) in [
         (
             "config-service/create/plain-stored-at-the-documented-path",
@@ -55,37 +43,29 @@ pub fn register(cases: &mut Cases) {
             Ok(())
         });
     }
-    add(
-        cases,
-        "config-service/create/stored-nowhere-else",
-        "a creation stores one secret with one version in the cluster, and nothing else",
-        |service| async move {
-            service.quietly().create("api_key", &value("secret"), true).await?.succeeds()?;
-            let mount = service.kv_path("metadata", "")?;
-            let of_environment = mount.trim_end_matches('/').rsplit_once('/').map_or("", |(start, _)| start);
-            let services = service.lab.list(of_environment).await?;
-            services.is(200)?.has("/data/keys", json!([format!("{}/", service.service_name)]))?;
-            let keys = service.lab.list(mount.trim_end_matches('/')).await?;
-            keys.is(200)?.has("/data/keys", json!(["api_key"]))?;
-            service.stored_versions("api_key").await?.is(200)?.has("/data/current_version", 1)?;
-            Ok(())
-        },
-    );
-    add(
-        cases,
-        "config-service/create/services-are-apart",
-        "the same key in another service is a separate configuration",
-        |service| async move {
-            let other = service.of_another();
-            let (ours, theirs) = (value("ours"), value("theirs"));
-            service.quietly().create("api_key", &ours, false).await?.succeeds()?;
-            other.get("api_key").await?.is(404)?;
-            other.quietly().create("api_key", &theirs, false).await?.succeeds()?;
-            service.get("api_key").await?.is(200)?.has("/value", ours)?;
-            other.get("api_key").await?.is(200)?.has("/value", theirs)?;
-            Ok(())
-        },
-    );
+    let meaning = "a creation stores one secret with one version in the cluster, and nothing else";
+    add(cases, "config-service/create/stored-nowhere-else", meaning, |service| async move {
+        service.quietly().create("api_key", &value("secret"), true).await?.succeeds()?;
+        let mount = service.kv_path("metadata", "")?;
+        let of_environment = mount.trim_end_matches('/').rsplit_once('/').map_or("", |(start, _)| start);
+        let services = service.lab.list(of_environment).await?;
+        services.is(200)?.has("/data/keys", json!([format!("{}/", service.service_name)]))?;
+        let keys = service.lab.list(mount.trim_end_matches('/')).await?;
+        keys.is(200)?.has("/data/keys", json!(["api_key"]))?;
+        service.stored_versions("api_key").await?.is(200)?.has("/data/current_version", 1)?;
+        Ok(())
+    });
+    let meaning = "the same key in another service is a separate configuration";
+    add(cases, "config-service/create/services-are-apart", meaning, |service| async move {
+        let other = service.of_another();
+        let (ours, theirs) = (value("ours"), value("theirs"));
+        service.quietly().create("api_key", &ours, false).await?.succeeds()?;
+        other.get("api_key").await?.is(404)?;
+        other.quietly().create("api_key", &theirs, false).await?.succeeds()?;
+        service.get("api_key").await?.is(200)?.has("/value", ours)?;
+        other.get("api_key").await?.is(200)?.has("/value", theirs)?;
+        Ok(())
+    });
     for (field, id, meaning) in [
         (
             "value",
@@ -110,21 +90,17 @@ pub fn register(cases: &mut Cases) {
             Ok(())
         });
     }
-    add(
-        cases,
-        "config-service/create/stays-in-its-path",
-        "a key cannot write into the path of another service",
-        |service| async move {
-            let (ours, theirs) = (value("ours"), value("theirs"));
-            let other = service.of_another();
-            other.quietly().create("api_key", &theirs, false).await?.succeeds()?;
-            let leads_out = format!("../{}/api_key", other.service_name);
-            // The service may refuse this key, or store it under exactly this name. Both are correct.
-            service.quietly().create(&leads_out, &ours, false).await?;
-            other.get("api_key").await?.is(200)?.has("/value", theirs)?.has("/version", 1)?;
-            Ok(())
-        },
-    );
+    let meaning = "a key cannot write into the path of another service";
+    add(cases, "config-service/create/stays-in-its-path", meaning, |service| async move {
+        let (ours, theirs) = (value("ours"), value("theirs"));
+        let other = service.of_another();
+        other.quietly().create("api_key", &theirs, false).await?.succeeds()?;
+        let leads_out = format!("../{}/api_key", other.service_name);
+        // The service may refuse this key, or store it under exactly this name. Both are correct.
+        service.quietly().create(&leads_out, &ours, false).await?;
+        other.get("api_key").await?.is(200)?.has("/value", theirs)?.has("/version", 1)?;
+        Ok(())
+    });
 }
 
 /// Expects both times, in the document's format.

@@ -50,67 +50,44 @@ pub struct LeaderLoss {
 }
 
 pub fn register(cases: &mut Cases) {
-    add_alone(
-        cases,
-        "config-service/leader-lost/no-old-value",
-        "when the leader is killed, no read that begins after an acknowledged write returns an older value",
-        |service| async move {
-            let lost = seen(&service).await?;
-            lost.lacks("/old")?
-                .that("/reads", "is at least 100", |reads| reads.as_u64().is_some_and(|n| n >= 100))?;
-            Ok(())
-        },
-    );
-    add_alone(
-        cases,
-        "config-service/leader-lost/nothing-half-written",
-        "when the leader is killed, reads return only values that were written in full and not refused",
-        |service| async move {
-            seen(&service).await?.lacks("/from_nowhere")?;
-            Ok(())
-        },
-    );
-    add_alone(
-        cases,
-        "config-service/leader-lost/acknowledged-stays",
-        "after a leader kill, each configuration has its last acknowledged value or that of a later write",
-        |service| async move {
-            let lost = seen(&service).await?;
-            lost.has("/keys", 3)?.lacks("/lost")?;
-            Ok(())
-        },
-    );
-    add_alone(
-        cases,
-        "config-service/leader-lost/refused-as-documented",
-        "without a leader, a write that fails returns the documented error",
-        |service| async move {
-            seen(&service).await?.lacks("/other_failures")?;
-            Ok(())
-        },
-    );
-    add_alone(
-        cases,
-        "config-service/leader-lost/encrypted-never-in-redis",
-        "no encrypted value is sent to Redis while the cluster loses and replaces its leader",
-        |service| async move {
-            let lost = seen(&service).await?;
-            lost.has("/told_secret", false)?.has("/holds_secret", false)?.has("/told_plain", true)?;
-            Ok(())
-        },
-    );
-    add_alone(
-        cases,
-        "config-service/leader-lost/status-tells",
-        "the status shows vault_enabled=false without a leader, and true before and afterwards",
-        |service| async move {
-            let lost = seen(&service).await?;
-            lost.has("/enabled_before", true)?
-                .has("/told_while_lost", true)?
-                .has("/enabled_afterwards", true)?;
-            Ok(())
-        },
-    );
+    let meaning =
+        "when the leader is killed, no read that begins after an acknowledged write returns an older value";
+    add_alone(cases, "config-service/leader-lost/no-old-value", meaning, |service| async move {
+        let lost = seen(&service).await?;
+        lost.lacks("/old")?
+            .that("/reads", "is at least 100", |reads| reads.as_u64().is_some_and(|n| n >= 100))?;
+        Ok(())
+    });
+    let meaning =
+        "when the leader is killed, reads return only values that were written in full and not refused";
+    add_alone(cases, "config-service/leader-lost/nothing-half-written", meaning, |service| async move {
+        seen(&service).await?.lacks("/from_nowhere")?;
+        Ok(())
+    });
+    let meaning =
+        "after a leader kill, each configuration has its last acknowledged value or that of a later write";
+    add_alone(cases, "config-service/leader-lost/acknowledged-stays", meaning, |service| async move {
+        let lost = seen(&service).await?;
+        lost.has("/keys", 3)?.lacks("/lost")?;
+        Ok(())
+    });
+    let meaning = "without a leader, a write that fails returns the documented error";
+    add_alone(cases, "config-service/leader-lost/refused-as-documented", meaning, |service| async move {
+        seen(&service).await?.lacks("/other_failures")?;
+        Ok(())
+    });
+    let meaning = "no encrypted value is sent to Redis while the cluster loses and replaces its leader";
+    add_alone(cases, "config-service/leader-lost/encrypted-never-in-redis", meaning, |service| async move {
+        let lost = seen(&service).await?;
+        lost.has("/told_secret", false)?.has("/holds_secret", false)?.has("/told_plain", true)?;
+        Ok(())
+    });
+    let meaning = "the status shows vault_enabled=false without a leader, and true before and afterwards";
+    add_alone(cases, "config-service/leader-lost/status-tells", meaning, |service| async move {
+        let lost = seen(&service).await?;
+        lost.has("/enabled_before", true)?.has("/told_while_lost", true)?.has("/enabled_afterwards", true)?;
+        Ok(())
+    });
 }
 
 async fn seen(service: &Service) -> Checked<Response> {

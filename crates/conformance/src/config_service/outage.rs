@@ -77,21 +77,20 @@ pub fn register(cases: &mut Cases) {
             Ok(())
         });
     }
-    add_alone(
-        cases,
-        "config-service/unavailable/status-tells",
-        "the status shows vault_enabled=false while the cluster is down, and true before and afterwards",
-        |service| async move {
-            seen(&service, "status before").await?.is(200)?.has("/vault_enabled", true)?;
-            seen(&service, "status while away").await?.is(200)?.has("/vault_enabled", false)?;
-            seen(&service, "status afterwards").await?.is(200)?.has("/vault_enabled", true)?;
-            Ok(())
-        },
-    );
+    let meaning =
+        "the status shows vault_enabled=false while the cluster is down, and true before and afterwards";
+    add_alone(cases, "config-service/unavailable/status-tells", meaning, |service| async move {
+        seen(&service, "status before").await?.is(200)?.has("/vault_enabled", true)?;
+        seen(&service, "status while away").await?.is(200)?.has("/vault_enabled", false)?;
+        seen(&service, "status afterwards").await?.is(200)?.has("/vault_enabled", true)?;
+        Ok(())
+    });
+    let meaning =
+        "writes refused during an outage are not in the cluster afterwards, and earlier data is unchanged";
     add_alone(
         cases,
         "config-service/unavailable/nothing-written-to-the-cluster",
-        "writes refused during an outage are not in the cluster afterwards, and earlier data is unchanged",
+        meaning,
         |service| async move {
             for response in ["stored new afterwards", "stored new encrypted afterwards"] {
                 seen(&service, response).await?.is(404)?;
@@ -104,55 +103,38 @@ pub fn register(cases: &mut Cases) {
             Ok(())
         },
     );
-    add_alone(
-        cases,
-        "config-service/unavailable/nothing-written-to-redis",
-        "the values of writes that are refused during an outage are never sent to Redis",
-        |service| async move {
-            let redis = seen(&service, "redis").await?;
-            redis.has("/told_refused", false)?.has("/holds_refused", false)?;
-            redis.that("/bytes", "is above 0, so the recording worked", |bytes| {
-                bytes.as_u64().is_some_and(|bytes| bytes > 0)
-            })?;
-            Ok(())
-        },
-    );
-    add_alone(
-        cases,
-        "config-service/unavailable/encrypted-never-in-redis",
-        "no encrypted value is sent to Redis while the cluster is down or when it returns",
-        |service| async move {
-            seen(&service, "redis").await?.has("/told_secret", false)?.has("/holds_secret", false)?;
-            Ok(())
-        },
-    );
-    add_alone(
-        cases,
-        "config-service/unavailable/served-again-as-it-was",
-        "after an outage, each configuration is unchanged, and refused creations return 404",
-        |service| async move {
-            seen(&service, "get new afterwards").await?.is(404)?.lacks("/value")?;
-            seen(&service, "get new encrypted afterwards").await?.is(404)?.lacks("/value")?;
-            for (response, is_encrypted) in
-                [("get plain afterwards", false), ("get encrypted afterwards", true)]
-            {
-                let read = seen(&service, response).await?;
-                read.is(200)?.has("/version", 1)?.has("/is_encrypted", is_encrypted)?;
-                read.has("/as_it_was", true)?;
-            }
-            Ok(())
-        },
-    );
-    add_alone(
-        cases,
-        "config-service/unavailable/delete-fails",
-        "while the cluster is down, a deletion fails and the configuration remains",
-        |service| async move {
-            seen(&service, "delete while away").await?.is_one_of(&[404, 500, 502, 503])?;
-            seen(&service, "get kept afterwards").await?.is(200)?.has("/version", 1)?;
-            Ok(())
-        },
-    );
+    let meaning = "the values of writes that are refused during an outage are never sent to Redis";
+    add_alone(cases, "config-service/unavailable/nothing-written-to-redis", meaning, |service| async move {
+        let redis = seen(&service, "redis").await?;
+        redis.has("/told_refused", false)?.has("/holds_refused", false)?;
+        redis.that("/bytes", "is above 0, so the recording worked", |bytes| {
+            bytes.as_u64().is_some_and(|bytes| bytes > 0)
+        })?;
+        Ok(())
+    });
+    let meaning = "no encrypted value is sent to Redis while the cluster is down or when it returns";
+    add_alone(cases, "config-service/unavailable/encrypted-never-in-redis", meaning, |service| async move {
+        seen(&service, "redis").await?.has("/told_secret", false)?.has("/holds_secret", false)?;
+        Ok(())
+    });
+    let meaning = "after an outage, each configuration is unchanged, and refused creations return 404";
+    add_alone(cases, "config-service/unavailable/served-again-as-it-was", meaning, |service| async move {
+        seen(&service, "get new afterwards").await?.is(404)?.lacks("/value")?;
+        seen(&service, "get new encrypted afterwards").await?.is(404)?.lacks("/value")?;
+        for (response, is_encrypted) in [("get plain afterwards", false), ("get encrypted afterwards", true)]
+        {
+            let read = seen(&service, response).await?;
+            read.is(200)?.has("/version", 1)?.has("/is_encrypted", is_encrypted)?;
+            read.has("/as_it_was", true)?;
+        }
+        Ok(())
+    });
+    let meaning = "while the cluster is down, a deletion fails and the configuration remains";
+    add_alone(cases, "config-service/unavailable/delete-fails", meaning, |service| async move {
+        seen(&service, "delete while away").await?.is_one_of(&[404, 500, 502, 503])?;
+        seen(&service, "get kept afterwards").await?.is(200)?.has("/version", 1)?;
+        Ok(())
+    });
 }
 
 /// A recorded response, as if it had just arrived.

@@ -40,15 +40,11 @@ fn one(cases: &mut Cases) {
             Ok(())
         });
     }
-    add(
-        cases,
-        "config-service/get/unknown-is-404",
-        "reading an unknown configuration returns 404",
-        |service| async move {
-            service.get("nowhere").await?.is(404)?;
-            Ok(())
-        },
-    );
+    let meaning = "reading an unknown configuration returns 404";
+    add(cases, "config-service/get/unknown-is-404", meaning, |service| async move {
+        service.get("nowhere").await?.is(404)?;
+        Ok(())
+    });
     for (id, meaning, query) in [
         (
             "config-service/get/without-a-service-refused",
@@ -69,19 +65,15 @@ fn one(cases: &mut Cases) {
             Ok(())
         });
     }
-    add(
-        cases,
-        "config-service/get/encrypted-is-always-fresh",
-        "every read of an encrypted configuration returns the cluster's current value",
-        |service| async move {
-            let (before, after) = (value("before"), value("after"));
-            service.quietly().create("api_key", &before, true).await?.succeeds()?;
-            service.get("api_key").await?.is(200)?.has("/value", before.as_str())?;
-            change_in_cluster(&service, "api_key", &before, &after).await?;
-            service.get("api_key").await?.is(200)?.has("/value", after.as_str())?.has("/version", 2)?;
-            Ok(())
-        },
-    );
+    let meaning = "every read of an encrypted configuration returns the cluster's current value";
+    add(cases, "config-service/get/encrypted-is-always-fresh", meaning, |service| async move {
+        let (before, after) = (value("before"), value("after"));
+        service.quietly().create("api_key", &before, true).await?.succeeds()?;
+        service.get("api_key").await?.is(200)?.has("/value", before.as_str())?;
+        change_in_cluster(&service, "api_key", &before, &after).await?;
+        service.get("api_key").await?.is(200)?.has("/value", after.as_str())?.has("/version", 2)?;
+        Ok(())
+    });
 }
 
 /// Changes a value directly in the cluster. Everything else stays as the service wrote it.
@@ -105,81 +97,63 @@ fn replaced(data: Value, before: &str, after: &str) -> Value {
 }
 
 fn lists(cases: &mut Cases) {
-    add(
-        cases,
-        "config-service/list/answers-as-documented",
-        "a list returns each configuration in full, the total, and the defaults limit 50 and offset 0",
-        |service| async move {
-            let (plain, secret) = (value("plain"), value("secret"));
-            service.quietly().create("a", &plain, false).await?.succeeds()?;
-            service.quietly().create("b", &secret, true).await?.succeeds()?;
-            let listed = service.list("").await?;
-            listed.is(200)?.has("/total", 2)?.has("/limit", 50)?.has("/offset", 0)?;
-            listed.that("/items", "has exactly the two configurations", |items| {
-                holds_exactly(items, &[("a", &plain, false), ("b", &secret, true)])
+    let meaning =
+        "a list returns each configuration in full, the total, and the defaults limit 50 and offset 0";
+    add(cases, "config-service/list/answers-as-documented", meaning, |service| async move {
+        let (plain, secret) = (value("plain"), value("secret"));
+        service.quietly().create("a", &plain, false).await?.succeeds()?;
+        service.quietly().create("b", &secret, true).await?.succeeds()?;
+        let listed = service.list("").await?;
+        listed.is(200)?.has("/total", 2)?.has("/limit", 50)?.has("/offset", 0)?;
+        listed.that("/items", "has exactly the two configurations", |items| {
+            holds_exactly(items, &[("a", &plain, false), ("b", &secret, true)])
+        })?;
+        Ok(())
+    });
+    let meaning = "every configuration in a list has id 0";
+    add(cases, "config-service/list/ids-are-zero", meaning, |service| async move {
+        service.quietly().create("a", &value("plain"), false).await?.succeeds()?;
+        service.list("").await?.is(200)?.has("/items/0/id", 0)?;
+        Ok(())
+    });
+    let meaning =
+        "limit and offset return pages that together hold every configuration; each page has the total";
+    add(cases, "config-service/list/limit-and-offset", meaning, |service| async move {
+        let keys = ["a", "b", "c", "d", "e"];
+        for key in keys {
+            service.quietly().create(key, &value(key), false).await?.succeeds()?;
+        }
+        let mut seen = Vec::new();
+        for (offset, length) in [(0, 2), (2, 2), (4, 1)] {
+            let page = service.list(&format!("&limit=2&offset={offset}")).await?;
+            page.is(200)?.has("/total", 5)?.has("/limit", 2)?.has("/offset", offset)?;
+            page.that("/items", &format!("has {length} items"), |items| {
+                items.as_array().is_some_and(|items| items.len() == length)
             })?;
-            Ok(())
-        },
-    );
-    add(
-        cases,
-        "config-service/list/ids-are-zero",
-        "every configuration in a list has id 0",
-        |service| async move {
-            service.quietly().create("a", &value("plain"), false).await?.succeeds()?;
-            service.list("").await?.is(200)?.has("/items/0/id", 0)?;
-            Ok(())
-        },
-    );
-    add(
-        cases,
-        "config-service/list/limit-and-offset",
-        "limit and offset return pages that together hold every configuration; each page has the total",
-        |service| async move {
-            let keys = ["a", "b", "c", "d", "e"];
-            for key in keys {
-                service.quietly().create(key, &value(key), false).await?.succeeds()?;
-            }
-            let mut seen = Vec::new();
-            for (offset, length) in [(0, 2), (2, 2), (4, 1)] {
-                let page = service.list(&format!("&limit=2&offset={offset}")).await?;
-                page.is(200)?.has("/total", 5)?.has("/limit", 2)?.has("/offset", offset)?;
-                page.that("/items", &format!("has {length} items"), |items| {
-                    items.as_array().is_some_and(|items| items.len() == length)
-                })?;
-                let items = page.value("/items")?;
-                let items = items.as_array().into_iter().flatten();
-                seen.extend(items.filter_map(|item| item["key"].as_str().map(str::to_owned)));
-            }
-            seen.sort();
-            service.lab.seen("keys of all pages", json!({ "keys": seen })).has("/keys", json!(keys))?;
-            Ok(())
-        },
-    );
-    add(
-        cases,
-        "config-service/list/beyond-the-end",
-        "a page beyond the end is empty and still has the total",
-        |service| async move {
-            service.quietly().create("a", &value("plain"), false).await?.succeeds()?;
-            let page = service.list("&limit=10&offset=10").await?;
-            page.is(200)?.has("/total", 1)?.has("/items", json!([]))?;
-            Ok(())
-        },
-    );
-    add(
-        cases,
-        "config-service/list/only-of-that-service",
-        "a list for one service contains no configuration of another",
-        |service| async move {
-            let other = service.of_another();
-            service.quietly().create("ours", &value("ours"), false).await?.succeeds()?;
-            other.quietly().create("theirs", &value("theirs"), false).await?.succeeds()?;
-            let listed = service.list("").await?;
-            listed.is(200)?.has("/total", 1)?.has("/items/0/key", "ours")?;
-            Ok(())
-        },
-    );
+            let items = page.value("/items")?;
+            let items = items.as_array().into_iter().flatten();
+            seen.extend(items.filter_map(|item| item["key"].as_str().map(str::to_owned)));
+        }
+        seen.sort();
+        service.lab.seen("keys of all pages", json!({ "keys": seen })).has("/keys", json!(keys))?;
+        Ok(())
+    });
+    let meaning = "a page beyond the end is empty and still has the total";
+    add(cases, "config-service/list/beyond-the-end", meaning, |service| async move {
+        service.quietly().create("a", &value("plain"), false).await?.succeeds()?;
+        let page = service.list("&limit=10&offset=10").await?;
+        page.is(200)?.has("/total", 1)?.has("/items", json!([]))?;
+        Ok(())
+    });
+    let meaning = "a list for one service contains no configuration of another";
+    add(cases, "config-service/list/only-of-that-service", meaning, |service| async move {
+        let other = service.of_another();
+        service.quietly().create("ours", &value("ours"), false).await?.succeeds()?;
+        other.quietly().create("theirs", &value("theirs"), false).await?.succeeds()?;
+        let listed = service.list("").await?;
+        listed.is(200)?.has("/total", 1)?.has("/items/0/key", "ours")?;
+        Ok(())
+    });
 }
 
 /// Whether the list has exactly these items, in any order, each with its key, value and encryption.

@@ -11,42 +11,39 @@ const LEADS_AGAIN_WITHIN: Duration = Duration::from_secs(40);
 const ASK_EVERY: Duration = Duration::from_millis(200);
 
 pub fn register(cases: &mut Cases) {
-    cases.add_alone(
-        "agent/failover/goes-on-rendering",
-        Source::Consciousness,
-        "when an agent's node steps down as leader, the agent keeps rendering new versions of secrets",
-        |ctx| async move {
-            // There must be another node that can take over.
-            let standby = ctx.standby(0)?;
-            let kv = ctx.quietly().kv2().await?;
-            kv.put("engine", json!({ "api_key": "first" })).await?.is(200)?;
-            let rules = format!("path \"{}\" {{\n  capabilities = [\"read\"]\n}}\n", kv.data("*"));
-            let policy = ctx.policy("engine", &rules).await?;
-            let method = ctx.approle_for_agent(&policy, None).await?;
-            let mut agent = ctx.agent(&method, &kv_template(&kv.data("engine"), "api_key", "key.txt"))?;
-            agent.renders("key.txt", "first").await?;
-            let judged = async {
-                ctx.put("sys/step-down", json!({})).await?.succeeds()?;
-                ctx.eventually(ELECTED_WITHIN, || async {
-                    ctx.anonymous().get("sys/health").await?.is(429).map(drop)
-                })
-                .await?;
-                ctx.eventually(ELECTED_WITHIN, || async {
-                    standby
-                        .put(&kv.data("engine"), json!({ "data": { "api_key": "second" } }))
-                        .await?
-                        .is(200)
-                        .map(drop)
-                })
-                .await?;
-                agent.renders("key.txt", "second").await?;
-                agent.runs().has("/running", true).map(drop)
-            }
-            .await;
-            leads_again(&ctx.quietly()).await;
-            judged
-        },
-    );
+    let meaning =
+        "when an agent's node steps down as leader, the agent keeps rendering new versions of secrets";
+    cases.add_alone("agent/failover/goes-on-rendering", Source::Consciousness, meaning, |ctx| async move {
+        // There must be another node that can take over.
+        let standby = ctx.standby(0)?;
+        let kv = ctx.quietly().kv2().await?;
+        kv.put("engine", json!({ "api_key": "first" })).await?.is(200)?;
+        let rules = format!("path \"{}\" {{\n  capabilities = [\"read\"]\n}}\n", kv.data("*"));
+        let policy = ctx.policy("engine", &rules).await?;
+        let method = ctx.approle_for_agent(&policy, None).await?;
+        let mut agent = ctx.agent(&method, &kv_template(&kv.data("engine"), "api_key", "key.txt"))?;
+        agent.renders("key.txt", "first").await?;
+        let judged = async {
+            ctx.put("sys/step-down", json!({})).await?.succeeds()?;
+            ctx.eventually(ELECTED_WITHIN, || async {
+                ctx.anonymous().get("sys/health").await?.is(429).map(drop)
+            })
+            .await?;
+            ctx.eventually(ELECTED_WITHIN, || async {
+                standby
+                    .put(&kv.data("engine"), json!({ "data": { "api_key": "second" } }))
+                    .await?
+                    .is(200)
+                    .map(drop)
+            })
+            .await?;
+            agent.renders("key.txt", "second").await?;
+            agent.runs().has("/running", true).map(drop)
+        }
+        .await;
+        leads_again(&ctx.quietly()).await;
+        judged
+    });
 }
 
 /// Makes the first node the leader again, because later cases expect this. It may fail without an error.

@@ -10,62 +10,52 @@ const SOURCE: Source = Source::Workflow;
 const REFUSED: &str = "invalid role or secret ID";
 
 pub fn register(cases: &mut Cases) {
-    cases.add(
-        "approle/secret-id/new-each-time",
-        SOURCE,
-        "each request returns a new secret id with an accessor, and every secret id can log in",
-        |ctx| async move {
-            let approle = ctx.approle(json!({})).await?;
-            let path = format!("{}/secret-id", approle.role(ROLE));
-            let made = ctx.post(&path, json!({})).await?;
-            let first = made.is(200)?.text("/data/secret_id")?;
-            made.has("/data/secret_id_num_uses", 0)?.has("/data/secret_id_ttl", 0)?;
-            made.that("/data/secret_id_accessor", "is a different string of the same length", |accessor| {
-                accessor.as_str().is_some_and(|text| text.len() == first.len() && text != first)
-            })?;
-            let second = ctx.post(&path, json!({})).await?;
-            second.is(200)?.that("/data/secret_id", "is different", |id| {
-                id.as_str().is_some_and(|id| id.len() == first.len() && id != first)
-            })?;
-            let role_id = approle.role_id().await?;
-            for secret_id in [first.clone(), second.text("/data/secret_id")?] {
-                let ids = json!({ "role_id": role_id, "secret_id": secret_id });
-                approle.login(&ids).await?.is(200)?.has("/auth/lease_duration", 3600)?;
-            }
-            Ok(())
-        },
-    );
-    cases.add(
-        "approle/secret-id/many-uses-by-default",
-        SOURCE,
-        "with the document's role, a secret id can log in repeatedly",
-        |ctx| async move {
-            let approle = ctx.approle(json!({})).await?;
-            let ids = approle.ids().await?;
-            for _ in 0..3 {
-                approle.login(&ids).await?.is(200)?.has("/auth/lease_duration", 3600)?;
-            }
-            Ok(())
-        },
-    );
-    cases.add(
-        "approle/secret-id/single-use",
-        SOURCE,
-        "with `secret_id_num_uses=1`, a second login is refused",
-        |ctx| async move {
-            let approle = ctx.approle(json!({ "secret_id_num_uses": 1 })).await?;
-            let ids = approle.ids().await?;
+    let meaning = "each request returns a new secret id with an accessor, and every secret id can log in";
+    cases.add("approle/secret-id/new-each-time", SOURCE, meaning, |ctx| async move {
+        let approle = ctx.approle(json!({})).await?;
+        let path = format!("{}/secret-id", approle.role(ROLE));
+        let made = ctx.post(&path, json!({})).await?;
+        let first = made.is(200)?.text("/data/secret_id")?;
+        made.has("/data/secret_id_num_uses", 0)?.has("/data/secret_id_ttl", 0)?;
+        made.that("/data/secret_id_accessor", "is a different string of the same length", |accessor| {
+            accessor.as_str().is_some_and(|text| text.len() == first.len() && text != first)
+        })?;
+        let second = ctx.post(&path, json!({})).await?;
+        second.is(200)?.that("/data/secret_id", "is different", |id| {
+            id.as_str().is_some_and(|id| id.len() == first.len() && id != first)
+        })?;
+        let role_id = approle.role_id().await?;
+        for secret_id in [first.clone(), second.text("/data/secret_id")?] {
+            let ids = json!({ "role_id": role_id, "secret_id": secret_id });
             approle.login(&ids).await?.is(200)?.has("/auth/lease_duration", 3600)?;
-            approle.login(&ids).await?.is(400)?.error_has(REFUSED)?.lacks("/auth")?;
-            // Another secret id of the same role is still unused.
-            approle.login(&approle.ids().await?).await?.is(200)?.has("/auth/lease_duration", 3600)?;
-            Ok(())
-        },
-    );
+        }
+        Ok(())
+    });
+    let meaning = "with the document's role, a secret id can log in repeatedly";
+    cases.add("approle/secret-id/many-uses-by-default", SOURCE, meaning, |ctx| async move {
+        let approle = ctx.approle(json!({})).await?;
+        let ids = approle.ids().await?;
+        for _ in 0..3 {
+            approle.login(&ids).await?.is(200)?.has("/auth/lease_duration", 3600)?;
+        }
+        Ok(())
+    });
+    let meaning = "with `secret_id_num_uses=1`, a second login is refused";
+    cases.add("approle/secret-id/single-use", SOURCE, meaning, |ctx| async move {
+        let approle = ctx.approle(json!({ "secret_id_num_uses": 1 })).await?;
+        let ids = approle.ids().await?;
+        approle.login(&ids).await?.is(200)?.has("/auth/lease_duration", 3600)?;
+        approle.login(&ids).await?.is(400)?.error_has(REFUSED)?.lacks("/auth")?;
+        // Another secret id of the same role is still unused.
+        approle.login(&approle.ids().await?).await?.is(200)?.has("/auth/lease_duration", 3600)?;
+        Ok(())
+    });
+    let meaning =
+        "a secret id with two uses is refused on every node after one login at each of two standbys";
     cases.add(
         "approle/secret-id/uses-are-counted-across-nodes",
         Source::AlphaPulse,
-        "a secret id with two uses is refused on every node after one login at each of two standbys",
+        meaning,
         |ctx| async move {
             let approle = ctx.approle(json!({ "secret_id_num_uses": 2 })).await?;
             let ids = approle.ids().await?;
@@ -86,95 +76,74 @@ pub fn register(cases: &mut Cases) {
             Ok(())
         },
     );
-    cases.add(
-        "approle/secret-id/expires",
-        SOURCE,
-        "with `secret_id_ttl=3s`, a secret id can log in for 3 s and is refused afterwards",
-        |ctx| async move {
-            let approle = ctx.approle(json!({ "secret_id_ttl": "3s" })).await?;
-            // Once a minute, servers delete expired secret ids. One that was deleted does not show that logins check
-            // the time, but the next one cannot be deleted so soon.
-            for _ in 0..2 {
-                let ids = approle.ids().await?;
-                approle.login(&ids).await?.is(200)?.has("/auth/lease_duration", 3600)?;
-                ctx.eventually(Duration::from_secs(7), || async {
-                    approle.login(&ids).await?.is(400)?.error_has(REFUSED)?.lacks("/auth").map(drop)
-                })
-                .await?;
-            }
-            Ok(())
-        },
-    );
-    cases.add(
-        "approle/secret-id/token-outlives-it",
-        SOURCE,
-        "using up or destroying a secret id does not shorten the tokens that it gave out",
-        |ctx| async move {
-            let approle = ctx.approle(json!({})).await?;
+    let meaning = "with `secret_id_ttl=3s`, a secret id can log in for 3 s and is refused afterwards";
+    cases.add("approle/secret-id/expires", SOURCE, meaning, |ctx| async move {
+        let approle = ctx.approle(json!({ "secret_id_ttl": "3s" })).await?;
+        // Once a minute, servers delete expired secret ids. One that was deleted does not show that logins check
+        // the time, but the next one cannot be deleted so soon.
+        for _ in 0..2 {
             let ids = approle.ids().await?;
-            let token = approle.login(&ids).await?.is(200)?.text("/auth/client_token")?;
-            let path = format!("{}/secret-id/destroy", approle.role(ROLE));
-            ctx.post(&path, json!({ "secret_id": ids["secret_id"] })).await?.succeeds()?;
-            let looked = ctx.as_token(&token).get("auth/token/lookup-self").await?;
-            looked.is(200)?.that("/data/ttl", "is nearly an hour", |ttl| {
-                ttl.as_i64().is_some_and(|ttl| (3500..=3600).contains(&ttl))
-            })?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "approle/secret-id/destroyed-refused",
-        SOURCE,
-        "a destroyed secret id cannot log in, and other secret ids of the role still can",
-        |ctx| async move {
-            let approle = ctx.approle(json!({})).await?;
-            let (gone, kept) = (approle.ids().await?, approle.ids().await?);
-            let path = format!("{}/secret-id/destroy", approle.role(ROLE));
-            ctx.post(&path, json!({ "secret_id": gone["secret_id"] })).await?.succeeds()?;
-            approle.login(&gone).await?.is(400)?.error_has(REFUSED)?.lacks("/auth")?;
-            approle.login(&kept).await?.is(200)?.has("/auth/lease_duration", 3600)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "approle/secret-id/destroyed-by-accessor",
-        SOURCE,
-        "a lost secret id can be looked up and destroyed by its accessor, which cannot log in itself",
-        |ctx| async move {
-            let approle = ctx.approle(json!({})).await?;
-            let path = format!("{}/secret-id", approle.role(ROLE));
-            let made = ctx.quietly().post(&path, json!({})).await?;
-            let (secret, accessor) = (made.text("/data/secret_id")?, made.text("/data/secret_id_accessor")?);
-            let role_id = approle.role_id().await?;
-            let looked_up = json!({ "secret_id_accessor": accessor });
-            let lookup = format!("{}/secret-id-accessor/lookup", approle.role(ROLE));
-            ctx.post(&lookup, looked_up).await?.is(200)?.has("/data/secret_id_num_uses", 0)?;
-            let by_accessor = json!({ "role_id": role_id, "secret_id": accessor });
-            approle.login(&by_accessor).await?.is(400)?.error_has(REFUSED)?.lacks("/auth")?;
-            let body = json!({ "secret_id_accessor": accessor });
-            ctx.post(&format!("{}/secret-id-accessor/destroy", approle.role(ROLE)), body)
-                .await?
-                .succeeds()?;
-            let ids = json!({ "role_id": role_id, "secret_id": secret });
-            approle.login(&ids).await?.is(400)?.error_has(REFUSED)?.lacks("/auth")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "approle/secret-id/bound-to-addresses",
-        SOURCE,
-        "a secret id bound to IP ranges is refused from other addresses",
-        |ctx| async move {
-            // This address range is reserved for documentation, so no client has such an address.
-            let approle = ctx.approle(json!({ "secret_id_bound_cidrs": ["192.0.2.0/24"] })).await?;
-            let refused = approle.login(&approle.ids().await?).await?;
-            refused.is_one_of(&[400, 403])?.error_has("unauthorized")?.lacks("/auth")?;
-            approle
-                .write_role(ROLE, json!({ "secret_id_bound_cidrs": ["0.0.0.0/0", "::/0"] }))
-                .await?
-                .succeeds()?;
-            approle.login(&approle.ids().await?).await?.is(200)?.has("/auth/lease_duration", 3600)?;
-            Ok(())
-        },
-    );
+            approle.login(&ids).await?.is(200)?.has("/auth/lease_duration", 3600)?;
+            ctx.eventually(Duration::from_secs(7), || async {
+                approle.login(&ids).await?.is(400)?.error_has(REFUSED)?.lacks("/auth").map(drop)
+            })
+            .await?;
+        }
+        Ok(())
+    });
+    let meaning = "using up or destroying a secret id does not shorten the tokens that it gave out";
+    cases.add("approle/secret-id/token-outlives-it", SOURCE, meaning, |ctx| async move {
+        let approle = ctx.approle(json!({})).await?;
+        let ids = approle.ids().await?;
+        let token = approle.login(&ids).await?.is(200)?.text("/auth/client_token")?;
+        let path = format!("{}/secret-id/destroy", approle.role(ROLE));
+        ctx.post(&path, json!({ "secret_id": ids["secret_id"] })).await?.succeeds()?;
+        let looked = ctx.as_token(&token).get("auth/token/lookup-self").await?;
+        looked.is(200)?.that("/data/ttl", "is nearly an hour", |ttl| {
+            ttl.as_i64().is_some_and(|ttl| (3500..=3600).contains(&ttl))
+        })?;
+        Ok(())
+    });
+    let meaning = "a destroyed secret id cannot log in, and other secret ids of the role still can";
+    cases.add("approle/secret-id/destroyed-refused", SOURCE, meaning, |ctx| async move {
+        let approle = ctx.approle(json!({})).await?;
+        let (gone, kept) = (approle.ids().await?, approle.ids().await?);
+        let path = format!("{}/secret-id/destroy", approle.role(ROLE));
+        ctx.post(&path, json!({ "secret_id": gone["secret_id"] })).await?.succeeds()?;
+        approle.login(&gone).await?.is(400)?.error_has(REFUSED)?.lacks("/auth")?;
+        approle.login(&kept).await?.is(200)?.has("/auth/lease_duration", 3600)?;
+        Ok(())
+    });
+    let meaning =
+        "a lost secret id can be looked up and destroyed by its accessor, which cannot log in itself";
+    cases.add("approle/secret-id/destroyed-by-accessor", SOURCE, meaning, |ctx| async move {
+        let approle = ctx.approle(json!({})).await?;
+        let path = format!("{}/secret-id", approle.role(ROLE));
+        let made = ctx.quietly().post(&path, json!({})).await?;
+        let (secret, accessor) = (made.text("/data/secret_id")?, made.text("/data/secret_id_accessor")?);
+        let role_id = approle.role_id().await?;
+        let looked_up = json!({ "secret_id_accessor": accessor });
+        let lookup = format!("{}/secret-id-accessor/lookup", approle.role(ROLE));
+        ctx.post(&lookup, looked_up).await?.is(200)?.has("/data/secret_id_num_uses", 0)?;
+        let by_accessor = json!({ "role_id": role_id, "secret_id": accessor });
+        approle.login(&by_accessor).await?.is(400)?.error_has(REFUSED)?.lacks("/auth")?;
+        let body = json!({ "secret_id_accessor": accessor });
+        ctx.post(&format!("{}/secret-id-accessor/destroy", approle.role(ROLE)), body).await?.succeeds()?;
+        let ids = json!({ "role_id": role_id, "secret_id": secret });
+        approle.login(&ids).await?.is(400)?.error_has(REFUSED)?.lacks("/auth")?;
+        Ok(())
+    });
+    let meaning = "a secret id bound to IP ranges is refused from other addresses";
+    cases.add("approle/secret-id/bound-to-addresses", SOURCE, meaning, |ctx| async move {
+        // This address range is reserved for documentation, so no client has such an address.
+        let approle = ctx.approle(json!({ "secret_id_bound_cidrs": ["192.0.2.0/24"] })).await?;
+        let refused = approle.login(&approle.ids().await?).await?;
+        refused.is_one_of(&[400, 403])?.error_has("unauthorized")?.lacks("/auth")?;
+        approle
+            .write_role(ROLE, json!({ "secret_id_bound_cidrs": ["0.0.0.0/0", "::/0"] }))
+            .await?
+            .succeeds()?;
+        approle.login(&approle.ids().await?).await?.is(200)?.has("/auth/lease_duration", 3600)?;
+        Ok(())
+    });
 }

@@ -25,138 +25,98 @@ fn with_claims(jwt: &str, change: impl FnOnce(&mut Value)) -> Option<String> {
 
 pub fn register(cases: &mut Cases) {
     let source = Source::Workflow;
-    cases.add(
-        "kubernetes/refused/wrong-service-account",
-        source,
-        "another service account in the same namespace cannot log in",
-        |ctx| async move {
-            let auth = ctx.kubernetes_auth().await?;
-            auth.cluster.add_account(NAMESPACE, "another");
-            is_refused(&auth, &auth.token(NAMESPACE, "another", HOUR_S)?, &[403], "not authorized").await
-        },
-    );
-    cases.add(
-        "kubernetes/refused/wrong-namespace",
-        source,
-        "a service account with the same name in another namespace cannot log in",
-        |ctx| async move {
-            let auth = ctx.kubernetes_auth().await?;
-            auth.cluster.add_account("staging", ACCOUNT);
-            is_refused(&auth, &auth.token("staging", ACCOUNT, HOUR_S)?, &[403], "not authorized").await
-        },
-    );
-    cases.add(
-        "kubernetes/refused/expired",
-        source,
-        "an expired token of the right service account is refused, and a fresh one is accepted",
-        |ctx| async move {
-            let auth = ctx.kubernetes_auth().await?;
-            let expired = auth.token(NAMESPACE, ACCOUNT, -HOUR_S)?;
-            let refused = auth.login(ROLE, &expired).await?;
-            refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
-            auth.login(ROLE, &auth.service_token()?).await?.is(200)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "kubernetes/refused/forged",
-        source,
-        "a token for the right service account that was signed with another key is refused",
-        |ctx| async move {
-            let auth = ctx.kubernetes_auth().await?;
-            let forger = Kubernetes::start(None).await.map_err(CaseError::Broken)?;
-            let forged = forger.token(NAMESPACE, ACCOUNT, HOUR_S).map_err(CaseError::Broken)?;
-            let refused = auth.login(ROLE, &forged).await?;
-            refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
-            auth.login(ROLE, &auth.service_token()?).await?.is(200)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "kubernetes/refused/changed-claims",
-        source,
-        "a token whose claims were changed to name the right service account is refused",
-        |ctx| async move {
-            let auth = ctx.kubernetes_auth().await?;
-            auth.cluster.add_account(NAMESPACE, "another");
-            let jwt = auth.token(NAMESPACE, "another", HOUR_S)?;
-            let changed = with_claims(&jwt, |claims| {
-                claims["sub"] = json!(format!("system:serviceaccount:{NAMESPACE}:{ACCOUNT}"));
-                claims["kubernetes.io"]["serviceaccount"]["name"] = json!(ACCOUNT);
-            });
-            let changed = changed.ok_or_else(|| CaseError::broken("the test's own token has no claims"))?;
-            let refused = auth.login(ROLE, &changed).await?;
-            refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "kubernetes/refused/unsigned",
-        source,
-        "an unsigned token (`alg: none`) is refused",
-        |ctx| async move {
-            let auth = ctx.kubernetes_auth().await?;
-            let jwt = auth.service_token()?;
-            let claims = jwt.split('.').nth(1).unwrap_or_default();
-            let header = URL_SAFE_NO_PAD.encode(json!({ "alg": "none", "typ": "JWT" }).to_string());
-            let refused = auth.login(ROLE, &format!("{header}.{claims}.")).await?;
-            refused.is_one_of(&[400, 403, 500])?.lacks("/auth/client_token")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "kubernetes/refused/no-token-at-all",
-        source,
-        "a malformed or missing service account token is refused",
-        |ctx| async move {
-            let auth = ctx.kubernetes_auth().await?;
-            let garbage = auth.login(ROLE, "garbage").await?;
-            garbage.is_one_of(&[400, 403, 500])?.lacks("/auth/client_token")?;
-            is_refused(&auth, "", &[400], "missing jwt").await
-        },
-    );
-    cases.add(
-        "kubernetes/refused/unknown-role",
-        source,
-        "a valid token with an unknown role or without a role is refused",
-        |ctx| async move {
-            let auth = ctx.kubernetes_auth().await?;
-            let jwt = auth.service_token()?;
-            let unknown = auth.login("no-such-role", &jwt).await?;
-            unknown.is_one_of(&[400, 403])?.error_has("invalid role name")?.lacks("/auth/client_token")?;
-            let none = auth.login("", &jwt).await?;
-            none.is(400)?.error_has("missing role")?.lacks("/auth/client_token")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "kubernetes/refused/deleted-account",
-        source,
-        "an unexpired token of a deleted service account is refused",
-        |ctx| async move {
-            let auth = ctx.kubernetes_auth().await?;
-            // The account belongs to this case, because the cluster is shared.
-            let account = ctx.name("gone");
-            auth.cluster.add_account(NAMESPACE, &account);
-            let role = json!({ "bound_service_account_names": account });
-            auth.quietly().role(ROLE, role).await?.succeeds()?;
-            let jwt = auth.token(NAMESPACE, &account, HOUR_S)?;
-            auth.login(ROLE, &jwt).await?.is(200)?;
-            auth.cluster.delete_account(NAMESPACE, &account);
-            let refused = auth.login(ROLE, &jwt).await?;
-            refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "kubernetes/refused/as-a-server-token",
-        source,
-        "a service account's token is not accepted in place of a token of the server",
-        |ctx| async move {
-            let auth = ctx.kubernetes_auth().await?;
-            let service = ctx.as_token(&auth.service_token()?);
-            service.get("auth/token/lookup-self").await?.is(403)?.lacks("/data")?;
-            Ok(())
-        },
-    );
+    let meaning = "another service account in the same namespace cannot log in";
+    cases.add("kubernetes/refused/wrong-service-account", source, meaning, |ctx| async move {
+        let auth = ctx.kubernetes_auth().await?;
+        auth.cluster.add_account(NAMESPACE, "another");
+        is_refused(&auth, &auth.token(NAMESPACE, "another", HOUR_S)?, &[403], "not authorized").await
+    });
+    let meaning = "a service account with the same name in another namespace cannot log in";
+    cases.add("kubernetes/refused/wrong-namespace", source, meaning, |ctx| async move {
+        let auth = ctx.kubernetes_auth().await?;
+        auth.cluster.add_account("staging", ACCOUNT);
+        is_refused(&auth, &auth.token("staging", ACCOUNT, HOUR_S)?, &[403], "not authorized").await
+    });
+    let meaning = "an expired token of the right service account is refused, and a fresh one is accepted";
+    cases.add("kubernetes/refused/expired", source, meaning, |ctx| async move {
+        let auth = ctx.kubernetes_auth().await?;
+        let expired = auth.token(NAMESPACE, ACCOUNT, -HOUR_S)?;
+        let refused = auth.login(ROLE, &expired).await?;
+        refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
+        auth.login(ROLE, &auth.service_token()?).await?.is(200)?;
+        Ok(())
+    });
+    let meaning = "a token for the right service account that was signed with another key is refused";
+    cases.add("kubernetes/refused/forged", source, meaning, |ctx| async move {
+        let auth = ctx.kubernetes_auth().await?;
+        let forger = Kubernetes::start(None).await.map_err(CaseError::Broken)?;
+        let forged = forger.token(NAMESPACE, ACCOUNT, HOUR_S).map_err(CaseError::Broken)?;
+        let refused = auth.login(ROLE, &forged).await?;
+        refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
+        auth.login(ROLE, &auth.service_token()?).await?.is(200)?;
+        Ok(())
+    });
+    let meaning = "a token whose claims were changed to name the right service account is refused";
+    cases.add("kubernetes/refused/changed-claims", source, meaning, |ctx| async move {
+        let auth = ctx.kubernetes_auth().await?;
+        auth.cluster.add_account(NAMESPACE, "another");
+        let jwt = auth.token(NAMESPACE, "another", HOUR_S)?;
+        let changed = with_claims(&jwt, |claims| {
+            claims["sub"] = json!(format!("system:serviceaccount:{NAMESPACE}:{ACCOUNT}"));
+            claims["kubernetes.io"]["serviceaccount"]["name"] = json!(ACCOUNT);
+        });
+        let changed = changed.ok_or_else(|| CaseError::broken("the test's own token has no claims"))?;
+        let refused = auth.login(ROLE, &changed).await?;
+        refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
+        Ok(())
+    });
+    let meaning = "an unsigned token (`alg: none`) is refused";
+    cases.add("kubernetes/refused/unsigned", source, meaning, |ctx| async move {
+        let auth = ctx.kubernetes_auth().await?;
+        let jwt = auth.service_token()?;
+        let claims = jwt.split('.').nth(1).unwrap_or_default();
+        let header = URL_SAFE_NO_PAD.encode(json!({ "alg": "none", "typ": "JWT" }).to_string());
+        let refused = auth.login(ROLE, &format!("{header}.{claims}.")).await?;
+        refused.is_one_of(&[400, 403, 500])?.lacks("/auth/client_token")?;
+        Ok(())
+    });
+    let meaning = "a malformed or missing service account token is refused";
+    cases.add("kubernetes/refused/no-token-at-all", source, meaning, |ctx| async move {
+        let auth = ctx.kubernetes_auth().await?;
+        let garbage = auth.login(ROLE, "garbage").await?;
+        garbage.is_one_of(&[400, 403, 500])?.lacks("/auth/client_token")?;
+        is_refused(&auth, "", &[400], "missing jwt").await
+    });
+    let meaning = "a valid token with an unknown role or without a role is refused";
+    cases.add("kubernetes/refused/unknown-role", source, meaning, |ctx| async move {
+        let auth = ctx.kubernetes_auth().await?;
+        let jwt = auth.service_token()?;
+        let unknown = auth.login("no-such-role", &jwt).await?;
+        unknown.is_one_of(&[400, 403])?.error_has("invalid role name")?.lacks("/auth/client_token")?;
+        let none = auth.login("", &jwt).await?;
+        none.is(400)?.error_has("missing role")?.lacks("/auth/client_token")?;
+        Ok(())
+    });
+    let meaning = "an unexpired token of a deleted service account is refused";
+    cases.add("kubernetes/refused/deleted-account", source, meaning, |ctx| async move {
+        let auth = ctx.kubernetes_auth().await?;
+        // The account belongs to this case, because the cluster is shared.
+        let account = ctx.name("gone");
+        auth.cluster.add_account(NAMESPACE, &account);
+        let role = json!({ "bound_service_account_names": account });
+        auth.quietly().role(ROLE, role).await?.succeeds()?;
+        let jwt = auth.token(NAMESPACE, &account, HOUR_S)?;
+        auth.login(ROLE, &jwt).await?.is(200)?;
+        auth.cluster.delete_account(NAMESPACE, &account);
+        let refused = auth.login(ROLE, &jwt).await?;
+        refused.is_one_of(&[400, 403])?.lacks("/auth/client_token")?;
+        Ok(())
+    });
+    let meaning = "a service account's token is not accepted in place of a token of the server";
+    cases.add("kubernetes/refused/as-a-server-token", source, meaning, |ctx| async move {
+        let auth = ctx.kubernetes_auth().await?;
+        let service = ctx.as_token(&auth.service_token()?);
+        service.get("auth/token/lookup-self").await?.is(403)?.lacks("/data")?;
+        Ok(())
+    });
 }

@@ -44,97 +44,67 @@ pub fn register(cases: &mut Cases) {
 }
 
 fn of_the_workflow(cases: &mut Cases) {
-    cases.add(
-        "policy/llm-agent/secrets",
-        SOURCE,
-        "the agent service can read the keys of both language models, and no notification or CI secrets",
-        |ctx| async move {
-            reads_only(&ctx, LLM_AGENT, &["openai", "anthropic"], &["smtp", "twilio", "ci/openai"]).await
-        },
-    );
-    cases.add(
-        "policy/llm-agent/database-role",
-        SOURCE,
-        "the agent service can request credentials only for its own database role",
-        |ctx| async move {
-            let others = ["notification-readwrite", "audit-readonly", "workflow-readwrite"];
-            asks_only_for(&ctx, LLM_AGENT, &["llm-agent-readwrite"], &others).await
-        },
-    );
-    cases.add(
-        "policy/notification/secrets",
-        SOURCE,
-        "the notification service can read `smtp` and `twilio`, and no language model's key",
-        |ctx| async move {
-            reads_only(&ctx, NOTIFICATION, &["smtp", "twilio"], &["openai", "anthropic"]).await
-        },
-    );
-    cases.add(
-        "policy/notification/database-role",
-        SOURCE,
-        "the notification service can request credentials only for its own database role",
-        |ctx| async move {
-            let others = ["llm-agent-readwrite", "audit-readwrite", "notification-readonly"];
-            asks_only_for(&ctx, NOTIFICATION, &["notification-readwrite"], &others).await
-        },
-    );
-    cases.add(
-        "policy/audit/database-roles",
-        SOURCE,
-        "the audit service can request credentials only for its own two database roles",
-        |ctx| async move {
-            let others = ["llm-agent-readwrite", "notification-readwrite"];
-            asks_only_for(&ctx, AUDIT, &["audit-readonly", "audit-readwrite"], &others).await
-        },
-    );
+    let meaning =
+        "the agent service can read the keys of both language models, and no notification or CI secrets";
+    cases.add("policy/llm-agent/secrets", SOURCE, meaning, |ctx| async move {
+        reads_only(&ctx, LLM_AGENT, &["openai", "anthropic"], &["smtp", "twilio", "ci/openai"]).await
+    });
+    let meaning = "the agent service can request credentials only for its own database role";
+    cases.add("policy/llm-agent/database-role", SOURCE, meaning, |ctx| async move {
+        let others = ["notification-readwrite", "audit-readonly", "workflow-readwrite"];
+        asks_only_for(&ctx, LLM_AGENT, &["llm-agent-readwrite"], &others).await
+    });
+    let meaning = "the notification service can read `smtp` and `twilio`, and no language model's key";
+    cases.add("policy/notification/secrets", SOURCE, meaning, |ctx| async move {
+        reads_only(&ctx, NOTIFICATION, &["smtp", "twilio"], &["openai", "anthropic"]).await
+    });
+    let meaning = "the notification service can request credentials only for its own database role";
+    cases.add("policy/notification/database-role", SOURCE, meaning, |ctx| async move {
+        let others = ["llm-agent-readwrite", "audit-readwrite", "notification-readonly"];
+        asks_only_for(&ctx, NOTIFICATION, &["notification-readwrite"], &others).await
+    });
+    let meaning = "the audit service can request credentials only for its own two database roles";
+    cases.add("policy/audit/database-roles", SOURCE, meaning, |ctx| async move {
+        let others = ["llm-agent-readwrite", "notification-readwrite"];
+        asks_only_for(&ctx, AUDIT, &["audit-readonly", "audit-readwrite"], &others).await
+    });
     cases.add(
         "policy/audit/no-secrets",
         SOURCE,
         "the audit service cannot read any secret",
         |ctx| async move { reads_only(&ctx, AUDIT, &[], &["openai", "smtp", "audit"]).await },
     );
-    cases.add(
-        "policy/ci/secrets",
-        SOURCE,
-        "CI can read the secrets below `ci/` and no others",
-        |ctx| async move {
-            reads_only(&ctx, WORKFLOW_CI, &["ci/openai", "ci/deep/er"], &["openai", "cii/openai", "ci"]).await
-        },
-    );
-    cases.add(
-        "policy/ci/database-role",
-        SOURCE,
-        "CI can request credentials for the read-only database role, not for the read-write one",
-        |ctx| async move {
-            asks_only_for(&ctx, WORKFLOW_CI, &["workflow-readonly"], &["workflow-readwrite"]).await
-        },
-    );
+    let meaning = "CI can read the secrets below `ci/` and no others";
+    cases.add("policy/ci/secrets", SOURCE, meaning, |ctx| async move {
+        reads_only(&ctx, WORKFLOW_CI, &["ci/openai", "ci/deep/er"], &["openai", "cii/openai", "ci"]).await
+    });
+    let meaning = "CI can request credentials for the read-only database role, not for the read-write one";
+    cases.add("policy/ci/database-role", SOURCE, meaning, |ctx| async move {
+        asks_only_for(&ctx, WORKFLOW_CI, &["workflow-readonly"], &["workflow-readwrite"]).await
+    });
 }
 
 fn of_others(cases: &mut Cases) {
-    cases.add(
-        "policy/consciousness/secrets",
-        Source::Consciousness,
-        "the engine can read the secrets below its own name and no others",
-        |ctx| async move {
-            let kv = ctx.kv2_at("consciousness").await?;
-            let refused = ["api-gateway/keys", "consciousness-engine2/keys", "consciousness-engine"];
-            for secret in refused.iter().chain(&["consciousness-engine/keys"]) {
-                kv.quiet_put(secret, json!({ "name": secret })).await?;
-            }
-            let engine = kv.by(&ctx.under(CONSCIOUSNESS_ENGINE).await?);
-            let own = engine.get("consciousness-engine/keys").await?;
-            own.is(200)?.has("/data/data/name", "consciousness-engine/keys")?;
-            for secret in refused {
-                engine.get(secret).await?.is(403)?.error_has("permission denied")?.lacks("/data")?;
-            }
-            Ok(())
-        },
-    );
+    let meaning = "the engine can read the secrets below its own name and no others";
+    cases.add("policy/consciousness/secrets", Source::Consciousness, meaning, |ctx| async move {
+        let kv = ctx.kv2_at("consciousness").await?;
+        let refused = ["api-gateway/keys", "consciousness-engine2/keys", "consciousness-engine"];
+        for secret in refused.iter().chain(&["consciousness-engine/keys"]) {
+            kv.quiet_put(secret, json!({ "name": secret })).await?;
+        }
+        let engine = kv.by(&ctx.under(CONSCIOUSNESS_ENGINE).await?);
+        let own = engine.get("consciousness-engine/keys").await?;
+        own.is(200)?.has("/data/data/name", "consciousness-engine/keys")?;
+        for secret in refused {
+            engine.get(secret).await?.is(403)?.error_has("permission denied")?.lacks("/data")?;
+        }
+        Ok(())
+    });
+    let meaning = "the engine's policy allows only `read`, so the engine cannot write or list its secrets";
     cases.add(
         "policy/consciousness/may-not-store-sessions",
         Source::Consciousness,
-        "the engine's policy allows only `read`, so the engine cannot write or list its secrets",
+        meaning,
         |ctx| async move {
             let kv = ctx.kv2_at("consciousness").await?;
             kv.quiet_put("consciousness-engine/keys", json!({ "name": "keys" })).await?;
@@ -147,32 +117,25 @@ fn of_others(cases: &mut Cases) {
             Ok(())
         },
     );
-    cases.add(
-        "policy/consciousness/database-role",
-        Source::Consciousness,
-        "the engine can request credentials only for its own database role",
-        |ctx| async move {
-            asks_only_for(&ctx, CONSCIOUSNESS_ENGINE, &["consciousness-engine"], &["api-gateway"]).await
-        },
-    );
-    cases.add(
-        "policy/consciousness/certificates",
-        Source::Consciousness,
-        "the engine can request certificates from `pki-internal` only for its own role",
-        |ctx| async move {
-            let path = ctx.mount("pki-internal", "pki", json!({})).await?;
-            let engine = ctx.under(CONSCIOUSNESS_ENGINE).await?;
-            let name = json!({ "common_name": "engine.example.com" });
-            let own = engine.post(&format!("{path}/issue/consciousness-services"), name.clone()).await?;
-            own.is(400)?.error_has("unknown role")?;
-            engine.post(&format!("{path}/issue/other"), name).await?.is(403)?.lacks("/data")?;
-            Ok(())
-        },
-    );
+    let meaning = "the engine can request credentials only for its own database role";
+    cases.add("policy/consciousness/database-role", Source::Consciousness, meaning, |ctx| async move {
+        asks_only_for(&ctx, CONSCIOUSNESS_ENGINE, &["consciousness-engine"], &["api-gateway"]).await
+    });
+    let meaning = "the engine can request certificates from `pki-internal` only for its own role";
+    cases.add("policy/consciousness/certificates", Source::Consciousness, meaning, |ctx| async move {
+        let path = ctx.mount("pki-internal", "pki", json!({})).await?;
+        let engine = ctx.under(CONSCIOUSNESS_ENGINE).await?;
+        let name = json!({ "common_name": "engine.example.com" });
+        let own = engine.post(&format!("{path}/issue/consciousness-services"), name.clone()).await?;
+        own.is(400)?.error_has("unknown role")?;
+        engine.post(&format!("{path}/issue/other"), name).await?.is(403)?.lacks("/data")?;
+        Ok(())
+    });
+    let meaning = "a token created with `-policy=default`, as documented, can store a configuration";
     cases.add(
         "policy/config-service/token-with-the-default-policy",
         Source::ConfigService,
-        "a token created with `-policy=default`, as documented, can store a configuration",
+        meaning,
         |ctx| async move {
             let kv = ctx.kv2_at("secret").await?;
             let body = json!({ "policies": ["default"], "ttl": "1h" });
@@ -183,10 +146,11 @@ fn of_others(cases: &mut Cases) {
             Ok(())
         },
     );
+    let meaning = "the `default` policy does not allow reading, writing or listing `secret/`";
     cases.add(
         "policy/config-service/default-policy-opens-no-secret",
         Source::ConfigService,
-        "the `default` policy does not allow reading, writing or listing `secret/`",
+        meaning,
         |ctx| async move {
             let kv = ctx.kv2_at("secret").await?;
             kv.quiet_put("production/a/key", json!({ "value": "1" })).await?;

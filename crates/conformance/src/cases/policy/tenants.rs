@@ -207,119 +207,93 @@ fn every_verb(cases: &mut Cases) {
 }
 
 fn the_template(cases: &mut Cases) {
-    cases.add(
-        "policy/tenants/template-as-documented",
-        SOURCE,
-        "with the template `secret/tenants/{tenant_id}/*`, a tenant's application can read its own secret",
-        |ctx| async move {
-            let kv = ctx.kv2_at("secret").await?;
-            let secret = place(TENANTS[0], "exchanges/binance");
-            kv.quiet_put(&secret, json!({ "tenant": TENANTS[0] })).await?;
-            let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE, TENANTS[0]).await?));
-            theirs.get(&secret).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "policy/tenants/template-opens-nothing",
-        SOURCE,
-        "with KV version 2, that template gives access to no data or metadata: they have paths of their own",
-        |ctx| async move {
-            let kv = ctx.kv2_at("secret").await?;
-            let secret = place(TENANTS[0], "exchanges/binance");
-            kv.quiet_put(&secret, json!({ "tenant": TENANTS[0] })).await?;
-            let documented = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE, TENANTS[0]).await?));
-            documented.get(&secret).await?.is(403)?.lacks("/data")?;
-            documented.put(&secret, json!({ "tenant": "other" })).await?.is(403)?;
-            documented.read_metadata(&secret).await?.is(403)?.lacks("/data")?;
-            documented.list(&place(TENANTS[0], "")).await?.is(403)?.lacks("/data")?;
-            kv.get(&secret).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "policy/tenants/own-path-by-every-verb",
-        SOURCE,
-        "with the paths of KV version 2, a tenant can do everything with its own secrets",
-        |ctx| async move {
-            let kv = ctx.kv2_at("secret").await?;
-            let secret = place(TENANTS[0], "exchanges/binance");
-            let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
-            theirs.put(&secret, json!({ "api_key": "1" })).await?.is(200)?.has("/data/version", 1)?;
-            theirs.patch(&secret, json!({ "api_key": "2" })).await?.is(200)?.has("/data/version", 2)?;
-            theirs.get(&secret).await?.is(200)?.has("/data/data/api_key", "2")?;
-            theirs.versions("delete", &secret, &[1]).await?.succeeds()?;
-            theirs.versions("undelete", &secret, &[1]).await?.succeeds()?;
-            theirs.get_version(&secret, 1).await?.is(200)?.has("/data/data/api_key", "1")?;
-            theirs.versions("destroy", &secret, &[1]).await?.succeeds()?;
-            theirs.read_metadata(&secret).await?.is(200)?.has("/data/versions/1/destroyed", true)?;
-            let names = json!(["binance"]);
-            theirs.list(&place(TENANTS[0], "exchanges/")).await?.is(200)?.has("/data/keys", names)?;
-            theirs.delete_all(&secret).await?.succeeds()?;
-            theirs.get(&secret).await?.is(404)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "policy/tenants/no-list-of-tenants",
-        SOURCE,
-        "a tenant cannot list the other tenants",
-        |ctx| async move {
-            let kv = ctx.kv2_at("secret").await?;
-            for id in TENANTS {
-                kv.quiet_put(&place(id, "a"), json!({ "tenant": id })).await?;
-            }
-            let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
-            for folder in ["", "tenants/"] {
-                theirs.list(folder).await?.is(403)?.lacks("/data")?;
-            }
-            theirs.list(&place(TENANTS[0], "")).await?.is(200)?.has("/data/keys", json!(["a"]))?;
-            kv.list("tenants/").await?.is(200)?.lists("/data/keys", &format!("{}/", TENANTS[1]))?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "policy/tenants/no-way-around-by-path",
-        SOURCE,
-        "a path with `..`, plain or encoded, gives no access to another tenant's secrets",
-        |ctx| async move {
-            let kv = ctx.kv2_at("secret").await?;
-            for id in TENANTS {
-                kv.quiet_put(&place(id, "a"), json!({ "tenant": id })).await?;
-            }
-            let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
-            theirs.get(&place(TENANTS[0], "a")).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
-            for way in ["..", "%2e%2e", "%2E%2E%2F%2E%2E%2Ftenants"] {
-                let around = theirs.get(&place(TENANTS[0], &format!("{way}/{}/a", TENANTS[1]))).await?;
-                around.is_one_of(&[400, 403, 404])?.lacks("/data/data")?;
-            }
-            Ok(())
-        },
-    );
-    cases.add(
-        "policy/tenants/cannot-widen-their-policy",
-        SOURCE,
-        "a tenant can neither read nor change its own policy, nor create a token",
-        |ctx| async move {
-            let kv = ctx.kv2_at("secret").await?;
-            let id = TENANTS[0];
-            let rules = TEMPLATE_FOR_VERSION_2.replace("{tenant_id}", id);
-            let policy = ctx.placed_policy(id, &rules).await?;
-            let theirs = ctx.as_token(&ctx.token(&[&policy]).await?);
-            let path = format!("sys/policies/acl/{policy}");
-            let wide = json!({ "policy": format!("path \"{}/*\" {{ capabilities = [\"read\"] }}", kv.path) });
-            theirs.put(&path, wide).await?.is(403)?;
-            theirs.get(&path).await?.is(403)?.lacks("/data")?;
-            theirs
-                .post("auth/token/create", json!({ "policies": [policy] }))
-                .await?
-                .is(403)?
-                .lacks("/auth")?;
-            let kept = ctx.get(&path).await?;
-            kept.is(200)?.that("/data/policy", "is unchanged", |text| {
-                text.as_str().is_some_and(|text| text.contains(&format!("/data/tenants/{id}/*")))
-            })?;
-            Ok(())
-        },
-    );
+    let meaning =
+        "with the template `secret/tenants/{tenant_id}/*`, a tenant's application can read its own secret";
+    cases.add("policy/tenants/template-as-documented", SOURCE, meaning, |ctx| async move {
+        let kv = ctx.kv2_at("secret").await?;
+        let secret = place(TENANTS[0], "exchanges/binance");
+        kv.quiet_put(&secret, json!({ "tenant": TENANTS[0] })).await?;
+        let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE, TENANTS[0]).await?));
+        theirs.get(&secret).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
+        Ok(())
+    });
+    let meaning =
+        "with KV version 2, that template gives access to no data or metadata: they have paths of their own";
+    cases.add("policy/tenants/template-opens-nothing", SOURCE, meaning, |ctx| async move {
+        let kv = ctx.kv2_at("secret").await?;
+        let secret = place(TENANTS[0], "exchanges/binance");
+        kv.quiet_put(&secret, json!({ "tenant": TENANTS[0] })).await?;
+        let documented = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE, TENANTS[0]).await?));
+        documented.get(&secret).await?.is(403)?.lacks("/data")?;
+        documented.put(&secret, json!({ "tenant": "other" })).await?.is(403)?;
+        documented.read_metadata(&secret).await?.is(403)?.lacks("/data")?;
+        documented.list(&place(TENANTS[0], "")).await?.is(403)?.lacks("/data")?;
+        kv.get(&secret).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
+        Ok(())
+    });
+    let meaning = "with the paths of KV version 2, a tenant can do everything with its own secrets";
+    cases.add("policy/tenants/own-path-by-every-verb", SOURCE, meaning, |ctx| async move {
+        let kv = ctx.kv2_at("secret").await?;
+        let secret = place(TENANTS[0], "exchanges/binance");
+        let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
+        theirs.put(&secret, json!({ "api_key": "1" })).await?.is(200)?.has("/data/version", 1)?;
+        theirs.patch(&secret, json!({ "api_key": "2" })).await?.is(200)?.has("/data/version", 2)?;
+        theirs.get(&secret).await?.is(200)?.has("/data/data/api_key", "2")?;
+        theirs.versions("delete", &secret, &[1]).await?.succeeds()?;
+        theirs.versions("undelete", &secret, &[1]).await?.succeeds()?;
+        theirs.get_version(&secret, 1).await?.is(200)?.has("/data/data/api_key", "1")?;
+        theirs.versions("destroy", &secret, &[1]).await?.succeeds()?;
+        theirs.read_metadata(&secret).await?.is(200)?.has("/data/versions/1/destroyed", true)?;
+        let names = json!(["binance"]);
+        theirs.list(&place(TENANTS[0], "exchanges/")).await?.is(200)?.has("/data/keys", names)?;
+        theirs.delete_all(&secret).await?.succeeds()?;
+        theirs.get(&secret).await?.is(404)?;
+        Ok(())
+    });
+    let meaning = "a tenant cannot list the other tenants";
+    cases.add("policy/tenants/no-list-of-tenants", SOURCE, meaning, |ctx| async move {
+        let kv = ctx.kv2_at("secret").await?;
+        for id in TENANTS {
+            kv.quiet_put(&place(id, "a"), json!({ "tenant": id })).await?;
+        }
+        let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
+        for folder in ["", "tenants/"] {
+            theirs.list(folder).await?.is(403)?.lacks("/data")?;
+        }
+        theirs.list(&place(TENANTS[0], "")).await?.is(200)?.has("/data/keys", json!(["a"]))?;
+        kv.list("tenants/").await?.is(200)?.lists("/data/keys", &format!("{}/", TENANTS[1]))?;
+        Ok(())
+    });
+    let meaning = "a path with `..`, plain or encoded, gives no access to another tenant's secrets";
+    cases.add("policy/tenants/no-way-around-by-path", SOURCE, meaning, |ctx| async move {
+        let kv = ctx.kv2_at("secret").await?;
+        for id in TENANTS {
+            kv.quiet_put(&place(id, "a"), json!({ "tenant": id })).await?;
+        }
+        let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
+        theirs.get(&place(TENANTS[0], "a")).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
+        for way in ["..", "%2e%2e", "%2E%2E%2F%2E%2E%2Ftenants"] {
+            let around = theirs.get(&place(TENANTS[0], &format!("{way}/{}/a", TENANTS[1]))).await?;
+            around.is_one_of(&[400, 403, 404])?.lacks("/data/data")?;
+        }
+        Ok(())
+    });
+    let meaning = "a tenant can neither read nor change its own policy, nor create a token";
+    cases.add("policy/tenants/cannot-widen-their-policy", SOURCE, meaning, |ctx| async move {
+        let kv = ctx.kv2_at("secret").await?;
+        let id = TENANTS[0];
+        let rules = TEMPLATE_FOR_VERSION_2.replace("{tenant_id}", id);
+        let policy = ctx.placed_policy(id, &rules).await?;
+        let theirs = ctx.as_token(&ctx.token(&[&policy]).await?);
+        let path = format!("sys/policies/acl/{policy}");
+        let wide = json!({ "policy": format!("path \"{}/*\" {{ capabilities = [\"read\"] }}", kv.path) });
+        theirs.put(&path, wide).await?.is(403)?;
+        theirs.get(&path).await?.is(403)?.lacks("/data")?;
+        theirs.post("auth/token/create", json!({ "policies": [policy] })).await?.is(403)?.lacks("/auth")?;
+        let kept = ctx.get(&path).await?;
+        kept.is(200)?.that("/data/policy", "is unchanged", |text| {
+            text.as_str().is_some_and(|text| text.contains(&format!("/data/tenants/{id}/*")))
+        })?;
+        Ok(())
+    });
 }

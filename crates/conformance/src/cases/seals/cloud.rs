@@ -34,21 +34,17 @@ pub fn register(cases: &mut Cases) {
             Ok(())
         });
     }
-    cases.add(
-        "seals/file/opens-itself",
-        Source::AlphaPulse,
-        "for development, `seal \"file\"` with the path of a key unseals a server",
-        |ctx| async move {
-            let key = ctx.folder()?.join("unseal-key");
-            let seal = format!("seal \"file\" {{\n  path = {:?}\n}}", key.display().to_string());
-            let server = ctx.prepare_spare(SpareConfig::new(Storage::Memory).with(&seal))?;
-            let outcome = match server.start().await {
-                Ok(()) => "it listens".to_owned(),
-                Err(_) => server.gist(),
-            };
-            let seen = ctx.seen("server start", json!({ "outcome": outcome }));
-            seen.has("/outcome", "it listens")?;
-            Ok(())
-        },
-    );
+    let meaning = "for development, `seal \"file\"` with the path of a key unseals a server";
+    cases.add("seals/file/opens-itself", Source::AlphaPulse, meaning, |ctx| async move {
+        let key = ctx.folder()?.join("unseal-key");
+        let seal = format!("seal \"file\" {{\n  path = {:?}\n}}", key.display().to_string());
+        let server = ctx.prepare_spare(SpareConfig::new(Storage::Memory).with(&seal))?;
+        let outcome = match server.start().await {
+            Ok(()) => "it listens".to_owned(),
+            Err(_) => server.gist(),
+        };
+        let seen = ctx.seen("server start", json!({ "outcome": outcome }));
+        seen.has("/outcome", "it listens")?;
+        Ok(())
+    });
 }

@@ -33,30 +33,22 @@ pub fn register(cases: &mut Cases) {
         "with static key auto-unseal, a restart needs no manual unsealing",
         |ctx| async move { auto::opens_itself(&ctx, &seal(&ctx)?.0).await },
     );
-    cases.add(
-        "seals/static/another-key-stays-closed",
-        source,
-        "a server stays sealed if its static key was replaced",
-        |ctx| async move {
-            let keyed = exchanged(&ctx).await?;
-            auto::stays_closed(&ctx, &keyed.spare).await
-        },
-    );
-    cases.add(
-        "seals/static/recovery-keys-do-not-open",
-        source,
-        "recovery keys cannot unseal a server whose auto-unseal fails",
-        |ctx| async move {
-            let keyed = exchanged(&ctx).await?;
-            for number in [0, 1] {
-                let key = json!({ "key": keyed.keys[number] });
-                keyed.lab.quietly().put("sys/unseal", key).await?;
-            }
-            keyed.give(2).await?.is_one_of(&[400, 500])?;
-            keyed.lab.get("sys/health").await?.is(503)?.has("/sealed", true)?;
-            Ok(())
-        },
-    );
+    let meaning = "a server stays sealed if its static key was replaced";
+    cases.add("seals/static/another-key-stays-closed", source, meaning, |ctx| async move {
+        let keyed = exchanged(&ctx).await?;
+        auto::stays_closed(&ctx, &keyed.spare).await
+    });
+    let meaning = "recovery keys cannot unseal a server whose auto-unseal fails";
+    cases.add("seals/static/recovery-keys-do-not-open", source, meaning, |ctx| async move {
+        let keyed = exchanged(&ctx).await?;
+        for number in [0, 1] {
+            let key = json!({ "key": keyed.keys[number] });
+            keyed.lab.quietly().put("sys/unseal", key).await?;
+        }
+        keyed.give(2).await?.is_one_of(&[400, 500])?;
+        keyed.lab.get("sys/health").await?.is(503)?.has("/sealed", true)?;
+        Ok(())
+    });
 }
 
 /// The configuration of the seal, and its key file.

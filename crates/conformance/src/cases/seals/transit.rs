@@ -30,45 +30,36 @@ pub fn register(cases: &mut Cases) {
         "with transit auto-unseal, a restart needs no manual unsealing",
         |ctx| async move { auto::opens_itself(&ctx, &shared_keeper(&ctx).await?).await },
     );
-    cases.add(
-        "seals/transit/goes-on-without",
-        source,
-        "a running server keeps serving while the server that holds its seal key is down",
-        |ctx| async move {
-            let (keeper, seal) = own_keeper(&ctx).await?;
-            let server = auto::sealed_by(&ctx, &seal).await?;
-            let root = ctx.self_unsealing(&server).await?.root();
-            let kv = root.kv2().await?;
-            keeper.kill();
-            kv.put("a", json!({ "color": "red" })).await?.is(200)?.has("/data/version", 1)?;
-            kv.get("a").await?.is(200)?.has("/data/data/color", "red")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "seals/transit/restart-needs-the-keeper",
-        source,
-        "a server that restarts while the server that holds its seal key is down serves nothing",
-        |ctx| async move {
-            let (keeper, seal) = own_keeper(&ctx).await?;
-            let server = auto::sealed_by(&ctx, &seal).await?;
-            ctx.self_unsealing(&server).await?;
-            keeper.kill();
-            server.kill();
-            let started = server.start().await.is_ok();
-            let serves = match started {
-                // The server may listen and stay sealed, or not listen at all. In both cases it serves
-                // nothing.
-                true => ctx.quietly().of(&server).get("sys/health").await?.is(200).is_ok(),
-                false => false,
-            };
-            let said = server.said();
-            let seen =
-                ctx.seen("restart", json!({ "serves": serves, "says_refused": said.contains("refused") }));
-            seen.has("/serves", false)?.has("/says_refused", true)?;
-            Ok(())
-        },
-    );
+    let meaning = "a running server keeps serving while the server that holds its seal key is down";
+    cases.add("seals/transit/goes-on-without", source, meaning, |ctx| async move {
+        let (keeper, seal) = own_keeper(&ctx).await?;
+        let server = auto::sealed_by(&ctx, &seal).await?;
+        let root = ctx.self_unsealing(&server).await?.root();
+        let kv = root.kv2().await?;
+        keeper.kill();
+        kv.put("a", json!({ "color": "red" })).await?.is(200)?.has("/data/version", 1)?;
+        kv.get("a").await?.is(200)?.has("/data/data/color", "red")?;
+        Ok(())
+    });
+    let meaning = "a server that restarts while the server that holds its seal key is down serves nothing";
+    cases.add("seals/transit/restart-needs-the-keeper", source, meaning, |ctx| async move {
+        let (keeper, seal) = own_keeper(&ctx).await?;
+        let server = auto::sealed_by(&ctx, &seal).await?;
+        ctx.self_unsealing(&server).await?;
+        keeper.kill();
+        server.kill();
+        let started = server.start().await.is_ok();
+        let serves = match started {
+            // The server may listen and stay sealed, or not listen at all. In both cases it serves
+            // nothing.
+            true => ctx.quietly().of(&server).get("sys/health").await?.is(200).is_ok(),
+            false => false,
+        };
+        let said = server.said();
+        let seen = ctx.seen("restart", json!({ "serves": serves, "says_refused": said.contains("refused") }));
+        seen.has("/serves", false)?.has("/says_refused", true)?;
+        Ok(())
+    });
 }
 
 /// A server that holds seal keys for several cases.

@@ -12,16 +12,12 @@ use serde_json::json;
 pub fn register(cases: &mut Cases) {
     raft::register(cases);
     postgresql::register(cases);
-    cases.add(
-        "storage/consul/known",
-        Source::Consciousness,
-        "a server can use an external Consul cluster as storage",
-        |ctx| async move {
-            let stanza = "storage \"consul\" {\n  address = \"127.0.0.1:8500\"\n  path = \"vault/\"\n}";
-            let server = ctx.spare_if_known(SpareConfig::new(Storage::Stanza(stanza.into()))).await?;
-            let seen = ctx.seen("server with Consul", json!({ "runs": server.pid().is_some() }));
-            seen.has("/runs", true)?;
-            Ok(())
-        },
-    );
+    let meaning = "a server can use an external Consul cluster as storage";
+    cases.add("storage/consul/known", Source::Consciousness, meaning, |ctx| async move {
+        let stanza = "storage \"consul\" {\n  address = \"127.0.0.1:8500\"\n  path = \"vault/\"\n}";
+        let server = ctx.spare_if_known(SpareConfig::new(Storage::Stanza(stanza.into()))).await?;
+        let seen = ctx.seen("server with Consul", json!({ "runs": server.pid().is_some() }));
+        seen.has("/runs", true)?;
+        Ok(())
+    });
 }

@@ -8,62 +8,46 @@ const CANARY: &str = "vq-canary-91c0de5a77e1";
 
 pub fn register(cases: &mut Cases) {
     let source = Source::AlphaPulse;
-    cases.add(
-        "storage/raft/is-what-it-says",
-        source,
-        "the cluster uses integrated storage and reports it",
-        |ctx| async move {
-            ctx.anonymous().get("sys/seal-status").await?.is(200)?.has("/storage_type", "raft")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "storage/raft/survives-a-restart",
-        source,
-        "written data is still there after the server was killed, restarted and unsealed",
-        |ctx| async move {
-            let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-            let keyed = ctx.keyed(&server, 1, 1).await?;
-            let root = keyed.open().await?;
-            let kv = root.kv2().await?;
-            kv.quiet_put("a", json!({ "color": "red" })).await?;
-            server.kill();
-            server.start().await.map_err(CaseError::Broken)?;
-            keyed.open().await?;
-            kv.get("a").await?.is(200)?.has("/data/data/color", "red")?.has("/data/metadata/version", 1)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "storage/raft/no-plaintext",
-        source,
-        "stored data is encrypted: no file on disk contains the value of a secret",
-        |ctx| async move {
-            let (server, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
-            let kv = root.kv2().await?;
-            kv.quiet_put("a", json!({ "value": CANARY })).await?;
-            let data = server.folder.join("data");
-            let found = tokio::task::spawn_blocking(move || {
-                let bytes = all_bytes(&data)?;
-                // One of the server's own paths must be found, which shows that the search covered its data.
-                std::io::Result::Ok((contains(&bytes, b"core/"), contains(&bytes, CANARY.as_bytes())))
-            });
-            let (path, value) = found.await.map_err(CaseError::broken)?.map_err(CaseError::broken)?;
-            let seen = ctx.seen("data files", json!({ "path": path, "value": value }));
-            seen.has("/path", true)?.has("/value", false)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "storage/raft/needs-no-other-system",
-        source,
-        "integrated storage needs no other system: a single server unseals and serves",
-        |ctx| async move {
-            let (_, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
-            root.get("sys/leader").await?.is(200)?.has("/ha_enabled", true)?.has("/is_self", true)?;
-            Ok(())
-        },
-    );
+    let meaning = "the cluster uses integrated storage and reports it";
+    cases.add("storage/raft/is-what-it-says", source, meaning, |ctx| async move {
+        ctx.anonymous().get("sys/seal-status").await?.is(200)?.has("/storage_type", "raft")?;
+        Ok(())
+    });
+    let meaning = "written data is still there after the server was killed, restarted and unsealed";
+    cases.add("storage/raft/survives-a-restart", source, meaning, |ctx| async move {
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
+        let keyed = ctx.keyed(&server, 1, 1).await?;
+        let root = keyed.open().await?;
+        let kv = root.kv2().await?;
+        kv.quiet_put("a", json!({ "color": "red" })).await?;
+        server.kill();
+        server.start().await.map_err(CaseError::Broken)?;
+        keyed.open().await?;
+        kv.get("a").await?.is(200)?.has("/data/data/color", "red")?.has("/data/metadata/version", 1)?;
+        Ok(())
+    });
+    let meaning = "stored data is encrypted: no file on disk contains the value of a secret";
+    cases.add("storage/raft/no-plaintext", source, meaning, |ctx| async move {
+        let (server, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
+        let kv = root.kv2().await?;
+        kv.quiet_put("a", json!({ "value": CANARY })).await?;
+        let data = server.folder.join("data");
+        let found = tokio::task::spawn_blocking(move || {
+            let bytes = all_bytes(&data)?;
+            // One of the server's own paths must be found, which shows that the search covered its data.
+            std::io::Result::Ok((contains(&bytes, b"core/"), contains(&bytes, CANARY.as_bytes())))
+        });
+        let (path, value) = found.await.map_err(CaseError::broken)?.map_err(CaseError::broken)?;
+        let seen = ctx.seen("data files", json!({ "path": path, "value": value }));
+        seen.has("/path", true)?.has("/value", false)?;
+        Ok(())
+    });
+    let meaning = "integrated storage needs no other system: a single server unseals and serves";
+    cases.add("storage/raft/needs-no-other-system", source, meaning, |ctx| async move {
+        let (_, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
+        root.get("sys/leader").await?.is(200)?.has("/ha_enabled", true)?.has("/is_self", true)?;
+        Ok(())
+    });
 }
 
 fn all_bytes(folder: &Path) -> std::io::Result<Vec<u8>> {

@@ -24,234 +24,186 @@ pub fn register(cases: &mut Cases) {
 
 fn snapshots(cases: &mut Cases) {
     let source = Source::Workflow;
-    cases.add(
-        "sys/recovery/truncated-snapshot-harms-no-node",
-        source,
-        "a three-node cluster refuses a truncated snapshot and keeps its data on every node",
-        |ctx| async move {
-            expect_no_harm(&ctx, |mut bytes| {
-                bytes.truncate(bytes.len() / 2);
-                bytes
-            })
-            .await
-        },
-    );
-    cases.add(
-        "sys/recovery/damaged-snapshot-harms-no-node",
-        source,
-        "a three-node cluster refuses a damaged snapshot and keeps its data on every node",
-        |ctx| async move {
-            expect_no_harm(&ctx, |mut bytes| {
-                let middle = bytes.len() / 2;
-                bytes[middle] ^= 0xff;
-                bytes
-            })
-            .await
-        },
-    );
-    cases.add(
-        "sys/recovery/foreign-snapshot-harms-no-node",
-        source,
-        "a three-node cluster refuses the snapshot of another cluster and keeps its data on every node",
-        |ctx| async move {
-            let (_, other) = ctx.common("raft", raft()).await?;
-            let foreign = save(&other.quietly()).await?;
-            expect_no_harm(&ctx, |_| foreign).await
-        },
-    );
-    cases.add(
-        "sys/recovery/forced-snapshot-replaces-all",
-        source,
-        "a forced restore of another cluster's snapshot replaces all data and the unseal keys",
-        |ctx| async move {
-            let (theirs, foreign) = foreign(&ctx, 1, 1).await?;
-            let server = ctx.spare(raft()).await?;
-            let keyed = ctx.keyed(&server, 1, 1).await?;
-            let root = keyed.open().await?;
-            let kv = root.kv2().await?;
-            kv.quiet_put("a", json!({ "color": "red" })).await?;
-            restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
-            sealed_by_itself(&keyed.lab).await?;
-            keyed.give(0).await?.is(400)?.error_has("key")?;
-            keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?;
-            keyed
-                .lab
-                .put("sys/unseal", json!({ "key": theirs.keys[0] }))
-                .await?
-                .is(200)?
-                .has("/sealed", false)?;
-            let as_them = keyed.lab.as_token(&theirs.root_token);
-            let gone = || async { as_them.get(&kv.data("a")).await?.is(404).map(drop) };
-            as_them.eventually(SOON, gone).await?;
-            let unknown = || async { root.get("auth/token/lookup-self").await?.is(403).map(drop) };
-            root.eventually(SOON, unknown).await
-        },
-    );
-    cases.add(
-        "sys/recovery/forced-snapshot-brings-its-threshold",
-        source,
-        "after a forced restore, the server requires as many keys as the snapshot's cluster did",
-        |ctx| async move {
-            let (theirs, foreign) = foreign(&ctx, 5, 3).await?;
-            let server = ctx.spare(raft()).await?;
-            let keyed = ctx.keyed(&server, 1, 1).await?;
-            let root = keyed.open().await?;
-            restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
-            sealed_by_itself(&keyed.lab).await?;
-            keyed.lab.get("sys/seal-status").await?.has("/t", 3)?.has("/n", 5)?;
-            opens_with(&keyed.lab, &theirs.keys).await
-        },
-    );
-    cases.add(
-        "sys/recovery/forced-snapshot-opens-after-a-restart",
-        source,
-        "after a forced restore and a restart, the keys of the snapshot's cluster unseal the server",
-        |ctx| async move {
-            let (theirs, foreign) = foreign(&ctx, 5, 3).await?;
-            let server = ctx.spare(raft()).await?;
-            let keyed = ctx.keyed(&server, 1, 1).await?;
-            let root = keyed.open().await?;
-            restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
-            sealed_by_itself(&keyed.lab.quietly()).await?;
-            server.kill();
-            server.start().await.map_err(CaseError::Broken)?;
-            keyed.lab.get("sys/seal-status").await?.has("/t", 3)?.has("/n", 5)?.has("/sealed", true)?;
-            opens_with(&keyed.lab, &theirs.keys).await
-        },
-    );
+    let meaning = "a three-node cluster refuses a truncated snapshot and keeps its data on every node";
+    cases.add("sys/recovery/truncated-snapshot-harms-no-node", source, meaning, |ctx| async move {
+        expect_no_harm(&ctx, |mut bytes| {
+            bytes.truncate(bytes.len() / 2);
+            bytes
+        })
+        .await
+    });
+    let meaning = "a three-node cluster refuses a damaged snapshot and keeps its data on every node";
+    cases.add("sys/recovery/damaged-snapshot-harms-no-node", source, meaning, |ctx| async move {
+        expect_no_harm(&ctx, |mut bytes| {
+            let middle = bytes.len() / 2;
+            bytes[middle] ^= 0xff;
+            bytes
+        })
+        .await
+    });
+    let meaning =
+        "a three-node cluster refuses the snapshot of another cluster and keeps its data on every node";
+    cases.add("sys/recovery/foreign-snapshot-harms-no-node", source, meaning, |ctx| async move {
+        let (_, other) = ctx.common("raft", raft()).await?;
+        let foreign = save(&other.quietly()).await?;
+        expect_no_harm(&ctx, |_| foreign).await
+    });
+    let meaning = "a forced restore of another cluster's snapshot replaces all data and the unseal keys";
+    cases.add("sys/recovery/forced-snapshot-replaces-all", source, meaning, |ctx| async move {
+        let (theirs, foreign) = foreign(&ctx, 1, 1).await?;
+        let server = ctx.spare(raft()).await?;
+        let keyed = ctx.keyed(&server, 1, 1).await?;
+        let root = keyed.open().await?;
+        let kv = root.kv2().await?;
+        kv.quiet_put("a", json!({ "color": "red" })).await?;
+        restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
+        sealed_by_itself(&keyed.lab).await?;
+        keyed.give(0).await?.is(400)?.error_has("key")?;
+        keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?;
+        keyed
+            .lab
+            .put("sys/unseal", json!({ "key": theirs.keys[0] }))
+            .await?
+            .is(200)?
+            .has("/sealed", false)?;
+        let as_them = keyed.lab.as_token(&theirs.root_token);
+        let gone = || async { as_them.get(&kv.data("a")).await?.is(404).map(drop) };
+        as_them.eventually(SOON, gone).await?;
+        let unknown = || async { root.get("auth/token/lookup-self").await?.is(403).map(drop) };
+        root.eventually(SOON, unknown).await
+    });
+    let meaning = "after a forced restore, the server requires as many keys as the snapshot's cluster did";
+    cases.add("sys/recovery/forced-snapshot-brings-its-threshold", source, meaning, |ctx| async move {
+        let (theirs, foreign) = foreign(&ctx, 5, 3).await?;
+        let server = ctx.spare(raft()).await?;
+        let keyed = ctx.keyed(&server, 1, 1).await?;
+        let root = keyed.open().await?;
+        restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
+        sealed_by_itself(&keyed.lab).await?;
+        keyed.lab.get("sys/seal-status").await?.has("/t", 3)?.has("/n", 5)?;
+        opens_with(&keyed.lab, &theirs.keys).await
+    });
+    let meaning =
+        "after a forced restore and a restart, the keys of the snapshot's cluster unseal the server";
+    cases.add("sys/recovery/forced-snapshot-opens-after-a-restart", source, meaning, |ctx| async move {
+        let (theirs, foreign) = foreign(&ctx, 5, 3).await?;
+        let server = ctx.spare(raft()).await?;
+        let keyed = ctx.keyed(&server, 1, 1).await?;
+        let root = keyed.open().await?;
+        restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
+        sealed_by_itself(&keyed.lab.quietly()).await?;
+        server.kill();
+        server.start().await.map_err(CaseError::Broken)?;
+        keyed.lab.get("sys/seal-status").await?.has("/t", 3)?.has("/n", 5)?.has("/sealed", true)?;
+        opens_with(&keyed.lab, &theirs.keys).await
+    });
 }
 
 fn keys(cases: &mut Cases) {
     let source = Source::Workflow;
-    cases.add(
-        "sys/recovery/lost-keys-are-final",
-        source,
-        "with two of three keys, a server stays sealed despite a wrong or repeated key, a token or a restart",
-        |ctx| async move {
-            let server = ctx.spare(raft()).await?;
-            let keyed = ctx.keyed(&server, 5, 3).await?;
-            let stays_sealed = || async {
-                keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?;
-                keyed.root().get("auth/token/lookup-self").await?.is(503)?.error_has("sealed")?;
-                Checked::Ok(())
-            };
-            send_two_keys(&keyed.lab, &keyed.keys).await?;
-            keyed.lab.put("sys/unseal", json!({ "key": FOREIGN_SHARE })).await?.is(400)?.error_has("key")?;
-            stays_sealed().await?;
-            send_two_keys(&keyed.lab, &keyed.keys).await?;
-            keyed.give(1).await?.is(200)?.has("/sealed", true)?.has("/progress", 2)?;
-            server.kill();
-            server.start().await.map_err(CaseError::Broken)?;
-            keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?.has("/progress", 0)?;
-            send_two_keys(&keyed.lab, &keyed.keys).await?;
-            stays_sealed().await
-        },
-    );
-    cases.add(
-        "sys/recovery/lost-keys-cannot-be-made-anew",
-        source,
-        "a sealed server refuses new keys, a new root token, a second initialisation and a restore",
-        |ctx| async move {
-            let server = ctx.spare(raft()).await?;
-            let keyed = ctx.keyed(&server, 5, 3).await?;
-            send_two_keys(&keyed.lab, &keyed.keys).await?;
-            let root = keyed.root();
-            let one_share = json!({ "secret_shares": 1, "secret_threshold": 1 });
-            root.put("sys/init", one_share.clone())
-                .await?
-                .is(400)?
-                .error_has("already initialized")?
-                .lacks("/keys")?;
-            for path in ["sys/rekey/init", "sys/generate-root/attempt"] {
-                root.put(path, one_share.clone()).await?.is_one_of(&[400, 405, 503])?.lacks("/nonce")?;
-            }
-            restore(&root, RESTORE_BY_FORCE, vec![b'x'; 4096]).await?.is(503)?.error_has("sealed")?;
-            let status = keyed.lab.get("sys/seal-status").await?;
-            status.has("/sealed", true)?.has("/t", 3)?.has("/n", 5)?;
-            // The third key, as if it was found again.
-            keyed.give(4).await?.is(200)?.has("/sealed", false)?;
-            Ok(())
-        },
-    );
+    let meaning =
+        "with two of three keys, a server stays sealed despite a wrong or repeated key, a token or a restart";
+    cases.add("sys/recovery/lost-keys-are-final", source, meaning, |ctx| async move {
+        let server = ctx.spare(raft()).await?;
+        let keyed = ctx.keyed(&server, 5, 3).await?;
+        let stays_sealed = || async {
+            keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?;
+            keyed.root().get("auth/token/lookup-self").await?.is(503)?.error_has("sealed")?;
+            Checked::Ok(())
+        };
+        send_two_keys(&keyed.lab, &keyed.keys).await?;
+        keyed.lab.put("sys/unseal", json!({ "key": FOREIGN_SHARE })).await?.is(400)?.error_has("key")?;
+        stays_sealed().await?;
+        send_two_keys(&keyed.lab, &keyed.keys).await?;
+        keyed.give(1).await?.is(200)?.has("/sealed", true)?.has("/progress", 2)?;
+        server.kill();
+        server.start().await.map_err(CaseError::Broken)?;
+        keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?.has("/progress", 0)?;
+        send_two_keys(&keyed.lab, &keyed.keys).await?;
+        stays_sealed().await
+    });
+    let meaning = "a sealed server refuses new keys, a new root token, a second initialisation and a restore";
+    cases.add("sys/recovery/lost-keys-cannot-be-made-anew", source, meaning, |ctx| async move {
+        let server = ctx.spare(raft()).await?;
+        let keyed = ctx.keyed(&server, 5, 3).await?;
+        send_two_keys(&keyed.lab, &keyed.keys).await?;
+        let root = keyed.root();
+        let one_share = json!({ "secret_shares": 1, "secret_threshold": 1 });
+        root.put("sys/init", one_share.clone())
+            .await?
+            .is(400)?
+            .error_has("already initialized")?
+            .lacks("/keys")?;
+        for path in ["sys/rekey/init", "sys/generate-root/attempt"] {
+            root.put(path, one_share.clone()).await?.is_one_of(&[400, 405, 503])?.lacks("/nonce")?;
+        }
+        restore(&root, RESTORE_BY_FORCE, vec![b'x'; 4096]).await?.is(503)?.error_has("sealed")?;
+        let status = keyed.lab.get("sys/seal-status").await?;
+        status.has("/sealed", true)?.has("/t", 3)?.has("/n", 5)?;
+        // The third key, as if it was found again.
+        keyed.give(4).await?.is(200)?.has("/sealed", false)?;
+        Ok(())
+    });
 }
 
 fn addresses(cases: &mut Cases) {
     let source = Source::AlphaPulse;
-    cases.add(
-        "sys/recovery/member-stays-where-it-is",
-        source,
-        "a node with data does not join another cluster when told to, and neither cluster changes",
-        |ctx| async move {
-            let (_, other) = ctx.common("raft", raft()).await?;
-            let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
-            let server = ctx.spare(raft()).await?;
-            let keyed = ctx.keyed(&server, 1, 1).await?;
-            let root = keyed.open().await?;
-            let kv = root.kv2().await?;
-            kv.quiet_put("a", json!({ "color": "red" })).await?;
-            keyed
-                .lab
-                .quietly()
-                .post(JOIN, json!({ "leader_api_addr": there }))
-                .await?
-                .is_one_of(&[200, 400, 500])?;
-            let one = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 1);
-            other.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
-            root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
-            kv.get("a").await?.is(200)?.has("/data/data/color", "red")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/recovery/member-is-told-that-it-did-not-join",
-        source,
-        "a node with data returns an error when it is told to join another cluster",
-        |ctx| async move {
-            let (_, other) = ctx.common("raft", raft()).await?;
-            let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
-            let server = ctx.spare(raft()).await?;
-            let keyed = ctx.keyed(&server, 1, 1).await?;
-            keyed.open().await?;
-            let response = keyed.lab.post(JOIN, json!({ "leader_api_addr": there })).await?;
-            response.is_one_of(&[400, 500])?.lacks("/joined")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/recovery/wrong-address-in-configuration",
-        source,
-        "a node configured with an unreachable peer starts, but joins nothing and accepts no key",
-        |ctx| async move {
-            let server = ctx.spare(joining(&ctx, &["http://127.0.0.1:9"])?).await?;
-            let asked = ctx.of(&server);
-            asked.get("sys/health").await?.is(501)?.has("/initialized", false)?.has("/sealed", true)?;
-            let key = json!({ "key": "q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=" });
-            asked.put("sys/unseal", key).await?.is(400)?.error_has("not initialized")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/recovery/one-right-address-is-enough",
-        source,
-        "a node configured with one unreachable and one reachable peer joins by itself",
-        |ctx| async move {
-            let server = ctx.spare(raft()).await?;
-            let leader = ctx.keyed(&server, 1, 1).await?;
-            let root = leader.open().await?;
-            let second = ctx.spare(joining(&ctx, &["http://127.0.0.1:9", &server.endpoint.url])?).await?;
-            let asked = ctx.of(&second);
-            let heard =
-                || async { asked.get("sys/health").await?.is(503)?.has("/initialized", true).map(drop) };
-            asked.eventually(JOINS_WITHIN, heard).await?;
-            asked.quietly().put("sys/unseal", json!({ "key": leader.keys[0] })).await?.is(200)?;
-            asked
-                .eventually(JOINS_WITHIN, || async { asked.get("sys/health").await?.is(429).map(drop) })
-                .await?;
-            let two = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 2);
-            root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", two)?;
-            Ok(())
-        },
-    );
+    let meaning = "a node with data does not join another cluster when told to, and neither cluster changes";
+    cases.add("sys/recovery/member-stays-where-it-is", source, meaning, |ctx| async move {
+        let (_, other) = ctx.common("raft", raft()).await?;
+        let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
+        let server = ctx.spare(raft()).await?;
+        let keyed = ctx.keyed(&server, 1, 1).await?;
+        let root = keyed.open().await?;
+        let kv = root.kv2().await?;
+        kv.quiet_put("a", json!({ "color": "red" })).await?;
+        keyed
+            .lab
+            .quietly()
+            .post(JOIN, json!({ "leader_api_addr": there }))
+            .await?
+            .is_one_of(&[200, 400, 500])?;
+        let one = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 1);
+        other.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
+        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
+        kv.get("a").await?.is(200)?.has("/data/data/color", "red")?;
+        Ok(())
+    });
+    let meaning = "a node with data returns an error when it is told to join another cluster";
+    cases.add("sys/recovery/member-is-told-that-it-did-not-join", source, meaning, |ctx| async move {
+        let (_, other) = ctx.common("raft", raft()).await?;
+        let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
+        let server = ctx.spare(raft()).await?;
+        let keyed = ctx.keyed(&server, 1, 1).await?;
+        keyed.open().await?;
+        let response = keyed.lab.post(JOIN, json!({ "leader_api_addr": there })).await?;
+        response.is_one_of(&[400, 500])?.lacks("/joined")?;
+        Ok(())
+    });
+    let meaning = "a node configured with an unreachable peer starts, but joins nothing and accepts no key";
+    cases.add("sys/recovery/wrong-address-in-configuration", source, meaning, |ctx| async move {
+        let server = ctx.spare(joining(&ctx, &["http://127.0.0.1:9"])?).await?;
+        let asked = ctx.of(&server);
+        asked.get("sys/health").await?.is(501)?.has("/initialized", false)?.has("/sealed", true)?;
+        let key = json!({ "key": "q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=" });
+        asked.put("sys/unseal", key).await?.is(400)?.error_has("not initialized")?;
+        Ok(())
+    });
+    let meaning = "a node configured with one unreachable and one reachable peer joins by itself";
+    cases.add("sys/recovery/one-right-address-is-enough", source, meaning, |ctx| async move {
+        let server = ctx.spare(raft()).await?;
+        let leader = ctx.keyed(&server, 1, 1).await?;
+        let root = leader.open().await?;
+        let second = ctx.spare(joining(&ctx, &["http://127.0.0.1:9", &server.endpoint.url])?).await?;
+        let asked = ctx.of(&second);
+        let heard = || async { asked.get("sys/health").await?.is(503)?.has("/initialized", true).map(drop) };
+        asked.eventually(JOINS_WITHIN, heard).await?;
+        asked.quietly().put("sys/unseal", json!({ "key": leader.keys[0] })).await?.is(200)?;
+        asked.eventually(JOINS_WITHIN, || async { asked.get("sys/health").await?.is(429).map(drop) }).await?;
+        let two = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 2);
+        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", two)?;
+        Ok(())
+    });
 }
 
 fn raft() -> SpareConfig {

@@ -75,99 +75,75 @@ pub fn register(cases: &mut Cases) {
         });
     }
     let source = Source::Workflow;
-    cases.add(
-        "sys/metrics/prometheus-format",
-        source,
-        "metrics are in the Prometheus text format, each with its type",
-        |ctx| async move {
-            let scraped = ctx.get(SCRAPE).await?;
-            scraped.is(200)?.header("content-type", "is Prometheus' text format", |kind| {
-                kind.starts_with("text/plain") && kind.contains("version=0.0.4")
-            })?;
-            scraped.that("", "has samples and their types", |text| {
-                let text = text.as_str().unwrap_or_default();
-                text.contains("# TYPE vault_runtime_alloc_bytes gauge")
-                    && sample(text, "vault_runtime_alloc_bytes").is_some()
-            })?;
-            Ok(())
-        },
-    );
+    let meaning = "metrics are in the Prometheus text format, each with its type";
+    cases.add("sys/metrics/prometheus-format", source, meaning, |ctx| async move {
+        let scraped = ctx.get(SCRAPE).await?;
+        scraped.is(200)?.header("content-type", "is Prometheus' text format", |kind| {
+            kind.starts_with("text/plain") && kind.contains("version=0.0.4")
+        })?;
+        scraped.that("", "has samples and their types", |text| {
+            let text = text.as_str().unwrap_or_default();
+            text.contains("# TYPE vault_runtime_alloc_bytes gauge")
+                && sample(text, "vault_runtime_alloc_bytes").is_some()
+        })?;
+        Ok(())
+    });
     cases.add(
         "sys/metrics/unsealed-is-1",
         source,
         "`vault_core_unsealed` is 1 on an unsealed server",
         |ctx| async move { value(&ctx, "vault_core_unsealed", 1.0).await },
     );
-    cases.add(
-        "sys/metrics/sealed-is-0",
-        source,
-        "`vault_core_unsealed` is 0 on a sealed server, which an alert uses",
-        |ctx| async move {
-            let server = ctx.spare(SpareConfig::new(Storage::Memory)).await?;
-            let keyed = ctx.keyed(&server, 5, 3).await?;
-            keyed.lab.get(SCRAPE).await?.is(200)?.that("", "shows that the server is sealed", |text| {
-                sample(text.as_str().unwrap_or_default(), "vault_core_unsealed") == Some(0.0)
-            })?;
-            Ok(())
-        },
-    );
+    let meaning = "`vault_core_unsealed` is 0 on a sealed server, which an alert uses";
+    cases.add("sys/metrics/sealed-is-0", source, meaning, |ctx| async move {
+        let server = ctx.spare(SpareConfig::new(Storage::Memory)).await?;
+        let keyed = ctx.keyed(&server, 5, 3).await?;
+        keyed.lab.get(SCRAPE).await?.is(200)?.that("", "shows that the server is sealed", |text| {
+            sample(text.as_str().unwrap_or_default(), "vault_core_unsealed") == Some(0.0)
+        })?;
+        Ok(())
+    });
     cases.add(
         "sys/metrics/active-is-1",
         source,
         "`vault_core_active` is 1 on the active node",
         |ctx| async move { value(&ctx, "vault_core_active", 1.0).await },
     );
-    cases.add(
-        "sys/metrics/no-host-name",
-        source,
-        "with `disable_hostname`, no metric name contains the host name",
-        |ctx| async move {
-            let scraped = ctx.get(SCRAPE).await?.is(200)?.text("")?;
-            let host = ctx.quietly().get("sys/ha-status").await?.text("/data/nodes/0/hostname")?;
-            let named = scraped.lines().any(|line| line.starts_with(&format!("vault_{host}_")));
-            let plain = scraped.lines().any(|line| line.starts_with("vault_runtime_"));
-            let seen = ctx.seen("names of metrics", json!({ "with_host": named, "without": plain }));
-            seen.has("/with_host", false)?.has("/without", true)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/metrics/needs-a-right",
-        source,
-        "reading metrics requires a token with permission",
-        |ctx| async move {
-            ctx.anonymous().get(SCRAPE).await?.is(403)?;
-            let token = ctx.powerless_token().await?;
-            ctx.as_token(&token).get(SCRAPE).await?.is(403)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/metrics/a-policy-is-enough",
-        source,
-        "a token that may only read metrics can scrape them",
-        |ctx| async move {
-            let policy = ctx.policy("scrape", "path \"sys/metrics\" { capabilities = [\"read\"] }").await?;
-            let scraper = ctx.as_token(&ctx.token(&[&policy]).await?);
-            scraper.get(SCRAPE).await?.is(200)?;
-            scraper.get("sys/mounts").await?.is(403)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/metrics/every-node",
-        source,
-        "every node can be scraped, including standbys",
-        |ctx| async move {
-            for number in [0, 1] {
-                let scraped = ctx.standby(number)?.get(SCRAPE).await?;
-                scraped.is(200)?.that("", "has the standby's own memory", |text| {
-                    sample(text.as_str().unwrap_or_default(), "vault_runtime_alloc_bytes").is_some()
-                })?;
-            }
-            Ok(())
-        },
-    );
+    let meaning = "with `disable_hostname`, no metric name contains the host name";
+    cases.add("sys/metrics/no-host-name", source, meaning, |ctx| async move {
+        let scraped = ctx.get(SCRAPE).await?.is(200)?.text("")?;
+        let host = ctx.quietly().get("sys/ha-status").await?.text("/data/nodes/0/hostname")?;
+        let named = scraped.lines().any(|line| line.starts_with(&format!("vault_{host}_")));
+        let plain = scraped.lines().any(|line| line.starts_with("vault_runtime_"));
+        let seen = ctx.seen("names of metrics", json!({ "with_host": named, "without": plain }));
+        seen.has("/with_host", false)?.has("/without", true)?;
+        Ok(())
+    });
+    let meaning = "reading metrics requires a token with permission";
+    cases.add("sys/metrics/needs-a-right", source, meaning, |ctx| async move {
+        ctx.anonymous().get(SCRAPE).await?.is(403)?;
+        let token = ctx.powerless_token().await?;
+        ctx.as_token(&token).get(SCRAPE).await?.is(403)?;
+        Ok(())
+    });
+    let meaning = "a token that may only read metrics can scrape them";
+    cases.add("sys/metrics/a-policy-is-enough", source, meaning, |ctx| async move {
+        let policy = ctx.policy("scrape", "path \"sys/metrics\" { capabilities = [\"read\"] }").await?;
+        let scraper = ctx.as_token(&ctx.token(&[&policy]).await?);
+        scraper.get(SCRAPE).await?.is(200)?;
+        scraper.get("sys/mounts").await?.is(403)?;
+        Ok(())
+    });
+    let meaning = "every node can be scraped, including standbys";
+    cases.add("sys/metrics/every-node", source, meaning, |ctx| async move {
+        for number in [0, 1] {
+            let scraped = ctx.standby(number)?.get(SCRAPE).await?;
+            scraped.is(200)?.that("", "has the standby's own memory", |text| {
+                sample(text.as_str().unwrap_or_default(), "vault_runtime_alloc_bytes").is_some()
+            })?;
+        }
+        Ok(())
+    });
 }
 
 /// The existing names that are most similar to this one.

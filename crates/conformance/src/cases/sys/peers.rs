@@ -12,25 +12,22 @@ const REMOVE: &str = "sys/storage/raft/remove-peer";
 
 pub fn register(cases: &mut Cases) {
     let source = Source::AlphaPulse;
-    cases.add(
-        "sys/raft/join-adds-a-node",
-        source,
-        "a joining node gets a confirmation, unseals with the cluster's keys and becomes one of its servers",
-        |ctx| async move {
-            let (keyed, root) = leader(&ctx).await?;
-            let second = ctx.spare(raft()).await?;
-            let asked = ctx.of(&second);
-            asked
-                .post(JOIN, json!({ "leader_api_addr": keyed.spare.endpoint.url }))
-                .await?
-                .is(200)?
-                .has("/joined", true)?;
-            unsealed(&keyed, &asked).await?;
-            let two = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 2);
-            root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", two)?;
-            Ok(())
-        },
-    );
+    let meaning =
+        "a joining node gets a confirmation, unseals with the cluster's keys and becomes one of its servers";
+    cases.add("sys/raft/join-adds-a-node", source, meaning, |ctx| async move {
+        let (keyed, root) = leader(&ctx).await?;
+        let second = ctx.spare(raft()).await?;
+        let asked = ctx.of(&second);
+        asked
+            .post(JOIN, json!({ "leader_api_addr": keyed.spare.endpoint.url }))
+            .await?
+            .is(200)?
+            .has("/joined", true)?;
+        unsealed(&keyed, &asked).await?;
+        let two = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 2);
+        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", two)?;
+        Ok(())
+    });
     cases.add("sys/raft/joins-under-30-s", source, "a node joins in less than 30 s", |ctx| async move {
         let (keyed, _root) = leader(&ctx).await?;
         let second = ctx.spare(raft()).await?;
@@ -41,118 +38,87 @@ pub fn register(cases: &mut Cases) {
         seen.that("/took_s", "is between 0 and 30", fits)?;
         Ok(())
     });
-    cases.add(
-        "sys/raft/joined-node-serves",
-        source,
-        "a node that joined has the data that was written before",
-        |ctx| async move {
-            let (keyed, root) = leader(&ctx).await?;
-            let kv = root.kv2().await?;
-            kv.quiet_put("a", json!({ "color": "red" })).await?;
-            let second = ctx.spare(raft()).await?;
-            let asked = joined(&ctx, &keyed, &second).await?.as_token(&keyed.root_token);
-            let read = || async {
-                let read = asked.get(&kv.data("a")).await?;
-                read.is(200)?.has("/data/data/color", "red").map(drop)
-            };
-            asked.eventually(JOINS_WITHIN, read).await
-        },
-    );
-    cases.add(
-        "sys/raft/remove-peer-removes",
-        source,
-        "a removed peer is no longer part of the cluster, which keeps working",
-        |ctx| async move {
-            let (keyed, root) = leader(&ctx).await?;
-            let kv = root.kv2().await?;
-            let second = ctx.spare(raft()).await?;
-            joined(&ctx, &keyed, &second).await?;
-            let id = other_than_leader(&root).await?;
-            root.post(REMOVE, json!({ "server_id": id })).await?.is(204)?;
-            let one = |servers: &Value| {
-                servers.as_array().is_some_and(|servers| servers.len() == 1 && servers[0]["leader"] == true)
-            };
-            root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has only the leader", one)?;
-            kv.put("a", json!({ "color": "red" })).await?.is(200)?.has("/data/version", 1)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/raft/remove-peer-needs-a-right",
-        source,
-        "a token without permission cannot remove a peer",
-        |ctx| async move {
-            let (_, root) = ctx.common("raft", raft()).await?;
-            let token = root.powerless_token().await?;
-            let id = only_peer(&root).await?;
-            let refused = root.as_token(&token).post(REMOVE, json!({ "server_id": id })).await?;
-            refused.is(403)?.error_has("permission denied")?;
-            root.get(PEERS).await?.is(200)?.has("/data/config/servers/0/node_id", id)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/raft/remove-unknown-peer-harmless",
-        source,
-        "removing an unknown peer changes nothing",
-        |ctx| async move {
-            let (_, root) = ctx.common("raft", raft()).await?;
-            let id = only_peer(&root).await?;
-            let response = root.post(REMOVE, json!({ "server_id": "nobody" })).await?;
-            response.is_one_of(&[204, 400, 404])?;
-            root.get(PEERS).await?.is(200)?.has("/data/config/servers/0/node_id", id)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/raft/wrong-peer-address",
-        source,
-        "joining at an unreachable address returns a clear error, and the node stays uninitialised",
-        |ctx| async move {
-            let server = ctx.spare(raft()).await?;
-            let asked = ctx.of(&server);
-            let refused = asked.post(JOIN, json!({ "leader_api_addr": "http://127.0.0.1:9" })).await?;
-            refused.is_one_of(&[400, 500])?.error_has("failed to join raft cluster")?.lacks("/joined")?;
-            asked.get("sys/health").await?.is(501)?.has("/initialized", false)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/raft/wrong-address-then-right",
-        source,
-        "after a failed attempt at a wrong address, a node can join at the right one",
-        |ctx| async move {
-            let (keyed, _root) = leader(&ctx).await?;
-            let server = ctx.spare(raft()).await?;
-            let asked = ctx.of(&server);
-            let wrong = json!({ "leader_api_addr": "http://127.0.0.1:9" });
-            asked.quietly().post(JOIN, wrong).await?.is_one_of(&[400, 500])?;
-            let right = json!({ "leader_api_addr": keyed.spare.endpoint.url });
-            asked.post(JOIN, right).await?.is(200)?.has("/joined", true)?;
-            unsealed(&keyed, &asked).await
-        },
-    );
-    cases.add(
-        "sys/raft/join-with-wrong-keys",
-        source,
-        "a joining node that gets the keys of another cluster stays sealed and does not become a server",
-        |ctx| async move {
-            let (keyed, root) = leader(&ctx).await?;
-            let server = ctx.spare(raft()).await?;
-            let asked = ctx.of(&server);
-            asked
-                .quietly()
-                .post(JOIN, json!({ "leader_api_addr": keyed.spare.endpoint.url }))
-                .await?
-                .is(200)?;
-            let foreign = json!({ "key": "q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=" });
-            asked.put("sys/unseal", foreign).await?.is_one_of(&[400, 500])?;
-            asked.get("sys/seal-status").await?.has("/sealed", true)?;
-            let one = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 1);
-            root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
-            Ok(())
-        },
-    );
+    let meaning = "a node that joined has the data that was written before";
+    cases.add("sys/raft/joined-node-serves", source, meaning, |ctx| async move {
+        let (keyed, root) = leader(&ctx).await?;
+        let kv = root.kv2().await?;
+        kv.quiet_put("a", json!({ "color": "red" })).await?;
+        let second = ctx.spare(raft()).await?;
+        let asked = joined(&ctx, &keyed, &second).await?.as_token(&keyed.root_token);
+        let read = || async {
+            let read = asked.get(&kv.data("a")).await?;
+            read.is(200)?.has("/data/data/color", "red").map(drop)
+        };
+        asked.eventually(JOINS_WITHIN, read).await
+    });
+    let meaning = "a removed peer is no longer part of the cluster, which keeps working";
+    cases.add("sys/raft/remove-peer-removes", source, meaning, |ctx| async move {
+        let (keyed, root) = leader(&ctx).await?;
+        let kv = root.kv2().await?;
+        let second = ctx.spare(raft()).await?;
+        joined(&ctx, &keyed, &second).await?;
+        let id = other_than_leader(&root).await?;
+        root.post(REMOVE, json!({ "server_id": id })).await?.is(204)?;
+        let one = |servers: &Value| {
+            servers.as_array().is_some_and(|servers| servers.len() == 1 && servers[0]["leader"] == true)
+        };
+        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has only the leader", one)?;
+        kv.put("a", json!({ "color": "red" })).await?.is(200)?.has("/data/version", 1)?;
+        Ok(())
+    });
+    let meaning = "a token without permission cannot remove a peer";
+    cases.add("sys/raft/remove-peer-needs-a-right", source, meaning, |ctx| async move {
+        let (_, root) = ctx.common("raft", raft()).await?;
+        let token = root.powerless_token().await?;
+        let id = only_peer(&root).await?;
+        let refused = root.as_token(&token).post(REMOVE, json!({ "server_id": id })).await?;
+        refused.is(403)?.error_has("permission denied")?;
+        root.get(PEERS).await?.is(200)?.has("/data/config/servers/0/node_id", id)?;
+        Ok(())
+    });
+    let meaning = "removing an unknown peer changes nothing";
+    cases.add("sys/raft/remove-unknown-peer-harmless", source, meaning, |ctx| async move {
+        let (_, root) = ctx.common("raft", raft()).await?;
+        let id = only_peer(&root).await?;
+        let response = root.post(REMOVE, json!({ "server_id": "nobody" })).await?;
+        response.is_one_of(&[204, 400, 404])?;
+        root.get(PEERS).await?.is(200)?.has("/data/config/servers/0/node_id", id)?;
+        Ok(())
+    });
+    let meaning = "joining at an unreachable address returns a clear error, and the node stays uninitialised";
+    cases.add("sys/raft/wrong-peer-address", source, meaning, |ctx| async move {
+        let server = ctx.spare(raft()).await?;
+        let asked = ctx.of(&server);
+        let refused = asked.post(JOIN, json!({ "leader_api_addr": "http://127.0.0.1:9" })).await?;
+        refused.is_one_of(&[400, 500])?.error_has("failed to join raft cluster")?.lacks("/joined")?;
+        asked.get("sys/health").await?.is(501)?.has("/initialized", false)?;
+        Ok(())
+    });
+    let meaning = "after a failed attempt at a wrong address, a node can join at the right one";
+    cases.add("sys/raft/wrong-address-then-right", source, meaning, |ctx| async move {
+        let (keyed, _root) = leader(&ctx).await?;
+        let server = ctx.spare(raft()).await?;
+        let asked = ctx.of(&server);
+        let wrong = json!({ "leader_api_addr": "http://127.0.0.1:9" });
+        asked.quietly().post(JOIN, wrong).await?.is_one_of(&[400, 500])?;
+        let right = json!({ "leader_api_addr": keyed.spare.endpoint.url });
+        asked.post(JOIN, right).await?.is(200)?.has("/joined", true)?;
+        unsealed(&keyed, &asked).await
+    });
+    let meaning =
+        "a joining node that gets the keys of another cluster stays sealed and does not become a server";
+    cases.add("sys/raft/join-with-wrong-keys", source, meaning, |ctx| async move {
+        let (keyed, root) = leader(&ctx).await?;
+        let server = ctx.spare(raft()).await?;
+        let asked = ctx.of(&server);
+        asked.quietly().post(JOIN, json!({ "leader_api_addr": keyed.spare.endpoint.url })).await?.is(200)?;
+        let foreign = json!({ "key": "q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=" });
+        asked.put("sys/unseal", foreign).await?.is_one_of(&[400, 500])?;
+        asked.get("sys/seal-status").await?.has("/sealed", true)?;
+        let one = |servers: &Value| servers.as_array().is_some_and(|servers| servers.len() == 1);
+        root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", one)?;
+        Ok(())
+    });
 }
 
 fn raft() -> SpareConfig {

@@ -16,162 +16,127 @@ const CANARY: &str = "vq-canary-4f1d2c7a90be";
 
 pub fn register(cases: &mut Cases) {
     let source = Source::Workflow;
-    cases.add(
-        "sys/snapshot/saves",
-        source,
-        "a snapshot can be saved while the server is in use",
-        |ctx| async move {
-            let (_, root) = ctx.common("raft", raft()).await?;
-            let (response, _) = root.download(SNAPSHOT).await?;
-            response.is(200)?.that("/bytes", "is between 1 kB and 100 MB", |bytes| {
-                bytes.as_f64().is_some_and(|bytes| (1e3..1e8).contains(&bytes))
-            })?;
+    let meaning = "a snapshot can be saved while the server is in use";
+    cases.add("sys/snapshot/saves", source, meaning, |ctx| async move {
+        let (_, root) = ctx.common("raft", raft()).await?;
+        let (response, _) = root.download(SNAPSHOT).await?;
+        response.is(200)?.that("/bytes", "is between 1 kB and 100 MB", |bytes| {
+            bytes.as_f64().is_some_and(|bytes| (1e3..1e8).contains(&bytes))
+        })?;
+        Ok(())
+    });
+    let meaning = "restoring a snapshot brings back the data from when it was saved, and removes later data";
+    cases.add("sys/snapshot/restores", source, meaning, |ctx| async move {
+        let (keyed, root) = opened(&ctx).await?;
+        let kv = root.kv2().await?;
+        kv.quiet_put("a", json!({ "color": "red" })).await?;
+        let (_, bytes) = root.quietly().download(SNAPSHOT).await?;
+        kv.quiet_put("a", json!({ "color": "blue" })).await?;
+        kv.quiet_put("later", json!({ "color": "green" })).await?;
+        restore(&root, SNAPSHOT, bytes).await?.is(204)?;
+        keyed.is_active().await?;
+        let back = || async {
+            let read = root.get(&kv.data("a")).await?;
+            read.is(200)?.has("/data/data/color", "red")?.has("/data/metadata/version", 1)?;
             Ok(())
-        },
-    );
-    cases.add(
-        "sys/snapshot/restores",
-        source,
-        "restoring a snapshot brings back the data from when it was saved, and removes later data",
-        |ctx| async move {
-            let (keyed, root) = opened(&ctx).await?;
-            let kv = root.kv2().await?;
-            kv.quiet_put("a", json!({ "color": "red" })).await?;
-            let (_, bytes) = root.quietly().download(SNAPSHOT).await?;
-            kv.quiet_put("a", json!({ "color": "blue" })).await?;
-            kv.quiet_put("later", json!({ "color": "green" })).await?;
-            restore(&root, SNAPSHOT, bytes).await?.is(204)?;
-            keyed.is_active().await?;
-            let back = || async {
-                let read = root.get(&kv.data("a")).await?;
-                read.is(200)?.has("/data/data/color", "red")?.has("/data/metadata/version", 1)?;
-                Ok(())
-            };
-            root.eventually(SOON, back).await?;
-            root.get(&kv.data("later")).await?.is(404)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/snapshot/into-a-new-cluster",
-        source,
-        "after a total loss, a new cluster can restore the snapshot, and the old keys and data work again",
-        |ctx| async move {
-            let (keyed, root) = opened(&ctx).await?;
-            let kv = root.kv2().await?;
-            kv.quiet_put("a", json!({ "color": "red" })).await?;
-            let (_, bytes) = root.quietly().download(SNAPSHOT).await?;
-            keyed.spare.kill();
-            let (new, new_root) = opened(&ctx).await?;
-            restore(&new_root, RESTORE_BY_FORCE, bytes).await?.is(204)?;
-            // The new cluster seals itself some time after it has responded, because its own key does not fit
-            // the restored data.
-            let key = json!({ "key": keyed.keys[0] });
-            let old_root = new.lab.as_token(&keyed.root_token);
-            let read = || async {
-                new.lab.quietly().put("sys/unseal", key.clone()).await?;
-                let read = old_root.get(&kv.data("a")).await?;
-                read.is(200)?.has("/data/data/color", "red").map(drop)
-            };
-            old_root.eventually(SOON, read).await
-        },
-    );
+        };
+        root.eventually(SOON, back).await?;
+        root.get(&kv.data("later")).await?.is(404)?;
+        Ok(())
+    });
+    let meaning =
+        "after a total loss, a new cluster can restore the snapshot, and the old keys and data work again";
+    cases.add("sys/snapshot/into-a-new-cluster", source, meaning, |ctx| async move {
+        let (keyed, root) = opened(&ctx).await?;
+        let kv = root.kv2().await?;
+        kv.quiet_put("a", json!({ "color": "red" })).await?;
+        let (_, bytes) = root.quietly().download(SNAPSHOT).await?;
+        keyed.spare.kill();
+        let (new, new_root) = opened(&ctx).await?;
+        restore(&new_root, RESTORE_BY_FORCE, bytes).await?.is(204)?;
+        // The new cluster seals itself some time after it has responded, because its own key does not fit
+        // the restored data.
+        let key = json!({ "key": keyed.keys[0] });
+        let old_root = new.lab.as_token(&keyed.root_token);
+        let read = || async {
+            new.lab.quietly().put("sys/unseal", key.clone()).await?;
+            let read = old_root.get(&kv.data("a")).await?;
+            read.is(200)?.has("/data/data/color", "red").map(drop)
+        };
+        old_root.eventually(SOON, read).await
+    });
     refusals(cases, source);
-    cases.add(
-        "sys/snapshot/needs-a-right",
-        source,
-        "saving a snapshot requires a root token or a policy that allows it",
-        |ctx| async move {
-            let (_, root) = ctx.common("raft", raft()).await?;
-            let token = root.powerless_token().await?;
-            let (response, bytes) = root.as_token(&token).download(SNAPSHOT).await?;
-            response.is(403)?;
-            let seen = root.seen("refused snapshot", json!({ "is_small": bytes.len() < 200 }));
-            seen.has("/is_small", true)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/snapshot/a-policy-is-enough",
-        source,
-        "a token that may only read snapshots can save one",
-        |ctx| async move {
-            let (_, root) = ctx.common("raft", raft()).await?;
-            let rules = "path \"sys/storage/raft/snapshot\" {\n  capabilities = [\"read\", \"sudo\"]\n}";
-            let policy = root.policy("backup", rules).await?;
-            let token = root.token(&[&policy]).await?;
-            let backup = root.as_token(&token);
-            backup.download(SNAPSHOT).await?.0.is(200)?;
-            backup.get("sys/mounts").await?.is(403)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "sys/snapshot/no-plaintext",
-        Source::AlphaPulse,
-        "a snapshot contains no secret in plaintext",
-        |ctx| async move {
-            let (_, root) = ctx.common("raft", raft()).await?;
-            let kv = root.kv2().await?;
-            kv.quiet_put("a", json!({ "value": CANARY })).await?;
-            let (response, bytes) = root.quietly().download(SNAPSHOT).await?;
-            response.is(200)?;
-            let path = kv.path.clone();
-            let found = tokio::task::spawn_blocking(move || {
-                let state = unpacked(&bytes);
-                // `core/` must be found, which shows that the search covered the data.
-                (find(&state, b"core/"), find(&state, CANARY.as_bytes()), find(&state, path.as_bytes()))
-            });
-            let (searched, canary, _) = found.await.map_err(crate::CaseError::broken)?;
-            let seen = root.seen("snapshot", json!({ "paths_found": searched, "value_found": canary }));
-            seen.has("/paths_found", true)?.has("/value_found", false)?;
-            Ok(())
-        },
-    );
+    let meaning = "saving a snapshot requires a root token or a policy that allows it";
+    cases.add("sys/snapshot/needs-a-right", source, meaning, |ctx| async move {
+        let (_, root) = ctx.common("raft", raft()).await?;
+        let token = root.powerless_token().await?;
+        let (response, bytes) = root.as_token(&token).download(SNAPSHOT).await?;
+        response.is(403)?;
+        let seen = root.seen("refused snapshot", json!({ "is_small": bytes.len() < 200 }));
+        seen.has("/is_small", true)?;
+        Ok(())
+    });
+    let meaning = "a token that may only read snapshots can save one";
+    cases.add("sys/snapshot/a-policy-is-enough", source, meaning, |ctx| async move {
+        let (_, root) = ctx.common("raft", raft()).await?;
+        let rules = "path \"sys/storage/raft/snapshot\" {\n  capabilities = [\"read\", \"sudo\"]\n}";
+        let policy = root.policy("backup", rules).await?;
+        let token = root.token(&[&policy]).await?;
+        let backup = root.as_token(&token);
+        backup.download(SNAPSHOT).await?.0.is(200)?;
+        backup.get("sys/mounts").await?.is(403)?;
+        Ok(())
+    });
+    let meaning = "a snapshot contains no secret in plaintext";
+    cases.add("sys/snapshot/no-plaintext", Source::AlphaPulse, meaning, |ctx| async move {
+        let (_, root) = ctx.common("raft", raft()).await?;
+        let kv = root.kv2().await?;
+        kv.quiet_put("a", json!({ "value": CANARY })).await?;
+        let (response, bytes) = root.quietly().download(SNAPSHOT).await?;
+        response.is(200)?;
+        let path = kv.path.clone();
+        let found = tokio::task::spawn_blocking(move || {
+            let state = unpacked(&bytes);
+            // `core/` must be found, which shows that the search covered the data.
+            (find(&state, b"core/"), find(&state, CANARY.as_bytes()), find(&state, path.as_bytes()))
+        });
+        let (searched, canary, _) = found.await.map_err(crate::CaseError::broken)?;
+        let seen = root.seen("snapshot", json!({ "paths_found": searched, "value_found": canary }));
+        seen.has("/paths_found", true)?.has("/value_found", false)?;
+        Ok(())
+    });
 }
 
 fn refusals(cases: &mut Cases, source: Source) {
-    cases.add(
-        "sys/snapshot/truncated-refused",
-        source,
-        "a truncated snapshot is refused, and no data is lost",
-        |ctx| async move {
-            refused(&ctx, |mut bytes| {
-                bytes.truncate(bytes.len() / 2);
-                bytes
-            })
-            .await
-        },
-    );
-    cases.add(
-        "sys/snapshot/altered-refused",
-        source,
-        "a snapshot with a changed byte is refused, and no data is lost",
-        |ctx| async move {
-            refused(&ctx, |mut bytes| {
-                let middle = bytes.len() / 2;
-                bytes[middle] ^= 0xff;
-                bytes
-            })
-            .await
-        },
-    );
+    let meaning = "a truncated snapshot is refused, and no data is lost";
+    cases.add("sys/snapshot/truncated-refused", source, meaning, |ctx| async move {
+        refused(&ctx, |mut bytes| {
+            bytes.truncate(bytes.len() / 2);
+            bytes
+        })
+        .await
+    });
+    let meaning = "a snapshot with a changed byte is refused, and no data is lost";
+    cases.add("sys/snapshot/altered-refused", source, meaning, |ctx| async move {
+        refused(&ctx, |mut bytes| {
+            let middle = bytes.len() / 2;
+            bytes[middle] ^= 0xff;
+            bytes
+        })
+        .await
+    });
     cases.add(
         "sys/snapshot/no-snapshot-refused",
         source,
         "a file that is not a snapshot is refused, and no data is lost",
         |ctx| async move { refused(&ctx, |bytes| vec![b'x'; bytes.len()]).await },
     );
-    cases.add(
-        "sys/snapshot/foreign-refused",
-        source,
-        "a snapshot of another cluster is refused unless it is forced, and no data is lost",
-        |ctx| async move {
-            let (_, other) = ctx.common("raft", raft()).await?;
-            let (_, foreign) = other.quietly().download(SNAPSHOT).await?;
-            refused(&ctx, |_| foreign).await
-        },
-    );
+    let meaning = "a snapshot of another cluster is refused unless it is forced, and no data is lost";
+    cases.add("sys/snapshot/foreign-refused", source, meaning, |ctx| async move {
+        let (_, other) = ctx.common("raft", raft()).await?;
+        let (_, foreign) = other.quietly().download(SNAPSHOT).await?;
+        refused(&ctx, |_| foreign).await
+    });
 }
 
 fn raft() -> SpareConfig {

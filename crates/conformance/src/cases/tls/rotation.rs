@@ -16,90 +16,75 @@ const AFTERWARDS: Duration = Duration::from_millis(300);
 
 pub fn register(cases: &mut Cases) {
     let source = Source::Consciousness;
-    cases.add(
-        "tls/rotation/new-certificate-served",
-        source,
-        "after its certificate file is replaced, SIGHUP makes a server use the new one without a restart",
-        |ctx| async move {
-            let listener = Listener::open(&ctx, "").await?;
-            let before = served(&listener, &ctx.quietly()).await?;
-            let pid = listener.spare.pid();
-            listener.replace_certificate()?;
-            listener.spare.signal(Signal::HUP)?;
-            another(&listener, &ctx, &before).await?;
-            let seen =
-                ctx.seen("process", json!({ "is_the_same": pid.is_some() && pid == listener.spare.pid() }));
-            seen.has("/is_the_same", true)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "tls/rotation/not-without-signal",
-        source,
-        "a replaced certificate file has no effect before SIGHUP",
-        |ctx| async move {
-            let listener = Listener::open(&ctx, "").await?;
-            let before = served(&listener, &ctx.quietly()).await?;
-            listener.replace_certificate()?;
-            listener.shake(&ctx, All).await?.has("/served", true)?.has("/certificate", before)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "tls/rotation/no-request-dropped",
-        source,
-        "no request fails during a certificate rotation, on existing or new connections",
-        |ctx| async move {
-            let listener = Arc::new(Listener::open(&ctx, "").await?);
-            let over = Arc::new(AtomicBool::new(false));
-            let asking: Vec<_> = [true, false]
-                .map(|keeps| tokio::spawn(request_until(listener.clone(), keeps, over.clone())))
-                .into_iter()
-                .collect();
-            let quiet = ctx.quietly();
-            let rotated = async {
-                for _ in 0..3 {
-                    let before = served(&listener, &quiet).await?;
-                    listener.replace_certificate()?;
-                    listener.spare.signal(Signal::HUP)?;
-                    another(&listener, &quiet, &before).await?;
-                }
-                tokio::time::sleep(AFTERWARDS).await;
-                Checked::Ok(())
-            };
-            let rotated = rotated.await;
-            over.store(true, Ordering::Relaxed);
-            let (mut answered, mut failed) = (0, 0);
-            for asked in asking {
-                let (yes, no) = asked.await.map_err(CaseError::broken)??;
-                (answered, failed) = (answered + yes, failed + no);
+    let meaning =
+        "after its certificate file is replaced, SIGHUP makes a server use the new one without a restart";
+    cases.add("tls/rotation/new-certificate-served", source, meaning, |ctx| async move {
+        let listener = Listener::open(&ctx, "").await?;
+        let before = served(&listener, &ctx.quietly()).await?;
+        let pid = listener.spare.pid();
+        listener.replace_certificate()?;
+        listener.spare.signal(Signal::HUP)?;
+        another(&listener, &ctx, &before).await?;
+        let seen =
+            ctx.seen("process", json!({ "is_the_same": pid.is_some() && pid == listener.spare.pid() }));
+        seen.has("/is_the_same", true)?;
+        Ok(())
+    });
+    let meaning = "a replaced certificate file has no effect before SIGHUP";
+    cases.add("tls/rotation/not-without-signal", source, meaning, |ctx| async move {
+        let listener = Listener::open(&ctx, "").await?;
+        let before = served(&listener, &ctx.quietly()).await?;
+        listener.replace_certificate()?;
+        listener.shake(&ctx, All).await?.has("/served", true)?.has("/certificate", before)?;
+        Ok(())
+    });
+    let meaning = "no request fails during a certificate rotation, on existing or new connections";
+    cases.add("tls/rotation/no-request-dropped", source, meaning, |ctx| async move {
+        let listener = Arc::new(Listener::open(&ctx, "").await?);
+        let over = Arc::new(AtomicBool::new(false));
+        let asking: Vec<_> = [true, false]
+            .map(|keeps| tokio::spawn(request_until(listener.clone(), keeps, over.clone())))
+            .into_iter()
+            .collect();
+        let quiet = ctx.quietly();
+        let rotated = async {
+            for _ in 0..3 {
+                let before = served(&listener, &quiet).await?;
+                listener.replace_certificate()?;
+                listener.spare.signal(Signal::HUP)?;
+                another(&listener, &quiet, &before).await?;
             }
-            rotated?;
-            let seen = ctx.seen("requests", json!({ "enough_answered": answered >= 20, "failed": failed }));
-            seen.has("/failed", 0)?.has("/enough_answered", true)?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "tls/rotation/broken-file-keeps-the-old",
-        source,
-        "if the new certificate file cannot be read, the server keeps the old certificate",
-        |ctx| async move {
-            let listener = Listener::open(&ctx, "").await?;
-            let before = served(&listener, &ctx.quietly()).await?;
-            std::fs::write(&listener.certificate.cert_file, "no certificate").map_err(CaseError::broken)?;
-            listener.spare.signal(Signal::HUP)?;
-            // The server logs an error when it has tried to read the file.
-            let quiet = ctx.quietly();
-            let looked = || async {
-                let said = listener.spare.said().contains("encountered during reload");
-                quiet.seen("log", json!({ "reload": said })).has("/reload", true).map(drop)
-            };
-            quiet.eventually(SOON, looked).await?;
-            listener.shake(&ctx, All).await?.has("/served", true)?.has("/certificate", before)?;
-            Ok(())
-        },
-    );
+            tokio::time::sleep(AFTERWARDS).await;
+            Checked::Ok(())
+        };
+        let rotated = rotated.await;
+        over.store(true, Ordering::Relaxed);
+        let (mut answered, mut failed) = (0, 0);
+        for asked in asking {
+            let (yes, no) = asked.await.map_err(CaseError::broken)??;
+            (answered, failed) = (answered + yes, failed + no);
+        }
+        rotated?;
+        let seen = ctx.seen("requests", json!({ "enough_answered": answered >= 20, "failed": failed }));
+        seen.has("/failed", 0)?.has("/enough_answered", true)?;
+        Ok(())
+    });
+    let meaning = "if the new certificate file cannot be read, the server keeps the old certificate";
+    cases.add("tls/rotation/broken-file-keeps-the-old", source, meaning, |ctx| async move {
+        let listener = Listener::open(&ctx, "").await?;
+        let before = served(&listener, &ctx.quietly()).await?;
+        std::fs::write(&listener.certificate.cert_file, "no certificate").map_err(CaseError::broken)?;
+        listener.spare.signal(Signal::HUP)?;
+        // The server logs an error when it has tried to read the file.
+        let quiet = ctx.quietly();
+        let looked = || async {
+            let said = listener.spare.said().contains("encountered during reload");
+            quiet.seen("log", json!({ "reload": said })).has("/reload", true).map(drop)
+        };
+        quiet.eventually(SOON, looked).await?;
+        listener.shake(&ctx, All).await?.has("/served", true)?.has("/certificate", before)?;
+        Ok(())
+    });
 }
 
 async fn served(listener: &Listener, ctx: &CaseContext) -> Checked<String> {

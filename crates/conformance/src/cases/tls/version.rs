@@ -10,74 +10,50 @@ use vaultquake_client::{TlsMaterial, TlsVersions};
 
 pub fn register(cases: &mut Cases) {
     let source = Source::AlphaPulse;
-    cases.add(
-        "tls/version/13-served",
-        source,
-        "each node accepts clients that use TLS 1.3",
-        |ctx| async move {
-            for node in nodes(&ctx)? {
-                let tls = material(&node)?;
-                let shaken = node.handshake(&node.node().endpoint, &tls, TlsVersions::Only13).await?;
-                shaken.has("/served", true)?.has("/version", "TLSv1_3")?;
-            }
-            Ok(())
-        },
-    );
-    cases.add(
-        "tls/version/12-refused",
-        source,
-        "each node refuses clients that support nothing newer than TLS 1.2",
-        |ctx| async move {
-            for node in nodes(&ctx)? {
-                let tls = material(&node)?;
-                let shaken = node.handshake(&node.node().endpoint, &tls, TlsVersions::Only12).await?;
-                shaken.has("/served", false)?.that("/why", "names the version", about_version)?;
-            }
-            Ok(())
-        },
-    );
-    cases.add(
-        "tls/version/newest-is-taken",
-        Source::Workflow,
-        "a client that supports TLS 1.2 and 1.3 gets TLS 1.3",
-        |ctx| async move {
-            let shaken = ctx.handshake(&ctx.node().endpoint, &material(&ctx)?, TlsVersions::All).await?;
+    let meaning = "each node accepts clients that use TLS 1.3";
+    cases.add("tls/version/13-served", source, meaning, |ctx| async move {
+        for node in nodes(&ctx)? {
+            let tls = material(&node)?;
+            let shaken = node.handshake(&node.node().endpoint, &tls, TlsVersions::Only13).await?;
             shaken.has("/served", true)?.has("/version", "TLSv1_3")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "tls/version/plain-http-refused",
-        source,
-        "a TLS listener refuses plain HTTP requests",
-        |ctx| async move {
-            let address = match material(&ctx) {
-                Ok(_) => ctx.node().endpoint.address,
-                Err(stop) => return Err(stop),
-            };
-            let line = plain(address).await.map_err(CaseError::broken)?;
-            ctx.seen("plain request", json!({ "answer": line })).has("/answer", "HTTP/1.0 400")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "tls/version/minimum-as-configured",
-        Source::Workflow,
-        "`tls_min_version = \"tls13\"` makes a listener refuse TLS 1.2",
-        |ctx| async move {
-            let strict = Listener::open(&ctx, "tls_min_version = \"tls13\"").await?;
-            let shaken = strict.shake(&ctx, TlsVersions::Only12).await?;
+        }
+        Ok(())
+    });
+    let meaning = "each node refuses clients that support nothing newer than TLS 1.2";
+    cases.add("tls/version/12-refused", source, meaning, |ctx| async move {
+        for node in nodes(&ctx)? {
+            let tls = material(&node)?;
+            let shaken = node.handshake(&node.node().endpoint, &tls, TlsVersions::Only12).await?;
             shaken.has("/served", false)?.that("/why", "names the version", about_version)?;
-            strict.shake(&ctx, TlsVersions::Only13).await?.has("/served", true)?;
-            let lenient = Listener::open(&ctx, "tls_min_version = \"tls12\"").await?;
-            lenient
-                .shake(&ctx, TlsVersions::Only12)
-                .await?
-                .has("/served", true)?
-                .has("/version", "TLSv1_2")?;
-            Ok(())
-        },
-    );
+        }
+        Ok(())
+    });
+    let meaning = "a client that supports TLS 1.2 and 1.3 gets TLS 1.3";
+    cases.add("tls/version/newest-is-taken", Source::Workflow, meaning, |ctx| async move {
+        let shaken = ctx.handshake(&ctx.node().endpoint, &material(&ctx)?, TlsVersions::All).await?;
+        shaken.has("/served", true)?.has("/version", "TLSv1_3")?;
+        Ok(())
+    });
+    let meaning = "a TLS listener refuses plain HTTP requests";
+    cases.add("tls/version/plain-http-refused", source, meaning, |ctx| async move {
+        let address = match material(&ctx) {
+            Ok(_) => ctx.node().endpoint.address,
+            Err(stop) => return Err(stop),
+        };
+        let line = plain(address).await.map_err(CaseError::broken)?;
+        ctx.seen("plain request", json!({ "answer": line })).has("/answer", "HTTP/1.0 400")?;
+        Ok(())
+    });
+    let meaning = "`tls_min_version = \"tls13\"` makes a listener refuse TLS 1.2";
+    cases.add("tls/version/minimum-as-configured", Source::Workflow, meaning, |ctx| async move {
+        let strict = Listener::open(&ctx, "tls_min_version = \"tls13\"").await?;
+        let shaken = strict.shake(&ctx, TlsVersions::Only12).await?;
+        shaken.has("/served", false)?.that("/why", "names the version", about_version)?;
+        strict.shake(&ctx, TlsVersions::Only13).await?.has("/served", true)?;
+        let lenient = Listener::open(&ctx, "tls_min_version = \"tls12\"").await?;
+        lenient.shake(&ctx, TlsVersions::Only12).await?.has("/served", true)?.has("/version", "TLSv1_2")?;
+        Ok(())
+    });
 }
 
 /// Access to all three nodes.

@@ -7,109 +7,90 @@ use serde_json::json;
 const SOURCE: Source = Source::Workflow;
 
 pub fn register(cases: &mut Cases) {
-    cases.add(
-        "transit/batch/order-is-kept",
-        SOURCE,
-        "a batch is encrypted and decrypted in order",
-        |ctx| async move {
-            let transit = ctx.transit().await?;
-            let plaintexts = ["YQ==", "Yg==", "Yw=="];
-            let input: Vec<_> = plaintexts.iter().map(|text| json!({ "plaintext": text })).collect();
-            let encrypted = ctx.post(&transit.of("encrypt"), json!({ "batch_input": input })).await?;
-            encrypted.is(200)?;
-            let mut input = Vec::new();
-            for number in 0..plaintexts.len() {
-                let place = format!("/data/batch_results/{number}/ciphertext");
-                input.push(json!({ "ciphertext": encrypted.text(&place)? }));
-            }
-            let decrypted = ctx.post(&transit.of("decrypt"), json!({ "batch_input": input })).await?;
-            decrypted.is(200)?;
-            for (number, plaintext) in plaintexts.iter().enumerate() {
-                decrypted.has(&format!("/data/batch_results/{number}/plaintext"), *plaintext)?;
-            }
-            decrypted.lacks("/data/batch_results/3")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "transit/batch/bad-element-spoils-no-other",
-        SOURCE,
-        "an element that is not base64 gets its own error; the others are encrypted in their positions",
-        |ctx| async move {
-            let transit = ctx.transit().await?;
-            let input = json!([{ "plaintext": "YQ==" }, { "plaintext": "!" }, { "plaintext": "Yg==" }]);
-            let encrypted = ctx.post(&transit.of("encrypt"), json!({ "batch_input": input })).await?;
-            // The status is 400 if any element fails, but the body has all results.
-            encrypted.is(400)?.lacks("/data/batch_results/1/ciphertext")?;
-            encrypted.that("/data/batch_results/1/error", "is about the base64", |error| {
-                error.as_str().is_some_and(|error| error.starts_with("illegal base64"))
-            })?;
-            for (number, plaintext) in [(0, "YQ=="), (2, "Yg==")] {
-                let place = format!("/data/batch_results/{number}/ciphertext");
-                encrypted.that(&place, "is a ciphertext of version 1", |value| is_ciphertext(value, 1))?;
-                let ciphertext = encrypted.text(&place)?;
-                transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", plaintext)?;
-            }
-            Ok(())
-        },
-    );
-    cases.add(
-        "transit/batch/empty-element-spoils-no-other",
-        SOURCE,
-        "an element without a plaintext gets its own error, and the others are encrypted",
-        |ctx| async move {
-            let transit = ctx.transit().await?;
-            let input = json!([{ "plaintext": "YQ==" }, {}]);
-            let encrypted = ctx.post(&transit.of("encrypt"), json!({ "batch_input": input })).await?;
-            encrypted.is(400)?.that(
-                "/data/batch_results/0/ciphertext",
-                "is a ciphertext of version 1",
-                |value| is_ciphertext(value, 1),
-            )?;
-            encrypted.lacks("/data/batch_results/1/ciphertext")?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "transit/batch/bad-element-spoils-no-decryption",
-        SOURCE,
-        "an element that cannot be decrypted gets its own error, and the others are decrypted",
-        |ctx| async move {
-            let transit = ctx.transit().await?;
-            let ciphertext = transit.quiet_ciphertext().await?;
-            let input = json!([{ "ciphertext": "vault:v1:AAAA" }, { "ciphertext": ciphertext }]);
-            let decrypted = ctx.post(&transit.of("decrypt"), json!({ "batch_input": input })).await?;
-            decrypted.is(400)?.has("/data/batch_results/1/plaintext", PLAINTEXT)?;
-            decrypted.lacks("/data/batch_results/0/plaintext")?;
-            decrypted.that("/data/batch_results/0/error", "is about the ciphertext", |error| {
-                error.as_str().is_some_and(|error| error.starts_with("invalid ciphertext"))
-            })?;
-            Ok(())
-        },
-    );
-    cases.add(
-        "transit/batch/rewrapped",
-        SOURCE,
-        "a batch is rewrapped to the newest key version, in order",
-        |ctx| async move {
-            let transit = ctx.transit().await?;
-            let mut input = Vec::new();
-            for plaintext in ["YQ==", "Yg=="] {
-                let encrypted = transit.quietly().encrypt(plaintext).await?;
-                input.push(json!({ "ciphertext": encrypted.text("/data/ciphertext")? }));
-            }
-            transit.quietly().rotate().await?.succeeds()?;
-            let rewrapped = ctx.post(&transit.of("rewrap"), json!({ "batch_input": input })).await?;
-            rewrapped.is(200)?;
-            for (number, plaintext) in ["YQ==", "Yg=="].into_iter().enumerate() {
-                let place = format!("/data/batch_results/{number}/ciphertext");
-                rewrapped.that(&place, "is a ciphertext of version 2", |value| is_ciphertext(value, 2))?;
-                let ciphertext = rewrapped.text(&place)?;
-                transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", plaintext)?;
-            }
-            Ok(())
-        },
-    );
+    let meaning = "a batch is encrypted and decrypted in order";
+    cases.add("transit/batch/order-is-kept", SOURCE, meaning, |ctx| async move {
+        let transit = ctx.transit().await?;
+        let plaintexts = ["YQ==", "Yg==", "Yw=="];
+        let input: Vec<_> = plaintexts.iter().map(|text| json!({ "plaintext": text })).collect();
+        let encrypted = ctx.post(&transit.of("encrypt"), json!({ "batch_input": input })).await?;
+        encrypted.is(200)?;
+        let mut input = Vec::new();
+        for number in 0..plaintexts.len() {
+            let place = format!("/data/batch_results/{number}/ciphertext");
+            input.push(json!({ "ciphertext": encrypted.text(&place)? }));
+        }
+        let decrypted = ctx.post(&transit.of("decrypt"), json!({ "batch_input": input })).await?;
+        decrypted.is(200)?;
+        for (number, plaintext) in plaintexts.iter().enumerate() {
+            decrypted.has(&format!("/data/batch_results/{number}/plaintext"), *plaintext)?;
+        }
+        decrypted.lacks("/data/batch_results/3")?;
+        Ok(())
+    });
+    let meaning =
+        "an element that is not base64 gets its own error; the others are encrypted in their positions";
+    cases.add("transit/batch/bad-element-spoils-no-other", SOURCE, meaning, |ctx| async move {
+        let transit = ctx.transit().await?;
+        let input = json!([{ "plaintext": "YQ==" }, { "plaintext": "!" }, { "plaintext": "Yg==" }]);
+        let encrypted = ctx.post(&transit.of("encrypt"), json!({ "batch_input": input })).await?;
+        // The status is 400 if any element fails, but the body has all results.
+        encrypted.is(400)?.lacks("/data/batch_results/1/ciphertext")?;
+        encrypted.that("/data/batch_results/1/error", "is about the base64", |error| {
+            error.as_str().is_some_and(|error| error.starts_with("illegal base64"))
+        })?;
+        for (number, plaintext) in [(0, "YQ=="), (2, "Yg==")] {
+            let place = format!("/data/batch_results/{number}/ciphertext");
+            encrypted.that(&place, "is a ciphertext of version 1", |value| is_ciphertext(value, 1))?;
+            let ciphertext = encrypted.text(&place)?;
+            transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", plaintext)?;
+        }
+        Ok(())
+    });
+    let meaning = "an element without a plaintext gets its own error, and the others are encrypted";
+    cases.add("transit/batch/empty-element-spoils-no-other", SOURCE, meaning, |ctx| async move {
+        let transit = ctx.transit().await?;
+        let input = json!([{ "plaintext": "YQ==" }, {}]);
+        let encrypted = ctx.post(&transit.of("encrypt"), json!({ "batch_input": input })).await?;
+        encrypted.is(400)?.that(
+            "/data/batch_results/0/ciphertext",
+            "is a ciphertext of version 1",
+            |value| is_ciphertext(value, 1),
+        )?;
+        encrypted.lacks("/data/batch_results/1/ciphertext")?;
+        Ok(())
+    });
+    let meaning = "an element that cannot be decrypted gets its own error, and the others are decrypted";
+    cases.add("transit/batch/bad-element-spoils-no-decryption", SOURCE, meaning, |ctx| async move {
+        let transit = ctx.transit().await?;
+        let ciphertext = transit.quiet_ciphertext().await?;
+        let input = json!([{ "ciphertext": "vault:v1:AAAA" }, { "ciphertext": ciphertext }]);
+        let decrypted = ctx.post(&transit.of("decrypt"), json!({ "batch_input": input })).await?;
+        decrypted.is(400)?.has("/data/batch_results/1/plaintext", PLAINTEXT)?;
+        decrypted.lacks("/data/batch_results/0/plaintext")?;
+        decrypted.that("/data/batch_results/0/error", "is about the ciphertext", |error| {
+            error.as_str().is_some_and(|error| error.starts_with("invalid ciphertext"))
+        })?;
+        Ok(())
+    });
+    let meaning = "a batch is rewrapped to the newest key version, in order";
+    cases.add("transit/batch/rewrapped", SOURCE, meaning, |ctx| async move {
+        let transit = ctx.transit().await?;
+        let mut input = Vec::new();
+        for plaintext in ["YQ==", "Yg=="] {
+            let encrypted = transit.quietly().encrypt(plaintext).await?;
+            input.push(json!({ "ciphertext": encrypted.text("/data/ciphertext")? }));
+        }
+        transit.quietly().rotate().await?.succeeds()?;
+        let rewrapped = ctx.post(&transit.of("rewrap"), json!({ "batch_input": input })).await?;
+        rewrapped.is(200)?;
+        for (number, plaintext) in ["YQ==", "Yg=="].into_iter().enumerate() {
+            let place = format!("/data/batch_results/{number}/ciphertext");
+            rewrapped.that(&place, "is a ciphertext of version 2", |value| is_ciphertext(value, 2))?;
+            let ciphertext = rewrapped.text(&place)?;
+            transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", plaintext)?;
+        }
+        Ok(())
+    });
     cases.add("transit/batch/nothing-in-it-refused", SOURCE, "an empty batch is refused", |ctx| async move {
         let transit = ctx.transit().await?;
         for verb in ["encrypt", "decrypt", "rewrap"] {
