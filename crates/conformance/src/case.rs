@@ -91,9 +91,7 @@ impl Cases {
             last.company = Concurrency::Alone;
         }
     }
-}
 
-impl Cases {
     pub(super) fn into_cases(self) -> Vec<Case> {
         self.cases
     }

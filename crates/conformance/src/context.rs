@@ -197,10 +197,7 @@ impl CaseContext {
 
     async fn make(&self, made: CreatedResource, place: &str, path: &str, kind: &str, more: Value) -> Checked {
         self.about_to_make(made)?;
-        let mut body = json!({ "type": kind });
-        if let (Some(body), Value::Object(more)) = (body.as_object_mut(), more) {
-            body.extend(more);
-        }
+        let body = merged(json!({ "type": kind }), more);
         let response = self.quietly().post(&format!("{place}/{path}"), body).await?;
         let unknown = ["unknown", "unsupported", "not found in the catalog", "invalid backend"];
         match (response.status(), response.errors().to_lowercase()) {
@@ -321,4 +318,12 @@ impl CaseContext {
             done.await;
         }
     }
+}
+
+/// The JSON object `body`, with the fields of `more` added or replaced.
+pub(super) fn merged(mut body: Value, more: Value) -> Value {
+    if let (Some(body), Value::Object(more)) = (body.as_object_mut(), more) {
+        body.extend(more);
+    }
+    body
 }

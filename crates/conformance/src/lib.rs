@@ -31,6 +31,8 @@ mod prove_cases_can_fail;
 mod response;
 mod response_mutation;
 mod server_under_test;
+mod service_under_test;
+mod standalone_access;
 mod standalone_server;
 
 pub use case::{Case, Cases, Concurrency, Source, matching};
@@ -40,8 +42,7 @@ pub use catalogue::all;
 pub use context::CaseContext;
 pub use initialised_server::InitialisedServer;
 pub use known_divergences::Divergences;
-pub use prove_cases_can_fail::Proof;
-pub use prove_cases_can_fail::prove;
+pub use prove_cases_can_fail::{Proof, prove};
 pub use response::Response;
 pub use server_under_test::{ServerUnderTest, SubjectChoice, SubjectError};
 pub use standalone_server::{SpareConfig, StandaloneServer, Storage};

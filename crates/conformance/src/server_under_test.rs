@@ -1,6 +1,6 @@
 //! The server under test: a cluster that Vaultquake starts for the cases, or a server that already runs.
 
-use crate::config_service::{BackingCluster, ServiceChoice, ServiceUnderTest};
+use crate::service_under_test::{BackingCluster, ServiceChoice, ServiceUnderTest};
 use crate::standalone_server::SpareServers;
 use crate::{CaseError, Checked};
 use std::net::Ipv4Addr;

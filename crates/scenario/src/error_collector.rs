@@ -56,6 +56,14 @@ impl<'a> ErrorCollector<'a> {
         }
     }
 
+    /// A number that may be missing. Outer `None`: an error was found.
+    pub fn optional_number<T>(&mut self, text: Option<&Text>, range: RangeInclusive<T>) -> Option<Option<T>>
+    where
+        T: FromStr + PartialOrd + std::fmt::Display,
+    {
+        text.map_or(Some(None), |text| self.number(text, range).map(Some))
+    }
+
     /// A duration, or `default` if it is missing.
     pub fn span_or(&mut self, text: Option<&Text>, default: Span) -> Option<Span> {
         text.map_or(Some(default), |text| self.quantity(text))

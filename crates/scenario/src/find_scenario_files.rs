@@ -2,9 +2,8 @@
 
 use crate::builtin::{self, shipped_text};
 use crate::diagnostic::{Diagnostic, FileErrors};
-use crate::known_findings;
 use crate::source_file::{Source, nearest_name_help};
-use crate::yaml;
+use crate::{known_findings, yaml};
 use std::fs;
 use std::path::{Path, PathBuf};
 

@@ -3,6 +3,7 @@
 use crate::blueprint_file::find_blueprint_at;
 use crate::diagnostic::{Diagnostic, ScenarioErrors};
 use crate::error_collector::ErrorCollector;
+use crate::raw::step::RawStep;
 use crate::raw::{RawAbortWhen, RawRecovery, RawScenario};
 use crate::source_file::Source;
 use crate::validate::{
@@ -13,8 +14,8 @@ use crate::{detect_server_config, random_timeline, yaml};
 use serde_saphyr::Spanned;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
-    AbortWhen, ActionKind, InvariantId, Load, Recovery, RestoreInto, Scenario, ScenarioFeatures,
-    ServerTuning, Span,
+    AbortWhen, Action, ActionKind, Blueprint, InvariantId, Load, RandomFaults, Recovery, RestoreInto,
+    Scenario, ScenarioFeatures, ServerTuning, Span, Step,
 };
 
 const WARM_UP_DEFAULT: Span = Span::from_secs(3);
@@ -75,42 +76,21 @@ fn refuse_other_kinds(source: &Source) -> Result<(), Diagnostic> {
 fn check(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<Scenario> {
     let name = checker.kebab_case(&raw.name, "name");
     let summary = checker.not_blank(&raw.summary, "summary");
-    let mut blueprint = match find_blueprint_at(checker, &raw.blueprint) {
-        Ok(blueprint) => Some(blueprint),
-        Err(errors) => {
-            checker.absorb(errors);
-            None
-        }
-    };
+    let mut blueprint =
+        find_blueprint_at(checker, &raw.blueprint).map_err(|errors| checker.absorb(errors)).ok();
     let sealed = seal::put_in_place(checker, raw.seal.as_ref(), blueprint.as_mut());
     let audited = audit::put_in_place(checker, raw.audit.as_ref(), blueprint.as_mut());
     let replaced = overrides::put_in_place(checker, raw, blueprint.as_mut());
     // With errors in what the scenario replaces, nothing is checked against the blueprint's own values.
     let tested = replaced.as_ref().and(blueprint.as_ref());
     let nodes = tested.map(|blueprint| blueprint.nodes);
-    let seed = match &raw.seed {
-        None => Some(None),
-        Some(text) => checker.number(text, 0..=u64::MAX).map(Some),
-    };
+    let seed = checker.optional_number(raw.seed.as_ref(), 0..=u64::MAX);
     let server = server(checker, raw);
     let load = load::check(checker, &raw.load, tested);
-    let keys = match &raw.keys {
-        None => Some(None),
-        Some(text) => checker.number(text, 1..=KEYS_MAX).map(Some),
-    };
+    let keys = checker.optional_number(raw.keys.as_ref(), 1..=KEYS_MAX);
     let warm_up = checker.span_or(raw.warm_up.as_ref(), WARM_UP_DEFAULT);
     let steady = steady(checker, raw, load.as_deref());
-    let raw_steps = raw.timeline.as_ref().map(|timeline| timeline.faults.as_slice()).unwrap_or_default();
-    let raw_actions = raw.timeline.as_ref().map(|timeline| timeline.actions.as_slice()).unwrap_or_default();
-    let timeline = timeline::check(checker, raw_steps, nodes);
-    let actions = action::check(checker, raw_actions, &raw.expect.value.named, nodes);
-    let random = random::check(checker, raw.random.as_ref(), raw.timeline.is_some(), nodes);
-    // The faults are not drawn yet, so all possible ones are checked.
-    let possible = match &random {
-        Some(Some(random)) => Some(random_timeline::possible(random)),
-        Some(None) => timeline.clone(),
-        None => None,
-    };
+    let Disturbances { timeline, actions, random, possible } = disturbances(checker, raw, nodes);
     no_faults_beside_a_ramp(checker, raw, load.as_deref());
     let recovery = recovery(checker, raw.recovery.as_ref());
     let abort_when = abort_when(checker, raw.abort_when.as_ref(), load.as_deref());
@@ -122,17 +102,10 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<Scenario> {
         shares_keys: raw.keys.is_some(),
         scales_leases: raw.lease_ttl.is_some(),
         watches_alerts: raw.alerts.is_some(),
-        changes_settings: actions.as_deref().is_none_or(|actions| {
-            actions.iter().any(|action| matches!(action.deed, ActionKind::Settings(_)))
-        }),
+        changes_settings: actions.as_deref().is_none_or(changes_settings),
     };
     let lease_ttl = database::lease_ttl(checker, raw.lease_ttl.as_ref(), load.as_deref());
-    database::needs_one(checker, blueprint.as_ref(), raw_steps);
-    certificate::need_tls(checker, blueprint.as_ref(), raw_steps);
-    // If the seal is unknown, the steps cannot be checked against it.
-    let seal = sealed.and(blueprint.as_ref()).map(|blueprint| blueprint.seal.kind);
-    seal::fits(checker, seal, raw_steps, &raw.expect.value.named);
-    audit::fits(checker, audited.and(blueprint.as_ref()), raw_steps, &raw.expect.value.named);
+    check_steps_fit(checker, raw, blueprint.as_ref(), sealed.is_some(), audited.is_some());
     let expect = expect::check(checker, &raw.expect, &features);
     let own_expectations = assertion::check(checker, &raw.expect.value.own, nodes);
     check_restore_into(checker, raw.recovery.as_ref(), expect.as_deref());
@@ -166,6 +139,54 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<Scenario> {
     Some(scenario)
 }
 
+/// What happens to the cluster during a run. A part with errors is `None`.
+struct Disturbances {
+    timeline: Option<Vec<Step>>,
+    actions: Option<Vec<Action>>,
+    random: Option<Option<RandomFaults>>,
+    /// The steps of the timeline, or all that may be drawn.
+    possible: Option<Vec<Step>>,
+}
+
+fn disturbances(checker: &mut ErrorCollector, raw: &RawScenario, nodes: Option<u8>) -> Disturbances {
+    let raw_actions = raw.timeline.as_ref().map(|timeline| timeline.actions.as_slice()).unwrap_or_default();
+    let timeline = timeline::check(checker, raw_steps(raw), nodes);
+    let actions = action::check(checker, raw_actions, &raw.expect.value.named, nodes);
+    let random = random::check(checker, raw.random.as_ref(), raw.timeline.is_some(), nodes);
+    // The faults are not drawn yet, so all possible ones are checked.
+    let possible = match &random {
+        Some(Some(random)) => Some(random_timeline::possible(random)),
+        Some(None) => timeline.clone(),
+        None => None,
+    };
+    Disturbances { timeline, actions, random, possible }
+}
+
+fn raw_steps(raw: &RawScenario) -> &[Spanned<RawStep>] {
+    raw.timeline.as_ref().map(|timeline| timeline.faults.as_slice()).unwrap_or_default()
+}
+
+fn changes_settings(actions: &[Action]) -> bool {
+    actions.iter().any(|action| matches!(action.deed, ActionKind::Settings(_)))
+}
+
+/// Checks that the blueprint has the database, TLS, seal and audit devices that the steps need.
+fn check_steps_fit(
+    checker: &mut ErrorCollector,
+    raw: &RawScenario,
+    blueprint: Option<&Blueprint>,
+    knows_seal: bool,
+    knows_audit: bool,
+) {
+    let steps = raw_steps(raw);
+    database::needs_one(checker, blueprint, steps);
+    certificate::need_tls(checker, blueprint, steps);
+    // If the seal is unknown, the steps cannot be checked against it.
+    let seal = blueprint.filter(|_| knows_seal).map(|blueprint| blueprint.seal.kind);
+    seal::fits(checker, seal, steps, &raw.expect.value.named);
+    audit::fits(checker, blueprint.filter(|_| knows_audit), steps, &raw.expect.value.named);
+}
+
 fn blueprint_file(checker: &ErrorCollector, text: &Text) -> Option<PathBuf> {
     let folder = checker.source.path.parent().unwrap_or(Path::new(""));
     text.value.contains('/').then(|| folder.join(&text.value))
@@ -173,14 +194,9 @@ fn blueprint_file(checker: &ErrorCollector, text: &Text) -> Option<PathBuf> {
 
 fn server(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<ServerTuning> {
     let text = raw.server.as_ref().and_then(|server| server.performance_multiplier.as_ref());
-    let performance_multiplier = match text {
-        None => None,
-        Some(text) => Some(checker.number(text, 1..=10)?),
-    };
-    let trailing_logs = match raw.server.as_ref().and_then(|server| server.trailing_logs.as_ref()) {
-        None => None,
-        Some(text) => Some(checker.number(text, 1..=100_000)?),
-    };
+    let performance_multiplier = checker.optional_number(text, 1..=10)?;
+    let trailing_logs = checker
+        .optional_number(raw.server.as_ref().and_then(|server| server.trailing_logs.as_ref()), 1..=100_000)?;
     let open_metrics = raw.server.as_ref().and_then(|server| server.open_metrics).unwrap_or_default();
     Some(ServerTuning { performance_multiplier, trailing_logs, open_metrics, ..ServerTuning::default() })
 }

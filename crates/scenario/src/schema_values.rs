@@ -1,13 +1,10 @@
 //! Describes the words and quantities of the files for the JSON Schema. The files themselves are checked elsewhere.
 
-use crate::attach::hooks::READY;
-use crate::validate::random::AIMS;
-use crate::validate::service_level;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use std::borrow::Cow;
 use vaultquake_model::{
     ACTIONS_ROW, Criterion, FaultKind, InvariantId, NodeRoleFilter, ObjectiveId, Phase, RandomFaults,
-    SuiteBackend, Workload,
+    ServiceLevel, SuiteBackend, Workload,
 };
 
 macro_rules! word {
@@ -93,7 +90,7 @@ word!(
 word!(
     ExpectationText,
     "expectation",
-    json_schema!({ "anyOf": [{ "enum": expectations() }, { "type": "string", "pattern": service_level::pattern() }],
+    json_schema!({ "anyOf": [{ "enum": expectations() }, { "type": "string", "pattern": service_level_pattern() }],
         "description": "An objective or an invariant." })
 );
 word!(
@@ -107,7 +104,7 @@ word!(
     "objective-id",
     json_schema!({ "anyOf": [
             { "enum": ObjectiveId::ALL.map(ObjectiveId::name).to_vec() },
-            { "type": "string", "pattern": service_level::pattern() },
+            { "type": "string", "pattern": service_level_pattern() },
         ],
         "description": "The promised objective." })
 );
@@ -231,4 +228,27 @@ pub(super) fn example(key: &str) -> Option<&'static str> {
     ];
     let faults = FaultKind::ALL.map(FaultKind::example);
     faults.into_iter().chain(EXAMPLES).find(|example| example.split(':').next() == Some(key))
+}
+
+pub(super) const SYSTEMD: &str = "systemd-over-ssh";
+pub(super) const DOCKER: &str = "docker";
+pub(super) const KUBERNETES: &str = "kubernetes";
+
+/// The names of ready-made hooks.
+pub(crate) const READY: [&str; 3] = [SYSTEMD, DOCKER, KUBERNETES];
+
+/// The possible targets of random faults.
+pub(crate) const AIMS: [&str; 5] = ["leader", "follower", "minority", "majority", "all"];
+
+/// The pattern of the ids of all service levels, for editors.
+fn service_level_pattern() -> String {
+    let named = Workload::VARIANTS.into_iter().filter(|workload| workload.kv_version() != Some(1));
+    let operations: Vec<String> =
+        named.map(|workload| ServiceLevel::name_of(workload).replace('.', r"\.")).collect();
+    let phases = ServiceLevel::PHASES.map(|phase| phase.name());
+    format!(
+        r"^({})(\.(leader|any|standby|healthy|n[1-9][0-9]*|service:(active|standby|all)))?(\.({}))?\.(p[0-9]+(\.[0-9]+)?|errors|availability)$",
+        operations.join("|"),
+        phases.join("|")
+    )
 }

@@ -103,10 +103,7 @@ fn group(checker: &mut ErrorCollector, raw: &RawGroup, paths: Paths) -> Option<G
         Some(text) => edition(checker, text).map(Some),
     };
     let repeat = raw.repeat.as_ref().map_or(Some(1), |text| checker.number(text, 1..=100));
-    let per_night = match &raw.per_night {
-        None => Some(None),
-        Some(text) => checker.number(text, 1..=1000).map(Some),
-    };
+    let per_night = checker.optional_number(raw.per_night.as_ref(), 1..=1000);
     Some(Group {
         name: name?,
         scenarios: scenarios.into_iter().collect::<Option<_>>()?,

@@ -8,28 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 type Modules = BTreeMap<String, String>;
 type Imports = BTreeSet<(String, String)>;
 
-/// Imports that close a cycle and are accepted, each with its reason. A `*` stands for every child.
-const ACCEPTED: &[(&str, &str, &str)] = &[
-    (
-        "model::*",
-        "model::*",
-        "the records of a run contain its scenario, and all of them name nodes and faults",
-    ),
-    ("model::spec::*", "model::spec::scenario", "the parts of a scenario contain steps and programs"),
-    (
-        "conformance::server_under_test",
-        "conformance::*",
-        "it owns the servers and the service that cases use",
-    ),
-    (
-        "conformance::config_service::service_process",
-        "conformance::config_service::*",
-        "cases share one outage",
-    ),
-    ("load::engine::remote", "load::engine::ticker", "a remote worker runs a ticker of its own"),
-    ("scenario::schema_values", "scenario::*", "the schema lists the values that the rules accept"),
-];
-
 /// The paths in `code`, with those of `use a::{b, c as d}` one by one, each with the name under which it is known.
 fn paths(code: &str) -> Vec<(String, String)> {
     let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
@@ -77,11 +55,24 @@ impl Resolver<'_> {
                 "super" => parent(&at).to_owned(),
                 "self" => at,
                 _ if self.modules.contains_key(&child) => child,
-                _ if position == 0 => return None,
+                _ if position == 0 => self.imported_module(from, segment)?,
                 name => return Some(self.definition(&at, name).unwrap_or(at)),
             };
         }
         Some(at)
+    }
+
+    /// The module of its own crate that `from` knows as `name`, as after `use super::name`.
+    fn imported_module(&self, from: &str, name: &str) -> Option<String> {
+        self.paths[from].iter().find_map(|(path, known_as)| {
+            let path = path.trim_end_matches("::self");
+            let last = path.rsplit("::").next()?;
+            let known_as = if known_as == "self" { last } else { known_as };
+            if known_as != name || !(path.starts_with("crate::") || path.starts_with("super::")) {
+                return None;
+            }
+            self.resolve(from, path).filter(|module| module.ends_with(&format!("::{last}")))
+        })
     }
 
     /// The module below `module` that defines the item that `module` offers as `name`.
@@ -134,17 +125,7 @@ fn cycles(mut left: Imports) -> Imports {
 #[test]
 fn modules_import_each_other_in_one_direction() {
     let all = imports(&code().into_iter().map(|source| (source.module, source.code)).collect());
-    let fits = |pattern: &str, module: &str| pattern == module || pattern == format!("{}::*", parent(module));
-    let without = |accepted: &[(&str, &str, &str)]| {
-        let counts =
-            |(from, to): &&(String, String)| !accepted.iter().any(|(a, b, _)| fits(a, from) && fits(b, to));
-        cycles(all.iter().filter(counts).cloned().collect())
-    };
-    assert_eq!(without(ACCEPTED), Imports::new(), "move what both modules need into a third");
-    for entry in ACCEPTED {
-        let others: Vec<_> = ACCEPTED.iter().filter(|other| *other != entry).copied().collect();
-        assert!(!without(&others).is_empty(), "no cycle needs {entry:?} any more: remove it");
-    }
+    assert_eq!(cycles(all), Imports::new(), "move what both modules need into a third");
 }
 
 #[test]
@@ -162,4 +143,6 @@ fn cycle_is_found_at_any_depth_and_behind_a_re_export() {
     assert_eq!(with("// crate::outer::engine\nuse super::Factory;\nuse std::engine;"), 0);
     assert_eq!(with("use super::super::{\n    LoadPlan,\n};"), 2);
     assert_eq!(with("fn run() { crate::outer::engine::start() }"), 2);
+    assert_eq!(with("use crate::outer;\nfn run() { outer::engine::start() }"), 2);
+    assert_eq!(with("use crate::outer::{self, Factory};\nfn run() { outer::engine::start() }"), 2);
 }

@@ -1,6 +1,6 @@
 //! Stops the cluster behind the service, or only its leader, and starts it again.
 
-use super::service_process::BackingCluster;
+use crate::service_under_test::BackingCluster;
 use std::time::Duration;
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::{Node, Signal};

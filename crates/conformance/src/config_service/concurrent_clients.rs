@@ -130,24 +130,7 @@ pub async fn race(
     let mut failed = None;
     for round in 0..rounds {
         let began = Instant::now();
-        let (became, response) = match writes {
-            Writes::DeletionsAndCreations if round.is_multiple_of(2) => {
-                (KeyState::Gone, service.under_test.ask(Method::DELETE, &path, None).await)
-            }
-            Writes::DeletionsAndCreations => {
-                let body = service.creation(key, &numbered(canary, round + 2), false);
-                (KeyState::Number(round + 2), service.under_test.ask(Method::POST, "", Some(&body)).await)
-            }
-            Writes::Updates => {
-                let body = json!({ "value": numbered(canary, round + 2), "is_encrypted": false });
-                (KeyState::Number(round + 2), service.under_test.ask(Method::PUT, &path, Some(&body)).await)
-            }
-        };
-        let said = match response {
-            Ok((200..300, _)) => String::new(),
-            Ok((status, body)) => format!("status {status}: {body}"),
-            Err(why) => why,
-        };
+        let (became, said) = write(service, key, &path, canary, writes, round).await;
         let fate = if said.is_empty() { Fate::Acknowledged } else { Fate::Unknown };
         done.push(Write {
             began,
@@ -173,6 +156,36 @@ pub async fn race(
         None => Ok(Traffic { writes: done, reads }),
         Some(said) => Err(CaseError::differs("a write during reads is acknowledged", said)),
     }
+}
+
+/// Sends the write of one round. Returns what the key becomes, and why the write failed, which is empty if it succeeded.
+async fn write(
+    service: &Service,
+    key: &str,
+    path: &str,
+    canary: &str,
+    writes: Writes,
+    round: u64,
+) -> (KeyState, String) {
+    let (became, response) = match writes {
+        Writes::DeletionsAndCreations if round.is_multiple_of(2) => {
+            (KeyState::Gone, service.under_test.ask(Method::DELETE, path, None).await)
+        }
+        Writes::DeletionsAndCreations => {
+            let body = service.creation(key, &numbered(canary, round + 2), false);
+            (KeyState::Number(round + 2), service.under_test.ask(Method::POST, "", Some(&body)).await)
+        }
+        Writes::Updates => {
+            let body = json!({ "value": numbered(canary, round + 2), "is_encrypted": false });
+            (KeyState::Number(round + 2), service.under_test.ask(Method::PUT, path, Some(&body)).await)
+        }
+    };
+    let said = match response {
+        Ok((200..300, _)) => String::new(),
+        Ok((status, body)) => format!("status {status}: {body}"),
+        Err(why) => why,
+    };
+    (became, said)
 }
 
 impl Traffic {

@@ -4,7 +4,7 @@
 use super::add_alone;
 use super::concurrent_clients::{Fate, KeyState, Read, Traffic, Write, first, found_in, numbered};
 use super::service_client::{Service, found, value};
-use super::service_process::ServiceUnderTest;
+use crate::service_under_test::{LeaderLoss, ServiceUnderTest};
 use crate::{CaseError, Cases, Checked, Response};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -42,11 +42,6 @@ impl Kind {
             Kind::Flipping => number.is_multiple_of(2),
         }
     }
-}
-
-/// The facts about the loss of the leader, without any values.
-pub struct LeaderLoss {
-    facts: Value,
 }
 
 pub fn register(cases: &mut Cases) {

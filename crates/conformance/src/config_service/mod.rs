@@ -25,11 +25,10 @@ mod leader_loss;
 mod outage;
 mod read;
 mod service_client;
-mod service_process;
 mod status_endpoint;
 mod update_delete;
 
-pub use service_process::{BackingCluster, ServiceChoice, ServiceUnderTest};
+pub use crate::service_under_test::{BackingCluster, ServiceChoice, ServiceUnderTest};
 
 use crate::{Case, Cases, Checked, Source};
 use service_client::Service;

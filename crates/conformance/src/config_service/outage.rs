@@ -3,8 +3,8 @@
 
 use super::add_alone;
 use super::service_client::{Service, found, says, value};
-use super::service_process::ServiceUnderTest;
 use crate::response_mutation::{Received, request_name};
+use crate::service_under_test::{Outage, ServiceUnderTest};
 use crate::{CaseError, Cases, Checked, Response};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -16,11 +16,6 @@ use vaultquake_cluster::services::{RedisSession, RedisWatch};
 const TOLD_WITHIN: Duration = Duration::from_secs(15);
 const EVERY: Duration = Duration::from_millis(100);
 const REFUSAL: [&str; 1] = ["Vault is not available"];
-
-/// The responses before, during and after the outage, by name.
-pub struct Outage {
-    answers: HashMap<&'static str, Received>,
-}
 
 /// The values that only this outage uses.
 struct Values {

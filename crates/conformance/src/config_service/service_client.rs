@@ -1,7 +1,7 @@
 //! A case's access to the service, and to the cluster and the Redis behind it. Each case uses its own names.
 
-use super::service_process::ServiceUnderTest;
 use crate::response_mutation::{Received, request_name};
+use crate::service_under_test::ServiceUnderTest;
 use crate::{CaseContext, CaseError, Checked, Response};
 use rand::RngExt;
 use reqwest::Method;

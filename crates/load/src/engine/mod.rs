@@ -1,9 +1,11 @@
 //! Runs the loads of a scenario, on threads that do nothing else.
 
 mod remote;
+mod remote_worker;
 mod ticker;
 
-pub use remote::{RemoteRunner, serve_run};
+pub use remote::RemoteRunner;
+pub use remote_worker::serve_run;
 pub use ticker::longest_ramp;
 
 use super::choose_node::Router;

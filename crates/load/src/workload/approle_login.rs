@@ -1,7 +1,7 @@
 //! `approle.login`: a tenant's application logs in and gets a token.
 
 use super::driver_trait::WorkloadDriver;
-use crate::classify_response::{OperationResult, malformed, of_failure, of_status};
+use crate::classify_response::{OperationResult, concluded_with, malformed};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
 use serde::Deserialize;
@@ -30,17 +30,14 @@ impl WorkloadDriver for ApproleLogin {
         let tenant = self.keys.any_tenant(draw);
         let body = json!({ "role_id": tenant.role_id, "secret_id": tenant.secret_id });
         let path = format!("auth/{}/login", self.mount);
-        let done = match client.post(&path, None, &body.to_string(), deadline).await {
-            Err(failure) => of_failure(failure),
-            Ok(response) => {
-                let done = of_status(&response);
-                match (done.error, serde_json::from_slice::<Body>(&response.body)) {
-                    (None, Ok(body)) if !body.auth.client_token.is_empty() => done,
-                    (None, _) => malformed(done),
-                    _ => done,
-                }
+        let sent = client.post(&path, None, &body.to_string(), deadline).await;
+        let done = concluded_with(sent, |response, done| {
+            match (done.error, serde_json::from_slice::<Body>(&response.body)) {
+                (None, Ok(body)) if !body.auth.client_token.is_empty() => done,
+                (None, _) => malformed(done),
+                _ => done,
             }
-        };
+        });
         Some(done)
     }
 }

@@ -10,8 +10,10 @@ use super::transit_encrypt::TransitEncrypt;
 use super::transit_rewrap::TransitRewrap;
 use super::transit_rotate::TransitRotate;
 use super::transit_shared::Transit;
-use super::{approle_login, isolation_probe};
-use super::{kv1_read, kv1_write, kv2_cas, kv2_contended_cas, kv2_metadata, kv2_read, kv2_remove, kv2_write};
+use super::{
+    approle_login, isolation_probe, kv1_read, kv1_write, kv2_cas, kv2_contended_cas, kv2_metadata, kv2_read,
+    kv2_remove, kv2_write,
+};
 use crate::issued_certificates::Certificates;
 use crate::keyspace::Keyspace;
 use crate::mount_paths::Mounts;

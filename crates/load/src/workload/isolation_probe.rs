@@ -5,7 +5,7 @@
 //! them harms no load. Only reads are sent for a secret of the load.
 
 use super::driver_trait::WorkloadDriver;
-use crate::classify_response::{OperationResult, of_failure, of_status};
+use crate::classify_response::{OperationResult, concluded};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -114,10 +114,7 @@ pub fn verb_of_probe(mount: &str, path: &str, operation: &str) -> Option<Verb> {
 impl WorkloadDriver for IsolationProbe {
     async fn run(&self, client: &LoadClient, _draw: u64, deadline: Duration) -> Option<OperationResult> {
         let probe = self.next(client.address())?;
-        let done = match client.send(self.request(probe), deadline).await {
-            Err(failure) => of_failure(failure),
-            Ok(response) => of_status(&response),
-        };
+        let done = concluded(client.send(self.request(probe), deadline).await);
         // Whether a tenant may use the other verbs on its own secrets depends on the policy.
         let is_due = probe.is_own() && probe.verb.is_indispensable();
         let error = match done.status {

@@ -1,7 +1,7 @@
 //! `kv1.read`: a tenant's credential in a mount of KV version 1. The response contains only the value.
 
 use super::driver_trait::WorkloadDriver;
-use crate::classify_response::{OperationResult, malformed, of_failure, of_missing, of_status};
+use crate::classify_response::{OperationResult, concluded_with, malformed, of_missing};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
 use serde::Deserialize;
@@ -33,18 +33,15 @@ impl WorkloadDriver for Kv1Read {
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let token = &self.keys.tenant(key).token;
-        let done = match client.get(&self.keys.data_path(key), Some(token), deadline).await {
-            Err(failure) => of_failure(failure),
-            Ok(response) => {
-                let done = of_status(&response);
-                match (response.status, read_value(&self.keys, &response)) {
-                    (200, Some(digest)) => OperationResult { digest: Some(digest), ..done },
-                    (200, None) => malformed(done),
-                    (404, _) => of_missing(&response, done),
-                    _ => done,
-                }
+        let sent = client.get(&self.keys.data_path(key), Some(token), deadline).await;
+        let done = concluded_with(sent, |response, done| {
+            match (response.status, read_value(&self.keys, response)) {
+                (200, Some(digest)) => OperationResult { digest: Some(digest), ..done },
+                (200, None) => malformed(done),
+                (404, _) => of_missing(response, done),
+                _ => done,
             }
-        };
+        });
         Some(done.with_key(key))
     }
 }

@@ -1,7 +1,7 @@
 //! `kv2.read`: the newest version of a tenant's credential.
 
 use super::driver_trait::WorkloadDriver;
-use crate::classify_response::{OperationResult, malformed, of_failure, of_missing, of_status};
+use crate::classify_response::{OperationResult, concluded_with, malformed, of_missing};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
 use serde::Deserialize;
@@ -65,20 +65,17 @@ impl WorkloadDriver for Kv2Read {
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let token = &self.keys.tenant(key).token;
-        let done = match client.get(&self.keys.data_path(key), Some(token), deadline).await {
-            Err(failure) => of_failure(failure),
-            Ok(response) => {
-                let done = of_status(&response);
-                match (response.status, read_secret(&self.keys, &response)) {
-                    (200, Some((version, digest))) => {
-                        OperationResult { version: Some(version), digest: Some(digest), ..done }
-                    }
-                    (200, None) => malformed(done),
-                    (404, _) => missing(&response, done),
-                    _ => done,
+        let sent = client.get(&self.keys.data_path(key), Some(token), deadline).await;
+        let done = concluded_with(sent, |response, done| {
+            match (response.status, read_secret(&self.keys, response)) {
+                (200, Some((version, digest))) => {
+                    OperationResult { version: Some(version), digest: Some(digest), ..done }
                 }
+                (200, None) => malformed(done),
+                (404, _) => missing(response, done),
+                _ => done,
             }
-        };
+        });
         Some(done.with_key(key))
     }
 }
@@ -86,6 +83,7 @@ impl WorkloadDriver for Kv2Read {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::classify_response::of_status;
     use serde_json::{Value as Json, json};
     use vaultquake_model::ErrorKind;
 

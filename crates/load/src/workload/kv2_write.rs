@@ -1,7 +1,7 @@
 //! `kv2.write`: a new version of a tenant's credential, with a value that was never used before.
 
 use super::driver_trait::WorkloadDriver;
-use crate::classify_response::{OperationResult, malformed, of_failure, of_status};
+use crate::classify_response::{OperationResult, concluded_with, malformed};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
 use serde::Deserialize;
@@ -45,21 +45,18 @@ pub async fn write(
         body["options"] = json!({ "cas": version });
     }
     let (path, token) = (keys.data_path(key), keys.writer_token(key));
-    let done = match client.post(&path, Some(token), &body.to_string(), deadline).await {
-        Err(failure) => of_failure(failure),
-        Ok(response) => {
-            let done = of_status(&response);
-            match (done.error, serde_json::from_slice::<Body>(&response.body)) {
-                // A 400 may have other reasons, such as a mount that is being upgraded.
-                (Some(_), _) if cas.is_some() && response.status == 400 && says_cas(&response.body) => {
-                    OperationResult { error: Some(ErrorKind::CasConflict), ..done }
-                }
-                (None, Ok(body)) => OperationResult { version: Some(body.data.version), ..done },
-                (None, Err(_)) => malformed(done),
-                _ => done,
+    let sent = client.post(&path, Some(token), &body.to_string(), deadline).await;
+    let done = concluded_with(sent, |response, done| {
+        match (done.error, serde_json::from_slice::<Body>(&response.body)) {
+            // A 400 may have other reasons, such as a mount that is being upgraded.
+            (Some(_), _) if cas.is_some() && response.status == 400 && says_cas(&response.body) => {
+                OperationResult { error: Some(ErrorKind::CasConflict), ..done }
             }
+            (None, Ok(body)) => OperationResult { version: Some(body.data.version), ..done },
+            (None, Err(_)) => malformed(done),
+            _ => done,
         }
-    };
+    });
     OperationResult { digest: Some(keys.digest(&value)), expected: cas, ..done.with_key(key) }
 }
 

@@ -2,7 +2,7 @@
 //! response.
 
 use super::driver_trait::WorkloadDriver;
-use crate::classify_response::{OperationResult, malformed, of_failure, of_status};
+use crate::classify_response::{OperationResult, concluded_with, malformed};
 use crate::issued_certificates::Certificates;
 use crate::keyspace::Keyspace;
 use crate::mount_paths::PkiMount;
@@ -39,20 +39,15 @@ impl WorkloadDriver for PkiIssue {
         let body = json!({ "common_name": self.mount.domain, "ttl": ttl });
         let path = format!("{}/issue/{}", self.mount.path, self.mount.role);
         let token = &self.keys.any_tenant(draw).token;
-        let done = match client.post(&path, Some(token), &body.to_string(), deadline).await {
-            Err(failure) => of_failure(failure),
-            Ok(response) => {
-                let done = of_status(&response);
-                match (done.error, issued(&response.body)) {
-                    (None, Some((serial, der))) => {
-                        self.kept.keep(&serial, der);
-                        OperationResult { subject: Some(serial.into()), ..done }
-                    }
-                    (None, None) => malformed(done),
-                    _ => done,
-                }
+        let sent = client.post(&path, Some(token), &body.to_string(), deadline).await;
+        let done = concluded_with(sent, |response, done| match (done.error, issued(&response.body)) {
+            (None, Some((serial, der))) => {
+                self.kept.keep(&serial, der);
+                OperationResult { subject: Some(serial.into()), ..done }
             }
-        };
+            (None, None) => malformed(done),
+            _ => done,
+        });
         Some(done)
     }
 }

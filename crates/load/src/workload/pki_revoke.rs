@@ -2,7 +2,7 @@
 //! result is clear.
 
 use super::driver_trait::WorkloadDriver;
-use crate::classify_response::{OperationResult, malformed, of_failure, of_status};
+use crate::classify_response::{OperationResult, concluded_with, malformed};
 use crate::issued_certificates::Certificates;
 use crate::keyspace::Keyspace;
 use crate::mount_paths::PkiMount;
@@ -36,20 +36,17 @@ impl WorkloadDriver for PkiRevoke {
         let body = json!({ "serial_number": certificate.serial });
         let path = format!("{}/revoke", self.mount.path);
         let token = &self.keys.any_tenant(draw).token;
-        let done = match client.post(&path, Some(token), &body.to_string(), deadline).await {
-            Err(failure) => of_failure(failure),
-            Ok(response) => {
-                let done = of_status(&response);
-                match (done.error, serde_json::from_slice::<Body>(&response.body)) {
-                    (None, Ok(body)) if body.data.revocation_time > 0 => {
-                        self.kept.was_revoked(&certificate.serial);
-                        done
-                    }
-                    (None, _) => malformed(done),
-                    _ => done,
+        let sent = client.post(&path, Some(token), &body.to_string(), deadline).await;
+        let done = concluded_with(sent, |response, done| {
+            match (done.error, serde_json::from_slice::<Body>(&response.body)) {
+                (None, Ok(body)) if body.data.revocation_time > 0 => {
+                    self.kept.was_revoked(&certificate.serial);
+                    done
                 }
+                (None, _) => malformed(done),
+                _ => done,
             }
-        };
+        });
         Some(OperationResult { subject: Some(certificate.serial.clone()), ..done })
     }
 }

@@ -1,6 +1,7 @@
 //! The journal: everything that happened or was observed, except the operations, which are in the history. It
 //! has one JSON object per line, with `t_ms` on the run's clock.
 
+use crate::spec::phase::Phase;
 use crate::{
     ActionEnded, AlertForm, AlertState, AuditRead, ComparisonDetails, ConfigurationChange, Credential,
     FaultKind, Impairment, LinkFault, LoadedRule, LogsRead, NodeAnswered, NodeDifference, NodeEnded, NodeId,
@@ -14,33 +15,6 @@ pub struct Entry {
     pub t_ms: f64,
     #[serde(flatten)]
     pub event: Event,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Phase {
-    Setup,
-    WarmUp,
-    Steady,
-    Fault,
-    Recovery,
-    Collect,
-}
-
-impl Phase {
-    pub const ALL: [Phase; 6] =
-        [Phase::Setup, Phase::WarmUp, Phase::Steady, Phase::Fault, Phase::Recovery, Phase::Collect];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Phase::Setup => "setup",
-            Phase::WarmUp => "warm-up",
-            Phase::Steady => "steady",
-            Phase::Fault => "fault",
-            Phase::Recovery => "recovery",
-            Phase::Collect => "collect",
-        }
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,13 +2,12 @@
 
 pub(crate) mod certificate;
 pub(crate) mod crash_log;
-pub(crate) mod expiring_credential;
 pub(crate) mod file_scan;
 pub(crate) mod isolation_probe;
 pub(crate) mod journal;
-pub(crate) mod node;
 pub(crate) mod node_agreement;
 pub(crate) mod node_exit;
 pub(crate) mod operation;
 pub(crate) mod run_info;
 pub(crate) mod settings_change;
+pub(crate) mod upgrade;

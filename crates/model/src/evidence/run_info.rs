@@ -1,7 +1,6 @@
 //! `run.json`: the settings of the run and the server under test. It is written before the cluster starts.
 
-use crate::result::code_field;
-use crate::{FaultKind, NodeId, Phase, Scenario};
+use crate::{FaultKind, NodeId, Phase, Scenario, code_field};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -4,30 +4,6 @@
 use crate::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// What the action `settings` does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum SettingsStep {
-    /// Writes every setting, reads it on every node, changes it, and reads it again.
-    Change,
-    /// Reads every setting on every node.
-    Check,
-    /// Removes every setting and reads it on every node.
-    Remove,
-}
-
-impl SettingsStep {
-    pub const ALL: [SettingsStep; 3] = [SettingsStep::Change, SettingsStep::Check, SettingsStep::Remove];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            SettingsStep::Change => "change",
-            SettingsStep::Check => "check",
-            SettingsStep::Remove => "remove",
-        }
-    }
-}
-
 /// What all nodes returned about all settings. Each was queried until it returned what had been written, or
 /// until the time was over.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

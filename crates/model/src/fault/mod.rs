@@ -3,6 +3,7 @@
 //! Each kind has one descriptor, which scenario files, the JSON Schema, reports and judges read.
 
 mod allowed_targets;
+pub(crate) mod credential_kind;
 mod credentials;
 mod descriptor;
 mod host;

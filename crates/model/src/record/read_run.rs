@@ -5,9 +5,8 @@ use super::history_line_parser::read_operation;
 use super::jsonl_reader::read_lines;
 use super::{RunFolder, find_run_folders};
 use crate::{Entry, Event, NodeId, Operation, RunInfo};
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 #[derive(Debug)]
 pub struct SavedRun {

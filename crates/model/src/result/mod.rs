@@ -1,14 +1,14 @@
 //! `result.json`, version 1: a public contract. Fields may be added, never renamed.
 
 pub(crate) mod chart_data;
-pub(crate) mod code_field;
 pub(crate) mod comparison;
 pub(crate) mod conformance;
 pub(crate) mod upgrade_steps;
-pub(crate) mod verdict;
 pub(crate) mod violation_code;
 
-use crate::{AlertRow, DelayMs, FaultKind, Impairment, NodeId, Rehearsal, Servers, Target, Verdict};
+use crate::{
+    AlertRow, DelayMs, FaultKind, Impairment, NodeId, Rehearsal, Servers, Target, Verdict, code_field,
+};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

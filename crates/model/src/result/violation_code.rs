@@ -1,7 +1,7 @@
 //! The stable code of each kind of violation. Known findings name codes, so that a summary can be reworded. A code is
 //! never renamed, removed or given to another kind.
 
-use super::code_field::{split_evidence, split_tag, tag};
+use crate::code_field::{split_evidence, split_tag, tag};
 use crate::{ACTIONS_ROW, Assertion, InvariantId, KnownFinding, Violation};
 
 /// Stands for the rows of a scenario's own expectations, which are named by their sentences.

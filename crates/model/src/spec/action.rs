@@ -1,7 +1,7 @@
 //! Actions of an operator: requests, commands, snapshots and policies in the timeline. They are no faults:
 //! nothing has to heal, and the service must go on.
 
-use crate::{NodeId, Program, SettingsStep, Span};
+use crate::{NodeId, Program, Span};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::fmt;
@@ -208,6 +208,30 @@ impl ActionEnded {
             (_, _, Some(code), _) => format!("exit code {code}{said}"),
             (.., Some(status)) => format!("status {status}{said}"),
             _ => format!("it did not end by itself{said}"),
+        }
+    }
+}
+
+/// What the action `settings` does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SettingsStep {
+    /// Writes every setting, reads it on every node, changes it, and reads it again.
+    Change,
+    /// Reads every setting on every node.
+    Check,
+    /// Removes every setting and reads it on every node.
+    Remove,
+}
+
+impl SettingsStep {
+    pub const ALL: [SettingsStep; 3] = [SettingsStep::Change, SettingsStep::Check, SettingsStep::Remove];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            SettingsStep::Change => "change",
+            SettingsStep::Check => "check",
+            SettingsStep::Remove => "remove",
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Objectives: what a document promises, as a number with a comparison and a unit.
 
-use super::quantity::leading_number;
 use crate::QuantityError;
+use crate::quantity::leading_number;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;

@@ -1,8 +1,10 @@
 //! A scenario after validation: every default is filled in, and targets are still roles.
 
+use super::program::Program;
+use super::step::Step;
 use crate::{
-    Action, ActionKind, AlertWatch, Assertion, Blueprint, FaultKind, HandOver, LinkFault, RandomFaults, Rate,
-    Replaced, ResourceFault, Route, Span, Target, Workload,
+    Action, ActionKind, AlertWatch, Assertion, Blueprint, FaultKind, Objective, RandomFaults, Rate, Replaced,
+    Route, Span, Target, Workload,
 };
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -56,6 +58,26 @@ pub struct Scenario {
 }
 
 impl Scenario {
+    /// The blueprint with its own number of nodes and its own objectives.
+    pub fn documented_blueprint(&self) -> Blueprint {
+        let documented = |objective: &Objective| match self.replaced.objectives.get(&objective.id) {
+            Some(documented) => documented.clone(),
+            None => Some(objective.clone()),
+        };
+        Blueprint {
+            nodes: self.replaced.nodes.unwrap_or(self.blueprint.nodes),
+            objectives: self.blueprint.objectives.iter().filter_map(documented).collect(),
+            ..self.blueprint.clone()
+        }
+    }
+
+    /// Gives the blueprint its own number of nodes back. A scenario cannot change a cluster that already exists.
+    pub fn keep_documented_nodes(&mut self) {
+        if let Some(nodes) = self.replaced.nodes.take() {
+            self.blueprint.nodes = nodes;
+        }
+    }
+
     /// Whether the scenario needs a database.
     pub fn uses_a_database(&self) -> bool {
         self.load.iter().any(|load| load.workload.is_of_the_database())
@@ -185,36 +207,6 @@ impl Connections {
     }
 }
 
-/// An external client program, run once for each operation.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Program {
-    /// The program and its arguments, in which `{server}`, `{mount}` and `{path}` are replaced.
-    pub command: Vec<String>,
-    /// The folder in which it runs, which is the scenario's own.
-    pub folder: String,
-    /// The program is ended after this time.
-    pub timeout: Span,
-    /// Exit codes that mean that the request certainly had no effect.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub failed: Vec<u8>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub requires: Option<Requirement>,
-    /// The path of the program on this machine, found before the run.
-    #[serde(skip)]
-    pub found: Option<PathBuf>,
-    /// The path of the server on this machine, for `{server}`.
-    #[serde(skip)]
-    pub server: Option<PathBuf>,
-}
-
-/// A command that must exit with 0 before the run. Otherwise the scenario is skipped.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Requirement {
-    pub command: Vec<String>,
-    /// How to install what is missing.
-    pub get: String,
-}
-
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RatePlan {
@@ -251,77 +243,6 @@ pub enum Arrivals {
     #[default]
     Constant,
     Poisson,
-}
-
-/// One step of the timeline.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Step {
-    pub at: Span,
-    /// A random time up to this length is added to `at`. It is drawn with the run's seed.
-    pub jitter: Span,
-    pub fault: FaultKind,
-    pub target: Target,
-    /// `None` for one-shot faults.
-    pub heal_after: Option<Span>,
-    /// How many times the step happens (at least 1), `every` apart.
-    pub times: u16,
-    pub every: Span,
-    /// For `expire`: the scaled time to live.
-    pub ttl: Option<Span>,
-    /// For network faults.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub link: Option<LinkFault>,
-    /// For faults that limit a node's resources.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub strain: Option<ResourceFault>,
-    /// For `each`: how long the recovered cluster is left undisturbed before the next node.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub rest: Option<Span>,
-    /// For `upgrade` and `downgrade`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub hand_over: Option<HandOver>,
-    #[serde(default, skip_serializing_if = "When::is_due")]
-    pub when: When,
-    /// For `storm`: the number of leases or logins.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub count: Option<u32>,
-}
-
-impl Step {
-    /// Whether nodes end, and are started and unsealed again.
-    pub fn restarts_nodes(&self) -> bool {
-        self.fault.restarts_nodes() && !self.target.is_external_service()
-    }
-}
-
-/// What a step waits for after its time has come.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum When {
-    /// Nothing.
-    #[default]
-    Due,
-    /// All earlier faults are over, and the cluster has a leader.
-    Led,
-    /// All earlier faults are over, and the cluster is fully redundant.
-    Whole,
-}
-
-impl When {
-    /// The conditions that a scenario can set.
-    pub const ASKED: [When; 2] = [When::Led, When::Whole];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            When::Due => "due",
-            When::Led => "led",
-            When::Whole => "whole",
-        }
-    }
-
-    pub fn is_due(&self) -> bool {
-        *self == When::Due
-    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

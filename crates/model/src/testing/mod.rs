@@ -461,8 +461,8 @@ fn objective(id: &str, target: &str) -> Objective {
     Objective { id, target, source: "a-document.txt".into(), words: None }
 }
 
-fn info() -> RunInfo {
-    let blueprint = Blueprint {
+fn tested_blueprint() -> Blueprint {
+    Blueprint {
         name: "tested".into(),
         summary: String::new(),
         source: "a-document.txt".into(),
@@ -501,11 +501,14 @@ fn info() -> RunInfo {
         alerts: vec![],
         assumed_failures_per_month: 1.0,
         deviations: vec![],
-    };
-    let scenario = Scenario {
+    }
+}
+
+fn tested_scenario() -> Scenario {
+    Scenario {
         name: "tested".into(),
         summary: String::new(),
-        blueprint,
+        blueprint: tested_blueprint(),
         replaced: Replaced::default(),
         server: ServerTuning::default(),
         load: vec![],
@@ -528,12 +531,15 @@ fn info() -> RunInfo {
         expect: vec![],
         own_expectations: vec![],
         tags: vec![],
-    };
+    }
+}
+
+fn info() -> RunInfo {
     let address = |name: &str| NodeInfo { id: node(name), api_addr: format!("https://{name}") };
     RunInfo {
         version: 1,
         run_id: "t1".into(),
-        scenario,
+        scenario: tested_scenario(),
         seed: 42,
         backend: "process".into(),
         server: Server { product: "openbao".into(), version: "2.7.2".into() },

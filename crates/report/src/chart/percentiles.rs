@@ -52,23 +52,7 @@ fn drawing(index: usize, name: &str, result: &RunResult, picture: &ChartData, si
     latency_axis(&mut svg, area, &y);
     let last = curves.iter().flat_map(|curve| points(curve)).map(|(nines, _)| nines).fold(2.0, f64::max);
     let x = Linear { from: 0.0, to: last.min(NINES_MAX), start_px: area.left, end_px: area.right };
-    for (nines, text) in [
-        (0.0, "0"),
-        (std::f64::consts::LOG10_2, "50"),
-        (1.0, "90"),
-        (2.0, "99"),
-        (3.0, "99.9"),
-        (4.0, "99.99"),
-        (5.0, "99.999"),
-    ] {
-        if nines <= x.to + 1e-6 {
-            let at = x.at(nines);
-            svg.line((at, area.top), (at, area.bottom), &grid());
-            svg.text(at, area.bottom + 14.0, Label::new(Anchor::Middle, ColourRole::Muted), text);
-        }
-    }
-    let middle = (area.left + area.right) / 2.0;
-    svg.text(middle, area.bottom + 29.0, Label::new(Anchor::Middle, ColourRole::Muted), "percentile");
+    percentile_axis(&mut svg, area, &x);
     let mut ends = vec![];
     for curve in &curves {
         let mut path = Path::default();
@@ -102,6 +86,26 @@ fn drawing(index: usize, name: &str, result: &RunResult, picture: &ChartData, si
         );
     }
     svg.finish()
+}
+
+fn percentile_axis(svg: &mut Svg, area: Area, x: &Linear) {
+    for (nines, text) in [
+        (0.0, "0"),
+        (std::f64::consts::LOG10_2, "50"),
+        (1.0, "90"),
+        (2.0, "99"),
+        (3.0, "99.9"),
+        (4.0, "99.99"),
+        (5.0, "99.999"),
+    ] {
+        if nines <= x.to + 1e-6 {
+            let at = x.at(nines);
+            svg.line((at, area.top), (at, area.bottom), &grid());
+            svg.text(at, area.bottom + 14.0, Label::new(Anchor::Middle, ColourRole::Muted), text);
+        }
+    }
+    let middle = (area.left + area.right) / 2.0;
+    svg.text(middle, area.bottom + 29.0, Label::new(Anchor::Middle, ColourRole::Muted), "percentile");
 }
 
 fn look(phase: &str) -> (Style, ColourRole) {

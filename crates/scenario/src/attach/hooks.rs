@@ -8,19 +8,13 @@ use super::file;
 use super::hook_presets::{Commands, Details, HOST, ID, PEERS, in_docker, in_kubernetes, over_ssh};
 use crate::error_collector::ErrorCollector;
 use crate::raw::attach::{RawAttach, RawNode, RawSharedHooks, RawWrittenHooks};
+use crate::schema_values::{DOCKER, KUBERNETES, READY, SYSTEMD};
 use crate::suggest::suggest;
 use crate::yaml::Text;
 use reqwest::Url;
 use serde_saphyr::Spanned;
 use std::collections::BTreeSet;
 use vaultquake_model::AttachNode;
-
-const SYSTEMD: &str = "systemd-over-ssh";
-const DOCKER: &str = "docker";
-const KUBERNETES: &str = "kubernetes";
-
-/// The names of ready-made hooks.
-pub(crate) const READY: [&str; 3] = [SYSTEMD, DOCKER, KUBERNETES];
 
 /// Adds the shared hooks to every node that does not define them itself. `nodes` has the same order as the nodes in `raw`.
 pub(crate) fn share(checker: &mut ErrorCollector, raw: &RawAttach, nodes: &mut [AttachNode]) {

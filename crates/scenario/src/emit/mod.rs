@@ -34,44 +34,8 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     if scenario.alerts.is_some() || scenario.server.open_metrics {
         return Err("its alerts are watched".into());
     }
-    let blueprint = &scenario.blueprint;
-    // The scenario may have replaced parts of its blueprint.
-    let documented = scenario.documented_blueprint();
-    let of_built_in = find_blueprint(&blueprint.name).ok().and_then(|built_in| {
-        let devices = built_in.audit.clone();
-        (Blueprint { audit: blueprint.audit.clone(), ..built_in } == documented).then_some(devices)
-    });
-    let is_built_in = of_built_in.is_some();
     let mut text: String = notes.head.iter().map(|line| format!("# {line}\n")).collect();
-    let mut line = |key: &str, value: &dyn Display| {
-        let _ = writeln!(text, "{key}: {value}");
-    };
-    line("name", &scenario.name);
-    line("summary", &quoted(&scenario.summary));
-    line("blueprint", &if is_built_in { &blueprint.name } else { blueprint_beside });
-    if scenario.replaced.nodes.is_some() {
-        line("nodes", &blueprint.nodes);
-    }
-    let own = |objective: &&Objective| scenario.replaced.objectives.contains_key(&objective.id);
-    let own: Vec<_> = blueprint.objectives.iter().filter(own).map(objective_words).collect();
-    if !own.is_empty() {
-        line("objectives", &format!("[{}]", own.join(", ")));
-    }
-    if !blueprint.audit.is_empty() && of_built_in.as_ref() != Some(&blueprint.audit) {
-        let device =
-            |device: &AuditDevice| format!("{{ kind: {}, name: {} }}", device.kind.name(), device.name);
-        let devices: Vec<_> = blueprint.audit.iter().map(device).collect();
-        line("audit", &format!("[{}]", devices.join(", ")));
-    }
-    if let Some(seed) = scenario.seed {
-        line("seed", &seed);
-    }
-    let multiplier = scenario.server.performance_multiplier.map(|it| format!("performance_multiplier: {it}"));
-    let trailing = scenario.server.trailing_logs.map(|count| format!("trailing_logs: {count}"));
-    let settings: Vec<String> = multiplier.into_iter().chain(trailing).collect();
-    if !settings.is_empty() {
-        line("server", &format!("{{ {} }}", settings.join(", ")));
-    }
+    text += &cluster_keys(scenario, blueprint_beside);
     text += "load:\n";
     for load in &scenario.load {
         let _ = writeln!(text, "  - {}", load_line(load)?);
@@ -102,6 +66,49 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
         let _ = writeln!(text, "tags: [{}]", scenario.tags.join(", "));
     }
     Ok(text)
+}
+
+/// The keys above `load`, which name the scenario and describe its cluster.
+fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
+    let blueprint = &scenario.blueprint;
+    // The scenario may have replaced parts of its blueprint.
+    let documented = scenario.documented_blueprint();
+    let of_built_in = find_blueprint(&blueprint.name).ok().and_then(|built_in| {
+        let devices = built_in.audit.clone();
+        (Blueprint { audit: blueprint.audit.clone(), ..built_in } == documented).then_some(devices)
+    });
+    let is_built_in = of_built_in.is_some();
+    let mut text = String::new();
+    let mut line = |key: &str, value: &dyn Display| {
+        let _ = writeln!(text, "{key}: {value}");
+    };
+    line("name", &scenario.name);
+    line("summary", &quoted(&scenario.summary));
+    line("blueprint", &if is_built_in { &blueprint.name } else { blueprint_beside });
+    if scenario.replaced.nodes.is_some() {
+        line("nodes", &blueprint.nodes);
+    }
+    let own = |objective: &&Objective| scenario.replaced.objectives.contains_key(&objective.id);
+    let own: Vec<_> = blueprint.objectives.iter().filter(own).map(objective_words).collect();
+    if !own.is_empty() {
+        line("objectives", &format!("[{}]", own.join(", ")));
+    }
+    if !blueprint.audit.is_empty() && of_built_in.as_ref() != Some(&blueprint.audit) {
+        let device =
+            |device: &AuditDevice| format!("{{ kind: {}, name: {} }}", device.kind.name(), device.name);
+        let devices: Vec<_> = blueprint.audit.iter().map(device).collect();
+        line("audit", &format!("[{}]", devices.join(", ")));
+    }
+    if let Some(seed) = scenario.seed {
+        line("seed", &seed);
+    }
+    let multiplier = scenario.server.performance_multiplier.map(|it| format!("performance_multiplier: {it}"));
+    let trailing = scenario.server.trailing_logs.map(|count| format!("trailing_logs: {count}"));
+    let settings: Vec<String> = multiplier.into_iter().chain(trailing).collect();
+    if !settings.is_empty() {
+        line("server", &format!("{{ {} }}", settings.join(", ")));
+    }
+    text
 }
 
 fn timeline(scenario: &Scenario, notes: &Notes) -> String {

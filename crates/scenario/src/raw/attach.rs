@@ -137,80 +137,93 @@ pub(crate) struct RawService {
     pub api_addr: Text,
 }
 
-/// Shell commands that control a node.
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, expecting = "a mapping such as `{ kill: \"…\", start: \"…\" }`")]
-#[schemars(rename = "hooks")]
-pub(crate) struct RawHooks {
-    /// Kills the process (SIGKILL).
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    kill: Option<Text>,
-    /// Stops the process (SIGTERM).
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    stop: Option<Text>,
-    /// Starts it; heals `kill` and `stop`.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    start: Option<Text>,
-    /// Suspends the process (SIGSTOP).
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pause: Option<Text>,
-    /// Resumes the process; heals `pause`.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    resume: Option<Text>,
-    /// Cuts the node off from VQ_PEERS, while clients still reach it.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    isolate: Option<Text>,
-    /// Heals `isolate` and changes no other firewall rule.
-    #[serde(default, rename = "heal-isolate")]
-    #[schemars(with = "Option<String>")]
-    heal_isolate: Option<Text>,
-    /// Sets the clock of the node's host ahead by VQ_SHIFT_S seconds, or back if that is negative.
-    #[serde(default, rename = "shift-clock")]
-    #[schemars(with = "Option<String>")]
-    shift_clock: Option<Text>,
-    /// Sets the clock right again; heals `shift-clock`.
-    #[serde(default, rename = "heal-clock")]
-    #[schemars(with = "Option<String>")]
-    heal_clock: Option<Text>,
-    /// Replaces the program with version VQ_VERSION and starts it.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    upgrade: Option<Text>,
-    /// Ends the host of the node, as if its power were cut.
-    #[serde(default, rename = "lose-host")]
-    #[schemars(with = "Option<String>")]
-    lose_host: Option<Text>,
-    /// Starts the host again; heals `lose-host`.
-    #[serde(default, rename = "heal-host")]
-    #[schemars(with = "Option<String>")]
-    heal_host: Option<Text>,
+/// Declares a mapping with its own keys and then one key for each hook. Only the description of `isolate` differs.
+macro_rules! with_hooks {
+    ($(#[$meta:meta])* struct $name:ident { $($own:tt)* } #[$isolate:meta] isolate) => {
+        #[derive(Debug, Deserialize, JsonSchema)]
+        $(#[$meta])*
+        pub(crate) struct $name {
+            $($own)*
+            /// Kills the process (SIGKILL).
+            #[serde(default)]
+            #[schemars(with = "Option<String>")]
+            kill: Option<Text>,
+            /// Stops the process (SIGTERM).
+            #[serde(default)]
+            #[schemars(with = "Option<String>")]
+            stop: Option<Text>,
+            /// Starts it; heals `kill` and `stop`.
+            #[serde(default)]
+            #[schemars(with = "Option<String>")]
+            start: Option<Text>,
+            /// Suspends the process (SIGSTOP).
+            #[serde(default)]
+            #[schemars(with = "Option<String>")]
+            pause: Option<Text>,
+            /// Resumes the process; heals `pause`.
+            #[serde(default)]
+            #[schemars(with = "Option<String>")]
+            resume: Option<Text>,
+            #[$isolate]
+            #[serde(default)]
+            #[schemars(with = "Option<String>")]
+            isolate: Option<Text>,
+            /// Heals `isolate` and changes no other firewall rule.
+            #[serde(default, rename = "heal-isolate")]
+            #[schemars(with = "Option<String>")]
+            heal_isolate: Option<Text>,
+            /// Sets the clock of the node's host ahead by VQ_SHIFT_S seconds, or back if that is negative.
+            #[serde(default, rename = "shift-clock")]
+            #[schemars(with = "Option<String>")]
+            shift_clock: Option<Text>,
+            /// Sets the clock right again; heals `shift-clock`.
+            #[serde(default, rename = "heal-clock")]
+            #[schemars(with = "Option<String>")]
+            heal_clock: Option<Text>,
+            /// Replaces the program with version VQ_VERSION and starts it.
+            #[serde(default)]
+            #[schemars(with = "Option<String>")]
+            upgrade: Option<Text>,
+            /// Ends the host of the node, as if its power were cut.
+            #[serde(default, rename = "lose-host")]
+            #[schemars(with = "Option<String>")]
+            lose_host: Option<Text>,
+            /// Starts the host again; heals `lose-host`.
+            #[serde(default, rename = "heal-host")]
+            #[schemars(with = "Option<String>")]
+            heal_host: Option<Text>,
+        }
+
+        impl $name {
+            pub fn given(&self) -> impl Iterator<Item = (HookName, &Text)> {
+                [
+                    (HookName::Kill, &self.kill),
+                    (HookName::Stop, &self.stop),
+                    (HookName::Start, &self.start),
+                    (HookName::Pause, &self.pause),
+                    (HookName::Resume, &self.resume),
+                    (HookName::Isolate, &self.isolate),
+                    (HookName::HealIsolate, &self.heal_isolate),
+                    (HookName::ShiftClock, &self.shift_clock),
+                    (HookName::HealClock, &self.heal_clock),
+                    (HookName::Upgrade, &self.upgrade),
+                    (HookName::LoseHost, &self.lose_host),
+                    (HookName::HealHost, &self.heal_host),
+                ]
+                .into_iter()
+                .filter_map(|(hook, text)| text.as_ref().map(|text| (hook, text)))
+            }
+        }
+    };
 }
 
-impl RawHooks {
-    pub fn given(&self) -> impl Iterator<Item = (HookName, &Text)> {
-        [
-            (HookName::Kill, &self.kill),
-            (HookName::Stop, &self.stop),
-            (HookName::Start, &self.start),
-            (HookName::Pause, &self.pause),
-            (HookName::Resume, &self.resume),
-            (HookName::Isolate, &self.isolate),
-            (HookName::HealIsolate, &self.heal_isolate),
-            (HookName::ShiftClock, &self.shift_clock),
-            (HookName::HealClock, &self.heal_clock),
-            (HookName::Upgrade, &self.upgrade),
-            (HookName::LoseHost, &self.lose_host),
-            (HookName::HealHost, &self.heal_host),
-        ]
-        .into_iter()
-        .filter_map(|(hook, text)| text.as_ref().map(|text| (hook, text)))
-    }
+with_hooks! {
+    /// Shell commands that control a node.
+    #[serde(deny_unknown_fields, expecting = "a mapping such as `{ kill: \"…\", start: \"…\" }`")]
+    #[schemars(rename = "hooks")]
+    struct RawHooks {}
+    /// Cuts the node off from VQ_PEERS, while clients still reach it.
+    isolate
 }
 
 /// Hooks for all nodes, written once.
@@ -222,129 +235,63 @@ pub(crate) enum RawSharedHooks {
     Written(Box<RawWrittenHooks>),
 }
 
-/// Commands in which `{id}` is replaced with the node's id, `{host}` with the host of its `api_addr`, and `{peers}` with the
-/// hosts of the other nodes, separated by spaces. Other braces stay as they are.
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(
-    deny_unknown_fields,
-    expecting = "a mapping such as `{ use: systemd-over-ssh, unit: vault }` or `{ kill: \"…\", start: \"…\" }`"
-)]
-#[schemars(rename = "written-hooks")]
-pub(crate) struct RawWrittenHooks {
-    /// Ready-made commands that disturb and heal a node. Commands in this mapping take precedence.
-    #[serde(default, rename = "use")]
-    #[schemars(with = "Option<ReadyHooksText>")]
-    pub ready: Option<Text>,
-    /// For `systemd-over-ssh`: the systemd unit of the server. Defaults to `vault`.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub unit: Option<Text>,
-    /// For `systemd-over-ssh`: the user who logs in. The user needs `sudo` without a password. Defaults to the user that
-    /// SSH chooses.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub user: Option<Text>,
-    /// For `systemd-over-ssh`: the file with the private SSH key, relative to this file; `~/` is the home folder. Defaults
-    /// to the key that SSH chooses.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub key: Option<Text>,
-    /// For `docker`: name of a node's container, such as `openbao-{id}`. Defaults to `{id}`.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub container: Option<Text>,
-    /// For `kubernetes`: the context of your kubeconfig. Only in a pod it may be missing, which then uses its own service
-    /// account.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub context: Option<Text>,
-    /// For `kubernetes`: the namespace of the pods. The id of each node is the name of its pod.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub namespace: Option<Text>,
-    /// For `kubernetes`: the nodes of Kubernetes that may be drained, separated by commas. Their other pods are evicted too.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub drain: Option<Text>,
-    /// For `kubernetes`: the image that an upgrade installs. Defaults to the same image with the new version as its tag.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub image: Option<Text>,
-    /// For `kubernetes`: whether faults may delete the volumes of pods.
-    #[serde(default)]
-    pub delete_volumes: bool,
-    /// For `kubernetes`: whether Chaos Mesh cuts pods off, instead of network policies.
-    #[serde(default)]
-    pub chaos_mesh: bool,
-    /// Kills the process (SIGKILL).
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    kill: Option<Text>,
-    /// Stops the process (SIGTERM).
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    stop: Option<Text>,
-    /// Starts it; heals `kill` and `stop`.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    start: Option<Text>,
-    /// Suspends the process (SIGSTOP).
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pause: Option<Text>,
-    /// Resumes the process; heals `pause`.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    resume: Option<Text>,
-    /// Cuts the node off from `{peers}`, while clients still reach it.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    isolate: Option<Text>,
-    /// Heals `isolate` and changes no other firewall rule.
-    #[serde(default, rename = "heal-isolate")]
-    #[schemars(with = "Option<String>")]
-    heal_isolate: Option<Text>,
-    /// Sets the clock of the node's host ahead by VQ_SHIFT_S seconds, or back if that is negative.
-    #[serde(default, rename = "shift-clock")]
-    #[schemars(with = "Option<String>")]
-    shift_clock: Option<Text>,
-    /// Sets the clock right again; heals `shift-clock`.
-    #[serde(default, rename = "heal-clock")]
-    #[schemars(with = "Option<String>")]
-    heal_clock: Option<Text>,
-    /// Replaces the program with version VQ_VERSION and starts it.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    upgrade: Option<Text>,
-    /// Ends the host of the node, as if its power were cut.
-    #[serde(default, rename = "lose-host")]
-    #[schemars(with = "Option<String>")]
-    lose_host: Option<Text>,
-    /// Starts the host again; heals `lose-host`.
-    #[serde(default, rename = "heal-host")]
-    #[schemars(with = "Option<String>")]
-    heal_host: Option<Text>,
-}
-
-impl RawWrittenHooks {
-    pub fn given(&self) -> impl Iterator<Item = (HookName, &Text)> {
-        [
-            (HookName::Kill, &self.kill),
-            (HookName::Stop, &self.stop),
-            (HookName::Start, &self.start),
-            (HookName::Pause, &self.pause),
-            (HookName::Resume, &self.resume),
-            (HookName::Isolate, &self.isolate),
-            (HookName::HealIsolate, &self.heal_isolate),
-            (HookName::ShiftClock, &self.shift_clock),
-            (HookName::HealClock, &self.heal_clock),
-            (HookName::Upgrade, &self.upgrade),
-            (HookName::LoseHost, &self.lose_host),
-            (HookName::HealHost, &self.heal_host),
-        ]
-        .into_iter()
-        .filter_map(|(hook, text)| text.as_ref().map(|text| (hook, text)))
+with_hooks! {
+    /// Commands in which `{id}` is replaced with the node's id, `{host}` with the host of its `api_addr`, and `{peers}` with the
+    /// hosts of the other nodes, separated by spaces. Other braces stay as they are.
+    #[serde(
+        deny_unknown_fields,
+        expecting = "a mapping such as `{ use: systemd-over-ssh, unit: vault }` or `{ kill: \"…\", start: \"…\" }`"
+    )]
+    #[schemars(rename = "written-hooks")]
+    struct RawWrittenHooks {
+        /// Ready-made commands that disturb and heal a node. Commands in this mapping take precedence.
+        #[serde(default, rename = "use")]
+        #[schemars(with = "Option<ReadyHooksText>")]
+        pub ready: Option<Text>,
+        /// For `systemd-over-ssh`: the systemd unit of the server. Defaults to `vault`.
+        #[serde(default)]
+        #[schemars(with = "Option<String>")]
+        pub unit: Option<Text>,
+        /// For `systemd-over-ssh`: the user who logs in. The user needs `sudo` without a password. Defaults to the user that
+        /// SSH chooses.
+        #[serde(default)]
+        #[schemars(with = "Option<String>")]
+        pub user: Option<Text>,
+        /// For `systemd-over-ssh`: the file with the private SSH key, relative to this file; `~/` is the home folder. Defaults
+        /// to the key that SSH chooses.
+        #[serde(default)]
+        #[schemars(with = "Option<String>")]
+        pub key: Option<Text>,
+        /// For `docker`: name of a node's container, such as `openbao-{id}`. Defaults to `{id}`.
+        #[serde(default)]
+        #[schemars(with = "Option<String>")]
+        pub container: Option<Text>,
+        /// For `kubernetes`: the context of your kubeconfig. Only in a pod it may be missing, which then uses its own service
+        /// account.
+        #[serde(default)]
+        #[schemars(with = "Option<String>")]
+        pub context: Option<Text>,
+        /// For `kubernetes`: the namespace of the pods. The id of each node is the name of its pod.
+        #[serde(default)]
+        #[schemars(with = "Option<String>")]
+        pub namespace: Option<Text>,
+        /// For `kubernetes`: the nodes of Kubernetes that may be drained, separated by commas. Their other pods are evicted too.
+        #[serde(default)]
+        #[schemars(with = "Option<String>")]
+        pub drain: Option<Text>,
+        /// For `kubernetes`: the image that an upgrade installs. Defaults to the same image with the new version as its tag.
+        #[serde(default)]
+        #[schemars(with = "Option<String>")]
+        pub image: Option<Text>,
+        /// For `kubernetes`: whether faults may delete the volumes of pods.
+        #[serde(default)]
+        pub delete_volumes: bool,
+        /// For `kubernetes`: whether Chaos Mesh cuts pods off, instead of network policies.
+        #[serde(default)]
+        pub chaos_mesh: bool,
     }
+    /// Cuts the node off from `{peers}`, while clients still reach it.
+    isolate
 }
 
 /// A PostgreSQL database.

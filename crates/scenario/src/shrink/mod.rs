@@ -14,7 +14,6 @@ mod search;
 mod tests;
 
 pub use failure_match::{Outcome, failed_rows, outcome};
-pub use recorded_schedule::SCHEDULE;
-pub use recorded_schedule::{Schedule, happened};
+pub use recorded_schedule::{SCHEDULE, Schedule, happened};
 pub use replay_files::{SMALLEST, save_schedule, save_smallest};
 pub use search::{Rate, Shrunk, Smallest, shrink};

@@ -262,10 +262,7 @@ pub(crate) fn actor(checker: &mut ErrorCollector, text: Option<&Text>) -> Option
 
 /// Outer `None`: an error was found.
 pub(crate) fn status(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Option<u16>> {
-    match text {
-        None => Some(None),
-        Some(text) => checker.number(text, 100..=599).map(Some),
-    }
+    checker.optional_number(text, 100..=599)
 }
 
 /// A restore needs a snapshot that was taken before it, and spoils what compares the data with the history.

@@ -1,9 +1,6 @@
 //! Checks a blueprint: known kinds, possible thresholds, existing policies.
 
-use super::alert;
-use super::audit;
-use super::mount;
-use super::objective;
+use super::{alert, audit, mount, objective};
 use crate::error_collector::ErrorCollector;
 use crate::raw::blueprint::{RawAppRole, RawBlueprint, RawPolicy, RawSeal, RawTls};
 use crate::yaml::Text;

@@ -4,13 +4,12 @@
 use super::timeline::STEPS_MAX;
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawRandom;
+use crate::schema_values::AIMS;
 use crate::yaml::{Text, shorten};
 use serde_saphyr::Spanned;
 use std::collections::BTreeMap;
 use vaultquake_model::{FaultKind, Quorum, RandomFaults, Span, SpanRange, Target};
 
-/// The possible targets of random faults.
-pub(crate) const AIMS: [&str; 5] = ["leader", "follower", "minority", "majority", "all"];
 const WEIGHT_MAX: u16 = 1000;
 /// A smaller cluster has no majority without one of its nodes.
 const NODES_MIN: u8 = 3;

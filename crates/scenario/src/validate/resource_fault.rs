@@ -2,7 +2,7 @@
 
 use super::link;
 use crate::error_collector::ErrorCollector;
-use crate::raw::step::{RawFault, RawStep};
+use crate::raw::step::{RawFault, RawOptions, RawStep};
 use crate::yaml::Text;
 use serde_saphyr::Spanned;
 use vaultquake_model::{ByteCount, Disk, FaultKind, Rate, ResourceFault, Span};
@@ -22,23 +22,7 @@ pub(crate) fn check(
     given: &RawFault,
 ) -> Option<Option<ResourceFault>> {
     let (raw, fault) = (&line.value.options, given.kind);
-    let mut fits = true;
-    for (key, text, owner) in [
-        ("writes", &raw.writes, FaultKind::SlowDisk),
-        ("cpus", &raw.cpus, FaultKind::LimitCpu),
-        ("memory", &raw.memory, FaultKind::LimitMemory),
-        ("by", &raw.by, FaultKind::Clock),
-    ] {
-        if let (Some(text), false) = (text, fault.takes(key)) {
-            checker.error(
-                text,
-                format!("`{fault}` takes no `{key}`"),
-                format!("`{key}` belongs to `{owner}` only"),
-            );
-            fits = false;
-        }
-    }
-    if !fits {
+    if !takes_its_options(checker, raw, fault) {
         return None;
     }
     let mut needs = |key: &str, example: &str| {
@@ -93,6 +77,27 @@ pub(crate) fn check(
         _ => return Some(None),
     };
     Some(Some(strain))
+}
+
+/// Reports every limit that belongs to another kind of fault.
+fn takes_its_options(checker: &mut ErrorCollector, raw: &RawOptions, fault: FaultKind) -> bool {
+    let mut fits = true;
+    for (key, text, owner) in [
+        ("writes", &raw.writes, FaultKind::SlowDisk),
+        ("cpus", &raw.cpus, FaultKind::LimitCpu),
+        ("memory", &raw.memory, FaultKind::LimitMemory),
+        ("by", &raw.by, FaultKind::Clock),
+    ] {
+        if let (Some(text), false) = (text, fault.takes(key)) {
+            checker.error(
+                text,
+                format!("`{fault}` takes no `{key}`"),
+                format!("`{key}` belongs to `{owner}` only"),
+            );
+            fits = false;
+        }
+    }
+    fits
 }
 
 /// Seconds, negative for a clock that is set back.

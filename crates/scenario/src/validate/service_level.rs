@@ -1,4 +1,4 @@
-//! Checks what a scenario needs so that a service level can be judged, and describes the ids for the JSON Schema.
+//! Checks what a scenario needs so that a service level can be judged.
 
 use vaultquake_model::{Load, Phase, Route, ServiceLevel, Step, Workload};
 
@@ -37,17 +37,4 @@ pub(crate) fn missing(
         let example = format!("{{ workload: {}, {command}route: {route}, rate: 20/s }}", level.workload);
         (format!("there is no load of {}", level.requests()), format!("add a load such as `{example}`"))
     })
-}
-
-/// The pattern of all ids, for editors.
-pub(crate) fn pattern() -> String {
-    let named = Workload::VARIANTS.into_iter().filter(|workload| workload.kv_version() != Some(1));
-    let operations: Vec<String> =
-        named.map(|workload| ServiceLevel::name_of(workload).replace('.', r"\.")).collect();
-    let phases = ServiceLevel::PHASES.map(|phase| phase.name());
-    format!(
-        r"^({})(\.(leader|any|standby|healthy|n[1-9][0-9]*|service:(active|standby|all)))?(\.({}))?\.(p[0-9]+(\.[0-9]+)?|errors|availability)$",
-        operations.join("|"),
-        phases.join("|")
-    )
 }

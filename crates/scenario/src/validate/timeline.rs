@@ -1,7 +1,6 @@
 //! Checks a timeline: one fault per step, a suitable target, possible times, and no two faults on one node at the same time.
 
-use super::link;
-use super::{resource_fault, target};
+use super::{link, resource_fault, target};
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
 use crate::yaml::shorten;

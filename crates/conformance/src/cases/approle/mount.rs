@@ -1,5 +1,6 @@
 //! An AppRole mount that belongs to one case, with the document's role.
 
+use crate::context::merged;
 use crate::{CaseContext, Checked, Response};
 use serde_json::{Value, json};
 
@@ -35,10 +36,8 @@ impl AppRole {
 
     /// Writes a role with the document's settings and those in `more`.
     pub async fn write_role(&self, role: &str, more: Value) -> Checked<Response> {
-        let mut body = json!({ "token_policies": self.policy, "token_ttl": "1h", "token_max_ttl": "4h" });
-        if let (Some(body), Value::Object(more)) = (body.as_object_mut(), more) {
-            body.extend(more);
-        }
+        let body =
+            merged(json!({ "token_policies": self.policy, "token_ttl": "1h", "token_max_ttl": "4h" }), more);
         self.lab.post(&self.role(role), body).await
     }
 

@@ -1,5 +1,6 @@
 //! A database engine that belongs to one case, with its own database.
 
+use crate::context::merged;
 use crate::{CaseContext, CaseError, Checked, Response};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -188,11 +189,4 @@ impl Login {
     pub fn with_lease(response: &Response) -> Checked<Self> {
         Ok(Self { lease_id: response.text("/lease_id")?, ..Self::of(response)? })
     }
-}
-
-fn merged(mut body: Value, more: Value) -> Value {
-    if let (Some(body), Value::Object(more)) = (body.as_object_mut(), more) {
-        body.extend(more);
-    }
-    body
 }

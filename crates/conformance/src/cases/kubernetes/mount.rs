@@ -1,5 +1,6 @@
 //! A Kubernetes auth mount that belongs to one case, and the requests of the document's service.
 
+use crate::context::merged;
 use crate::{CaseContext, CaseError, Checked, Response};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -88,11 +89,4 @@ impl KubernetesAuth {
     pub async fn login(&self, role: &str, jwt: &str) -> Checked<Response> {
         self.lab.anonymous().post(&self.at("login"), json!({ "role": role, "jwt": jwt })).await
     }
-}
-
-fn merged(mut body: Value, more: Value) -> Value {
-    if let (Some(body), Value::Object(more)) = (body.as_object_mut(), more) {
-        body.extend(more);
-    }
-    body
 }

@@ -1,5 +1,6 @@
 //! A PKI mount that belongs to one case, and its requests.
 
+use crate::context::merged;
 use crate::{CaseContext, Checked, Response};
 use serde_json::{Value, json};
 
@@ -55,12 +56,12 @@ impl Pki {
     /// Writes the document's role with the settings in `more`, and with a key type that is faster to create
     /// than the default.
     pub async fn role(&self, name: &str, more: Value) -> Checked<Response> {
-        let mut body = json!({
-            "allowed_domains": HOST, "allow_subdomains": false, "max_ttl": "720h", "ttl": "24h", "key_type": "ec",
-        });
-        if let (Some(body), Value::Object(more)) = (body.as_object_mut(), more) {
-            body.extend(more);
-        }
+        let body = merged(
+            json!({
+                "allowed_domains": HOST, "allow_subdomains": false, "max_ttl": "720h", "ttl": "24h", "key_type": "ec",
+            }),
+            more,
+        );
         self.lab.post(&self.at(&format!("roles/{name}")), body).await
     }
 

@@ -1,5 +1,6 @@
 //! An SSH mount that belongs to one case.
 
+use crate::context::merged;
 use crate::{CaseContext, Checked, Response};
 use serde_json::{Value, json};
 
@@ -49,10 +50,7 @@ impl Ssh {
 
     /// Requests a signature for a public key, with the settings in `more`.
     pub async fn sign(&self, public_key: &str, more: Value) -> Checked<Response> {
-        let mut body = json!({ "public_key": public_key });
-        if let (Some(body), Value::Object(more)) = (body.as_object_mut(), more) {
-            body.extend(more);
-        }
+        let body = merged(json!({ "public_key": public_key }), more);
         self.lab.post(&self.at(&format!("sign/{ROLE}")), body).await
     }
 }

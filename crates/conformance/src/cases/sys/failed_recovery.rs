@@ -44,14 +44,14 @@ fn snapshots(cases: &mut Cases) {
     let meaning =
         "a three-node cluster refuses the snapshot of another cluster and keeps its data on every node";
     cases.add("sys/recovery/foreign-snapshot-harms-no-node", source, meaning, |ctx| async move {
-        let (_, other) = ctx.common("raft", raft()).await?;
+        let (_, other) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let foreign = save(&other.quietly()).await?;
         expect_no_harm(&ctx, |_| foreign).await
     });
     let meaning = "a forced restore of another cluster's snapshot replaces all data and the unseal keys";
     cases.add("sys/recovery/forced-snapshot-replaces-all", source, meaning, |ctx| async move {
         let (theirs, foreign) = foreign(&ctx, 1, 1).await?;
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let keyed = ctx.keyed(&server, 1, 1).await?;
         let root = keyed.open().await?;
         let kv = root.kv2().await?;
@@ -75,7 +75,7 @@ fn snapshots(cases: &mut Cases) {
     let meaning = "after a forced restore, the server requires as many keys as the snapshot's cluster did";
     cases.add("sys/recovery/forced-snapshot-brings-its-threshold", source, meaning, |ctx| async move {
         let (theirs, foreign) = foreign(&ctx, 5, 3).await?;
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let keyed = ctx.keyed(&server, 1, 1).await?;
         let root = keyed.open().await?;
         restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
@@ -87,7 +87,7 @@ fn snapshots(cases: &mut Cases) {
         "after a forced restore and a restart, the keys of the snapshot's cluster unseal the server";
     cases.add("sys/recovery/forced-snapshot-opens-after-a-restart", source, meaning, |ctx| async move {
         let (theirs, foreign) = foreign(&ctx, 5, 3).await?;
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let keyed = ctx.keyed(&server, 1, 1).await?;
         let root = keyed.open().await?;
         restore(&root, RESTORE_BY_FORCE, foreign).await?.is(204)?;
@@ -104,7 +104,7 @@ fn keys(cases: &mut Cases) {
     let meaning =
         "with two of three keys, a server stays sealed despite a wrong or repeated key, a token or a restart";
     cases.add("sys/recovery/lost-keys-are-final", source, meaning, |ctx| async move {
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let keyed = ctx.keyed(&server, 5, 3).await?;
         let stays_sealed = || async {
             keyed.lab.get("sys/seal-status").await?.has("/sealed", true)?;
@@ -124,7 +124,7 @@ fn keys(cases: &mut Cases) {
     });
     let meaning = "a sealed server refuses new keys, a new root token, a second initialisation and a restore";
     cases.add("sys/recovery/lost-keys-cannot-be-made-anew", source, meaning, |ctx| async move {
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let keyed = ctx.keyed(&server, 5, 3).await?;
         send_two_keys(&keyed.lab, &keyed.keys).await?;
         let root = keyed.root();
@@ -150,9 +150,9 @@ fn addresses(cases: &mut Cases) {
     let source = Source::AlphaPulse;
     let meaning = "a node with data does not join another cluster when told to, and neither cluster changes";
     cases.add("sys/recovery/member-stays-where-it-is", source, meaning, |ctx| async move {
-        let (_, other) = ctx.common("raft", raft()).await?;
+        let (_, other) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let keyed = ctx.keyed(&server, 1, 1).await?;
         let root = keyed.open().await?;
         let kv = root.kv2().await?;
@@ -171,9 +171,9 @@ fn addresses(cases: &mut Cases) {
     });
     let meaning = "a node with data returns an error when it is told to join another cluster";
     cases.add("sys/recovery/member-is-told-that-it-did-not-join", source, meaning, |ctx| async move {
-        let (_, other) = ctx.common("raft", raft()).await?;
+        let (_, other) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let keyed = ctx.keyed(&server, 1, 1).await?;
         keyed.open().await?;
         let response = keyed.lab.post(JOIN, json!({ "leader_api_addr": there })).await?;
@@ -191,7 +191,7 @@ fn addresses(cases: &mut Cases) {
     });
     let meaning = "a node configured with one unreachable and one reachable peer joins by itself";
     cases.add("sys/recovery/one-right-address-is-enough", source, meaning, |ctx| async move {
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let leader = ctx.keyed(&server, 1, 1).await?;
         let root = leader.open().await?;
         let second = ctx.spare(joining(&ctx, &["http://127.0.0.1:9", &server.endpoint.url])?).await?;
@@ -204,10 +204,6 @@ fn addresses(cases: &mut Cases) {
         root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", two)?;
         Ok(())
     });
-}
-
-fn raft() -> SpareConfig {
-    SpareConfig::new(Storage::Raft)
 }
 
 /// Raft storage with a node that joins a leader at one of these addresses by itself.
@@ -231,7 +227,7 @@ async fn foreign(
     shares: usize,
     threshold: usize,
 ) -> Checked<(crate::InitialisedServer, Vec<u8>)> {
-    let server = ctx.spare(raft()).await?;
+    let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
     let keyed = ctx.keyed(&server, shares, threshold).await?;
     let root = keyed.open().await?;
     let bytes = save(&root.quietly()).await?;
@@ -263,12 +259,12 @@ async fn opens_with(ctx: &CaseContext, keys: &[String]) -> Checked {
 /// A three-node cluster that several cases share: access to the leader and to the standbys, as root.
 async fn three_nodes(ctx: &CaseContext) -> Checked<(CaseContext, [CaseContext; 2])> {
     let start = async {
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let keyed = ctx.keyed(&server, 1, 1).await?;
         keyed.open().await?;
         let mut spares = vec![server];
         for _ in 0..2 {
-            let next = ctx.spare(raft()).await?;
+            let next = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
             joined(&ctx.quietly(), &keyed, &next).await?;
             spares.push(next);
         }

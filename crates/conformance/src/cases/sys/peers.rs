@@ -16,7 +16,7 @@ pub fn register(cases: &mut Cases) {
         "a joining node gets a confirmation, unseals with the cluster's keys and becomes one of its servers";
     cases.add("sys/raft/join-adds-a-node", source, meaning, |ctx| async move {
         let (keyed, root) = leader(&ctx).await?;
-        let second = ctx.spare(raft()).await?;
+        let second = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let asked = ctx.of(&second);
         asked
             .post(JOIN, json!({ "leader_api_addr": keyed.spare.endpoint.url }))
@@ -30,7 +30,7 @@ pub fn register(cases: &mut Cases) {
     });
     cases.add("sys/raft/joins-under-30-s", source, "a node joins in less than 30 s", |ctx| async move {
         let (keyed, _root) = leader(&ctx).await?;
-        let second = ctx.spare(raft()).await?;
+        let second = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let began = Instant::now();
         joined(&ctx, &keyed, &second).await?;
         let seen = ctx.seen("join", json!({ "took_s": began.elapsed().as_secs_f64() }));
@@ -43,7 +43,7 @@ pub fn register(cases: &mut Cases) {
         let (keyed, root) = leader(&ctx).await?;
         let kv = root.kv2().await?;
         kv.quiet_put("a", json!({ "color": "red" })).await?;
-        let second = ctx.spare(raft()).await?;
+        let second = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let asked = joined(&ctx, &keyed, &second).await?.as_token(&keyed.root_token);
         let read = || async {
             let read = asked.get(&kv.data("a")).await?;
@@ -55,7 +55,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("sys/raft/remove-peer-removes", source, meaning, |ctx| async move {
         let (keyed, root) = leader(&ctx).await?;
         let kv = root.kv2().await?;
-        let second = ctx.spare(raft()).await?;
+        let second = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         joined(&ctx, &keyed, &second).await?;
         let id = other_than_leader(&root).await?;
         root.post(REMOVE, json!({ "server_id": id })).await?.is(204)?;
@@ -68,7 +68,7 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "a token without permission cannot remove a peer";
     cases.add("sys/raft/remove-peer-needs-a-right", source, meaning, |ctx| async move {
-        let (_, root) = ctx.common("raft", raft()).await?;
+        let (_, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let token = root.powerless_token().await?;
         let id = only_peer(&root).await?;
         let refused = root.as_token(&token).post(REMOVE, json!({ "server_id": id })).await?;
@@ -78,7 +78,7 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "removing an unknown peer changes nothing";
     cases.add("sys/raft/remove-unknown-peer-harmless", source, meaning, |ctx| async move {
-        let (_, root) = ctx.common("raft", raft()).await?;
+        let (_, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let id = only_peer(&root).await?;
         let response = root.post(REMOVE, json!({ "server_id": "nobody" })).await?;
         response.is_one_of(&[204, 400, 404])?;
@@ -87,7 +87,7 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "joining at an unreachable address returns a clear error, and the node stays uninitialised";
     cases.add("sys/raft/wrong-peer-address", source, meaning, |ctx| async move {
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let asked = ctx.of(&server);
         let refused = asked.post(JOIN, json!({ "leader_api_addr": "http://127.0.0.1:9" })).await?;
         refused.is_one_of(&[400, 500])?.error_has("failed to join raft cluster")?.lacks("/joined")?;
@@ -97,7 +97,7 @@ pub fn register(cases: &mut Cases) {
     let meaning = "after a failed attempt at a wrong address, a node can join at the right one";
     cases.add("sys/raft/wrong-address-then-right", source, meaning, |ctx| async move {
         let (keyed, _root) = leader(&ctx).await?;
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let asked = ctx.of(&server);
         let wrong = json!({ "leader_api_addr": "http://127.0.0.1:9" });
         asked.quietly().post(JOIN, wrong).await?.is_one_of(&[400, 500])?;
@@ -109,7 +109,7 @@ pub fn register(cases: &mut Cases) {
         "a joining node that gets the keys of another cluster stays sealed and does not become a server";
     cases.add("sys/raft/join-with-wrong-keys", source, meaning, |ctx| async move {
         let (keyed, root) = leader(&ctx).await?;
-        let server = ctx.spare(raft()).await?;
+        let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
         let asked = ctx.of(&server);
         asked.quietly().post(JOIN, json!({ "leader_api_addr": keyed.spare.endpoint.url })).await?.is(200)?;
         let foreign = json!({ "key": "q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=" });
@@ -121,12 +121,8 @@ pub fn register(cases: &mut Cases) {
     });
 }
 
-fn raft() -> SpareConfig {
-    SpareConfig::new(Storage::Raft)
-}
-
 async fn leader(ctx: &CaseContext) -> Checked<(InitialisedServer, CaseContext)> {
-    let server = ctx.spare(raft()).await?;
+    let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
     let keyed = ctx.keyed(&server, 1, 1).await?;
     let root = keyed.open().await?;
     Ok((keyed, root))

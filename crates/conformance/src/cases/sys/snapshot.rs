@@ -18,7 +18,7 @@ pub fn register(cases: &mut Cases) {
     let source = Source::Workflow;
     let meaning = "a snapshot can be saved while the server is in use";
     cases.add("sys/snapshot/saves", source, meaning, |ctx| async move {
-        let (_, root) = ctx.common("raft", raft()).await?;
+        let (_, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let (response, _) = root.download(SNAPSHOT).await?;
         response.is(200)?.that("/bytes", "is between 1 kB and 100 MB", |bytes| {
             bytes.as_f64().is_some_and(|bytes| (1e3..1e8).contains(&bytes))
@@ -68,7 +68,7 @@ pub fn register(cases: &mut Cases) {
     refusals(cases, source);
     let meaning = "saving a snapshot requires a root token or a policy that allows it";
     cases.add("sys/snapshot/needs-a-right", source, meaning, |ctx| async move {
-        let (_, root) = ctx.common("raft", raft()).await?;
+        let (_, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let token = root.powerless_token().await?;
         let (response, bytes) = root.as_token(&token).download(SNAPSHOT).await?;
         response.is(403)?;
@@ -78,7 +78,7 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "a token that may only read snapshots can save one";
     cases.add("sys/snapshot/a-policy-is-enough", source, meaning, |ctx| async move {
-        let (_, root) = ctx.common("raft", raft()).await?;
+        let (_, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let rules = "path \"sys/storage/raft/snapshot\" {\n  capabilities = [\"read\", \"sudo\"]\n}";
         let policy = root.policy("backup", rules).await?;
         let token = root.token(&[&policy]).await?;
@@ -89,7 +89,7 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "a snapshot contains no secret in plaintext";
     cases.add("sys/snapshot/no-plaintext", Source::AlphaPulse, meaning, |ctx| async move {
-        let (_, root) = ctx.common("raft", raft()).await?;
+        let (_, root) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let kv = root.kv2().await?;
         kv.quiet_put("a", json!({ "value": CANARY })).await?;
         let (response, bytes) = root.quietly().download(SNAPSHOT).await?;
@@ -133,18 +133,14 @@ fn refusals(cases: &mut Cases, source: Source) {
     );
     let meaning = "a snapshot of another cluster is refused unless it is forced, and no data is lost";
     cases.add("sys/snapshot/foreign-refused", source, meaning, |ctx| async move {
-        let (_, other) = ctx.common("raft", raft()).await?;
+        let (_, other) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let (_, foreign) = other.quietly().download(SNAPSHOT).await?;
         refused(&ctx, |_| foreign).await
     });
 }
 
-fn raft() -> SpareConfig {
-    SpareConfig::new(Storage::Raft)
-}
-
 async fn opened(ctx: &CaseContext) -> Checked<(InitialisedServer, CaseContext)> {
-    let server = ctx.spare(raft()).await?;
+    let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
     let keyed = ctx.keyed(&server, 1, 1).await?;
     let root = keyed.open().await?;
     Ok((keyed, root))

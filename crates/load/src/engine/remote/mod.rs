@@ -11,9 +11,7 @@
 
 mod clock_offset;
 mod coordinator;
-mod protocol;
-mod worker;
+pub(super) mod protocol;
 
 pub use coordinator::RemoteRunner;
 pub(super) use coordinator::Shares;
-pub use worker::serve_run;

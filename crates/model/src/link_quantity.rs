@@ -1,7 +1,7 @@
 //! Shares and bandwidths with their units, as they are written in scenario files.
 
-use super::quantity::leading_number;
 use crate::QuantityError;
+use crate::quantity::leading_number;
 use std::fmt;
 use std::str::FromStr;
 

@@ -1,12 +1,12 @@
 //! The service under test: one that already runs, or a command that is started with its own cluster and
 //! Redis.
 
-use super::leader_loss::LeaderLoss;
-use super::outage::Outage;
+use crate::response_mutation::Received;
 use crate::{CaseError, Checked};
 use reqwest::Method;
 use rustix::process::Signal;
 use serde_json::{Value, json};
+use std::collections::HashMap;
 use std::fs::OpenOptions;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
@@ -253,4 +253,14 @@ impl ServiceUnderTest {
             CaseError::NotJudged("a cluster that may be stopped: use --config-service-command".into())
         })
     }
+}
+
+/// The responses before, during and after the outage, by name.
+pub struct Outage {
+    pub(super) answers: HashMap<&'static str, Received>,
+}
+
+/// The facts about the loss of the leader, without any values.
+pub struct LeaderLoss {
+    pub(super) facts: Value,
 }

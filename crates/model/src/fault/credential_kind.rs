@@ -1,4 +1,4 @@
-//! Credentials whose end is tested: tokens, leases and secret ids. Each kind ends by a rule of its own.
+//! The kinds of credentials that expire or are revoked.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;

@@ -1,10 +1,10 @@
 //! The worker in a remote runner: sends its share of the reads with an engine of its own, and reports every request.
 
-use super::coordinator::Shares;
-use super::protocol::{Channel, Input, Order, Output, WorkerConfig, WorkerMessage};
+use super::remote::Shares;
+use super::remote::protocol::{Channel, Input, Order, Output, WorkerConfig, WorkerMessage};
+use super::ticker::Ticker;
+use super::{Lane, LoadEngine, threads_for};
 use crate::dedicated_runtime::DedicatedRuntime;
-use crate::engine::ticker::Ticker;
-use crate::engine::{Lane, LoadEngine, threads_for};
 use crate::keyspace::{Keyspace, KeyspacePlan};
 use crate::mount_paths::Mounts;
 use crate::schedule::Schedule;

@@ -1,0 +1,75 @@
+//! One step of a timeline, and what it waits for.
+
+use crate::{FaultKind, HandOver, LinkFault, ResourceFault, Span, Target};
+use serde::{Deserialize, Serialize};
+
+/// One step of the timeline.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Step {
+    pub at: Span,
+    /// A random time up to this length is added to `at`. It is drawn with the run's seed.
+    pub jitter: Span,
+    pub fault: FaultKind,
+    pub target: Target,
+    /// `None` for one-shot faults.
+    pub heal_after: Option<Span>,
+    /// How many times the step happens (at least 1), `every` apart.
+    pub times: u16,
+    pub every: Span,
+    /// For `expire`: the scaled time to live.
+    pub ttl: Option<Span>,
+    /// For network faults.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub link: Option<LinkFault>,
+    /// For faults that limit a node's resources.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub strain: Option<ResourceFault>,
+    /// For `each`: how long the recovered cluster is left undisturbed before the next node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rest: Option<Span>,
+    /// For `upgrade` and `downgrade`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hand_over: Option<HandOver>,
+    #[serde(default, skip_serializing_if = "When::is_due")]
+    pub when: When,
+    /// For `storm`: the number of leases or logins.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count: Option<u32>,
+}
+
+impl Step {
+    /// Whether nodes end, and are started and unsealed again.
+    pub fn restarts_nodes(&self) -> bool {
+        self.fault.restarts_nodes() && !self.target.is_external_service()
+    }
+}
+
+/// What a step waits for after its time has come.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum When {
+    /// Nothing.
+    #[default]
+    Due,
+    /// All earlier faults are over, and the cluster has a leader.
+    Led,
+    /// All earlier faults are over, and the cluster is fully redundant.
+    Whole,
+}
+
+impl When {
+    /// The conditions that a scenario can set.
+    pub const ASKED: [When; 2] = [When::Led, When::Whole];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            When::Due => "due",
+            When::Led => "led",
+            When::Whole => "whole",
+        }
+    }
+
+    pub fn is_due(&self) -> bool {
+        *self == When::Due
+    }
+}
