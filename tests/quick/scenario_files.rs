@@ -2,6 +2,7 @@
 //! included scenario has a plan. Starts no server.
 
 use serde_json::Value;
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -34,20 +35,24 @@ fn shipped() -> Vec<(PathBuf, Scenario)> {
         .collect()
 }
 
+fn assert_snapshot(folder: &str, name: String, text: &str) {
+    let mut settings = insta::Settings::clone_current();
+    settings.set_prepend_module_to_snapshot(false);
+    settings.set_omit_expression(true);
+    settings.set_snapshot_path(Path::new("../snapshots").join(folder));
+    settings.bind(|| insta::assert_snapshot!(name, text));
+}
+
 /// Compares the error message of every file in a folder with its snapshot. A file without an error fails the test.
 fn check_bad_files(folder: &str, files_min: usize, parse: impl Fn(&Path) -> Result<(), String>) {
     let files = files(folder);
     assert!(files.len() >= files_min, "{folder} holds only {} files", files.len());
-    let mut settings = insta::Settings::clone_current();
-    settings.set_prepend_module_to_snapshot(false);
-    settings.set_omit_expression(true);
-    settings.set_snapshot_path(Path::new("../snapshots").join(Path::new(folder).file_name().unwrap()));
     for path in files {
         let message = parse(&path).expect_err(&format!("{} was accepted", path.display()));
         for word in ["Raw", "serde", "Spanned", "Option<", "struct ", "enum ", "u8", "u64", "::"] {
             assert!(!message.contains(word), "`{word}` is no word for people:\n{message}");
         }
-        settings.bind(|| insta::assert_snapshot!(stem(&path), message));
+        assert_snapshot(&stem(Path::new(folder)), stem(&path), &message);
     }
 }
 
@@ -128,15 +133,52 @@ fn the_workflows_of_ci_services_are_yaml_whose_commands_a_shell_understands() {
     }
 }
 
+/// The text that all plans with the same blueprint and seal share. It has one snapshot, so that a change of its words
+/// does not touch the snapshot of every scenario.
+#[derive(Default)]
+struct SharedText {
+    rows: BTreeMap<String, String>,
+    differences: Option<String>,
+}
+
+impl SharedText {
+    /// Returns the rest of `plan`, which lists only the ids of the rows that are also judged.
+    fn take_from(&mut self, plan: &str) -> String {
+        let (plan, differences) =
+            plan.split_at(plan.find("\ndifferences from the document\n").unwrap_or(plan.len()));
+        assert_eq!(self.differences.get_or_insert_with(|| differences.to_owned()), differences);
+        let (before, rest) = plan.split_once("\nalso judged and shown\n").unwrap();
+        let (rows, after) = rest.split_at(rest.find("\noverrides\n").unwrap_or(rest.len()));
+        let (mut ids, mut own) = (Vec::new(), String::new());
+        for row in rows.split_inclusive('\n') {
+            let id = row.split_whitespace().next().unwrap();
+            ids.push(id);
+            match id {
+                // Its limit comes from the scenario.
+                "recovery.redundancy" => own.push_str(row),
+                _ => assert_eq!(self.rows.entry(id.to_owned()).or_insert_with(|| row.to_owned()), row),
+            }
+        }
+        format!("{before}\nalso judged and shown\n  {}\n{own}{after}", ids.join(", "))
+    }
+
+    fn into_text(self) -> String {
+        let rows: String = self.rows.into_values().collect();
+        format!("also judged and shown\n{rows}{}", self.differences.unwrap_or_default())
+    }
+}
+
 #[test]
 fn every_shipped_scenario_has_a_plan() {
-    let mut settings = insta::Settings::clone_current();
-    settings.set_prepend_module_to_snapshot(false);
-    settings.set_omit_expression(true);
-    settings.set_snapshot_path("../snapshots/plans");
+    let mut shared = BTreeMap::<String, SharedText>::new();
     for (path, scenario) in shipped() {
         assert_eq!(scenario.name, stem(&path), "a shipped scenario bears its file's name");
-        settings.bind(|| insta::assert_snapshot!(scenario.name.clone(), plan::describe(&scenario)));
+        let blueprint = format!("{}-{}", scenario.blueprint.name, scenario.blueprint.seal.kind.name());
+        let own = shared.entry(blueprint).or_default().take_from(&plan::describe(&scenario));
+        assert_snapshot("plans", scenario.name, &own);
+    }
+    for (blueprint, text) in shared {
+        assert_snapshot("blueprints", blueprint, &text.into_text());
     }
 }
 

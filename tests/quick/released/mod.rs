@@ -5,7 +5,6 @@
 mod api;
 mod exit_codes;
 mod files;
-mod running;
 mod runs;
 
 use serde_json::Value;
