@@ -1,11 +1,10 @@
 //! Runs one mutant live: proxies with its bug in front of the real nodes.
 
-use crate::audit;
 use crate::catalogue::Mutant;
 use crate::fixture::{Ground, runtime};
 use crate::front::front;
 use crate::lab::Lab;
-use crate::proxy;
+use crate::{audit, proxy};
 use jiff::Timestamp;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -14,6 +14,7 @@ use vaultquake_cluster::bootstrap::{self, Quiet};
 use vaultquake_cluster::machine::{lock, ports};
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, provision};
 use vaultquake_cluster::services::{self, Database};
+use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Blueprint, SealKind, ServerTuning, Span, UpgradeReport};
 use vaultquake_scenario::find_blueprint;
 
@@ -119,6 +120,20 @@ pub fn connections(original: &Original) -> usize {
     fs::read_to_string(&original.database_log).unwrap().matches(CONNECTED).count()
 }
 
+/// The last run in `place`, which must have replaced every node and tried to revoke the expired lease.
+pub fn rehearsed_run(place: &Path) -> RunFolder {
+    let run = find_runs(place).pop().unwrap();
+    let sheet: UpgradeReport =
+        serde_json::from_slice(&fs::read(run.root().join("copy.json")).unwrap()).unwrap();
+    assert!(
+        sheet.attempts.iter().any(|attempt| attempt.what.contains("expired lease")),
+        "{:?}",
+        sheet.attempts
+    );
+    assert_eq!(sheet.steps.len(), 6, "three restarts and three upgrades: {:?}", sheet.steps);
+    run
+}
+
 pub fn reaches_nothing_and_leaves_nothing() {
     let place = place("copied");
     let runtime = Runtime::new().unwrap();
@@ -135,15 +150,7 @@ pub fn reaches_nothing_and_leaves_nothing() {
     assert_eq!(roles.len(), 1, "the user of the lease is gone");
     ended.expect_code(0);
 
-    let run = find_runs(&place).pop().unwrap();
-    let sheet: UpgradeReport =
-        serde_json::from_slice(&fs::read(run.root().join("copy.json")).unwrap()).unwrap();
-    assert!(
-        sheet.attempts.iter().any(|attempt| attempt.what.contains("expired lease")),
-        "{:?}",
-        sheet.attempts
-    );
-    assert_eq!(sheet.steps.len(), 6, "three restarts and three upgrades: {:?}", sheet.steps);
+    let run = rehearsed_run(&place);
     let left: Vec<_> = fs::read_dir(run.private()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     assert_eq!(left, ["lock"], "parts of the copy are left");
     let info: Value = serde_json::from_slice(&fs::read(run.run_json()).unwrap()).unwrap();

@@ -1,8 +1,8 @@
 //! A rehearsal on the copy of a cluster that a real transit server unseals. The copy must reach that server, and not the
 //! database beside it, in which one of its leases expires.
 
-use super::copied::{FROM, TO, connections, original, walk};
-use crate::harness::{RUN_WITHIN, Running, find_runs, place, vaultquake};
+use super::copied::{FROM, TO, connections, original, rehearsed_run, walk};
+use crate::harness::{RUN_WITHIN, Running, place, vaultquake};
 use std::fs;
 use std::net::Ipv4Addr;
 use tokio::runtime::Runtime;
@@ -10,7 +10,6 @@ use vaultquake_cluster::backend::SealStanza;
 use vaultquake_cluster::machine::lock;
 use vaultquake_cluster::server::{ProvisionOptions, provision};
 use vaultquake_cluster::services::SealKms;
-use vaultquake_model::UpgradeReport;
 
 pub fn reaches_its_kms_and_nothing_else() {
     let place = place("copied-seal");
@@ -45,15 +44,7 @@ pub fn reaches_its_kms_and_nothing_else() {
     rehearse(&token).expect_code(0);
     assert_eq!(connections(&original), before, "the copy reached the database");
 
-    let run = find_runs(&place).pop().unwrap();
-    let sheet: UpgradeReport =
-        serde_json::from_slice(&fs::read(run.root().join("copy.json")).unwrap()).unwrap();
-    assert!(
-        sheet.attempts.iter().any(|attempt| attempt.what.contains("expired lease")),
-        "{:?}",
-        sheet.attempts
-    );
-    assert_eq!(sheet.steps.len(), 6, "three restarts and three upgrades: {:?}", sheet.steps);
+    let run = rehearsed_run(&place);
     let (keys, files) = (fs::read_to_string(&original.keys).unwrap(), walk(run.root()));
     assert!(files.iter().any(|file| file.ends_with("server.hcl")), "--keep keeps the configurations");
     for file in files {

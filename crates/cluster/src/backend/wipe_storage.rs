@@ -2,9 +2,8 @@
 
 use crate::machine::blocking;
 use serde_json::json;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 use vaultquake_model::NodeId;
 
 #[derive(Clone, Debug)]

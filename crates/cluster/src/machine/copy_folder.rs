@@ -1,8 +1,7 @@
 //! Copies folders with their contents.
 
-use std::fs;
-use std::io;
 use std::path::Path;
+use std::{fs, io};
 
 /// Copies regular files and folders, with their modes.
 pub fn copy_below(from: &Path, to: &Path) -> io::Result<()> {

@@ -1,8 +1,7 @@
 //! The CPU time that the machine, a process or this process has used so far, in seconds. To get the use in a period,
 //! read it at the beginning and at the end, and subtract.
 
-use std::fs;
-use std::io;
+use std::{fs, io};
 
 /// The kernel counts in hundredths of a second on every architecture that we support.
 const TICKS_PER_SECOND: f64 = 100.0;

@@ -1,10 +1,9 @@
 //! Finds the process that holds the other end of a TCP connection on this machine, in the kernel's tables. Also
 //! limits how much such an end may send at once.
 
-use std::fs;
-use std::io;
 use std::net::SocketAddrV4;
 use std::os::fd::{AsFd, AsRawFd};
+use std::{fs, io};
 
 /// The process in `pids` that holds the socket bound to `local` and connected to `remote`; `None` if none of them
 /// does.

@@ -1,8 +1,7 @@
 //! Describes this machine, for the record of a run. Facts that cannot be read are reported as unknown, never guessed.
 
-use std::fs;
-use std::io;
 use std::path::Path;
+use std::{fs, io};
 use vaultquake_model::Machine;
 
 /// Operating system, kernel, processor, usable cores and memory.

@@ -4,7 +4,7 @@
 use super::connection::{Connection, Options, variable_of_this_process};
 use super::discover::{DiscoveredNode, discover};
 use crate::error::{CommandError, usage};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use vaultquake_model::input::read_token;
 use vaultquake_model::{AttachFile, AttachNode, HeaderText, NodeId};
 
@@ -55,17 +55,8 @@ async fn described(
         client_key,
         tls_server_name: connection.tls_server_name,
         namespace: connection.namespace,
-        headers: Default::default(),
-        token_file: PathBuf::new(),
         token: Some(HeaderText(token)),
-        unseal_keys_file: None,
-        postgres: None,
-        audit_dir: None,
-        services: Vec::new(),
-        addresses: None,
-        disposable: None,
-        allow_move: false,
-        runners: Vec::new(),
+        ..AttachFile::default()
     })
 }
 

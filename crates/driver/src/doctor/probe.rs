@@ -5,9 +5,8 @@ use crate::writable_folders::try_folder;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::docker::{DockerError, Engine, EngineInfo};
 use vaultquake_cluster::machine::{self, children, free_disk_mib, lock, ports};
-use vaultquake_cluster::netns;
 use vaultquake_cluster::server::{Listed, Pip, Product, ProvisionOptions, find_pip, list, on_path};
-use vaultquake_cluster::services;
+use vaultquake_cluster::{netns, services};
 use vaultquake_model::Machine;
 
 /// The results. An `Err` contains the reason as text.

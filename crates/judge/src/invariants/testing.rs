@@ -20,7 +20,7 @@ pub fn run_of(operations: Vec<Operation>) -> SavedRun {
 }
 
 /// An acknowledged operation on key 7, sent to n1, the leader.
-fn operation(op: Workload, sent_ms: u64, done_ms: u64) -> Operation {
+pub fn operation(op: Workload, sent_ms: u64, done_ms: u64) -> Operation {
     Operation {
         id: 0,
         load: Some(0),

@@ -1,9 +1,8 @@
 //! This program as files that run in any container of the same processor: with the libraries that it uses here.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use super::HOME;
 

@@ -3,9 +3,8 @@
 //! The list is written before anything of it exists. So it is also removed after a rehearsal that was killed, by
 //! `vaultquake clean`.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 use vaultquake_cluster::sandbox::KMS_SOCKET;
 use vaultquake_model::record::{RecordError, RunFolder};
 

@@ -33,21 +33,10 @@ pub fn attach_file(blueprint: &Blueprint, nodes: &[ComposeNode], out: &Path, clu
     AttachFile {
         nodes: nodes.iter().map(node).collect(),
         ca_cert: blueprint.tls.enabled.then(|| ca_file(out)),
-        client_cert: None,
-        client_key: None,
-        tls_server_name: None,
-        namespace: None,
-        headers: Default::default(),
         token_file: token_file(out),
-        token: None,
         unseal_keys_file: Some(unseal_keys_file(out)),
-        postgres: None,
-        audit_dir: None,
-        services: Vec::new(),
-        addresses: None,
         disposable: Some(cluster_id.to_owned()),
-        allow_move: false,
-        runners: Vec::new(),
+        ..AttachFile::default()
     }
 }
 

@@ -39,21 +39,10 @@ pub fn attach_file(
     AttachFile {
         nodes: nodes.iter().map(node).collect(),
         ca_cert: ca_file.map(Path::to_owned),
-        client_cert: None,
-        client_key: None,
-        tls_server_name: None,
-        namespace: None,
-        headers: Default::default(),
         token_file: folder.token_file(),
-        token: None,
         unseal_keys_file: Some(folder.unseal_keys_file()),
-        postgres: None,
-        audit_dir: None,
-        services: Vec::new(),
-        addresses: None,
         disposable: Some(cluster_id.to_owned()),
-        allow_move: false,
-        runners: Vec::new(),
+        ..AttachFile::default()
     }
 }
 

@@ -16,9 +16,8 @@ pub use folder::{UpFolder, state_root};
 pub use supervisor::run;
 
 use serde::{Deserialize, Serialize};
-use std::fmt;
-use std::io;
 use std::path::PathBuf;
+use std::{fmt, io};
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_model::{Blueprint, NodeId, ServerTuning};
 

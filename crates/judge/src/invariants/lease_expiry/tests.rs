@@ -2,7 +2,7 @@
 //! showed.
 
 use super::*;
-use crate::invariants::testing::run_of;
+use crate::invariants::testing::{operation, run_of};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::testing::*;
 use vaultquake_model::{Entry, FaultKind, Role, Route};
@@ -26,26 +26,16 @@ fn subject(number: u64) -> String {
 fn op(op: Workload, subject: &str, sent_ms: f64, ttl_s: Option<u64>) -> Operation {
     Operation {
         id: sent_ms as u64,
-        load: Some(0),
         client: None,
-        op,
         route: Route::Any,
         node: Some(node("n2")),
         due_us: (sent_ms * 1e3) as u64,
         sent_us: (sent_ms * 1e3) as u64,
         done_us: (sent_ms * 1e3) as u64 + 10_000,
-        outcome: Outcome::Ok,
-        error: None,
-        status: None,
         key: None,
-        version: None,
-        digest: None,
-        expected: None,
-        index: None,
         subject: Some(subject.into()),
-        request: None,
         ttl_s,
-        runner: None,
+        ..operation(op, 0, 0)
     }
 }
 

@@ -1,9 +1,8 @@
 //! Finds the files of a node: the named ones, their rotated versions, and everything below a folder.
 
 use super::RunFiles;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 /// An audit file and its rotated versions, which are in the same folder and whose names begin with its name.
 pub fn with_rotated(file: &Path) -> io::Result<Vec<PathBuf>> {
