@@ -2,11 +2,13 @@
 
 use super::fixture::{block_on, image, of_run, owner};
 use super::nodes::private;
+use std::path::Path;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::docker::{DockerCluster, DockerOptions, LinkOptions};
 use vaultquake_cluster::backend::{Cluster, LinkNeeds, Signal};
 use vaultquake_cluster::bootstrap::{self, Quiet};
+use vaultquake_cluster::docker::Owner;
 use vaultquake_cluster::server::ServerBinary;
 use vaultquake_model::{Cut, Grudge, LinkMap, NodeId, ServerTuning};
 use vaultquake_scenario::find_blueprint;
@@ -41,30 +43,40 @@ pub fn leader_is_cut_off_from_beside(binary: &ServerBinary) {
     cut_off(binary, true, Duration::from_millis(500));
 }
 
+async fn formed_with_links(
+    binary: &ServerBinary,
+    beside: bool,
+    private: &Path,
+    owner: Owner,
+) -> DockerCluster {
+    let image = image(binary).await;
+    let blueprint = find_blueprint("alphapulse").unwrap();
+    let options = DockerOptions {
+        owner,
+        image: &image.id,
+        upgrade_to: None,
+        program: binary.product.binary(),
+        blueprint: &blueprint,
+        tuning: &ServerTuning { performance_multiplier: Some(1), ..ServerTuning::default() },
+        private,
+        logs: &private.join("logs"),
+        disks: &[],
+        seal: None,
+        collector: None,
+    };
+    let needs = LinkNeeds { peers: true, clients: false };
+    let exe = env!("CARGO_BIN_EXE_vaultquake").into();
+    let links = LinkOptions { needs, exe, always_beside: beside };
+    let cluster = DockerCluster::prepare(options).await.unwrap().with_links(links);
+    bootstrap::form(&cluster, &blueprint.seal, cluster.ca_file(), None, &Quiet).await.unwrap();
+    cluster
+}
+
 fn cut_off(binary: &ServerBinary, beside: bool, within: Duration) {
     let private = private(if beside { "links-beside" } else { "links" });
     let owner = owner(private.clone());
     block_on(async {
-        let image = image(binary).await;
-        let blueprint = find_blueprint("alphapulse").unwrap();
-        let options = DockerOptions {
-            owner: owner.clone(),
-            image: &image.id,
-            upgrade_to: None,
-            program: binary.product.binary(),
-            blueprint: &blueprint,
-            tuning: &ServerTuning { performance_multiplier: Some(1), ..ServerTuning::default() },
-            private: &private,
-            logs: &private.join("logs"),
-            disks: &[],
-            seal: None,
-            collector: None,
-        };
-        let needs = LinkNeeds { peers: true, clients: false };
-        let exe = env!("CARGO_BIN_EXE_vaultquake").into();
-        let links = LinkOptions { needs, exe, always_beside: beside };
-        let cluster = DockerCluster::prepare(options).await.unwrap().with_links(links);
-        bootstrap::form(&cluster, &blueprint.seal, cluster.ca_file(), None, &Quiet).await.unwrap();
+        let cluster = formed_with_links(binary, beside, &private, owner.clone()).await;
         let links = cluster.links().expect("asked for");
         let all: Vec<NodeId> = cluster.nodes().iter().map(|node| node.id.clone()).collect();
         let mut in_force_after = Vec::new();

@@ -68,7 +68,33 @@ pub fn leader_kill() -> (RunResult, ChartData) {
         end_ms: 38_514.0,
         fault: Some("f1".into()),
     }];
-    result.objectives = vec![
+    result.objectives = leader_kill_objectives();
+    result.invariants = vec![
+        invariant("single-leader", true, Verdict::Pass, 5_310, vec![]),
+        invariant("no-lost-writes", true, Verdict::Pass, 742, vec![]),
+    ];
+    result.load = vec![
+        load_row("kv2.read via any", "all", 6750, 25, 0),
+        load_row("kv2.read via any", "steady", 1500, 0, 0),
+        load_row("kv2.read via any", "fault", 2265, 25, 0),
+        load_row("kv2.write via leader", "all", 900, 214, 13),
+        load_row("kv2.write via leader", "steady", 200, 0, 0),
+        load_row("kv2.write via leader", "fault", 302, 214, 13),
+    ];
+    result.budget = Some(Budget {
+        target_percent: 99.99,
+        month_budget_ms: 259_200.0,
+        burned_ms: 11_324.0,
+        burned_share_percent: 4.369,
+        assumed_failures_per_month: 1.0,
+        projected_month_percent: 99.999_563,
+    });
+    result.control.contaminated_windows = 3;
+    (result, leader_kill_charts())
+}
+
+fn leader_kill_objectives() -> Vec<ObjectiveRow> {
+    vec![
         objective("read.p99", false, "< 5 ms", Some(3.41), "ms", Some([3.2, 3.7]), 1500, Verdict::Pass, ""),
         objective("write.p99", false, "< 50 ms", Some(11.9), "ms", Some([9.8, 14.1]), 200, Verdict::Pass, ""),
         objective(
@@ -122,27 +148,10 @@ pub fn leader_kill() -> (RunResult, ChartData) {
             Verdict::Inconclusive,
             "no health poll was recorded",
         ),
-    ];
-    result.invariants = vec![
-        invariant("single-leader", true, Verdict::Pass, 5_310, vec![]),
-        invariant("no-lost-writes", true, Verdict::Pass, 742, vec![]),
-    ];
-    result.load = vec![
-        load_row("kv2.read via any", "all", 6750, 25, 0),
-        load_row("kv2.read via any", "steady", 1500, 0, 0),
-        load_row("kv2.read via any", "fault", 2265, 25, 0),
-        load_row("kv2.write via leader", "all", 900, 214, 13),
-        load_row("kv2.write via leader", "steady", 200, 0, 0),
-        load_row("kv2.write via leader", "fault", 302, 214, 13),
-    ];
-    result.budget = Some(Budget {
-        target_percent: 99.99,
-        month_budget_ms: 259_200.0,
-        burned_ms: 11_324.0,
-        burned_share_percent: 4.369,
-        assumed_failures_per_month: 1.0,
-        projected_month_percent: 99.999_563,
-    });
+    ]
+}
+
+fn leader_kill_charts() -> ChartData {
     let mut picture = picture(65.1e3);
     picture.lanes = vec![
         lane("n1", &[(0.0, Role::Unreachable), (600.0, Role::Sealed), (9e3, Role::Standby)]),
@@ -194,8 +203,7 @@ pub fn leader_kill() -> (RunResult, ChartData) {
         error("kv2.read via any", "n2", "connection refused", Outcome::Failed, 25, 27_216.0, 42_800.0),
     ];
     picture.contaminated_ms = vec![(20_000.0, 21_000.0), (50_000.0, 52_000.0)];
-    result.control.contaminated_windows = 3;
-    (result, picture)
+    picture
 }
 
 /// Two acknowledged writes are gone, with hostile text in the evidence.

@@ -1,11 +1,11 @@
 //! The journal: everything that happened or was observed, except the operations, which are in the history. It
 //! has one JSON object per line, with `t_ms` on the run's clock.
 
-use crate::spec::phase::Phase;
 use crate::{
     ActionEnded, AlertForm, AlertState, AuditRead, ComparisonDetails, ConfigurationChange, Credential,
     FaultKind, Impairment, LinkFault, LoadedRule, LogsRead, NodeAnswered, NodeDifference, NodeEnded, NodeId,
-    PlaintextSearch, RecoveryFailure, ResourceFault, Role, ServerDefect, SettingsRead, SnapshotFirst, Target,
+    Phase, PlaintextSearch, RecoveryFailure, ResourceFault, Role, ServerDefect, SettingsRead, SnapshotFirst,
+    Target,
 };
 use serde::{Deserialize, Serialize};
 

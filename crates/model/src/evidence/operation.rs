@@ -1,7 +1,6 @@
-//! Operations: what a client requested, by which route, and what it may conclude from the response.
+//! Operations: what a client requested, and what it may conclude from the response.
 
-use crate::spec::route::Route;
-use crate::{NodeId, Workload};
+use crate::{NodeId, Route, Workload};
 use serde::{Deserialize, Serialize};
 
 /// What the client may conclude from the response.

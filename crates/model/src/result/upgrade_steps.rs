@@ -1,7 +1,6 @@
 //! The rehearsal of an upgrade, step by step: what an operator reads before the real upgrade.
 
-use crate::NodeId;
-use crate::evidence::upgrade::{ConfigurationChange, SnapshotFirst};
+use crate::{ConfigurationChange, NodeId, SnapshotFirst};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,10 +1,8 @@
 //! A scenario after validation: every default is filled in, and targets are still roles.
 
-use super::program::Program;
-use super::step::Step;
 use crate::{
-    Action, ActionKind, AlertWatch, Assertion, Blueprint, FaultKind, Objective, RandomFaults, Rate, Replaced,
-    Route, Span, Target, Workload,
+    Action, ActionKind, AlertWatch, Assertion, Blueprint, FaultKind, Objective, Program, RandomFaults, Rate,
+    Replaced, Route, Span, Step, Target, Workload,
 };
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
