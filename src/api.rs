@@ -170,8 +170,8 @@ pub mod inventory {
 
 pub mod laboratory {
     pub use vaultquake_cluster::sandbox::{
-        LaboratoryError, SandboxSpec, SandboxSpec as Room, enter, keep_no_dumps, sealed_off, set_up_rootfs,
-        set_up_rootfs as furnish,
+        SandboxError, SandboxError as LaboratoryError, SandboxSpec, SandboxSpec as Room, enter,
+        keep_no_dumps, sealed_off, set_up_rootfs, set_up_rootfs as furnish,
     };
 }
 

@@ -182,10 +182,10 @@ fn judging(judged: &Judged) -> Vec<Trial> {
             wrong.map_or(Ok(()), |wrong| Err(wrong.into()))
         })
     });
-    let sheet = Trial::test("an_upgrade_is_no_go_if_one_node_forwards_nothing", || {
+    let upgrade = Trial::test("an_upgrade_is_no_go_if_one_node_forwards_nothing", || {
         for (name, go) in [("upgraded-forwards-nothing", false), ("clean-upgraded", true)] {
             let (_, result) = matrix::verdicts(&saved::read(name)?);
-            let said = result.rehearsal.map(|sheet| sheet.go);
+            let said = result.rehearsal.map(|upgrade| upgrade.go);
             if said != Some(go) {
                 return Err(format!("{name}: go is {said:?}").into());
             }
@@ -205,5 +205,5 @@ fn judging(judged: &Judged) -> Vec<Trial> {
             [] => Ok(()),
             checkers => Err(format!("no planted bug for {}", checkers.join(", ")).into()),
         });
-    saved.chain([sheet, plan, complete]).collect()
+    saved.chain([upgrade, plan, complete]).collect()
 }

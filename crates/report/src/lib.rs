@@ -33,5 +33,6 @@ pub use suite::{said, suite_markdown, suite_terminal};
 pub use terminal::{terminal, terminal_many};
 pub use trend::{index, trends};
 pub use upgrade_check::{
-    copy_html, copy_markdown, copy_terminal, sheet_html, sheet_markdown, sheet_terminal,
+    copy_html, copy_markdown, copy_terminal, upgrade_report_html, upgrade_report_markdown,
+    upgrade_report_terminal,
 };

@@ -40,7 +40,7 @@ pub struct Cli {
 pub enum Command {
     /// Run scenarios and judge them
     Run(Box<RunArgs>),
-    /// Rehearse an upgrade or a change on a copy of your own cluster, in a laboratory without a network
+    /// Rehearse an upgrade or a change on a copy of your own cluster, in a sandbox without a network
     Rehearse(Box<RehearseArgs>),
     /// Check scenarios and show their plans without running them
     Validate(ValidateArgs),
@@ -131,7 +131,7 @@ pub enum Command {
     Watchdog { run: PathBuf },
     /// Holds the copy of a cluster apart from everything else, as its standard input says; started by `rehearse`
     #[command(hide = true)]
-    Laboratory {
+    Sandbox {
         /// Run as the process inside
         #[arg(long)]
         inside: bool,
@@ -417,7 +417,7 @@ pub struct ComposeArgs {
 pub enum BlueprintCommand {
     /// Read the mounts, policies and roles of a cluster; changes nothing on it
     FromCluster(FromClusterArgs),
-    /// Read them from a snapshot, which is restored on this machine, in a laboratory without a network
+    /// Read them from a snapshot, which is restored on this machine, in a sandbox without a network
     FromSnapshot(FromSnapshotArgs),
 }
 

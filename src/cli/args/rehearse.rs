@@ -47,7 +47,7 @@ pub struct RehearseArgs {
     /// Accept an OpenBao version whose hash is not built in
     #[arg(long)]
     pub allow_unpinned: bool,
-    /// Replace the paths and names of your cluster in the sheet, so that it can be shared
+    /// Replace the paths and names of your cluster in the report, so that it can be shared
     #[arg(long)]
     pub hide_paths: bool,
     /// Keep the stores of the copied cluster, which are removed otherwise

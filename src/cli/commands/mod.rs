@@ -38,7 +38,7 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Shrink(args) => shrink::shrink(&args.into()).unwrap_or_else(CommandError::report),
         Command::Conform(args) => conform::conform(&args.into()),
         Command::Rehearse(args) => rehearse::rehearse(&(*args).into()),
-        Command::Laboratory { inside } => rehearse::laboratory(inside),
+        Command::Sandbox { inside } => rehearse::sandbox(inside),
         Command::Validate(args) => validate::validate(&args),
         Command::Scenarios(args) => scenarios::scenarios(&args),
         Command::Recheck { run } => recheck::print_verdict(&run, write_reports::recheck),

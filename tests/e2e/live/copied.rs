@@ -123,14 +123,14 @@ pub fn connections(original: &Original) -> usize {
 /// The last run in `place`, which must have replaced every node and tried to revoke the expired lease.
 pub fn rehearsed_run(place: &Path) -> RunFolder {
     let run = find_runs(place).pop().unwrap();
-    let sheet: UpgradeReport =
+    let upgrade: UpgradeReport =
         serde_json::from_slice(&fs::read(run.root().join("copy.json")).unwrap()).unwrap();
     assert!(
-        sheet.attempts.iter().any(|attempt| attempt.what.contains("expired lease")),
+        upgrade.attempts.iter().any(|attempt| attempt.what.contains("expired lease")),
         "{:?}",
-        sheet.attempts
+        upgrade.attempts
     );
-    assert_eq!(sheet.steps.len(), 6, "three restarts and three upgrades: {:?}", sheet.steps);
+    assert_eq!(upgrade.steps.len(), 6, "three restarts and three upgrades: {:?}", upgrade.steps);
     run
 }
 

@@ -10,7 +10,7 @@ use tokio::runtime::Runtime;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::machine::lock;
-use vaultquake_model::Sheet;
+use vaultquake_model::RehearsalReport;
 
 const SECRET: &str = "hunter2-of-the-shop";
 const SHOP: &str = r#"path "kv/{{identity.entity.metadata.team}}/*" { capabilities = ["read"] }
@@ -100,7 +100,7 @@ async fn original(place: &Path) {
 }
 
 /// Writes its run folder below `out`.
-fn rehearse(place: &Path, out: &str, options: &[&str]) -> (Ended, Sheet) {
+fn rehearse(place: &Path, out: &str, options: &[&str]) -> (Ended, RehearsalReport) {
     let mut command = vaultquake();
     command.current_dir(place).args(["rehearse", "--snapshot", "prod.snap", "--keys", "keys", "--from", TO]);
     command.args(["--audit-log", "audit.log", "--out", out]).args(options);
@@ -114,10 +114,10 @@ fn rehearse(place: &Path, out: &str, options: &[&str]) -> (Ended, Sheet) {
             file.display()
         );
     }
-    let sheet =
+    let upgrade =
         files.iter().find(|file| file.ends_with("copy.json")).unwrap_or_else(|| panic!("{}", ended.all()));
-    let sheet = serde_json::from_slice(&fs::read(sheet).unwrap()).unwrap();
-    (ended, sheet)
+    let upgrade = serde_json::from_slice(&fs::read(upgrade).unwrap()).unwrap();
+    (ended, upgrade)
 }
 
 pub fn are_told_what_a_change_does_to_them() {

@@ -1,11 +1,11 @@
-//! The sheet about an upgrade of one particular cluster: how it looks, and that nothing in it formats or mentions.
+//! The report about an upgrade of one particular cluster: how it looks, and that nothing in it formats or mentions.
 
 use vaultquake_judge::upgrade_check;
 use vaultquake_model::testing::{client_facts, copy_facts, lost_access, moved_copy};
 use vaultquake_report as report;
 
 #[test]
-fn the_sheets_look_as_reviewed() {
+fn the_upgrade_reports_look_as_reviewed() {
     let go = upgrade_check::judge(&copy_facts(), false);
     insta::assert_snapshot!("copy-go.terminal", report::copy_terminal(&go, false));
     let no_go = upgrade_check::judge(&moved_copy(), false);
@@ -16,14 +16,15 @@ fn the_sheets_look_as_reviewed() {
 }
 
 #[test]
-fn the_sheet_begins_with_the_clients() {
+fn the_report_begins_with_the_clients() {
     let no_go = upgrade_check::judge_rehearsal(&copy_facts(), &client_facts(vec![lost_access()]), &[], false);
-    insta::assert_snapshot!("clients-no-go.markdown", report::sheet_markdown(&no_go));
+    insta::assert_snapshot!("clients-no-go.markdown", report::upgrade_report_markdown(&no_go));
     let mut hostile = lost_access();
     hostile.path = "<b>@everyone</b>".into();
-    let sheet = upgrade_check::judge_rehearsal(&copy_facts(), &client_facts(vec![hostile]), &[], false);
+    let upgrade = upgrade_check::judge_rehearsal(&copy_facts(), &client_facts(vec![hostile]), &[], false);
     assert!(
-        !report::sheet_html(&sheet).contains("<b>") && !report::sheet_markdown(&sheet).contains("@everyone")
+        !report::upgrade_report_html(&upgrade).contains("<b>")
+            && !report::upgrade_report_markdown(&upgrade).contains("@everyone")
     );
 }
 
@@ -44,8 +45,8 @@ fn text_of_a_server_cannot_format_anything() {
     for resource in facts.after.iter_mut().flat_map(|after| &mut after.things) {
         resource.plugin = "<b>@everyone</b>".into();
     }
-    let sheet = upgrade_check::judge(&facts, false);
-    assert!(!report::copy_html(&sheet).contains("<b>"));
-    let markdown = report::copy_markdown(&sheet);
+    let upgrade = upgrade_check::judge(&facts, false);
+    assert!(!report::copy_html(&upgrade).contains("<b>"));
+    let markdown = report::copy_markdown(&upgrade);
     assert!(!markdown.contains("<b>") && !markdown.contains("@everyone"));
 }

@@ -196,7 +196,7 @@ fn a_snapshot_that_came_back_whole_is_in_the_sentence_with_its_time() {
 }
 
 #[test]
-fn the_sheet_of_an_upgrade_begins_with_its_snapshot() {
+fn the_report_of_an_upgrade_begins_with_its_snapshot() {
     let (mut result, _) = fixtures::leader_kill();
     let snapshot = SnapshotFirst {
         node: Some(NodeId::new("n1")),

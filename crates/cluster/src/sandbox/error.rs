@@ -4,13 +4,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, thiserror::Error)]
-pub enum LaboratoryError {
+pub enum SandboxError {
     /// The kernel, or whoever set up this machine, does not allow namespaces.
-    #[error("this machine refuses a laboratory without a network: {doing}: {source}; {way_out}")]
+    #[error("this machine refuses a sandbox without a network: {doing}: {source}; {way_out}")]
     Refused { doing: &'static str, source: io::Error, way_out: &'static str },
-    #[error("the laboratory cannot be set up: {doing} {}: {source}", path.display())]
+    #[error("the sandbox cannot be set up: {doing} {}: {source}", path.display())]
     Room { doing: &'static str, path: PathBuf, source: io::Error },
-    #[error("the laboratory cannot be set up: {doing}: {source}")]
+    #[error("the sandbox cannot be set up: {doing}: {source}")]
     SetUp { doing: &'static str, source: io::Error },
 }
 
@@ -19,13 +19,13 @@ const AS_USER: &str = "run the command as root, or allow user namespaces \
                        (sysctl kernel.unprivileged_userns_clone=1 user.max_user_namespaces=10000; on Ubuntu also \
                        kernel.apparmor_restrict_unprivileged_userns=0)";
 
-impl LaboratoryError {
+impl SandboxError {
     pub(super) fn refused(doing: &'static str, source: impl Into<io::Error>) -> Self {
         let way_out = if rustix::process::geteuid().is_root() { AS_ROOT } else { AS_USER };
         Self::Refused { doing, source: source.into(), way_out }
     }
 
-    pub(super) fn room<E: Into<io::Error>>(doing: &'static str, path: &Path) -> impl FnOnce(E) -> Self {
+    pub(super) fn path<E: Into<io::Error>>(doing: &'static str, path: &Path) -> impl FnOnce(E) -> Self {
         move |source| Self::Room { doing, path: path.to_owned(), source: source.into() }
     }
 

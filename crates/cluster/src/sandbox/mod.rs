@@ -25,8 +25,8 @@ mod syslog_sink;
 mod unshare;
 
 pub use core_dumps::keep_no_dumps;
-pub use error::LaboratoryError;
+pub use error::SandboxError;
 pub use interfaces::sealed_off;
 pub use kms_tunnel::{CopySeal, KMS_SOCKET, KmsFailure, KmsOpen, KmsRelay, OperatorSeal, SealPlan};
-pub use rootfs::{SandboxSpec, furnish_with, set_up_rootfs};
+pub use rootfs::{SandboxSpec, set_up_rootfs, set_up_rootfs_with};
 pub use unshare::enter;

@@ -1,6 +1,6 @@
 //! The first of the two starts: leaves the machine's namespaces and starts the program again inside the new ones.
 
-use super::LaboratoryError;
+use super::SandboxError;
 use rustix::process::{Signal, getegid, geteuid};
 use rustix::thread::{UnshareFlags, unshare_unsafe};
 use std::fs;
@@ -9,7 +9,7 @@ use std::process::{Command, ExitStatus};
 
 /// Moves this process into new namespaces, starts `inside` as their first process, and waits for its end. To be called
 /// by a process with a single thread, whose only purpose this is.
-pub fn enter(mut inside: Command) -> Result<ExitStatus, LaboratoryError> {
+pub fn enter(mut inside: Command) -> Result<ExitStatus, SandboxError> {
     let (user, group) = (geteuid(), getegid());
     let mut apart = UnshareFlags::NEWNS
         | UnshareFlags::NEWNET
@@ -21,7 +21,7 @@ pub fn enter(mut inside: Command) -> Result<ExitStatus, LaboratoryError> {
     }
     // SAFETY: this process has one thread, and it shares no file descriptors with another process.
     unsafe { unshare_unsafe(apart) }
-        .map_err(|error| LaboratoryError::refused("the kernel allows no new namespaces", error))?;
+        .map_err(|error| SandboxError::refused("the kernel allows no new namespaces", error))?;
     if !user.is_root() {
         // Root inside is this user outside. The kernel demands that groups are given up first.
         let maps = [
@@ -31,7 +31,7 @@ pub fn enter(mut inside: Command) -> Result<ExitStatus, LaboratoryError> {
         ];
         for (path, text) in maps {
             fs::write(path, text)
-                .map_err(|error| LaboratoryError::refused("the user cannot be mapped", error))?;
+                .map_err(|error| SandboxError::refused("the user cannot be mapped", error))?;
         }
     }
     // SAFETY: between fork and exec the closure makes one system call and allocates nothing.
@@ -40,7 +40,6 @@ pub fn enter(mut inside: Command) -> Result<ExitStatus, LaboratoryError> {
             rustix::process::set_parent_process_death_signal(Some(Signal::KILL)).map_err(Into::into)
         });
     }
-    let mut first =
-        inside.spawn().map_err(LaboratoryError::set_up("this program cannot be started again"))?;
-    first.wait().map_err(LaboratoryError::set_up("the process inside is lost"))
+    let mut first = inside.spawn().map_err(SandboxError::set_up("this program cannot be started again"))?;
+    first.wait().map_err(SandboxError::set_up("the process inside is lost"))
 }

@@ -5,7 +5,7 @@ use serde_json::json;
 use serde_saphyr::Spanned;
 use std::path::Path;
 use vaultquake_model::input::{InputError, read_text};
-use vaultquake_model::{Acceptance, Accepted, DifferenceRow, Effect, Sheet};
+use vaultquake_model::{Acceptance, Accepted, DifferenceRow, Effect, RehearsalReport};
 
 /// Keeps the proposal below the size of a file that can be read.
 const PROPOSED_MAX: usize = 2_000;
@@ -76,9 +76,9 @@ fn entry(raw: RawEntry) -> Result<Acceptance, &'static str> {
 }
 
 /// An entry without a reason for each request that loses or gains access. `None` if there is none, or names are hidden.
-pub fn proposal(sheet: &Sheet) -> Option<String> {
+pub fn proposal(report: &RehearsalReport) -> Option<String> {
     let rows =
-        sheet.clients.iter().flat_map(|clients| &clients.differences).filter(|_| !sheet.copy.paths_hidden);
+        report.clients.iter().flat_map(|clients| &clients.differences).filter(|_| !report.copy.paths_hidden);
     let rows = rows.filter(|row| row.access != Effect::Same && row.accepted.is_none());
     let entry = |row: &DifferenceRow| {
         let (access, client, request) = (json!(row.access), json!(row.client), json!(row.request));

@@ -17,4 +17,4 @@ mod write_report;
 
 pub use blueprint::blueprint_of_snapshot;
 pub use command::rehearse;
-pub use sandbox_entrypoint::laboratory;
+pub use sandbox_entrypoint::sandbox;

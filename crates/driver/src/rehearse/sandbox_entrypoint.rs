@@ -9,15 +9,15 @@ use crate::shell::verbosity_flag;
 use std::io;
 use std::path::PathBuf;
 use std::process::Command;
-use vaultquake_cluster::sandbox::{CopySeal, SandboxSpec, enter, furnish_with};
+use vaultquake_cluster::sandbox::{CopySeal, SandboxSpec, enter, set_up_rootfs_with};
 use vaultquake_model::record::RunFolder;
 use vaultquake_run::runner::{Stop, StopReason};
 use vaultquake_run::snapshot_copy::{CopiedCluster, CopyPlan, ROOM};
 
-const NO_JOB: &str = "`laboratory` is started by `vaultquake rehearse`, not by people";
+const NO_JOB: &str = "`sandbox` is started by `vaultquake rehearse`, not by people";
 
-/// The hidden subcommand `laboratory`. Without `inside` it only leaves the machine's namespaces and starts itself again.
-pub fn laboratory(inside: bool) -> Exit {
+/// The hidden subcommand `sandbox`. Without `inside` it only leaves the machine's namespaces and starts itself again.
+pub fn sandbox(inside: bool) -> Exit {
     let ended = if inside { run_job() } else { enter_and_wait() };
     ended.unwrap_or_else(|why| {
         errln!("vaultquake: {why}");
@@ -28,16 +28,16 @@ pub fn laboratory(inside: bool) -> Exit {
 fn enter_and_wait() -> Result<Exit, String> {
     let exe = std::env::current_exe().map_err(|error| format!("cannot find this program: {error}"))?;
     let mut command = Command::new(exe);
-    command.args(["laboratory", "--inside"]).args(verbosity_flag());
+    command.args(["sandbox", "--inside"]).args(verbosity_flag());
     let status = enter(command).map_err(|error| error.to_string())?;
     let exit = status.code().and_then(Exit::of_code);
-    exit.ok_or_else(|| format!("the laboratory broke down: {status}"))
+    exit.ok_or_else(|| format!("the sandbox broke down: {status}"))
 }
 
 fn run_job() -> Result<Exit, String> {
     let mut line = String::new();
     let read = io::stdin().read_line(&mut line);
-    read.map_err(|error| format!("the laboratory got no job: {error}"))?;
+    read.map_err(|error| format!("the sandbox got no job: {error}"))?;
     // The parser's message may quote the keys.
     let job: Job = serde_json::from_str(&line).map_err(|_| NO_JOB)?;
     drop(line);
@@ -46,11 +46,11 @@ fn run_job() -> Result<Exit, String> {
     std::fs::create_dir_all(&at).map_err(|error| format!("cannot create {}: {error}", at.display()))?;
     let room = SandboxSpec { at, writable: vec![job.run.clone()], readable: readable(&job) };
     let shown = if let Task::Rehearse(rehearsal) = &job.task { rehearsal.shown() } else { Vec::new() };
-    furnish_with(&room, &shown).map_err(|error| error.to_string())?;
+    set_up_rootfs_with(&room, &shown).map_err(|error| error.to_string())?;
     let stop = Stop::default();
     listen(stop.clone());
     let seal = job.seal.clone().map(|plan| CopySeal::set_up(plan, &folder.private())).transpose();
-    let seal = seal.map_err(|error| format!("cannot set up the seal in the laboratory: {error}"))?;
+    let seal = seal.map_err(|error| format!("cannot set up the seal in the sandbox: {error}"))?;
     let plan = CopyPlan {
         snapshot: job.snapshot.clone(),
         plugins: job.plugins.clone(),

@@ -82,7 +82,7 @@ impl CheckedSnapshot {
         if server.starts_with("image:") {
             let way = "use `openbao@VERSION` or `openbao=/path/to/bao`";
             return Err(usage(format!(
-                "{server}: the laboratory needs a server's program, not an image: {way}"
+                "{server}: the sandbox needs a server's program, not an image: {way}"
             )));
         }
         let choice = ServerChoice { server: server.to_owned(), allow_unpinned };
@@ -90,7 +90,7 @@ impl CheckedSnapshot {
         let ServerUnderTest { backend, server, overrides, .. } = as_process(&choice, progress)?;
         match backend {
             BackendChoice::Process { binary, .. } => Ok((Installed { server, binary }, overrides)),
-            _ => Err(CommandError::setup("the laboratory runs servers as processes only")),
+            _ => Err(CommandError::setup("the sandbox runs servers as processes only")),
         }
     }
 
@@ -146,13 +146,13 @@ fn absolute(path: &Path) -> Result<PathBuf, CommandError> {
 /// Runs the job in a sandbox, and passes on that it should stop. The sandbox ends with this process, and its
 /// opening with this function.
 fn run_job(job: &Job, seal: Option<AutoSeal>, interrupts: &Interrupts) -> Result<Exit, CommandError> {
-    let failed = |error: std::io::Error| CommandError::setup(format!("cannot start the laboratory: {error}"));
+    let failed = |error: std::io::Error| CommandError::setup(format!("cannot start the sandbox: {error}"));
     let exe = std::env::current_exe().map_err(failed)?;
     let (reader, mut pipe) = std::io::pipe().map_err(failed)?;
     let stop = Stop::default();
     let Some(_registered) = interrupts.register(&stop) else { return Ok(Exit::Interrupted) };
     let mut command = Command::new(exe);
-    command.arg("laboratory").args(verbosity_flag()).stdout(Stdio::inherit()).stderr(Stdio::inherit());
+    command.arg("sandbox").args(verbosity_flag()).stdout(Stdio::inherit()).stderr(Stdio::inherit());
     for name in seal.iter().flat_map(|seal| &seal.secret_variables) {
         command.env_remove(name);
     }
@@ -176,6 +176,6 @@ fn run_job(job: &Job, seal: Option<AutoSeal>, interrupts: &Interrupts) -> Result
     match status.code().and_then(Exit::of_code) {
         Some(_) if interrupts.caught() => Ok(Exit::Interrupted),
         Some(exit) => Ok(exit),
-        None => Err(CommandError::setup(format!("the laboratory broke down: {}", describe(status)))),
+        None => Err(CommandError::setup(format!("the sandbox broke down: {}", describe(status)))),
     }
 }

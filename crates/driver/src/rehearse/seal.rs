@@ -20,7 +20,7 @@ pub fn read(kind: &str, file: Option<&Path>) -> Result<Option<OperatorSeal>, Str
             Err("--seal: the cluster of the snapshot is opened with unseal keys and needs no KMS; leave --seal out".into())
         }
         _ if !OperatorSeal::SUPPORTED.contains(&kind) => Err(format!(
-            "--snapshot: its cluster unseals itself with the seal `{kind}`. The laboratory lets only requests out that it \
+            "--snapshot: its cluster unseals itself with the seal `{kind}`. The sandbox lets only requests out that it \
              can read and limit to one key, and can do that for {}. Rehearse with the snapshot of a cluster that was \
              migrated to one of these, or to unseal keys (`operator unseal -migrate`)",
             OperatorSeal::SUPPORTED.join(", ")
@@ -30,7 +30,7 @@ pub fn read(kind: &str, file: Option<&Path>) -> Result<Option<OperatorSeal>, Str
              --seal FILE with the `seal` stanza of your servers, and pass the recovery keys with --keys.{}",
             match kind {
                 "static" => "",
-                _ => " The laboratory then gets one opening, through which only that key of your KMS can be used",
+                _ => " The sandbox then gets one opening, through which only that key of your KMS can be used",
             }
         )),
         (_, Some(file)) => OperatorSeal::read(file, kind).map(Some).map_err(|error| format!("--seal: {error}")),
@@ -43,7 +43,7 @@ impl AutoSeal {
         let variables = std::env::vars_os().filter(|(_, value)| seal.is_secret(&value.to_string_lossy()));
         let secret_variables = variables.map(|(name, _)| name).collect();
         if let Some(address) = seal.address() {
-            progress(&format!("the laboratory gets one opening, to the key of the seal at {address}"));
+            progress(&format!("the sandbox gets one opening, to the key of the seal at {address}"));
         }
         let relay = KmsRelay::new(seal).map_err(no_relay)?;
         relay.check().map_err(|failure| match failure.is_refusal() {

@@ -1,7 +1,7 @@
 //! Rehearses inside the sandbox: first the requests of the clients on two single nodes, then the upgrade of three.
 
 use super::sandbox_job::{Job, Rehearsal};
-use super::write_report::write_sheet;
+use super::write_report::write_upgrade_report;
 use crate::execute_run::run_blocking;
 use crate::exit::Exit;
 use crate::progress_output::Console;
@@ -41,7 +41,7 @@ pub fn upgrade(
     lines.finish();
     seen.kms_opening = copied.kms_opening();
     copied.with_facts(|facts| facts.took_ms = began.elapsed().as_secs_f64() * 1e3);
-    let exit = write_sheet(rehearsal, folder, copied, (&seen, result), zero, stop)?;
+    let exit = write_upgrade_report(rehearsal, folder, copied, (&seen, result), zero, stop)?;
     match copied.find_leak(folder) {
         Ok(None) => Ok(exit),
         Ok(Some(leak)) => Err(format!("this is a bug in Vaultquake: {leak}; remove that file")),

@@ -22,7 +22,7 @@ const MARKDOWN: &str = "copy.md";
 const ACCEPT: &str = "to-accept.yaml";
 
 /// Writes the upgrade report in all forms and prints it. Only a pass is GO. `zero` is the start of the run's clock.
-pub fn write_sheet(
+pub fn write_upgrade_report(
     rehearsal: &Rehearsal,
     folder: &RunFolder,
     copied: &CopiedCluster,
@@ -60,17 +60,17 @@ pub fn write_sheet(
         copied.blame_kms(facts);
         facts.clone()
     });
-    let sheet = judge_rehearsal(&facts, seen, &rehearsal.accepted, rehearsal.hide_paths);
-    let mut json = serde_json::to_vec_pretty(&sheet).expect("model types serialise");
+    let report = judge_rehearsal(&facts, seen, &rehearsal.accepted, rehearsal.hide_paths);
+    let mut json = serde_json::to_vec_pretty(&report).expect("model types serialise");
     json.push(b'\n');
     let written = folder
         .write_whole(JSON, &json)
-        .and_then(|_| folder.write_whole(MARKDOWN, report::sheet_markdown(&sheet).as_bytes()))
-        .and_then(|_| folder.write_whole(HTML, report::sheet_html(&sheet).as_bytes()));
-    outln!("{}", report::sheet_terminal(&sheet, wants_colour()));
+        .and_then(|_| folder.write_whole(MARKDOWN, report::upgrade_report_markdown(&report).as_bytes()))
+        .and_then(|_| folder.write_whole(HTML, report::upgrade_report_html(&report).as_bytes()));
+    outln!("{}", report::upgrade_report_terminal(&report, wants_colour()));
     let path = written.map_err(|error| error.to_string())?;
     outln!("sheet: {}", path.display());
-    if let Some(text) = accepted_differences::proposal(&sheet) {
+    if let Some(text) = accepted_differences::proposal(&report) {
         let path = folder.write_whole(ACCEPT, text.as_bytes()).map_err(|error| error.to_string())?;
         outln!("entries for --accept: {}", path.display());
     }
@@ -78,8 +78,8 @@ pub fn write_sheet(
         (Some(_), _) => Exit::Interrupted,
         (None, Some(Aborted { by: Cause::Keys, .. })) => Exit::Usage,
         (None, Some(Aborted { by: Cause::Other, .. })) => Exit::Trouble,
-        _ if seen.not_compared.is_some() && sheet.copy.verdict != Verdict::Fail => Exit::Trouble,
-        _ => sheet.copy.verdict.into(),
+        _ if seen.not_compared.is_some() && report.copy.verdict != Verdict::Fail => Exit::Trouble,
+        _ => report.copy.verdict.into(),
     })
 }
 

@@ -55,7 +55,7 @@ const CAUSES: [Cause; 26] = [
         parts: &[&["entry: path=", "no such file or directory"]],
         effect: Breaks,
         means: "The file of an external plugin is not in the `plugin_directory`, so its mounts do not work.",
-        advice: "Copy the file to every new node. The laboratory takes it from the folder that you name with `--plugins`.",
+        advice: "Copy the file to every new node. The sandbox takes it from the folder that you name with `--plugins`.",
     },
     Cause {
         id: "plugin-changed",
@@ -133,7 +133,7 @@ const CAUSES: [Cause; 26] = [
         id: "audit-device",
         parts: &[&["failed to create audit entry"], &["audit", "backend failed to log"]],
         effect: Warns,
-        means: "An audit device could not be opened. In the laboratory its folder or collector may be missing.",
+        means: "An audit device could not be opened. In the sandbox its folder or collector may be missing.",
         advice: "Check that the new version's user may write to the audit file.",
     },
     Cause {
@@ -176,7 +176,7 @@ const CAUSES: [Cause; 26] = [
         id: "static-rotation",
         parts: &[&["unable to rotate credentials"], &["rotation failed, attempting to re-queue"]],
         effect: Warns,
-        means: "The server tried to change a static password. The laboratory prevented it; in production it will \
+        means: "The server tried to change a static password. The sandbox prevented it; in production it will \
                 happen right after the start.",
         advice: "Some versions rotate every static role at the first start after an upgrade. Prepare the programs \
                  that keep a copy of these passwords.",
@@ -185,7 +185,7 @@ const CAUSES: [Cause; 26] = [
         id: "lease-revocation",
         parts: &[&["failed to revoke lease"], &["maximum revoke attempts reached"]],
         effect: OnlyHere,
-        means: "The copy tried to revoke expired credentials. The laboratory prevented it.",
+        means: "The copy tried to revoke expired credentials. The sandbox prevented it.",
         advice: "Nothing to do: production revokes its own leases.",
     },
     Cause {
@@ -222,14 +222,14 @@ const CAUSES: [Cause; 26] = [
             &["no route to host"],
         ],
         effect: OnlyHere,
-        means: "The server tried to reach another machine. The laboratory has no network.",
+        means: "The server tried to reach another machine. The sandbox has no network.",
         advice: "Nothing to do. What depends on that machine was not tested.",
     },
     Cause {
         id: "syslog",
         parts: &[&["Unix syslog delivery error"]],
         effect: OnlyHere,
-        means: "The laboratory has no syslog.",
+        means: "The sandbox has no syslog.",
         advice: "Nothing to do.",
     },
 ];

@@ -6,8 +6,8 @@ use super::redact::Names;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
-    ClientFacts, ClientName, ClientSheet, Difference, DifferenceRow, Effect, ResponseSeen, RoleName, Verdict,
-    counted, thousands,
+    ClientFacts, ClientName, ClientReport, Difference, DifferenceRow, Effect, ResponseSeen, RoleName,
+    Verdict, counted, thousands,
 };
 
 /// The report says how many more there are, and always names all clients.
@@ -69,7 +69,7 @@ pub(super) fn judge(
     accepted: &mut Acceptances,
     names: &Names,
     found: &mut Findings,
-) -> ClientSheet {
+) -> ClientReport {
     let (mut deciding, mut allowed, mut others) = (Vec::new(), Vec::new(), Vec::new());
     for difference in &facts.differences {
         if difference.effect == Effect::Same {
@@ -93,9 +93,11 @@ pub(super) fn judge(
             deciding.iter().filter(|found| found.effect == effect).map(|found| &found.client).collect();
         clients.into_iter().map(|name| client(name, &|name| names.path(name))).collect()
     };
-    let mut sheet = ClientSheet::default();
-    (sheet.clients, sheet.requests, sheet.represented) = (facts.clients, facts.requests, facts.represented);
-    (sheet.losing, sheet.gaining, sheet.log) = (with(Effect::Lost), with(Effect::Gained), facts.log.clone());
+    let mut report = ClientReport::default();
+    (report.clients, report.requests, report.represented) =
+        (facts.clients, facts.requests, facts.represented);
+    (report.losing, report.gaining, report.log) =
+        (with(Effect::Lost), with(Effect::Gained), facts.log.clone());
     let causes = causes(&deciding);
     for cause in causes.iter().take(CAUSES_MAX) {
         add_finding(cause, names, found);
@@ -118,9 +120,9 @@ pub(super) fn judge(
     let all = deciding.len() + allowed.len() + others.len();
     let deciding = deciding.iter().map(|difference| row(difference, None, names));
     let allowed = allowed.iter().map(|(difference, reason)| row(difference, Some(reason), names));
-    sheet.differences = deciding.chain(allowed).chain(others).take(ROWS_MAX).collect();
-    sheet.differences_left_out = (all - sheet.differences.len()) as u64;
-    sheet
+    report.differences = deciding.chain(allowed).chain(others).take(ROWS_MAX).collect();
+    report.differences_left_out = (all - report.differences.len()) as u64;
+    report
 }
 
 /// The operator stands in only for clients that nothing names.

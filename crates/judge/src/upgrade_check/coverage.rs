@@ -5,7 +5,7 @@ use super::findings::{Findings, listed};
 use super::redact::Names;
 use vaultquake_model::Verdict::Inconclusive;
 use vaultquake_model::{
-    ClientFacts, ClientSheet, Gap, Inventory, LogFate, LogShare, NotTested, ResourceKind, Seen, ThingRow,
+    ClientFacts, ClientReport, Gap, Inventory, LogFate, LogShare, NotTested, ResourceKind, Seen, ThingRow,
     UpgradeReport, counted, thousands,
 };
 
@@ -29,8 +29,8 @@ pub(super) fn things_used(
 
 pub(super) fn judge(
     facts: &ClientFacts,
-    clients: &ClientSheet,
-    sheet: &mut UpgradeReport,
+    clients: &ClientReport,
+    report: &mut UpgradeReport,
     accepted: &mut Acceptances,
     names: &Names,
     found: &mut Findings,
@@ -44,7 +44,7 @@ pub(super) fn judge(
             advice: advice.to_owned(),
         });
     };
-    let loaded = sheet.things.iter().enumerate().filter(|(place, row)| {
+    let loaded = report.things.iter().enumerate().filter(|(place, row)| {
         row.after == Seen::Works
             && matches!(row.kind, ResourceKind::Mount | ResourceKind::Auth)
             && !clients.things_used.contains(place)
@@ -80,7 +80,7 @@ pub(super) fn judge(
             "Add --audit-log FILE.",
         ),
     }
-    sheet.not_tested.splice(..0, untested);
+    report.not_tested.splice(..0, untested);
 }
 
 const OWN_SCRIPT: &str = "Use them in a script of your own with --check, or on a test cluster.";

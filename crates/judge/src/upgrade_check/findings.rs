@@ -33,11 +33,11 @@ impl Findings {
     }
 }
 
-/// `sheet` has everything else already.
+/// `report` has everything else already.
 pub(super) fn findings(
     facts: &CopyFacts,
     rehearsed: Rehearsed,
-    sheet: &UpgradeReport,
+    report: &UpgradeReport,
     old: Option<&Inventory>,
     names: &Names,
 ) -> Vec<CopyFinding> {
@@ -45,16 +45,16 @@ pub(super) fn findings(
     // What a change removes is its purpose. The clients show whom it breaks.
     let of_removals = if rehearsed == Rehearsed::Change { Pass } else { Fail };
     // A known cause explains the findings after it.
-    known_causes(facts, sheet, &mut found);
+    known_causes(facts, report, &mut found);
     finished(facts, names, &mut found);
-    things(sheet, &mut found);
-    held(facts, sheet, old, of_removals, names, &mut found);
+    things(report, &mut found);
+    held(facts, report, old, of_removals, names, &mut found);
     dropped(facts, old, names, &mut found);
     if let (Rehearsed::Change, Some(old), Some(new)) = (rehearsed, old, &facts.after) {
         altered(old, new, names, &mut found);
     }
-    steps(facts, sheet, &mut found);
-    unknown_errors(sheet, &mut found);
+    steps(facts, report, &mut found);
+    unknown_errors(report, &mut found);
     avoided(old, names, &mut found);
     found.0.extend(version_notes::findings(&facts.from, &facts.to, old, names));
     found.0
@@ -66,7 +66,7 @@ fn finished(facts: &CopyFacts, names: &Names, found: &mut Findings) {
     if let (false, said) = rollback::isolation(facts)
         && was_restored
     {
-        let advice = "Check whether production was touched, and do not trust this sheet.";
+        let advice = "Check whether production was touched, and do not trust this report.";
         found.add(Inconclusive, said, advice);
     }
     if let Some(end) = &facts.broken_off {
@@ -83,9 +83,8 @@ fn finished(facts: &CopyFacts, names: &Names, found: &mut Findings) {
                 found.add(Pass, format!("The way back was not tested to its end: {why}."), "");
             }
             (Cause::Server, _) => {
-                let what = format!(
-                    "The old version already failed in the laboratory, so nothing was upgraded: {why}."
-                );
+                let what =
+                    format!("The old version already failed in the sandbox, so nothing was upgraded: {why}.");
                 found.add(Inconclusive, what, "Check that snapshot, keys and version belong together.");
             }
             (Cause::Keys, _) => {
@@ -115,9 +114,9 @@ fn finished(facts: &CopyFacts, names: &Names, found: &mut Findings) {
 }
 
 /// One finding for each reason, with all things that it concerns.
-fn things(sheet: &UpgradeReport, found: &mut Findings) {
+fn things(report: &UpgradeReport, found: &mut Findings) {
     let mut reasons: Vec<(&ThingRow, Vec<String>)> = Vec::new();
-    for row in sheet.things.iter().filter(|row| row.verdict == Fail) {
+    for row in report.things.iter().filter(|row| row.verdict == Fail) {
         let named = format!("{} {}", row.kind.words(), row.path);
         match reasons.iter_mut().find(|(first, _)| first.why == row.why && first.advice == row.advice) {
             Some((_, named_so_far)) => named_so_far.push(named),
@@ -132,7 +131,7 @@ fn things(sheet: &UpgradeReport, found: &mut Findings) {
             first.advice.clone(),
         );
     }
-    let unasked = sheet.things.iter().filter(|row| row.after == Seen::Unknown && row.before == Seen::Works);
+    let unasked = report.things.iter().filter(|row| row.after == Seen::Unknown && row.before == Seen::Works);
     let unasked: Vec<String> = unasked.map(|row| format!("{} {}", row.kind.words(), row.path)).collect();
     if !unasked.is_empty() {
         let what = format!("Nobody knows whether {} still work: they could not be asked.", listed(&unasked));
@@ -143,25 +142,25 @@ fn things(sheet: &UpgradeReport, found: &mut Findings) {
 /// What the cluster must still hold: secrets, policies, roles, keys and identities.
 fn held(
     facts: &CopyFacts,
-    sheet: &UpgradeReport,
+    report: &UpgradeReport,
     old: Option<&Inventory>,
     of_removals: Verdict,
     names: &Names,
     found: &mut Findings,
 ) {
-    let different: u64 = sheet.secrets.iter().map(|row| row.compared - row.same).sum();
+    let different: u64 = report.secrets.iter().map(|row| row.compared - row.same).sum();
     let secrets = |number: u64| if number == 1 { "1 secret".to_owned() } else { format!("{number} secrets") };
     if different > 0 {
-        let first: Vec<String> = sheet.secrets.iter().flat_map(|row| row.different.clone()).collect();
+        let first: Vec<String> = report.secrets.iter().flat_map(|row| row.different.clone()).collect();
         let what = format!("{} missing or different afterwards: {}.", secrets(different), listed(&first));
         found.add(Fail, what, "Do not go on before this is explained.");
     }
-    let unread: u64 = sheet.secrets.iter().filter(|row| !row.is_cut).map(|row| row.not_compared).sum();
+    let unread: u64 = report.secrets.iter().filter(|row| !row.is_cut).map(|row| row.not_compared).sum();
     if unread > 0 {
         let what = format!("{unread} secrets or folders of secrets could not be compared.");
         found.add(Inconclusive, what, "Rehearse again.");
     }
-    for row in sheet.secrets.iter().filter(|row| row.is_cut) {
+    for row in report.secrets.iter().filter(|row| row.is_cut) {
         let what = format!("Of {} only the first {} secrets were compared.", row.mount, row.compared);
         found.add(if row.compared == 0 { Inconclusive } else { Pass }, what, "");
     }
@@ -178,7 +177,7 @@ fn held(
             if is_partial && what.ends_with("gone") { Inconclusive.min(of_removals) } else { of_removals };
         found.add(verdict, format!("{what}: {}.", listed(&paths)), compare);
     }
-    for row in &sheet.counts {
+    for row in &report.counts {
         // Leases end by themselves, and servers tidy up old certificates.
         let is_steady = !row.what.starts_with("leases") && !row.what.starts_with("certificates");
         if is_steady && row.before.is_some() && row.after.is_none() {
@@ -193,8 +192,8 @@ fn held(
             found.add(of_removals, what, compare);
         }
     }
-    if sheet.answers_changed > 0 {
-        let (changed, compared) = (sheet.answers_changed, sheet.answers_compared);
+    if report.answers_changed > 0 {
+        let (changed, compared) = (report.answers_changed, report.answers_compared);
         let what = format!("Settings that are answered differently: {changed} of {compared}.");
         found.add(Pass, what, "Check that no script of yours reads them.");
     }
@@ -243,10 +242,10 @@ fn shown<'s>(setting: &'s str, names: &Names) -> &'s str {
     if names.are_hidden() && setting.contains('/') { "…" } else { setting }
 }
 
-fn steps(facts: &CopyFacts, sheet: &UpgradeReport, found: &mut Findings) {
+fn steps(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings) {
     // After a Ctrl-C, for example, nobody waited for the node any more.
     let is_cut_off = facts.broken_off.as_ref().is_some_and(|end| end.by != Cause::Server);
-    for step in sheet.steps.iter().filter(|step| step.stage == CopyStage::Upgrade) {
+    for step in report.steps.iter().filter(|step| step.stage == CopyStage::Upgrade) {
         let node = &step.node;
         if step.back_ms.is_none() && is_cut_off {
             let what = format!("The rehearsal ended before {node} was back on {}.", step.to);
@@ -261,12 +260,12 @@ fn steps(facts: &CopyFacts, sheet: &UpgradeReport, found: &mut Findings) {
             found.add(Pass, what, "Plan a maintenance window. Many certificates and leases make it longer.");
         }
     }
-    if let Some(load) = sheet.load.as_ref().filter(|load| load.verdict != Pass) {
+    if let Some(load) = report.load.as_ref().filter(|load| load.verdict != Pass) {
         found.add(load.verdict, format!("The load during the upgrade: {}", load.said), "");
     }
 }
 
-fn known_causes(facts: &CopyFacts, sheet: &UpgradeReport, found: &mut Findings) {
+fn known_causes(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings) {
     let causes = facts.logs.iter().flat_map(|logs| &logs.groups).filter_map(|group| group.cause.as_ref());
     let means_of = |ids: &[&str]| -> Vec<&str> {
         causes
@@ -277,9 +276,9 @@ fn known_causes(facts: &CopyFacts, sheet: &UpgradeReport, found: &mut Findings) 
     };
     let (of_a_mount, of_audit) = (means_of(&OF_A_MOUNT), means_of(&[AUDIT_REFUSED]));
     // With no audit device that works, the new version would not have responded to the inventory.
-    let audits = sheet.things.iter().any(|row| row.kind == ResourceKind::Audit && row.after == Seen::Works);
+    let audits = report.things.iter().any(|row| row.kind == ResourceKind::Audit && row.after == Seen::Works);
     let mut told: Vec<&str> = Vec::new();
-    for row in sheet.logs.iter().filter(|row| row.effect == Some(CauseEffect::Breaks)) {
+    for row in report.logs.iter().filter(|row| row.effect == Some(CauseEffect::Breaks)) {
         let means = row.means.as_str();
         if of_a_mount.contains(&means) || told.contains(&means) {
             continue;
@@ -307,9 +306,9 @@ fn avoided(old: Option<&Inventory>, names: &Names, found: &mut Findings) {
     }
 }
 
-fn unknown_errors(sheet: &UpgradeReport, found: &mut Findings) {
+fn unknown_errors(report: &UpgradeReport, found: &mut Findings) {
     let unknown =
-        sheet.logs.iter().filter(|row| row.effect.is_none() && row.level > LogLevel::Warning).count();
+        report.logs.iter().filter(|row| row.effect.is_none() && row.level > LogLevel::Warning).count();
     if unknown > 0 {
         let kinds =
             if unknown == 1 { "a kind of error".to_owned() } else { format!("{unknown} kinds of errors") };

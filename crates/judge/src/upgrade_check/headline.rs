@@ -2,36 +2,36 @@
 
 use super::findings::listed;
 use vaultquake_model::{
-    ClientSheet, Rehearsed, ResourceKind, Seen, Sheet, UpgradeReport, Verdict, counted, thousands,
+    ClientReport, RehearsalReport, Rehearsed, ResourceKind, Seen, UpgradeReport, Verdict, counted, thousands,
 };
 
-pub(super) fn headline(sheet: &Sheet) -> String {
-    let copy = &sheet.copy;
+pub(super) fn headline(report: &RehearsalReport) -> String {
+    let copy = &report.copy;
     let versions = match copy.from.product == copy.to.product {
         true => format!("{} {} to {}", copy.to.product, copy.from.version, copy.to.version),
         false => {
             format!("{} {} to {} {}", copy.from.product, copy.from.version, copy.to.product, copy.to.version)
         }
     };
-    let step = match sheet.rehearsed {
+    let step = match report.rehearsed {
         Rehearsed::Upgrade => format!("the upgrade from {versions}"),
         Rehearsed::Change => "the change".to_owned(),
         Rehearsed::Nothing => "a restart".to_owned(),
     };
     let broken = broken(copy).map(|parts| format!("After {step}, {parts} of this cluster would not work."));
-    let against: Vec<String> = sheet.clients.as_ref().and_then(affected).into_iter().chain(broken).collect();
+    let against: Vec<String> = report.clients.as_ref().and_then(affected).into_iter().chain(broken).collect();
     match (copy.verdict, copy.findings.first()) {
-        (Verdict::Pass, _) => passed(sheet, &step),
+        (Verdict::Pass, _) => passed(report, &step),
         (Verdict::Fail, _) if !against.is_empty() => against.join(" "),
         (_, Some(first)) => first.what.clone(),
         (_, None) => format!("Nothing is known about {step}."),
     }
 }
 
-fn affected(sheet: &ClientSheet) -> Option<String> {
-    let [losing, gaining] = [&sheet.losing, &sheet.gaining].map(|clients| thousands(clients.len() as u64));
-    let all = counted(sheet.clients, "client");
-    match (sheet.losing.len(), sheet.gaining.len()) {
+fn affected(report: &ClientReport) -> Option<String> {
+    let [losing, gaining] = [&report.losing, &report.gaining].map(|clients| thousands(clients.len() as u64));
+    let all = counted(report.clients, "client");
+    match (report.losing.len(), report.gaining.len()) {
         (0, 0) => None,
         (_, 0) => Some(format!("{losing} of {all} would be refused.")),
         (0, _) => Some(format!("{gaining} of {all} would gain access.")),
@@ -39,10 +39,10 @@ fn affected(sheet: &ClientSheet) -> Option<String> {
     }
 }
 
-fn broken(sheet: &UpgradeReport) -> Option<String> {
+fn broken(report: &UpgradeReport) -> Option<String> {
     let of_kind = |kind: ResourceKind| {
         let broken =
-            sheet.things.iter().filter(|row| row.verdict == Verdict::Fail && row.kind == kind).count();
+            report.things.iter().filter(|row| row.verdict == Verdict::Fail && row.kind == kind).count();
         (broken > 0).then(|| counted(broken as u64, kind.words()))
     };
     let kinds = [ResourceKind::Mount, ResourceKind::Auth, ResourceKind::Audit, ResourceKind::Connection];
@@ -50,13 +50,13 @@ fn broken(sheet: &UpgradeReport) -> Option<String> {
     (!parts.is_empty()).then(|| listed(&parts))
 }
 
-fn passed(sheet: &Sheet, step: &str) -> String {
-    let data = match sheet.copy.secrets.iter().any(|row| row.is_cut) {
+fn passed(report: &RehearsalReport, step: &str) -> String {
+    let data = match report.copy.secrets.iter().any(|row| row.is_cut) {
         true => "all data that was compared",
         false => "all of its data",
     };
-    let loaded = sheet.copy.things.iter().filter(|row| row.after == Seen::Works).count() as u64;
-    let Some(clients) = &sheet.clients else {
+    let loaded = report.copy.things.iter().filter(|row| row.after == Seen::Works).count() as u64;
+    let Some(clients) = &report.clients else {
         return format!(
             "This copy of your cluster has {data} after {step}, and loads {}.",
             counted(loaded, "part")

@@ -21,16 +21,17 @@ use accepted::Acceptances;
 use findings::Findings;
 use redact::Names;
 use vaultquake_model::{
-    Acceptance, COPY_SHEET_VERSION, CopyFacts, CopyStep, KmsOpening, RehearsalFacts, Rehearsed, Seen, Sheet,
-    UpgradeReport, Verdict,
+    Acceptance, COPY_SHEET_VERSION, CopyFacts, CopyStep, KmsOpening, RehearsalFacts, RehearsalReport,
+    Rehearsed, Seen, UpgradeReport, Verdict,
 };
 
 /// Judges only what the copy holds. With `hide_paths`, paths and names of the cluster are replaced by tokens that are the
 /// same in the whole report.
 pub fn judge(facts: &CopyFacts, hide_paths: bool) -> UpgradeReport {
-    let mut sheet = Sheet::from(of_contents(facts, Rehearsed::Upgrade, &Names::new(facts, hide_paths)));
-    decide(&mut sheet);
-    sheet.copy
+    let mut report =
+        RehearsalReport::from(of_contents(facts, Rehearsed::Upgrade, &Names::new(facts, hide_paths)));
+    decide(&mut report);
+    report.copy
 }
 
 /// Judges what the copy holds and what its clients get. What the operator has accepted decides nothing.
@@ -39,14 +40,14 @@ pub fn judge_rehearsal(
     seen: &RehearsalFacts,
     accepted: &[Acceptance],
     hide_paths: bool,
-) -> Sheet {
+) -> RehearsalReport {
     let names = Names::new(facts, hide_paths);
     seen.clients.iter().for_each(|clients| clients::register(clients, &names));
     let mut accepted = Acceptances::new(accepted);
     let facts = accepted.without_what_is_gone(facts);
-    let mut sheet = Sheet::from(of_contents(&facts, seen.rehearsed, &names));
-    (sheet.rehearsed, sheet.checks) = (seen.rehearsed, seen.checks.clone());
-    sheet.kms_opening = seen
+    let mut report = RehearsalReport::from(of_contents(&facts, seen.rehearsed, &names));
+    (report.rehearsed, report.checks) = (seen.rehearsed, seen.checks.clone());
+    report.kms_opening = seen
         .kms_opening
         .clone()
         .map(|opening| KmsOpening { address: names.path(&opening.address), ..opening });
@@ -54,23 +55,23 @@ pub fn judge_rehearsal(
     if let Some(clients) = &seen.clients {
         let mut judged = clients::judge(clients, &mut accepted, &names, &mut found);
         let old = facts.control.as_ref().or(facts.before.as_ref());
-        judged.things_used = coverage::things_used(clients, &sheet.copy.things, old, &names);
-        coverage::judge(clients, &judged, &mut sheet.copy, &mut accepted, &names, &mut found);
-        sheet.clients = Some(judged);
+        judged.things_used = coverage::things_used(clients, &report.copy.things, old, &names);
+        coverage::judge(clients, &judged, &mut report.copy, &mut accepted, &names, &mut found);
+        report.clients = Some(judged);
     }
-    user_scripts::judge(&facts, seen, &sheet.copy, &names, &mut found);
+    user_scripts::judge(&facts, seen, &report.copy, &names, &mut found);
     accepted.report(&names, &mut found);
     // Whom it concerns comes before why.
-    sheet.copy.findings.splice(..0, found.0);
-    decide(&mut sheet);
-    sheet
+    report.copy.findings.splice(..0, found.0);
+    decide(&mut report);
+    report
 }
 
-fn decide(sheet: &mut Sheet) {
+fn decide(report: &mut RehearsalReport) {
     // Stable, so that findings of the same gravity keep their order.
-    sheet.copy.findings.sort_by_key(|finding| std::cmp::Reverse(finding.verdict));
-    sheet.copy.verdict = sheet.copy.findings.first().map_or(Verdict::Pass, |finding| finding.verdict);
-    sheet.copy.headline = headline::headline(sheet);
+    report.copy.findings.sort_by_key(|finding| std::cmp::Reverse(finding.verdict));
+    report.copy.verdict = report.copy.findings.first().map_or(Verdict::Pass, |finding| finding.verdict);
+    report.copy.headline = headline::headline(report);
 }
 
 /// The upgrade report without its verdict and headline.
@@ -78,7 +79,7 @@ fn of_contents(facts: &CopyFacts, rehearsed: Rehearsed, names: &Names) -> Upgrad
     let old = facts.control.as_ref().or(facts.before.as_ref());
     let new = facts.after.as_ref();
     let (logs, logs_usual) = new_log_messages::new(facts, names);
-    let mut sheet = UpgradeReport {
+    let mut report = UpgradeReport {
         version: COPY_SHEET_VERSION,
         verdict: Verdict::Inconclusive,
         headline: String::new(),
@@ -108,23 +109,25 @@ fn of_contents(facts: &CopyFacts, rehearsed: Rehearsed, names: &Names) -> Upgrad
         kept: facts.kept.clone(),
     };
     if let (Some(old), Some(new)) = (old, new) {
-        sheet.things = inventory_rows::rows(facts, old, new, names);
+        report.things = inventory_rows::rows(facts, old, new, names);
         // Removing a mount can be the purpose of a change.
-        for row in
-            sheet.things.iter_mut().filter(|row| rehearsed == Rehearsed::Change && row.after == Seen::Missing)
+        for row in report
+            .things
+            .iter_mut()
+            .filter(|row| rehearsed == Rehearsed::Change && row.after == Seen::Missing)
         {
             (row.verdict, row.why, row.advice) =
                 (Verdict::Pass, "The change removes it.".to_owned(), String::new());
         }
-        sheet.secrets = inventory_changes::secrets(old, new, names);
-        sheet.counts = inventory_changes::counts(old, new, names);
+        report.secrets = inventory_changes::secrets(old, new, names);
+        report.counts = inventory_changes::counts(old, new, names);
         let first = facts.before.as_ref().unwrap_or(old);
         let changes = inventory_changes::settings(first, facts.control.as_ref(), new, names);
-        (sheet.changes, sheet.answers_compared, sheet.answers_changed) =
+        (report.changes, report.answers_compared, report.answers_changed) =
             (changes.rows, changes.compared, changes.changed);
     }
-    sheet.findings = findings::findings(facts, rehearsed, &sheet, old, names);
-    sheet
+    report.findings = findings::findings(facts, rehearsed, &report, old, names);
+    report
 }
 
 fn without_names(step: &CopyStep, names: &Names) -> CopyStep {

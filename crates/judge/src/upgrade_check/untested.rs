@@ -70,7 +70,7 @@ const WORLDS: [ExternalDependency; 9] = [
     },
 ];
 
-const NO_NETWORK: &str = "The laboratory has no network, so that the copy cannot touch production.";
+const NO_NETWORK: &str = "The sandbox has no network, so that the copy cannot touch production.";
 
 pub(super) fn untested(
     facts: &CopyFacts,
@@ -102,7 +102,7 @@ pub(super) fn untested(
     untested.push(NotTested {
         what: "Your configuration files and certificates".to_owned(),
         used_by: Vec::new(),
-        why: "The laboratory starts the servers with a configuration of its own.".to_owned(),
+        why: "The sandbox starts the servers with a configuration of its own.".to_owned(),
         advice: "Start the new version once with your configuration on an empty test machine.".to_owned(),
     });
     if facts.load.is_none() {

@@ -8,7 +8,7 @@ use vaultquake_model::{Aborted, Cause, CheckRun, CopyFacts, RehearsalFacts, Rehe
 pub(super) fn judge(
     facts: &CopyFacts,
     seen: &RehearsalFacts,
-    sheet: &UpgradeReport,
+    report: &UpgradeReport,
     names: &Names,
     found: &mut Findings,
 ) {
@@ -37,7 +37,7 @@ pub(super) fn judge(
         None => {}
     }
     let is_same = seen.clients.as_ref().is_some_and(|clients| clients.differences.is_empty());
-    if seen.rehearsed == Rehearsed::Change && is_same && sheet.answers_changed == 0 {
+    if seen.rehearsed == Rehearsed::Change && is_same && report.answers_changed == 0 {
         let advice = "If it should have, check that it uses VAULT_ADDR and VAULT_TOKEN.";
         found.add(Pass, "The command of --change altered no setting and no response.", advice);
     }

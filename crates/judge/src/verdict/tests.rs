@@ -402,8 +402,8 @@ fn a_folder_cut_off_anywhere_never_passes() {
 #[test]
 fn an_upgrade_without_a_snapshot_is_a_no_go() {
     let whole = SnapshotFirst { node: Some(node("n1")), bytes: 1, ..SnapshotFirst::default() };
-    let sheet = |snapshot| judge(&with(passing(), 11e3, Event::SnapshotFirst(snapshot))).rehearsal;
-    assert_eq!(sheet(whole.clone()), None, "nothing was upgraded, and nothing spoke against it");
-    let refused = sheet(SnapshotFirst { trouble: Some("no space left".into()), ..whole }).unwrap();
+    let report = |snapshot| judge(&with(passing(), 11e3, Event::SnapshotFirst(snapshot))).rehearsal;
+    assert_eq!(report(whole.clone()), None, "nothing was upgraded, and nothing spoke against it");
+    let refused = report(SnapshotFirst { trouble: Some("no space left".into()), ..whole }).unwrap();
     assert!(!refused.go && refused.steps.is_empty());
 }

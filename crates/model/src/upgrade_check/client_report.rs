@@ -6,20 +6,20 @@ use serde::{Deserialize, Serialize};
 /// The content of `copy.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct Sheet {
+pub struct RehearsalReport {
     #[serde(flatten)]
     pub copy: UpgradeReport,
     #[serde(default)]
     pub rehearsed: Rehearsed,
     #[serde(default)]
-    pub clients: Option<ClientSheet>,
+    pub clients: Option<ClientReport>,
     #[serde(default)]
     pub checks: Vec<CheckRun>,
     #[serde(default)]
     pub kms_opening: Option<KmsOpening>,
 }
 
-impl From<UpgradeReport> for Sheet {
+impl From<UpgradeReport> for RehearsalReport {
     fn from(copy: UpgradeReport) -> Self {
         Self { copy, rehearsed: Rehearsed::Upgrade, clients: None, checks: Vec::new(), kms_opening: None }
     }
@@ -27,7 +27,7 @@ impl From<UpgradeReport> for Sheet {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct ClientSheet {
+pub struct ClientReport {
     pub clients: u64,
     pub requests: u64,
     /// Requests that other clients with the same rules stood in for.

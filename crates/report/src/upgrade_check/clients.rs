@@ -3,15 +3,17 @@
 use super::section::Section;
 use super::section::Shape::{Number, Short, Text};
 use crate::number_format::{count, counted};
-use vaultquake_model::{CheckRun, ClientSheet, DifferenceRow, Effect, LogFate, ResponseSeen, Sheet};
+use vaultquake_model::{
+    CheckRun, ClientReport, DifferenceRow, Effect, LogFate, RehearsalReport, ResponseSeen,
+};
 
-pub(super) fn sections(sheet: &Sheet) -> Vec<Section> {
-    let clients = sheet.clients.iter().flat_map(|clients| [affected(clients), responses(clients)]);
-    clients.chain([checks(&sheet.checks)]).collect()
+pub(super) fn sections(report: &RehearsalReport) -> Vec<Section> {
+    let clients = report.clients.iter().flat_map(|clients| [affected(clients), responses(clients)]);
+    clients.chain([checks(&report.checks)]).collect()
 }
 
-pub(super) fn log(sheet: &Sheet) -> Option<Section> {
-    let log = sheet.clients.as_ref()?.log.as_ref()?;
+pub(super) fn log(report: &RehearsalReport) -> Option<Section> {
+    let log = report.clients.as_ref()?.log.as_ref()?;
     // Rounded down, so that 100 % is all.
     let share = |times: u64| format!("{} %", (times * 1000 / log.requests.max(1)) as f64 / 10.0);
     let mut intro = format!(
@@ -68,7 +70,7 @@ fn why(fate: LogFate) -> &'static str {
 }
 
 /// For the head of the page, where the owner of a client looks for its name.
-pub(super) fn in_short(clients: &ClientSheet) -> Vec<String> {
+pub(super) fn in_short(clients: &ClientReport) -> Vec<String> {
     const NAMED_MAX: usize = 15;
     let line = |(what, clients): (&str, &Vec<String>)| {
         // Without the auth method and the role.
@@ -83,14 +85,14 @@ pub(super) fn in_short(clients: &ClientSheet) -> Vec<String> {
     [("Refused", &clients.losing), ("More access", &clients.gaining)].into_iter().filter_map(line).collect()
 }
 
-fn affected(clients: &ClientSheet) -> Section {
+fn affected(clients: &ClientReport) -> Section {
     let rows = [("lose access", &clients.losing), ("gain access", &clients.gaining)].into_iter();
     let rows =
         rows.flat_map(|(what, names)| names.iter().map(move |name| vec![name.clone(), what.to_owned()]));
     Section::new("Clients concerned", "", &[("Client", Text), ("Would", Short)]).with(rows.collect())
 }
 
-fn responses(clients: &ClientSheet) -> Section {
+fn responses(clients: &ClientReport) -> Section {
     let response = |seen: &ResponseSeen| match seen.status {
         0 => "the connection is closed".to_owned(),
         status => format!("{status} {}", seen.error).trim_end().to_owned(),

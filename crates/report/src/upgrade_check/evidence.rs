@@ -5,22 +5,22 @@ use super::section::{Section, bytes};
 use crate::number_format;
 use vaultquake_model::{
     AttemptRow, CopyStage, CopyStep, CountRow, KmsOpening, KmsOutcome, KmsRequests, LogLevel, LogRow,
-    SecretsRow, Seen, SettingsChange, Sheet, ThingRow, UpgradeReport, Verdict,
+    RehearsalReport, SecretsRow, Seen, SettingsChange, ThingRow, UpgradeReport, Verdict,
 };
 
-pub(super) fn sections(whole: &Sheet) -> Vec<Section> {
-    let sheet = &whole.copy;
+pub(super) fn sections(whole: &RehearsalReport) -> Vec<Section> {
+    let report = &whole.copy;
     let mut sections = vec![
-        things(sheet, whole.clients.as_ref().map_or(&[], |clients| &clients.things_used)),
-        steps(sheet),
-        secrets(sheet),
-        counts(sheet),
-        changes(sheet),
-        logs(sheet),
-        laboratory(sheet),
+        things(report, whole.clients.as_ref().map_or(&[], |clients| &clients.things_used)),
+        steps(report),
+        secrets(report),
+        counts(report),
+        changes(report),
+        logs(report),
+        sandbox(report),
     ];
     sections.extend(whole.kms_opening.as_ref().map(opening));
-    sections.push(kept(sheet));
+    sections.push(kept(report));
     sections
 }
 
@@ -35,8 +35,8 @@ fn seen(seen: Seen, is_used: bool) -> &'static str {
 }
 
 /// `used` has the places of the rows that clients used.
-fn things(sheet: &UpgradeReport, used: &[usize]) -> Section {
-    let mut rows: Vec<(usize, &ThingRow)> = sheet.things.iter().enumerate().collect();
+fn things(report: &UpgradeReport, used: &[usize]) -> Section {
+    let mut rows: Vec<(usize, &ThingRow)> = report.things.iter().enumerate().collect();
     // What needs a look comes first.
     rows.sort_by_key(|(_, row)| match row.verdict {
         Verdict::Fail => 0,
@@ -83,7 +83,7 @@ fn stage(stage: CopyStage) -> &'static str {
     }
 }
 
-fn steps(sheet: &UpgradeReport) -> Section {
+fn steps(report: &UpgradeReport) -> Section {
     let time = |ms: Option<f64>, none: &str| ms.map_or_else(|| none.to_owned(), number_format::duration);
     let row = |step: &CopyStep| {
         let outage = match (step.outage_ms, &step.outage_of) {
@@ -111,11 +111,11 @@ fn steps(sheet: &UpgradeReport) -> Section {
         ("Longest outage", Number),
         ("Peak memory", Number),
     ];
-    let intro = sheet.load.as_ref().map(|load| format!("Load: {}", load.said)).unwrap_or_default();
-    Section::new("Step by step", intro, &columns).with(sheet.steps.iter().map(row).collect())
+    let intro = report.load.as_ref().map(|load| format!("Load: {}", load.said)).unwrap_or_default();
+    Section::new("Step by step", intro, &columns).with(report.steps.iter().map(row).collect())
 }
 
-fn secrets(sheet: &UpgradeReport) -> Section {
+fn secrets(report: &UpgradeReport) -> Section {
     let row = |row: &SecretsRow| {
         let counts =
             [row.compared, row.same, row.compared - row.same, row.not_compared].map(number_format::count);
@@ -133,19 +133,19 @@ fn secrets(sheet: &UpgradeReport) -> Section {
         ("First that differ", Text),
     ];
     let intro = "Values were compared by digests with a random key that no longer exists.";
-    Section::new("Secrets", intro, &columns).with(sheet.secrets.iter().map(row).collect())
+    Section::new("Secrets", intro, &columns).with(report.secrets.iter().map(row).collect())
 }
 
-fn counts(sheet: &UpgradeReport) -> Section {
+fn counts(report: &UpgradeReport) -> Section {
     let number = |number: Option<u64>| number.map_or_else(|| "unknown".to_owned(), number_format::count);
     let row = |row: &CountRow| vec![row.what.clone(), number(row.before), number(row.after)];
     let columns = [("Number of", Text), ("Before", Number), ("After", Number)];
-    Section::new("Numbers", "", &columns).with(sheet.counts.iter().map(row).collect())
+    Section::new("Numbers", "", &columns).with(report.counts.iter().map(row).collect())
 }
 
-fn changes(sheet: &UpgradeReport) -> Section {
+fn changes(report: &UpgradeReport) -> Section {
     let (changed, compared) =
-        (number_format::count(sheet.answers_changed), number_format::count(sheet.answers_compared));
+        (number_format::count(report.answers_changed), number_format::count(report.answers_compared));
     let intro = format!("{changed} of {compared} answers about settings differ afterwards.");
     let row = |change: &SettingsChange| {
         let further = match change.further {
@@ -154,14 +154,14 @@ fn changes(sheet: &UpgradeReport) -> Section {
         };
         vec![format!("{}{further}", change.path), change.change.clone()]
     };
-    let rows = sheet.changes.iter().map(row).collect();
+    let rows = report.changes.iter().map(row).collect();
     let mut section = Section::new("Changed settings", intro, &[("Path", Text), ("Change", Text)]).with(rows);
-    let shown: u64 = sheet.changes.iter().map(|change| change.further + 1).sum();
-    section.more += sheet.answers_changed.saturating_sub(shown) as usize;
+    let shown: u64 = report.changes.iter().map(|change| change.further + 1).sum();
+    section.more += report.answers_changed.saturating_sub(shown) as usize;
     section
 }
 
-fn logs(sheet: &UpgradeReport) -> Section {
+fn logs(report: &UpgradeReport) -> Section {
     let row = |row: &LogRow| {
         let level = match row.level {
             LogLevel::Warning => "warning",
@@ -184,16 +184,16 @@ fn logs(sheet: &UpgradeReport) -> Section {
         [("Level", Short), ("Message", Text), ("Times", Number), ("Nodes", Short), ("What it means", Text)];
     let intro = format!(
         "Only the new version logs these. {} further new lines are usual after a restart or without a network.",
-        number_format::count(sheet.logs_usual)
+        number_format::count(report.logs_usual)
     );
-    Section::new("New log messages", intro, &columns).with(sheet.logs.iter().map(row).collect())
+    Section::new("New log messages", intro, &columns).with(report.logs.iter().map(row).collect())
 }
 
 /// The proof of isolation, and what the copy would have done to the world.
-fn laboratory(sheet: &UpgradeReport) -> Section {
-    let mut intro = sheet.isolation.clone();
-    if sheet.attempts.is_empty() {
-        return Section::new("The laboratory", intro, &[]);
+fn sandbox(report: &UpgradeReport) -> Section {
+    let mut intro = report.isolation.clone();
+    if report.attempts.is_empty() {
+        return Section::new("The sandbox", intro, &[]);
     }
     intro.push_str(" None of the following attempts got out.");
     let row = |row: &AttemptRow| {
@@ -201,7 +201,7 @@ fn laboratory(sheet: &UpgradeReport) -> Section {
         vec![row.what.clone(), row.by.clone(), number_format::count(row.times), stages.join(", ")]
     };
     let columns = [("The copy tried to", Text), ("By", Text), ("Times", Number), ("During", Text)];
-    Section::new("The laboratory", intro, &columns).with(sheet.attempts.iter().map(row).collect())
+    Section::new("The sandbox", intro, &columns).with(report.attempts.iter().map(row).collect())
 }
 
 /// Every request that the copy sent to its KMS.
@@ -217,7 +217,7 @@ fn opening(opening: &KmsOpening) -> Section {
         vec![row.what.clone(), outcome.to_owned(), number_format::count(row.count), first, last]
     };
     let intro = format!(
-        "The laboratory had one opening, for the seal `{}` at {}. It was open for {} in all. Each request was one connection.",
+        "The sandbox had one opening, for the seal `{}` at {}. It was open for {} in all. Each request was one connection.",
         opening.seal,
         opening.address,
         number_format::duration(opening.open_ms)
@@ -227,8 +227,8 @@ fn opening(opening: &KmsOpening) -> Section {
     Section::new("The opening to the KMS", intro, &columns).with(opening.requests.iter().map(row).collect())
 }
 
-fn kept(sheet: &UpgradeReport) -> Section {
-    let rows = sheet.kept.iter().map(|kept| vec![kept.clone()]).collect();
+fn kept(report: &UpgradeReport) -> Section {
+    let rows = report.kept.iter().map(|kept| vec![kept.clone()]).collect();
     let intro = "These parts of the copy were not removed. They contain your production data.";
     Section::new("Kept", intro, &[("What", Text)]).with(rows)
 }

@@ -5,21 +5,21 @@ use super::sections::sections;
 use super::{about, title, word};
 use crate::markdown::{escape, icon};
 use std::fmt::Write;
-use vaultquake_model::Sheet;
+use vaultquake_model::RehearsalReport;
 
 const ROWS_MAX: usize = 50;
 
-pub fn sheet_markdown(whole: &Sheet) -> String {
-    let sheet = &whole.copy;
+pub fn upgrade_report_markdown(whole: &RehearsalReport) -> String {
+    let report = &whole.copy;
     let mut text = String::new();
     // Writing to a String cannot fail.
-    let _ = writeln!(text, "## {} {}: {}\n", icon(sheet.verdict), word(sheet), escape(&title(whole)));
-    let _ = writeln!(text, "**{}**", escape(&sheet.headline));
+    let _ = writeln!(text, "## {} {}: {}\n", icon(report.verdict), word(report), escape(&title(whole)));
+    let _ = writeln!(text, "**{}**", escape(&report.headline));
     for section in sections(whole) {
         table(&mut text, &section);
     }
     let about: Vec<String> =
-        about(sheet).into_iter().map(|(name, value)| format!("{name}: {value}")).collect();
+        about(report).into_iter().map(|(name, value)| format!("{name}: {value}")).collect();
     let _ = writeln!(text, "\n{}", escape(&about.join(" · ")));
     text
 }
@@ -45,7 +45,7 @@ fn table(text: &mut String, section: &Section) {
     }
     let more = section.rows.len().saturating_sub(ROWS_MAX) + section.more;
     if more > 0 {
-        let _ = writeln!(text, "\n… {more} more rows in the saved sheet");
+        let _ = writeln!(text, "\n… {more} more rows in the saved report");
     }
     if !section.is_first {
         let _ = writeln!(text, "\n</details>");

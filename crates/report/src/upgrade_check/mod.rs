@@ -9,56 +9,56 @@ mod section;
 mod sections;
 mod terminal;
 
-pub use markdown::sheet_markdown;
-pub use page::sheet_html;
-pub use terminal::sheet_terminal;
+pub use markdown::upgrade_report_markdown;
+pub use page::upgrade_report_html;
+pub use terminal::upgrade_report_terminal;
 
-use vaultquake_model::{Rehearsed, Sheet, UpgradeReport, Verdict};
+use vaultquake_model::{RehearsalReport, Rehearsed, UpgradeReport, Verdict};
 
-/// Like [`sheet_html`], for an upgrade report without clients.
-pub fn copy_html(sheet: &UpgradeReport) -> String {
-    sheet_html(&sheet.clone().into())
+/// Like [`upgrade_report_html`], for an upgrade report without clients.
+pub fn copy_html(report: &UpgradeReport) -> String {
+    upgrade_report_html(&report.clone().into())
 }
 
-/// Like [`sheet_markdown`], for an upgrade report without clients.
-pub fn copy_markdown(sheet: &UpgradeReport) -> String {
-    sheet_markdown(&sheet.clone().into())
+/// Like [`upgrade_report_markdown`], for an upgrade report without clients.
+pub fn copy_markdown(report: &UpgradeReport) -> String {
+    upgrade_report_markdown(&report.clone().into())
 }
 
-/// Like [`sheet_terminal`], for an upgrade report without clients.
-pub fn copy_terminal(sheet: &UpgradeReport, colour: bool) -> String {
-    sheet_terminal(&sheet.clone().into(), colour)
+/// Like [`upgrade_report_terminal`], for an upgrade report without clients.
+pub fn copy_terminal(report: &UpgradeReport, colour: bool) -> String {
+    upgrade_report_terminal(&report.clone().into(), colour)
 }
 
-fn word(sheet: &UpgradeReport) -> &'static str {
-    match sheet.verdict {
+fn word(report: &UpgradeReport) -> &'static str {
+    match report.verdict {
         Verdict::Pass => "GO",
         Verdict::Fail => "NO-GO",
         Verdict::Inconclusive => "INCONCLUSIVE",
     }
 }
 
-fn title(sheet: &Sheet) -> String {
-    let (from, to) = (&sheet.copy.from, &sheet.copy.to);
-    match sheet.rehearsed {
+fn title(report: &RehearsalReport) -> String {
+    let (from, to) = (&report.copy.from, &report.copy.to);
+    match report.rehearsed {
         Rehearsed::Change => format!("A change on {} {}", from.product, from.version),
         _ => format!("{} {} → {} {}", from.product, from.version, to.product, to.version),
     }
 }
 
 /// Names and values for the top of the report.
-fn about(sheet: &UpgradeReport) -> Vec<(&'static str, String)> {
+fn about(report: &UpgradeReport) -> Vec<(&'static str, String)> {
     const TIME: &str = "%Y-%m-%d %H:%M UTC";
-    let began = sheet.began_at.strftime(TIME).to_string();
-    let mut about = vec![("Rehearsed", began), ("Took", crate::number_format::duration(sheet.took_ms))];
-    about.push(("Snapshot", section::bytes(sheet.snapshot_bytes)));
-    if let Some(taken) = sheet.snapshot_taken_at {
+    let began = report.began_at.strftime(TIME).to_string();
+    let mut about = vec![("Rehearsed", began), ("Took", crate::number_format::duration(report.took_ms))];
+    about.push(("Snapshot", section::bytes(report.snapshot_bytes)));
+    if let Some(taken) = report.snapshot_taken_at {
         about.push(("Snapshot taken", taken.strftime(TIME).to_string()));
     }
-    if let Some(ms) = sheet.restore_ms {
+    if let Some(ms) = report.restore_ms {
         about.push(("Restored in", crate::number_format::duration(ms)));
     }
-    if sheet.paths_hidden {
+    if report.paths_hidden {
         about.push(("Paths", "replaced by tokens".to_owned()));
     }
     about

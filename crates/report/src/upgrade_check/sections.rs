@@ -2,28 +2,28 @@
 
 use super::section::{Section, Shape};
 use super::{clients, evidence};
-use vaultquake_model::{CopyFinding, NotTested, Rehearsed, Sheet, UpgradeReport, Verdict};
+use vaultquake_model::{CopyFinding, NotTested, RehearsalReport, Rehearsed, UpgradeReport, Verdict};
 
 /// All sections that have something to say.
-pub(super) fn sections(whole: &Sheet) -> Vec<Section> {
-    let (sheet, is_upgrade) = (&whole.copy, whole.rehearsed == Rehearsed::Upgrade);
+pub(super) fn sections(whole: &RehearsalReport) -> Vec<Section> {
+    let (report, is_upgrade) = (&whole.copy, whole.rehearsed == Rehearsed::Upgrade);
     let mut sections = vec![against(whole)];
     sections.extend(clients::log(whole).map(Section::first));
-    sections.extend([not_tested(sheet), attention(sheet, is_upgrade)]);
-    sections.extend(is_upgrade.then(|| way_back(sheet)));
+    sections.extend([not_tested(report), attention(report, is_upgrade)]);
+    sections.extend(is_upgrade.then(|| way_back(report)));
     sections.extend(clients::sections(whole));
     sections.extend(evidence::sections(whole));
     sections.retain(|section| !section.rows.is_empty() || section.columns.is_empty());
     sections
 }
 
-fn findings(sheet: &UpgradeReport, wanted: impl Fn(&CopyFinding) -> bool) -> Vec<Vec<String>> {
-    let findings = sheet.findings.iter().filter(|finding| wanted(finding));
+fn findings(report: &UpgradeReport, wanted: impl Fn(&CopyFinding) -> bool) -> Vec<Vec<String>> {
+    let findings = report.findings.iter().filter(|finding| wanted(finding));
     findings.map(|finding| vec![finding.what.clone(), finding.advice.clone()]).collect()
 }
 
-fn against(whole: &Sheet) -> Section {
-    let sheet = &whole.copy;
+fn against(whole: &RehearsalReport) -> Section {
+    let report = &whole.copy;
     let intro = match whole
         .clients
         .as_ref()
@@ -33,11 +33,11 @@ fn against(whole: &Sheet) -> Section {
         false => "",
     };
     let columns = [("Finding", Shape::Text), ("What to do", Shape::Text)];
-    let rows = findings(sheet, |finding| finding.verdict != Verdict::Pass);
+    let rows = findings(report, |finding| finding.verdict != Verdict::Pass);
     Section::new("Why not", intro, &columns).with(rows).first()
 }
 
-fn not_tested(sheet: &UpgradeReport) -> Section {
+fn not_tested(report: &UpgradeReport) -> Section {
     let columns = [("Not tested", Shape::Text), ("Used by", Shape::Text), ("How to test it", Shape::Text)];
     let row = |part: &NotTested| {
         let used_by = match part.used_by.len() {
@@ -54,12 +54,12 @@ fn not_tested(sheet: &UpgradeReport) -> Section {
     };
     let intro = "The copy had no network, so that it could not touch production. The following parts can fail although \
                  everything else works.";
-    Section::new("Not tested", intro, &columns).with(sheet.not_tested.iter().map(row).collect()).first()
+    Section::new("Not tested", intro, &columns).with(report.not_tested.iter().map(row).collect()).first()
 }
 
-fn attention(sheet: &UpgradeReport, is_upgrade: bool) -> Section {
+fn attention(report: &UpgradeReport, is_upgrade: bool) -> Section {
     let columns = [("Change", Shape::Text), ("What to do", Shape::Text)];
-    let rows = findings(sheet, |finding| finding.verdict == Verdict::Pass);
+    let rows = findings(report, |finding| finding.verdict == Verdict::Pass);
     let (title, intro) = match is_upgrade {
         true => ("Before the upgrade", "These changes do not prevent the upgrade, but need a look."),
         false => ("Before the change", "None of this prevents it."),
@@ -67,6 +67,6 @@ fn attention(sheet: &UpgradeReport, is_upgrade: bool) -> Section {
     Section::new(title, intro, &columns).with(rows).first()
 }
 
-fn way_back(sheet: &UpgradeReport) -> Section {
-    Section::new("Way back", sheet.way_back.said.clone(), &[]).first()
+fn way_back(report: &UpgradeReport) -> Section {
+    Section::new("Way back", report.way_back.said.clone(), &[]).first()
 }

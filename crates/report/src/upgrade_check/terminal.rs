@@ -4,17 +4,17 @@
 use super::sections::sections;
 use super::{title, word};
 use crate::terminal::{Colours, Lines};
-use vaultquake_model::Sheet;
+use vaultquake_model::RehearsalReport;
 
 const ROWS_MAX: usize = 12;
 
 /// Ends with a line break.
-pub fn sheet_terminal(whole: &Sheet, colour: bool) -> String {
-    let sheet = &whole.copy;
+pub fn upgrade_report_terminal(whole: &RehearsalReport, colour: bool) -> String {
+    let report = &whole.copy;
     let ink = Colours { colour };
     let mut out = Lines::default();
-    out.line(format!("{}  {}", ink.verdict(sheet.verdict, word(sheet)), ink.bold(&title(whole))));
-    out.wrapped(&sheet.headline, "  ", "  ", |text| text.to_owned());
+    out.line(format!("{}  {}", ink.verdict(report.verdict, word(report)), ink.bold(&title(whole))));
+    out.wrapped(&report.headline, "  ", "  ", |text| text.to_owned());
     for section in sections(whole).iter().filter(|section| section.is_first) {
         out.line(String::new());
         out.line(ink.bold(section.title));

@@ -200,11 +200,11 @@ impl Shared {
         });
         let (operation, fields) = admitted.map_err(|refusal| {
             self.record(refusal.words(), KmsOutcome::Refused);
-            (403, format!("the laboratory refuses {}", refusal.words()))
+            (403, format!("the sandbox refuses {}", refusal.words()))
         })?;
         if !self.ledger.lock().unwrap().is_open() {
             self.record(operation.words(), KmsOutcome::Closed);
-            return Err((403, "the opening of the laboratory is closed".to_owned()));
+            return Err((403, "the opening of the sandbox is closed".to_owned()));
         }
         let sent = self.kms.send(operation, fields).await;
         self.ledger.lock().unwrap().record_sent(operation, sent.as_ref().err());

@@ -6,11 +6,11 @@ use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::testing::{client_facts, copy_facts, lost_access};
 use vaultquake_model::*;
 
-fn of_clients(seen: &RehearsalFacts, accepted: &[Accepted]) -> Sheet {
+fn of_clients(seen: &RehearsalFacts, accepted: &[Accepted]) -> RehearsalReport {
     of(&copy_facts(), seen, accepted)
 }
 
-fn of(facts: &CopyFacts, seen: &RehearsalFacts, accepted: &[Accepted]) -> Sheet {
+fn of(facts: &CopyFacts, seen: &RehearsalFacts, accepted: &[Accepted]) -> RehearsalReport {
     let accepted = accepted.iter().map(|what| Acceptance { what: what.clone(), reason: "intended".into() });
     judge_rehearsal(facts, seen, &accepted.collect::<Vec<_>>(), false)
 }
@@ -34,11 +34,11 @@ fn lost_and_gained_access_are_no_go_and_another_response_is_not() {
 
 #[test]
 fn only_what_was_used_works() {
-    let sheet = of_clients(&client_facts(Vec::new()), &[]);
+    let report = of_clients(&client_facts(Vec::new()), &[]);
     let used =
-        sheet.clients.unwrap().things_used.into_iter().map(|place| sheet.copy.things[place].path.as_str());
+        report.clients.unwrap().things_used.into_iter().map(|place| report.copy.things[place].path.as_str());
     assert_eq!(used.collect::<Vec<_>>(), ["secret", "transit", "approle"]);
-    assert_eq!(sheet.copy.not_tested[0].used_by, ["database", "pki", "auth/corp"]);
+    assert_eq!(report.copy.not_tested[0].used_by, ["database", "pki", "auth/corp"]);
 }
 
 #[test]
@@ -102,8 +102,8 @@ fn a_setting_that_is_gone_decides_if_it_had_a_value_and_restricted_access() {
                 .fields
                 .insert(format!("/{field}"), digest);
         }
-        let sheet = of(&facts, &client_facts(Vec::new()), accepted).copy;
-        (sheet.verdict, sheet.findings.iter().any(|found| found.what.contains(field)))
+        let report = of(&facts, &client_facts(Vec::new()), accepted).copy;
+        (report.verdict, report.findings.iter().any(|found| found.what.contains(field)))
     };
     assert_eq!(without("allowed_organizations", 7, &[]), (Fail, true));
     assert_eq!(without("allowed_organizations", NO_VALUE, &[]), (Pass, false));
@@ -135,9 +135,9 @@ fn a_policy_that_cannot_be_parsed_is_not_gone() {
         .iter_mut()
         .find(|resource| resource.kind == ResourceKind::Policy);
     policy.unwrap().state = ThingState::Stuck { why: "failed to parse policy".into() };
-    let sheet = of(&facts, &client_facts(Vec::new()), &[]).copy;
+    let report = of(&facts, &client_facts(Vec::new()), &[]).copy;
     assert_eq!(
-        decisive(&sheet),
+        decisive(&report),
         ["Still there, but the server cannot read it (failed to parse policy): shop."]
     );
 }

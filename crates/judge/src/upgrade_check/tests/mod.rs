@@ -8,36 +8,36 @@ use vaultquake_model::{
     Aborted, Cause, CopyStage, CutList, Inventory, IsolationProof, ResourceKind, RollbackResult, ThingState,
 };
 
-fn decisive(sheet: &UpgradeReport) -> Vec<&str> {
-    let findings = sheet.findings.iter().filter(|finding| finding.verdict != Verdict::Pass);
+fn decisive(report: &UpgradeReport) -> Vec<&str> {
+    let findings = report.findings.iter().filter(|finding| finding.verdict != Verdict::Pass);
     findings.map(|finding| finding.what.as_str()).collect()
 }
 
 #[test]
 fn an_upgrade_after_which_everything_works_is_a_go() {
-    let sheet = judge(&copy_facts(), false);
-    assert_eq!((sheet.verdict, decisive(&sheet)), (Verdict::Pass, vec![]));
-    assert_eq!((sheet.secrets[0].compared, sheet.secrets[0].same), (250, 250));
-    assert_eq!((sheet.logs.len(), sheet.answers_changed), (0, 0));
+    let report = judge(&copy_facts(), false);
+    assert_eq!((report.verdict, decisive(&report)), (Verdict::Pass, vec![]));
+    assert_eq!((report.secrets[0].compared, report.secrets[0].same), (250, 250));
+    assert_eq!((report.logs.len(), report.answers_changed), (0, 0));
     // What cannot be tested here is named with the things that use it.
-    let directory = sheet.not_tested.iter().find(|part| part.what.contains("LDAP")).unwrap();
+    let directory = report.not_tested.iter().find(|part| part.what.contains("LDAP")).unwrap();
     assert_eq!(directory.used_by, ["auth/corp"]);
-    assert!(sheet.not_tested.iter().any(|part| part.used_by == ["database/config/orders"]));
+    assert!(report.not_tested.iter().any(|part| part.used_by == ["database/config/orders"]));
 }
 
 #[test]
 fn what_breaks_is_named_with_its_reason() {
-    let sheet = judge(&moved_copy(), false);
-    assert_eq!(sheet.verdict, Verdict::Fail);
-    assert!(sheet.headline.contains("1 secrets engine and 1 auth method"), "{}", sheet.headline);
-    let row = sheet.things.iter().find(|row| row.path == "cloud/aws").unwrap();
+    let report = judge(&moved_copy(), false);
+    assert_eq!(report.verdict, Verdict::Fail);
+    assert!(report.headline.contains("1 secrets engine and 1 auth method"), "{}", report.headline);
+    let row = report.things.iter().find(|row| row.path == "cloud/aws").unwrap();
     assert!(row.why.contains("OpenBao 2.7.2 does not contain the plugin `aws`"), "{}", row.why);
     assert!(row.advice.contains("openbao-plugins"), "{}", row.advice);
-    let found = decisive(&sheet).join("\n");
+    let found = decisive(&report).join("\n");
     assert!(found.contains("1 secret missing or different afterwards: secret/shop/017"), "{found}");
     assert!(found.contains("Policies with another text: shop"), "{found}");
-    assert_eq!(sheet.way_back.possible, Some(false));
-    assert_eq!(sheet.changes[0].change, "status 200 before, 404 after");
+    assert_eq!(report.way_back.possible, Some(false));
+    assert_eq!(report.changes[0].change, "status 200 before, 404 after");
     // The error of the mount is no finding of its own.
     assert!(!found.contains("The new version does not contain the plugin of this mount"), "{found}");
 }
@@ -50,9 +50,9 @@ fn what_was_broken_before_is_not_blamed_on_the_upgrade() {
         let mount = inventory.things.iter_mut().find(|resource| resource.path == "transit").unwrap();
         mount.state = stuck.clone();
     }
-    let sheet = judge(&facts, false);
-    assert_eq!((sheet.verdict, decisive(&sheet)), (Verdict::Pass, vec![]));
-    let row = sheet.things.iter().find(|row| row.path == "transit").unwrap();
+    let report = judge(&facts, false);
+    assert_eq!((report.verdict, decisive(&report)), (Verdict::Pass, vec![]));
+    let row = report.things.iter().find(|row| row.path == "transit").unwrap();
     assert_eq!((row.before, row.after, row.verdict), (Seen::Stuck, Seen::Stuck, Verdict::Inconclusive));
 }
 
@@ -88,8 +88,8 @@ fn without_evidence_there_is_no_go() {
     let secrets = &mut unread.after.as_mut().unwrap().secrets[0];
     secrets.digests.truncate(240);
     secrets.unread = 10;
-    let sheet = judge(&unread, false);
-    assert_eq!((sheet.verdict, sheet.secrets[0].not_compared), (Verdict::Inconclusive, 10));
+    let report = judge(&unread, false);
+    assert_eq!((report.verdict, report.secrets[0].not_compared), (Verdict::Inconclusive, 10));
 }
 
 #[test]
@@ -114,15 +114,15 @@ fn the_way_back_counts_only_if_everything_is_still_there() {
 }
 
 #[test]
-fn a_sheet_with_hidden_paths_contains_no_name_of_the_cluster() {
-    let sheet = judge(&moved_copy(), true);
-    let text = serde_json::to_string(&sheet).unwrap();
+fn a_report_with_hidden_paths_contains_no_name_of_the_cluster() {
+    let report = judge(&moved_copy(), true);
+    let text = serde_json::to_string(&report).unwrap();
     for name in ["secret/", "shop", "orders", "corp", "cloud/", "017"] {
         assert!(!text.contains(name), "{name}: {text}");
     }
     // The engineer can still see which rows belong together.
-    let row = sheet.things.iter().find(|row| row.plugin == "aws").unwrap();
-    let told = sheet.findings.iter().any(|finding| finding.what.contains(&row.path));
+    let row = report.things.iter().find(|row| row.plugin == "aws").unwrap();
+    let told = report.findings.iter().any(|finding| finding.what.contains(&row.path));
     assert!(told, "{}", row.path);
 }
 

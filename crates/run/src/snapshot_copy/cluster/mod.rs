@@ -242,7 +242,7 @@ impl CopiedCluster {
         let speed_up = json!({ "server_stabilization_time": "1s" });
         operator.post("sys/storage/raft/autopilot/configuration", speed_up).await?;
         let ca_text = ca_file.map(std::fs::read_to_string).transpose().map_err(|error| {
-            BootstrapError::Unexpected(format!("cannot read the CA of the laboratory: {error}"))
+            BootstrapError::Unexpected(format!("cannot read the CA of the sandbox: {error}"))
         })?;
         for node in others {
             cluster.start(&node.id).await?;
