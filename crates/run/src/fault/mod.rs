@@ -261,7 +261,7 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
         FaultKind::Restart => Box::new(PerNode(restart::Restart)),
         FaultKind::StepDown => Box::new(PerNode(step_down::StepDown)),
         FaultKind::Seal => Box::new(PerNode(seal::Seal)),
-        FaultKind::RotateAudit => Box::new(PerNode(rotate_audit::RotateAudit)),
+        FaultKind::RotateAudit => Box::new(rotate_audit::RotateAudit),
         FaultKind::RenewCertificate => Box::new(PerNode(certificate_renewal::Renew)),
         FaultKind::ExpireCertificate => Box::new(PerNode(certificate_renewal::Expire)),
         FaultKind::Rekey => Box::new(PerNode(key_rotation::Rekey)),

@@ -1,8 +1,9 @@
 //! `rotate-audit`: does what a log rotation does. The node's audit file is renamed, and SIGHUP tells the
 //! server to open a new one. There is nothing to heal.
 
-use super::per_node::NodeFault;
-use super::{Applied, EVERY, FaultContext, FaultError};
+use super::per_node::{NodeFault, PerNode};
+use super::{Applied, EVERY, FaultContext, FaultError, Injected, JointFault};
+use crate::observe::forwards;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -12,6 +13,8 @@ use vaultquake_cluster::backend::{Ability, Signal};
 use vaultquake_model::NodeId;
 
 pub struct RotateAudit;
+
+struct RotateOnNode;
 
 /// A server opens its files again within milliseconds of the signal.
 const REOPENED_WITHIN: Duration = Duration::from_secs(10);
@@ -23,7 +26,34 @@ struct Rotated {
     bytes: u64,
 }
 
-impl NodeFault for RotateAudit {
+impl JointFault for RotateAudit {
+    fn needs(&self) -> Vec<Ability> {
+        RotateOnNode.needs().to_vec()
+    }
+
+    /// Leaves out standbys that forward every request: they write no entry, so a rotation could show no effect.
+    async fn inject(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Injected {
+        let (mut auditing, mut left_out) = (Vec::new(), Vec::new());
+        for node in nodes {
+            match context.client(node) {
+                Ok(client) if forwards(&client.with_token(&context.access.root_token)).await => {
+                    left_out.push(format!("{node} forwards every request and writes no audit entries"));
+                }
+                _ => auditing.push(node.clone()),
+            }
+        }
+        if auditing.is_empty() {
+            return Injected { hit: Vec::new(), applied: Err(left_out.join("; ")) };
+        }
+        let mut injected = PerNode(RotateOnNode).inject(context, id, &auditing).await;
+        if let Ok(applied) = &mut injected.applied {
+            applied.evidence.extend(left_out.iter().flat_map(|why| ["; ", why]));
+        }
+        injected
+    }
+}
+
+impl NodeFault for RotateOnNode {
     fn needs(&self) -> &'static [Ability] {
         &[Ability::RotateAudit]
     }
@@ -124,10 +154,18 @@ mod tests {
     async fn a_node_whose_audit_file_is_not_known_is_left_alone() {
         let server = Scripted::start(|_, _| None).await;
         let (context, _folder) = context(&[&server], None);
-        match RotateAudit.inject(&context, &NodeId::new("n1")).await {
+        match RotateOnNode.inject(&context, &NodeId::new("n1")).await {
             Err(FaultError::NotApplicable(why)) => assert!(why.contains("n1 has no audit file"), "{why}"),
             other => panic!("{:?}", other.map(|applied| applied.evidence)),
         }
+    }
+
+    #[tokio::test]
+    async fn a_rotation_on_forwarding_standbys_alone_has_no_effect() {
+        let server = Scripted::start(|_, _| Some((307, serde_json::Value::Null))).await;
+        let (context, _folder) = context(&[&server], None);
+        let injected = RotateAudit.inject(&context, "f1", &[NodeId::new("n1")]).await;
+        assert_eq!(injected.applied.err().unwrap(), "n1 forwards every request and writes no audit entries");
     }
 
     #[tokio::test]

@@ -12,6 +12,12 @@ use vaultquake_model::{Event, NodeId};
 const ALONE: (&str, &str) = ("X-Vault-No-Request-Forwarding", "true");
 const REDIRECT: u16 = 307;
 
+/// Whether the node is a standby that forwards every request. False for a node that does not respond.
+pub async fn forwards(node: &Client) -> bool {
+    let request = Exchange { method: Method::GET, path: "sys/mounts", headers: &[ALONE], body: Body::None };
+    node.exchange(request).await.is_ok_and(|(response, _)| response.status == REDIRECT)
+}
+
 /// Writes the forwarding standbys to the journal, if there are any.
 pub async fn note_forwarding(
     nodes: &[Node],
@@ -21,12 +27,7 @@ pub async fn note_forwarding(
 ) -> Result<(), ClientError> {
     let mut forward: Vec<NodeId> = Vec::new();
     for (_, node) in nodes.iter().enumerate().filter(|(index, _)| *index != leader) {
-        let client = Client::new(&node.endpoint)?.with_token(token);
-        let asked = Exchange { method: Method::GET, path: "sys/mounts", headers: &[ALONE], body: Body::None };
-        // A node without a response is skipped here. The observers watch it all the time.
-        if let Ok((response, _)) = client.exchange(asked).await
-            && response.status == REDIRECT
-        {
+        if forwards(&Client::new(&node.endpoint)?.with_token(token)).await {
             forward.push(node.id.clone());
         }
     }

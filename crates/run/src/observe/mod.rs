@@ -44,7 +44,7 @@ pub use certificates::{note_authority, note_certificates};
 pub use database_roles::wait_for_no_roles;
 pub use decryption::decrypt_everywhere;
 pub use file_scan::{NodeRemains, RequiredScans, RunFiles, look_at_rest};
-pub use forwarding::note_forwarding;
+pub use forwarding::{forwards, note_forwarding};
 pub use read_back::{ReadSource, read_back, read_restored};
 pub use server_logs::look_through_logs;
 pub use tls_versions::probe_tls;

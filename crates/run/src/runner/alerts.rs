@@ -1,6 +1,5 @@
 //! Starts a Prometheus with the blueprint's alerts for the cluster, if the scenario expects alerts.
 
-use super::testbed::opens_metrics;
 use super::{RunError, RunRequest, Testbed};
 use crate::observe::AlertObserver;
 use std::path::{Path, absolute};
@@ -30,7 +29,7 @@ pub(super) async fn watch(
         nodes: nodes.map(|node| (node.id.as_str().to_owned(), node.endpoint.url.clone())).collect(),
         ca_file: ca_file.as_deref(),
         client: client.as_ref().map(|(certificate, key)| (certificate.as_path(), key.as_path())),
-        token: (!opens_metrics(&request.server, scenario)).then_some(token),
+        token: (!scenario.server.open_metrics).then_some(token),
         rules: &rules,
     };
     let private = absolute(folder.private()).map_err(|error| RunError::SetUp(error.to_string()))?;

@@ -103,9 +103,8 @@ impl Testbed {
         folder: &RunFolder,
         run_id: &str,
     ) -> Result<Self, RunError> {
-        let open_metrics = opens_metrics(server, scenario);
         let audit_by_api = server.product == "vault";
-        let tuning = ServerTuning { open_metrics, audit_by_api, ..scenario.server.clone() };
+        let tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
         match choice {
             BackendChoice::Behind { backend, front } => {
                 let mut testbed = Box::pin(Self::prepare(backend, server, scenario, folder, run_id)).await?;
@@ -445,10 +444,4 @@ impl bootstrap::Progress for JournalledSteps<'_> {
         self.journal.write(Event::SetUp { step: step.to_owned(), took_ms: took.as_secs_f64() * 1e3 });
         self.progress.step(step, took);
     }
-}
-
-/// Whether nodes serve their metrics without a token. A standby of Vault serves its own metrics only in this
-/// way. With a token it redirects Prometheus to the active node.
-pub(super) fn opens_metrics(server: &Server, scenario: &Scenario) -> bool {
-    scenario.server.open_metrics || scenario.alerts.is_some() && server.product == "vault"
 }
