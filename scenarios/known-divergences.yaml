@@ -1,6 +1,7 @@
 # Known differences between real servers and the documents. If a case differs and is listed here, the report shows both
 # texts and the case does not fail. A difference that is not listed fails. A listed difference that no longer exists fails
-# too, so that this file stays true.
+# too, so that this file stays true. A newer release than the listed ones inherits the entries of the newest, and those that
+# it does not show are reported as fixed. "fixed in 2.0.1" among the versions lists a release without this difference.
 #
 #   divergences:
 #     - case: kv2/cas/wrong-version-refused     # the case's id

@@ -1,47 +1,97 @@
-//! The program on a real HashiCorp Vault: `VAULTQUAKE_VAULT=/path/to/vault cargo e2e vault::`. Without this
-//! variable the tests are ignored. This does not count as a skip, because not every machine can have Vault.
+//! The program on a real HashiCorp Vault: `VAULTQUAKE_VAULT=/path/to/vault cargo e2e vault::`. Each command runs in a
+//! network namespace without a way out, and its test fails if anything in there tries to connect to another host or to
+//! look up a name.
 
 use crate::group::Group;
-use libtest_mimic::{Completion, Failed, Trial};
+use libtest_mimic::Failed;
 use std::ffi::OsString;
 use std::path::Path;
 use std::process::{Command, Output};
+use vaultquake_test_support::{Unmet, default_postgres};
 
 const VAULT: &str = "VAULTQUAKE_VAULT";
+const WATCHED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/e2e/watched-network");
 
 type Test = fn(&Vault) -> Result<(), Failed>;
 
 pub fn run_all(group: &mut Group) {
     // The tests wait for the machine anyway.
     group.prefer_threads(1);
-    let vault = std::env::var_os(VAULT);
-    let tests: [(&str, Test); 3] = [
+    let tests: [(&str, Test); 4] = [
         ("a_leader_kill_passes_with_every_audit_row_decided", leader_kill),
         ("conform_finds_nothing_new", conform),
         ("a_server_that_does_not_start_is_quoted", refused),
+        ("settings_that_name_other_hosts_call_none", every_setting),
     ];
-    let trials = tests.map(|(name, test)| {
-        let vault = vault.clone().map(Vault);
-        // `--include-ignored` must not run them without a Vault.
-        Trial::ignorable_test(group.full_name(name), move || match &vault {
-            Some(vault) => test(vault).map(|()| Completion::Completed),
-            None => Ok(Completion::ignored_with(format!("{VAULT} is not set"))),
-        })
+    let mut trials = Vec::from(tests.map(|(name, test)| group.trial(name, Vault::find, move |vault| test(&vault))));
+    trials.push(group.trial("the_watch_sees_connections_and_name_look_ups", can_watch, |()| watch_sees()));
+    let trials = group.only_weekly(trials, &["settings_that_name_other_hosts_call_none"]);
+    group.run(trials);
+}
+
+/// Runs a command, and returns its output with the addresses that it called.
+fn watched(command: impl FnOnce(&mut Command)) -> Result<(Output, String), Failed> {
+    let folder = tempfile::tempdir()?;
+    let called = folder.path().join("called");
+    let mut watch = Command::new(WATCHED);
+    command(watch.arg(&called).current_dir(env!("CARGO_MANIFEST_DIR")));
+    let output = watch.output()?;
+    let called = std::fs::read_to_string(called).map_err(|_| text(&output))?;
+    Ok((output, called))
+}
+
+fn can_watch() -> Result<(), Unmet> {
+    let tried = watched(|command| {
+        command.arg("true");
     });
-    group.run(trials.into());
+    tried.map(drop).map_err(|why| {
+        Unmet::Missing(format!("root, nftables and iproute2: {}", why.message().unwrap_or_default().trim()))
+    })
+}
+
+/// All these addresses are the namespace's own.
+fn watch_sees() -> Result<(), Failed> {
+    let calls = "ip address add 192.0.2.1/32 dev lo; : </dev/tcp/192.0.2.1/80; : </dev/tcp/127.0.0.1/8200; \
+                 echo >/dev/udp/127.0.0.1/53";
+    let (_, called) = watched(|command| {
+        command.args(["bash", "-c", calls]);
+    })?;
+    let seen = |call: &str| called.lines().any(|line| line == call);
+    match seen("192.0.2.1 . 80") && seen("127.0.0.1 . 53") && !seen("127.0.0.1 . 8200") {
+        true => Ok(()),
+        false => Err(Failed::from(called)),
+    }
 }
 
 struct Vault(OsString);
 
 impl Vault {
+    fn find() -> Result<Self, Unmet> {
+        let missing = || Unmet::Missing(format!("{VAULT} is not set; `.ci/conda vault 2.0.1` prints a path for it"));
+        let vault = std::env::var_os(VAULT).ok_or_else(missing)?;
+        // Nothing can be downloaded later.
+        default_postgres()?;
+        can_watch().map(|()| Self(vault))
+    }
+
     /// Runs `vaultquake ARGUMENTS --server vault=…`. The reports go to the build folder.
     fn vaultquake(&self, arguments: &[&str]) -> Result<Output, Failed> {
         let mut server = OsString::from("vault=");
         server.push(&self.0);
         let reports = Path::new(env!("CARGO_TARGET_TMPDIR")).join("vault");
-        let mut command = Command::new(env!("CARGO_BIN_EXE_vaultquake"));
-        command.args(arguments).arg("--server").arg(server).arg("--out").arg(reports);
-        Ok(command.current_dir(env!("CARGO_MANIFEST_DIR")).output()?)
+        let (output, called) = watched(|command| {
+            command.arg(env!("CARGO_BIN_EXE_vaultquake")).args(arguments);
+            command.arg("--server").arg(server).arg("--out").arg(reports);
+        })?;
+        match called.is_empty() {
+            true => Ok(output),
+            false => Err(Failed::from(format!("these addresses and ports were called:\n{called}"))),
+        }
+    }
+
+    fn succeeds(&self, arguments: &[&str]) -> Result<String, Failed> {
+        let output = self.vaultquake(arguments)?;
+        if output.status.success() { Ok(text(&output)) } else { Err(Failed::from(text(&output))) }
     }
 }
 
@@ -50,19 +100,21 @@ fn text(output: &Output) -> String {
 }
 
 fn leader_kill(vault: &Vault) -> Result<(), Failed> {
-    let output = vault.vaultquake(&["run", "scenarios/failover/leader-kill-fast.yaml"])?;
-    let said = text(&output);
+    let said = vault.succeeds(&["run", "scenarios/failover/leader-kill-fast.yaml"])?;
     let row = |name: &str| said.lines().find(|line| line.trim_start().starts_with(name)).unwrap_or_default();
     let decided = ["audit.coverage", "audit.fields", "audit-complete", "no-plaintext"];
-    match output.status.success() && decided.iter().all(|name| row(name).ends_with("pass")) {
-        true => Ok(()),
-        false => Err(Failed::from(said)),
-    }
+    if decided.iter().all(|name| row(name).ends_with("pass")) { Ok(()) } else { Err(Failed::from(said)) }
 }
 
 fn conform(vault: &Vault) -> Result<(), Failed> {
-    let output = vault.vaultquake(&["conform"])?;
-    if output.status.success() { Ok(()) } else { Err(Failed::from(text(&output))) }
+    let said = vault.succeeds(&["conform"])?;
+    // The terminal names only the cases that do not conform.
+    let naming_other_systems = ["seals/gcpckms/", "seals/azurekeyvault/", "storage/consul/"];
+    if naming_other_systems.iter().any(|case| said.contains(case)) { Err(Failed::from(said)) } else { Ok(()) }
+}
+
+fn every_setting(vault: &Vault) -> Result<(), Failed> {
+    vault.succeeds(&["run", "scenarios/changes/every-setting.yaml"]).map(drop)
 }
 
 fn refused(vault: &Vault) -> Result<(), Failed> {

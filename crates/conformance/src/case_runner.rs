@@ -49,7 +49,7 @@ pub async fn run(
             meaning: case.meaning.into(),
             source: case.source.document().into(),
             outcome,
-            expected: divergences.expected(case.id, &subject.server).map(str::to_owned),
+            expected: divergences.listed_or_inherited(case.id, &subject.server),
             took_ms: began.elapsed().as_secs_f64() * 1e3,
         };
         finished(&result);

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 use std::collections::BTreeMap;
-use vaultquake_model::Server;
+use vaultquake_model::{CaseResult, Server};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -23,6 +23,16 @@ struct Divergence {
     reason: String,
 }
 
+impl Divergence {
+    /// Each product and version that the entry names.
+    fn listed(&self) -> impl Iterator<Item = (&str, &str)> {
+        let products = [(&self.server, &self.versions)].into_iter().chain(&self.also);
+        products.flat_map(|(product, versions)| {
+            versions.iter().map(|version| (product.as_str(), version.as_str()))
+        })
+    }
+}
+
 const COMMITTED: &str = include_str!("../known-divergences.yaml");
 
 impl Divergences {
@@ -34,15 +44,37 @@ impl Divergences {
         serde_saphyr::from_str(COMMITTED).map_err(|error| format!("known-divergences.yaml: {error}"))
     }
 
-    /// The reason, if this case is known to differ on this server.
+    /// The reason, if this case is listed as differing on this server.
     pub fn expected(&self, case: &str, server: &Server) -> Option<&str> {
-        let seen =
-            |product: &str, versions: &[String]| versions.iter().any(|seen| server.is_release(product, seen));
         let fits = |known: &&Divergence| {
-            known.case == case
-                && (seen(&known.server, &known.versions)
-                    || known.also.iter().any(|(product, versions)| seen(product, versions)))
+            known.case == case && known.listed().any(|(product, seen)| server.is_release(product, seen))
         };
         self.divergences.iter().find(fits).map(|known| known.reason.as_str())
+    }
+
+    /// The reason, if the difference is listed for this server or the server inherits it.
+    pub(crate) fn listed_or_inherited(&self, case: &str, server: &Server) -> Option<String> {
+        match server.inherits_from(self.divergences.iter().flat_map(Divergence::listed)) {
+            Some(older) => Some(CaseResult::inherited_reason(&older.version, self.expected(case, &older)?)),
+            None => self.expected(case, server).map(str::to_owned),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_release_inherits_only_what_the_newest_listed_one_has() {
+        let known = Divergences::committed().unwrap();
+        let of = |case: &str, version: &str| {
+            known.listed_or_inherited(case, &Server { product: "openbao".into(), version: version.into() })
+        };
+        let (lasting, fixed) = ("sys/metrics/raft-leader", "approle/secret-id/expires");
+        assert!(of(lasting, "2.7.2").unwrap().starts_with("this metric does not exist"));
+        assert!(of(lasting, "99.0.0").unwrap().starts_with("inherited from "));
+        assert!(of(fixed, "2.7.0").is_some());
+        assert_eq!([of(fixed, "2.7.1"), of(fixed, "99.0.0"), of(lasting, "2.5.0")], [None, None, None]);
     }
 }

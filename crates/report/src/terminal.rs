@@ -41,6 +41,11 @@ pub fn terminal(result: &RunResult, colour: bool) -> String {
     out.line(String::new());
     table(&mut out, result, ink);
     violations(&mut out, result, ink);
+    for finding in
+        result.invariants.iter().flat_map(|row| &row.metrics).flat_map(|metrics| &metrics.inherited)
+    {
+        out.wrapped(&finding.to_string(), "  ", "    ", |text| ink.bold(text));
+    }
     for failover in result.failovers.iter().take(LINES_MAX) {
         out.wrapped(&failover_line(failover), "  ", "    ", |text| text.to_owned());
     }

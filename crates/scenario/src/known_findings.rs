@@ -11,8 +11,8 @@ use serde::Deserialize;
 use serde_saphyr::Spanned;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
-    ACTIONS_ROW, Assertion, FaultKind, FindingConditions, InvariantId, KnownFinding, NodeRoleFilter,
-    PRODUCTS, Phase, ViolationCode,
+    ACTIONS_ROW, Assertion, FIXED_IN, FaultKind, FindingConditions, InvariantId, KnownFinding,
+    NodeRoleFilter, PRODUCTS, Phase, ViolationCode,
 };
 
 pub(super) const FILE_NAME: &str = "known-findings.yaml";
@@ -40,7 +40,8 @@ struct RawFinding {
     /// The product, such as `openbao`.
     #[schemars(with = "NameText")]
     server: Text,
-    /// The exact versions on which it was seen.
+    /// The exact versions on which it was seen, and optionally the one that ended it, as `fixed in 2.0.1`. A version
+    /// that is newer than all in the file inherits the findings of the newest.
     #[schemars(with = "Vec<String>", length(min = 1))]
     versions: Spanned<Vec<Text>>,
     /// What it violates: an invariant, `actions`, or the sentence of an expectation as the report shows it.
@@ -198,7 +199,9 @@ fn row(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
 /// A complete version. Patterns and partial versions match no server.
 fn version(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let written = text.value.trim();
-    let version = written.strip_prefix('v').unwrap_or(written);
+    let (fixed, version) =
+        written.strip_prefix(FIXED_IN).map_or(("", written), |version| (FIXED_IN, version));
+    let version = version.strip_prefix('v').unwrap_or(version);
     let release = version.split(['-', '+']).next().unwrap_or_default();
     let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     let fine = release.split('.').count() == 3 && release.split('.').all(is_number);
@@ -206,7 +209,7 @@ fn version(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
         let message = format!("no server says that its version is `{}`", shorten(written));
         checker.error(text, message, "name each version in full, such as `[\"2.7.1\", \"2.7.2\"]`");
     }
-    fine.then(|| version.to_owned())
+    fine.then(|| format!("{fixed}{version}"))
 }
 
 #[cfg(test)]
@@ -239,6 +242,8 @@ mod tests {
         assert_eq!(parse("findings: []\n").unwrap(), []);
         let tagged = parse(&STALE.replace("2.6.2", "v2.6.2").replace("2.7.2", "2.7.2-beta1+x")).unwrap();
         assert_eq!(tagged[0].versions, ["2.6.2", "2.7.2-beta1+x"]);
+        let fixed = parse(&STALE.replace("2.7.2", "fixed in v2.7.2")).unwrap();
+        assert_eq!(fixed[0].versions, ["2.6.2", "fixed in 2.7.2"]);
     }
 
     #[test]

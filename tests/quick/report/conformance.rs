@@ -75,6 +75,27 @@ fn surprises_fail_and_what_was_not_judged_is_no_pass() {
 }
 
 #[test]
+fn a_new_release_fails_only_for_what_is_new_and_every_report_names_that_and_what_is_fixed() {
+    let inherited = CaseResult::inherited_reason("2.6.1", "it always did");
+    let mut result = sample();
+    result.servers.truncate(1);
+    result.servers[0].cases = vec![
+        case("lasting", differs(), Some(&inherited)),
+        case("mended", CaseOutcome::Conforms, Some(&inherited)),
+    ];
+    assert_eq!(ConformanceResult::verdict_of(&result.servers), Verdict::Pass);
+    result.servers[0].cases.push(case("fresh", differs(), None));
+    assert_eq!(ConformanceResult::verdict_of(&result.servers), Verdict::Fail);
+    let wanted = "2.7.2 is not listed and inherits the known differences of 2.6.1. New: fresh. Fixed in this \
+                  version: mended.";
+    for text in
+        [conformance::terminal(&result, false), conformance::markdown(&result), conformance::html(&result)]
+    {
+        assert!(text.contains(wanted) && text.contains("fixed in this version"), "{text}");
+    }
+}
+
+#[test]
 fn the_texts_look_as_reviewed() {
     insta::assert_snapshot!("conformance.terminal", conformance::terminal(&sample(), false));
     insta::assert_snapshot!("conformance.markdown", conformance::markdown(&sample()));

@@ -1,12 +1,13 @@
 //! Known findings: documented differences of a server, each with a command that shows it. A violation that matches an
 //! entry, in the same circumstances, does not fail the run. An entry marked `always` that is not seen fails it,
-//! because the file is then out of date.
+//! because the file is then out of date. If the server only inherits the entry, it is reported as fixed instead.
 
 use super::{Checked, finding_conditions};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    FindingConditions, InvariantMetrics, InvariantRow, KnownFinding, RunInfo, Verdict, Violation,
+    FindingConditions, InheritedFinding, InvariantMetrics, InvariantRow, KnownFinding, RunInfo, Verdict,
+    Violation,
 };
 
 /// A longer list is cut, and the note says by how much. This keeps reports readable and results small.
@@ -15,6 +16,8 @@ const LISTED_VIOLATIONS_MAX: usize = 100;
 /// The known findings for the server of this run.
 pub struct KnownFindings<'a> {
     findings: Vec<&'a KnownFinding>,
+    /// By id, those that are listed only for an older version, with that version.
+    inherited: BTreeMap<&'a str, String>,
     scenario: &'a str,
     /// Whether the run is valid. Only then must every `always` finding occur.
     valid: bool,
@@ -42,10 +45,24 @@ impl<'a> KnownFindings<'a> {
         valid: bool,
         fits: impl Fn(&FindingConditions, &Violation) -> bool + 'a,
     ) -> Self {
-        let concerns =
-            |finding: &&KnownFinding| info.servers().all().iter().any(|server| finding.concerns(server));
-        let findings = info.known_findings.iter().filter(concerns).collect();
-        Self { findings, scenario: &info.scenario.name, valid, fits: Box::new(fits) }
+        let listed = || {
+            info.known_findings.iter().flat_map(|finding| {
+                finding.versions.iter().map(|version| (finding.server.as_str(), version.as_str()))
+            })
+        };
+        let servers = info.servers();
+        let older: Vec<_> =
+            servers.all().iter().filter_map(|server| server.inherits_from(listed())).collect();
+        let (mut findings, mut inherited) = (Vec::new(), BTreeMap::new());
+        for finding in &info.known_findings {
+            if servers.all().iter().any(|server| finding.concerns(server)) {
+                findings.push(finding);
+            } else if let Some(older) = older.iter().find(|older| finding.concerns(older)) {
+                findings.push(finding);
+                inherited.insert(finding.id.as_str(), older.version.clone());
+            }
+        }
+        Self { findings, inherited, scenario: &info.scenario.name, valid, fits: Box::new(fits) }
     }
 
     fn excuses(&self, finding: &KnownFinding, violation: &Violation) -> bool {
@@ -80,22 +97,35 @@ pub fn judged(
     }
 
     let was_judged = knowledge.valid && found.coverage != Verdict::Inconclusive;
-    for finding in findings.iter().filter(|finding| finding.always && was_judged) {
+    let mut metrics = InvariantMetrics::default();
+    for finding in findings {
         let here = finding.scenarios.iter().any(|scenario| scenario == knowledge.scenario);
         // Compares the texts again, because a violation can match several findings but names only the first.
         let seen = found.violations.iter().any(|violation| knowledge.excuses(finding, violation));
-        if here && !seen {
-            // A wrong file must be corrected, whatever the scenario expects.
-            (verdict, gating) = (Verdict::Fail, true);
-            notes.push(format!(
-                "known finding `{}` should always occur here but did not: the file of known findings is out \
-                 of date for this server",
-                finding.id
-            ));
+        let missing = finding.always && was_judged && here && !seen;
+        match knowledge.inherited.get(finding.id.as_str()) {
+            // A violation that no entry matches may be the same problem in another form.
+            Some(from) if seen || missing && unknown == 0 => {
+                metrics.inherited.push(InheritedFinding {
+                    id: finding.id.clone(),
+                    from: from.clone(),
+                    fixed: !seen,
+                });
+            }
+            None if missing => {
+                // A wrong file must be corrected, whatever the scenario expects.
+                (verdict, gating) = (Verdict::Fail, true);
+                notes.push(format!(
+                    "known finding `{}` should always occur here but did not: the file of known findings is out \
+                     of date for this server",
+                    finding.id
+                ));
+            }
+            _ => {}
         }
     }
+    notes.extend(metrics.inherited.iter().map(ToString::to_string));
 
-    let mut metrics = InvariantMetrics::default();
     if found.violations.len() > LISTED_VIOLATIONS_MAX {
         found.violations.sort_by_key(|violation| violation.known.is_some());
         let cut = found.violations.split_off(LISTED_VIOLATIONS_MAX);
@@ -197,12 +227,44 @@ mod tests {
     }
 
     #[test]
-    fn a_finding_of_another_version_or_invariant_excuses_nothing() {
-        let other_version = KnownFinding { versions: vec!["2.6.1".into()], ..finding(false) };
+    fn a_finding_of_a_newer_version_or_another_invariant_excuses_nothing() {
+        let other_version = KnownFinding { versions: vec!["2.8.0".into()], ..finding(false) };
         let other_invariant = KnownFinding { invariant: "no-lost-writes".into(), ..finding(false) };
         let other_server = KnownFinding { server: "vault".into(), ..finding(false) };
         for finding in [other_version, other_invariant, other_server] {
             assert_eq!(row(&["both answer"], finding, Verdict::Pass).0.verdict, Verdict::Fail);
+        }
+    }
+
+    fn of_versions(versions: &[&str]) -> KnownFinding {
+        KnownFinding { versions: versions.iter().map(ToString::to_string).collect(), ..finding(true) }
+    }
+
+    #[test]
+    fn a_newer_version_inherits_a_finding_and_the_row_says_so() {
+        let (again, _) = row(&["both answer"], of_versions(&["2.5.0", "2.6.1"]), Verdict::Pass);
+        assert_eq!(again.verdict, Verdict::Pass);
+        assert!(again.note.contains("`K1` is inherited from 2.6.1"), "{}", again.note);
+        let (new, unknown) = row(&["something else"], of_versions(&["2.6.1"]), Verdict::Pass);
+        assert_eq!((new.verdict, unknown, new.note.as_str()), (Verdict::Fail, 1, ""));
+    }
+
+    #[test]
+    fn an_inherited_finding_that_is_absent_is_fixed_unless_nothing_was_judged() {
+        let (fixed, _) = row(&[], of_versions(&["2.6.1"]), Verdict::Pass);
+        assert_eq!((fixed.verdict, fixed.gating), (Verdict::Pass, false));
+        assert_eq!(fixed.note, "known finding `K1` of 2.6.1 did not occur: fixed in this version");
+        assert_eq!(row(&[], of_versions(&["2.6.1"]), Verdict::Inconclusive).0.note, "");
+        assert_eq!(row_of(&[], vec![of_versions(&["2.6.1"])], Verdict::Pass, false).0.note, "");
+    }
+
+    #[test]
+    fn a_finding_that_a_listed_version_had_fixed_fails_when_it_returns() {
+        let other = KnownFinding { id: "K2".into(), invariant: "session".into(), ..of_versions(&["2.7.0"]) };
+        for findings in
+            [vec![of_versions(&["2.6.1"]), other], vec![of_versions(&["2.6.1", "fixed in 2.7.0"])]]
+        {
+            assert_eq!(row_of(&["both answer"], findings, Verdict::Pass, true).0.verdict, Verdict::Fail);
         }
     }
 

@@ -113,6 +113,9 @@ pub struct InvariantMetrics {
     /// For `snapshot-equal`: the time from the upload until the restored cluster served requests.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restore_ms: Option<f64>,
+    /// The known findings of an older version that occurred again, or are fixed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub inherited: Vec<crate::InheritedFinding>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,7 +1,7 @@
 //! The conformance results in Markdown, for pull requests and documentation: counts for each engine, then all cases
 //! that do not simply conform, with the documented and the observed behaviour.
 
-use super::detail;
+use super::{detail, inheritance, remarkable_cases, words};
 use crate::sanitize;
 use std::fmt::Write;
 use vaultquake_model::{CaseResult, CaseStatus, ConformanceResult, ServerConformance};
@@ -33,14 +33,15 @@ pub fn markdown(result: &ConformanceResult) -> String {
 
 /// The cases of one server that do not simply conform.
 fn remarkable(text: &mut String, server: &ServerConformance) {
-    let mut cases = server.cases.iter().filter(|case| case.standing() != CaseStatus::Conforms).peekable();
+    let mut cases = remarkable_cases(server).peekable();
     if cases.peek().is_none() {
         return;
     }
-    let _ =
-        writeln!(text, "\n### {}\n\n| case | documented and observed behaviour |\n|---|---|", name(server));
+    let _ = writeln!(text, "\n### {}\n", name(server));
+    text.extend(inheritance(server).map(|sentences| format!("{}\n\n", cell(&sentences))));
+    text.push_str("| case | documented and observed behaviour |\n|---|---|\n");
     for case in cases {
-        let told = format!("{}: {}. {}", case.standing().words(), case.meaning, detail(case));
+        let told = format!("{}: {}. {}", words(case), case.meaning, detail(case));
         let _ = writeln!(text, "| `{}` | {} |", case.id, cell(&told));
     }
 }

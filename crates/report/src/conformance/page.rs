@@ -1,7 +1,7 @@
 //! The conformance results as one HTML page: a row for each case and a column for each server. It shows the
 //! documented and the observed behaviour where they differ.
 
-use super::detail;
+use super::{detail, inheritance, words};
 use crate::sanitize;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Serde;
@@ -55,6 +55,7 @@ fn render(result: &ConformanceResult) -> Result<String, minijinja::Error> {
             context! {
                 name => format!("{} {}", server.server.product, server.server.version),
                 backend => &server.backend,
+                inheritance => inheritance(server),
                 cases => server.cases.len(),
                 counts => counts.into_iter().filter(|(.., count)| *count > 0).collect::<Vec<_>>(),
             }
@@ -124,7 +125,7 @@ fn remarkable(groups: &mut [Group]) -> Option<Group> {
 }
 
 fn cell(case: &CaseResult) -> Cell {
-    Cell { class: class(case.standing()), words: case.standing().words() }
+    Cell { class: class(case.standing()), words: words(case) }
 }
 
 fn class(standing: CaseStatus) -> &'static str {

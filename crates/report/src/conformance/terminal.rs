@@ -1,6 +1,6 @@
 //! What `vaultquake conform` prints at the end: counts for each server, and all cases that do not simply conform.
 
-use super::detail;
+use super::{detail, inheritance, remarkable_cases, words};
 use crate::sanitize;
 use std::fmt::Write;
 use vaultquake_model::{CaseStatus, ConformanceResult, Verdict};
@@ -22,10 +22,11 @@ pub fn terminal(result: &ConformanceResult, colour: bool) -> String {
         let counts = counts.collect::<Vec<_>>().join(", ");
         let name = format!("{} {}", server.server.product, server.server.version);
         let _ = writeln!(text, "  {name} ({}): {} cases: {counts}", server.backend, server.cases.len());
-        for case in server.cases.iter().filter(|case| case.standing() != CaseStatus::Conforms) {
-            let _ = writeln!(text, "    {:24} {}", case.standing().words(), case.id);
+        for case in remarkable_cases(server) {
+            let _ = writeln!(text, "    {:24} {}", words(case), case.id);
             let _ = writeln!(text, "      {}", detail(case));
         }
+        text.extend(inheritance(server).map(|sentences| format!("  {sentences}\n")));
     }
     text.chars()
         .map(
