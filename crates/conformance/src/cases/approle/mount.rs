@@ -27,6 +27,18 @@ impl CaseContext {
         quiet.write_role(ROLE, more).await?.succeeds()?;
         Ok(approle)
     }
+
+    /// A new secret id of the role at this path, as a preparation. Vault's tidying, once a minute, can destroy one
+    /// that is being created (docs/findings.md). A look-up shows that, and the next one is safe.
+    pub(crate) async fn usable_secret_id(&self, role: &str) -> Checked<String> {
+        let (quiet, path) = (self.quietly(), format!("{role}/secret-id"));
+        let first = quiet.post(&path, json!({})).await?.text("/data/secret_id")?;
+        let found = quiet.post(&format!("{path}/lookup"), json!({ "secret_id": first })).await?;
+        if found.is(200).is_ok() {
+            return Ok(first);
+        }
+        quiet.post(&path, json!({})).await?.text("/data/secret_id")
+    }
 }
 
 impl AppRole {
@@ -49,8 +61,7 @@ impl AppRole {
 
     /// A new secret id of the role.
     pub async fn secret_id(&self) -> Checked<String> {
-        let path = format!("{}/secret-id", self.role(ROLE));
-        self.lab.quietly().post(&path, json!({})).await?.text("/data/secret_id")
+        self.lab.usable_secret_id(&self.role(ROLE)).await
     }
 
     /// Both ids, in the form of a login request.

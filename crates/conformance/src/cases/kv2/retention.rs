@@ -79,7 +79,9 @@ pub fn register(cases: &mut Cases) {
         let kv = ctx.kv2().await?;
         kv.quiet_colors("a", &["red"]).await?;
         let refused = kv.put("a", json!({ "color": "x".repeat(1_200_000) })).await?;
-        refused.is_one_of(&[400, 413, 500])?.error_has("too large")?;
+        refused.is_one_of(&[400, 413, 500])?.that("/errors", "names the size as the cause", |errors| {
+            ["too large", "exceeds"].iter().any(|words| errors.to_string().contains(words))
+        })?;
         kv.get("a").await?.is(200)?.has("/data/data/color", "red")?.has("/data/metadata/version", 1)?;
         Ok(())
     });

@@ -197,10 +197,12 @@ fn devices(cases: &mut Cases) {
     });
     let meaning = "`vault audit enable syslog` enables a syslog audit device";
     cases.add("sys/audit/syslog-enabled-by-command", source, meaning, |ctx| async move {
-        let audited = ctx.audited().await?;
-        let path = audited.root.name("syslog");
+        // The machine's own syslog may be missing, and must not get these entries.
+        let server = ctx.prepare_spare(SpareConfig::new(Storage::Memory))?;
+        let _syslog = server.syslog()?;
+        server.start().await.map_err(CaseError::Broken)?;
         let body = json!({ "type": "syslog", "options": { "tag": "vault", "facility": "AUTH" } });
-        audited.root.put(&format!("sys/audit/{path}"), body).await?.is(204)?;
+        ctx.opened(&server).await?.put("sys/audit/syslog", body).await?.is(204)?;
         Ok(())
     });
     let meaning = "a file audit device that the configuration declares is enabled";
