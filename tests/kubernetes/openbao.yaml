@@ -121,6 +121,8 @@ items:
                 - { name: HOSTNAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
                 - { name: BAO_CLUSTER_ADDR, value: "https://$(HOSTNAME).openbao-internal:8201" }
                 - { name: HOME, value: /home/openbao }
+                - { name: CHECKPOINT_DISABLE, value: "1" }
+                - { name: AWS_EC2_METADATA_DISABLED, value: "true" }
               ports: [{ name: http, containerPort: 8200 }, { name: https-internal, containerPort: 8201 }]
               readinessProbe:
                 exec: { command: [/bin/sh, -ec, bao status -tls-skip-verify] }

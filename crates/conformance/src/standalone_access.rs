@@ -1,6 +1,7 @@
 //! How a case starts standalone servers and reaches them.
 
 use crate::{CaseContext, CaseError, Checked, SpareConfig, StandaloneServer, Storage};
+use serde_json::json;
 use vaultquake_cluster::backend::Node;
 use vaultquake_model::NodeId;
 
@@ -42,8 +43,24 @@ impl CaseContext {
         }
     }
 
+    /// Expects that a server accepts a configuration which names somebody else's system, such as a cloud. The
+    /// server runs without a network, and has accepted the configuration when it tries to connect.
+    pub(crate) async fn accepts_without_network(&self, config: SpareConfig) -> Checked {
+        let server = self.subject.spares.prepare(&config)?;
+        let outcome = match server.tries_to_connect().await? {
+            true => "it tries to connect".to_owned(),
+            false if UNKNOWN.iter().any(|words| server.said().contains(words)) => {
+                return Err(CaseError::NotApplicable(server.gist()));
+            }
+            false => server.gist(),
+        };
+        self.seen("server start", json!({ "outcome": outcome }))
+            .has("/outcome", "it tries to connect")
+            .map(drop)
+    }
+
     /// Starts a server with this seal, and returns its output. The case is not applicable if the server does
-    /// not know the seal.
+    /// not know the seal. The server has this machine's network, so the seal must name an address on loopback.
     pub async fn knows(&self, seal: &str) -> Checked<String> {
         let server = self.subject.spares.prepare(&SpareConfig::new(Storage::Memory).with(seal))?;
         // The server may exit because it cannot reach the key's system. That does not matter here.

@@ -8,17 +8,21 @@ use std::os::unix::net::UnixDatagram;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, Weak};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::OnceCell;
 use vaultquake_client::{Client, Endpoint, wait_until};
 use vaultquake_cluster::backend::node_config::MLOCK;
-use vaultquake_cluster::backend::process::{spawn_server, spawn_server_with_run};
+use vaultquake_cluster::backend::process::{
+    spawn_server, spawn_server_with_run, spawn_server_without_network,
+};
 use vaultquake_cluster::machine::ports::{self, ReservedPort};
 use vaultquake_cluster::machine::{ChildProcess, describe};
+use vaultquake_cluster::sandbox::ConnectionAttempts;
 use vaultquake_model::record::put_whole;
 use vaultquake_model::{exit_reason, log_tail};
 
 const LISTENS_WITHIN: Duration = Duration::from_secs(20);
+const CONNECTS_WITHIN: Duration = Duration::from_secs(45);
 const ASK_EVERY: Duration = Duration::from_millis(20);
 
 pub(super) struct SpareServers {
@@ -176,6 +180,29 @@ impl StandaloneServer {
             }
         });
         listening.await.map_err(|error| error.to_string())?
+    }
+
+    /// Runs the server where it reaches nothing, until it tries to connect (`true`) or exits without trying.
+    pub(super) async fn tries_to_connect(&self) -> Checked<bool> {
+        let spawned = spawn_server_without_network(&self.binary, &self.folder.join("server.hcl"), &self.log);
+        let mut process = spawned.map_err(|error| {
+            CaseError::NotJudged(format!(
+                "root or user namespaces, to start a server without a network ({error})"
+            ))
+        })?;
+        let mut attempts = ConnectionAttempts::of(process.pid()).map_err(CaseError::broken)?;
+        let began = Instant::now();
+        while began.elapsed() < CONNECTS_WITHIN {
+            // In this order, so that an attempt just before the exit counts.
+            let ended = process.ended().is_some();
+            let tried = attempts.any().map_err(CaseError::broken)?;
+            if tried || ended {
+                return Ok(tried);
+            }
+            tokio::time::sleep(ASK_EVERY).await;
+        }
+        let seconds = CONNECTS_WITHIN.as_secs();
+        Err(CaseError::Broken(format!("the server neither tried to connect nor exited within {seconds} s")))
     }
 
     /// Kills the server.

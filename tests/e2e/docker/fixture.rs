@@ -82,7 +82,8 @@ pub struct Theirs {
 impl Theirs {
     pub fn start(image: &Image, options: &[&str]) -> Self {
         let server = ["server", "-dev", "-dev-no-store-token", "-dev-listen-address=0.0.0.0:8200"];
-        let run = ["run", "--detach", "--env", "HOME=/tmp"].iter().chain(options).copied();
+        let offline = ["--env=CHECKPOINT_DISABLE=1", "--env=AWS_EC2_METADATA_DISABLED=true"];
+        let run = ["run", "--detach", "--env", "HOME=/tmp"].iter().chain(&offline).chain(options).copied();
         let container = docker(&run.chain([image.name.as_str()]).chain(server).collect::<Vec<_>>());
         let theirs = Self { container };
         wait_for("their server", Duration::from_secs(30), || {

@@ -9,6 +9,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+/// The environment that every start of a server's program needs. It would otherwise ask its maker for new versions, and
+/// the metadata address of AWS for credentials.
+pub const NO_CALLS_OUT: [(&str, &str); 2] =
+    [("CHECKPOINT_DISABLE", "1"), ("AWS_EC2_METADATA_DISABLED", "true")];
+
 const VERSION_WITHIN: Duration = Duration::from_secs(15);
 
 /// The first executable file with this name in the absolute folders of a PATH value.
@@ -26,9 +31,12 @@ pub(super) fn is_program(path: &Path) -> bool {
 
 /// Runs `<path> version` and reads the product and version from its output.
 pub(super) fn query_version(spec: &str, path: &Path) -> Result<(Product, String), ServerError> {
-    let finished = run(Command::new(path).arg("version"), VERSION_WITHIN, &mut |_| {}).map_err(|error| {
-        ServerError::NotAProgram { spec: spec.to_owned(), path: path.to_owned(), why: error.to_string() }
-    })?;
+    let finished = run(Command::new(path).arg("version").envs(NO_CALLS_OUT), VERSION_WITHIN, &mut |_| {})
+        .map_err(|error| ServerError::NotAProgram {
+            spec: spec.to_owned(),
+            path: path.to_owned(),
+            why: error.to_string(),
+        })?;
     match read_version(&finished.output) {
         Some(found) if finished.status.success() => Ok(found),
         _ => {

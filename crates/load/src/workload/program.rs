@@ -23,6 +23,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use vaultquake_client::LoadClient;
 use vaultquake_cluster::machine::{ProgramEnd, run_program};
+use vaultquake_cluster::server::NO_CALLS_OUT;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{ErrorKind, Event, Outcome, Program};
 
@@ -79,7 +80,7 @@ impl ProgramPlan {
     /// because a token or a proxy there would change its behaviour.
     pub fn set_client_env(&self, command: &mut Command, url: &str, token: &str) {
         command.env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default());
-        command.env("HOME", &self.home).env("LANG", "C.UTF-8").env("TZ", "UTC");
+        command.env("HOME", &self.home).env("LANG", "C.UTF-8").env("TZ", "UTC").envs(NO_CALLS_OUT);
         let files = |prefix: &str| {
             let identity = self.identity.as_ref();
             [

@@ -10,6 +10,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 use vaultquake_cluster::backend::Credentials;
 use vaultquake_cluster::machine::{ChildProcess, poll_until};
+use vaultquake_cluster::server::NO_CALLS_OUT;
 
 /// Where the sandbox shows the folder in which the operator started the rehearsal.
 pub const OPERATORS_FOLDER: &str = "/operator";
@@ -75,12 +76,8 @@ impl Script<'_> {
         let mut path = OsString::from(home);
         path.push(":");
         path.push(std::env::var_os("PATH").unwrap_or_else(|| "/usr/bin:/bin".into()));
-        shell
-            .env("PATH", path)
-            .env("HOME", home)
-            .env("VAULTQUAKE_SIDE", self.side)
-            .env("CHECKPOINT_DISABLE", "1");
-        shell.env("AWS_EC2_METADATA_DISABLED", "true").current_dir(OPERATORS_FOLDER);
+        shell.env("PATH", path).env("HOME", home).env("VAULTQUAKE_SIDE", self.side);
+        shell.envs(NO_CALLS_OUT).current_dir(OPERATORS_FOLDER);
         shell
     }
 }

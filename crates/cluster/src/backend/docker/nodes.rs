@@ -14,6 +14,7 @@ use crate::docker::{
     Bind, ContainerPlan, ContainerState, DockerError, Engine, EngineWatch, MadeList, Owner, candidates,
     made_file,
 };
+use crate::server::NO_CALLS_OUT;
 use async_trait::async_trait;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
@@ -295,6 +296,7 @@ impl DockerCluster {
 /// of the licence is passed instead.
 fn environment(home: &Path) -> io::Result<Vec<String>> {
     let mut all = vec![format!("HOME={}", home.display()), "TZ=UTC".to_owned()];
+    all.extend(NO_CALLS_OUT.map(|(name, value)| format!("{name}={value}")));
     let licence = match licence() {
         Some(Licence::Text(text)) => Some(text),
         Some(Licence::File(path)) => Some(std::fs::read_to_string(path)?.trim().to_owned()),

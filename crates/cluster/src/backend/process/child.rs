@@ -2,6 +2,8 @@
 
 use crate::backend::licence::{Licence, licence};
 use crate::machine::ChildProcess;
+use crate::sandbox::without_network;
+use crate::server::NO_CALLS_OUT;
 use rustix::process::Signal;
 use std::fs::OpenOptions;
 use std::io;
@@ -10,7 +12,14 @@ use std::process::Command;
 
 /// Starts `binary server -config=…` in the configuration's folder, its output appended to `log`.
 pub fn spawn_server(binary: &Path, config: &Path, log: &Path) -> io::Result<ChildProcess> {
-    spawn(Command::new(binary), config, log)
+    ChildProcess::spawn(as_server(Command::new(binary), config, log)?, Signal::KILL)
+}
+
+/// Starts a server in a network namespace of its own. It reaches nothing, and nothing reaches it.
+pub fn spawn_server_without_network(binary: &Path, config: &Path, log: &Path) -> io::Result<ChildProcess> {
+    let mut command = as_server(Command::new(binary), config, log)?;
+    without_network(&mut command);
+    ChildProcess::spawn(command, Signal::KILL)
 }
 
 /// Starts a server that sees the folder `run` as its /run, and the socket `syslog` in that folder as the machine's
@@ -25,10 +34,10 @@ pub fn spawn_server_with_run(
         mount --bind "$0" /run && exec "$@""#;
     let mut command = Command::new("/usr/bin/unshare");
     command.args(["--mount", "--", "sh", "-c", THERE]).arg(run).arg(binary);
-    spawn(command, config, log)
+    ChildProcess::spawn(as_server(command, config, log)?, Signal::KILL)
 }
 
-fn spawn(mut command: Command, config: &Path, log: &Path) -> io::Result<ChildProcess> {
+fn as_server(mut command: Command, config: &Path, log: &Path) -> io::Result<Command> {
     let out = OpenOptions::new().create(true).append(true).open(log)?;
     let folder = config.parent().unwrap_or(Path::new("/"));
     command
@@ -42,13 +51,11 @@ fn spawn(mut command: Command, config: &Path, log: &Path) -> io::Result<ChildPro
         .env("HOME", folder)
         .current_dir(folder)
         .env("TZ", "UTC")
-        // A server would otherwise ask its maker for new versions, and the metadata address of AWS for credentials.
-        .env("CHECKPOINT_DISABLE", "1")
-        .env("AWS_EC2_METADATA_DISABLED", "true");
+        .envs(NO_CALLS_OUT);
     match licence() {
         Some(Licence::Text(text)) => drop(command.env(Licence::TEXT, text)),
         Some(Licence::File(path)) => drop(command.env(Licence::FILE, path)),
         None => {}
     }
-    ChildProcess::spawn(command, Signal::KILL)
+    Ok(command)
 }

@@ -8,5 +8,5 @@ mod link_proxies;
 mod nodes;
 
 pub use super::capabilities::CANNOT_LOSE;
-pub use child::{spawn_server, spawn_server_with_run};
+pub use child::{spawn_server, spawn_server_with_run, spawn_server_without_network};
 pub use nodes::{ProcessCluster, ProcessOptions, StartGuard};

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 use vaultquake_cluster::machine::ChildProcess;
+use vaultquake_cluster::server::NO_CALLS_OUT;
 
 /// Time to start, log in and render on a busy machine.
 pub const RENDERS_WITHIN: Duration = Duration::from_secs(25);
@@ -57,6 +58,7 @@ impl CaseContext {
             .stderr(log)
             // The user's own client settings must not affect the agent.
             .env_clear()
+            .envs(NO_CALLS_OUT)
             .env("HOME", &folder)
             .current_dir(&folder);
         let process = ChildProcess::spawn(command, Signal::KILL).map_err(CaseError::broken)?;
@@ -72,7 +74,7 @@ impl CaseContext {
         let body = json!({ "token_policies": policy, "token_ttl": "1h", "token_max_ttl": "4h" });
         quiet.post(&role, body).await?.succeeds()?;
         let role_id = quiet.get(&format!("{role}/role-id")).await?.text("/data/role_id")?;
-        let right = quiet.post(&format!("{role}/secret-id"), json!({})).await?.text("/data/secret_id")?;
+        let right = self.usable_secret_id(&role).await?;
         self.write("role-id", &role_id)?;
         self.write("secret-id", secret_id.unwrap_or(&right))?;
         let settings = "role_id_file_path = \"role-id\"\nsecret_id_file_path = \"secret-id\"".to_owned();

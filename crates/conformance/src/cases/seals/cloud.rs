@@ -25,13 +25,7 @@ const CLOUDS: [(&str, Source, &str, &str); 2] = [
 pub fn register(cases: &mut Cases) {
     for (id, source, meaning, seal) in CLOUDS {
         cases.add(id, source, meaning, move |ctx| async move {
-            let said = ctx.knows(seal).await?;
-            // Without an account, the server accepts the configuration and then fails to find credentials.
-            let refused =
-                ["unknown", "invalid", "parse"].iter().any(|word| said.to_lowercase().contains(word));
-            ctx.seen("server start", json!({ "refuses_the_configuration": refused }))
-                .has("/refuses_the_configuration", false)?;
-            Ok(())
+            ctx.accepts_without_network(SpareConfig::new(Storage::Memory).with(seal)).await
         });
     }
     let meaning = "for development, `seal \"file\"` with the path of a key unseals a server";
