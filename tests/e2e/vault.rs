@@ -23,7 +23,8 @@ pub fn run_all(group: &mut Group) {
         ("a_server_that_does_not_start_is_quoted", refused),
         ("settings_that_name_other_hosts_call_none", every_setting),
     ];
-    let mut trials = Vec::from(tests.map(|(name, test)| group.trial(name, Vault::find, move |vault| test(&vault))));
+    let mut trials =
+        Vec::from(tests.map(|(name, test)| group.trial(name, Vault::find, move |vault| test(&vault))));
     trials.push(group.trial("the_watch_sees_connections_and_name_look_ups", can_watch, |()| watch_sees()));
     let trials = group.only_weekly(trials, &["settings_that_name_other_hosts_call_none"]);
     group.run(trials);
@@ -67,7 +68,8 @@ struct Vault(OsString);
 
 impl Vault {
     fn find() -> Result<Self, Unmet> {
-        let missing = || Unmet::Missing(format!("{VAULT} is not set; `.ci/conda vault 2.0.1` prints a path for it"));
+        let missing =
+            || Unmet::Missing(format!("{VAULT} is not set; `.ci/conda vault 2.0.1` prints a path for it"));
         let vault = std::env::var_os(VAULT).ok_or_else(missing)?;
         // Nothing can be downloaded later.
         default_postgres()?;
