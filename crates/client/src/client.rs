@@ -1,7 +1,9 @@
 //! The client for set-up and control: one node, JSON in both directions. It never follows a redirect.
 
 use crate::external_http::reason;
+use crate::hang_limit::HangLimit;
 use crate::hosts_file::Resolver;
+use crate::quota::QuotaRefusals;
 use crate::tls_handshake::judged_as;
 use crate::{DefaultHeaders, Endpoint, TlsMaterial, TlsVersions, request_log};
 use futures_util::future::BoxFuture;
@@ -55,6 +57,9 @@ pub struct Client {
     host: Option<HeaderValue>,
     carried: Arc<DefaultHeaders>,
     token: Option<String>,
+    /// `None` if refused requests are not repeated.
+    pub(super) quota: Option<Arc<QuotaRefusals>>,
+    hang_limit: Option<Arc<HangLimit>>,
 }
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -92,7 +97,8 @@ impl Client {
         let http =
             builder.build().map_err(|error| ClientError::NoAnswer { what: what(), why: reason(&error) })?;
         let host = other_name.and_then(|_| endpoint.authority());
-        Ok(Self { http, base, host, carried: endpoint.carried.clone(), token: None })
+        let (quota, hang_limit) = (Some(endpoint.quota.clone()), endpoint.hang_limit.clone());
+        Ok(Self { http, base, host, carried: endpoint.carried.clone(), token: None, quota, hang_limit })
     }
 
     pub fn with_token(&self, token: &str) -> Self {
@@ -101,6 +107,11 @@ impl Client {
 
     pub fn without_token(&self) -> Self {
         Self { token: None, ..self.clone() }
+    }
+
+    /// Returns the refusal of a quota like any other response, instead of waiting and sending the request again.
+    pub fn without_quota_wait(&self) -> Self {
+        Self { quota: None, ..self.clone() }
     }
 
     /// Sends the request and returns any response, whatever its status. `path` is below `/v1/`.
@@ -114,7 +125,7 @@ impl Client {
         if let Some(body) = body {
             request = request.json(body);
         }
-        Ok(receive(request, &format!("{method} {path}")).await?.0)
+        Ok(self.receive(request, &format!("{method} {path}")).await?.0)
     }
 
     pub(super) fn request(&self, method: Method, path: &str) -> reqwest::RequestBuilder {
@@ -143,13 +154,13 @@ impl Client {
             }
             Body::Bytes(bytes) => request.body(bytes),
         };
-        receive(request, &what).await
+        self.receive(request, &what).await
     }
 
     /// Downloads something that is not JSON, such as a snapshot.
     pub async fn get_bytes(&self, path: &str) -> Result<Vec<u8>, ClientError> {
         let what = format!("GET {path}");
-        let (response, bytes) = receive(self.request(Method::GET, path), &what).await?;
+        let (response, bytes) = self.receive(self.request(Method::GET, path), &what).await?;
         response.expect_success(&what)?;
         Ok(bytes)
     }
@@ -157,7 +168,7 @@ impl Client {
     /// Uploads something that is not JSON.
     pub async fn post_bytes(&self, path: &str, bytes: Vec<u8>) -> Result<Response, ClientError> {
         let what = format!("POST {path}");
-        receive(self.request(Method::POST, path).body(bytes), &what).await?.0.expect_success(&what)
+        self.receive(self.request(Method::POST, path).body(bytes), &what).await?.0.expect_success(&what)
     }
 
     pub async fn get(&self, path: &str) -> Result<Response, ClientError> {
@@ -170,6 +181,38 @@ impl Client {
 
     pub async fn delete(&self, path: &str) -> Result<Response, ClientError> {
         self.call(Method::DELETE, path, None).await?.expect_success(&format!("DELETE {path}"))
+    }
+
+    /// The parsed response and its raw body. The future is boxed, so that callers do not compile the whole
+    /// exchange into their own.
+    pub(super) fn receive<'a>(
+        &'a self,
+        mut request: reqwest::RequestBuilder,
+        what: &'a str,
+    ) -> BoxFuture<'a, Result<(Response, Vec<u8>), ClientError>> {
+        Box::pin(async move {
+            let mut backoff = self.quota.as_deref().map(QuotaRefusals::backoff);
+            loop {
+                if self.hang_limit.as_deref().is_some_and(HangLimit::is_reached) {
+                    let why = "the node hangs and was given up".to_owned();
+                    return Err(ClientError::NoAnswer { what: what.to_owned(), why });
+                }
+                // A body that is streamed from a file cannot be sent again.
+                let (again, sent) = (request.try_clone(), Instant::now());
+                let received = receive_once(request, what).await;
+                if let Some(limit) = &self.hang_limit {
+                    limit.record(sent, Instant::now(), received.is_ok());
+                }
+                let (response, bytes) = received?;
+                let Some((again, backoff)) = again.zip(backoff.as_mut()) else {
+                    return Ok((response, bytes));
+                };
+                if !backoff.repeats(what, response.status, &bytes).await {
+                    return Ok((response, bytes));
+                }
+                request = again;
+            }
+        })
     }
 }
 
@@ -193,22 +236,18 @@ impl Response {
     }
 }
 
-/// The parsed response and its raw body. The future is boxed, so that callers do not compile the whole
-/// exchange into their own.
-pub(super) fn receive(
+async fn receive_once(
     request: reqwest::RequestBuilder,
     what: &str,
-) -> BoxFuture<'_, Result<(Response, Vec<u8>), ClientError>> {
+) -> Result<(Response, Vec<u8>), ClientError> {
     let no_answer =
         |error: reqwest::Error| ClientError::NoAnswer { what: what.to_owned(), why: reason(&error) };
-    Box::pin(async move {
-        let response = request_log::send(request).await.map_err(no_answer)?;
-        let status = response.status().as_u16();
-        let headers = response.headers().clone();
-        let bytes = response.bytes().await.map_err(no_answer)?;
-        let body = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
-        Ok((Response { status, headers, body }, bytes.into()))
-    })
+    let response = request_log::send(request).await.map_err(no_answer)?;
+    let status = response.status().as_u16();
+    let headers = response.headers().clone();
+    let bytes = response.bytes().await.map_err(no_answer)?;
+    let body = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
+    Ok((Response { status, headers, body }, bytes.into()))
 }
 
 /// Calls `probe` until it returns `Ok(value)`, with a pause of `every` in between and for at most `within`.

@@ -2,13 +2,16 @@
 
 use crate::DefaultHeaders;
 use crate::endpoint_config_error::EndpointError;
+use crate::hang_limit::HangLimit;
 use crate::hosts_file::Addresses;
+use crate::quota::QuotaRefusals;
 use crate::tls_material::TlsMaterial;
 use hyper::header::HeaderValue;
 use rustls::pki_types::ServerName;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// A node's API address. It is resolved once: a name that moves during a run would act like a fault that
 /// Vaultquake did not inject. Pods move by design, so their addresses are read from a file for each connection.
@@ -25,6 +28,8 @@ pub struct Endpoint {
     pub(super) carried: Arc<DefaultHeaders>,
     /// For a node whose address changes.
     pub(super) addresses: Option<Arc<Addresses>>,
+    pub(super) quota: Arc<QuotaRefusals>,
+    pub(super) hang_limit: Option<Arc<HangLimit>>,
 }
 
 /// The kernel refuses connections to the broadcast address at once.
@@ -68,7 +73,17 @@ impl Endpoint {
                 .ok_or_else(|| unresolved("no address".into()))?,
         };
         let url = trimmed.to_owned();
-        Ok(Self { url, address, host, tls, name: None, carried: Arc::default(), addresses })
+        Ok(Self {
+            url,
+            address,
+            host,
+            tls,
+            name: None,
+            carried: Arc::default(),
+            addresses,
+            quota: Arc::default(),
+            hang_limit: None,
+        })
     }
 
     /// Where the node is now.
@@ -89,6 +104,20 @@ impl Endpoint {
     /// The same node, with a namespace and headers for every request.
     pub fn carrying(self, carried: Arc<DefaultHeaders>) -> Self {
         Self { carried, ..self }
+    }
+
+    /// The same node. Once it has hung for `limit` in all, the requests of all clients of the result fail at once.
+    pub fn with_hang_limit(&self, limit: Duration) -> Self {
+        Self { hang_limit: Some(Arc::new(HangLimit::new(limit))), ..self.clone() }
+    }
+
+    pub fn is_given_up(&self) -> bool {
+        self.hang_limit.as_deref().is_some_and(HangLimit::is_reached)
+    }
+
+    /// How often a quota refused the clients that wait for it.
+    pub fn quota_refusals(&self) -> u64 {
+        self.quota.count()
     }
 
     /// Host and port as in the `Host` header.

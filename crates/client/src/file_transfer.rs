@@ -1,7 +1,7 @@
 //! Sends and receives files, such as snapshots of many GB, without holding them in memory.
 
-use crate::client::receive;
 use crate::external_http::reason;
+use crate::quota::QuotaRefusals;
 use crate::{Client, ClientError, Response};
 use bytes::Bytes;
 use hyper::body::{Body, Frame, SizeHint};
@@ -37,7 +37,7 @@ impl Client {
         let bytes = file.metadata().map_err(unread)?.len();
         let body = FileBody { pieces: pieces_of(file), sent: 0, bytes, moved };
         let request = self.request(Method::POST, path).timeout(within).body(reqwest::Body::wrap(body));
-        receive(request, &what).await?.0.expect_success(&what)
+        self.receive(request, &what).await?.0.expect_success(&what)
     }
 
     /// Downloads into a file, and returns the number of bytes.
@@ -45,8 +45,15 @@ impl Client {
         let what = format!("GET {path}");
         let no_answer =
             |error: reqwest::Error| ClientError::NoAnswer { what: what.clone(), why: reason(&error) };
-        let request = self.request(Method::GET, path).timeout(within);
-        let mut response = crate::request_log::send(request).await.map_err(no_answer)?;
+        let mut backoff = self.quota.as_deref().map(QuotaRefusals::backoff);
+        let mut response = loop {
+            let request = self.request(Method::GET, path).timeout(within);
+            let response = crate::request_log::send(request).await.map_err(no_answer)?;
+            let Some(backoff) = &mut backoff else { break response };
+            if !backoff.repeats(path, response.status().as_u16(), &[]).await {
+                break response;
+            }
+        };
         let status = response.status().as_u16();
         if !response.status().is_success() {
             let headers = response.headers().clone();

@@ -7,7 +7,7 @@
 //!   `cargo bench --bench load_client` measures it beside reqwest and `wrk`. It also reports how far a
 //!   request got, which decides between failed and unknown. reqwest hides that.
 //!
-//! No request is sent twice.
+//! No request is sent twice, unless a quota refused it. Then [`Client`] waits and repeats it, and [`LoadClient`] on request.
 //!
 //! Both clients box the future of an exchange where it leaves this crate. Otherwise every calling crate would
 //! compile the exchange again.
@@ -22,8 +22,10 @@ mod endpoint;
 mod endpoint_config_error;
 pub mod external_http;
 mod file_transfer;
+mod hang_limit;
 mod hosts_file;
 mod load_client;
+mod quota;
 mod request_log;
 pub mod testing;
 mod tls_handshake;
@@ -37,5 +39,6 @@ pub use endpoint::Endpoint;
 pub use endpoint_config_error::EndpointError;
 pub use file_transfer::ProgressCallback;
 pub use load_client::{Failure, LoadClient, RawResponse, is_exhaustion, request};
+pub use quota::is_quota_refusal;
 pub use tls_handshake::{Handshake, HandshakeOutcome, fingerprint, tls_handshake};
 pub use tls_material::{TlsMaterial, TlsVersions};

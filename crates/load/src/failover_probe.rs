@@ -17,7 +17,7 @@ pub struct FailoverProbe {
 }
 
 const EVERY: Duration = Duration::from_millis(10);
-/// The interval while writes time out. A server continues to work on writes that were given up. At the full
+/// The interval while writes time out or a quota refuses them. A server continues to work on writes that were given up. At the full
 /// rate a slow disk would never finish one in time, and the probe itself would keep the cluster from
 /// recovering.
 const HELD_UP_EVERY: Duration = Duration::from_millis(100);
@@ -80,7 +80,10 @@ async fn probe(engine: Arc<LoadEngine>, survivors: Vec<usize>, took_hold: Arc<At
             if write.is_ok() && counts {
                 acknowledged.store(true, Ordering::Relaxed);
             }
-            held_up.store(write.error == Some(ErrorKind::Timeout), Ordering::Relaxed);
+            held_up.store(
+                write.error == Some(ErrorKind::Timeout) || write.is_refused_by_quota(),
+                Ordering::Relaxed,
+            );
             in_flight.fetch_sub(1, Ordering::Relaxed);
         });
     }

@@ -2,8 +2,9 @@
 //! judges nothing, and knows nothing of faults.
 //!
 //! **Timing.** One thread decides when requests are due, sends them and takes their responses. It does nothing else, so
-//! nothing delays them, and no other thread has to be woken. High rates get further threads. The number of requests in
-//! flight is not limited. Latency counts from the intended start. The send lag is recorded and judged.
+//! nothing delays them, and no other thread has to be woken. High rates get further threads. Requests in flight are
+//! limited (`connection_limit`, `ramp`). Latency counts from the intended start, so it includes that wait.
+//! The send lag is recorded and judged.
 //!
 //! **Outcomes.** 2xx is ok. 4xx and a refused connection are failed. Any 5xx, a 307, a reset after sending
 //! and a timeout are unknown: the request may still take effect. (A 307 is a forward that failed, perhaps
@@ -62,6 +63,7 @@
 
 mod choose_node;
 mod classify_response;
+mod connection_limit;
 mod database_leases;
 mod dedicated_runtime;
 mod engine;

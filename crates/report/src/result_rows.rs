@@ -199,6 +199,8 @@ mod tests {
         assert_eq!(invariant_line(&passed), "1,234 checked, 4 known findings");
         let nothing = InvariantRow { violations: vec![], ..passed };
         assert_eq!(invariant_line(&nothing), "1,234 checked, no violation");
+        let doubted = InvariantRow { verdict: Verdict::Inconclusive, ..nothing.clone() };
+        assert_eq!(invariant_line(&doubted), "1,234 checked, undecided");
         assert_eq!(invariant_line(&InvariantRow { checked: 0, ..nothing }), "0 checked");
     }
 }

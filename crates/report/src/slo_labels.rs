@@ -1,11 +1,15 @@
 //! Headings and meanings of objectives, also of service levels that people name themselves.
 
 use crate::labels;
-use vaultquake_model::{LevelFigure, Phase, ServiceLevel, Workload};
+use vaultquake_model::{CONNECTION_LIMIT_ROW, LevelFigure, Phase, QUOTA_ROW, ServiceLevel, Workload};
 
 /// The heading for an objective, or the id itself if it is unknown.
 pub fn title(id: &str) -> String {
-    let known = labels::title(id);
+    let known = match id {
+        QUOTA_ROW => "Requests that a quota refused",
+        CONNECTION_LIMIT_ROW => "Requests that got no connection",
+        _ => labels::title(id),
+    };
     match ServiceLevel::of(id).filter(|_| known == id) {
         Some(level) => title_of(&level),
         None => known.to_owned(),

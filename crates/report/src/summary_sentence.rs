@@ -1,7 +1,10 @@
 //! The run in one sentence, based only on the result. It claims nothing that was not measured.
 
 use crate::{labels, network, number_format, violations};
-use vaultquake_model::{FaultRow, InvariantId, InvariantRow, ObjectiveId, Outage, RunResult, Verdict};
+use vaultquake_model::{
+    CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, ObjectiveId, Outage, QUOTA_ROW, RunResult,
+    Verdict,
+};
 
 /// For example `OpenBao 2.7.2, 3 nodes, leader n2 killed: writes stopped for 11.3 s, reads did not stop; none of
 /// 1,234 acknowledged writes was lost.` `nodes` is the number of watched nodes, if known.
@@ -21,6 +24,7 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     if has_operations(result) {
         findings.push(service(result));
     }
+    findings.extend(limited(result));
     findings.extend(latency(result));
     findings.extend(network::stale_phrase(result));
     findings.extend(restored(result));
@@ -101,6 +105,19 @@ fn service(result: &RunResult) -> String {
 
 pub fn length_ms(outage: &Outage) -> f64 {
     outage.end_ms - outage.start_ms
+}
+
+/// What a quota or the limit of connections kept from the server.
+fn limited(result: &RunResult) -> impl Iterator<Item = String> {
+    let limits = [
+        (QUOTA_ROW, "a quota refused"),
+        (CONNECTION_LIMIT_ROW, "Vaultquake's limit of connections held back"),
+    ];
+    limits.into_iter().filter_map(|(id, did)| {
+        let row = result.objectives.iter().find(|row| row.id == id)?;
+        let count = number_format::count(row.measured? as u64);
+        Some(format!("{did} {count} of {}", number_format::counted(row.samples, "request")))
+    })
 }
 
 /// Without faults, the latency is the main result.

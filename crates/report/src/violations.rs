@@ -54,7 +54,7 @@ pub fn headline(row: &InvariantRow) -> Option<String> {
     kinds(row).into_iter().find(|kind| kind.is_headline).map(|kind| kind.sentence)
 }
 
-/// `no violation`, `2 violations, 1 known finding` or `4 known findings`.
+/// `no violation`, `2 violations, 1 known finding` or `4 known findings`. Only a pass says that there was no violation.
 pub fn counted(row: &InvariantRow) -> String {
     let counts = [(count(row, false), "violation"), (count(row, true), "known finding")];
     let found: Vec<String> = counts
@@ -62,7 +62,12 @@ pub fn counted(row: &InvariantRow) -> String {
         .filter(|(count, _)| *count > 0)
         .map(|(count, noun)| number_format::counted(count, noun))
         .collect();
-    if found.is_empty() { "no violation".to_owned() } else { found.join(", ") }
+    match row.verdict {
+        _ if !found.is_empty() => found.join(", "),
+        Verdict::Pass => "no violation".to_owned(),
+        Verdict::Fail => "failed".to_owned(),
+        _ => "undecided".to_owned(),
+    }
 }
 
 /// How many violations the checker found, either the known ones or the others.

@@ -6,6 +6,7 @@ mod copied;
 mod copied_clients;
 mod copied_seal;
 mod disk;
+mod limits;
 mod measurement_accuracy;
 mod messages;
 mod reused;
@@ -20,8 +21,10 @@ use crate::group::Group;
 use libtest_mimic::Trial;
 use vaultquake_test_support::default_server;
 
-/// They need five minutes. Others show the main part of the same.
-const WEEKLY: [&str; 10] = [
+/// They need eight minutes. Others show the main part of the same.
+const WEEKLY: [&str; 12] = [
+    "limits::a_quota_that_refuses_everything",
+    "limits::a_node_that_stays_stopped",
     "copied_seal::reaches_its_kms_and_nothing_else",
     "copied::reaches_nothing_and_leaves_nothing",
     "reused::from_the_second_run_on",
@@ -37,7 +40,10 @@ const WEEKLY: [&str; 10] = [
 pub fn run_all(group: &mut Group) {
     // Runs wait for the machine anyway, and a test that searches files would disturb measurements.
     group.prefer_threads(1);
-    let on_servers: [(&str, fn()); 27] = [
+    let on_servers: [(&str, fn()); 30] = [
+        ("limits::a_quota_below_the_load", limits::a_quota_below_the_load_passes_and_is_named),
+        ("limits::a_quota_that_refuses_everything", limits::a_quota_that_refuses_everything_does_not_pass),
+        ("limits::a_node_that_stays_stopped", limits::a_node_that_stays_stopped_is_given_up),
         ("audit::values_written_down_as_they_are", audit::values_written_down_as_they_are),
         ("audit::entries_that_were_taken_away", audit::entries_that_were_taken_away),
         ("copied::reaches_nothing_and_leaves_nothing", copied::reaches_nothing_and_leaves_nothing),

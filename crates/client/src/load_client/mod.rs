@@ -2,7 +2,7 @@
 //! socket, because a task for each connection would cost half as much processor time again.
 //!
 //! It reports how far a request got. That decides between *failed* (never sent, so certainly without effect)
-//! and *unknown* (sent, but without a response). It never sends a request twice.
+//! and *unknown* (sent, but without a response). It never sends a request twice that may have had an effect.
 
 mod connection;
 mod request_encoder;
@@ -37,6 +37,7 @@ pub struct LoadClient {
     tls: Option<TlsConnector>,
     /// Whether connections stay open for further requests.
     keeps: bool,
+    waits_for_quotas: bool,
     idle: Mutex<VecDeque<Box<Connection>>>,
     /// Rings when a connection becomes idle.
     freed: Notify,
@@ -107,7 +108,7 @@ impl LoadClient {
         let host = endpoint.authority().unwrap_or(HeaderValue::from_static(""));
         let opening = Arc::new(Semaphore::new(OPENING_MAX));
         let (idle, freed) = (Mutex::default(), Notify::new());
-        Self { endpoint: endpoint.clone(), host, tls, keeps, idle, freed, opening }
+        Self { endpoint: endpoint.clone(), host, tls, keeps, waits_for_quotas: false, idle, freed, opening }
     }
 
     /// For observers, which must keep seeing a node after its certificate has expired.
@@ -120,6 +121,11 @@ impl LoadClient {
     /// The same node, with connections of its own. Each belongs to the runtime that opened it.
     pub fn apart(&self) -> Self {
         Self::over(&self.endpoint, self.tls.clone(), self.keeps)
+    }
+
+    /// The same for requests of the harness itself: one that a quota refuses is sent again, with a new deadline.
+    pub fn waiting_for_quotas(&self) -> Self {
+        Self { waits_for_quotas: true, ..self.apart() }
     }
 
     /// The same node, with a new connection for each request.
@@ -189,10 +195,34 @@ impl LoadClient {
         request: RequestParts<'a>,
         within: Duration,
     ) -> BoxFuture<'a, Result<RawResponse, Failure>> {
-        Box::pin(self.carry(request, within))
+        if self.waits_for_quotas || self.endpoint.hang_limit.is_some() {
+            return Box::pin(self.carry_with_limits(request, within));
+        }
+        Box::pin(async move { self.carry(&request, within).await })
     }
 
-    async fn carry(&self, request: RequestParts<'_>, within: Duration) -> Result<RawResponse, Failure> {
+    async fn carry_with_limits(
+        &self,
+        request: RequestParts<'_>,
+        within: Duration,
+    ) -> Result<RawResponse, Failure> {
+        let mut backoff = self.endpoint.quota.backoff();
+        while !self.endpoint.is_given_up() {
+            let sent = Instant::now();
+            let response = self.carry(&request, within).await;
+            if let Some(limit) = &self.endpoint.hang_limit {
+                limit.record(sent.into(), Instant::now().into(), response.is_ok());
+            }
+            let response = response?;
+            if !self.waits_for_quotas || !backoff.repeats(request.path, response.status, &response.body).await
+            {
+                return Ok(response);
+            }
+        }
+        Err(Failure::ConnectTimeout)
+    }
+
+    async fn carry(&self, request: &RequestParts<'_>, within: Duration) -> Result<RawResponse, Failure> {
         // Nobody would wait for the response, and the server would lose a connection for it.
         if within.is_zero() {
             return Err(Failure::ConnectTimeout);
@@ -208,7 +238,7 @@ impl LoadClient {
         };
         let mut carried = HeaderMap::new();
         self.endpoint.carried.add_to(&mut carried, request.path);
-        connection.prepare(&request, &self.host, &carried);
+        connection.prepare(request, &self.host, &carried);
         let response = connection.exchange(deadline).await?;
         self.put_idle(connection);
         Ok(response)

@@ -20,6 +20,7 @@ pub struct ClusterView {
     stirred_until_ms: AtomicU64,
     stirred: Notify,
     is_patient: AtomicBool,
+    has_quota: AtomicBool,
 }
 
 /// Whatever happens to a node is over or noticed again within this time.
@@ -40,6 +41,7 @@ impl ClusterView {
             stirred_until_ms: AtomicU64::new(0),
             stirred: Notify::new(),
             is_patient: AtomicBool::new(false),
+            has_quota: AtomicBool::new(false),
             ids,
         }
     }
@@ -161,6 +163,15 @@ impl ClusterView {
     /// Whether observers wait longer for each response.
     pub fn is_patient(&self) -> bool {
         self.is_patient.load(Ordering::Relaxed)
+    }
+
+    /// To be called when a quota has refused a poll. From then on observers leave the quota to the load.
+    pub fn note_quota(&self) {
+        self.has_quota.store(true, Ordering::Relaxed);
+    }
+
+    pub fn has_quota(&self) -> bool {
+        self.has_quota.load(Ordering::Relaxed)
     }
 
     fn now_ms(&self) -> u64 {

@@ -153,6 +153,8 @@ async fn remove_one(operator: &Client, made: &CreatedResource) -> Result<bool, B
 /// With its mount, the server deletes every version of every secret one after the other, which takes minutes after a long
 /// load. Several requests share the writes to the disk. What they leave goes with the mount. Other engines list no metadata.
 async fn remove_secrets(operator: &Client, mount: &str) {
+    // Under a quota, the one request that removes the mount is quicker.
+    let operator = &operator.without_quota_wait();
     let mut folders = vec![format!("{mount}/metadata/")];
     while let Some(folder) = folders.pop() {
         let Ok(names) = list(operator, folder.trim_end_matches('/')).await else { continue };

@@ -46,6 +46,9 @@ impl Facts<'_> {
         standbys
             .map(|node| {
                 let applied = samples(node).flatten().map(|sample| sample.1).max();
+                // Under a quota, most polls report no index. An old one does not show that the node is behind.
+                let is_old = samples(node).flatten().last().is_some_and(|sample| sample.1 == 0);
+                let applied = applied.filter(|applied| *applied >= goal || !is_old);
                 AppliedIndex { node: node.clone(), goal, applied }
             })
             .collect()

@@ -58,6 +58,7 @@ pub use phases::PhaseSpan;
 pub use quiet_periods::QuietPeriod;
 pub use ramp::{MIN_ACHIEVED_SHARE, STAGE_ERROR_PERCENT_MAX, StageFact, sent_too_late, sent_too_late_at};
 pub use redundancy::Redundancy;
+pub(crate) use request_timing::needs_no_slowness;
 pub use request_timing::{Timing, is_served};
 pub use roles::{RoleSegment, RoleTrack};
 pub use stale_reads::stale_reads;

@@ -57,6 +57,9 @@ fn excuse(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> O
     if ended.unsent.is_some() {
         return Some("the server was not asked".to_owned());
     }
+    if ended.status == Some(429) && ended.said.iter().any(|said| said.contains("quota")) {
+        return Some("a quota refused it".to_owned());
+    }
     let changes = matches!(action.deed, ActionKind::Write { .. } | ActionKind::Delete { .. });
     let is_refused_later =
         ended.attempts > 1 && ended.status.is_some_and(|status| (400..500).contains(&status));
@@ -71,12 +74,16 @@ fn excuse(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> O
         return Some(format!("the fault {} was active, or had just ended", fault.id));
     }
     let is_crowded = facts.run.info.side_by_side > 1 || facts.host_overload().is_some();
-    if is_crowded && !is_clear {
+    let is_redirect = ended.status == Some(307);
+    if is_crowded && !is_clear && !is_redirect {
         return Some("other runs or processes used the machine".to_owned());
     }
     let is_command = action.program().is_some();
     let is_refused = ended.status.is_some_and(|status| status < 500);
     match (is_command, is_refused) {
+        (false, _) if is_redirect && action.status.is_none() => {
+            Some("the node redirected it to the leader, and redirects are not followed".to_owned())
+        }
         (true, _) if ended.status.is_none_or(|status| status < 500) => {
             Some("the command itself may be wrong".to_owned())
         }

@@ -5,7 +5,9 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, LoadOps};
-use vaultquake_model::{Connections, ErrorKind, NodeId, Operation, Verdict, ViolationCode as Code, Workload};
+use vaultquake_model::{
+    Connections, CutOff, ErrorKind, NodeId, Operation, Verdict, ViolationCode as Code, Workload,
+};
 
 /// Fewer attempts do not show that a node acknowledges nothing.
 const ATTEMPTS_MIN: u64 = 10;
@@ -40,14 +42,19 @@ pub fn over<'f>(facts: &'f Facts, connections: Connections) -> impl Iterator<Ite
 }
 
 /// Leaves out client programs, which may have been redirected to another node, requests for which this machine
-/// had no free socket, and those of remote runners, whose clocks are not exact enough.
+/// had no free socket or connection, those that a quota refused, and those of remote runners, whose clocks are not exact enough.
 fn requests_by<'f>(
     facts: &'f Facts,
     counts: impl Fn(&LoadOps) -> bool + Clone,
 ) -> impl Iterator<Item = &'f Operation> + Clone {
     let asked = facts.loads.iter().filter(|load| load.load.workload != Workload::Program);
     let ops = asked.filter(move |load| counts(load)).flat_map(|load| load.ops.iter().copied());
-    ops.filter(|op| op.error != Some(ErrorKind::Exhausted) && op.runner.is_none())
+    let is_limited = |op: &Operation| {
+        op.error == Some(ErrorKind::Exhausted)
+            || op.cut_off() == Some(CutOff::AllInUse)
+            || op.is_refused_by_quota()
+    };
+    ops.filter(move |op| !is_limited(op) && op.runner.is_none())
 }
 
 pub fn check<'o>(

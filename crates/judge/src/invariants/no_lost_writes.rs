@@ -205,10 +205,10 @@ fn misread(
 fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
     let Tally { checked, trimmed, emptied, unread, disputed, replaced, unclear, unexplained } = *tally;
     let (acks, incomplete) = (facts.contents.acknowledged_writes, why_incomplete(facts));
-    let failed: BTreeSet<u32> = facts
+    let failed: BTreeMap<u32, &String> = facts
         .events()
         .filter_map(|(_, event)| match event {
-            Event::ReadBackFailed { key, .. } => Some(*key),
+            Event::ReadBackFailed { key, reason } => Some((*key, reason)),
             _ => None,
         })
         .collect();
@@ -219,7 +219,11 @@ fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
     let note = sentences([
         when(acks == 0, "no write was acknowledged".into()),
         when(!done, "the read-back after recovery is missing or was not finished".into()),
-        when(!failed.is_empty(), format!("{} keys could not be read back", failed.len())),
+        failed
+            .values()
+            .next()
+            .map(|why| format!("{} keys could not be read back: {why}", failed.len()))
+            .unwrap_or_default(),
         when(unread > 0, format!("{unread} acknowledged writes are of keys that were not read back")),
         when(unclear > 0, format!("{unclear} acknowledgements named no version")),
         when(

@@ -6,8 +6,8 @@
 
 use super::unserved_requests::unserved;
 use super::{Checked, no_ack_window, sentences};
-use crate::facts::{Facts, QuietPeriod};
-use std::collections::BTreeMap;
+use crate::facts::{Facts, QuietPeriod, due_within};
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{NodeId, Operation, Verdict, ViolationCode as Code, Workload};
 
 /// Fewer requests of one kind say nothing about a node.
@@ -24,6 +24,7 @@ pub fn check(facts: &Facts) -> Checked {
     let (mut checked, mut violations, mut thin) = (0, Vec::new(), Vec::new());
     for rest in &rests {
         let asked = requests_in(facts, rest);
+        thin.extend(hidden_by_quota(facts, rest, &asked));
         for info in &facts.run.info.nodes {
             let of_node = asked.iter().filter(|((node, _), _)| *node == &info.id);
             if !of_node.clone().any(|(_, ops)| ops.len() >= ASKED_MIN) {
@@ -48,11 +49,21 @@ pub fn check(facts: &Facts) -> Checked {
     Checked { checked, coverage, note: sentences(thin), violations }
 }
 
+/// The kinds of requests of which a quota admitted too few to a node.
+fn hidden_by_quota<'f>(facts: &'f Facts, rest: &QuietPeriod, asked: &Requests<'f>) -> BTreeSet<String> {
+    let ops = facts.loads.iter().flat_map(|load| due_within(&load.ops, rest.start_ms, rest.end_ms));
+    let refused = ops.filter(|op| op.is_refused_by_quota() && !op.route.is_service());
+    let kinds = refused.filter_map(|op| Some((op.node.as_ref()?, op.op)));
+    let hidden = kinds.filter(|kind| asked.get(kind).is_none_or(|ops| ops.len() < ASKED_MIN));
+    hidden
+        .map(|(node, workload)| format!("a quota refused {workload} through {node} {}", rest.when))
+        .collect()
+}
+
 /// The requests to each node, by kind.
-fn requests_in<'f>(
-    facts: &'f Facts,
-    rest: &QuietPeriod,
-) -> BTreeMap<(&'f NodeId, Workload), Vec<&'f Operation>> {
+type Requests<'f> = BTreeMap<(&'f NodeId, Workload), Vec<&'f Operation>>;
+
+fn requests_in<'f>(facts: &'f Facts, rest: &QuietPeriod) -> Requests<'f> {
     let mut asked: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for op in no_ack_window::of_loads(facts) {
         let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());

@@ -1,7 +1,7 @@
 //! Kinds of requests that a node did not serve, beyond single failures.
 
 use super::{line, violation};
-use crate::facts::is_served;
+use crate::facts::{is_served, needs_no_slowness};
 use vaultquake_model::{NodeId, Operation, Violation, ViolationCode as Code, Workload};
 
 /// Fewer failures, or a smaller share of them, can be accidents.
@@ -17,9 +17,13 @@ pub fn unserved(
     ops: &[&Operation],
     when: &str,
 ) -> Option<Violation> {
-    let in_vain: Vec<_> = ops.iter().filter(|op| !is_served(op)).collect();
+    let mut in_vain: Vec<_> = ops.iter().filter(|op| !is_served(op)).collect();
     let (bad, all) = (in_vain.len(), ops.len());
-    (bad >= UNSERVED_MIN && bad as f64 > UNSERVED_SHARE * all as f64).then(|| {
+    let are_many = |count: usize| count >= UNSERVED_MIN && count as f64 > UNSERVED_SHARE * all as f64;
+    are_many(bad).then(|| {
+        // The evidence shows whether errors that a busy machine cannot cause suffice.
+        let suffice = are_many(in_vain.iter().filter(|op| needs_no_slowness(op)).count());
+        in_vain.sort_by_key(|op| needs_no_slowness(op) != suffice);
         let evidence = in_vain.iter().take(EVIDENCE_MAX).map(|op| line(**op));
         violation(code, format!("{node} did not serve {bad} of {all} {workload} {when}"), evidence.collect())
     })

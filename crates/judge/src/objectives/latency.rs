@@ -1,8 +1,8 @@
 //! Latency objectives: a percentile for each operation and route, from the planned send time. Without another phase in
 //! the id, the steady phase is judged.
 //!
-//! **Requests that failed at once** are left out during faults and recovery. A refused connection takes no time, so a
-//! dead node would make the cluster look fast. `errors` counts them. Requests that timed out, or failed
+//! **Requests that failed at once** are left out. A refusal takes no time, so a dead node or a quota
+//! would make the cluster look fast. `errors` counts them. Requests that timed out, or failed
 //! later than the limit, stay in: their clients waited too.
 
 use super::measurement::{Judged, Measurement, ms_in, not_a_time};
@@ -12,7 +12,7 @@ use crate::facts::{
     CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, PhaseSpan, Timing, sent_too_late_at,
     timings_within,
 };
-use vaultquake_model::{Bound, ErrorKind, Event, Phase, RatePlan, ServiceLevel, Verdict};
+use vaultquake_model::{Bound, Event, Phase, RatePlan, ServiceLevel, Verdict};
 
 /// Fewer requests say nothing about a percentile.
 const OPERATIONS_MIN: usize = 100;
@@ -42,9 +42,8 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
         }
         let mut ops = timings_within(&part.timings, span.start_ms, span.end_ms);
         let answered: Vec<Timing>;
-        if phase != Phase::Steady {
-            let limit_us = bound.value * unit_ms * 1e3;
-            let counts = |op: &Timing| took_its_time(op) || op.latency_us() as f64 > limit_us;
+        let counts = |op: &Timing| op.has_latency(bound.value * unit_ms * 1e3);
+        if !ops.iter().all(counts) {
             answered = ops.iter().copied().filter(counts).collect();
             ops = &answered;
         }
@@ -64,11 +63,6 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
         _ => format!("the load of {} is a ramp, which has no steady rate to judge", level.requests()),
     };
     Judged::worst(&bound, parts, &none)
-}
-
-/// Whether the latency of a request says how long clients wait.
-fn took_its_time(op: &Timing) -> bool {
-    op.is_served || matches!(op.error, Some(ErrorKind::Timeout | ErrorKind::ConnectTimeout))
 }
 
 fn percentile(ops: &[Timing], bound: &Bound, quantile: f64, span: &PhaseSpan) -> Measurement {

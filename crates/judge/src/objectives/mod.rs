@@ -28,6 +28,7 @@ mod unseal;
 pub use availability::budget;
 pub use failover::LostWrites;
 pub use measurement::Measurement;
+pub(crate) use measurement::ms_in;
 
 use crate::facts::Facts;
 use measurement::Judged;

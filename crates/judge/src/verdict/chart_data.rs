@@ -1,6 +1,6 @@
 //! The data for the charts of a report.
 
-use crate::facts::{Facts, Latencies, LoadOps, Timing, timings_within};
+use crate::facts::{Facts, LISTED_OUTAGE_MS, Latencies, LoadOps, Timing, timings_within};
 use std::collections::BTreeMap;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
@@ -51,12 +51,17 @@ pub(super) fn of(facts: &Facts) -> ChartData {
     }
 }
 
+/// Without requests that were refused at once, which would make an outage look fast.
+fn latencies(ops: &[Timing]) -> Latencies {
+    Latencies::of(ops.iter().filter(|op| op.has_latency(LISTED_OUTAGE_MS * 1e3)).map(Timing::latency_us))
+}
+
 fn series(load: &LoadOps) -> Series {
     let seconds = load
         .timings
         .chunk_by(|a, b| a.due_us / 1_000_000 == b.due_us / 1_000_000)
         .map(|ops| {
-            let latencies = Latencies::of(ops.iter().map(Timing::latency_us));
+            let latencies = latencies(ops);
             let served = ops.iter().filter(|op| op.is_served).count() as u64;
             let unserved = |outcome: Outcome| {
                 ops.iter().filter(|op| !op.is_served && op.outcome == outcome).count() as u64
@@ -80,11 +85,11 @@ fn curves(facts: &Facts, load: &LoadOps) -> Vec<PercentileCurve> {
     spans
         .filter_map(|span| {
             let ops = timings_within(&load.timings, span.start_ms, span.end_ms);
-            let latencies = Latencies::of(ops.iter().map(|op| op.latency_us()));
+            let latencies = latencies(ops);
             let points =
                 PERCENTILES.map(|percentile| (percentile, latencies.quantile_us(percentile / 100.0)));
             let (name, phase) = (load.name.clone(), span.phase.name().into());
-            (!ops.is_empty()).then(|| PercentileCurve { name, phase, points: points.to_vec() })
+            (latencies.count() > 0).then(|| PercentileCurve { name, phase, points: points.to_vec() })
         })
         .collect()
 }
@@ -112,6 +117,9 @@ fn errors(load: &LoadOps) -> Vec<ErrorCount> {
 }
 
 fn error_text(op: &Operation) -> String {
+    if let Some(cut_off) = op.cut_off() {
+        return format!("not sent ({})", cut_off.name());
+    }
     match (op.error, op.status) {
         (Some(ErrorKind::Status) | None, Some(status)) => format!("status {status}"),
         (Some(kind), _) => kind.name().into(),

@@ -3,7 +3,7 @@
 //! and objectives.
 //!
 //! * **A busy machine.** A missed promise of time or service is inconclusive when other programs used more
-//!   than half of the machine.
+//!   than half of the machine, unless errors that slowness cannot cause suffice for the miss.
 //! * **A small machine** can show that a latency is kept, but not always that it is missed. Where the machine
 //!   has no more cores than the cluster has nodes, a latency or throughput is inconclusive if it misses its
 //!   target by no more than the shortage of cores explains (`noisy_host`).
@@ -14,11 +14,15 @@
 mod action_rows;
 mod catch_panic;
 mod chart_data;
+mod limited_load;
 mod load_rows;
+mod missed_shares;
 mod noisy_host;
 mod run_validity;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod tests_of_causes;
 
 pub use chart_data::picture;
 
@@ -62,6 +66,8 @@ fn result(facts: &Facts) -> RunResult {
     }
     noisy_host::excuse_for_busy_machine(facts, &mut objectives, &mut invariants);
     noisy_host::excuse_for_small_machine(facts, &mut objectives);
+    limited_load::excuse_for_connection_limit(facts, &mut objectives);
+    objectives.extend(limited_load::rows(facts));
     let verdict = verdict(&objectives, &invariants, &validity);
     let reasons = reasons(&objectives, &invariants, validity);
     let info = &facts.run.info;

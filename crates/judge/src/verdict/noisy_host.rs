@@ -1,10 +1,16 @@
 //! Whether other processes used the machine. If they did, the run says little about how fast the servers recover.
 
+use super::missed_shares::is_missed_without;
 use super::{excuse, excuse_the_server};
-use crate::facts::Facts;
+use crate::facts::{Facts, needs_no_slowness};
+use crate::objectives::promises;
 use vaultquake_model::{
-    Assertion, Criterion, InvariantRow, ObjectiveRow, ServiceLevel, needs_the_whole_machine,
+    Assertion, Criterion, Entry, ErrorKind, Event, InvariantRow, ObjectiveRow, Operation, Role, ServiceLevel,
+    Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
 };
+
+/// An election and the start of a node can go on for this long after a fault.
+const FELT_FOR_MS: f64 = 15_000.0;
 
 /// Shares of requests depend on it too, because a slow server misses deadlines. Latencies are excused where they are
 /// judged.
@@ -20,15 +26,53 @@ pub(super) fn excuse_for_busy_machine(
     invariants: &mut [InvariantRow],
 ) {
     let Some(why) = facts.host_overload().map(|why| format!("missed, but {why}")) else { return };
+    let promises = promises(facts);
     for row in objectives.iter_mut().filter(|row| depends_on_host_speed(&row.id)) {
-        excuse_the_server(row, &why);
+        let promise = promises.iter().find(|promise| promise.id == row.id);
+        if promise.and_then(|promise| is_missed_without(facts, promise, |op| is_excused(facts, op)))
+            != Some(true)
+        {
+            excuse_the_server(row, &why);
+        }
     }
     // Expectations of the scenario's own have a time limit.
     let own: Vec<String> = facts.run.info.scenario.own_expectations.iter().map(Assertion::words).collect();
     let of_service = |id: &String| depends_on_host_speed(id) || own.contains(id);
     for row in invariants.iter_mut().filter(|row| of_service(&row.id)) {
-        excuse(&mut row.verdict, &mut row.note, &why);
+        if !row.violations.iter().any(|violation| violation.known.is_none() && is_certain(facts, violation)) {
+            excuse(&mut row.verdict, &mut row.note, &why);
+        }
     }
+}
+
+/// A busy machine causes no redirect and no refused connection, but it prolongs those that a fault causes.
+fn is_excused(facts: &Facts, op: &Operation) -> bool {
+    let of_a_fault = matches!(op.error, Some(ErrorKind::Redirect | ErrorKind::ConnectRefused))
+        && facts.faults.iter().any(|fault| fault.is_felt_in(op.sent_ms() - FELT_FOR_MS, op.done_ms()));
+    of_a_fault || !needs_no_slowness(op)
+}
+
+/// Whether the evidence shows something that slowness cannot cause.
+fn is_certain(facts: &Facts, violation: &Violation) -> bool {
+    let is = |code: Code| violation.code() == Some(code.name());
+    let shows_it = |line: &String| {
+        if let Ok(op) = serde_json::from_str::<Operation>(line) {
+            return needs_no_slowness(&op);
+        }
+        if let Ok(WrongSetting { node, t_ms, .. }) = serde_json::from_str(line) {
+            // A leader is never behind.
+            let leads =
+                facts.roles.iter().any(|track| track.node == node && track.at(t_ms) == Some(Role::Active));
+            return leads || is(Code::SettingLost);
+        }
+        let Ok(Entry { event: Event::NodeAnswered(response), .. }) = serde_json::from_str(line) else {
+            return false;
+        };
+        let certain = if is(Code::ExpectationNoLongerMet) { 200..500 } else { 300..400 };
+        response.status.is_some_and(|status| certain.contains(&status))
+    };
+    let evidence = violation.evidence_lines();
+    !evidence.is_empty() && evidence.iter().all(shows_it)
 }
 
 /// If the machine has no more cores than the cluster has nodes, they and the load share too few cores. A latency that

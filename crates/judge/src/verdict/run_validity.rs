@@ -1,6 +1,7 @@
 //! Whether the run itself can have a verdict: whether the faults took effect, the cluster was healthy before and
 //! after them, the folder is complete, and the harness worked. Does not judge the server.
 
+use super::limited_load::shut_out;
 use super::load_rows::planned;
 use crate::facts::{Facts, FaultFact, due_within};
 use crate::objectives;
@@ -25,7 +26,8 @@ pub struct Reason {
 
 pub fn reasons(facts: &Facts) -> Vec<Reason> {
     let ours = harness(facts).into_iter().map(|text| Reason { text, ours: true });
-    let about_the_run = stops(facts).into_iter().chain(faults(facts)).chain(surroundings(facts));
+    let about_the_run =
+        stops(facts).into_iter().chain(faults(facts)).chain(shut_out(facts)).chain(surroundings(facts));
     ours.chain(about_the_run.map(|text| Reason { text, ours: false })).collect()
 }
 

@@ -10,6 +10,7 @@ pub use ticker::longest_ramp;
 
 use super::choose_node::Router;
 use super::classify_response::OperationResult;
+use super::connection_limit::ConnectionLimit;
 use super::issued_certificates::Certificates;
 use super::keyspace::Keyspace;
 use super::ramp::StageMeter;
@@ -92,6 +93,32 @@ struct Lane {
     connections: Connections,
     work: Arc<dyn WorkloadDriver>,
     meter: Option<StageMeter>,
+    /// One for each node, or one for the service. A ramp has none, because its meter limits it.
+    limits: Vec<ConnectionLimit>,
+}
+
+impl Lane {
+    /// Sends one request when the limit of its node allows it. The deadline counts from the intended start, like the latency.
+    async fn send(
+        &self,
+        node: usize,
+        wire: &LoadClient,
+        draw: u64,
+        due_at: Instant,
+    ) -> Option<OperationResult> {
+        let limit = self.limits.get(node);
+        if let Some(limit) = limit
+            && let Err(cut_off) = limit.enter(due_at + DEADLINE).await
+        {
+            let unsent = OperationResult::new(Outcome::Failed, Some(ErrorKind::ConnectTimeout));
+            return Some(OperationResult { subject: Some(cut_off.name().into()), ..unsent });
+        }
+        let done = self.work.run(wire, draw, DEADLINE.saturating_sub(due_at.elapsed())).await;
+        if let Some(limit) = limit {
+            limit.leave(done.as_ref().and_then(|done| done.error));
+        }
+        done
+    }
 }
 
 impl LoadEngine {
@@ -154,15 +181,15 @@ impl LoadEngine {
     /// requests were not acknowledged.
     pub async fn seed_ciphertexts_and_certs(&self, plan: &LoadPlan, leader: usize) -> usize {
         let works = self.works(plan);
-        let mut missing = 0;
+        let (mut missing, client) = (0, self.wires[leader].waiting_for_quotas());
         if plan.loads.iter().any(|load| load.program.is_some()) {
-            missing += program::seed(&self.keys, &self.wires[leader], DEADLINE).await;
+            missing += program::seed(&self.keys, &client, DEADLINE).await;
         }
         for (op, count) in stock(&plan.loads) {
             let work = works.of(op);
             for number in 0..count {
                 let due = Instant::now();
-                let Some(done) = work.run(&self.wires[leader], number, DEADLINE).await else { continue };
+                let Some(done) = work.run(&client, number, DEADLINE).await else { continue };
                 missing += usize::from(done.outcome != Outcome::Ok);
                 self.record(self.operation(op, Some(self.view.id(leader)), due, due, done));
             }
@@ -203,6 +230,7 @@ impl LoadEngine {
 
     fn lane(&self, index: u16, load: &Load, works: &WorkloadFactory, plan: &LoadPlan) -> Arc<Lane> {
         let is_ramp = matches!(load.rate, RatePlan::Ramp { .. });
+        let limited = self.wires.iter().filter(|_| !is_ramp);
         Arc::new(Lane {
             index,
             op: load.workload,
@@ -212,6 +240,7 @@ impl LoadEngine {
             connections: load.connections,
             work: works.of_load(load),
             meter: is_ramp.then(|| StageMeter::new(plan.ramp_objective_us)),
+            limits: limited.map(|_| ConnectionLimit::new(load.rate.highest())).collect(),
         })
     }
 
@@ -289,8 +318,6 @@ impl LoadEngine {
             None => None,
         };
         let picked = lane.router.pick();
-        // The deadline counts from the intended start, like the latency.
-        let deadline = DEADLINE.saturating_sub(due_at.elapsed());
         let wires = match lane.connections {
             Connections::Kept => &self.kept,
             Connections::Fresh => &self.fresh,
@@ -300,7 +327,7 @@ impl LoadEngine {
             None => (picked.map(|index| self.view.id(index)), picked.map(|index| &wires[index])),
         };
         let done = match wire {
-            Some(wire) => lane.work.run(wire, draw, deadline).await,
+            Some(wire) => lane.send(picked.unwrap_or(0), wire, draw, due_at).await,
             None => Some(OperationResult::new(Outcome::Failed, Some(ErrorKind::NoNode))),
         };
         if let Some(done) = done {

@@ -2,6 +2,7 @@
 
 use crate::{NodeId, Route, Workload};
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// What the client may conclude from the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -75,6 +76,30 @@ impl ErrorKind {
             ErrorKind::Signal => "the program ended by a signal",
             ErrorKind::Spawn => "the program could not be started",
         }
+    }
+}
+
+/// Why a request waited for a connection until its deadline, and was never sent. Its error is `ConnectTimeout`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CutOff {
+    /// The node responded to none of the requests that it had.
+    NodeSilent,
+    /// The node responded, but too slowly for the connections that the load may use.
+    AllInUse,
+}
+
+impl CutOff {
+    /// The `subject` of the operation.
+    pub fn name(self) -> &'static str {
+        match self {
+            CutOff::NodeSilent => "connection limit: node silent",
+            CutOff::AllInUse => "connection limit: all in use",
+        }
+    }
+
+    /// The time between the requests to a node that is silent. The end of an outage can be noticed that much too late.
+    pub fn trial_gap(silence: Duration) -> Duration {
+        (silence / 50).clamp(Duration::from_millis(100), Duration::from_secs(1))
     }
 }
 
@@ -158,5 +183,14 @@ impl Operation {
 
     pub fn is_ok(&self) -> bool {
         self.outcome == Outcome::Ok
+    }
+
+    pub fn is_refused_by_quota(&self) -> bool {
+        self.status == Some(429)
+    }
+
+    pub fn cut_off(&self) -> Option<CutOff> {
+        let subject = self.subject.as_deref()?;
+        [CutOff::NodeSilent, CutOff::AllInUse].into_iter().find(|cut_off| cut_off.name() == subject)
     }
 }

@@ -11,6 +11,11 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
+/// The id of the row that counts the requests of the load that a quota refused.
+pub const QUOTA_ROW: &str = "quota.refused";
+/// The same for requests that the limit of connections cut off.
+pub const CONNECTION_LIMIT_ROW: &str = "connections.cut-off";
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunResult {
     pub version: u32,

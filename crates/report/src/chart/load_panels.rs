@@ -57,7 +57,7 @@ pub fn draw(
         area.right,
         latency_area.top - 3.0,
         Label::new(Anchor::End, ColourRole::Muted).halo(),
-        "latency",
+        "latency, without refused requests",
     );
 }
 
@@ -139,7 +139,7 @@ fn latency(svg: &mut Svg, area: Area, x: &Linear, points: &[Bucket], promised: O
             middle.0,
             middle.1,
             Label::new(Anchor::Middle, ColourRole::Muted),
-            "no requests, no latency",
+            "no request was served, so there is no latency",
         );
         return;
     }

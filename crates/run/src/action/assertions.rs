@@ -1,11 +1,10 @@
 //! Queries the nodes for the scenario's assertions, and writes each new response to the journal.
 
-use super::execute::listing;
+use super::execute::{client_for, listing};
 use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
 use futures_util::future::join_all;
 use reqwest::Method;
 use std::time::{Duration, Instant};
-use vaultquake_client::Client;
 use vaultquake_cluster::backend::Node;
 use vaultquake_model::{Assertion, Event, NodeAnswered, NodeSelector};
 
@@ -75,13 +74,20 @@ impl ActionContext {
         let Some(token) = self.token(expectation.actor) else {
             return without("the blueprint has no tenant");
         };
-        let client = match Client::new(&node.endpoint) {
-            Ok(client) => client.with_token(token),
+        let client = match client_for(node, token, expectation.status) {
+            Ok(client) => client,
             Err(error) => return without(&error.to_string()),
         };
         let path = self.names.fill(&expectation.path);
         let path = if expectation.list { listing(&path) } else { path };
         match tokio::time::timeout(ANSWERED_WITHIN, client.call(Method::GET, &path, None)).await {
+            Ok(Ok(came))
+                if came.status == 429
+                    && expectation.status != Some(429)
+                    && came.errors().contains("quota") =>
+            {
+                without("a quota refused it (status 429)")
+            }
             Ok(Ok(came)) => NodeAnswered {
                 status: Some(came.status),
                 said: self.texts(&came, "errors"),

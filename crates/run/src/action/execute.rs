@@ -13,6 +13,8 @@ use vaultquake_model::{Action, ActionEnded, ActionKind, Event};
 /// A snapshot of the largest store that the harness writes takes a few seconds.
 const SNAPSHOT_WITHIN: Duration = Duration::from_secs(60);
 
+const QUOTA_REFUSED: &str = "no response in time while a quota refused requests (status 429)";
+
 impl ActionContext {
     /// `id` is the name of the action in the journal. Returns how it ended.
     pub async fn perform(&self, id: &str, action: &Action) -> ActionEnded {
@@ -50,17 +52,18 @@ impl ActionContext {
             ActionKind::Settings(step) => {
                 self.do_settings(*step, action.within.unwrap_or_default().0, node, token).await
             }
-            kind => self.send(kind, node, token).await,
+            _ => self.send(action, node, token).await,
         };
         ActionEnded { node: Some(node.id.clone()), ..ended }
     }
 
-    async fn send(&self, kind: &ActionKind, node: &Node, token: &str) -> ActionEnded {
-        let within = match kind {
+    async fn send(&self, action: &Action, node: &Node, token: &str) -> ActionEnded {
+        let within = match action.deed {
             ActionKind::Snapshot { .. } | ActionKind::Restore { .. } => SNAPSHOT_WITHIN,
             _ => ANSWERED_WITHIN,
         };
-        let answered = tokio::time::timeout(within, self.request(kind, node, token)).await;
+        let refusals = node.endpoint.quota_refusals();
+        let answered = tokio::time::timeout(within, self.request(action, node, token)).await;
         let unanswered = |why: String| ActionEnded {
             unanswered: Some(self.unsecret.clean(&why)),
             ..ActionEnded::default()
@@ -73,16 +76,19 @@ impl ActionContext {
                 ..ActionEnded::default()
             },
             Ok(Err(why)) => unanswered(why),
+            Err(_) if node.endpoint.quota_refusals() > refusals => {
+                ActionEnded { unsent: Some(QUOTA_REFUSED.to_owned()), ..ActionEnded::default() }
+            }
             Err(_) => unanswered(format!("none within {} s", within.as_secs())),
         }
     }
 
     /// The error says why there is no response.
-    async fn request(&self, kind: &ActionKind, node: &Node, token: &str) -> Result<Response, String> {
+    async fn request(&self, action: &Action, node: &Node, token: &str) -> Result<Response, String> {
         let text = |error: ClientError| error.to_string();
-        let client = Client::new(&node.endpoint).map_err(text)?.with_token(token);
+        let client = client_for(node, token, action.status).map_err(text)?;
         let fill = |path: &str| self.names.fill(path);
-        let response = match kind {
+        let response = match &action.deed {
             ActionKind::Read { path } => client.call(Method::GET, &fill(path), None).await,
             ActionKind::List { path } => client.call(Method::GET, &listing(&fill(path)), None).await,
             ActionKind::Delete { path } => client.call(Method::DELETE, &fill(path), None).await,
@@ -120,6 +126,12 @@ impl ActionContext {
         let texts = response.body[key].as_array().into_iter().flatten().filter_map(Value::as_str);
         texts.map(|text| self.unsecret.clean(text)).collect()
     }
+}
+
+/// Waits for a quota, unless its refusal is what the scenario expects.
+pub(super) fn client_for(node: &Node, token: &str, expected: Option<u16>) -> Result<Client, ClientError> {
+    let client = Client::new(&node.endpoint)?.with_token(token);
+    Ok(if expected == Some(429) { client.without_quota_wait() } else { client })
 }
 
 pub(super) fn listing(path: &str) -> String {

@@ -233,7 +233,7 @@ impl FaultContext {
             let response = client.call(Method::PUT, "sys/unseal", Some(&json!({ "key": key }))).await?;
             accepted = match (response.is_success(), &response.body["sealed"]) {
                 (true, Value::Bool(false)) => Some(true),
-                (false, _) if response.status < 500 => Some(false),
+                (false, _) if response.status < 500 && response.status != 429 => Some(false),
                 _ => None,
             };
             let errors = response.errors();

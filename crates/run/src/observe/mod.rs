@@ -4,7 +4,7 @@
 //! * **Roles come from `sys/leader`.** One response without a token has the role, the seal state and the raft
 //!   indices. Each node is queried on a connection of its own: every 20 ms from the first fault on and after
 //!   anything unusual, and every 200 ms before. The term comes from autopilot about once a second, because
-//!   nothing cheaper has it.
+//!   nothing cheaper has it. Under a quota, roles come from `sys/health`.
 //! * **Standbys that forward every request** (Vault's community edition) say nothing about themselves. Each
 //!   is asked once not to forward, and one that responds with a redirect is known for it. Reads through it
 //!   count as responses of the leader. Of its own store, only the index that it applies counts.
@@ -89,7 +89,7 @@ impl Observers {
             tasks.spawn_on(roles, asking.handle());
             let health = health::watch(index, node.id.clone(), wire()?, view.clone(), journal.clone());
             tasks.spawn_on(health, asking.handle());
-            wires.push(wire()?);
+            wires.push(wire()?.waiting_for_quotas());
         }
         tasks.spawn(exits::watch(cluster.clone(), view.clone(), journal.clone()));
         if let Some(token) = root_token {

@@ -202,7 +202,10 @@ impl<'a, F: Fn() -> Option<ReadSource<'a>>> Reading<'_, F> {
 }
 
 async fn get(client: &LoadClient, path: &str, token: &str) -> Result<RawResponse, String> {
-    client.get(path, Some(token), DEADLINE).await.map_err(|failure| format!("no answer: {failure:?}"))
+    match client.get(path, Some(token), DEADLINE).await {
+        Ok(response) if response.status == 429 => Err("a quota refused it (status 429)".to_owned()),
+        response => response.map_err(|failure| format!("no answer: {failure:?}")),
+    }
 }
 
 #[cfg(test)]

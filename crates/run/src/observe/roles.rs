@@ -1,12 +1,16 @@
 //! Polls the role, seal state and raft index of one node. They all come from `sys/leader`, which needs no
 //! token. Polls take processor time from the servers, so they are rare while nothing happens. Every change is
 //! recorded with the poll before it, so its real resolution is known.
+//!
+//! `sys/leader` counts against rate limit quotas. After the first refusal the role comes from `sys/health`, which is
+//! exempt by default, and `sys/leader` is only polled now and then for the indices. A refused poll changes no role.
 
+use super::is_due;
 use serde::Deserialize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::{MissedTickBehavior, interval_at};
-use vaultquake_client::{LoadClient, RawResponse};
+use vaultquake_client::{LoadClient, RawResponse, is_quota_refusal};
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, NodeId, Role};
@@ -19,6 +23,49 @@ const DEADLINE: Duration = Duration::from_millis(250);
 /// The same for a patient view. On a busy machine even healthy nodes respond late.
 const PATIENT_DEADLINE: Duration = Duration::from_secs(5);
 const BATCH_EVERY: Duration = Duration::from_secs(1);
+/// The interval of the polls that count against a quota. It shares no beat with the refills of the quota.
+const QUOTA_EVERY: Duration = Duration::from_millis(1_130);
+const REFUSED_EVERY: Duration = Duration::from_millis(130);
+const LEADER: &str = "sys/leader";
+const HEALTH: &str = "sys/health";
+
+/// A role, and the applied and committed index of a node that serves. They are 0 if it reports none.
+type Seen = (Role, Option<(u64, u64)>);
+
+#[derive(Deserialize)]
+struct Health {
+    initialized: bool,
+    sealed: bool,
+    standby: bool,
+}
+
+struct Poller {
+    client: LoadClient,
+    deadline: Duration,
+    leader_due: Instant,
+    is_health_limited: bool,
+}
+
+impl Poller {
+    /// `None` if a quota refused the poll.
+    async fn poll(&mut self, view: &ClusterView) -> Option<Seen> {
+        if !view.has_quota() || is_due(&mut self.leader_due, QUOTA_EVERY, Instant::now()) {
+            match self.client.get(LEADER, None, self.deadline).await {
+                Ok(response) if is_quota_refusal(LEADER, response.status, &response.body) => {
+                    view.note_quota()
+                }
+                response => return Some(read(response.ok())),
+            }
+        }
+        match self.client.get(HEALTH, None, self.deadline).await {
+            Ok(response) if is_quota_refusal(HEALTH, response.status, &response.body) => {
+                self.is_health_limited = true;
+                None
+            }
+            response => Some(read_health(response.ok())),
+        }
+    }
+}
 
 #[derive(Deserialize)]
 struct Leader {
@@ -39,12 +86,18 @@ pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<Clu
     let mut samples = Vec::new();
     let mut batch_began = Instant::now();
     let deadline = if view.is_patient() { PATIENT_DEADLINE } else { DEADLINE };
+    let mut poller = Poller { client, deadline, leader_due: Instant::now(), is_health_limited: false };
     loop {
         ticks.tick().await;
         let asked_ms = journal.now_ms();
-        let response = client.get("sys/leader", None, deadline).await;
+        let seen = poller.poll(&view).await;
         let seen_ms = journal.now_ms();
-        let (role, indices) = read(response.ok());
+        // A node that refuses is no longer down.
+        let was_down = matches!(last, Some((Role::Unreachable | Role::Sealed, _)));
+        let Some((role, indices)) = seen.or(was_down.then_some((Role::Confused, None))) else {
+            tokio::time::sleep(REFUSED_EVERY).await;
+            continue;
+        };
         view.saw(index, role);
         if last.is_none_or(|(before, _)| before != role) {
             let previous_ms = last.map_or(asked_ms, |(_, at)| at);
@@ -59,13 +112,25 @@ pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<Clu
             batch_began = Instant::now();
         }
         let stirred = view.activity_notified();
-        if view.is_idle() {
+        if poller.is_health_limited {
+            tokio::time::sleep(QUOTA_EVERY).await;
+        } else if view.is_idle() {
             let _ = tokio::time::timeout(CALM_EVERY - EVERY, stirred).await;
         }
     }
 }
 
-fn read(response: Option<RawResponse>) -> (Role, Option<(u64, u64)>) {
+/// By the body, because each kind of standby has a status of its own.
+fn read_health(response: Option<RawResponse>) -> Seen {
+    let Some(response) = response else { return (Role::Unreachable, None) };
+    match serde_json::from_slice(&response.body) {
+        Ok(Health { sealed: true, .. } | Health { initialized: false, .. }) => (Role::Sealed, None),
+        Ok(Health { standby, .. }) => (if standby { Role::Standby } else { Role::Active }, Some((0, 0))),
+        Err(_) => (Role::Confused, None),
+    }
+}
+
+fn read(response: Option<RawResponse>) -> Seen {
     let Some(response) = response else { return (Role::Unreachable, None) };
     match (response.status, serde_json::from_slice::<Leader>(&response.body)) {
         (200, Ok(leader)) => {
@@ -80,6 +145,8 @@ fn read(response: Option<RawResponse>) -> (Role, Option<(u64, u64)>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
+    use vaultquake_client::testing::Scripted;
 
     #[test]
     fn roles_follow_what_the_server_was_seen_to_answer() {
@@ -93,5 +160,34 @@ mod tests {
         assert_eq!(read(answer(503, r#"{"errors":["Vault is sealed"]}"#)), (Role::Sealed, None));
         assert_eq!(read(answer(500, "")), (Role::Confused, None));
         assert_eq!(read(None), (Role::Unreachable, None));
+    }
+
+    #[tokio::test]
+    async fn a_quota_erases_no_role_and_is_left_to_the_load() {
+        let refused = || (429, json!({ "errors": ["rate limit quota exceeded"] }));
+        let health =
+            |status, standby| (status, json!({ "initialized": true, "sealed": false, "standby": standby }));
+        let cases = [
+            (health(200, false), Some(Role::Active)),
+            (health(429, true), Some(Role::Standby)),
+            (refused(), None),
+        ];
+        for (response, role) in cases {
+            let script = move |what: &str, _: &_| {
+                Some(if what == "GET sys/health" { response.clone() } else { refused() })
+            };
+            let server = Scripted::start(script).await;
+            let view = ClusterView::new(vec![NodeId::new("n1")]);
+            let mut poller = Poller {
+                client: LoadClient::new(&server.endpoint).unwrap(),
+                deadline: Duration::from_secs(10),
+                leader_due: Instant::now() + Duration::from_secs(600),
+                is_health_limited: false,
+            };
+            for _ in 0..5 {
+                assert_eq!(poller.poll(&view).await.map(|(role, _)| role), role);
+            }
+            assert_eq!(server.count("GET sys/leader"), 1);
+        }
     }
 }

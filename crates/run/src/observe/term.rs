@@ -42,7 +42,7 @@ pub async fn watch(wires: Vec<LoadClient>, view: Arc<ClusterView>, token: String
     let mut term_due = Instant::now();
     loop {
         ticks.tick().await;
-        if view.is_idle() && Instant::now() < term_due {
+        if (view.is_idle() || view.has_quota()) && Instant::now() < term_due {
             continue;
         }
         let Some(leader) = view.leader() else { continue };

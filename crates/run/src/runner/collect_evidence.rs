@@ -1,7 +1,8 @@
 //! After the load: collects what only a settled cluster can show. Writes everything to the journal and judges
 //! nothing.
 
-use super::Stop;
+use super::slow_steps::named;
+use super::{Progress, RunError, Stop};
 use crate::observe::{self, Configuration, ReadSource};
 use std::fmt::Display;
 use std::sync::Arc;
@@ -23,7 +24,20 @@ const READ_AGAIN_FOR: Duration = Duration::from_secs(30);
 /// The shorter limit after an interruption, because a person is waiting.
 const READ_AGAIN_AFTER_STOP_FOR: Duration = Duration::from_secs(5);
 const READ_AFTER_STOP_WITHIN: Duration = Duration::from_secs(30);
+/// A node that has hung for this long in all is given up. That is three deadlines of a read.
+const HANG_LIMIT: Duration = Duration::from_secs(28);
 pub(super) const NODE_AGREEMENT: &str = InvariantId::NodeAgreement.name();
+
+/// The nodes and their clients for [`Collecting`].
+pub(super) fn with_hang_limits(nodes: &[Node]) -> Result<(Vec<Node>, Vec<Arc<LoadClient>>), RunError> {
+    let limited = |node: &Node| {
+        let endpoint = node.endpoint.with_hang_limit(HANG_LIMIT);
+        let client = LoadClient::new(&endpoint)
+            .map_err(|error| RunError::SetUp(format!("TLS of {}: {error}", node.id)))?;
+        Ok((Node { endpoint, ..node.clone() }, Arc::new(client.waiting_for_quotas())))
+    };
+    nodes.iter().map(limited).collect()
+}
 
 pub(super) struct Collecting<'a> {
     pub scenario: &'a Scenario,
@@ -39,18 +53,23 @@ pub(super) struct Collecting<'a> {
     /// The server's configuration before an upgrade, if there was one.
     pub configured: Option<Configuration>,
     pub journal: &'a Journal,
+    pub progress: &'a dyn Progress,
     pub stop: &'a Stop,
 }
 
 impl Collecting<'_> {
     pub async fn collect(&self) {
-        self.drain().await;
-        self.wait_for_leases_to_end().await;
-        self.read_back().await;
-        self.decrypt_everywhere().await;
-        self.note_certificates().await;
-        self.compare_nodes().await;
-        self.compare_configuration().await;
+        let progress = self.progress;
+        named(progress, "waiting for the last requests of the load", self.drain()).await;
+        named(progress, "waiting for the leases to end", self.wait_for_leases_to_end()).await;
+        named(progress, "reading the writes back", self.read_back()).await;
+        named(progress, "decrypting on every node", self.decrypt_everywhere()).await;
+        named(progress, "reading the revocation lists", self.note_certificates()).await;
+        named(progress, "comparing the nodes", self.compare_nodes()).await;
+        named(progress, "comparing the configuration", self.compare_configuration()).await;
+        for node in self.nodes.iter().filter(|node| node.endpoint.is_given_up()) {
+            progress.note(&format!("{} hangs: gave up collecting from it", node.id));
+        }
     }
 
     async fn drain(&self) {
@@ -143,7 +162,6 @@ impl Collecting<'_> {
         let is_lost = self.scenario.recovery.restore_into == RestoreInto::All;
         if self.scenario.expects(NODE_AGREEMENT) && !is_lost && !self.stop.is_asked() {
             let listed = self.engine.keys.lists(&self.engine.written_keys());
-            // A node that never responds makes each of many hundred requests wait until its deadline.
             let compared = tokio::select! {
                 compared = observe::compare_nodes(self.nodes, self.operator_token, &listed, self.journal) => compared,
                 () = self.stop.asked() => return,

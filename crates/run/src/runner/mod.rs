@@ -39,6 +39,7 @@ mod run_error;
 mod run_request;
 mod seal_setup;
 mod sizing;
+mod slow_steps;
 mod stop_signal;
 mod testbed;
 mod timeline;

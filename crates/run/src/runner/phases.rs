@@ -3,6 +3,7 @@
 use super::blame_server::aborted_if_a_server_broke_down;
 use super::copy_inspection::{inspect_copy_after_run, with_kms_of_copy};
 use super::sizing::longest;
+use super::slow_steps::noting_quotas;
 use super::under_load::Run;
 use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan};
 use crate::fault::of_step;
@@ -99,11 +100,12 @@ async fn set_up_and_run(
         ground = ground.with_saved_states(root, &request.backend, &request.server, &scenario.blueprint);
     }
     request.siblings.join(&ground.cluster);
+    let nodes = &ground.cluster.nodes().to_vec();
     let run = Run { request, folder, journal, history, ground: &ground, progress: &progress, stop };
-    let result = run_on_testbed(&run, run_id, started_at).await;
+    let result = noting_quotas(progress.as_ref(), nodes, run_on_testbed(&run, run_id, started_at)).await;
     let looked = inspect_copy_after_run(request, folder, &ground, progress.as_ref(), stop).await;
     let remains = file_scan::remains(&ground, scenario);
-    let torn_down = looked.and(ground.tear_down().await);
+    let torn_down = looked.and(noting_quotas(progress.as_ref(), nodes, ground.tear_down()).await);
     let result = aborted_if_a_server_broke_down(result, &remains, started_at, journal).await;
     with_cleanup_error(result, torn_down).map(|()| remains)
 }

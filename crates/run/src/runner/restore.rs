@@ -132,7 +132,7 @@ impl Restoring<'_> {
         self.wait_until_served(testbed, node).await.map_err(|error| text(&error))?;
         self.wait_for_other_nodes(testbed).await.map_err(|error| text(&error))?;
         let took_ms = began.elapsed().as_secs_f64() * 1e3;
-        let wire = LoadClient::new(&node.endpoint).map_err(|error| text(&error))?;
+        let wire = LoadClient::new(&node.endpoint).map_err(|error| text(&error))?.waiting_for_quotas();
         let token = &self.access.root_token;
         let holder = ReadSource { node: &node.id, wire: &wire };
         observe::read_restored(self.keys, self.written, holder, token, self.journal).await?;

@@ -1,7 +1,7 @@
 //! The part of a run between the setup and the teardown: observers, load, faults, recovery and the read-back.
 
 use super::abort_monitor::watch_for_abort;
-use super::collect_evidence::{Collecting, read_configuration};
+use super::collect_evidence::{Collecting, read_configuration, with_hang_limits};
 use super::load_plan::{database_plan, program_plan, service_wires};
 use super::pre_upgrade_snapshot::snapshot_first;
 use super::recovery::{hold, join_watchers, record_redundancy};
@@ -44,7 +44,6 @@ pub(super) struct Run<'r> {
 struct Prepared {
     engine: Arc<LoadEngine>,
     plan: LoadPlan,
-    wires: Vec<Arc<LoadClient>>,
     /// The configuration before an upgrade.
     configured: Option<Configuration>,
 }
@@ -67,7 +66,8 @@ impl Run<'_> {
         let Some(prepared) = self.prepare_load(&view, &access, database.clone(), canary).await? else {
             return Ok(());
         };
-        let Prepared { engine, plan, wires, configured } = prepared;
+        let Prepared { engine, plan, configured } = prepared;
+        let (nodes, wires) = with_hang_limits(cluster.nodes())?;
         let alerts = alerts::watch(request, ground, folder, &access.root_token, journal).await?;
         let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
         let mut load = engine.start_with(&plan, remote);
@@ -92,7 +92,7 @@ impl Run<'_> {
         self.phase(Phase::Collect, None);
         let collecting = Collecting {
             scenario,
-            nodes: cluster.nodes(),
+            nodes: &nodes,
             view: &view,
             wires: &wires,
             engine: &engine,
@@ -101,6 +101,7 @@ impl Run<'_> {
             leases: plan.database.as_ref(),
             configured,
             journal,
+            progress: self.progress.as_ref(),
             stop,
         };
         collecting.collect().await;
@@ -155,7 +156,8 @@ impl Run<'_> {
             observe::look_up_token(&client, &tenant.token, journal).await?;
         }
         if !mounts.pki.path.is_empty() {
-            let noted = observe::note_authority(&wires[leader], &mounts.pki, journal).await;
+            let noted =
+                observe::note_authority(&wires[leader].waiting_for_quotas(), &mounts.pki, journal).await;
             noted.map_err(|why| RunError::SetUp(format!("the certificate authority: {why}")))?;
         }
         Ok(())
@@ -180,13 +182,17 @@ impl Run<'_> {
         let keyspace =
             Keyspace::new(keyspace_plan(scenario), mounts.kv.clone(), access.tenants.clone(), canary);
         let keys = Arc::new(keyspace.with_operator(&access.root_token));
-        let engine = LoadEngine::new(view.clone(), keys, journal.clone(), wires.clone(), history.sender());
+        let engine = LoadEngine::new(view.clone(), keys, journal.clone(), wires, history.sender());
         let unwritten = tokio::select! {
             unwritten = engine.seed_keys(LED_WITHIN) => unwritten,
             () = stop.asked() => return Ok(None),
         };
         if unwritten > 0 {
-            return Err(RunError::SetUp(format!("{unwritten} keys could not be written before the load")));
+            let cause =
+                if view.has_quota() { ": a quota refuses requests (status 429); raise it" } else { "" };
+            return Err(RunError::SetUp(format!(
+                "{unwritten} keys could not be written before the load{cause}"
+            )));
         }
 
         let plan = LoadPlan {
@@ -218,7 +224,7 @@ impl Run<'_> {
             },
             false => None,
         };
-        Ok(Some(Prepared { engine, plan, wires, configured }))
+        Ok(Some(Prepared { engine, plan, configured }))
     }
 
     fn fault_context(

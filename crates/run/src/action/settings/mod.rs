@@ -205,8 +205,8 @@ async fn read(client: &Client, setting: &Setting, state: State) -> Result<Option
     let (method, path) = (Method::GET, setting.read_path());
     let exchange = client.exchange(Exchange { method, path, headers: &headers, body: Body::None });
     let (response, _) = answered(exchange).await?;
-    // A node that is sealed or has no leader shows neither a setting nor its absence.
-    if matches!(response.status, 502..=504) {
+    // A node that is sealed, has no leader or enforces a quota shows neither a setting nor its absence.
+    if matches!(response.status, 429 | 502..=504) {
         return Err(format!("status {} ({})", response.status, response.errors()));
     }
     Ok(setting.difference(state, &response))

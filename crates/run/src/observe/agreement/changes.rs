@@ -45,6 +45,9 @@ impl Configuration {
         paths.extend(walk(&client, is_configured).await?.paths);
         let paths: Vec<String> = paths.into_iter().collect();
         let said = read_from_all(&[client], &paths).await;
+        if node.endpoint.is_given_up() {
+            return Err(ClientError::NoAnswer { what: node.id.to_string(), why: "it hangs".to_owned() });
+        }
         let said = paths.into_iter().zip(said.into_iter().flatten());
         Ok(Self { said: said.collect() })
     }

@@ -201,8 +201,11 @@ async fn read_from_all(clients: &[Client], paths: &[impl AsRef<str>]) -> Vec<Vec
 
 async fn ask(client: &Client, path: &str) -> NodeResponse {
     match client.call(reqwest::Method::GET, path, None).await {
-        Ok(answer) => NodeResponse { status: answer.status, body: without(answer.body) },
-        Err(_) => NodeResponse { status: 0, body: Value::Null },
+        // Nodes that all refuse because of a quota would seem to agree.
+        Ok(answer) if answer.status != 429 => {
+            NodeResponse { status: answer.status, body: without(answer.body) }
+        }
+        _ => NodeResponse { status: 0, body: Value::Null },
     }
 }
 

@@ -1,0 +1,99 @@
+//! Requests of the load that a quota refused, or that the limit of connections cut off. Each gets a row that does not
+//! decide the verdict, and only if there were any.
+
+use super::excuse_the_server;
+use super::missed_shares::is_missed_without;
+use crate::facts::Facts;
+use crate::objectives::{ms_in, promises};
+use std::time::Duration;
+use vaultquake_model::{
+    CONNECTION_LIMIT_ROW, CutOff, ObjectiveId, ObjectiveRow, Operation, QUOTA_ROW, Verdict,
+};
+
+/// A quota has shut a load out if it refused this many requests and admitted fewer than that many afterwards.
+const REFUSED_MIN: usize = 10;
+const ADMITTED_MIN: usize = 3;
+
+fn requests<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f Operation> {
+    facts.loads.iter().flat_map(|load| {
+        // Only failed requests matter here, and timings are quicker to scan.
+        load.ops.iter().zip(&*load.timings).filter(|(_, timing)| !timing.is_served).map(|(op, _)| *op)
+    })
+}
+
+pub(super) fn rows(facts: &Facts) -> Vec<ObjectiveRow> {
+    let refused = requests(facts).filter(|op| op.is_refused_by_quota()).count();
+    let cut_off = |why| requests(facts).filter(|op| op.cut_off() == Some(why)).count();
+    let (silent, in_use) = (cut_off(CutOff::NodeSilent), cut_off(CutOff::AllInUse));
+    let causes = [(silent, "their node responded to nothing"), (in_use, "every connection was in use")];
+    let causes =
+        causes.iter().filter(|(count, _)| *count > 0).map(|(count, why)| format!("{count} while {why}"));
+    let waited = format!(
+        "Vaultquake limits its connections, so requests waited until their deadline and were never sent: {}",
+        causes.collect::<Vec<_>>().join(", ")
+    );
+    let rows = [
+        (
+            QUOTA_ROW,
+            refused,
+            "a quota refused these requests with status 429; they count as errors".to_owned(),
+        ),
+        (CONNECTION_LIMIT_ROW, silent + in_use, waited),
+    ];
+    let row = |(id, count, note): (&str, usize, String)| ObjectiveRow {
+        id: id.into(),
+        gating: false,
+        source: "scenario".into(),
+        target: "nothing".into(),
+        measured: Some(count as f64),
+        unit: String::new(),
+        interval: None,
+        samples: facts.loads.iter().map(|load| load.ops.len() as u64).sum(),
+        verdict: Verdict::Inconclusive,
+        note,
+        breakdown: Vec::new(),
+        exercised: true,
+    };
+    rows.into_iter().filter(|(_, count, _)| *count > 0).map(row).collect()
+}
+
+/// A load that a quota shuts out tests nothing from then on.
+pub(super) fn shut_out(facts: &Facts) -> Vec<String> {
+    let reasons = facts.loads.iter().filter_map(|load| {
+        let later = &load.ops[load.ops.iter().position(|op| op.is_refused_by_quota())?..];
+        let refused = later.iter().filter(|op| op.is_refused_by_quota()).count();
+        let admitted = later.iter().filter(|op| op.status.is_some() || op.is_ok()).count() - refused;
+        (refused >= REFUSED_MIN && admitted < ADMITTED_MIN).then(|| {
+            format!(
+                "from {:.1} s on, a quota refused {refused} requests of {} and admitted {admitted}: raise the quota, \
+                 or lower the rate of the load",
+                later[0].due_ms() / 1e3,
+                load.name
+            )
+        })
+    });
+    reasons.collect()
+}
+
+/// A miss that the limit of connections can explain is no failure of the server. A silent node would not have served the
+/// requests that were cut off, but its return may be noticed late.
+pub(super) fn excuse_for_connection_limit(facts: &Facts, rows: &mut [ObjectiveRow]) {
+    if !requests(facts).any(|op| op.cut_off().is_some()) {
+        return;
+    }
+    let is_ours = |op: &Operation| op.cut_off() == Some(CutOff::AllInUse);
+    let has_ours = requests(facts).any(is_ours);
+    let outages = [ObjectiveId::FailoverRto, ObjectiveId::UpgradeRolling].map(ObjectiveId::name);
+    for promise in promises(facts) {
+        let Some(bound) = promise.target else { continue };
+        let Some(row) = rows.iter_mut().find(|row| row.id == promise.id) else { continue };
+        let is_near = row.measured.zip(ms_in(bound.unit, 1e3)).is_some_and(|(measured, second)| {
+            let outage = Duration::try_from_secs_f64(measured / second).unwrap_or_default();
+            bound.holds(measured - CutOff::trial_gap(outage).as_secs_f64() * second)
+        });
+        let is_share_ours = has_ours && is_missed_without(facts, &promise, is_ours) == Some(false);
+        if is_share_ours || is_near && outages.contains(&row.id.as_str()) {
+            excuse_the_server(row, "missed, but Vaultquake's limit of connections may be the reason");
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! Whether a promised share of requests is still missed if the errors that have an excuse count as served.
+
+use crate::facts::{Facts, Part, due_within, is_served};
+use crate::objectives::Promise;
+use vaultquake_model::{LevelFigure, ObjectiveId, Operation, ServiceLevel, Workload};
+
+/// `None` if the promise is no share of requests.
+pub(super) fn is_missed_without(
+    facts: &Facts,
+    promise: &Promise,
+    is_excused: impl Fn(&Operation) -> bool,
+) -> Option<bool> {
+    let (id, bound) = (promise.id.as_str(), promise.target?);
+    let level = ServiceLevel::of(id).filter(|level| !level.is_latency());
+    let of_logins = id == ObjectiveId::AuthSuccess.name();
+    if level.is_none() && !of_logins && id != ObjectiveId::Availability.name() {
+        return None;
+    }
+    let is_included = |part: &&Part| match &level {
+        Some(level) => level.includes(part.op, &part.route),
+        None => !of_logins || part.op == Workload::ApproleLogin,
+    };
+    let span = level.as_ref().and_then(|level| facts.phase(level.phase?));
+    let (from_ms, until_ms) =
+        span.map_or((facts.judged_from_ms(), f64::INFINITY), |span| (span.start_ms, span.end_ms));
+    let of_errors = level.as_ref().is_some_and(|level| matches!(level.figure, LevelFigure::Errors));
+    Some(facts.parts.iter().filter(is_included).any(|part| {
+        let ops = due_within(&part.ops, from_ms, until_ms);
+        let errors = ops.iter().filter(|op| !is_served(op) && !is_excused(op)).count();
+        let percent = errors as f64 * 100.0 / ops.len().max(1) as f64;
+        errors > 0 && !bound.holds(if of_errors { percent } else { 100.0 - percent })
+    }))
+}

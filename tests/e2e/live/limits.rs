@@ -1,0 +1,53 @@
+//! A quota and a node that hangs slow a run down, but neither stops it nor falsifies its verdict.
+
+use crate::harness::{FAST_STEADY, Running, fast, finish, place, processes_with, result, signal};
+use std::fs;
+use vaultquake_model::{CONNECTION_LIMIT_ROW, Event, Phase, QUOTA_ROW, Role, Verdict};
+
+fn with_quota(data: &str) -> String {
+    fast(&format!("{{ at: 0s, write: sys/quotas/rate-limit/global, data: {data}, as: operator }}"))
+}
+
+pub fn a_quota_below_the_load_passes_and_is_named() {
+    let run = finish(Running::scenario(
+        &place("quota"),
+        &with_quota("{ rate: 45 }").replace("hold: 2s", "hold: 4s"),
+    ));
+    run.ended.expect_code(0);
+    assert!(result(&run.folder).objectives.iter().any(|row| row.id == QUOTA_ROW && row.measured > Some(0.0)));
+    let page = |name| fs::read_to_string(run.folder.root().join(name)).unwrap();
+    for text in [run.ended.stdout.clone(), page("summary.md"), page("report.html")] {
+        assert!(text.contains("a quota refused"), "{text}");
+    }
+    let confused = serde_json::to_string(&Role::Confused).unwrap();
+    assert!(!page("journal.jsonl").contains(&confused));
+}
+
+pub fn a_quota_that_refuses_everything_does_not_pass() {
+    let text = with_quota("{ rate: 1, interval: 1h }").replace("within: 30s", "within: 3s");
+    let run = finish(Running::scenario(&place("quota-all"), &text));
+    run.ended.expect_code(2);
+    let reasons = result(&run.folder).reasons;
+    assert!(reasons.iter().any(|reason| reason.contains("a quota refused")), "{reasons:?}");
+}
+
+pub fn a_node_that_stays_stopped_is_given_up() {
+    let text = FAST_STEADY
+        .replace("within: 30s", "within: 2s")
+        .replace("rate: 50/s", "rate: 150/s")
+        .replace("[no-lost-writes]", "[no-lost-writes, node-agreement]");
+    let mut run = Running::scenario(&place("hanging"), &text);
+    let folder = run.folder();
+    run.wait_for_event(&folder, "the steady phase", |event| {
+        matches!(event, Event::Phase { phase: Phase::Steady })
+    });
+    let node = format!("-config={}/", folder.private().join("nodes/n2").display());
+    signal(processes_with(&node)[0].0, "STOP");
+    let run = finish(run);
+    let result = result(&run.folder);
+    assert_eq!(result.verdict, Verdict::Inconclusive, "{:?}", result.reasons);
+    assert!(result.objectives.iter().any(|row| row.id == CONNECTION_LIMIT_ROW));
+    for note in ["still comparing the nodes", "n2 hangs"] {
+        assert!(run.ended.all().contains(note), "{}", run.ended.all());
+    }
+}
