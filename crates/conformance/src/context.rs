@@ -20,6 +20,8 @@ pub struct CaseContext {
     pub(super) subject: Arc<ServerUnderTest>,
     pub(super) recorder: Arc<Recorder>,
     client: Client,
+    /// Whether its token is another than the operator's.
+    is_new_client: bool,
     node: Node,
     /// Prefix for the names of requests that do not go to the active node.
     label: &'static str,
@@ -42,6 +44,7 @@ impl CaseContext {
             subject,
             recorder,
             client,
+            is_new_client: false,
             node,
             label: "",
             name,
@@ -63,12 +66,13 @@ impl CaseContext {
 
     /// The same node, with another token.
     pub fn as_token(&self, token: &str) -> Self {
-        Self { client: self.client.with_token(token), ..self.clone() }
+        let is_new_client = token != self.subject.operator_token;
+        Self { client: self.client.with_token(token), is_new_client, ..self.clone() }
     }
 
     /// The same node, without a token.
     pub fn anonymous(&self) -> Self {
-        Self { client: self.client.without_token(), ..self.clone() }
+        Self { client: self.client.without_token(), is_new_client: false, ..self.clone() }
     }
 
     /// The same access, with an additional header.
@@ -145,6 +149,9 @@ impl CaseContext {
     }
 
     async fn exchange(&self, method: Method, path: &str, body: Body) -> Checked<(u16, Value, Vec<u8>)> {
+        if self.subject.spares_clients && (self.is_new_client || path.ends_with("/login")) {
+            return Err(CaseError::NotJudged("the permission to add to Vault's count of clients".into()));
+        }
         let headers: Vec<_> =
             self.headers.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         let (response, bytes) =

@@ -43,6 +43,8 @@ pub struct ServerUnderTest {
     pub nodes: Vec<Node>,
     /// Whether cases may disturb the cluster, because Vaultquake started it or the user allowed it.
     pub may_disturb: bool,
+    /// Whether cases must do without logins and further tokens, because the server would count each as a client.
+    pub(super) spares_clients: bool,
     pub(super) operator_token: String,
     /// One client for each node, without a token.
     pub(super) clients: Vec<Client>,
@@ -160,7 +162,29 @@ impl ServerUnderTest {
         }
         let clients = self.nodes.iter().map(|node| Client::new(&node.endpoint));
         self.clients = clients.collect::<Result<_, _>>().map_err(failed)?;
-        self.wait_until_active().await
+        self.wait_until_active().await?;
+        if self.cluster.is_none() && self.counts_clients().await {
+            self.spares_clients = !self.may_disturb;
+            let what = match self.may_disturb {
+                true => "each login and token of a case adds one to the month's count",
+                false => {
+                    "cases that need a login or a token of their own are not judged; --allow-disturbing runs them"
+                }
+            };
+            progress.step(&format!("this Vault counts clients, so {what}"), Duration::ZERO);
+        }
+        Ok(())
+    }
+
+    /// Enterprise is billed by its clients. A Vault whose settings the token may not read is taken to count them.
+    async fn counts_clients(&self) -> bool {
+        if self.server.product != "vault" {
+            return false;
+        }
+        let settings = self.operator().get("sys/internal/counters/config").await;
+        !settings.is_ok_and(|it| {
+            matches!(it.body["data"]["enabled"].as_str(), Some("disable" | "default-disabled"))
+        })
     }
 
     /// Stops everything that was started. The error that caused this comes first, then any error while
@@ -183,6 +207,7 @@ impl ServerUnderTest {
             backend: String::new(),
             nodes: Vec::new(),
             may_disturb: true,
+            spares_clients: false,
             operator_token: String::new(),
             clients: Vec::new(),
             cluster: None,

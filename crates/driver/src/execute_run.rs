@@ -1,5 +1,6 @@
 //! One run of one scenario, from its folder to its printed verdict.
 
+use crate::attach::load_the_balancer;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
 use crate::options::{Backend, RunOptions};
@@ -17,7 +18,9 @@ use vaultquake_cluster::services::find_prometheus;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{RunResult, Scenario};
 use vaultquake_report as report;
-use vaultquake_run::runner::{self, ParallelRuns, Progress, RunError, RunRequest, Stop, StopReason};
+use vaultquake_run::runner::{
+    self, BackendChoice, ParallelRuns, Progress, RunError, RunRequest, Stop, StopReason,
+};
 use vaultquake_scenario::{as_typed, overrides, with_faults_drawn};
 
 /// The outcome of one run.
@@ -59,7 +62,13 @@ pub fn execute_run(
         Err(error) => return trouble(error.to_string()),
     };
     terminal.line(&format!("{scenario}: {} (seed {seed})", planned.scenario.summary));
-    let request = request(options, job, target, siblings);
+    let mut request = request(options, job, target, siblings);
+    if let BackendChoice::Attach { file, .. } = &target.backend
+        && let Some(added) = load_the_balancer(&mut request.scenario, file)
+    {
+        terminal.line(&added);
+        request.overrides.push(added);
+    }
     let progress: Arc<dyn Progress> = lines.clone();
     let ended = run_blocking(request, &folder, started_at, zero, progress, stop);
     let setup_error = match ended {

@@ -1,7 +1,9 @@
 //! Headings and meanings of objectives, also of service levels that people name themselves.
 
 use crate::labels;
-use vaultquake_model::{CONNECTION_LIMIT_ROW, LevelFigure, Phase, QUOTA_ROW, ServiceLevel, Workload};
+use vaultquake_model::{
+    CONNECTION_LIMIT_ROW, LevelFigure, Phase, QUOTA_ROW, RoutedObjective, ServiceLevel, Workload,
+};
 
 /// The heading for an objective, or the id itself if it is unknown.
 pub fn title(id: &str) -> String {
@@ -10,6 +12,9 @@ pub fn title(id: &str) -> String {
         CONNECTION_LIMIT_ROW => "Requests that got no connection",
         _ => labels::title(id),
     };
+    if let Some(routed) = RoutedObjective::of(id) {
+        return format!("{known}, via {}", routed.route);
+    }
     match ServiceLevel::of(id).filter(|_| known == id) {
         Some(level) => title_of(&level),
         None => known.to_owned(),
@@ -75,6 +80,7 @@ mod tests {
             ("read.p95", "Read latency, 95th percentile"),
             ("write.p50", "Write latency, median"),
             ("write.leader.fault.p99.9", "Write latency, 99.9th percentile, via leader, during faults"),
+            ("failover.mttr.service:haproxy", "Time until writes work again, via service:haproxy"),
             ("login.errors", "Login errors"),
             ("transit.encrypt.steady.availability", "transit.encrypt availability, without faults"),
         ] {

@@ -175,7 +175,9 @@ fn cells(result: &RunResult) -> Vec<([String; 7], bool, String)> {
     for row in result_rows::objectives(result) {
         let mark = if row.gating { "*" } else { "" };
         let samples = row.samples.split(' ').next().unwrap_or_default().to_owned();
-        let note = if row.verdict == Verdict::Pass { String::new() } else { row.note };
+        // A deciding row that passes still names the worst of its routes.
+        let names_a_part = row.gating && row.parts.iter().any(|part| row.note.starts_with(&part.name));
+        let note = if row.verdict == Verdict::Pass && !names_a_part { String::new() } else { row.note };
         let line = [
             mark.to_owned(),
             row.id,

@@ -49,9 +49,9 @@ word!(
 word!(
     RouteText,
     "route",
-    json_schema!({ "type": "string", "pattern": "^(leader|any|standby|healthy|n[1-9][0-9]*|service:(active|standby|all))$",
-        "description": "How the node is chosen: leader, any, standby, healthy, a node id such as n2, or a service of \
-                        Kubernetes such as service:active." })
+    json_schema!({ "type": "string", "pattern": format!("^({ROUTE})$"),
+        "description": "How the node is chosen: leader, any, standby, healthy, a node id such as n2, or service:ID for \
+                        a load balancer in `services` of the attach file or a service of Kubernetes." })
 );
 word!(
     ShareText,
@@ -240,15 +240,18 @@ pub(crate) const READY: [&str; 3] = [SYSTEMD, DOCKER, KUBERNETES];
 /// The possible targets of random faults.
 pub(crate) const AIMS: [&str; 5] = ["leader", "follower", "minority", "majority", "all"];
 
-/// The pattern of the ids of all service levels, for editors.
+const ROUTE: &str = "leader|any|standby|healthy|n[1-9][0-9]*|service:[A-Za-z0-9_][A-Za-z0-9_.-]*";
+
+/// The pattern of the ids of all service levels, and of objectives with a route, for editors.
 fn service_level_pattern() -> String {
     let named = Workload::VARIANTS.into_iter().filter(|workload| workload.kv_version() != Some(1));
     let operations: Vec<String> =
         named.map(|workload| ServiceLevel::name_of(workload).replace('.', r"\.")).collect();
     let phases = ServiceLevel::PHASES.map(|phase| phase.name());
     format!(
-        r"^({})(\.(leader|any|standby|healthy|n[1-9][0-9]*|service:(active|standby|all)))?(\.({}))?\.(p[0-9]+(\.[0-9]+)?|errors|availability)$",
+        r"^(({})(\.({ROUTE}))?(\.({}))?\.(p[0-9]+(\.[0-9]+)?|errors|availability)|({})\.({ROUTE}))$",
         operations.join("|"),
-        phases.join("|")
+        phases.join("|"),
+        vaultquake_model::RoutedObjective::OBJECTIVES.map(|id| id.name().replace('.', r"\.")).join("|")
     )
 }

@@ -310,7 +310,7 @@ pub struct ConformArgs {
     /// Product of that server, for its column and the known differences: PRODUCT or PRODUCT@VERSION
     #[arg(long, value_name = "PRODUCT", requires = "addr")]
     pub product: Option<String>,
-    /// Also run cases that disturb all users of that server
+    /// Also run cases that disturb all users of that server, or add to its count of clients
     #[arg(long, requires = "addr")]
     pub allow_disturbing: bool,
     #[command(flatten)]

@@ -3,7 +3,7 @@
 
 use super::engines::seconds;
 use super::resource_log::record_before_create;
-use super::{BootstrapError, CreatedResource, Progress, ResourceLog, engines};
+use super::{BootstrapError, CreatedResource, Identities, Progress, ResourceLog, engines};
 use crate::backend::{Credentials, TenantAccess};
 use serde_json::{Value, json};
 use std::time::Instant;
@@ -22,9 +22,31 @@ pub fn tenant_id(number: u16) -> String {
     format!("00000000-0000-0000-0000-{number:012}")
 }
 
+/// As whom the tenants log in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Logins {
+    /// The server creates an entity for each.
+    NewIdentities,
+    /// They use [`Identities`] that outlive the run.
+    SharedIdentities,
+}
+
 /// On an attached cluster, `prefix` begins every name that we create, and `made` lists these names. On our own
 /// cluster the prefix is empty and there is no list.
 pub async fn apply(
+    operator: &Client,
+    blueprint: &Blueprint,
+    prefix: &str,
+    made: Option<&ResourceLog>,
+    access: &mut Credentials,
+    progress: &dyn Progress,
+) -> Result<(), BootstrapError> {
+    apply_with(Logins::NewIdentities, operator, blueprint, prefix, made, access, progress).await
+}
+
+/// Like [`apply`], with a choice of identities.
+pub async fn apply_with(
+    logins: Logins,
     operator: &Client,
     blueprint: &Blueprint,
     prefix: &str,
@@ -52,6 +74,32 @@ pub async fn apply(
 
     let began = Instant::now();
     let tenants: Vec<_> = (1..=blueprint.tenants).map(tenant_id).collect();
+    let written = write_policies(operator, blueprint, prefix, made, &tenants).await?;
+    progress.step(&format!("{written} policies"), began.elapsed());
+
+    let began = Instant::now();
+    tracing::info!("logging in {} tenants", tenants.len());
+    let shared = match logins {
+        Logins::SharedIdentities => Some(Identities::of_mount(operator, &approle).await?),
+        Logins::NewIdentities => None,
+    };
+    let made = tenants.iter().zip(1..).map(|(tenant, number)| {
+        let identity = shared.as_ref().map(|shared| (shared, number));
+        make_tenant(operator, blueprint, prefix, &approle, tenant, identity)
+    });
+    access.tenants = futures_util::future::try_join_all(made).await?;
+    progress.step(&format!("{} tenants with AppRole tokens", tenants.len()), began.elapsed());
+    Ok(())
+}
+
+/// Returns how many were written.
+async fn write_policies(
+    operator: &Client,
+    blueprint: &Blueprint,
+    prefix: &str,
+    made: Option<&ResourceLog>,
+    tenants: &[String],
+) -> Result<usize, BootstrapError> {
     tracing::info!("writing the policies");
     let mut written = 0;
     for policy in &blueprint.policies {
@@ -74,14 +122,7 @@ pub async fn apply(
             written += 1;
         }
     }
-    progress.step(&format!("{written} policies"), began.elapsed());
-
-    let began = Instant::now();
-    tracing::info!("logging in {} tenants", tenants.len());
-    let made = tenants.iter().map(|tenant| make_tenant(operator, blueprint, prefix, &approle, tenant));
-    access.tenants = futures_util::future::try_join_all(made).await?;
-    progress.step(&format!("{} tenants with AppRole tokens", tenants.len()), began.elapsed());
-    Ok(())
+    Ok(written)
 }
 
 const OPERATOR: &str = "vaultquake-operator";
@@ -117,6 +158,7 @@ async fn make_tenant(
     prefix: &str,
     mount: &str,
     tenant_id: &str,
+    identity: Option<(&Identities<'_>, usize)>,
 ) -> Result<TenantAccess, BootstrapError> {
     let name = format!("{prefix}{}", policy_name(&blueprint.approle.role, tenant_id));
     let role = format!("auth/{mount}/role/{name}");
@@ -136,6 +178,9 @@ async fn make_tenant(
         text.ok_or_else(|| BootstrapError::Unexpected(format!("the response for {role} contains no {what}")))
     };
     let role_id = text(&operator.get(&format!("{role}/role-id")).await?.body["data"]["role_id"], "role_id")?;
+    if let Some((identities, number)) = identity {
+        identities.assign(number, &role_id).await?;
+    }
     let metadata = json!({ "metadata": json!({ "tenant_id": tenant_id }).to_string() });
     let secret = operator.post(&format!("{role}/secret-id"), metadata).await?;
     let secret_id = text(&secret.body["data"]["secret_id"], "secret_id")?;

@@ -19,6 +19,7 @@ mod audit;
 mod database;
 mod deployment;
 mod engines;
+mod identities;
 mod raft_init;
 mod resource_log;
 mod store_cache;
@@ -26,7 +27,8 @@ mod unseal;
 
 pub use audit::{enable_audit, enable_temporary_audit};
 pub use database::set_up_database;
-pub use deployment::{apply, login, make_operator, policy_name, tenant_id};
+pub use deployment::{Logins, apply, apply_with, login, make_operator, policy_name, tenant_id};
+pub use identities::{Identities, remove_identities};
 pub use raft_init::{Formed, form, form_running, join, join_within, joins_by_itself, wait_for_redundancy};
 pub use resource_log::{CreatedResource, ResourceLog, find_ours, is_ours, made_file, prefix_of, remove};
 pub use store_cache::SavedState;

@@ -1,6 +1,6 @@
 //! What a run creates on an attached cluster. It is listed on disk before it is created, and removed by that list.
 
-use super::BootstrapError;
+use super::{BootstrapError, Identities};
 use futures_util::stream::{self, StreamExt};
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
@@ -171,7 +171,7 @@ async fn remove_secrets(operator: &Client, mount: &str) {
 }
 
 /// The first login of each role creates an identity entity, which outlives the auth mount. So the entities of our
-/// roles are removed first, while the mount still shows which ones they are.
+/// roles are removed first, while the mount still shows which ones they are. Shared identities only lose their alias.
 async fn remove_entities(operator: &Client, mount: &str) -> Result<(), BootstrapError> {
     let mounts = operator.get("sys/auth").await?;
     let about = &mounts.body["data"][format!("{mount}/")];
@@ -179,6 +179,7 @@ async fn remove_entities(operator: &Client, mount: &str) -> Result<(), Bootstrap
     if about["type"].as_str().is_some_and(|kind| kind != "approle") {
         return remove_aliased(operator, &accessor).await;
     }
+    Identities::of_mount(operator, mount).await?.release().await?;
     for role in list(operator, &format!("auth/{mount}/role")).await? {
         let path = format!("auth/{mount}/role/{role}/role-id");
         let role_id = operator.get(&path).await?.body["data"]["role_id"].clone();

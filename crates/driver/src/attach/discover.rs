@@ -66,6 +66,9 @@ pub(super) async fn discover(connection: &Connection) -> Result<Discovery, Comma
         let (Ok(seen) | Err(seen)) = seen;
         node.remarks.insert(0, seen);
     }
+    if incomplete.is_some() {
+        keep_one_leader(&mut nodes);
+    }
     Ok(Discovery {
         product: product_of(&health),
         cluster_id: health["cluster_id"].as_str().map(str::to_owned),
@@ -91,7 +94,14 @@ async fn members(client: &Client, asked: &str) -> Result<Vec<DiscoveredNode>, Cl
         let is_it = |node: &&Value| {
             node["cluster_address"].as_str().is_some_and(|url| without_scheme(url) == address)
         };
-        let told = nodes.iter().find(is_it).and_then(|node| api_address(node["api_address"].as_str()?));
+        // Nodes behind a load balancer may all report its address.
+        let is_own =
+            |node: &&Value| nodes.iter().filter(|it| it["api_address"] == node["api_address"]).count() == 1;
+        let told = nodes
+            .iter()
+            .find(is_it)
+            .filter(is_own)
+            .and_then(|node| api_address(node["api_address"].as_str()?));
         let mut remarks = Vec::new();
         if server["leader"] == true {
             remarks.push("leads".to_owned());
@@ -145,8 +155,19 @@ async fn named_without_a_token(client: &Client, asked: &str) -> Result<Vec<Disco
     let is_self = leader["is_self"] == true;
     let mut nodes = vec![node(1, asked.to_owned(), is_self)];
     let active = leader["leader_address"].as_str().and_then(api_address);
-    nodes.extend(active.filter(|active| !is_self && active != asked).map(|active| node(2, active, true)));
+    nodes.extend(active.filter(|active| active != asked).map(|active| node(2, active, true)));
     Ok(nodes)
+}
+
+/// If the queried address leads to the leader but is not its own, it may be a load balancer's. The own one is preferred.
+fn keep_one_leader(nodes: &mut Vec<DiscoveredNode>) {
+    if let [asked, leader] = &mut nodes[..]
+        && asked.remarks.iter().any(|remark| remark == "leads")
+    {
+        leader.id.clone_from(&asked.id);
+        let other = usize::from(!leader.answers);
+        nodes.remove(other);
+    }
 }
 
 /// The version of a node, or why it is unknown.

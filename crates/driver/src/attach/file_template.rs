@@ -3,11 +3,13 @@
 //! Parts of it come from a server. Inside a comment such text must not contain a line break: the next line would be
 //! read as keys, and hooks are shell commands. Values are quoted.
 
+use super::balancer::balancer;
 use super::connection::Connection;
 use super::discover::{DiscoveredNode, Discovery};
 use crate::options::AttachInitOptions;
 use serde_json::Value;
 use std::path::{Path, absolute};
+use vaultquake_model::Route;
 
 /// Longer remarks are cut.
 const REMARK_CHARS_MAX: usize = 300;
@@ -26,6 +28,7 @@ pub(super) fn attach_file(
         lines.push(format!("# Nodes may be missing: {}.", plain(why)));
         lines.push("# To measure, the leader is enough. For faults, add a line for every voter.".to_owned());
     }
+    lines.extend(balancer(connection, &discovery.nodes).as_deref().map(service));
     if let Some(ca) = &connection.ca_cert {
         lines.push(format!("ca_cert: {}", path(ca)));
     }
@@ -79,6 +82,16 @@ fn node(node: &DiscoveredNode) -> String {
     let remarks: Vec<String> = node.remarks.iter().map(|remark| plain(remark)).collect();
     let (id, api_addr) = (quoted(&node.id), quoted(&node.api_addr));
     format!("  - {{ id: {id}, api_addr: {api_addr} }} # {}", remarks.join(", "))
+}
+
+fn service(api_addr: &str) -> String {
+    format!(
+        "# This is no node's own address, so it is taken for a load balancer. Runs also read and write through it, and\n\
+         # the worst route decides. Remove these lines if it is only another address of one node.\n\
+         services:\n  - {{ id: {}, api_addr: {} }}",
+        Route::BALANCER,
+        quoted(api_addr)
+    )
 }
 
 fn hooks(options: &AttachInitOptions, product: &str) -> Vec<String> {

@@ -1,12 +1,13 @@
 //! A cluster described by environment variables instead of an attach file. It is measured and never disturbed, because no
 //! variable names it as disposable.
 
+use super::balancer::balancer;
 use super::connection::{Connection, Options, variable_of_this_process};
 use super::discover::{DiscoveredNode, discover};
 use crate::error::{CommandError, usage};
 use std::path::Path;
 use vaultquake_model::input::read_token;
-use vaultquake_model::{AttachFile, AttachNode, HeaderText, NodeId};
+use vaultquake_model::{AttachFile, AttachNode, AttachService, HeaderText, NodeId, Route};
 
 /// Queries the cluster for its nodes. `notify` reports which variables are used.
 pub fn from_environment(notify: &mut dyn FnMut(&str)) -> Result<AttachFile, CommandError> {
@@ -47,9 +48,14 @@ async fn described(
         let api_addr = connection.endpoint.url.clone();
         nodes.push(DiscoveredNode { id: "n1".to_owned(), api_addr, remarks: Vec::new(), answers: true });
     }
+    let service = balancer(&connection, &nodes).map(|api_addr| {
+        notify(&format!("{api_addr} is no node's own address, so it is measured as a load balancer too"));
+        AttachService { id: Route::BALANCER.to_owned(), api_addr }
+    });
     let (client_cert, client_key) = connection.identity.unzip();
     Ok(AttachFile {
         nodes: nodes.into_iter().map(measured).collect(),
+        services: service.into_iter().collect(),
         ca_cert: connection.ca_cert,
         client_cert,
         client_key,
@@ -110,6 +116,28 @@ mod tests {
         assert_eq!(told[0], "BAO_ADDR is used, because --cluster is not given");
         assert!(told.iter().any(|text| text.starts_with("VAULT_TOKEN is used")), "{told:?}");
         assert!(!told.concat().contains("hunter2"), "{told:?}");
+    }
+
+    #[tokio::test]
+    async fn an_address_in_front_of_the_leader_is_a_service() {
+        let leading_at = |address: String| {
+            Scripted::start(move |_, _| {
+                Some((200, json!({ "sealed": false, "is_self": true, "leader_address": address })))
+            })
+        };
+        let node = leading_at(String::new()).await;
+        let own = node.endpoint.url.as_str();
+        for (leader, is_reachable) in [(own, true), ("http://127.0.0.1:1", false)] {
+            let front = leading_at(leader.to_owned()).await;
+            let front = front.endpoint.url.as_str();
+            let file = with(&[("VAULT_ADDR", front), ("VAULT_TOKEN", "hunter2")]).await.0.unwrap();
+            let nodes: Vec<_> = file.nodes.iter().map(|node| node.api_addr.as_str()).collect();
+            let services: Vec<_> = file.services.iter().map(|service| service.api_addr.as_str()).collect();
+            assert_eq!(
+                (nodes, services),
+                if is_reachable { (vec![own], vec![front]) } else { (vec![front], vec![]) }
+            );
+        }
     }
 
     #[tokio::test]

@@ -1,5 +1,6 @@
 //! `vaultquake attach`: prepares for attaching to an existing cluster. Changes no cluster.
 
+mod balancer;
 mod connection;
 mod discover;
 mod file_template;
@@ -7,6 +8,7 @@ mod from_env;
 mod init;
 mod token_policy;
 
+pub use balancer::load_the_balancer;
 pub use from_env::from_environment;
 pub use init::init;
 pub use token_policy::POLICY;

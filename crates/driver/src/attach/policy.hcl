@@ -30,7 +30,13 @@ path "auth/vq-*" { capabilities = ["create", "read", "update", "delete", "list"]
 path "sys/policies/acl" { capabilities = ["list"] }
 path "sys/policies/acl/vq-*" { capabilities = ["create", "read", "update", "delete"] }
 
-# The first login of each role creates an identity entity. The run removes these entities.
+# On Vault all runs log in as the entities `vq-client-N`, so that they count as the same clients. `clean --cluster` removes them.
+path "identity/entity/name" { capabilities = ["list"] }
+path "identity/entity/name/vq-*" { capabilities = ["create", "read", "update", "delete"] }
+path "identity/entity-alias" { capabilities = ["create", "update"] }
+path "identity/entity-alias/id/*" { capabilities = ["delete"] }
+
+# Otherwise the first login of each role creates an entity. The run removes these entities.
 path "identity/lookup/entity" { capabilities = ["create", "update"] }
 path "identity/entity/id/*" { capabilities = ["delete"] }
 path "identity/entity-alias/id" { capabilities = ["list"] }

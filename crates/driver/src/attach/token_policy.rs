@@ -39,6 +39,9 @@ mod tests {
         ("sys/leases/lookup/auth/vq-0a1b2c-approle/login", &["list", "sudo"]),
         ("sys/leases/revoke-prefix/vq-0a1b2c-database/creds/app", &["update", "sudo"]),
         ("sys/leases/revoke-prefix/auth/token/create/vq-0a1b2c-vq-storm-f1", &["update", "sudo"]),
+        ("identity/entity/name/vq-client-1", &["read", "update", "delete"]),
+        ("identity/entity-alias", &["update"]),
+        ("identity/entity-alias/id/0a1b2c", &["delete"]),
         ("sys/seal", &["update", "sudo"]),
         ("sys/step-down", &["update", "sudo"]),
     ];

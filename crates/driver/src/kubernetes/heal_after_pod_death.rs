@@ -13,7 +13,7 @@ use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::discover_cluster::Layout;
 use vaultquake_kubernetes::hook::{Order, run};
 use vaultquake_kubernetes::runner::remove_cuts;
-use vaultquake_run::cleanup::clean_cluster;
+use vaultquake_run::cleanup::clean_runs_on_cluster;
 use vaultquake_scenario::attach_file_from_text;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(120);
@@ -108,7 +108,7 @@ async fn open_and_clean(
         trouble.push("mounts and policies whose names begin with vq- may be left".to_owned());
         return Ok(());
     }
-    let cleaned = clean_cluster(&file).await.map_err(|error| text(&error))?;
+    let cleaned = clean_runs_on_cluster(&file).await.map_err(|error| text(&error))?;
     trouble.extend(cleaned.trouble);
     Ok(())
 }

@@ -1,20 +1,22 @@
 //! What each fault on the leader cost, phase by phase, from the moment when it took effect.
 
 use super::leadership_from_logs::{LogMark, Mark, marks};
+use super::route_recovery::{Aftermath, RouteRecovery};
 use super::{Facts, FaultFact, is_served};
 use vaultquake_model::{Failover, FailoverPhases, FaultKind, NodeId, Operation, Role, Route};
 
 /// A server's log has timestamps in whole milliseconds, so an event can seem this much too early.
 const LOG_SLACK_MS: f64 = 5.0;
 
-pub(super) fn failovers(facts: &Facts) -> Vec<Failover> {
+pub(super) fn failovers(facts: &Facts) -> (Vec<Failover>, Vec<RouteRecovery>) {
     let marks = marks(facts.run);
-    facts
+    let (failovers, routes): (Vec<_>, Vec<_>) = facts
         .faults
         .iter()
         .filter(|fault| hit_the_active_node(facts, fault))
         .filter_map(|fault| fault.applied_ms().map(|applied_ms| failover(facts, &marks, fault, applied_ms)))
-        .collect()
+        .unzip();
+    (failovers, routes.into_iter().flatten().collect())
 }
 
 fn hit_the_active_node(facts: &Facts, fault: &FaultFact) -> bool {
@@ -47,7 +49,12 @@ impl Survivors<'_> {
     }
 }
 
-fn failover(facts: &Facts, marks: &[LogMark], fault: &FaultFact, applied_ms: f64) -> Failover {
+fn failover(
+    facts: &Facts,
+    marks: &[LogMark],
+    fault: &FaultFact,
+    applied_ms: f64,
+) -> (Failover, Vec<RouteRecovery>) {
     let left = facts.nodes().saturating_sub(fault.down().len());
     let everyone = fault.kind == FaultKind::StepDown || left <= facts.nodes() / 2;
     let survivors = Survivors { fault, everyone };
@@ -86,14 +93,12 @@ fn failover(facts: &Facts, marks: &[LogMark], fault: &FaultFact, applied_ms: f64
     let first_write = facts.writes.iter().filter(after).min_by_key(|op| (op.done_us, op.id));
 
     let new_leader = active.map(|(_, node)| node).or(elected.map(|mark| &mark.node)).cloned();
-    let log_ready = new_leader.as_ref().and_then(|leader| {
-        let mut of_leader = in_logs().filter(|mark| mark.node == *leader);
-        of_leader.find(|mark| mark.mark == Mark::TakingOver)?;
-        of_leader.find(|mark| mark.mark == Mark::Ready)
-    });
+    let log_ready = new_leader.as_ref().and_then(|leader| ready(in_logs(), leader));
     let redundant_ms = fault.over_ms().and_then(|over_ms| facts.redundancy.full_from(over_ms, until_ms));
 
-    Failover {
+    let back_ms = first_write.map(|op| op.done_ms());
+    let aftermath = Aftermath { fault: &fault.id, applied_ms, led_ms, back_ms, until_ms };
+    let failover = Failover {
         fault: fault.id.clone(),
         resolution_ms: resolution_ms(facts, &survivors, applied_ms, first_write.copied()),
         phases_ms: FailoverPhases {
@@ -106,7 +111,15 @@ fn failover(facts: &Facts, marks: &[LogMark], fault: &FaultFact, applied_ms: f64
         },
         log_ready_ms: log_ready.map(|mark| from_applied(mark.t_ms)),
         new_leader,
-    }
+    };
+    (failover, aftermath.routes(&facts.parts, |op| survivors.served(op)))
+}
+
+/// The line with which a new leader says that it serves.
+fn ready<'m>(marks: impl Iterator<Item = &'m LogMark>, leader: &NodeId) -> Option<&'m LogMark> {
+    let mut of_leader = marks.filter(|mark| mark.node == *leader);
+    of_leader.find(|mark| mark.mark == Mark::TakingOver)?;
+    of_leader.find(|mark| mark.mark == Mark::Ready)
 }
 
 /// The earliest planned send time of a request that failed after the fault and before the next one.

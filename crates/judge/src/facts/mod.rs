@@ -36,6 +36,7 @@ mod ramp;
 mod redundancy;
 mod request_timing;
 mod roles;
+mod route_recovery;
 mod sort_by_time;
 mod stale_reads;
 mod stale_sessions;
@@ -61,6 +62,7 @@ pub use redundancy::Redundancy;
 pub(crate) use request_timing::needs_no_slowness;
 pub use request_timing::{Timing, is_served};
 pub use roles::{RoleSegment, RoleTrack};
+pub use route_recovery::RouteRecovery;
 pub use stale_reads::stale_reads;
 pub use stale_sessions::{Sessions, StaleRead};
 pub use version_order::{Age, Value, Values};
@@ -68,7 +70,7 @@ pub use version_order::{Age, Value, Values};
 use history_index::Contents;
 use std::sync::OnceLock;
 use vaultquake_model::record::SavedRun;
-use vaultquake_model::{Entry, Event, Failover, FaultKind, Operation, Outage, Phase};
+use vaultquake_model::{Entry, Event, Failover, FaultKind, Operation, Outage, Phase, Route};
 
 pub struct Facts<'a> {
     pub run: &'a SavedRun,
@@ -90,6 +92,8 @@ pub struct Facts<'a> {
     pub outages: Vec<Outage>,
     /// One for each applied fault that hit the leader.
     pub failovers: Vec<Failover>,
+    /// One for each failover and each part that writes.
+    pub route_recoveries: Vec<RouteRecovery>,
     pub stages: Vec<StageFact>,
     /// The time of the last event in the folder.
     pub end_ms: f64,
@@ -133,6 +137,7 @@ impl<'a> Facts<'a> {
             writes,
             outages,
             failovers: Vec::new(),
+            route_recoveries: Vec::new(),
             stages,
             end_ms,
             load_end_ms: contents.load_end_us as f64 / 1e3,
@@ -142,8 +147,13 @@ impl<'a> Facts<'a> {
             sessions: OnceLock::new(),
             values: OnceLock::new(),
         };
-        facts.failovers = failovers::failovers(&facts);
+        (facts.failovers, facts.route_recoveries) = failovers::failovers(&facts);
         facts
+    }
+
+    /// The parts of one route, or all of them.
+    pub fn parts_via(&self, route: Option<&Route>) -> impl Iterator<Item = &Part<'a>> {
+        self.parts.iter().filter(move |part| route.is_none_or(|route| part.route == *route))
     }
 
     pub fn leadership(&self) -> &Leadership {

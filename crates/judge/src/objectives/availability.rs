@@ -1,11 +1,11 @@
 //! Ratios of served or failed to attempted requests, and the error budget that they use.
 
-use super::measurement::{Judged, Measurement};
+use super::measurement::{Judged, Measurement, via};
 use super::{undecided, verdict_of};
 use crate::facts::confidence_interval::{samples_for_ratio, wilson};
 use crate::facts::{Facts, Part, Timing, timings_within};
 use vaultquake_model::{
-    Bound, Budget, LevelFigure, ObjectiveId, Phase, ServiceLevel, Unit, Verdict, Workload,
+    Bound, Budget, LevelFigure, ObjectiveId, Phase, Route, ServiceLevel, Unit, Verdict, Workload,
 };
 
 const MONTH_MS: f64 = 30.0 * 86.4e6;
@@ -15,13 +15,13 @@ type Counts = fn(&Timing) -> bool;
 
 /// The ratio over the whole run, from the end of the warm-up on. `workload` limits it to one kind of request. The
 /// breakdown also shows the fault phase alone, which does not count for the row.
-pub fn judge(facts: &Facts, bound: Bound, workload: Option<Workload>) -> Judged {
-    let parts = facts.parts.iter().filter(|part| workload.is_none_or(|kind| part.op == kind)).collect();
+pub fn judge(facts: &Facts, bound: Bound, workload: Option<Workload>, route: Option<&Route>) -> Judged {
+    let parts = facts.parts_via(route).filter(|part| workload.is_none_or(|kind| part.op == kind)).collect();
     let none = match workload {
         Some(kind) => format!("the scenario has no load of {kind}"),
         None => "the scenario has no load".into(),
     };
-    over_the_run(facts, &bound, parts, is_served, &none)
+    over_the_run(facts, &bound, parts, is_served, &(none + &via(route)))
 }
 
 /// The share of correct responses or of errors for a service level: in its phase, or like [`judge`] over the whole run.
@@ -43,7 +43,7 @@ pub fn of_level(facts: &Facts, bound: Bound, level: &ServiceLevel) -> Judged {
         let ops = timings_within(&part.timings, span.start_ms, span.end_ms);
         (part.name.clone(), share(ops, &bound, counts, (span.end_ms - span.start_ms) / 1e3))
     };
-    Judged::worst(&bound, parts.iter().map(within).collect(), &none)
+    Judged::worst_route(&bound, parts.iter().map(within).collect(), &none)
 }
 
 fn is_served(op: &Timing) -> bool {
@@ -71,7 +71,7 @@ fn over_the_run(facts: &Facts, bound: &Bound, parts: Vec<&Part>, counts: Counts,
             (part.name.clone(), figure)
         })
         .collect();
-    let mut judged = Judged::worst(bound, figures, none);
+    let mut judged = Judged::worst_route(bound, figures, none);
     if let Some(fault) = facts.phase(Phase::Fault) {
         for part in parts {
             let ops = timings_within(&part.timings, fault.start_ms, fault.end_ms);

@@ -1,15 +1,16 @@
-//! What a failure cost: the outage, the time to the first acknowledged write, lost writes, and the time to full
-//! redundancy.
+//! What a failure cost: the outage, lost writes, and the time to full redundancy.
 
-use super::measurement::{Judged, Measurement, ms_in, not_a_time};
+use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
 use super::verdict_of;
-use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, is_served, longest_outage_ms};
-use vaultquake_model::{Bound, FaultKind, InvariantRow, NodeId, Outage, Unit, Verdict};
+use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, Part, is_served, longest_outage_ms};
+use vaultquake_model::{Bound, FaultKind, InvariantRow, NodeId, Outage, Route, Unit, Verdict};
 
 /// How often autopilot is queried.
 const AUTOPILOT_POLL_MS: f64 = 200.0;
 /// Fewer requests after the fault do not show that there was no outage.
 const OPERATIONS_MIN: u64 = 20;
+/// If the load ends in an outage this long, nobody knows how long it would have lasted.
+const OPEN_OUTAGE_MS: f64 = 1_000.0;
 
 /// The result of `no-lost-writes`.
 pub struct LostWrites<'a> {
@@ -19,121 +20,107 @@ pub struct LostWrites<'a> {
 }
 
 /// The longest outage that a fault explains, for the worst operation and route.
-pub fn rto(facts: &Facts, bound: Bound) -> Judged {
-    longest_outage(facts, bound, |_| true, "no fault was applied")
+pub fn rto(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
+    longest_outage(facts, bound, route, |_| true, "no fault was applied")
 }
 
 /// The same for upgrades only.
-pub fn upgrade(facts: &Facts, bound: Bound) -> Judged {
+pub fn upgrade(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     let of_upgrades = |fault: &FaultFact| fault.kind.installs().is_some();
-    longest_outage(facts, bound, of_upgrades, "no node was upgraded; the scenarios `upgrade/*` do that")
+    longest_outage(
+        facts,
+        bound,
+        route,
+        of_upgrades,
+        "no node was upgraded; the scenarios `upgrade/*` do that",
+    )
 }
 
 /// `without` is the message if there was no such fault.
-fn longest_outage(facts: &Facts, bound: Bound, counts: fn(&FaultFact) -> bool, without: &str) -> Judged {
+fn longest_outage(
+    facts: &Facts,
+    bound: Bound,
+    route: Option<&Route>,
+    counts: fn(&FaultFact) -> bool,
+    without: &str,
+) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
     let faults: Vec<_> = facts.disturbing_faults().filter(|fault| counts(fault)).collect();
     let Some(applied_ms) = faults.iter().filter_map(|fault| fault.applied_ms()).reduce(f64::min) else {
         return Measurement::unknown(without).into();
     };
     let is_explained = |outage: &Outage| faults.iter().any(|fault| Some(&fault.id) == outage.fault.as_ref());
+    let of_part = |part: &Part| {
+        let (operation, route) = (part.op.name(), part.route.to_string());
+        let is_its =
+            |outage: &&Outage| is_explained(outage) && outage.operation == operation && outage.route == route;
+        let outages: Vec<&Outage> = facts.outages.iter().filter(is_its).collect();
+        let figure =
+            outage_of(facts, &bound, part, longest_outage_ms(outages.iter().copied()), applied_ms, unit);
+        let is_open = |outage: &&Outage| {
+            outage.end_ms - outage.start_ms >= OPEN_OUTAGE_MS
+                && !part.ops.iter().rev().any(|op| is_served(op) && op.done_ms() >= outage.end_ms)
+        };
+        match figure.verdict == Verdict::Pass && outages.last().is_some_and(is_open) {
+            true => figure
+                .doubted("requests still failed when the load ended; make `recovery.hold` longer".into()),
+            false => figure,
+        }
+    };
+    let parts = facts.parts_via(route).map(|part| (part.name.clone(), of_part(part))).collect();
+    Judged::worst_route(&bound, parts, &format!("the scenario has no load{}", via(route)))
+}
+
+/// Judges the longest outage of one operation and route after the first fault.
+fn outage_of(
+    facts: &Facts,
+    bound: &Bound,
+    part: &Part,
+    longest_ms: f64,
+    applied_ms: f64,
+    unit: f64,
+) -> Measurement {
     let seconds = (facts.load_end_ms - applied_ms).max(0.0) / 1e3;
-    let parts = facts
-        .parts
-        .iter()
-        .map(|part| {
-            let (operation, route) = (part.op.name(), part.route.to_string());
-            let longest_ms = longest_outage_ms(facts.outages.iter().filter(|outage| {
-                is_explained(outage) && outage.operation == operation && outage.route == route
-            }));
-            let after = part.ops.partition_point(|op| op.due_ms() < applied_ms);
-            let samples = (part.ops.len() - after) as u64;
-            let failed = part.ops[after..].iter().filter(|op| !is_served(op)).count();
-            let spacing_ms = seconds * 1e3 / samples.max(1) as f64;
-            // The start of an outage is not seen before the first failed request, and an outage that is too short to
-            // be listed is not seen at all.
-            let blind_ms = if longest_ms == 0.0 { LISTED_OUTAGE_MS } else { spacing_ms };
-            // Nothing is seen while the harness sends nothing.
-            let late_ms = part.ops[after..].iter().map(|op| op.sent_ms() - op.due_ms());
-            let unseen_ms = late_ms.fold(0.0, f64::max);
-            let interval = [longest_ms, (longest_ms + blind_ms).max(unseen_ms)].map(|ms| ms * unit);
-            let mut figure = Measurement {
-                samples,
-                interval: Some(interval),
-                verdict: verdict_of(&bound, interval),
-                ..Measurement::exact(&bound, longest_ms * unit)
-            };
-            let is_seen = unseen_ms < LISTED_OUTAGE_MS;
-            if longest_ms == 0.0 && failed == 0 && is_seen && bound.holds(0.0) {
-                figure.verdict = Verdict::Pass;
-            }
-            if figure.verdict == Verdict::Pass && samples < OPERATIONS_MIN {
-                figure = figure.doubted(format!("only {samples} requests after the fault"));
-            } else if longest_ms == 0.0 && spacing_ms > LISTED_OUTAGE_MS {
-                figure = figure.doubted(format!(
-                    "with one request every {spacing_ms:.0} ms, an outage of {LISTED_OUTAGE_MS} ms can go unnoticed"
-                ));
-            } else if longest_ms == 0.0 {
-                let none = match is_seen {
-                    true => format!("no window of {LISTED_OUTAGE_MS} ms or more without a success"),
-                    false => format!(
-                        "Vaultquake sent nothing for {unseen_ms:.0} ms, and an outage in that time can go unnoticed"
-                    ),
-                };
-                figure.note = match failed {
-                    0 => none,
-                    _ => format!("{none}, but {failed} requests failed after the fault"),
-                };
-            }
-            (part.name.clone(), figure)
-        })
-        .collect();
-    Judged::worst(&bound, parts, "the scenario has no load")
-}
-
-/// The time from the fault to the first acknowledged write through a surviving node. The worst failover counts.
-pub fn mttr(facts: &Facts, bound: Bound) -> Judged {
-    let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
-    let parts: Vec<_> = facts
-        .failovers
-        .iter()
-        .map(|failover| {
-            let figure = match failover.phases_ms.first_write {
-                Some(first_write_ms) => {
-                    let ends =
-                        [first_write_ms - failover.resolution_ms, first_write_ms + failover.resolution_ms];
-                    let interval = ends.map(|end_ms| end_ms.max(0.0) * unit);
-                    let verdict = verdict_of(&bound, interval);
-                    let note = match verdict {
-                        Verdict::Inconclusive => {
-                            format!("known only to ± {:.0} ms", failover.resolution_ms)
-                        }
-                        _ => String::new(),
-                    };
-                    let measured = Some(first_write_ms * unit);
-                    Measurement { measured, interval: Some(interval), samples: 1, verdict, note }
-                }
-                None => never_again(facts, &bound, &failover.fault, unit),
-            };
-            (failover.fault.clone(), figure)
-        })
-        .collect();
-    let samples = parts.len() as u64;
-    let mut judged = Judged::worst(&bound, parts, "no applied fault hit the leader");
-    judged.figure.samples = samples;
-    judged
-}
-
-/// If no write was acknowledged after the fault, the row fails only if the run waited longer than the promised time.
-fn never_again(facts: &Facts, bound: &Bound, fault: &str, unit: f64) -> Measurement {
-    let fault = facts.faults.iter().rev().find(|candidate| candidate.id == fault);
-    let applied_ms = fault.and_then(|fault| fault.applied_ms()).unwrap_or(facts.load_end_ms);
-    let waited_ms = (facts.load_end_ms - applied_ms).max(0.0);
-    let why = format!("no survivor acknowledged a write in the {:.1} s that followed", waited_ms / 1e3);
-    let writes = facts.writes.iter().any(|op| op.sent_ms() > applied_ms);
-    let verdict =
-        if writes && !bound.holds(waited_ms * unit) { Verdict::Fail } else { Verdict::Inconclusive };
-    Measurement { samples: 1, verdict, ..Measurement::unknown(why) }
+    let after = part.ops.partition_point(|op| op.due_ms() < applied_ms);
+    let samples = (part.ops.len() - after) as u64;
+    let failed = part.ops[after..].iter().filter(|op| !is_served(op)).count();
+    let spacing_ms = seconds * 1e3 / samples.max(1) as f64;
+    // The start of an outage is not seen before the first failed request, and an outage that is too short to
+    // be listed is not seen at all.
+    let blind_ms = if longest_ms == 0.0 { LISTED_OUTAGE_MS } else { spacing_ms };
+    // Nothing is seen while the harness sends nothing.
+    let late_ms = part.ops[after..].iter().map(|op| op.sent_ms() - op.due_ms());
+    let unseen_ms = late_ms.fold(0.0, f64::max);
+    let interval = [longest_ms, (longest_ms + blind_ms).max(unseen_ms)].map(|ms| ms * unit);
+    let mut figure = Measurement {
+        samples,
+        interval: Some(interval),
+        verdict: verdict_of(bound, interval),
+        ..Measurement::exact(bound, longest_ms * unit)
+    };
+    let is_seen = unseen_ms < LISTED_OUTAGE_MS;
+    if longest_ms == 0.0 && failed == 0 && is_seen && bound.holds(0.0) {
+        figure.verdict = Verdict::Pass;
+    }
+    if figure.verdict == Verdict::Pass && samples < OPERATIONS_MIN {
+        figure = figure.doubted(format!("only {samples} requests after the fault"));
+    } else if longest_ms == 0.0 && spacing_ms > LISTED_OUTAGE_MS {
+        figure = figure.doubted(format!(
+            "with one request every {spacing_ms:.0} ms, an outage of {LISTED_OUTAGE_MS} ms can go unnoticed"
+        ));
+    } else if longest_ms == 0.0 {
+        let none = match is_seen {
+            true => format!("no window of {LISTED_OUTAGE_MS} ms or more without a success"),
+            false => format!(
+                "Vaultquake sent nothing for {unseen_ms:.0} ms, and an outage in that time can go unnoticed"
+            ),
+        };
+        figure.note = match failed {
+            0 => none,
+            _ => format!("{none}, but {failed} requests failed after the fault"),
+        };
+    }
+    figure
 }
 
 /// The acknowledged writes that were missing after recovery.

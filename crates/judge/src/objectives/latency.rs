@@ -62,7 +62,7 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
         0 => format!("the scenario has no load of {}", level.requests()),
         _ => format!("the load of {} is a ramp, which has no steady rate to judge", level.requests()),
     };
-    Judged::worst(&bound, parts, &none)
+    Judged::worst_route(&bound, parts, &none)
 }
 
 fn percentile(ops: &[Timing], bound: &Bound, quantile: f64, span: &PhaseSpan) -> Measurement {

@@ -2,7 +2,7 @@
 
 use super::verdict_of;
 use std::cmp::Ordering;
-use vaultquake_model::{Bound, Breakdown, Comparison, Unit, Verdict};
+use vaultquake_model::{Bound, Breakdown, Comparison, Route, Unit, Verdict};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {
@@ -73,6 +73,16 @@ impl Judged {
     /// The worst part gives the row its value, by verdict and then by value. Unless the row simply passes, its note
     /// names the part.
     pub fn worst(bound: &Bound, parts: Vec<(String, Measurement)>, none: &str) -> Self {
+        Self::of_parts(bound, parts, none, false)
+    }
+
+    /// The same for the parts of routes. Of several, the worst one is named even if the row passes.
+    pub fn worst_route(bound: &Bound, parts: Vec<(String, Measurement)>, none: &str) -> Self {
+        let are_several = parts.len() > 1;
+        Self::of_parts(bound, parts, none, are_several)
+    }
+
+    fn of_parts(bound: &Bound, parts: Vec<(String, Measurement)>, none: &str, always_named: bool) -> Self {
         let breakdown = parts.iter().map(|(name, figure)| figure.breakdown(name)).collect();
         let worse = |a: &Measurement, b: &Measurement| {
             a.verdict.cmp(&b.verdict).then_with(|| match (a.measured, b.measured) {
@@ -89,7 +99,7 @@ impl Judged {
             return Measurement::unknown(none).into();
         };
         figure.note = match (figure.note.is_empty(), figure.verdict) {
-            (true, Verdict::Pass) => String::new(),
+            (true, Verdict::Pass) if !always_named => String::new(),
             (true, _) => name,
             (false, _) => format!("{name}: {}", figure.note),
         };
@@ -107,6 +117,11 @@ pub fn ms_in(unit: Unit, ms: f64) -> Option<f64> {
         Unit::Percent | Unit::PerSecond | Unit::Count => return None,
     };
     Some(ms / unit_ms)
+}
+
+/// The end of a sentence about loads, if a promise names their route.
+pub fn via(route: Option<&Route>) -> String {
+    route.map(|route| format!(" via {route}")).unwrap_or_default()
 }
 
 pub fn not_a_time(bound: &Bound) -> Judged {

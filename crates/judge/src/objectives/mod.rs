@@ -24,6 +24,7 @@ mod staleness;
 mod tests;
 mod throughput;
 mod unseal;
+mod write_recovery;
 
 pub use availability::budget;
 pub use failover::LostWrites;
@@ -33,8 +34,8 @@ pub(crate) use measurement::ms_in;
 use crate::facts::Facts;
 use measurement::Judged;
 use vaultquake_model::{
-    BackendKind, Bound, Comparison, InvariantId, Objective, ObjectiveId, ObjectiveRow, Scenario,
-    ServiceLevel, Unit, Verdict, Workload, is_exercised, needs_the_whole_machine,
+    BackendKind, Bound, Comparison, InvariantId, Objective, ObjectiveId, ObjectiveRow, RoutedObjective,
+    Scenario, ServiceLevel, Unit, Verdict, Workload, is_exercised, needs_the_whole_machine,
 };
 
 /// What one row judges: an objective of the blueprint, or a metric that only the scenario expects.
@@ -99,7 +100,7 @@ pub fn judge(facts: &Facts, promise: &Promise, lost: &LostWrites) -> ObjectiveRo
     let Some(bound) = promise.target else {
         return unjudged(promise, "the scenario expects it and its blueprint promises nothing".into());
     };
-    let judged = match (ServiceLevel::of(&promise.id), ObjectiveId::from_name(&promise.id)) {
+    let judged = match (ServiceLevel::of(&promise.id), ObjectiveId::of(&promise.id)) {
         (Some(level), _) => service_level::judge(facts, bound, &level),
         (None, Some(id)) => measure(facts, id, bound, promise, lost),
         (None, None) => Measurement::unknown("").into(),
@@ -108,18 +109,20 @@ pub fn judge(facts: &Facts, promise: &Promise, lost: &LostWrites) -> ObjectiveRo
 }
 
 fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost: &LostWrites) -> Judged {
+    let route = RoutedObjective::of(&promise.id).map(|routed| routed.route);
+    let route = route.as_ref();
     match id {
         ObjectiveId::ThroughputNode => throughput::node(facts, bound),
         ObjectiveId::ThroughputCluster => throughput::cluster(facts, bound),
         ObjectiveId::ThroughputKnee => throughput::knee(facts, bound),
-        ObjectiveId::Availability => availability::judge(facts, bound, None),
+        ObjectiveId::Availability => availability::judge(facts, bound, None, route),
         ObjectiveId::Staleness => staleness::judge(facts, bound),
-        ObjectiveId::AuthSuccess => availability::judge(facts, bound, Some(Workload::ApproleLogin)),
-        ObjectiveId::FailoverRto => failover::rto(facts, bound),
-        ObjectiveId::FailoverMttr => failover::mttr(facts, bound),
+        ObjectiveId::AuthSuccess => availability::judge(facts, bound, Some(Workload::ApproleLogin), route),
+        ObjectiveId::FailoverRto => failover::rto(facts, bound, route),
+        ObjectiveId::FailoverMttr => write_recovery::mttr(facts, bound, route),
         ObjectiveId::FailoverRpo => failover::rpo(lost, bound),
         ObjectiveId::RecoveryRedundancy => recovery(facts).into(),
-        ObjectiveId::UpgradeRolling => failover::upgrade(facts, bound),
+        ObjectiveId::UpgradeRolling => failover::upgrade(facts, bound, route),
         ObjectiveId::ClusterInit => cluster::init(facts, bound),
         ObjectiveId::NodeJoin => cluster::join(facts, bound),
         ObjectiveId::HealthLatency => cluster::health(facts, bound),

@@ -12,9 +12,14 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     if sessions.reads == 0 {
         return Measurement::unknown("nothing was read through a follower").into();
     }
-    let oldest_us = sessions.stale.iter().map(|read| read.by_us).max().unwrap_or(0);
+    let oldest = sessions.stale.iter().max_by_key(|stale| (stale.by_us, stale.read.id));
+    let oldest_us = oldest.map_or(0, |stale| stale.by_us);
+    let has_several_routes = facts.parts.iter().filter(|part| part.op.reads_a_secret()).count() > 1;
+    let route =
+        oldest.filter(|_| has_several_routes).map(|stale| format!("; the oldest via {}", stale.read.route));
     let figure = Measurement::exact(&bound, oldest_us as f64 / 1e3 * unit);
-    Measurement { samples: sessions.reads, note: sessions.in_words(), ..figure }.into()
+    Measurement { samples: sessions.reads, note: sessions.in_words() + &route.unwrap_or_default(), ..figure }
+        .into()
 }
 
 #[cfg(test)]

@@ -73,7 +73,7 @@ pub fn knee(facts: &Facts, bound: Bound) -> Judged {
             (name, Measurement { measured: held, interval, samples, verdict, note })
         })
         .collect();
-    Judged::worst(&bound, parts, NO_RAMP)
+    Judged::worst_route(&bound, parts, NO_RAMP)
 }
 
 /// Compares the highest rate that one node sustained with the promised one.
@@ -113,5 +113,5 @@ fn carried(facts: &Facts, bound: Bound, per_node: bool) -> Judged {
             (name, Measurement { measured: held, interval, samples, verdict, note })
         })
         .collect();
-    Judged::worst(&bound, parts, NO_RAMP)
+    Judged::worst_route(&bound, parts, NO_RAMP)
 }

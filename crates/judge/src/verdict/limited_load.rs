@@ -83,7 +83,7 @@ pub(super) fn excuse_for_connection_limit(facts: &Facts, rows: &mut [ObjectiveRo
     }
     let is_ours = |op: &Operation| op.cut_off() == Some(CutOff::AllInUse);
     let has_ours = requests(facts).any(is_ours);
-    let outages = [ObjectiveId::FailoverRto, ObjectiveId::UpgradeRolling].map(ObjectiveId::name);
+    let outages = [ObjectiveId::FailoverRto, ObjectiveId::UpgradeRolling].map(Some);
     for promise in promises(facts) {
         let Some(bound) = promise.target else { continue };
         let Some(row) = rows.iter_mut().find(|row| row.id == promise.id) else { continue };
@@ -92,7 +92,7 @@ pub(super) fn excuse_for_connection_limit(facts: &Facts, rows: &mut [ObjectiveRo
             bound.holds(measured - CutOff::trial_gap(outage).as_secs_f64() * second)
         });
         let is_share_ours = has_ours && is_missed_without(facts, &promise, is_ours) == Some(false);
-        if is_share_ours || is_near && outages.contains(&row.id.as_str()) {
+        if is_share_ours || is_near && outages.contains(&ObjectiveId::of(&row.id)) {
             excuse_the_server(row, "missed, but Vaultquake's limit of connections may be the reason");
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::facts::{Facts, Part, due_within, is_served};
 use crate::objectives::Promise;
-use vaultquake_model::{LevelFigure, ObjectiveId, Operation, ServiceLevel, Workload};
+use vaultquake_model::{LevelFigure, ObjectiveId, Operation, RoutedObjective, ServiceLevel, Workload};
 
 /// `None` if the promise is no share of requests.
 pub(super) fn is_missed_without(
@@ -12,8 +12,8 @@ pub(super) fn is_missed_without(
 ) -> Option<bool> {
     let (id, bound) = (promise.id.as_str(), promise.target?);
     let level = ServiceLevel::of(id).filter(|level| !level.is_latency());
-    let of_logins = id == ObjectiveId::AuthSuccess.name();
-    if level.is_none() && !of_logins && id != ObjectiveId::Availability.name() {
+    let of_logins = ObjectiveId::of(id) == Some(ObjectiveId::AuthSuccess);
+    if level.is_none() && !of_logins && ObjectiveId::of(id) != Some(ObjectiveId::Availability) {
         return None;
     }
     let is_included = |part: &&Part| match &level {
@@ -24,7 +24,8 @@ pub(super) fn is_missed_without(
     let (from_ms, until_ms) =
         span.map_or((facts.judged_from_ms(), f64::INFINITY), |span| (span.start_ms, span.end_ms));
     let of_errors = level.as_ref().is_some_and(|level| matches!(level.figure, LevelFigure::Errors));
-    Some(facts.parts.iter().filter(is_included).any(|part| {
+    let route = RoutedObjective::of(id).map(|routed| routed.route);
+    Some(facts.parts_via(route.as_ref()).filter(is_included).any(|part| {
         let ops = due_within(&part.ops, from_ms, until_ms);
         let errors = ops.iter().filter(|op| !is_served(op) && !is_excused(op)).count();
         let percent = errors as f64 * 100.0 / ops.len().max(1) as f64;

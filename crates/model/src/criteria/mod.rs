@@ -4,12 +4,14 @@ mod descriptor;
 mod features;
 mod invariants;
 mod objectives;
+mod routed_objective;
 mod scenario_requirements;
 
 pub use descriptor::{Applies, Criterion};
 pub use features::ScenarioFeatures;
 pub use invariants::InvariantId;
 pub use objectives::ObjectiveId;
+pub use routed_objective::RoutedObjective;
 pub use scenario_requirements::Precondition;
 
 use crate::{
@@ -95,7 +97,8 @@ impl Criterion {
     }
 
     pub fn find(id: &str) -> Option<&'static Criterion> {
-        Self::all().find(|criterion| criterion.id == id)
+        let objective = ObjectiveId::of(id).map(ObjectiveId::criterion);
+        objective.or_else(|| InvariantId::from_name(id).map(InvariantId::criterion))
     }
 }
 
@@ -108,6 +111,9 @@ pub fn is_invalidated_by_restore(scenario: &Scenario, id: &str) -> bool {
 /// Whether a run of the scenario should produce data for a criterion or service level. If not, missing data is no gap in
 /// its evidence.
 pub fn is_exercised(scenario: &Scenario, backend: BackendKind, id: &str) -> bool {
+    if RoutedObjective::of(id).is_some_and(|routed| !scenario.load.iter().any(|load| routed.includes(load))) {
+        return false;
+    }
     match ServiceLevel::of(id) {
         Some(level) => has_requests_for(scenario, &level),
         None => Criterion::find(id).is_none_or(|criterion| criterion.is_exercised(scenario, backend)),

@@ -89,7 +89,7 @@ criteria! {
     FailoverMttr {
         id: "failover.mttr",
         title: "Time until writes work again",
-        meaning: "time from the fault to the first acknowledged write through a surviving node",
+        meaning: "time from the fault to the first acknowledged write, for the worst route",
         units: &Unit::TIMES,
         requires: &[WRITE_LOAD, NODE_FAULT, LEADER_FAULT],
         applies: Applies::When(|scenario, _| scenario.timeline.iter().any(takes_the_leader_away)),

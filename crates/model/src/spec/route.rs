@@ -16,14 +16,30 @@ pub enum Route {
     /// The nodes that a Kubernetes service would route to by its readiness probe, in turn.
     Healthy,
     Node(NodeId),
-    /// A Kubernetes service in front of the nodes, by its name in the attach file. Nobody knows which node responds.
+    /// A load balancer or a Kubernetes service, by its id in the attach file. Nobody knows which node responds.
     Service(String),
 }
 
 /// Before the name of a service, as in `service:active`.
-pub(super) const SERVICE: &str = "service:";
+const SERVICE: &str = "service:";
 
 impl Route {
+    /// The id of the service that clients use for everything. Scenarios that name no service send requests through it too.
+    pub const BALANCER: &'static str = "balancer";
+
+    /// The route that a word of a scenario names; `None` if no cluster can have it.
+    pub fn named(word: &str) -> Option<Self> {
+        let is_node = word.strip_prefix('n').is_some_and(|number| {
+            !number.is_empty() && !number.starts_with('0') && number.chars().all(|c| c.is_ascii_digit())
+        });
+        let is_service = word.strip_prefix(SERVICE).is_some_and(|id| {
+            let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+            (1..=64).contains(&id.len()) && !id.starts_with(['.', '-']) && id.chars().all(is_allowed)
+        });
+        let is_known = is_node || is_service || ["leader", "any", "standby", "healthy"].contains(&word);
+        is_known.then(|| Route::from(word))
+    }
+
     /// Whether all requests go to one node at a time.
     pub fn is_one_node(&self) -> bool {
         matches!(self, Route::Leader | Route::Node(_))

@@ -38,13 +38,11 @@ impl ServiceLevel {
     /// spelling that `Display` gives is an id.
     pub fn of(id: &str) -> Option<Self> {
         let (workload, rest) = Self::operation(id)?;
-        let (route, rest) = first_word(rest, route);
-        let (phase, rest) = first_word(rest, phase);
-        let figure = match rest {
-            "errors" => LevelFigure::Errors,
-            "availability" => LevelFigure::Availability,
-            _ => LevelFigure::Percentile(percentile(rest.strip_prefix('p')?)?),
-        };
+        // The id of a service may contain points.
+        let routed = rest.match_indices('.').find_map(|(end, _)| {
+            Some((Some(Route::named(&rest[..end])?), phase_and_figure(&rest[end + 1..])?))
+        });
+        let (route, (phase, figure)) = routed.or_else(|| Some((None, phase_and_figure(rest)?)))?;
         let level = Self { workload, route, phase, figure };
         let says_the_usual = level.is_latency() && phase == Some(Phase::Steady);
         Some(if says_the_usual { Self { phase: None, ..level } } else { level })
@@ -94,13 +92,15 @@ fn first_word<T>(text: &str, known: fn(&str) -> Option<T>) -> (Option<T>, &str) 
     }
 }
 
-fn route(word: &str) -> Option<Route> {
-    let is_node = word.strip_prefix('n').is_some_and(|number| {
-        !number.is_empty() && !number.starts_with('0') && number.chars().all(|c| c.is_ascii_digit())
-    });
-    let is_service = ["service:active", "service:standby", "service:all"].contains(&word);
-    let is_known = is_node || is_service || ["leader", "any", "standby", "healthy"].contains(&word);
-    is_known.then(|| Route::from(word))
+/// What follows the route: perhaps a phase, and the figure.
+fn phase_and_figure(text: &str) -> Option<(Option<Phase>, LevelFigure)> {
+    let (phase, rest) = first_word(text, phase);
+    let figure = match rest {
+        "errors" => LevelFigure::Errors,
+        "availability" => LevelFigure::Availability,
+        _ => LevelFigure::Percentile(percentile(rest.strip_prefix('p')?)?),
+    };
+    Some((phase, figure))
 }
 
 fn phase(word: &str) -> Option<Phase> {
@@ -155,6 +155,15 @@ mod tests {
             (
                 "read.standby.fault.p50",
                 level(Workload::Kv2Read, Some("standby"), Some(Phase::Fault), LevelFigure::Percentile(50.0)),
+            ),
+            (
+                "write.service:lb.example.fault.p99.9",
+                level(
+                    Workload::Kv2Write,
+                    Some("service:lb.example"),
+                    Some(Phase::Fault),
+                    LevelFigure::Percentile(99.9),
+                ),
             ),
             ("login.n2.errors", level(Workload::ApproleLogin, Some("n2"), None, LevelFigure::Errors)),
             (

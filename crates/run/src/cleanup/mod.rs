@@ -5,7 +5,7 @@ mod attached_cluster;
 mod docker_leftovers;
 mod run_folders;
 
-pub use attached_cluster::clean_cluster;
+pub use attached_cluster::{clean_cluster, clean_runs_on_cluster};
 pub use docker_leftovers::clean_engine;
 pub use run_folders::{clean_out, clean_run};
 

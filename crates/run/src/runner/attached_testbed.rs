@@ -1,8 +1,10 @@
 //! The testbed on an attached cluster. It is found, checked, used with names of Vaultquake's own, and left as
-//! it was.
+//! it was, except for the identities that runs on a Vault share.
 
 use super::RunError;
+use super::attached_clients::choose_logins;
 use super::attached_members::{Members, disturbs_nodes};
+use super::attached_services::check_services;
 use super::hook_preflight::HookPreflight;
 use crate::watchdog::{self, AttachRecord, CleanupReport, Watchdog, active_node, possible_leftovers, undo};
 use std::os::unix::fs::PermissionsExt;
@@ -158,6 +160,8 @@ impl Attached {
                 format!("{} already exists from a run with the same id: start the run again", there.name());
             return Err(RunError::SetUp(why));
         }
+        check_services(&self.cluster, scenario, steps).await?;
+        let logins = choose_logins(&self.cluster, &operator, scenario, steps).await?;
         let trial = HookPreflight {
             cluster: &self.cluster,
             folder: &self.folder,
@@ -166,8 +170,16 @@ impl Attached {
         };
         trial.run(scenario, &access, steps).await?;
         self.audit(&operator, prefix, steps).await?;
-        bootstrap::apply(&operator, &scenario.blueprint, prefix, Some(&self.made), &mut access, steps)
-            .await?;
+        bootstrap::apply_with(
+            logins,
+            &operator,
+            &scenario.blueprint,
+            prefix,
+            Some(&self.made),
+            &mut access,
+            steps,
+        )
+        .await?;
         Ok(access)
     }
 

@@ -20,7 +20,9 @@
 mod abort_monitor;
 mod actions;
 mod alerts;
+mod attached_clients;
 mod attached_members;
+mod attached_services;
 mod attached_testbed;
 mod before_after_nodes;
 mod blame_server;

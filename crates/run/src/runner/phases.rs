@@ -170,8 +170,15 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
         _ => None,
     });
     if let Some(name) = through {
-        let what =
-            format!("the load goes through the service `{name}`, and this cluster has none of this name");
+        let routes: Vec<_> =
+            cluster.services().iter().map(|service| format!("`service:{}`", service.id)).collect();
+        let help = match routes.is_empty() {
+            true => "only `services` in an attach file and Kubernetes provide one".to_owned(),
+            false => format!("it has {}", routes.join(", ")),
+        };
+        let what = format!(
+            "the load goes through the service `{name}`, and this cluster has none of this name; {help}"
+        );
         return Err(RunError::Unsupported { backend: cluster.backend(), what });
     }
     for step in scenario.possible_steps() {

@@ -23,7 +23,7 @@ pub(crate) struct RawAttach {
     #[serde(default)]
     #[schemars(with = "Option<RawSharedHooks>")]
     pub hooks: Option<Spanned<RawSharedHooks>>,
-    /// Services in front of the nodes, such as those of Kubernetes. A load with `route: service:active` goes through the one
+    /// Load balancers in front of the nodes, or services of Kubernetes. A load with `route: service:active` goes through the one
     /// with the id `active`.
     #[serde(default)]
     pub services: Vec<RawService>,

@@ -6,7 +6,7 @@ use crate::raw::expectation::RawExpect;
 use crate::schema_values::expectations;
 use crate::yaml::Text;
 use serde_saphyr::Spanned;
-use vaultquake_model::{Criterion, ObjectiveId, ScenarioFeatures, ServiceLevel};
+use vaultquake_model::{Criterion, ObjectiveId, RoutedObjective, ScenarioFeatures, ServiceLevel};
 
 pub(crate) fn check(
     checker: &mut ErrorCollector,
@@ -33,7 +33,8 @@ pub(crate) fn check(
             Some(level) => service_level::missing(&level, features.load, features.timeline),
             None => Criterion::find(id)
                 .and_then(|criterion| criterion.missing(features))
-                .map(|missing| (missing.why.to_owned(), missing.help.to_owned())),
+                .map(|missing| (missing.why.to_owned(), missing.help.to_owned()))
+                .or_else(|| unused_route(id, features)),
         };
         if let Some((why, help)) = missing {
             checker.error(text, format!("`{id}` cannot be judged here: {why}"), help);
@@ -42,10 +43,24 @@ pub(crate) fn check(
     Some(named.iter().map(|text| text.value.clone()).collect())
 }
 
+/// Why the route that an objective names is not measured, and how to fix it.
+fn unused_route(id: &str, features: &ScenarioFeatures) -> Option<(String, String)> {
+    let routed = RoutedObjective::of(id)?;
+    if features.load?.iter().any(|load| routed.includes(load)) {
+        return None;
+    }
+    let RoutedObjective { objective, route } = routed;
+    let workload = if objective == ObjectiveId::AuthSuccess { "approle.login" } else { "kv2.write" };
+    Some((
+        format!("no load that it measures has the route `{route}`"),
+        format!("add a load such as `{{ workload: {workload}, route: \"{route}\", rate: 20/s }}`"),
+    ))
+}
+
 fn is_not_promised(checker: &mut ErrorCollector, text: &Text, features: &ScenarioFeatures) -> bool {
     let id = text.value.as_str();
     let Some(blueprint) = features.blueprint else { return false };
-    let needs_a_promise = match ObjectiveId::from_name(id) {
+    let needs_a_promise = match ObjectiveId::of(id) {
         Some(objective) => !objective.criterion().limit_from_scenario,
         None => ServiceLevel::of(id).is_some(),
     };

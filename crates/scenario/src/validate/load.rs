@@ -12,8 +12,8 @@ use vaultquake_model::{Arrivals, Blueprint, Connections, Load, Rate, RatePlan, R
 const TOTAL_RATE_MAX: f64 = 50_000.0;
 const STAGES_MAX: usize = 500;
 const ROUTES: [&str; 4] = ["leader", "any", "standby", "healthy"];
-/// Only clusters in Kubernetes have them.
-const SERVICES: [&str; 3] = ["service:active", "service:standby", "service:all"];
+const SERVICES: &str = "`service:ID` goes through the load balancer with this id in `services` of the attach file; \
+                        Kubernetes has `service:active`, `service:standby` and `service:all`";
 
 pub(crate) fn check(
     checker: &mut ErrorCollector,
@@ -141,11 +141,14 @@ fn check_revocations(checker: &mut ErrorCollector, lines: &[Spanned<RawLoad>], l
 /// Without `nodes`, because the blueprint has errors, every node id is accepted.
 fn route(checker: &mut ErrorCollector, text: &Text, nodes: Option<u8>) -> Option<Route> {
     let word = text.value.as_str();
-    let is_known = ROUTES.contains(&word) || SERVICES.contains(&word);
+    let is_known = ROUTES.contains(&word) || Route::named(word).is_some_and(|route| route.is_service());
     if is_known || nodes.is_none_or(|nodes| node_ids(nodes).iter().any(|id| id == word)) {
         return Some(Route::from(word));
     }
-    let help = words_or_nodes(word, &ROUTES, nodes.unwrap_or_default());
+    let mut help = words_or_nodes(word, &ROUTES, nodes.unwrap_or_default());
+    if Route::named(word).is_none() {
+        help += &format!("; {SERVICES}");
+    }
     checker.error(text, format!("unknown route `{}`", shorten(word)), help);
     None
 }

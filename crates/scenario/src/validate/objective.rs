@@ -5,7 +5,9 @@ use crate::raw::blueprint::RawObjective;
 use crate::suggest::list;
 use crate::yaml::{Text, shorten};
 use serde_saphyr::Spanned;
-use vaultquake_model::{Bound, Comparison, LevelFigure, Objective, ObjectiveId, ServiceLevel, Unit};
+use vaultquake_model::{
+    Bound, Comparison, LevelFigure, Objective, ObjectiveId, RoutedObjective, ServiceLevel, Unit,
+};
 
 /// `source` is the source of objectives that name none.
 pub(crate) fn check(
@@ -66,7 +68,7 @@ pub(crate) fn normalise_percentile_id(text: &Text) -> Text {
 /// Whether the text is one of the `known` ids or names a service level. Reports it if it is neither.
 pub(crate) fn is_known(checker: &mut ErrorCollector, text: &Text, what: &str, known: &[&str]) -> bool {
     let id = text.value.as_str();
-    if known.contains(&id) {
+    if known.contains(&id) || RoutedObjective::of(id).is_some() {
         return true;
     }
     match ServiceLevel::of(id).map(|level| level.to_string()) {
@@ -79,6 +81,11 @@ pub(crate) fn is_known(checker: &mut ErrorCollector, text: &Text, what: &str, kn
         None if ServiceLevel::operation(id).is_some() => {
             let help = "an operation is followed by a percentile, `errors` or `availability`, as in `read.p99.9` or \
                         `write.errors`; a route and a phase can stand between them, as in `read.leader.fault.p95`";
+            checker.error(text, format!("unknown {what} `{}`", shorten(id)), help);
+        }
+        None if RoutedObjective::OBJECTIVES.iter().any(|it| id.starts_with(&format!("{}.", it.name()))) => {
+            let help = "only a route can follow this objective, as in `failover.mttr.leader` or \
+                        `failover.mttr.service:haproxy`";
             checker.error(text, format!("unknown {what} `{}`", shorten(id)), help);
         }
         None => checker.unknown_word(text, what, known),
@@ -104,7 +111,7 @@ fn undecidable(level: &ServiceLevel, target: &Bound) -> Option<&'static str> {
 
 /// The units in which an objective can be promised.
 fn fitting_units(id: &str) -> &'static [Unit] {
-    match ObjectiveId::from_name(id) {
+    match ObjectiveId::of(id) {
         Some(objective) => objective.criterion().units,
         None if ServiceLevel::of(id).is_some_and(|level| !level.is_latency()) => &[Unit::Percent],
         None => &Unit::TIMES,

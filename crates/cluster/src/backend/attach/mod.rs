@@ -19,6 +19,7 @@ mod node_probe;
 mod peer_contact;
 mod readiness;
 mod run_hook;
+mod service_check;
 pub mod testing;
 
 pub use attached_cluster::{AttachCluster, nodes_of, services_of};
@@ -26,3 +27,4 @@ pub use disposable_check::{Consent, judge, product_of, read_cluster_ids};
 pub use intent_log::{HookProcess, Intent, IntentLog, OpenFault, OpenIntent, intents_file, open_intents};
 pub use readiness::unready;
 pub use run_hook::HOOK_WITHIN;
+pub use service_check::check_service;

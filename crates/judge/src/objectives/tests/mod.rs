@@ -1,6 +1,7 @@
 //! Each objective in three ways: kept, broken for the expected reason, and undecided.
 
 mod ramp_tests;
+mod route_tests;
 
 use super::*;
 use vaultquake_model::Verdict::*;

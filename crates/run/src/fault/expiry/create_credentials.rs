@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 use vaultquake_client::Client;
-use vaultquake_cluster::bootstrap::login;
+use vaultquake_cluster::bootstrap::{Identities, login};
 use vaultquake_model::{Credential, EndRule, Event};
 
 /// How often each node is asked whether the credential is still valid.
@@ -65,7 +65,13 @@ impl<'a> Issuer<'a> {
             let missing = || FaultError::Failed(format!("{path}: no {what} in the answer"));
             value.as_str().map(str::to_owned).ok_or_else(missing)
         };
-        Ok(RoleAccess { role_id: text(role_id, "role_id")?, secret_id: text(secret_id, "secret_id")? })
+        let role =
+            RoleAccess { role_id: text(role_id, "role_id")?, secret_id: text(secret_id, "secret_id")? };
+        // Only on somebody else's cluster do names have a prefix.
+        if !context.prefix.is_empty() {
+            Identities::of_mount(operator, &context.approle_mount).await?.assign_next(&role.role_id).await?;
+        }
+        Ok(role)
     }
 
     async fn log_in(&self, role: &RoleAccess) -> Result<String, FaultError> {

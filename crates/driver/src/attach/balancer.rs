@@ -1,0 +1,61 @@
+//! The load balancer in front of an attached cluster: recognises it, and sends a part of every scenario's load through it.
+
+use super::connection::Connection;
+use super::discover::DiscoveredNode;
+use vaultquake_client::Endpoint;
+use vaultquake_model::{AttachFile, Load, Rate, RatePlan, Route, Scenario};
+
+/// The most that is added for reads, and for writes. It decides a 99th percentile in 10 s.
+const ADDED_RATE_MAX: f64 = 50.0;
+
+/// The address that the user gave, if it is not that of a node. Another name for a node's address is no balancer.
+pub(super) fn balancer(connection: &Connection, nodes: &[DiscoveredNode]) -> Option<String> {
+    let given = &connection.endpoint;
+    let is_given = |node: &DiscoveredNode| {
+        let endpoint = Endpoint::new(&node.api_addr, connection.tls.as_ref());
+        node.api_addr == given.url || endpoint.is_ok_and(|endpoint| endpoint.address == given.address)
+    };
+    (!nodes.iter().any(is_given)).then(|| given.url.clone())
+}
+
+/// Adds the scenario's reads and writes through the service `balancer`, if the file has one, and says what was added. A
+/// scenario that names a service has chosen its routes, and a ramp must have the cluster to itself.
+pub fn load_the_balancer(scenario: &mut Scenario, file: &AttachFile) -> Option<String> {
+    file.services.iter().find(|service| service.id == Route::BALANCER)?;
+    if scenario.load.iter().any(|load| load.route.is_service() || load.rate.ramp_length().is_some()) {
+        return None;
+    }
+    let through = |load: &Load| Load {
+        route: Route::Service(Route::BALANCER.to_owned()),
+        rate: RatePlan::Constant(Rate(load.rate.highest().min(ADDED_RATE_MAX))),
+        ..load.clone()
+    };
+    let reads = scenario.load.iter().find(|load| load.workload.reads_a_secret());
+    let writes = scenario.load.iter().find(|load| load.workload.stores_a_version());
+    let added: Vec<Load> = reads.into_iter().chain(writes).map(through).collect();
+    let names: Vec<_> =
+        added.iter().map(|load| format!("{} at {}", load.name(), Rate(load.rate.highest()))).collect();
+    scenario.load.extend(added);
+    (!names.is_empty()).then(|| format!("added load: {}", names.join(", ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::AttachService;
+    use vaultquake_model::testing::kill_run;
+
+    #[test]
+    fn reads_and_writes_also_go_through_the_balancer() {
+        let file = |id: &str| AttachFile {
+            services: vec![AttachService { id: id.into(), api_addr: "http://127.0.0.1:1".into() }],
+            ..AttachFile::default()
+        };
+        let mut scenario = kill_run().build().info.scenario;
+        assert_eq!((load_the_balancer(&mut scenario, &file("active")), scenario.load.len()), (None, 2));
+        let added =
+            "added load: kv2.read via service:balancer at 50/s, kv2.write via service:balancer at 20/s";
+        assert_eq!(load_the_balancer(&mut scenario, &file("balancer")).as_deref(), Some(added));
+        assert_eq!((load_the_balancer(&mut scenario, &file("balancer")), scenario.load.len()), (None, 4));
+    }
+}

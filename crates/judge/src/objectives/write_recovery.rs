@@ -1,0 +1,75 @@
+//! `failover.mttr`: the time from a fault on the leader until writes work again. The cluster can be back long before a
+//! load balancer notices it, so every route that writes is measured, and the worst one counts.
+
+use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
+use super::verdict_of;
+use crate::facts::{Facts, RouteRecovery};
+use vaultquake_model::{Bound, Failover, Route, Verdict};
+
+/// The worst failover and route count. With `route`, only the requests of that route do.
+pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
+    let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
+    let (mut parts, mut has_routes) = (Vec::new(), false);
+    for failover in &facts.failovers {
+        let of_routes = facts.route_recoveries.iter().filter(|it| it.fault == failover.fault);
+        let of_routes: Vec<_> =
+            of_routes.filter(|it| route.map_or(it.differs, |route| *route == it.route)).collect();
+        has_routes |= !of_routes.is_empty();
+        if route.is_none() {
+            let through = if of_routes.is_empty() { "" } else { ", via a surviving node" };
+            parts.push((format!("{}{through}", failover.fault), of_cluster(facts, &bound, failover, unit)));
+        }
+        parts.extend(
+            of_routes.iter().map(|it| (format!("{}, {}", it.fault, it.load), of_route(&bound, it, unit))),
+        );
+    }
+    let none = match facts.failovers.is_empty() {
+        true => "no applied fault hit the leader".to_owned(),
+        false => format!("the scenario has no writes{}", via(route)),
+    };
+    let worst = if has_routes { Judged::worst_route } else { Judged::worst };
+    let mut judged = worst(&bound, parts, &none);
+    judged.figure.samples = facts.failovers.len() as u64;
+    judged
+}
+
+/// The first acknowledged write through any surviving node, which the failover probe finds.
+fn of_cluster(facts: &Facts, bound: &Bound, failover: &Failover, unit: f64) -> Measurement {
+    let Some(first_ms) = failover.phases_ms.first_write else {
+        return never_again(facts, bound, &failover.fault, unit);
+    };
+    let ends = [first_ms - failover.resolution_ms, first_ms + failover.resolution_ms];
+    between(bound, first_ms, ends, unit, format!("known only to ± {:.0} ms", failover.resolution_ms))
+}
+
+fn of_route(bound: &Bound, recovery: &RouteRecovery, unit: f64) -> Measurement {
+    let RouteRecovery { last_failure_ms, first_write_ms, .. } = *recovery;
+    let Some(first_ms) = first_write_ms else {
+        let verdict = if bound.holds(last_failure_ms * unit) { Verdict::Inconclusive } else { Verdict::Fail };
+        let why =
+            format!("no write was acknowledged, and they still failed after {:.1} s", last_failure_ms / 1e3);
+        return Measurement { samples: 1, verdict, ..Measurement::unknown(why) };
+    };
+    let doubt = format!("known only to {:.0} ms; write at a higher rate", first_ms - last_failure_ms);
+    between(bound, first_ms, [last_failure_ms, first_ms], unit, doubt)
+}
+
+/// `doubt` is the note if the bound lies between the ends.
+fn between(bound: &Bound, measured_ms: f64, ends_ms: [f64; 2], unit: f64, doubt: String) -> Measurement {
+    let interval = ends_ms.map(|end_ms| end_ms.max(0.0) * unit);
+    let verdict = verdict_of(bound, interval);
+    let note = if verdict == Verdict::Inconclusive { doubt } else { String::new() };
+    Measurement { measured: Some(measured_ms * unit), interval: Some(interval), samples: 1, verdict, note }
+}
+
+/// If no write was acknowledged after the fault, the row fails only if the run waited longer than the promised time.
+fn never_again(facts: &Facts, bound: &Bound, fault: &str, unit: f64) -> Measurement {
+    let fault = facts.faults.iter().rev().find(|candidate| candidate.id == fault);
+    let applied_ms = fault.and_then(|fault| fault.applied_ms()).unwrap_or(facts.load_end_ms);
+    let waited_ms = (facts.load_end_ms - applied_ms).max(0.0);
+    let why = format!("no survivor acknowledged a write in the {:.1} s that followed", waited_ms / 1e3);
+    let writes = facts.writes.iter().any(|op| op.sent_ms() > applied_ms);
+    let verdict =
+        if writes && !bound.holds(waited_ms * unit) { Verdict::Fail } else { Verdict::Inconclusive };
+    Measurement { samples: 1, verdict, ..Measurement::unknown(why) }
+}

@@ -1,0 +1,32 @@
+//! The services of an attached cluster: checks them before the load, and says which of them the run does not measure.
+
+use super::RunError;
+use std::time::{Duration, Instant};
+use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::backend::attach::{AttachCluster, check_service};
+use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_model::{Route, Scenario};
+
+/// Enough for common health checks to find the leader after the failover of an earlier run.
+const HEALTHY_WITHIN: Duration = Duration::from_secs(15);
+
+/// A service that no load uses gets no token, so it does not stop the run.
+pub(super) async fn check_services(
+    cluster: &AttachCluster,
+    scenario: &Scenario,
+    steps: &dyn Progress,
+) -> Result<(), RunError> {
+    for service in cluster.services() {
+        let (began, route) = (Instant::now(), Route::Service(service.id.to_string()));
+        let is_used = scenario.load.iter().any(|load| load.route == route);
+        let patience = if is_used { HEALTHY_WITHIN } else { Duration::ZERO };
+        let step = match (check_service(service, cluster.cluster_id(), patience).await, is_used) {
+            (Ok(()), true) => format!("{route} leads to this cluster"),
+            (Err(why), true) => return Err(RunError::SetUp(why)),
+            (Ok(()), false) => format!("{route} is not measured: no load has this route"),
+            (Err(why), false) => format!("{route} is not measured, and {why}"),
+        };
+        steps.step(&step, began.elapsed());
+    }
+    Ok(())
+}
