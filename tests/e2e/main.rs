@@ -2,6 +2,7 @@
 //! `cargo e2e docker::` one group. A test that lacks a requirement is skipped with its name and the reason.
 
 mod attach;
+mod attached_vault;
 mod compose;
 mod config_service;
 mod conformance;
@@ -39,6 +40,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("compose", compose::run_all),
     ("scenarios", scenarios::run_all),
     ("vault", vault::run_all),
+    ("attached_vault", attached_vault::run_all),
     #[cfg(feature = "kubernetes")]
     ("kubernetes", kubernetes::run_all),
 ];

@@ -3,7 +3,7 @@
 
 mod attached;
 mod conform;
-mod fixture;
+pub mod fixture;
 mod refused;
 pub mod roles;
 mod upgraded;
