@@ -81,7 +81,8 @@ fn trail(cases: &mut Cases) {
         let token = audited.root.powerless_token().await?;
         audited.root.as_token(&token).quietly().get(&kv.data("a")).await?.is(403)?;
         let (request, _) = audited.raw_pair("read", &kv.data("a")).await?;
-        let error = request.find("\"error\":").map(|at| request[at..].trim_end_matches('}').to_owned());
+        let entry: Value = serde_json::from_str(&request).map_err(CaseError::broken)?;
+        let error = Some(format!("\"error\":{}", entry["error"])).filter(|field| request.contains(field));
         let seen = audited.root.seen("audit entry's error", json!({ "text": error }));
         seen.has("/text", "\"error\":\"permission denied\"")?;
         Ok(())
