@@ -5,7 +5,7 @@ use crate::hang_limit::HangLimit;
 use crate::hosts_file::Resolver;
 use crate::quota::QuotaRefusals;
 use crate::tls_handshake::judged_as;
-use crate::{DefaultHeaders, Endpoint, TlsMaterial, TlsVersions, request_log};
+use crate::{DefaultHeaders, Endpoint, Proxy, TlsMaterial, TlsVersions, request_log};
 use futures_util::future::BoxFuture;
 use reqwest::Method;
 use reqwest::header::{HOST, HeaderMap, HeaderValue};
@@ -60,6 +60,7 @@ pub struct Client {
     /// `None` if refused requests are not repeated.
     pub(super) quota: Option<Arc<QuotaRefusals>>,
     hang_limit: Option<Arc<HangLimit>>,
+    proxy: Option<Arc<Proxy>>,
 }
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -73,9 +74,9 @@ impl Client {
         let tls = endpoint.tls.clone().unwrap_or_else(TlsMaterial::trusting_nobody);
         let other_name = endpoint.name.as_ref().filter(|_| endpoint.tls.is_some());
         // The TLS library sends the host name of the URL to the server, so another DNS name has to be in the
-        // URL. An IP address is never sent.
+        // URL. An IP address is never sent. A proxy would connect to the name in the URL, so there it is only checked.
         let (config, base, host) = match other_name {
-            Some(ServerName::DnsName(name)) => {
+            Some(ServerName::DnsName(name)) if endpoint.proxy.is_none() => {
                 let base = format!("https://{}:{}", name.as_ref(), endpoint.address.port());
                 (tls.client_config(TlsVersions::All), base, name.as_ref())
             }
@@ -90,15 +91,25 @@ impl Client {
             .timeout(REQUEST_TIMEOUT)
             .no_proxy()
             .tls_backend_preconfigured(config);
-        let builder = match &endpoint.addresses {
-            Some(addresses) => builder.dns_resolver(Arc::new(Resolver(addresses.clone()))),
-            None => builder.resolve(host, endpoint.address),
+        let builder = match (endpoint.proxy(), &endpoint.addresses) {
+            (Some(proxy), _) => through(builder, proxy, endpoint.tls.is_some()),
+            (None, Some(addresses)) => Ok(builder.dns_resolver(Arc::new(Resolver(addresses.clone())))),
+            (None, None) => Ok(builder.resolve(host, endpoint.address)),
         };
-        let http =
-            builder.build().map_err(|error| ClientError::NoAnswer { what: what(), why: reason(&error) })?;
+        let http = builder.and_then(reqwest::ClientBuilder::build);
+        let http = http.map_err(|error| ClientError::NoAnswer { what: what(), why: reason(&error) })?;
         let host = other_name.and_then(|_| endpoint.authority());
         let (quota, hang_limit) = (Some(endpoint.quota.clone()), endpoint.hang_limit.clone());
-        Ok(Self { http, base, host, carried: endpoint.carried.clone(), token: None, quota, hang_limit })
+        Ok(Self {
+            http,
+            base,
+            host,
+            carried: endpoint.carried.clone(),
+            token: None,
+            quota,
+            hang_limit,
+            proxy: endpoint.proxy.clone(),
+        })
     }
 
     pub fn with_token(&self, token: &str) -> Self {
@@ -199,7 +210,7 @@ impl Client {
                 }
                 // A body that is streamed from a file cannot be sent again.
                 let (again, sent) = (request.try_clone(), Instant::now());
-                let received = receive_once(request, what).await;
+                let received = self.receive_once(request, what).await;
                 if let Some(limit) = &self.hang_limit {
                     limit.record(sent, Instant::now(), received.is_ok());
                 }
@@ -213,6 +224,28 @@ impl Client {
                 request = again;
             }
         })
+    }
+
+    async fn receive_once(
+        &self,
+        request: reqwest::RequestBuilder,
+        what: &str,
+    ) -> Result<(Response, Vec<u8>), ClientError> {
+        let no_answer = |why| ClientError::NoAnswer { what: what.to_owned(), why };
+        let failed = |error: reqwest::Error| match &self.proxy {
+            Some(proxy) => no_answer(format!("through {proxy}: {}", reason(&error))),
+            None => no_answer(reason(&error)),
+        };
+        let response = request_log::send(request).await.map_err(failed)?;
+        let status = response.status().as_u16();
+        let headers = response.headers().clone();
+        let bytes = response.bytes().await.map_err(failed)?;
+        let forwarding = self.proxy.as_ref().filter(|_| self.base.starts_with("http:"));
+        if let Some(error) = forwarding.and_then(|proxy| proxy.own_response(status, &bytes)) {
+            return Err(no_answer(error.to_string()));
+        }
+        let body = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
+        Ok((Response { status, headers, body }, bytes.into()))
     }
 }
 
@@ -236,18 +269,17 @@ impl Response {
     }
 }
 
-async fn receive_once(
-    request: reqwest::RequestBuilder,
-    what: &str,
-) -> Result<(Response, Vec<u8>), ClientError> {
-    let no_answer =
-        |error: reqwest::Error| ClientError::NoAnswer { what: what.to_owned(), why: reason(&error) };
-    let response = request_log::send(request).await.map_err(no_answer)?;
-    let status = response.status().as_u16();
-    let headers = response.headers().clone();
-    let bytes = response.bytes().await.map_err(no_answer)?;
-    let body = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
-    Ok((Response { status, headers, body }, bytes.into()))
+fn through(
+    builder: reqwest::ClientBuilder,
+    proxy: &Proxy,
+    tunnels: bool,
+) -> reqwest::Result<reqwest::ClientBuilder> {
+    let mut setting = reqwest::Proxy::all(format!("http://{}", proxy.address))?;
+    if let Some(value) = &proxy.authorization {
+        setting = setting.custom_http_auth(value.clone());
+    }
+    // Some proxies close the connection after a plain request without saying so.
+    Ok(if tunnels { builder } else { builder.pool_max_idle_per_host(0) }.proxy(setting))
 }
 
 /// Calls `probe` until it returns `Ok(value)`, with a pause of `every` in between and for at most `within`.

@@ -1,6 +1,7 @@
 //! Finds out why a node cannot be reached, and explains it to the person who wrote its address. Sends a few
 //! requests and changes nothing.
 
+use crate::http_proxy::ProxyError;
 use crate::{Client, ClientError, Endpoint, TlsMaterial, TlsVersions};
 use reqwest::Method;
 use rustls::pki_types::ServerName;
@@ -9,7 +10,6 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 const WITHIN: Duration = Duration::from_secs(3);
@@ -88,66 +88,129 @@ impl ConnectProblem {
     }
 }
 
-/// `None` when the node responds as it should, sealed or not.
-pub async fn diagnose(endpoint: &Endpoint) -> Option<ConnectProblem> {
-    match tokio::time::timeout(WITHIN, TcpStream::connect(endpoint.current())).await {
-        Ok(Ok(_)) => {}
-        Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => {
-            return Some(ConnectProblem::Refuses);
-        }
-        _ => return Some(ConnectProblem::Silent),
-    }
-    if let (Some(tls), Some(name)) = (&endpoint.tls, endpoint.server_name())
-        && let Err(trouble) = shake_hands(endpoint.current(), tls, name).await
-    {
-        return Some(match trouble {
-            // Some servers close the connection without an alert when a handshake begins.
-            ConnectProblem::OfTls(_) if speaks_http(endpoint.current()).await => ConnectProblem::SpeaksHttp,
-            trouble => trouble,
-        });
-    }
-    let client = match Client::new(endpoint) {
-        Ok(client) => client,
-        Err(error) => return Some(ConnectProblem::OfTls(error.to_string())),
-    };
-    let asked = client.call(Method::GET, "sys/seal-status", None);
-    match tokio::time::timeout(WITHIN, asked).await {
-        Ok(Ok(response)) if response.body["sealed"].is_boolean() => None,
-        // With TLS 1.3 the server reports this only after the handshake.
-        Ok(Err(ClientError::NoAnswer { why, .. })) if why.contains("CertificateRequired") => {
-            Some(ConnectProblem::WantsCertificate)
-        }
-        _ if endpoint.tls.is_none() && speaks_tls(endpoint.current()).await => {
-            Some(ConnectProblem::SpeaksHttps)
-        }
-        Err(_) => Some(ConnectProblem::Silent),
-        Ok(_) => Some(ConnectProblem::Stranger),
+/// [`ConnectProblem`], which callers may match exhaustively, and the causes that it lacks.
+enum Cause {
+    Common(ConnectProblem),
+    /// What happened at the proxy.
+    Proxy(String),
+    /// What is wrong with the certificate.
+    Certificate(&'static str),
+}
+
+impl From<ConnectProblem> for Cause {
+    fn from(problem: ConnectProblem) -> Self {
+        Cause::Common(problem)
     }
 }
 
-async fn shake_hands(
-    address: SocketAddr,
-    tls: &TlsMaterial,
-    name: ServerName<'static>,
-) -> Result<(), ConnectProblem> {
+/// `None` when the node responds as it should, sealed or not.
+pub async fn diagnose(endpoint: &Endpoint) -> Option<ConnectProblem> {
+    Some(match examine(endpoint).await.err()? {
+        Cause::Common(problem) => problem,
+        Cause::Proxy(_) => ConnectProblem::Silent,
+        Cause::Certificate(why) => ConnectProblem::OfTls(format!("its certificate {why}")),
+    })
+}
+
+/// Like [`diagnose`], as a message for the user. `node` and `ca` are those of [`ConnectProblem::of`].
+pub async fn explain_unreachable(endpoint: &Endpoint, node: &str, ca: &str) -> Option<String> {
+    let url = &endpoint.url;
+    let of_proxy = |why: String| {
+        let way_around = endpoint.proxy().map_or("", |proxy| &proxy.way_around);
+        format!("{node} cannot be reached at {url}: {why}. To connect directly, {way_around}")
+    };
+    Some(match (examine(endpoint).await.err()?, endpoint.proxy()) {
+        (Cause::Common(ConnectProblem::Silent), Some(proxy)) => {
+            of_proxy(format!("nothing responds through {proxy}"))
+        }
+        (Cause::Common(problem), _) => problem.of(node, url, ca),
+        (Cause::Proxy(why), _) => of_proxy(why),
+        (Cause::Certificate(why), _) => {
+            let setting = match ca {
+                "ca_cert" => "`tls_skip_verify: true` in the attach file",
+                _ => "VAULT_SKIP_VERIFY=true",
+            };
+            format!("{node}'s certificate {why}. Issue another one, or accept any server with {setting}")
+        }
+    })
+}
+
+async fn examine(endpoint: &Endpoint) -> Result<(), Cause> {
+    match tokio::time::timeout(WITHIN, endpoint.connect()).await {
+        Ok(Ok(_)) => {}
+        Ok(Err(error)) if ProxyError::inside(&error).is_some() => {
+            return Err(Cause::Proxy(error.to_string()));
+        }
+        Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => {
+            return Err(ConnectProblem::Refuses.into());
+        }
+        _ => return Err(ConnectProblem::Silent.into()),
+    }
+    let is_direct = endpoint.proxy().is_none();
+    if let (Some(tls), Some(name)) = (&endpoint.tls, endpoint.server_name()) {
+        match shake_hands(endpoint, tls, name).await {
+            // Some servers close the connection without an alert when a handshake begins.
+            Err(Cause::Common(ConnectProblem::OfTls(_)))
+                if is_direct && speaks_http(endpoint.current()).await =>
+            {
+                Err(ConnectProblem::SpeaksHttp.into())
+            }
+            shaken => shaken,
+        }?;
+    }
+    let client = Client::new(endpoint).map_err(|error| ConnectProblem::OfTls(error.to_string()))?;
+    let asked = client.call(Method::GET, "sys/seal-status", None);
+    let problem = match tokio::time::timeout(WITHIN, asked).await {
+        Ok(Ok(response)) if response.body["sealed"].is_boolean() => return Ok(()),
+        // With TLS 1.3 the server reports this only after the handshake.
+        Ok(Err(ClientError::NoAnswer { why, .. })) if why.contains("CertificateRequired") => {
+            ConnectProblem::WantsCertificate
+        }
+        Ok(Err(ClientError::NoAnswer { why, .. })) if !is_direct => return Err(Cause::Proxy(why)),
+        _ if is_direct && endpoint.tls.is_none() && speaks_tls(endpoint).await => ConnectProblem::SpeaksHttps,
+        Err(_) => ConnectProblem::Silent,
+        Ok(_) => ConnectProblem::Stranger,
+    };
+    Err(problem.into())
+}
+
+async fn shake_hands(endpoint: &Endpoint, tls: &TlsMaterial, name: ServerName<'static>) -> Result<(), Cause> {
     let config =
         tls.client_config(TlsVersions::All).map_err(|error| ConnectProblem::OfTls(error.to_string()))?;
     let asked = name.to_str().into_owned();
-    let tried = async {
-        let stream = TcpStream::connect(address).await?;
-        TlsConnector::from(Arc::new(config)).connect(name, stream).await
-    };
+    let tried = async { TlsConnector::from(Arc::new(config)).connect(name, endpoint.connect().await?).await };
     let error = match tokio::time::timeout(WITHIN, tried).await {
         Ok(Ok(_)) => return Ok(()),
         Ok(Err(error)) => error,
-        Err(_) => return Err(ConnectProblem::Silent),
+        Err(_) => return Err(ConnectProblem::Silent.into()),
     };
-    Err(match error.get_ref().and_then(|error| error.downcast_ref::<Error>()) {
-        Some(Error::InvalidCertificate(why)) => of_certificate(why, asked),
+    let problem = match error.get_ref().and_then(|error| error.downcast_ref::<Error>()) {
+        Some(Error::InvalidCertificate(why)) => {
+            return Err(unusable(why).map_or_else(|| of_certificate(why, asked).into(), Cause::Certificate));
+        }
         Some(Error::InvalidMessage(InvalidMessage::InvalidContentType)) => ConnectProblem::SpeaksHttp,
         Some(Error::AlertReceived(AlertDescription::CertificateRequired)) => ConnectProblem::WantsCertificate,
         _ => ConnectProblem::OfTls(error.to_string()),
-    })
+    };
+    Err(problem.into())
+}
+
+/// What no choice of CA and name can mend.
+fn unusable(why: &CertificateError) -> Option<&'static str> {
+    match why {
+        CertificateError::UnsupportedSignatureAlgorithmContext { .. }
+        | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => Some(
+            "or its chain has a signature that Vaultquake cannot check, such as SHA-1, or SHA-512 by a key on P-256 \
+             or P-384",
+        ),
+        CertificateError::InvalidPurpose | CertificateError::InvalidPurposeContext { .. } => {
+            Some("is not for a server: its extended key usage lacks serverAuth")
+        }
+        CertificateError::Other(other) if other.to_string().contains("UnsupportedCertVersion") => {
+            Some("is of X.509 version 1, which cannot name its host")
+        }
+        _ => None,
+    }
 }
 
 fn of_certificate(why: &CertificateError, asked: String) -> ConnectProblem {
@@ -180,9 +243,10 @@ async fn speaks_http(address: SocketAddr) -> bool {
 }
 
 /// True for every server that shows a certificate, whether it is valid or not.
-async fn speaks_tls(address: SocketAddr) -> bool {
-    let shaken = shake_hands(address, &TlsMaterial::trusting_nobody(), address.ip().into()).await;
-    !matches!(shaken, Err(ConnectProblem::SpeaksHttp | ConnectProblem::Silent | ConnectProblem::OfTls(_)))
+async fn speaks_tls(endpoint: &Endpoint) -> bool {
+    use ConnectProblem::{OfTls, Silent, SpeaksHttp};
+    let shaken = shake_hands(endpoint, &TlsMaterial::trusting_nobody(), endpoint.current().ip().into()).await;
+    !matches!(shaken, Err(Cause::Common(SpeaksHttp | Silent | OfTls(_))))
 }
 
 #[cfg(test)]

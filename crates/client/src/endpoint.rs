@@ -1,17 +1,20 @@
 //! The address of a node's API, and the certificates to trust there.
 
-use crate::DefaultHeaders;
 use crate::endpoint_config_error::EndpointError;
 use crate::hang_limit::HangLimit;
 use crate::hosts_file::Addresses;
 use crate::quota::QuotaRefusals;
 use crate::tls_material::TlsMaterial;
+use crate::{DefaultHeaders, Proxy, ProxySettings};
 use hyper::header::HeaderValue;
 use rustls::pki_types::ServerName;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::net::TcpStream;
 
 /// A node's API address. It is resolved once: a name that moves during a run would act like a fault that
 /// Vaultquake did not inject. Pods move by design, so their addresses are read from a file for each connection.
@@ -19,7 +22,8 @@ use std::time::Duration;
 pub struct Endpoint {
     /// `https://127.0.0.1:8200`, without a trailing slash.
     pub url: String,
-    /// The address when the endpoint was created. [`Endpoint::current`] is where the node is now.
+    /// The address when the endpoint was created. [`Endpoint::current`] is where the node is now. For a name that
+    /// a proxy resolves, it only distinguishes the node from others.
     pub address: SocketAddr,
     pub host: String,
     pub tls: Option<TlsMaterial>,
@@ -30,22 +34,45 @@ pub struct Endpoint {
     pub(super) addresses: Option<Arc<Addresses>>,
     pub(super) quota: Arc<QuotaRefusals>,
     pub(super) hang_limit: Option<Arc<HangLimit>>,
+    pub(super) proxy: Option<Arc<Proxy>>,
 }
 
 /// The kernel refuses connections to the broadcast address at once.
 const NOWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::BROADCAST), 1);
 
+/// An address for a name that only a proxy can resolve, from the block that RFC 6666 reserves for being discarded.
+fn placeholder(host: &str) -> IpAddr {
+    let mut hasher = DefaultHasher::new();
+    host.hash(&mut hasher);
+    Ipv6Addr::from_bits((0x100 << 112) | u128::from(hasher.finish())).into()
+}
+
 impl Endpoint {
+    /// A node that is reached directly, whatever the environment says.
     pub fn new(url: &str, tls: Option<&TlsMaterial>) -> Result<Self, EndpointError> {
-        Self::resolved(url, tls, None)
+        Self::through(&ProxySettings::default(), url, tls)
+    }
+
+    /// A node that is reached through a proxy, if the settings have one for its address.
+    pub fn through(
+        proxies: &ProxySettings,
+        url: &str,
+        tls: Option<&TlsMaterial>,
+    ) -> Result<Self, EndpointError> {
+        Self::resolved(url, tls, None, proxies)
     }
 
     /// A node whose current address is in `file`, which has the format of `/etc/hosts`.
     pub fn found_in(file: &Path, url: &str, tls: Option<&TlsMaterial>) -> Result<Self, EndpointError> {
-        Self::resolved(url, tls, Some(file))
+        Self::resolved(url, tls, Some(file), &ProxySettings::default())
     }
 
-    fn resolved(url: &str, tls: Option<&TlsMaterial>, file: Option<&Path>) -> Result<Self, EndpointError> {
+    fn resolved(
+        url: &str,
+        tls: Option<&TlsMaterial>,
+        file: Option<&Path>,
+        proxies: &ProxySettings,
+    ) -> Result<Self, EndpointError> {
         let not_an_address = || EndpointError::NotAnAddress(url.to_owned());
         let trimmed = url.trim_end_matches('/');
         let parsed = reqwest::Url::parse(trimmed).map_err(|_| not_an_address())?;
@@ -61,10 +88,14 @@ impl Endpoint {
         };
         let unresolved = |why: String| EndpointError::Unresolved(host.clone(), why);
         let addresses = file.map(|file| Arc::new(Addresses::new(file, &host, port)));
+        let proxy = proxies.proxy_to(tls.is_some(), &host, port)?.map(Arc::new);
         let address = match &addresses {
             // The other nodes are needed even while this one moves, above all to heal it.
             Some(addresses) => {
                 addresses.find().map_err(unresolved)?.unwrap_or(SocketAddr::new(NOWHERE.ip(), port))
+            }
+            None if proxy.is_some() => {
+                SocketAddr::new(host.parse().unwrap_or_else(|_| placeholder(&host)), port)
             }
             None => (host.as_str(), port)
                 .to_socket_addrs()
@@ -83,7 +114,27 @@ impl Endpoint {
             addresses,
             quota: Arc::default(),
             hang_limit: None,
+            proxy,
         })
+    }
+
+    pub fn proxy(&self) -> Option<&Proxy> {
+        self.proxy.as_deref()
+    }
+
+    /// The proxy, if it gets the requests themselves instead of opening a tunnel.
+    pub(super) fn forwarding_proxy(&self) -> Option<&Proxy> {
+        self.proxy().filter(|_| self.tls.is_none())
+    }
+
+    /// A new connection, before any TLS. For plain http through a proxy, it leads to the proxy.
+    pub async fn connect(&self) -> io::Result<TcpStream> {
+        match (&self.proxy, self.address) {
+            (None, _) => TcpStream::connect(self.current()).await,
+            (Some(proxy), _) if self.tls.is_none() => proxy.connect().await,
+            (Some(proxy), address) if self.host.contains(':') => proxy.tunnel(&address.to_string()).await,
+            (Some(proxy), address) => proxy.tunnel(&format!("{}:{}", self.host, address.port())).await,
+        }
     }
 
     /// Where the node is now.

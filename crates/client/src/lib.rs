@@ -14,6 +14,7 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+mod certificate_verifier;
 pub mod certificates;
 mod client;
 mod connection_diagnosis;
@@ -24,21 +25,28 @@ pub mod external_http;
 mod file_transfer;
 mod hang_limit;
 mod hosts_file;
+mod http_proxy;
 mod load_client;
+mod p521_signatures;
+mod proxy_settings;
 mod quota;
 mod request_log;
+mod socket_exhaustion;
 pub mod testing;
 mod tls_handshake;
 mod tls_material;
 pub mod url_path;
 
 pub use client::{Body, Client, ClientError, Exchange, Response, wait_until};
-pub use connection_diagnosis::{ConnectProblem, diagnose};
+pub use connection_diagnosis::{ConnectProblem, diagnose, explain_unreachable};
 pub use default_headers::DefaultHeaders;
 pub use endpoint::Endpoint;
 pub use endpoint_config_error::EndpointError;
 pub use file_transfer::ProgressCallback;
-pub use load_client::{Failure, LoadClient, RawResponse, is_exhaustion, request};
+pub use http_proxy::{Proxy, is_proxy_failure};
+pub use load_client::{Failure, LoadClient, RawResponse, request};
+pub use proxy_settings::ProxySettings;
 pub use quota::is_quota_refusal;
+pub use socket_exhaustion::is_exhaustion;
 pub use tls_handshake::{Handshake, HandshakeOutcome, fingerprint, tls_handshake};
-pub use tls_material::{TlsMaterial, TlsVersions};
+pub use tls_material::{TlsMaterial, TlsVersions, describe_pem};

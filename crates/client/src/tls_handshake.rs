@@ -2,17 +2,15 @@
 //! server rejects a client certificate only after the client has finished the handshake. Reports the
 //! certificate that was shown and the result; judges neither.
 
-use crate::{Endpoint, TlsMaterial, TlsVersions};
-use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, SignatureScheme};
+use crate::certificate_verifier::Verifier;
+use crate::{Endpoint, TlsMaterial, TlsVersions, is_proxy_failure};
+use rustls::pki_types::ServerName;
+use rustls::{CertificateError, ClientConfig};
 use sha2::{Digest, Sha256};
 use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 const WITHIN: Duration = Duration::from_secs(5);
@@ -46,16 +44,13 @@ pub async fn tls_handshake(
     tls: &TlsMaterial,
     versions: TlsVersions,
 ) -> io::Result<Handshake> {
-    let mut config = tls.client_config(versions).map_err(io::Error::other)?;
-    let judge = tls.verifier().map_err(io::Error::other)?;
-    let seeing =
-        Arc::new(RecordingVerifier { judge, shown: Mutex::default(), takes_ended: false, name: None });
-    config.dangerous().set_certificate_verifier(seeing.clone());
+    let verifier = Arc::new(tls.verifier());
+    let config = tls.config_with(verifier.clone(), versions).map_err(io::Error::other)?;
     let name = endpoint
         .server_name()
         .ok_or_else(|| io::Error::other("the address is not valid as a TLS server name"))?;
     let tried = async {
-        let stream = TcpStream::connect(endpoint.current()).await?;
+        let stream = endpoint.connect().await?;
         let mut stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await?;
         let version = stream.get_ref().1.protocol_version().map(|version| format!("{version:?}"));
         stream.write_all(REQUEST).await?;
@@ -66,11 +61,13 @@ pub async fn tls_handshake(
     };
     let ended = match tokio::time::timeout(WITHIN, tried).await {
         Ok(Ok(answered)) => answered,
-        Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => return Err(error),
+        Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused || is_proxy_failure(&error) => {
+            return Err(error);
+        }
         Ok(Err(error)) => HandshakeOutcome::Refused { expired: has_expired(&error), why: error.to_string() },
         Err(_) => return Err(io::Error::new(io::ErrorKind::TimedOut, "a handshake took longer than 5 s")),
     };
-    let certificate = seeing.shown.lock().unwrap().take();
+    let certificate = verifier.shown.lock().unwrap().as_deref().map(fingerprint);
     Ok(Handshake { certificate, ended })
 }
 
@@ -91,74 +88,12 @@ fn has_expired(error: &io::Error) -> bool {
 
 /// A configuration that also accepts expired certificates, if they were valid until they expired.
 pub(super) fn taking_ended(tls: &TlsMaterial) -> Result<ClientConfig, rustls::Error> {
-    let judge = tls.verifier().map_err(|error| rustls::Error::General(error.to_string()))?;
-    let mut config = tls.client_config(TlsVersions::All)?;
-    let seeing = RecordingVerifier { judge, shown: Mutex::default(), takes_ended: true, name: None };
-    config.dangerous().set_certificate_verifier(Arc::new(seeing));
-    Ok(config)
+    tls.config_with(Arc::new(Verifier { accepts_expired: true, ..tls.verifier() }), TlsVersions::All)
 }
 
 /// A configuration that accepts only certificates for this name, whatever name the client connects to.
 pub(super) fn judged_as(tls: &TlsMaterial, name: ServerName<'static>) -> Result<ClientConfig, rustls::Error> {
-    let judge = tls.verifier().map_err(|error| rustls::Error::General(error.to_string()))?;
-    let mut config = tls.client_config(TlsVersions::All)?;
-    let seeing = RecordingVerifier { judge, shown: Mutex::default(), takes_ended: false, name: Some(name) };
-    config.dangerous().set_certificate_verifier(Arc::new(seeing));
-    Ok(config)
-}
-
-/// Checks certificates as any client does, and remembers the fingerprint.
-#[derive(Debug)]
-struct RecordingVerifier {
-    judge: Arc<WebPkiServerVerifier>,
-    shown: Mutex<Option<String>>,
-    takes_ended: bool,
-    /// The name that the certificate has to be for; `None` for the name that the client connects to.
-    name: Option<ServerName<'static>>,
-}
-
-impl ServerCertVerifier for RecordingVerifier {
-    fn verify_server_cert(
-        &self,
-        end_entity: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        server_name: &ServerName<'_>,
-        ocsp_response: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        *self.shown.lock().unwrap() = Some(fingerprint(end_entity));
-        let server_name = self.name.as_ref().unwrap_or(server_name);
-        let at =
-            |now| self.judge.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now);
-        match at(now) {
-            Err(rustls::Error::InvalidCertificate(CertificateError::ExpiredContext {
-                not_after, ..
-            })) if self.takes_ended => at(not_after),
-            judged => judged,
-        }
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.judge.verify_tls12_signature(message, cert, dss)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        dss: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.judge.verify_tls13_signature(message, cert, dss)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.judge.supported_verify_schemes()
-    }
+    tls.config_with(Arc::new(Verifier { name: Some(name), ..tls.verifier() }), TlsVersions::All)
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! Certificates and keys in the formats in which people save them: PEM, also with other text around it, or
 //! DER.
 
+use crate::certificate_verifier::{Trusted, Verifier};
 use crate::endpoint_config_error::EndpointError;
-use rustls::client::{VerifierBuilderError, WebPkiServerVerifier};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use std::path::Path;
@@ -61,10 +61,44 @@ pub(super) fn private_key(path: &Path) -> Result<PrivateKeyDer<'static>, InputEr
         .map_err(|_| none("it contains no private key in PEM or DER format"))
 }
 
+/// The certificates of a file, or of all files in a folder that contain some.
+fn trusted(path: &Path) -> Result<Trusted, InputError> {
+    let found = match std::fs::read_dir(path) {
+        Ok(files) => files.flatten().filter_map(|file| certificates(&file.path()).ok()).flatten().collect(),
+        Err(_) => certificates(path)?,
+    };
+    let trusted = Some(Trusted::new(found)).filter(|trusted| !trusted.is_empty());
+    trusted.ok_or_else(|| InputError::new(path, "it contains no usable certificate"))
+}
+
+fn client_key(path: &Path) -> Result<PrivateKeyDer<'static>, InputError> {
+    let key = private_key(path)?;
+    match provider().key_provider.load_private_key(key.clone_key()) {
+        Ok(_) => Ok(key),
+        Err(_) => Err(InputError::new(
+            path,
+            "this kind of key is not supported for a client; use RSA with 2048 to 4096 bits, ECDSA on P-256 or \
+             P-384, or Ed25519",
+        )),
+    }
+}
+
+/// Checks a PEM file, and says what it contains.
+///
+/// # Errors
+/// It contains neither a usable certificate nor a usable key.
+pub fn describe_pem(path: &Path) -> Result<&'static str, InputError> {
+    match kind_of(&pem(path, &read_bytes(path)?)?) {
+        Some(Kind::PrivateKey) => client_key(path).map(|_| "a private key"),
+        _ => trusted(path).map(|_| "a file of certificates"),
+    }
+}
+
 /// Certificates for TLS to every node of a cluster. Cheap to clone.
 #[derive(Clone)]
 pub struct TlsMaterial {
-    roots: Arc<rustls::RootCertStore>,
+    /// `None` accepts every server.
+    trusted: Option<Arc<Trusted>>,
     identity: Option<Arc<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)>>,
 }
 
@@ -78,21 +112,25 @@ pub enum TlsVersions {
 
 impl TlsMaterial {
     pub fn from_files(ca: &Path, client: Option<(&Path, &Path)>) -> Result<Self, EndpointError> {
+        let trusted = trusted(ca).map_err(|why| EndpointError::BadFile { what: "ca_cert", why })?;
+        Self::new(Some(trusted), client)
+    }
+
+    /// Accepts every server, as `VAULT_SKIP_VERIFY` does.
+    pub fn unverified(client: Option<(&Path, &Path)>) -> Result<Self, EndpointError> {
+        Self::new(None, client)
+    }
+
+    fn new(trusted: Option<Trusted>, client: Option<(&Path, &Path)>) -> Result<Self, EndpointError> {
         let bad = |what| move |why| EndpointError::BadFile { what, why };
-        let mut roots = rustls::RootCertStore::empty();
-        let (added, _) = roots.add_parsable_certificates(certificates(ca).map_err(bad("ca_cert"))?);
-        if added == 0 {
-            let why = InputError::new(ca, "it contains no usable certificate");
-            return Err(bad("ca_cert")(why));
-        }
         let identity = match client {
             None => None,
             Some((cert, key)) => {
                 let chain = certificates(cert).map_err(bad("client_cert"))?;
-                Some(Arc::new((chain, private_key(key).map_err(bad("client_key"))?)))
+                Some(Arc::new((chain, client_key(key).map_err(bad("client_key"))?)))
             }
         };
-        let material = Self { roots: Arc::new(roots), identity };
+        let material = Self { trusted: trusted.map(Arc::new), identity };
         if let (Some((_, key)), Err(_)) = (client, material.client_config(TlsVersions::All)) {
             return Err(bad("client_key")(InputError::new(key, "it does not match client_cert")));
         }
@@ -105,10 +143,18 @@ impl TlsMaterial {
 
     /// For plain http, where no certificate is shown.
     pub(super) fn trusting_nobody() -> Self {
-        Self { roots: Arc::new(rustls::RootCertStore::empty()), identity: None }
+        Self { trusted: Some(Arc::new(Trusted::new(Vec::new()))), identity: None }
     }
 
     pub fn client_config(&self, versions: TlsVersions) -> Result<rustls::ClientConfig, rustls::Error> {
+        self.config_with(Arc::new(self.verifier()), versions)
+    }
+
+    pub(super) fn config_with(
+        &self,
+        verifier: Arc<Verifier>,
+        versions: TlsVersions,
+    ) -> Result<rustls::ClientConfig, rustls::Error> {
         let offered: &[&rustls::SupportedProtocolVersion] = match versions {
             TlsVersions::Only12 => &[&rustls::version::TLS12],
             TlsVersions::Only13 => &[&rustls::version::TLS13],
@@ -116,7 +162,8 @@ impl TlsMaterial {
         };
         let builder = rustls::ClientConfig::builder_with_provider(provider())
             .with_protocol_versions(offered)?
-            .with_root_certificates(self.roots.clone());
+            .dangerous()
+            .with_custom_certificate_verifier(verifier);
         match &self.identity {
             None => Ok(builder.with_no_client_auth()),
             Some(identity) => builder.with_client_auth_cert(identity.0.clone(), identity.1.clone_key()),
@@ -124,12 +171,17 @@ impl TlsMaterial {
     }
 
     /// The verifier that checks server certificates in this configuration.
-    pub(super) fn verifier(&self) -> Result<Arc<WebPkiServerVerifier>, VerifierBuilderError> {
-        WebPkiServerVerifier::builder_with_provider(self.roots.clone(), provider()).build()
+    pub(super) fn verifier(&self) -> Verifier {
+        Verifier { trusted: self.trusted.clone(), ..Verifier::default() }
+    }
+
+    /// Whether the certificates of servers are checked.
+    pub fn verifies(&self) -> bool {
+        self.trusted.is_some()
     }
 }
 
-pub(super) fn provider() -> Arc<rustls::crypto::CryptoProvider> {
+fn provider() -> Arc<rustls::crypto::CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 

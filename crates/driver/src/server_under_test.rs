@@ -7,6 +7,7 @@ use crate::options::{Backend, RunOptions, ServerChoice};
 use crate::server_image::{image_named, image_of};
 use crate::writable_folders::add_cache_hint;
 use std::path::PathBuf;
+use vaultquake_cluster::backend::attach::{connection_remarks, nodes_of, services_of};
 use vaultquake_cluster::machine::own_program;
 use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
 use vaultquake_cluster::services::{self, Installation, PostgresError};
@@ -84,11 +85,16 @@ pub fn resolve_server(
                     "{runners} runners share the reads; only those of the first are checked for consistency"
                 )
             });
+            // The run reports addresses and files that cannot be used.
+            let reached = [nodes_of(&file), services_of(&file)].into_iter().flatten().flatten();
+            let remarks = connection_remarks(&reached.collect::<Vec<_>>());
+            // Without a file, the variables were named already.
+            remarks.iter().filter(|_| path.is_some()).for_each(|remark| progress(remark));
             Ok(ServerUnderTest {
                 backend: BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None },
                 server,
                 upgraded_to: None,
-                overrides: shared.into_iter().collect(),
+                overrides: shared.into_iter().chain(remarks).collect(),
                 postgres: None,
                 program: None,
             })

@@ -32,6 +32,9 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     if findings.is_empty() {
         findings.push("nothing was measured".to_owned());
     }
+    if result.overrides.iter().any(|text| text == vaultquake_model::TLS_NOT_VERIFIED) {
+        findings.push("TLS certificates were NOT verified".to_owned());
+    }
     format!("{}: {}.", subject.join(", "), findings.join("; "))
 }
 

@@ -76,7 +76,6 @@ pub fn invalid_arguments(testbed: &Ground) -> Result<(), Failed> {
     for (words, why) in [
         (vec!["no-such-engine"], "--list"),
         (vec!["--addr", addr], "--token-file"),
-        (vec!["--addr", addr, "--token-file", "/nowhere/token"], "--ca-cert FILE"),
         (vec!["--addr", "localhost", "--token-file", "/nowhere/token"], "https://"),
         (vec!["--server", "opnbao@2.7.2"], "openbao@2.7.2"),
     ] {

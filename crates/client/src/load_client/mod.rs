@@ -9,15 +9,14 @@ mod request_encoder;
 mod response_parser;
 
 use crate::tls_handshake::taking_ended;
-use crate::{Endpoint, TlsVersions};
+use crate::{Endpoint, Proxy, TlsVersions, is_exhaustion, is_proxy_failure};
 use bytes::Bytes;
 use connection::Connection;
 use futures_util::future::BoxFuture;
 use http_body_util::{BodyExt, Full};
-use hyper::header::{CONTENT_TYPE, HeaderValue};
+use hyper::header::{CONTENT_TYPE, HeaderValue, PROXY_AUTHORIZATION};
 use hyper::{HeaderMap, Request};
 use request_encoder::{JSON, RequestParts, TOKEN, VALID};
-use rustix::io::Errno;
 use rustls::ClientConfig;
 use rustls::client::Resumption;
 use std::collections::VecDeque;
@@ -25,7 +24,6 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::net::TcpStream;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
@@ -60,7 +58,7 @@ pub enum Failure {
     Connect,
     /// The client or the server rejected the handshake, for example because of an expired certificate.
     Tls,
-    /// This machine had no socket or port left. That says nothing about the server.
+    /// This machine had no socket or port left, or its HTTP proxy is down or refuses. That says nothing about the server.
     Exhausted,
     /// The connection broke after the request was sent.
     Reset,
@@ -147,6 +145,11 @@ impl LoadClient {
     /// The node's address, which distinguishes it from the others.
     pub fn address(&self) -> SocketAddr {
         self.endpoint.address
+    }
+
+    /// Why the proxy that leads to the node failed for the first time, if there is one and it did.
+    pub fn proxy_failure(&self) -> Option<&str> {
+        self.endpoint.proxy()?.first_failure()
     }
 
     /// Any request. The response has all of its headers.
@@ -238,10 +241,34 @@ impl LoadClient {
         };
         let mut carried = HeaderMap::new();
         self.endpoint.carried.add_to(&mut carried, request.path);
+        if let Some(proxy) = self.endpoint.forwarding_proxy() {
+            return Box::pin(self.forward(proxy, connection, request, carried, deadline)).await;
+        }
         connection.prepare(request, &self.host, &carried);
         let response = connection.exchange(deadline).await?;
         self.put_idle(connection);
         Ok(response)
+    }
+
+    /// Gives a plain request to a proxy. The connection is not kept, because some proxies close it without saying so.
+    async fn forward(
+        &self,
+        proxy: &Proxy,
+        mut connection: Box<Connection>,
+        request: &RequestParts<'_>,
+        mut carried: HeaderMap,
+        deadline: Instant,
+    ) -> Result<RawResponse, Failure> {
+        carried.extend(proxy.authorization.clone().map(|value| (PROXY_AUTHORIZATION, value)));
+        let root = [&self.endpoint.url, request.root].concat();
+        connection.prepare(&RequestParts { root: &root, ..*request }, &self.host, &carried);
+        let response = connection.exchange(deadline).await?;
+        match proxy.own_response(response.status, &response.body) {
+            None => Ok(response),
+            // The request may have reached the node.
+            Some(error) if error.is_of_node => Err(Failure::Reset),
+            Some(_) => Err(Failure::Exhausted),
+        }
     }
 
     async fn connected(&self, deadline: Instant) -> io::Result<Box<Connection>> {
@@ -291,7 +318,7 @@ impl LoadClient {
     }
 
     async fn connect(&self) -> io::Result<Box<Connection>> {
-        let stream = TcpStream::connect(self.endpoint.current()).await?;
+        let stream = self.endpoint.connect().await?;
         stream.set_nodelay(true)?;
         match &self.tls {
             None => Ok(Connection::over(stream)),
@@ -303,16 +330,10 @@ impl LoadClient {
     }
 }
 
-/// Whether a connection failed because no file descriptor or local port was left.
-pub fn is_exhaustion(error: &io::Error) -> bool {
-    let of_ours = [Errno::MFILE, Errno::NFILE, Errno::ADDRNOTAVAIL];
-    of_ours.iter().any(|errno| error.raw_os_error() == Some(errno.raw_os_error()))
-}
-
 fn classify(error: &io::Error) -> Failure {
     let is_of_tls = error.get_ref().is_some_and(|error| error.is::<rustls::Error>());
     match error.kind() {
-        _ if is_exhaustion(error) => Failure::Exhausted,
+        _ if is_exhaustion(error) || is_proxy_failure(error) => Failure::Exhausted,
         _ if is_of_tls => Failure::Tls,
         io::ErrorKind::ConnectionRefused => Failure::ConnectRefused,
         io::ErrorKind::TimedOut => Failure::ConnectTimeout,
@@ -327,6 +348,7 @@ mod tests {
     use crate::certificates::{RunCa, Validity};
     use crate::testing::TlsTestServer;
     use futures_util::FutureExt;
+    use rustix::io::Errno;
     use std::net::{IpAddr, Ipv4Addr};
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::TcpListener;

@@ -2,7 +2,6 @@
 
 use super::connection::Connection;
 use super::discover::DiscoveredNode;
-use vaultquake_client::Endpoint;
 use vaultquake_model::{AttachFile, Load, Rate, RatePlan, Route, Scenario};
 
 /// The most that is added for reads, and for writes. It decides a 99th percentile in 10 s.
@@ -12,7 +11,7 @@ const ADDED_RATE_MAX: f64 = 50.0;
 pub(super) fn balancer(connection: &Connection, nodes: &[DiscoveredNode]) -> Option<String> {
     let given = &connection.endpoint;
     let is_given = |node: &DiscoveredNode| {
-        let endpoint = Endpoint::new(&node.api_addr, connection.tls.as_ref());
+        let endpoint = connection.endpoint_at(&node.api_addr);
         node.api_addr == given.url || endpoint.is_ok_and(|endpoint| endpoint.address == given.address)
     };
     (!nodes.iter().any(is_given)).then(|| given.url.clone())

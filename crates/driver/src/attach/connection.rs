@@ -5,11 +5,22 @@ use crate::error::{CommandError, usage};
 use crate::options::{AttachInitOptions, ConnectionOptions};
 use reqwest::Url;
 use std::path::{Path, PathBuf};
-use vaultquake_client::{Endpoint, EndpointError, TlsMaterial};
+use vaultquake_client::{Endpoint, EndpointError, ProxySettings, TlsMaterial};
 use vaultquake_model::input::{kind_of, read_token, shown};
 
+/// Where Linux distributions keep the certificates of public authorities.
+const SYSTEM_CAS: [&str; 4] = [
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    "/etc/ssl/ca-bundle.pem",
+    "/etc/ssl/cert.pem",
+];
+
+/// Reads a variable by the last part of its name. The second argument is the option that would replace it, if any.
+type Take<'t> = &'t mut dyn FnMut(&str, &str) -> Option<String>;
+
 /// The options of a command. The environment says the rest.
-pub(super) struct Options<'a> {
+pub(crate) struct Options<'a> {
     addr: Option<&'a str>,
     ca_cert: Option<&'a Path>,
     token_file: Option<&'a Path>,
@@ -17,17 +28,24 @@ pub(super) struct Options<'a> {
     instead: Option<&'static str>,
 }
 
-pub(super) struct Connection {
+pub(crate) struct Connection {
     pub endpoint: Endpoint,
-    pub tls: Option<TlsMaterial>,
-    pub ca_cert: Option<PathBuf>,
-    /// How the user names the CA certificate.
-    pub ca_option: &'static str,
-    /// The client's certificate and its key.
-    pub identity: Option<(PathBuf, PathBuf)>,
-    pub tls_server_name: Option<String>,
+    pub tls: TlsSettings,
+    proxies: ProxySettings,
     pub namespace: Option<String>,
     pub token: Option<String>,
+}
+
+#[derive(Default)]
+pub(crate) struct TlsSettings {
+    material: Option<TlsMaterial>,
+    pub ca_cert: Option<PathBuf>,
+    /// How messages name the trusted CA.
+    pub ca_name: String,
+    pub skip_verify: bool,
+    /// The client's certificate and its key.
+    pub identity: Option<(PathBuf, PathBuf)>,
+    pub server_name: Option<String>,
 }
 
 impl<'a> Options<'a> {
@@ -63,13 +81,8 @@ impl Connection {
         variable: &dyn Fn(&str) -> Option<String>,
         notify: &mut dyn FnMut(&str),
     ) -> Result<Self, CommandError> {
-        // The variables of OpenBao count first, as they do for its client.
         let mut take = |name: &str, option: &str| {
-            let found = ["BAO", "VAULT"].into_iter().find_map(|product| {
-                let name = format!("{product}_{name}");
-                variable(&name).map(|value| (name, value))
-            });
-            let (name, value) = found?;
+            let (name, value) = first_set(variable, name)?;
             match options.instead.unwrap_or(option) {
                 "" => notify(&format!("{name} is used")),
                 option => notify(&format!("{name} is used, because {option} is not given")),
@@ -84,6 +97,9 @@ impl Connection {
                     .to_owned(),
             })
         })?;
+        if addr.starts_with("unix:") {
+            return Err(usage("Unix sockets are not supported; name an http or https address of a node"));
+        }
         let addr = api_address(&addr).ok_or_else(|| {
             usage(match options.instead {
                 Some(_) => "VAULT_ADDR is not the address of a node's API, such as https://10.0.0.11:8200",
@@ -92,27 +108,19 @@ impl Connection {
                 }
             })
         })?;
-        let (mut ca_cert, mut identity, mut tls_server_name) = (None, None, None);
-        // Plain http uses no certificate.
-        if addr.starts_with("https:") {
-            ca_cert = options.ca_cert.map(Path::to_owned);
-            ca_cert = ca_cert.or_else(|| take("CACERT", "--ca-cert").map(PathBuf::from));
-            let files = (take("CLIENT_CERT", ""), take("CLIENT_KEY", ""));
-            identity = match files {
-                (Some(cert), Some(key)) => Some((PathBuf::from(cert), PathBuf::from(key))),
-                (None, None) => None,
-                _ => return Err(usage("set both VAULT_CLIENT_CERT and VAULT_CLIENT_KEY, or neither")),
-            };
-            tls_server_name = take("TLS_SERVER_NAME", "");
-        }
-        let ca_option = if options.instead.is_some() { "VAULT_CACERT" } else { "--ca-cert" };
-        let (endpoint, tls) = endpoint(&addr, ca_cert.as_deref(), identity.as_ref(), ca_option)?;
-        let endpoint = match &tls_server_name {
-            Some(name) => endpoint
-                .known_as(name)
-                .map_err(|_| usage("VAULT_TLS_SERVER_NAME is not a valid host name or IP address"))?,
-            None => endpoint,
+        let tls = match addr.starts_with("https:") {
+            true => TlsSettings::of(options, variable, &mut take)?,
+            // The cluster may list its nodes with https.
+            false => {
+                TlsSettings::of(options, variable, &mut |name, _| first_set(variable, name).map(|set| set.1))
+                    .unwrap_or_default()
+            }
         };
+        let proxies = ProxySettings::read(variable);
+        let endpoint = tls.endpoint(&proxies, &addr).map_err(|error| match error {
+            EndpointError::NoName => usage("VAULT_TLS_SERVER_NAME is not a valid host name or IP address"),
+            other => usage(format!("the address of the cluster: {other}")),
+        })?;
         let token = match options.token_file {
             Some(path) => Some(
                 read_token(path).map_err(|error| usage(format!("--token-file {}: {error}", shown(path))))?,
@@ -120,41 +128,96 @@ impl Connection {
             None => take("TOKEN", "--token-file").map(|token| token.trim().to_owned()),
         };
         let namespace = take("NAMESPACE", "");
-        Ok(Self { endpoint, tls, ca_cert, ca_option, identity, tls_server_name, namespace, token })
+        if tls.skip_verify && endpoint.tls.is_some() {
+            notify(vaultquake_model::TLS_NOT_VERIFIED);
+        }
+        if let Some(proxy) = endpoint.proxy() {
+            notify(&format!("{proxy} is used"));
+        }
+        Ok(Self { endpoint, tls, proxies, namespace, token })
+    }
+
+    /// Another address of the same cluster.
+    pub fn endpoint_at(&self, url: &str) -> Result<Endpoint, EndpointError> {
+        self.tls.endpoint(&self.proxies, url)
     }
 }
 
-fn endpoint(
-    addr: &str,
-    ca_cert: Option<&Path>,
-    identity: Option<&(PathBuf, PathBuf)>,
-    ca_option: &str,
-) -> Result<(Endpoint, Option<TlsMaterial>), CommandError> {
-    let tls = match ca_cert {
-        Some(ca) => {
-            let identity = identity.map(|(cert, key)| (cert.as_path(), key.as_path()));
-            Some(TlsMaterial::from_files(ca, identity).map_err(|error| match error {
+impl TlsSettings {
+    fn of(
+        options: &Options,
+        variable: &dyn Fn(&str) -> Option<String>,
+        take: Take,
+    ) -> Result<Self, CommandError> {
+        let skip_verify = match take("SKIP_VERIFY", "").as_deref().map(str::trim) {
+            Some("1" | "t" | "T" | "true" | "True" | "TRUE") => true,
+            None | Some("0" | "f" | "F" | "false" | "False" | "FALSE") => false,
+            Some(_) => return Err(usage("VAULT_SKIP_VERIFY must be true or false")),
+        };
+        let identity = match (take("CLIENT_CERT", ""), take("CLIENT_KEY", "")) {
+            (Some(cert), Some(key)) => Some((PathBuf::from(cert), PathBuf::from(key))),
+            (None, None) => None,
+            _ => return Err(usage("set both VAULT_CLIENT_CERT and VAULT_CLIENT_KEY, or neither")),
+        };
+        let files = identity.as_ref().map(|(cert, key)| (cert.as_path(), key.as_path()));
+        let (ca_cert, ca_name, material) = if skip_verify {
+            (None, String::new(), TlsMaterial::unverified(files).map_err(usage)?)
+        } else {
+            let (ca, origin, name) = trusted_ca(options, variable, take)?;
+            let material = TlsMaterial::from_files(&ca, files).map_err(|error| match error {
                 EndpointError::BadFile { what: "ca_cert", why } => {
-                    usage(format!("{ca_option} {}: {why}", shown(ca)))
+                    usage(format!("{origin} {}: {why}", shown(&ca)))
                 }
                 other => usage(other),
-            })?)
+            })?;
+            (Some(ca), name, material)
+        };
+        let server_name = take("TLS_SERVER_NAME", "");
+        Ok(Self { material: Some(material), ca_cert, ca_name, skip_verify, identity, server_name })
+    }
+
+    fn endpoint(&self, proxies: &ProxySettings, url: &str) -> Result<Endpoint, EndpointError> {
+        let endpoint = Endpoint::through(proxies, url, self.material.as_ref())?;
+        match &self.server_name {
+            Some(name) => endpoint.known_as(name),
+            None => Ok(endpoint),
         }
-        None => None,
-    };
-    let endpoint = Endpoint::new(addr, tls.as_ref()).map_err(|error| match error {
-        EndpointError::NoCa(_) => usage(format!(
-            "the address uses https: add the CA certificate with {ca_option}{} (public authorities are in \
-                 /etc/ssl/certs/ca-certificates.crt)",
-            if ca_option.starts_with("--") { " FILE" } else { "=FILE" }
-        )),
-        other => usage(format!("the address of the cluster: {other}")),
-    })?;
-    Ok((endpoint, tls))
+    }
+}
+
+/// The full name of a variable and its value. The variables of OpenBao count first, as they do for its client.
+fn first_set(variable: &dyn Fn(&str) -> Option<String>, name: &str) -> Option<(String, String)> {
+    let names = ["BAO", "VAULT"].map(|product| format!("{product}_{name}"));
+    names.into_iter().find_map(|name| variable(&name).map(|value| (name, value)))
+}
+
+/// The file or folder with the trusted certificates, the setting that names it, and how messages name the CA.
+fn trusted_ca(
+    options: &Options,
+    variable: &dyn Fn(&str) -> Option<String>,
+    take: Take,
+) -> Result<(PathBuf, &'static str, String), CommandError> {
+    let how = if options.instead.is_some() { "VAULT_CACERT=FILE" } else { "--ca-cert FILE" };
+    let named = (options.ca_cert.map(|path| (path.to_owned(), "--ca-cert")))
+        .or_else(|| Some((take("CACERT", "--ca-cert")?.into(), "VAULT_CACERT")))
+        .or_else(|| Some((take("CAPATH", "--ca-cert")?.into(), "VAULT_CAPATH")));
+    if let Some((path, origin)) = named {
+        return Ok((path, origin, origin.to_owned()));
+    }
+    if take("CACERT_BYTES", "--ca-cert").is_some() {
+        return Err(usage(format!(
+            "VAULT_CACERT_BYTES is not supported: save the certificate, and add {how}"
+        )));
+    }
+    let of_system = variable("SSL_CERT_FILE").into_iter().chain(SYSTEM_CAS.map(str::to_owned));
+    let of_system = of_system.map(PathBuf::from).find(|path| path.is_file());
+    let path = of_system
+        .ok_or_else(|| usage(format!("the address uses https: add the CA certificate with {how}")))?;
+    Ok((path, "the CAs of this system in", format!("a CA of this system: add its CA certificate with {how}")))
 }
 
 /// A variable that is set but blank counts as missing.
-pub(super) fn variable_of_this_process(name: &str) -> Option<String> {
+pub(crate) fn variable_of_this_process(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.trim().is_empty())
 }
 
@@ -175,6 +238,48 @@ pub(super) fn api_address(text: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::net::Ipv4Addr;
+    use vaultquake_client::certificates::RunCa;
+    use vaultquake_client::explain_unreachable;
+    use vaultquake_client::testing::TlsTestServer;
+
+    #[tokio::test]
+    async fn a_server_is_trusted_by_the_variables_of_vault() {
+        let folder = tempfile::tempdir().unwrap();
+        let (ours, foreign) = (folder.path().join("ours"), folder.path().join("foreign"));
+        let (ca, foreign) = (RunCa::create(&ours).unwrap(), RunCa::create(&foreign).unwrap().ca_file());
+        let files = ca.issue("n1", Ipv4Addr::LOCALHOST.into()).unwrap();
+        let url = TlsTestServer::start(&ca.ca_file(), &files.cert_file, &files.key_file).await.endpoint.url;
+        let [ours, ca, foreign] = [ours, ca.ca_file(), foreign].map(|path| path.display().to_string());
+        // The test server passes the handshake, and is then found to be no real one.
+        const TRUSTED: &str = "neither Vault nor OpenBao";
+        for (set, expected) in [
+            (vec![("VAULT_CAPATH", &*ours)], TRUSTED),
+            (vec![("SSL_CERT_FILE", &*ca)], TRUSTED),
+            (
+                vec![("SSL_CERT_FILE", &*foreign)],
+                "of this system: add its CA certificate with VAULT_CACERT=FILE",
+            ),
+            (vec![("VAULT_CACERT", &*foreign), ("SSL_CERT_FILE", &*ca)], "not signed by VAULT_CACERT"),
+            (vec![("VAULT_CACERT", &*foreign), ("VAULT_SKIP_VERIFY", "false")], "not signed by"),
+            (vec![("VAULT_CACERT", &*foreign), ("VAULT_SKIP_VERIFY", "1")], TRUSTED),
+            (vec![("VAULT_SKIP_VERIFY", "yes")], "must be true or false"),
+            (vec![("VAULT_CACERT_BYTES", "x")], "VAULT_CACERT_BYTES is not supported"),
+            (vec![("VAULT_CLIENT_KEY", "x")], "or neither"),
+        ] {
+            let all = || set.iter().copied().chain([("VAULT_ADDR", url.as_str())]);
+            let variable = |name: &str| all().find(|set| set.0 == name).map(|set| set.1.to_owned());
+            let mut told = String::new();
+            let said = match Connection::of(&Options::without("--cluster"), &variable, &mut |text| {
+                told += text
+            }) {
+                Ok(found) => explain_unreachable(&found.endpoint, "n1", &found.tls.ca_name).await.unwrap(),
+                Err(error) => error.why,
+            };
+            assert!(said.contains(expected), "{set:?}: {said}");
+            assert_eq!(told.contains("NOT verified"), set.contains(&("VAULT_SKIP_VERIFY", "1")), "{told}");
+        }
+    }
 
     #[test]
     fn only_plain_addresses_are_taken() {

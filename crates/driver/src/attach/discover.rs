@@ -7,7 +7,7 @@ use super::connection::{Connection, api_address};
 use crate::error::CommandError;
 use reqwest::{Method, Url};
 use serde_json::Value;
-use vaultquake_client::{Client, ClientError, Endpoint, EndpointError, diagnose};
+use vaultquake_client::{Client, ClientError, explain_unreachable};
 use vaultquake_cluster::backend::attach::product_of;
 
 pub(super) struct Discovery {
@@ -34,8 +34,8 @@ pub(super) struct DiscoveredNode {
 pub(super) async fn discover(connection: &Connection) -> Result<Discovery, CommandError> {
     let Connection { endpoint, token, .. } = connection;
     let url = endpoint.url.as_str();
-    if let Some(trouble) = diagnose(endpoint).await {
-        return Err(CommandError::setup(trouble.of("the node", url, connection.ca_option)));
+    if let Some(why) = explain_unreachable(endpoint, "the node", &connection.tls.ca_name).await {
+        return Err(CommandError::setup(why));
     }
     let client = Client::new(endpoint).map_err(CommandError::setup)?;
     let status = client.get("sys/seal-status").await.map_err(CommandError::setup)?.body;
@@ -172,14 +172,9 @@ fn keep_one_leader(nodes: &mut Vec<DiscoveredNode>) {
 
 /// The version of a node, or why it is unknown.
 async fn version_of(node: &DiscoveredNode, connection: &Connection) -> Result<String, String> {
-    let text = |error: EndpointError| error.to_string();
-    let endpoint = Endpoint::new(&node.api_addr, connection.tls.as_ref()).map_err(text)?;
-    let endpoint = match &connection.tls_server_name {
-        Some(name) => endpoint.known_as(name).map_err(text)?,
-        None => endpoint,
-    };
-    if let Some(trouble) = diagnose(&endpoint).await {
-        return Err(trouble.of(&node.id, &node.api_addr, "ca_cert"));
+    let endpoint = connection.endpoint_at(&node.api_addr).map_err(|error| error.to_string())?;
+    if let Some(why) = explain_unreachable(&endpoint, &node.id, "ca_cert").await {
+        return Err(why);
     }
     let client = Client::new(&endpoint).map_err(|error| error.to_string())?;
     let health = client.call(Method::GET, "sys/health", None).await.map_err(|error| error.to_string())?;

@@ -4,7 +4,7 @@
 //! read as keys, and hooks are shell commands. Values are quoted.
 
 use super::balancer::balancer;
-use super::connection::Connection;
+use super::connection::{Connection, TlsSettings};
 use super::discover::{DiscoveredNode, Discovery};
 use crate::options::AttachInitOptions;
 use serde_json::Value;
@@ -29,15 +29,9 @@ pub(super) fn attach_file(
         lines.push("# To measure, the leader is enough. For faults, add a line for every voter.".to_owned());
     }
     lines.extend(balancer(connection, &discovery.nodes).as_deref().map(service));
-    if let Some(ca) = &connection.ca_cert {
-        lines.push(format!("ca_cert: {}", path(ca)));
-    }
-    if let Some((cert, key)) = &connection.identity {
-        lines.push(format!("client_cert: {}", path(cert)));
-        lines.push(format!("client_key: {}", path(key)));
-    }
-    if let Some(name) = &connection.tls_server_name {
-        lines.push(format!("tls_server_name: {}", quoted(name)));
+    let mut addresses = discovery.nodes.iter().map(|node| &node.api_addr).chain([&connection.endpoint.url]);
+    if addresses.any(|address| address.starts_with("https:")) {
+        lines.extend(tls(&connection.tls));
     }
     if let Some(namespace) = &connection.namespace {
         lines.push(format!("namespace: {}", quoted(namespace)));
@@ -76,6 +70,24 @@ pub(super) fn attach_file(
     let id = discovery.cluster_id.as_deref().filter(|id| is_cluster_id(id));
     lines.push(format!("# disposable: {}", id.unwrap_or("the cluster_id from sys/health")));
     lines.join("\n") + "\n"
+}
+
+fn tls(settings: &TlsSettings) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let Some(ca) = &settings.ca_cert {
+        lines.push(format!("ca_cert: {}", path(ca)));
+    }
+    if settings.skip_verify {
+        lines.push("tls_skip_verify: true # Any server could get the token. `ca_cert` is safer.".to_owned());
+    }
+    if let Some((cert, key)) = &settings.identity {
+        lines.push(format!("client_cert: {}", path(cert)));
+        lines.push(format!("client_key: {}", path(key)));
+    }
+    if let Some(name) = &settings.server_name {
+        lines.push(format!("tls_server_name: {}", quoted(name)));
+    }
+    lines
 }
 
 fn node(node: &DiscoveredNode) -> String {

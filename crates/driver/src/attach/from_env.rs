@@ -7,7 +7,7 @@ use super::discover::{DiscoveredNode, discover};
 use crate::error::{CommandError, usage};
 use std::path::Path;
 use vaultquake_model::input::read_token;
-use vaultquake_model::{AttachFile, AttachNode, AttachService, HeaderText, NodeId, Route};
+use vaultquake_model::{AttachFile, AttachNode, AttachService, AttachSwitch, HeaderText, NodeId, Route};
 
 /// Queries the cluster for its nodes. `notify` reports which variables are used.
 pub fn from_environment(notify: &mut dyn FnMut(&str)) -> Result<AttachFile, CommandError> {
@@ -52,18 +52,19 @@ async fn described(
         notify(&format!("{api_addr} is no node's own address, so it is measured as a load balancer too"));
         AttachService { id: Route::BALANCER.to_owned(), api_addr }
     });
-    let (client_cert, client_key) = connection.identity.unzip();
+    let (client_cert, client_key) = connection.tls.identity.unzip();
     Ok(AttachFile {
         nodes: nodes.into_iter().map(measured).collect(),
         services: service.into_iter().collect(),
-        ca_cert: connection.ca_cert,
+        ca_cert: connection.tls.ca_cert,
         client_cert,
         client_key,
-        tls_server_name: connection.tls_server_name,
+        tls_server_name: connection.tls.server_name,
         namespace: connection.namespace,
         token: Some(HeaderText(token)),
         ..AttachFile::default()
-    })
+    }
+    .with(AttachSwitch::TlsSkipVerify, connection.tls.skip_verify))
 }
 
 fn measured(found: DiscoveredNode) -> AttachNode {
@@ -145,7 +146,7 @@ mod tests {
         for (variables, why) in [
             (&[][..], "add --cluster FILE, or set VAULT_ADDR and VAULT_TOKEN"),
             (&[("VAULT_ADDR", "http://me:hunter2@127.0.0.1:1")][..], "VAULT_ADDR is not the address"),
-            (&[("VAULT_ADDR", "https://127.0.0.1:1")][..], "VAULT_CACERT=FILE"),
+            (&[("VAULT_ADDR", "unix:///run/hunter2")][..], "Unix sockets are not supported"),
             (&[("VAULT_ADDR", "http://127.0.0.1:1")][..], "there is no token: set VAULT_TOKEN"),
         ] {
             let (file, _) = with(variables).await;

@@ -197,7 +197,6 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         for (addr, user, why) in [
             ("https://me:hunter2@127.0.0.1:8200", None, "not the address of a node's API"),
-            ("https://127.0.0.1:8200", None, "--ca-cert FILE"),
             ("http://127.0.0.1:8200", Some("a;hunter2"), "--ssh-user"),
         ] {
             let user = user.map(str::to_owned);

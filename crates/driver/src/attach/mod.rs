@@ -1,7 +1,7 @@
 //! `vaultquake attach`: prepares for attaching to an existing cluster. Changes no cluster.
 
 mod balancer;
-mod connection;
+pub(crate) mod connection;
 mod discover;
 mod file_template;
 mod from_env;

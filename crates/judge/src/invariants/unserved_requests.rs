@@ -2,7 +2,7 @@
 
 use super::{line, violation};
 use crate::facts::{is_served, needs_no_slowness};
-use vaultquake_model::{NodeId, Operation, Violation, ViolationCode as Code, Workload};
+use vaultquake_model::{ErrorKind, NodeId, Operation, Violation, ViolationCode as Code, Workload};
 
 /// Fewer failures, or a smaller share of them, can be accidents.
 const UNSERVED_MIN: usize = 3;
@@ -17,7 +17,9 @@ pub fn unserved(
     ops: &[&Operation],
     when: &str,
 ) -> Option<Violation> {
-    let mut in_vain: Vec<_> = ops.iter().filter(|op| !is_served(op)).collect();
+    // What this machine or its proxy did not send says nothing about the node.
+    let mut in_vain: Vec<_> =
+        ops.iter().filter(|op| !is_served(op) && op.error != Some(ErrorKind::Exhausted)).collect();
     let (bad, all) = (in_vain.len(), ops.len());
     let are_many = |count: usize| count >= UNSERVED_MIN && count as f64 > UNSERVED_SHARE * all as f64;
     are_many(bad).then(|| {

@@ -61,7 +61,7 @@ pub struct LoadEngine {
     probe_attempts: AtomicU32,
     in_flight: AtomicUsize,
     lacks_stock: AtomicBool,
-    /// Set once it is reported that this machine has no socket left.
+    /// Set once it is reported that this machine has no socket left, or that its proxy failed.
     exhausted: AtomicBool,
     /// The keys with an acknowledged write, and the newest acknowledged version of each.
     written: Mutex<BTreeMap<u32, u64>>,
@@ -408,7 +408,9 @@ impl LoadEngine {
             self.view.notify_activity();
         }
         if operation.error == Some(ErrorKind::Exhausted) && !self.exhausted.swap(true, Ordering::Relaxed) {
-            let reason = "this machine had no socket or port left for the load".to_owned();
+            let of_proxy = self.wires.iter().find_map(|client| client.proxy_failure());
+            let reason =
+                of_proxy.unwrap_or("this machine had no socket or port left for the load").to_owned();
             self.journal.write(Event::HarnessError { reason });
         }
         if let Some(history) = &*self.history.lock().unwrap() {

@@ -21,7 +21,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use vaultquake_client::LoadClient;
+use vaultquake_client::{LoadClient, ProxySettings};
 use vaultquake_cluster::machine::{ProgramEnd, run_program};
 use vaultquake_cluster::server::NO_CALLS_OUT;
 use vaultquake_model::record::Journal;
@@ -45,6 +45,7 @@ pub struct ProgramPlan {
     identity: Option<(PathBuf, PathBuf)>,
     /// Further variables for clients, by the last part of their names.
     more: Vec<(&'static str, String)>,
+    proxies: ProxySettings,
     said: Arc<Mutex<ProgramOutput>>,
     home: PathBuf,
     /// Set once it is reported that a program could not be started.
@@ -64,7 +65,8 @@ impl ProgramPlan {
         let path = private.join("programs.log");
         let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path)?;
         let said = Arc::new(Mutex::new(ProgramOutput { file, left: KEPT_BYTES_TOTAL }));
-        Ok(Self { urls, ca: None, identity: None, more: Vec::new(), said, home, unstartable: Arc::default() })
+        let (more, proxies, unstartable) = Default::default();
+        Ok(Self { urls, ca: None, identity: None, more, proxies, said, home, unstartable })
     }
 
     pub fn trusting(self, ca: Option<PathBuf>, identity: Option<(PathBuf, PathBuf)>) -> Self {
@@ -76,11 +78,17 @@ impl ProgramPlan {
         Self { more, ..self }
     }
 
-    /// Gives a program the address of a node, a token and the certificates. It gets no variable of the user,
-    /// because a token or a proxy there would change its behaviour.
+    /// Sets the proxies that lead to the nodes.
+    pub fn through(self, proxies: ProxySettings) -> Self {
+        Self { proxies, ..self }
+    }
+
+    /// Gives a program the address of a node, a token, the certificates and the proxies. It gets no other variable
+    /// of the user, because a token there would change its behaviour.
     pub fn set_client_env(&self, command: &mut Command, url: &str, token: &str) {
         command.env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default());
         command.env("HOME", &self.home).env("LANG", "C.UTF-8").env("TZ", "UTC").envs(NO_CALLS_OUT);
+        command.envs(self.proxies.variables().iter().cloned());
         let files = |prefix: &str| {
             let identity = self.identity.as_ref();
             [

@@ -62,7 +62,7 @@ impl ErrorKind {
             ErrorKind::ConnectTimeout => "connect timeout",
             ErrorKind::Connect => "connect failed",
             ErrorKind::Tls => "TLS handshake refused",
-            ErrorKind::Exhausted => "no socket left on this machine",
+            ErrorKind::Exhausted => "no socket left on this machine, or its proxy failed",
             ErrorKind::Reset => "connection reset",
             ErrorKind::Timeout => "timeout",
             ErrorKind::Status => "status",

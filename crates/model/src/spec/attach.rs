@@ -1,9 +1,9 @@
 //! A cluster that already runs: where it is, how to reach it, and what Vaultquake may do to it.
 
+use super::attach_switches::{AttachSwitch, HeaderText};
 use crate::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::fmt;
 use std::path::{Path, PathBuf};
 
 /// The content of an attach file, with resolved paths. It serialises to the format of the attach file.
@@ -19,7 +19,7 @@ pub struct AttachFile {
     /// The current addresses of nodes that move, in the format of `/etc/hosts`. Some other program keeps them up to date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub addresses: Option<PathBuf>,
-    /// Always present when a node's address is https.
+    /// Always present when a node's address is https, unless certificates are not verified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca_cert: Option<PathBuf>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -32,8 +32,8 @@ pub struct AttachFile {
     /// The namespace in which Vaultquake creates and uses everything; `None` for the root namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace: Option<String>,
-    /// Sent with every request, for a proxy in front of the nodes.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    /// Sent with every request, for a proxy in front of the nodes. See [`Self::http_headers`].
+    #[serde(flatten, with = "super::attach_switches")]
     pub headers: BTreeMap<String, HeaderText>,
     /// The file contains a token and nothing else.
     pub token_file: PathBuf,
@@ -61,6 +61,21 @@ impl AttachFile {
     /// The most runners of a run, its own included. It has to record the requests of all of them.
     pub const RUNNERS_MAX: u8 = 32;
 
+    pub fn is_on(&self, switch: AttachSwitch) -> bool {
+        self.headers.contains_key(switch.entry())
+    }
+
+    pub fn with(mut self, switch: AttachSwitch, on: bool) -> Self {
+        switch.set(&mut self.headers, on);
+        self
+    }
+
+    /// The headers to send.
+    pub fn http_headers(&self) -> impl Iterator<Item = (&str, &str)> {
+        let all = self.headers.iter().map(|(name, value)| (name.as_str(), value.0.as_str()));
+        all.filter(|(name, _)| AttachSwitch::ALL.iter().all(|switch| switch.entry() != *name))
+    }
+
     /// Resolves every relative path against `folder`.
     pub fn absolute_from(mut self, folder: &Path) -> Self {
         let nodes = self.nodes.iter_mut();
@@ -75,17 +90,6 @@ impl AttachFile {
             *path = folder.join(&path);
         }
         self
-    }
-}
-
-/// The value of a header. It may be a secret, so `Debug` does not print it.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct HeaderText(pub String);
-
-impl fmt::Debug for HeaderText {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("HeaderText(…)")
     }
 }
 
@@ -186,6 +190,19 @@ impl HookName {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_switch_is_a_key_in_files_and_never_a_header() {
+        let headers = BTreeMap::from([("x-team".to_owned(), HeaderText("a".to_owned()))]);
+        let file = AttachFile { headers, ..AttachFile::default() }.with(AttachSwitch::TlsSkipVerify, true);
+        assert!(file.is_on(AttachSwitch::TlsSkipVerify) && !file.is_on(AttachSwitch::NoProxy));
+        assert_eq!(file.http_headers().collect::<Vec<_>>(), [("x-team", "a")]);
+        let written =
+            json!({ "nodes": [], "headers": { "x-team": "a" }, "tls_skip_verify": true, "token_file": "" });
+        assert_eq!(json!(file), written);
+        assert_eq!(serde_json::from_value::<AttachFile>(written).unwrap(), file);
+    }
 
     #[test]
     fn every_relative_path_becomes_absolute() {

@@ -4,6 +4,7 @@ pub(crate) mod action;
 pub(crate) mod alert;
 pub(crate) mod assertion;
 pub(crate) mod attach;
+pub(crate) mod attach_switches;
 pub(crate) mod blueprint;
 pub(crate) mod blueprint_overrides;
 pub(crate) mod objective;

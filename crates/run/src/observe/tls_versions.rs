@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use vaultquake_client::TlsVersions;
 use vaultquake_cluster::backend::Node;
@@ -19,9 +18,7 @@ pub async fn probe_tls(node: &Node, journal: &Journal) {
     for (versions, name) in [(TlsVersions::Only12, "1.2"), (TlsVersions::Only13, "1.3")] {
         let Ok(config) = material.client_config(versions) else { return };
         let Some(server_name) = node.endpoint.server_name() else { return };
-        let Ok(Ok(stream)) =
-            tokio::time::timeout(DEADLINE, TcpStream::connect(node.endpoint.current())).await
-        else {
+        let Ok(Ok(stream)) = tokio::time::timeout(DEADLINE, node.endpoint.connect()).await else {
             return;
         };
         let connector = TlsConnector::from(Arc::new(config));

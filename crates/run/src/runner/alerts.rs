@@ -3,6 +3,7 @@
 use super::{RunError, RunRequest, Testbed};
 use crate::observe::AlertObserver;
 use std::path::{Path, absolute};
+use vaultquake_cluster::backend::attach::connection_remarks;
 use vaultquake_cluster::services::{Prometheus, SCRAPE_EVERY, Watched};
 use vaultquake_model::record::{Journal, RunFolder};
 use vaultquake_model::{AlertRule, LoadedRule, Span, scaled_expression};
@@ -24,6 +25,11 @@ pub(super) async fn watch(
     let rules = scenario.blueprint.alerts.iter().map(|rule| loaded(rule, expected.scale));
     let rules: Vec<_> = rules.collect::<Result<Vec<_>, _>>()?.concat();
     let nodes = testbed.cluster.nodes().iter();
+    if let Some(remark) = connection_remarks(testbed.cluster.nodes()).first() {
+        return Err(RunError::SetUp(format!(
+            "alerts are not supported here, because Prometheus connects directly and verifies certificates: {remark}"
+        )));
+    }
     let (ca_file, client) = testbed.trust();
     let watched = Watched {
         nodes: nodes.map(|node| (node.id.as_str().to_owned(), node.endpoint.url.clone())).collect(),

@@ -11,15 +11,15 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-use vaultquake_client::Client;
-use vaultquake_cluster::backend::attach::{AttachCluster, Consent, unready};
+use vaultquake_client::{Client, ProxySettings};
+use vaultquake_cluster::backend::attach::{AttachCluster, Consent, proxies_of, unready};
 use vaultquake_cluster::backend::{Cluster, Credentials, Node};
 use vaultquake_cluster::bootstrap::{
     self, BootstrapError, CreatedResource, ResourceLog, find_ours, made_file, wait_for_redundancy,
 };
 use vaultquake_cluster::services::Database;
 use vaultquake_model::record::{RecordError, RunFolder};
-use vaultquake_model::{AttachFile, Scenario};
+use vaultquake_model::{AttachFile, AttachSwitch, Scenario};
 
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
 const REDUNDANCY_WITHIN: Duration = Duration::from_secs(20);
@@ -92,13 +92,24 @@ impl Attached {
     /// The trusted CA, and the client's certificate and key.
     pub fn trust(&self) -> (Option<PathBuf>, Option<(PathBuf, PathBuf)>) {
         let AttachFile { ca_cert, client_cert, client_key, .. } = &self.file;
-        (ca_cert.clone(), client_cert.clone().zip(client_key.clone()))
+        (ca_cert.clone().filter(|path| !path.is_dir()), client_cert.clone().zip(client_key.clone()))
     }
 
     pub fn variables(&self) -> Vec<(&'static str, String)> {
         let AttachFile { namespace, tls_server_name, .. } = &self.file;
         let said = [("NAMESPACE", namespace), ("TLS_SERVER_NAME", tls_server_name)];
-        said.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))).collect()
+        let mut said: Vec<_> =
+            said.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))).collect();
+        if self.file.is_on(AttachSwitch::TlsSkipVerify) {
+            said.push(("SKIP_VERIFY", "true".to_owned()));
+        }
+        let folder = self.file.ca_cert.as_ref().filter(|path| path.is_dir());
+        said.extend(folder.map(|folder| ("CAPATH", folder.display().to_string())));
+        said
+    }
+
+    pub fn proxies(&self) -> ProxySettings {
+        proxies_of(&self.file)
     }
 
     /// Checks that the cluster is healthy, then sets up the blueprint. All names begin with `prefix`.

@@ -50,5 +50,5 @@ pub(super) fn program_plan(
     let plan = std::path::absolute(folder.private()).and_then(|private| ProgramPlan::new(&private, urls));
     let plan = plan.map_err(|error| RunError::SetUp(format!("the folder of programs: {error}")))?;
     let (ca, identity) = testbed.trust();
-    Ok(Some(plan.trusting(ca, identity).telling(testbed.variables())))
+    Ok(Some(plan.trusting(ca, identity).telling(testbed.variables()).through(testbed.proxies())))
 }

@@ -368,6 +368,11 @@ impl Testbed {
         self.attached.as_ref().map(Attached::variables).unwrap_or_default()
     }
 
+    /// The proxies that lead to an attached cluster. There are none to a cluster that Vaultquake started.
+    pub fn proxies(&self) -> vaultquake_client::ProxySettings {
+        self.attached.as_ref().map(Attached::proxies).unwrap_or_default()
+    }
+
     /// The mount of the load's secrets.
     pub fn kv_mount(&self, blueprint: &Blueprint) -> String {
         Mounts::of(blueprint, &self.prefix).kv.path

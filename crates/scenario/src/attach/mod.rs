@@ -15,7 +15,7 @@ use reqwest::Url;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use vaultquake_model::input::{at_home, kind_of};
-use vaultquake_model::{AttachFile, AttachNode, AttachPostgres, AttachService, NodeId};
+use vaultquake_model::{AttachFile, AttachNode, AttachPostgres, AttachService, AttachSwitch, NodeId};
 
 const PEM: &str = "a PEM file";
 const SECRET_HELP: &str = "store it in a separate file with mode 0600. If it is a secret, replace it, because this file does \
@@ -35,10 +35,12 @@ pub fn attach_file_from_text(path: &Path, text: &str) -> Result<AttachFile, File
 }
 
 fn resolve(source: Source) -> Result<AttachFile, FileErrors> {
-    let source = source.confidential();
-    let raw: RawAttach = yaml::parse(&source)?;
-    let mut checker = ErrorCollector::new(&source);
-    let file = check(&mut checker, &raw);
+    let source = &source.confidential();
+    let raw: RawAttach = yaml::parse(source)?;
+    let mut checker = ErrorCollector::new(source);
+    let file = check(&mut checker, &raw).map(|file| {
+        file.with(AttachSwitch::TlsSkipVerify, raw.tls_skip_verify).with(AttachSwitch::NoProxy, raw.no_proxy)
+    });
     checker.finish(file)
 }
 
@@ -53,6 +55,7 @@ fn check(checker: &mut ErrorCollector, raw: &RawAttach) -> Option<AttachFile> {
     }
     let is_https = |node: &&AttachNode| node.api_addr.starts_with("https:");
     if raw.ca_cert.is_none()
+        && !raw.tls_skip_verify
         && let Some(node) = nodes.iter().flatten().find(is_https)
     {
         let help = "add `ca_cert` with the path of the certificate that signed the nodes' certificates";

@@ -37,8 +37,8 @@ pub(crate) struct RawAttach {
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub addresses: Option<Text>,
-    /// The CA certificate (PEM or DER) that signed the nodes' certificates; needed for https addresses. Paths are
-    /// relative to this file; `~/` is the home folder.
+    /// The CA certificate (PEM or DER) that signed the nodes' certificates, or a folder of them; needed for https
+    /// addresses. Paths are relative to this file; `~/` is the home folder.
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub ca_cert: Option<Text>,
@@ -54,6 +54,12 @@ pub(crate) struct RawAttach {
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub tls_server_name: Option<Text>,
+    /// Accept every certificate, as VAULT_SKIP_VERIFY does. Any server could then get the token. Reports say so.
+    #[serde(default)]
+    pub tls_skip_verify: bool,
+    /// Connect directly, even if HTTPS_PROXY, VAULT_PROXY_ADDR or a similar variable names a proxy.
+    #[serde(default)]
+    pub no_proxy: bool,
     /// The namespace in which everything is created and used.
     #[serde(default)]
     #[schemars(with = "Option<String>")]

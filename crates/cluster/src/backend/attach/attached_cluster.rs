@@ -1,5 +1,6 @@
 //! An attached cluster: what its attach file says, what its nodes report, and which abilities follow from both.
 
+use super::connection_settings::{nodes_of, services_of};
 use super::disposable_check::{Consent, health, judge, product_of, read_cluster_ids};
 use super::intent_log::{IntentLog, OpenFault, intents_file};
 use super::run_hook::{HookRunner, output_folder};
@@ -8,11 +9,11 @@ use crate::backend::{
 };
 use async_trait::async_trait;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
-use vaultquake_client::{Client, DefaultHeaders, Endpoint, EndpointError, TlsMaterial};
+use std::sync::OnceLock;
+use vaultquake_client::Client;
 use vaultquake_model::input::{read_token, read_unseal_keys};
 use vaultquake_model::record::RecordError;
-use vaultquake_model::{AttachFile, AttachNode, AttachService, HookName, NodeId, UpgradeSide};
+use vaultquake_model::{AttachFile, AttachNode, HookName, NodeId, UpgradeSide};
 
 pub struct AttachCluster {
     pub(super) file: AttachFile,
@@ -38,65 +39,6 @@ pub struct AttachCluster {
 
 /// Returns `Ok` if a watchdog would heal the nodes should this process die now; otherwise the reason why not.
 type Watched = Box<dyn Fn() -> Result<(), String> + Send + Sync>;
-
-/// The nodes of an attach file, with the TLS files and headers that we need to reach them.
-pub fn nodes_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
-    let reach = Reach::of(file)?;
-    let node = |node: &AttachNode| {
-        let name = node.tls_server_name.as_ref().or(file.tls_server_name.as_ref());
-        reach.node(&node.id, &node.api_addr, name, file.addresses.as_deref())
-    };
-    file.nodes.iter().map(node).collect()
-}
-
-/// The services of an attach file. Their addresses stay the same while the nodes behind them move.
-pub fn services_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
-    let reach = Reach::of(file)?;
-    let name = file.tls_server_name.as_ref();
-    let service = |service: &AttachService| {
-        reach.node(&NodeId::new(service.id.as_str()), &service.api_addr, name, None)
-    };
-    file.services.iter().map(service).collect()
-}
-
-/// What every request needs.
-struct Reach {
-    tls: Option<TlsMaterial>,
-    carried: Arc<DefaultHeaders>,
-}
-
-impl Reach {
-    fn of(file: &AttachFile) -> Result<Self, EndpointError> {
-        let identity = match (&file.client_cert, &file.client_key) {
-            (Some(cert), Some(key)) => Some((cert.as_path(), key.as_path())),
-            _ => None,
-        };
-        let tls = file.ca_cert.as_ref().map(|ca| TlsMaterial::from_files(ca, identity)).transpose()?;
-        let headers = file.headers.iter().map(|(name, value)| (name.as_str(), value.0.as_str()));
-        let carried = Arc::new(DefaultHeaders::new(file.namespace.as_deref(), headers)?);
-        Ok(Self { tls, carried })
-    }
-
-    fn node(
-        &self,
-        id: &NodeId,
-        api_addr: &str,
-        server_name: Option<&String>,
-        addresses: Option<&Path>,
-    ) -> Result<Node, EndpointError> {
-        let tls = self.tls.as_ref();
-        let endpoint = match addresses {
-            Some(file) => Endpoint::found_in(file, api_addr, tls)?,
-            None => Endpoint::new(api_addr, tls)?,
-        };
-        let endpoint = endpoint.carrying(self.carried.clone());
-        let endpoint = match server_name {
-            Some(name) => endpoint.known_as(name)?,
-            None => endpoint,
-        };
-        Ok(Node { id: id.clone(), endpoint })
-    }
-}
 
 /// Hooks for pods also need to know which cluster may be harmed, and where the addresses are kept.
 fn hooks_of(file: &AttachFile, output: PathBuf, hooks_in: &Path, version: &str) -> HookRunner {
@@ -350,7 +292,7 @@ impl Cluster for AttachCluster {
     }
 
     fn ca_file(&self) -> Option<&Path> {
-        self.file.ca_cert.as_deref()
+        self.file.ca_cert.as_deref().filter(|path| !path.is_dir())
     }
 
     fn hosts(&self) -> Option<&dyn Hosts> {

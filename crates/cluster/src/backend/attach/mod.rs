@@ -11,6 +11,7 @@
 //!   within milliseconds of SIGTERM, but the process of a leader ends up to a second later.
 
 mod attached_cluster;
+mod connection_settings;
 mod disposable_check;
 mod host_hooks;
 mod inject_fault;
@@ -22,7 +23,8 @@ mod run_hook;
 mod service_check;
 pub mod testing;
 
-pub use attached_cluster::{AttachCluster, nodes_of, services_of};
+pub use attached_cluster::AttachCluster;
+pub use connection_settings::{connection_remarks, nodes_of, proxies_of, services_of, tls_of};
 pub use disposable_check::{Consent, judge, product_of, read_cluster_ids};
 pub use intent_log::{HookProcess, Intent, IntentLog, OpenFault, OpenIntent, intents_file, open_intents};
 pub use readiness::unready;

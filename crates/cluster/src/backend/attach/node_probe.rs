@@ -3,8 +3,7 @@
 use crate::backend::Node;
 use std::io;
 use std::time::{Duration, Instant};
-use tokio::net::TcpStream;
-use vaultquake_client::{Failure, LoadClient, is_exhaustion};
+use vaultquake_client::{Failure, LoadClient, is_exhaustion, is_proxy_failure};
 
 /// A node's reaction to one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +27,7 @@ impl Reaction {
             Reaction::Hangs => "accepts connections but does not answer",
             Reaction::Silent => "does not accept connections",
             Reaction::Unknown => {
-                "could not be asked, because this machine has no free socket or no usable TLS settings"
+                "could not be asked, because this machine has no free socket, no usable TLS settings or no working proxy"
             }
         }
     }
@@ -42,10 +41,10 @@ pub const POLL_EVERY: Duration = Duration::from_millis(20);
 
 /// Requests `sys/seal-status` over a new connection. Any status counts as a response.
 pub async fn react(node: &Node, within: Duration) -> Reaction {
-    match tokio::time::timeout(within, TcpStream::connect(node.endpoint.current())).await {
+    match tokio::time::timeout(within, node.endpoint.connect()).await {
         Err(_) => return Reaction::Silent,
         Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => return Reaction::Refuses,
-        Ok(Err(error)) if is_exhaustion(&error) => return Reaction::Unknown,
+        Ok(Err(error)) if is_exhaustion(&error) || is_proxy_failure(&error) => return Reaction::Unknown,
         Ok(Err(_)) => return Reaction::Silent,
         Ok(Ok(_)) => {}
     }

@@ -2,7 +2,7 @@
 
 use crate::backend::Node;
 use std::time::Duration;
-use vaultquake_client::{Client, diagnose};
+use vaultquake_client::{Client, explain_unreachable};
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 
@@ -19,10 +19,7 @@ async fn trouble(node: &Node) -> Option<String> {
         Some((Some(false), _)) => Some(format!("{id} at {} is not initialised", endpoint.url)),
         Some((_, Some(true))) => Some(format!("{id} at {} is sealed: unseal it first", endpoint.url)),
         Some((_, Some(false))) => None,
-        _ => {
-            let trouble = diagnose(endpoint).await?;
-            Some(trouble.of(id.as_str(), &endpoint.url, "ca_cert"))
-        }
+        _ => explain_unreachable(endpoint, id.as_str(), "ca_cert").await,
     }
 }
 

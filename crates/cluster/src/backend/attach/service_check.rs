@@ -2,7 +2,7 @@
 
 use crate::backend::Node;
 use std::time::{Duration, Instant};
-use vaultquake_client::{Client, diagnose};
+use vaultquake_client::{Client, explain_unreachable};
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(3);
 const AGAIN_AFTER: Duration = Duration::from_millis(500);
@@ -31,11 +31,10 @@ pub async fn check_service(
             (Some(_), _) => agreed += 1,
             (None, _) if began.elapsed() < patience => tokio::time::sleep(AGAIN_AFTER).await,
             (None, _) => {
-                let problem = diagnose(&service.endpoint).await;
-                let why = problem.map_or_else(
-                    || format!("{name} at {url} reports no cluster id: is every server behind it unsealed?"),
-                    |problem| problem.of(&name, url, "ca_cert"),
-                );
+                let problem = explain_unreachable(&service.endpoint, &name, "ca_cert").await;
+                let why = problem.unwrap_or_else(|| {
+                    format!("{name} at {url} reports no cluster id: is every server behind it unsealed?")
+                });
                 return Err(format!("{why} (a balancer without a healthy server can look the same)"));
             }
         }

@@ -3,10 +3,8 @@
 use super::listener::Listener;
 use crate::{CaseContext, CaseError, Cases, Checked, Source};
 use serde_json::{Value, json};
-use std::net::SocketAddr;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
-use vaultquake_client::{TlsMaterial, TlsVersions};
+use vaultquake_client::{Endpoint, TlsMaterial, TlsVersions};
 
 pub fn register(cases: &mut Cases) {
     let source = Source::AlphaPulse;
@@ -36,11 +34,8 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "a TLS listener refuses plain HTTP requests";
     cases.add("tls/version/plain-http-refused", source, meaning, |ctx| async move {
-        let address = match material(&ctx) {
-            Ok(_) => ctx.node().endpoint.address,
-            Err(stop) => return Err(stop),
-        };
-        let line = plain(address).await.map_err(CaseError::broken)?;
+        material(&ctx)?;
+        let line = plain(&ctx.node().endpoint).await.map_err(CaseError::broken)?;
         ctx.seen("plain request", json!({ "answer": line })).has("/answer", "HTTP/1.0 400")?;
         Ok(())
     });
@@ -72,8 +67,8 @@ fn about_version(why: &Value) -> bool {
 }
 
 /// The start of the response to a request without TLS.
-async fn plain(address: SocketAddr) -> std::io::Result<String> {
-    let mut stream = TcpStream::connect(address).await?;
+async fn plain(endpoint: &Endpoint) -> std::io::Result<String> {
+    let mut stream = endpoint.connect().await?;
     stream.write_all(b"GET /v1/sys/health HTTP/1.1\r\nHost: vault\r\n\r\n").await?;
     let mut line = vec![0; 12];
     stream.read_exact(&mut line).await?;
