@@ -13,3 +13,4 @@ mod report;
 mod scenario_files;
 mod server_provision;
 mod shipped;
+mod validate_command;

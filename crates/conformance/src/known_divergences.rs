@@ -36,6 +36,41 @@ impl Divergence {
 const COMMITTED: &str = include_str!("../known-divergences.yaml");
 
 impl Divergences {
+    /// Checks the text of such a file, and returns the number of its entries.
+    ///
+    /// # Errors
+    /// The line of the first mistake, and what it is.
+    pub fn check(text: &str) -> Result<usize, (u64, String)> {
+        #[derive(Deserialize)]
+        #[serde(deny_unknown_fields, expecting = "a mapping with the key `divergences`")]
+        struct File {
+            divergences: Vec<serde_saphyr::Spanned<Divergence>>,
+        }
+        let file: File = serde_saphyr::from_str(text).map_err(|error| {
+            let why = error.without_snippet().to_string();
+            (
+                error.location().map_or(0, |at| at.line()),
+                why.split(" at line ").next().unwrap_or(&why).to_owned(),
+            )
+        })?;
+        let cases: Vec<_> =
+            crate::catalogue::all().into_iter().chain(crate::config_service::cases()).collect();
+        for entry in &file.divergences {
+            let Divergence { case, versions, also, reason, .. } = &entry.value;
+            let why = if !cases.iter().any(|known| known.id == case) {
+                format!("there is no case `{case}`; `vaultquake conform --list` lists them")
+            } else if [versions].into_iter().chain(also.values()).any(Vec::is_empty) {
+                "name at least one version of each server".to_owned()
+            } else if reason.trim().is_empty() {
+                "say in `reason` how the server differs".to_owned()
+            } else {
+                continue;
+            };
+            return Err((entry.referenced.line(), why));
+        }
+        Ok(file.divergences.len())
+    }
+
     /// The file that is built into the program.
     ///
     /// # Errors

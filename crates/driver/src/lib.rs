@@ -31,5 +31,6 @@ pub mod shell;
 pub mod shrink;
 pub mod suite;
 mod upgrade_versions;
+pub mod validate;
 mod writable_folders;
 pub mod write_reports;

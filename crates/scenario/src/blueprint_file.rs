@@ -4,6 +4,7 @@ use crate::builtin::{BLUEPRINTS, path_of, shipped_files, shipped_text};
 use crate::detect_server_config;
 use crate::diagnostic::{Diagnostic, FileErrors};
 use crate::error_collector::ErrorCollector;
+use crate::misleading_characters::name_in_errors;
 use crate::raw::blueprint::RawBlueprint;
 use crate::source_file::Source;
 use crate::suggest::{list, nearest};
@@ -58,6 +59,14 @@ pub(super) fn find_blueprint_at(checker: &ErrorCollector, text: &Text) -> Result
     resolve(&source)
 }
 
+/// Reads a blueprint file.
+///
+/// # Errors
+/// All errors in the file.
+pub fn load_blueprint(path: &Path) -> Result<Blueprint, FileErrors> {
+    resolve(&Source::read(path)?)
+}
+
 /// Reads a blueprint from text; `path` is named in errors.
 pub fn blueprint_from_text(path: &Path, text: &str) -> Result<Blueprint, FileErrors> {
     resolve(&Source::from_bytes(path, text.as_bytes().to_vec())?)
@@ -82,6 +91,10 @@ pub(super) fn built_in_path(name: &str) -> PathBuf {
 }
 
 fn resolve(source: &Source) -> Result<Blueprint, FileErrors> {
+    name_in_errors(source, parse_and_check)
+}
+
+fn parse_and_check(source: &Source) -> Result<Blueprint, FileErrors> {
     detect_server_config::refuse(source, "blueprint", "blueprints/alphapulse")?;
     if let Some(kind) = yaml::declared_kind(source)
         && kind.value != "blueprint"

@@ -16,10 +16,24 @@ const NO_SCENARIOS: [&str; 2] = [known_findings::FILE_NAME, "known-divergences.y
 /// # Errors
 /// A path does not exist or cannot be read, or a folder contains no scenario.
 pub fn find_scenarios(paths: &[PathBuf]) -> Result<Vec<PathBuf>, FileErrors> {
+    find_all(paths, is_scenario)
+}
+
+/// Like [`find_scenarios`], with the YAML files of every kind in folders on disk.
+///
+/// # Errors
+/// A path does not exist or cannot be read, or a folder contains no YAML file.
+pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, FileErrors> {
+    find_all(paths, is_yaml)
+}
+
+type Wanted = fn(&Path) -> bool;
+
+fn find_all(paths: &[PathBuf], wanted: Wanted) -> Result<Vec<PathBuf>, FileErrors> {
     let mut found = Vec::new();
     let mut diagnostics = Vec::new();
     for path in paths {
-        if let Err(diagnostic) = find(path, &mut found) {
+        if let Err(diagnostic) = find(path, wanted, &mut found) {
             diagnostics.push(diagnostic);
         }
     }
@@ -36,7 +50,7 @@ pub fn shipped_scenarios() -> Vec<PathBuf> {
     builtin::below(&builtin::path_of("")).into_iter().filter(|path| is_scenario(path)).collect()
 }
 
-fn find(path: &Path, found: &mut Vec<PathBuf>) -> Result<(), Diagnostic> {
+fn find(path: &Path, wanted: Wanted, found: &mut Vec<PathBuf>) -> Result<(), Diagnostic> {
     let before = found.len();
     if shipped_text(path).is_some() {
         found.push(path.to_path_buf());
@@ -57,7 +71,7 @@ fn find(path: &Path, found: &mut Vec<PathBuf>) -> Result<(), Diagnostic> {
         found.push(path.to_path_buf());
         return Ok(());
     }
-    walk(path, found)?;
+    walk(path, wanted, found)?;
     not_nothing(path, found.len() - before)
 }
 
@@ -69,7 +83,7 @@ fn not_nothing(folder: &Path, count: usize) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-fn walk(folder: &Path, found: &mut Vec<PathBuf>) -> Result<(), Diagnostic> {
+fn walk(folder: &Path, wanted: Wanted, found: &mut Vec<PathBuf>) -> Result<(), Diagnostic> {
     let entries = fs::read_dir(folder).map_err(|error| unreadable(folder, &error))?;
     for entry in entries {
         let entry = entry.map_err(|error| unreadable(folder, &error))?;
@@ -80,18 +94,22 @@ fn walk(folder: &Path, found: &mut Vec<PathBuf>) -> Result<(), Diagnostic> {
         if name.starts_with('.') {
             continue;
         } else if kind.is_dir() {
-            walk(&path, found)?;
-        } else if path.is_file() && is_scenario(&path) {
+            walk(&path, wanted, found)?;
+        } else if path.is_file() && wanted(&path) {
             found.push(path);
         }
     }
     Ok(())
 }
 
+fn is_yaml(path: &Path) -> bool {
+    path.extension().is_some_and(|ending| ending == "yaml" || ending == "yml")
+}
+
 /// A broken file counts as a scenario, so that its errors are reported instead of being ignored.
 fn is_scenario(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    if !(name.ends_with(".yaml") || name.ends_with(".yml")) || NO_SCENARIOS.contains(&&*name) {
+    if !is_yaml(path) || NO_SCENARIOS.contains(&&*name) {
         return false;
     }
     let kind = Source::read(path).ok().and_then(|source| yaml::declared_kind(&source));

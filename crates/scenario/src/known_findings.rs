@@ -3,6 +3,7 @@
 use crate::builtin::{shipped_name, shipped_text};
 use crate::diagnostic::FileErrors;
 use crate::error_collector::ErrorCollector;
+use crate::misleading_characters::name_in_errors;
 use crate::schema_values::{FaultText, InvariantText, NameText, NodePartText, PhaseText, ViolationCodeText};
 use crate::source_file::Source;
 use crate::yaml::{self, Text, shorten};
@@ -106,6 +107,10 @@ pub fn find_known_findings(scenario_path: &Path) -> Option<PathBuf> {
 }
 
 fn resolve(source: &Source) -> Result<Vec<KnownFinding>, FileErrors> {
+    name_in_errors(source, parse_and_check)
+}
+
+fn parse_and_check(source: &Source) -> Result<Vec<KnownFinding>, FileErrors> {
     let raw: RawKnownFindings = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
     checker.no_duplicates(raw.findings.iter().map(|finding| &finding.id), "finding");

@@ -3,6 +3,7 @@
 use crate::blueprint_file::find_blueprint_at;
 use crate::diagnostic::{Diagnostic, ScenarioErrors};
 use crate::error_collector::ErrorCollector;
+use crate::misleading_characters::name_in_errors;
 use crate::raw::step::RawStep;
 use crate::raw::{RawAbortWhen, RawRecovery, RawScenario};
 use crate::source_file::Source;
@@ -44,6 +45,10 @@ pub fn scenario_from_text(path: &Path, text: &str) -> Result<Scenario, ScenarioE
 }
 
 fn resolve(source: &Source) -> Result<Scenario, ScenarioErrors> {
+    name_in_errors(source, parse_and_check)
+}
+
+fn parse_and_check(source: &Source) -> Result<Scenario, ScenarioErrors> {
     detect_server_config::refuse(source, "scenario", "leader-kill")?;
     refuse_other_kinds(source)?;
     let raw: RawScenario = yaml::parse(source)?;

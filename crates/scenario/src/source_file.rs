@@ -70,7 +70,7 @@ impl Source {
         self.diagnostic(line, column, width, message, help)
     }
 
-    fn diagnostic(
+    pub fn diagnostic(
         &self,
         line: usize,
         column: usize,

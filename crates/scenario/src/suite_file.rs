@@ -5,6 +5,7 @@ use crate::diagnostic::FileErrors;
 use crate::error_collector::ErrorCollector;
 use crate::find_scenario_files::find_scenarios;
 use crate::lookup_by_name::look_for;
+use crate::misleading_characters::name_in_errors;
 use crate::raw::suite::{RawGroup, RawSuite, RawUpgradePair};
 use crate::source_file::Source;
 use crate::yaml::{self, Text, shorten};
@@ -45,6 +46,10 @@ enum Paths {
 }
 
 fn resolve(source: &Source, paths: Paths) -> Result<Suite, FileErrors> {
+    name_in_errors(source, |source| parse_and_check(source, paths))
+}
+
+fn parse_and_check(source: &Source, paths: Paths) -> Result<Suite, FileErrors> {
     let raw: RawSuite = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
     let suite = check(&mut checker, &raw, paths);

@@ -77,6 +77,10 @@ fn explain(source: &Source, error: &Error) -> Diagnostic {
     if let Error::AliasError { error, .. } = error {
         return explain(source, error);
     }
+    if let Some(index) = source.text.lines().position(|line| line.starts_with("```")) {
+        let (message, help) = ("this line is Markdown, not YAML", "remove the lines that begin with ```");
+        return source.diagnostic(index + 1, 1, 3, message.into(), help.into());
+    }
     let (message, help) = describe_error(error, source.confidential);
     let mut location = error.location().unwrap_or(Location::UNKNOWN);
     // The parser names the last key of the mapping. At the top level that can be any line of the file.

@@ -42,7 +42,7 @@ pub enum Command {
     Run(Box<RunArgs>),
     /// Rehearse an upgrade or a change on a copy of your own cluster, in a sandbox without a network
     Rehearse(Box<RehearseArgs>),
-    /// Check scenarios and show their plans without running them
+    /// Check scenarios and other files, and show their plans without running them
     Validate(ValidateArgs),
     /// List the built-in scenarios and their requirements; `copy` writes one to edit
     Scenarios(ScenariosArgs),
@@ -232,7 +232,7 @@ pub struct ShrinkArgs {
 
 #[derive(Args)]
 pub struct ValidateArgs {
-    /// Scenario and suite files, folders, or names of built-in ones
+    /// Files of any kind that Vaultquake reads, folders of YAML files, or names of built-in scenarios and suites
     #[arg(value_parser = path_parser(), required = true)]
     pub paths: Vec<PathBuf>,
     /// For a suite: the night to plan, as a number

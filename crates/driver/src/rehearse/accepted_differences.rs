@@ -4,8 +4,8 @@ use serde::Deserialize;
 use serde_json::json;
 use serde_saphyr::Spanned;
 use std::path::Path;
-use vaultquake_model::input::{InputError, read_text};
 use vaultquake_model::{Acceptance, Accepted, DifferenceRow, Effect, RehearsalReport};
+use vaultquake_scenario::{FileErrors, read_yaml_with};
 
 /// Keeps the proposal below the size of a file that can be read.
 const PROPOSED_MAX: usize = 2_000;
@@ -37,8 +37,8 @@ enum RawAccess {
     Gained,
 }
 
-pub fn read(path: &Path) -> Result<Vec<Acceptance>, InputError> {
-    entries(&read_text(path)?).map_err(|(line, why)| InputError::at(path, line as usize, why))
+pub fn read(path: &Path) -> Result<Vec<Acceptance>, FileErrors> {
+    read_yaml_with(path, entries)
 }
 
 /// The error has the line.

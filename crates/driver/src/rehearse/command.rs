@@ -18,7 +18,7 @@ pub fn rehearse(options: &RehearseOptions) -> Exit {
 fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
     preflight::no_cluster(options)?;
     let accepted = options.accept.as_deref().map(accepted_differences::read).transpose();
-    let accepted = accepted.map_err(|error| usage(format!("--accept: {error}")))?.unwrap_or_default();
+    let accepted = accepted.map_err(|error| usage(format!("--accept:\n{error}")))?.unwrap_or_default();
     let audit_logs = preflight::audit_logs(&options.audit_log)?;
     let has_commands = options.change.is_some() || !options.check.is_empty();
     let folder_of_commands = has_commands.then(std::env::current_dir).transpose();

@@ -4,7 +4,7 @@
 //! without a network, where the copy is restored, upgraded and looked through. The keys go there through a pipe. When the
 //! pipe closes, the sandbox ends, so nothing goes on after this command was killed.
 
-mod accepted_differences;
+pub(crate) mod accepted_differences;
 mod blueprint;
 mod command;
 mod preflight;

@@ -7,6 +7,7 @@ pub(crate) mod request_settings;
 
 use crate::diagnostic::FileErrors;
 use crate::error_collector::ErrorCollector;
+use crate::misleading_characters::name_in_errors;
 use crate::raw::attach::{RawAttach, RawNode, RawPostgres, RawService};
 use crate::source_file::Source;
 use crate::yaml::{self, Text};
@@ -35,7 +36,10 @@ pub fn attach_file_from_text(path: &Path, text: &str) -> Result<AttachFile, File
 }
 
 fn resolve(source: Source) -> Result<AttachFile, FileErrors> {
-    let source = &source.confidential();
+    name_in_errors(&source.confidential(), parse_and_check)
+}
+
+fn parse_and_check(source: &Source) -> Result<AttachFile, FileErrors> {
     let raw: RawAttach = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
     let file = check(&mut checker, &raw).map(|file| {

@@ -1,0 +1,175 @@
+//! `vaultquake validate`: checks each file with the code that reads it for a command. Connects to nothing, and never
+//! prints a secret.
+
+use crate::exit::Exit;
+use crate::frontend::{errln, outln};
+use crate::rehearse::accepted_differences;
+use crate::suite;
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use vaultquake_client::describe_pem;
+use vaultquake_cluster::backend::attach::tls_of;
+use vaultquake_cluster::sandbox::OperatorSeal;
+use vaultquake_conformance::Divergences;
+use vaultquake_model::input::{
+    Hcl, is_token, read_password, read_text, read_token, read_unseal_keys, read_unseal_or_recovery_keys,
+};
+use vaultquake_model::{AttachFile, AttachSwitch, TLS_NOT_VERIFIED};
+use vaultquake_run::snapshot_copy::look_into;
+use vaultquake_scenario::{self as scenario, FileKind};
+
+/// What a valid file is, or its errors.
+type Checked = Result<String, String>;
+
+/// `seed` and `date` choose the night of a suite.
+pub fn validate(words: &[PathBuf], seed: Option<u64>, date: Option<jiff::civil::Date>) -> Exit {
+    let files = match scenario::find_named(words).and_then(|paths| scenario::find_files(&paths)) {
+        Ok(files) => files,
+        Err(errors) => {
+            errln!("{errors}");
+            return Exit::Usage;
+        }
+    };
+    let validate_one = |path: &PathBuf| {
+        let kind = FileKind::of(path);
+        let exit = match kind.map_or_else(|| check_other(path), |kind| check_yaml(path, kind)) {
+            Ok(_) if kind == Some(FileKind::Suite) => suite::validate(path, seed, date),
+            Ok(text) => {
+                outln!("{text}");
+                Exit::Pass
+            }
+            Err(errors) => {
+                errln!("{errors}");
+                return Exit::Usage;
+            }
+        };
+        for warning in kind.map(|_| scenario::invisible_characters(path)).unwrap_or_default() {
+            errln!("warning: {warning}");
+        }
+        exit
+    };
+    Exit::worst(files.iter().map(validate_one).collect::<Vec<_>>())
+}
+
+fn valid(path: &Path, what: impl std::fmt::Display) -> String {
+    format!("{}: valid, {what}", path.display())
+}
+
+fn error(why: impl std::fmt::Display) -> String {
+    format!("error: {why}")
+}
+
+fn check_yaml(path: &Path, kind: FileKind) -> Checked {
+    let listed = |what: &str, entries: usize| valid(path, format!("a list of {what} (entries: {entries})"));
+    match kind {
+        FileKind::Scenario => scenario::load_scenario(path).map(|it| scenario::plan::describe(&it) + "\n"),
+        FileKind::Suite => scenario::load_suite(path).map(|_| String::new()),
+        FileKind::Blueprint => scenario::load_blueprint(path)
+            .map(|it| valid(path, format!("the blueprint `{}` (nodes: {})", it.name, it.nodes))),
+        FileKind::Attach => {
+            return check_attach(
+                path,
+                &scenario::load_attach_file(path).map_err(|errors| errors.to_string())?,
+            );
+        }
+        FileKind::KnownFindings => {
+            scenario::load_known_findings(path).map(|it| listed("known findings", it.len()))
+        }
+        FileKind::KnownDivergences => {
+            scenario::read_yaml_with(path, Divergences::check).map(|count| listed("known divergences", count))
+        }
+        FileKind::AcceptedDifferences => {
+            accepted_differences::read(path).map(|it| listed("accepted differences", it.len()))
+        }
+    }
+    .map_err(|errors| errors.to_string())
+}
+
+/// Also checks the files that it names. Missing ones are no error, because secrets often exist only where the runs are.
+fn check_attach(path: &Path, file: &AttachFile) -> Checked {
+    let is_there = |key: &str, named: &Path| {
+        if !named.exists() {
+            errln!(
+                "warning: {}: the file of `{key}` does not exist here, and is not checked",
+                path.display()
+            );
+        }
+        named.exists()
+    };
+    let mut errors = Vec::new();
+    type Check = fn(&Path) -> Option<vaultquake_model::input::InputError>;
+    let secrets: [(&str, Option<&PathBuf>, Check); 3] = [
+        ("token_file", Some(&file.token_file), |path| read_token(path).err()),
+        ("unseal_keys_file", file.unseal_keys_file.as_ref(), |path| read_unseal_keys(path).err()),
+        ("password_file", file.postgres.as_ref().map(|it| &it.password_file), |path| {
+            read_password(path).err()
+        }),
+    ];
+    for (key, named, check) in secrets {
+        let why = named.filter(|named| is_there(key, named)).and_then(|named| check(named));
+        errors.extend(why.map(|why| format!("{key}: {why}")));
+    }
+    let tls =
+        [("ca_cert", &file.ca_cert), ("client_cert", &file.client_cert), ("client_key", &file.client_key)];
+    if !tls.map(|(key, named)| named.as_ref().is_none_or(|named| is_there(key, named))).contains(&false) {
+        errors.extend(tls_of(file).err().map(|why| why.to_string()));
+    }
+    if file.is_on(AttachSwitch::TlsSkipVerify) {
+        errln!("warning: {}: {TLS_NOT_VERIFIED}", path.display());
+    }
+    if !errors.is_empty() {
+        let errors: Vec<_> = errors.iter().map(|why| error(format!("{}: {why}", path.display()))).collect();
+        return Err(errors.join("\n"));
+    }
+    let faults = if file.disposable.is_some() { "allowed" } else { "not allowed without `disposable`" };
+    let (nodes, services) = (file.nodes.len(), file.services.len());
+    Ok(valid(path, format!("an attach file (nodes: {nodes}, services: {services}; faults are {faults})")))
+}
+
+/// The files that servers and their tools write. What is none of them is read as a scenario, for its error message.
+fn check_other(path: &Path) -> Checked {
+    let text = read_text(path).unwrap_or_default();
+    let seal = Hcl::parse(&text).ok().and_then(|config| {
+        let kinds =
+            config.all("seal").into_iter().flat_map(Hcl::attributes).map(|(kind, _)| kind.to_lowercase());
+        Some(kinds.collect::<Vec<_>>()).filter(|kinds| !kinds.is_empty())
+    });
+    let is_yaml = path.extension().is_some_and(|ending| ending == "yaml" || ending == "yml");
+    let what = if text.contains("-----BEGIN ") && !is_yaml {
+        describe_pem(path).map_err(error)?.to_owned()
+    } else if let Some(kinds) = seal.filter(|_| !is_yaml) {
+        let read: Vec<_> = kinds.iter().map(|kind| OperatorSeal::read(path, kind)).collect();
+        if let (false, Some(Err(why))) = (read.iter().any(Result::is_ok), read.first()) {
+            return Err(error(why));
+        }
+        "a `seal` stanza for `rehearse --seal`; other settings in the file are not read".to_owned()
+    } else if let Ok(keys) = read_unseal_or_recovery_keys(path) {
+        format!("a file of unseal or recovery keys (keys: {})", keys.len())
+    } else if read_token(path).is_ok_and(|token| is_token(&token)) {
+        "a token file".to_owned()
+    } else if !is_yaml && vaultquake_auditlog::check(&[path.to_owned()]).is_ok() {
+        "an audit log, by its beginning".to_owned()
+    } else if let Some(snapshot) = gzip_file(path) {
+        look_into(snapshot).map_err(|why| error(format!("{}: {why}", path.display())))?;
+        "a snapshot whose checksums are right".to_owned()
+    } else if text.is_empty() && describe_pem(path).is_ok() {
+        "a certificate".to_owned()
+    } else {
+        return scenario::load_scenario(path).map(|it| scenario::plan::describe(&it)).map_err(
+            |mut errors| {
+                // A file of unknown kind may hold secrets.
+                errors.diagnostics.iter_mut().filter(|_| !is_yaml).for_each(|it| it.source_line.clear());
+                let of_keys = read_unseal_or_recovery_keys(path).err().filter(|_| text.contains(" Key 1:"));
+                of_keys.map_or(errors.to_string(), error)
+            },
+        );
+    };
+    Ok(valid(path, what))
+}
+
+fn gzip_file(path: &Path) -> Option<File> {
+    let mut magic = [0; 2];
+    File::open(path).ok()?.read_exact(&mut magic).ok().filter(|()| magic == [0x1f, 0x8b])?;
+    File::open(path).ok()
+}

@@ -1,0 +1,98 @@
+//! `validate` checks every kind of file, and shows no secret.
+
+use crate::program::assert_exit;
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Output};
+
+const TOKEN: &str = "hvs.madeUpMadeUpMadeUpMadeUp";
+const ATTACH: &str = "nodes:\n  - { id: n1, api_addr: \"http://127.0.0.1:8200\" }\ntoken_file: token\n";
+
+fn validate(folder: &Path, name: &str, text: &str) -> Output {
+    fs::write(folder.join(name), text).unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_vaultquake"));
+    let output = command.current_dir(folder).args(["validate", name]).output().unwrap();
+    assert!(!format!("{output:?}").contains("madeUp"), "{output:?}");
+    output
+}
+
+#[test]
+fn each_kind_of_yaml_file_is_accepted_when_right_and_refused_when_wrong() {
+    let folder = tempfile::tempdir().unwrap();
+    let read = |path: &str| fs::read_to_string(path).unwrap();
+    let suite =
+        "kind: suite\nname: a\nsummary: b\nwithin: 1h\ngroups:\n  - { name: c, scenarios: [leader-kill] }\n";
+    for (text, kind, key) in [
+        (read("scenarios/failover/leader-kill.yaml"), "leader-kill: ", "blueprint"),
+        (suite.to_owned(), "tonight", "within"),
+        (read("scenarios/blueprints/alphapulse.yaml"), "the blueprint `alphapulse`", "nodes"),
+        (ATTACH.to_owned(), "an attach file", "token_file"),
+        (read("scenarios/known-findings.yaml"), "known findings", "server"),
+        (read("crates/conformance/known-divergences.yaml"), "known divergences", "case"),
+        ("accept:\n  - gone: auth/cert\n    reason: unused\n".to_owned(), "accepted differences", "reason"),
+    ] {
+        let output = validate(folder.path(), "a.yaml", &text);
+        assert_exit(&output, 0, &[]);
+        assert!(String::from_utf8_lossy(&output.stdout).contains(kind), "{output:?}");
+        let has_key = |line: &str| line.trim_start_matches([' ', '-']).starts_with(&format!("{key}: "));
+        let (index, line) = text.lines().enumerate().find(|(_, line)| has_key(line)).unwrap();
+        let with =
+            |new: &str| text.replacen(&format!("\n{line}"), &format!("\n{}", line.replacen(": ", new, 1)), 1);
+        let place = format!("a.yaml:{}:", index + 1);
+        assert_exit(&validate(folder.path(), "a.yaml", &with("x: ")), 64, &[&place, &format!("`{key}x`")]);
+        assert_exit(&validate(folder.path(), "a.yaml", &with(":\u{a0}")), 64, &[&place, "no-break space"]);
+    }
+    let unknown = "divergences:\n  - { case: no/such, server: vault, versions: [2.0.1], reason: a }\n";
+    assert_exit(&validate(folder.path(), "a.yaml", unknown), 64, &["a.yaml:2:", "there is no case"]);
+}
+
+#[test]
+fn the_files_that_an_attach_file_names_are_checked_if_they_exist() {
+    let folder = tempfile::tempdir().unwrap();
+    assert_exit(&validate(folder.path(), "a.yaml", ATTACH), 0, &["`token_file` does not exist here"]);
+    assert_exit(&validate(folder.path(), "token", &format!("{TOKEN} and more")), 64, &[]);
+    assert_exit(
+        &validate(folder.path(), "a.yaml", ATTACH),
+        64,
+        &["token_file: ", "a token and nothing else"],
+    );
+    assert_exit(&validate(folder.path(), "token", TOKEN), 0, &[]);
+    let https = ATTACH.replace("http:", "https:");
+    assert_exit(
+        &validate(folder.path(), "a.yaml", &format!("{https}ca_cert: token\n")),
+        64,
+        &["no certificate"],
+    );
+    assert_exit(
+        &validate(folder.path(), "a.yaml", &format!("{https}tls_skip_verify: true\n")),
+        0,
+        &["NOT verified"],
+    );
+}
+
+#[test]
+fn an_invisible_character_in_a_valid_file_is_a_warning() {
+    let folder = tempfile::tempdir().unwrap();
+    let text = format!("{ATTACH}hooks: {{ kill: \"docker\u{a0}kill {{id}}\" }}\n");
+    assert_exit(
+        &validate(folder.path(), "a.yaml", &text),
+        0,
+        &["warning: a.yaml:4:23: this is a no-break space"],
+    );
+}
+
+#[test]
+fn keys_certificates_and_seal_stanzas_are_checked() {
+    let folder = tempfile::tempdir().unwrap();
+    let key = "1f".repeat(32);
+    let pem = fs::read_to_string("crates/client/tests/certificates/p521-ca.pem").unwrap();
+    let seal = format!("seal \"static\" {{\n  current_key_id = \"a\"\n  current_key = \"{key}\"\n}}\n");
+    for (right, wrong, why) in [
+        (format!("Unseal Key 1: {key}\n"), "Unseal Key 1: madeUp\n".to_owned(), "file:1"),
+        (pem.clone(), pem[..200].to_owned(), "damaged"),
+        (seal.clone(), seal.replace("current_key ", "key "), "current_key"),
+    ] {
+        assert_exit(&validate(folder.path(), "file", &right), 0, &[]);
+        assert_exit(&validate(folder.path(), "file", &wrong), 64, &[why]);
+    }
+}
