@@ -31,6 +31,7 @@ pub use evidence::journal::*;
 pub use evidence::node_agreement::*;
 pub use evidence::node_exit::*;
 pub use evidence::operation::*;
+pub use evidence::product::*;
 pub use evidence::run_info::*;
 pub use evidence::settings_change::*;
 pub use evidence::upgrade::*;

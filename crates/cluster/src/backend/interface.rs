@@ -2,7 +2,7 @@
 
 use super::error::ClusterError;
 use super::fault_evidence::FaultEvidence;
-use super::{DataDir, Hosts, Links};
+use super::{DataDir, HealthSource, Hosts, Links};
 use async_trait::async_trait;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
@@ -219,6 +219,11 @@ pub trait Cluster: Send + Sync {
     /// The number of voters when no node is missing.
     fn voters(&self) -> usize {
         self.nodes().len()
+    }
+
+    #[doc(hidden)]
+    fn health_source(&self) -> HealthSource {
+        HealthSource::Autopilot
     }
 
     /// The reason why this backend lacks an ability; `None` if it has it.

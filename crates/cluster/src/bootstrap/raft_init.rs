@@ -290,7 +290,7 @@ pub async fn wait_for_redundancy(
         let state = &response.body["data"];
         let voters = state["voters"].as_array().map_or(0, Vec::len);
         let tolerance = state["failure_tolerance"].as_u64().unwrap_or(0) as usize;
-        if voters == nodes && state["healthy"] == true && tolerance >= (nodes - 1) / 2 {
+        if voters >= nodes && state["healthy"] == true && tolerance >= (nodes - 1) / 2 {
             return Ok(());
         }
         Err(format!("{voters} voters, healthy: {}, failure tolerance {tolerance}", state["healthy"]))

@@ -108,7 +108,8 @@ impl FromStr for ServerSpec {
                     return Ok(ServerSpec::Binary { product, path: PathBuf::from(rest) });
                 }
                 check_version(text, product, rest)?;
-                Ok(ServerSpec::Version { product, version: rest.to_owned() })
+                // The tag of an image has `-ent` where the version has `+ent`.
+                Ok(ServerSpec::Version { product, version: rest.replacen("-ent", "+ent", 1) })
             }
             found => {
                 if let Some(product) = Product::named(text) {
@@ -178,6 +179,12 @@ mod tests {
 
     fn error(text: &str) -> String {
         text.parse::<ServerSpec>().unwrap_err().to_string()
+    }
+
+    #[test]
+    fn an_enterprise_version_may_be_written_like_the_tag_of_its_image() {
+        let spec: ServerSpec = "vault@1.21.1-ent.hsm".parse().unwrap();
+        assert_eq!(spec.to_string(), "vault@1.21.1+ent.hsm");
     }
 
     #[test]

@@ -1,16 +1,19 @@
 //! Finds the nodes of a cluster with read requests only. The token is sent to the node that the user named, and to no other.
 //!
 //! Raft knows the cluster address of every member. `sys/ha-status` adds the API address of the members that are up. For the
-//! others the API address is a guess, and the written file says so.
+//! others the API address is a guess, and the written file says so. Without Raft, or without the right to read
+//! its configuration, `sys/ha-status` is the only list.
 
 use super::connection::{Connection, api_address};
 use crate::error::CommandError;
 use reqwest::{Method, Url};
 use serde_json::Value;
 use vaultquake_client::{Client, ClientError, explain_unreachable};
-use vaultquake_cluster::backend::attach::product_of;
+use vaultquake_cluster::backend::attach::unusable;
+use vaultquake_model::identify_product;
 
 pub(super) struct Discovery {
+    /// For the guess of a systemd unit.
     pub product: &'static str,
     pub cluster_id: Option<String>,
     /// Whether a restarted node is sealed.
@@ -47,6 +50,9 @@ pub(super) async fn discover(connection: &Connection) -> Result<Discovery, Comma
     }
     // A standby responds with a status other than 200.
     let health = client.call(Method::GET, "sys/health", None).await.map_err(CommandError::setup)?.body;
+    if let Some(why) = unusable(&health) {
+        return Err(CommandError::setup(format!("the node at {url} {why}")));
+    }
     let (mut nodes, incomplete) = match token {
         Some(token) => match members(&client.with_token(token), url).await {
             Ok(nodes) => (nodes, None),
@@ -70,7 +76,7 @@ pub(super) async fn discover(connection: &Connection) -> Result<Discovery, Comma
         keep_one_leader(&mut nodes);
     }
     Ok(Discovery {
-        product: product_of(&health),
+        product: identify_product(&health).unwrap_or("vault"),
         cluster_id: health["cluster_id"].as_str().map(str::to_owned),
         needs_keys: status["type"] == "shamir",
         nodes,
@@ -78,15 +84,18 @@ pub(super) async fn discover(connection: &Connection) -> Result<Discovery, Comma
     })
 }
 
-/// Every member of the Raft cluster.
+/// Every member of the cluster.
 async fn members(client: &Client, asked: &str) -> Result<Vec<DiscoveredNode>, ClientError> {
     let path = "sys/storage/raft/configuration";
-    let raft = client.get(path).await?.body;
+    let raft = client.call(Method::GET, path, None).await?.body;
     let servers = raft["data"]["config"]["servers"].as_array().filter(|servers| !servers.is_empty());
-    let servers = servers.ok_or_else(|| ClientError::NoAnswer {
-        what: format!("GET {path}"),
-        why: "the answer lists no servers".to_owned(),
-    })?;
+    let Some(servers) = servers else {
+        let status = client.get("sys/ha-status").await?.body;
+        return running_nodes(&status["data"]["nodes"], asked).ok_or_else(|| ClientError::NoAnswer {
+            what: "GET sys/ha-status".to_owned(),
+            why: "the response lists no nodes".to_owned(),
+        });
+    };
     let status = client.call(Method::GET, "sys/ha-status", None).await?.body;
     let nodes = status["data"]["nodes"].as_array().map(Vec::as_slice).unwrap_or_default();
     let found = servers.iter().enumerate().filter_map(|(index, server)| {
@@ -121,6 +130,30 @@ async fn members(client: &Client, asked: &str) -> Result<Vec<DiscoveredNode>, Cl
         })
     });
     Ok(found.collect())
+}
+
+/// The nodes in `sys/ha-status`. A name or an address that several of them report, such as that of a load balancer, is
+/// not used.
+fn running_nodes(nodes: &Value, asked: &str) -> Option<Vec<DiscoveredNode>> {
+    let nodes = nodes.as_array().filter(|nodes| !nodes.is_empty())?;
+    let own = |node: &Value, field: &str| {
+        let is_own = nodes.iter().filter(|other| other[field] == node[field]).count() == 1;
+        node[field].as_str().filter(|_| is_own).map(str::to_owned)
+    };
+    let names: Option<Vec<String>> =
+        nodes.iter().map(|node| own(node, "hostname").filter(|id| is_id(id))).collect();
+    let found = nodes.iter().enumerate().map(|(index, node)| {
+        let told = own(node, "api_address").and_then(|address| api_address(&address));
+        let remarks = [(node["active_node"] == true, "leads"), (told.is_none(), "its address is a guess")];
+        let guess = || guessed(asked, without_scheme(node["cluster_address"].as_str()?));
+        Some(DiscoveredNode {
+            id: names.as_ref().map_or_else(|| format!("n{}", index + 1), |names| names[index].clone()),
+            api_addr: told.or_else(guess)?,
+            remarks: remarks.iter().filter(|remark| remark.0).map(|remark| remark.1.to_owned()).collect(),
+            answers: false,
+        })
+    });
+    found.collect()
 }
 
 fn without_scheme(url: &str) -> &str {
@@ -192,6 +225,23 @@ mod tests {
         assert_eq!(guessed(asked, "[fd00::2]:8201").as_deref(), Some("https://[fd00::2]:8200"));
         assert_eq!(guessed(asked, "").as_deref(), None);
         assert_eq!(without_scheme("https://10.0.0.12:8201"), "10.0.0.12:8201");
+    }
+
+    #[test]
+    fn without_raft_only_names_and_addresses_of_single_nodes_are_used() {
+        let found = |names: [&str; 2], hosts: [&str; 2]| {
+            let nodes = [0, 1].map(|index| {
+                serde_json::json!({
+                    "hostname": names[index],
+                    "api_address": format!("https://{}:8200", hosts[index]),
+                    "cluster_address": format!("https://10.0.0.{index}:8201"),
+                })
+            });
+            let nodes = running_nodes(&nodes.to_vec().into(), "https://lb:8200").unwrap();
+            nodes.iter().map(|node| format!("{} {}", node.id, node.api_addr)).collect::<Vec<_>>()
+        };
+        assert_eq!(found(["a", "b"], ["x", "y"]), ["a https://x:8200", "b https://y:8200"]);
+        assert_eq!(found(["a", "a"], ["lb", "lb"]), ["n1 https://10.0.0.0:8200", "n2 https://10.0.0.1:8200"]);
     }
 
     #[test]

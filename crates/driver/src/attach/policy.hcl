@@ -71,6 +71,9 @@ path "sys/leases/revoke-prefix/auth/token/create/vq-*" { capabilities = ["create
 # cluster: upgrades and `snapshot-equal` take a snapshot. It contains the whole store, encrypted.
 path "sys/storage/raft/snapshot" { capabilities = ["read"] }
 
+# cluster: before an upgrade of Vault Enterprise, automated upgrade migration must be seen to be off.
+path "sys/storage/raft/autopilot/configuration" { capabilities = ["read"] }
+
 # cluster: scenarios with alerts.
 path "sys/metrics" { capabilities = ["read"] }
 

@@ -29,6 +29,8 @@ mod tests {
     const ASKED: &[(&str, &[&str])] = &[
         ("auth/token/lookup-self", &["read"]),
         ("sys/storage/raft/autopilot/state", &["read"]),
+        ("sys/storage/raft/autopilot/configuration", &["read"]),
+        ("sys/ha-status", &["read"]),
         ("sys/mounts/vq-0a1b2c-secret", &["update", "delete"]),
         ("sys/mounts/vq-0a1b2c-pki/tune", &["update"]),
         ("vq-0a1b2c-secret/data/tenants/a", &["create", "read", "update"]),

@@ -57,7 +57,7 @@ pub async fn take(client: &Client, options: &Options) -> Result<Inventory, Clien
     let server_version = health["version"].as_str().unwrap_or_default().to_owned();
     let mut inventory = Inventory {
         version: INVENTORY_VERSION,
-        product: product(&server_version, health.get("enterprise").is_some()).to_owned(),
+        product: product(&health).to_owned(),
         server_version,
         took_ms: 0.0,
         nodes: voters(client).await,
@@ -96,13 +96,11 @@ pub async fn take(client: &Client, options: &Options) -> Result<Inventory, Clien
     Ok(inventory)
 }
 
-/// Only Vault's health check says whether it is the Enterprise edition. Old versions of Vault do not say it either,
-/// but OpenBao began with version 2.
-fn product(version: &str, says_enterprise: bool) -> &'static str {
-    if says_enterprise || version.starts_with("1.") || version.starts_with("0.") {
-        "Vault"
-    } else {
-        "OpenBao"
+fn product(health: &serde_json::Value) -> &'static str {
+    match vaultquake_model::identify_product(health) {
+        Some("vault") => "Vault",
+        Some(_) => "OpenBao",
+        None => "unknown",
     }
 }
 

@@ -34,6 +34,7 @@ mod phases;
 mod quiet_periods;
 mod ramp;
 mod redundancy;
+mod removed_members;
 mod request_timing;
 mod roles;
 mod route_recovery;

@@ -1,4 +1,4 @@
-//! Whether autopilot reported that the cluster could lose as many nodes as its size allows.
+//! Whether the cluster could lose as many nodes as its size allows, by autopilot or, without one, by the nodes' health.
 
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Entry, Event};
@@ -29,12 +29,14 @@ fn voters(run: &SavedRun) -> usize {
 impl Redundancy {
     pub(super) fn of(run: &SavedRun) -> Self {
         let nodes = voters(run);
+        // Autopilot may promote non-voters of an attached cluster.
+        let may_grow = !run.info.backend_kind().owns_nodes();
         let mut changes: Vec<(f64, bool)> = run
             .journal
             .iter()
             .filter_map(|entry| match entry.event {
                 Event::Redundancy { voters, healthy, failure_tolerance } => {
-                    let full = usize::from(voters) == nodes
+                    let full = (usize::from(voters) == nodes || may_grow && usize::from(voters) > nodes)
                         && healthy == voters
                         && usize::from(failure_tolerance) >= nodes.saturating_sub(1) / 2;
                     Some((entry.t_ms, full))
@@ -111,6 +113,15 @@ mod tests {
         assert_eq!(full_from(20.2e3, 19e3), Some(9e3));
         let lost = Redundancy { changes: vec![(1e3, true), (20e3, false)], heard_ms };
         assert_eq!(lost.full_from(8e3, 20.1e3), None, "autopilot never took it back");
+    }
+
+    #[test]
+    fn a_promoted_non_voter_adds_to_the_redundancy_of_an_attached_cluster() {
+        let said = |healthy| Event::Redundancy { voters: 4, healthy, failure_tolerance: 1 };
+        let mut run = steady_run().event(5e3, said(3)).event(7e3, said(4)).build();
+        run.info.backend = "attach".into();
+        let redundancy = Redundancy::of(&run);
+        assert_eq!((redundancy.full_at(6e3), redundancy.full_at(8e3)), (Some(false), Some(true)));
     }
 
     #[test]

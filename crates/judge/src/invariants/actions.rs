@@ -67,7 +67,8 @@ fn excuse(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> O
     if changes && is_refused_later && facts.faults.iter().any(|fault| fault.is_felt_in(first_ms, end_ms)) {
         return Some("an earlier attempt during a fault may have done it already".to_owned());
     }
-    let is_clear = ended.status.is_some_and(|status| (200..500).contains(&status) && status != 307);
+    let is_clear =
+        ended.status.is_some_and(|status| (200..500).contains(&status) && ![307, 412].contains(&status));
     let from_ms = ended.sent_ms - FELT_FOR_MS;
     let fault = facts.faults.iter().find(|fault| fault.is_felt_in(from_ms, end_ms));
     if let Some(fault) = fault.filter(|_| !is_clear) {

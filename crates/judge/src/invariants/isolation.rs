@@ -26,9 +26,10 @@ fn probes<'f>(facts: &Facts<'f>) -> impl Iterator<Item = (&'f Operation, Probe)>
     probing.filter_map(|op| Some((op, op.subject.as_deref()?.parse().ok()?)))
 }
 
-/// Whether the node decided about the request: it was served, or refused for a reason other than load.
+/// Whether the node decided about the request: it was served, or refused for a reason other than load or lag.
 fn is_answered(op: &Operation) -> bool {
-    op.is_ok() || op.outcome == Outcome::Failed && op.status.is_some_and(|status| status != 429)
+    op.is_ok()
+        || op.outcome == Outcome::Failed && op.status.is_some_and(|status| ![412, 429].contains(&status))
 }
 
 pub fn check(facts: &Facts) -> Checked {
@@ -244,7 +245,7 @@ mod tests {
                     secret";
         fails(at(Requester::Invented, 404), hint);
         // The node could not decide, or was too busy. That is no leak.
-        for status in [500, 503, 307, 429, 400] {
+        for status in [500, 503, 307, 412, 429, 400] {
             assert_eq!(verdict(check, &run(at(Requester::Tenant(1), status))).0, Verdict::Pass, "{status}");
         }
     }

@@ -57,8 +57,13 @@ pub fn check(facts: &Facts) -> Checked {
     if !silent.is_empty() {
         doubts.push(format!("{} were not answered by every node", silent.len()));
     }
-    let forwarded = if facts.forwarding().is_empty() { String::new() } else { FORWARDED.to_owned() };
     let followed = facts.followed(t_ms);
+    let forwarded = match followed.first() {
+        _ if facts.forwarding().is_empty() => String::new(),
+        // Only a leader without Raft has committed nothing.
+        Some(AppliedIndex { goal: 0, .. }) => SHARED.to_owned(),
+        _ => FORWARDED.to_owned(),
+    };
     violations.extend(followed.iter().filter_map(lagging));
     if !forwarded.is_empty() && (followed.is_empty() || followed.iter().any(|one| one.applied.is_none())) {
         doubts.push("not every follower reported its applied Raft index".to_owned());
@@ -70,6 +75,8 @@ pub fn check(facts: &Facts) -> Checked {
 
 const FORWARDED: &str = "followers forwarded every request to the leader, so their data could not be compared; their \
                          applied Raft index was compared instead";
+
+const SHARED: &str = "followers forwarded every request to the leader, and have no storage of their own";
 
 /// A standby that forwards requests and did not apply what the leader had committed.
 fn lagging(AppliedIndex { node, goal, applied }: &AppliedIndex) -> Option<Violation> {

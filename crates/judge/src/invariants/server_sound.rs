@@ -172,6 +172,9 @@ fn excuse(
     is_another_gone: bool,
 ) -> Option<String> {
     let t_ms = entry.t_ms;
+    if facts.removed_members().contains_key(&not_back.node) {
+        return Some("because it is no longer a member".to_owned());
+    }
     if is_another_gone {
         return Some("and neither did another node".to_owned());
     }

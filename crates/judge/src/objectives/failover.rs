@@ -195,6 +195,7 @@ pub fn recovery(facts: &Facts, bound: Bound) -> Measurement {
                 ),
                 None => format!("not every voter was healthy {ended}"),
             };
+            let why = facts.describe_removed_members().unwrap_or(why);
             Measurement { samples: 1, verdict, ..Measurement::unknown(why) }
         }
     }

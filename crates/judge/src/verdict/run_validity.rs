@@ -163,6 +163,9 @@ fn surroundings(facts: &Facts) -> Vec<String> {
             None => format!("{} (time limit of the recovery: {within})", recovery.note),
         });
     }
+    if let Some(removed) = facts.describe_removed_members().filter(|removed| *removed != recovery.note) {
+        reasons.push(removed);
+    }
     for (kind, writes) in [("reads or logins", false), ("writes", true)] {
         let loads = || facts.loads.iter().filter(|load| load.load.workload.stores_a_version() == writes);
         if loads().next().is_none() {

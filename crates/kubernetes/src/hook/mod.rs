@@ -266,15 +266,17 @@ async fn start(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
     }
 }
 
-/// The same image with another version. A suffix of the old tag, such as `-ubi`, stays.
+/// The same image with another version. A suffix of the old tag, such as `-ubi`, stays. A tag has `-ent` where
+/// the version has `+ent`.
 fn with_version(image: &str, version: &str) -> String {
     let image = image.split('@').next().unwrap_or_default();
     let (repository, tag) = match image.rsplit_once(':') {
         Some((repository, tag)) if !tag.contains('/') => (repository, tag),
         _ => (image, ""),
     };
-    let suffix = tag.split_once('-').map_or(String::new(), |(_, suffix)| format!("-{suffix}"));
-    format!("{repository}:{version}{suffix}")
+    let is_replaced = |part: &str| version.contains('+') && part.starts_with("ent");
+    let suffixes = tag.split('-').skip(1).filter(|part| !is_replaced(part));
+    suffixes.fold(format!("{repository}:{}", version.replace('+', "-")), |image, suffix| image + "-" + suffix)
 }
 
 async fn upgrade(api: &KubeApi, order: &Order<'_>) -> Result<String, KubeError> {
@@ -329,6 +331,10 @@ mod tests {
             ("vault:1.21.0@sha256:00", "vault:2.7.2"),
         ] {
             assert_eq!(with_version(image, "2.7.2"), new);
+        }
+        for (tag, new) in [("1.20.4-ent", "1.21.1-ent"), ("1.20.4-ent-ubi", "1.21.1-ent-ubi")] {
+            let image = |tag| format!("hashicorp/vault-enterprise:{tag}");
+            assert_eq!(with_version(&image(tag), "1.21.1+ent"), image(new));
         }
     }
 }

@@ -241,13 +241,19 @@ pub enum Event {
         term: u64,
         leader: NodeId,
     },
-    /// The cluster's redundancy, as autopilot reports it; written when it changes.
+    /// The cluster's redundancy, as autopilot reports it; written when it changes. Without autopilot every node counts as
+    /// a voter, and it is also written once a second.
     Redundancy {
         voters: u8,
         healthy: u8,
         failure_tolerance: u8,
     },
-    /// `sys/health?standbyok=true` of one node. Status 0: no response within the deadline.
+    /// Autopilot no longer lists a member, or lists it again. `node` is its id in Raft.
+    Membership {
+        node: NodeId,
+        is_member: bool,
+    },
+    /// The health check of one node, which standbys pass. Status 0: no response within the deadline.
     Health {
         node: NodeId,
         status: u16,

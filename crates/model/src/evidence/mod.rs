@@ -8,6 +8,7 @@ pub(crate) mod journal;
 pub(crate) mod node_agreement;
 pub(crate) mod node_exit;
 pub(crate) mod operation;
+pub(crate) mod product;
 pub(crate) mod run_info;
 pub(crate) mod settings_change;
 pub(crate) mod upgrade;

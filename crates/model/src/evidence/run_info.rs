@@ -85,12 +85,15 @@ pub struct Server {
 
 impl Server {
     /// Whether an entry in a list of known differences or findings concerns this server. `1.21` means every
-    /// release of that series, and `1.21.1` only that one. The version may begin with `v`, as in a tag.
+    /// release of that series, and `1.21.1` only that one. The version may begin with `v`, as in a tag. An entry
+    /// without an edition such as `+ent` concerns all editions.
     pub fn is_release(&self, product: &str, named: &str) -> bool {
         fn plain(version: &str) -> &str {
             version.strip_prefix('v').unwrap_or(version)
         }
         let (version, named) = (plain(&self.version), plain(named));
+        let version =
+            if named.contains('+') { version } else { version.split('+').next().unwrap_or(version) };
         let is_series = named.matches('.').count() == 1;
         let of_series = || version.strip_prefix(named).is_some_and(|rest| rest.starts_with('.'));
         self.product == product && (version == named || is_series && of_series())

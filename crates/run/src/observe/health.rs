@@ -1,4 +1,4 @@
-//! Requests `sys/health?standbyok=true` from one node four times a second, which gives enough samples for a
+//! Requests `sys/health` from one node four times a second, which gives enough samples for a
 //! p99. This is the documented health check, and also the readiness probe by which a Kubernetes service
 //! routes.
 
@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use tokio::time::{MissedTickBehavior, interval_at};
 use vaultquake_client::LoadClient;
 use vaultquake_cluster::backend::ClusterView;
+use vaultquake_cluster::bootstrap::HEALTH_CHECK;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, NodeId};
 
@@ -28,7 +29,7 @@ pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<Clu
     loop {
         ticks.tick().await;
         let asked_ms = journal.now_ms();
-        let response = client.get("sys/health?standbyok=true", None, DEADLINE).await;
+        let response = client.get(HEALTH_CHECK, None, DEADLINE).await;
         let status = response.map_or(0, |response| response.status);
         let latency_ms = journal.now_ms() - asked_ms;
         journal.write(Event::Health { node: node.clone(), status, latency_ms });

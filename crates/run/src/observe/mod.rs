@@ -32,6 +32,7 @@ mod file_scan;
 mod forwarding;
 mod health;
 mod read_back;
+mod redundancy;
 mod roles;
 mod server_logs;
 mod term;
@@ -54,7 +55,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use vaultquake_client::LoadClient;
-use vaultquake_cluster::backend::{Cluster, ClusterView, ParallelRuns};
+use vaultquake_cluster::backend::{Cluster, ClusterView, HealthSource, ParallelRuns};
+use vaultquake_cluster::bootstrap::NodeHealth;
 use vaultquake_cluster::services::Database;
 use vaultquake_load::DedicatedRuntime;
 use vaultquake_model::Event;
@@ -70,7 +72,7 @@ pub struct Observers {
 }
 
 impl Observers {
-    /// `root_token` reads the term and the redundancy from autopilot. Without it they stay unknown.
+    /// `root_token` reads the term and the redundancy. Without it they stay unknown.
     pub fn start(
         cluster: Arc<dyn Cluster>,
         siblings: ParallelRuns,
@@ -92,8 +94,18 @@ impl Observers {
             wires.push(wire()?.waiting_for_quotas());
         }
         tasks.spawn(exits::watch(cluster.clone(), view.clone(), journal.clone()));
-        if let Some(token) = root_token {
-            tasks.spawn_on(term::watch(wires, view, token.to_owned(), journal.clone()), asking.handle());
+        match (root_token, cluster.health_source()) {
+            (None, _) => {}
+            (Some(token), HealthSource::Autopilot) => {
+                tasks.spawn_on(term::watch(wires, view, token.to_owned(), journal.clone()), asking.handle());
+            }
+            (Some(token), HealthSource::Nodes { lists_standbys, needs_majority }) => {
+                let health = NodeHealth::new(cluster.nodes(), token, lists_standbys)?;
+                tasks.spawn_on(
+                    redundancy::watch(health, needs_majority, view, journal.clone()),
+                    asking.handle(),
+                );
+            }
         }
         if let Some(database) = database {
             tasks.spawn(database_roles::watch(database, journal.clone()));

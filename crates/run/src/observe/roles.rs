@@ -71,6 +71,7 @@ impl Poller {
 struct Leader {
     #[serde(default)]
     is_self: bool,
+    ha_enabled: Option<bool>,
     #[serde(default)]
     raft_applied_index: u64,
     #[serde(default)]
@@ -134,7 +135,9 @@ fn read(response: Option<RawResponse>) -> Seen {
     let Some(response) = response else { return (Role::Unreachable, None) };
     match (response.status, serde_json::from_slice::<Leader>(&response.body)) {
         (200, Ok(leader)) => {
-            let role = if leader.is_self { Role::Active } else { Role::Standby };
+            // A server without high availability is always active.
+            let role =
+                if leader.is_self || leader.ha_enabled == Some(false) { Role::Active } else { Role::Standby };
             (role, Some((leader.raft_applied_index, leader.raft_committed_index)))
         }
         (503, _) => (Role::Sealed, None),

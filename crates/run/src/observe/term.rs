@@ -1,9 +1,9 @@
-//! Reads term, leader and redundancy from autopilot on the active node. The term is read about once a second.
+//! Reads term, leader, members and redundancy from autopilot on the active node. The term is read about once a second.
 //! The redundancy is written when it changes. From the first fault on it is read five times a second.
 
 use super::is_due;
 use serde::Deserialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::{MissedTickBehavior, interval};
@@ -35,10 +35,50 @@ struct Server {
     healthy: bool,
 }
 
+/// The members that autopilot has reported in this run.
+#[derive(Default)]
+struct Members {
+    /// Whether each is still listed.
+    listed: BTreeMap<String, bool>,
+    have_voted: BTreeSet<String>,
+}
+
+impl Members {
+    /// Returns the members that have left or come back, with whether they are members now.
+    fn update(&mut self, state: &State) -> Vec<(String, bool)> {
+        self.have_voted.extend(state.voters.iter().cloned());
+        let mut changes = Vec::new();
+        // The state of an autopilot that has only just started can be empty.
+        if !state.servers.contains_key(&state.leader) {
+            return changes;
+        }
+        for id in state.servers.keys() {
+            self.listed.entry(id.clone()).or_insert(true);
+        }
+        for (id, listed) in &mut self.listed {
+            if *listed != state.servers.contains_key(id) {
+                *listed = !*listed;
+                changes.push((id.clone(), *listed));
+            }
+        }
+        changes
+    }
+
+    /// Voters, healthy voters and failure tolerance. A voter that was demoted or removed counts as an unhealthy voter
+    /// until it is a healthy member again. Otherwise a promoted non-voter would hide a node that never came back.
+    fn redundancy(&self, state: &State) -> (u8, u8, u8) {
+        let is_healthy = |id: &&String| state.servers.get(*id).is_some_and(|server| server.healthy);
+        let lost = self.have_voted.iter().filter(|id| !state.voters.contains(id) && !is_healthy(id)).count();
+        let healthy = state.voters.iter().filter(is_healthy).count();
+        ((state.voters.len() + lost) as u8, healthy as u8, state.failure_tolerance)
+    }
+}
+
 pub async fn watch(wires: Vec<LoadClient>, view: Arc<ClusterView>, token: String, journal: Journal) {
     let mut ticks = interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut last_redundancy = None;
+    let mut members = Members::default();
     let mut term_due = Instant::now();
     loop {
         ticks.tick().await;
@@ -52,9 +92,10 @@ pub async fn watch(wires: Vec<LoadClient>, view: Arc<ClusterView>, token: String
             continue;
         };
         let Ok(Body { data }) = serde_json::from_slice(&response.body) else { continue };
-        let healthy =
-            data.voters.iter().filter(|id| data.servers.get(*id).is_some_and(|server| server.healthy));
-        let redundancy = (data.voters.len() as u8, healthy.count() as u8, data.failure_tolerance);
+        for (node, is_member) in members.update(&data) {
+            journal.write(Event::Membership { node: NodeId(node), is_member });
+        }
+        let redundancy = members.redundancy(&data);
         if last_redundancy.replace(redundancy) != Some(redundancy) {
             let (voters, healthy, failure_tolerance) = redundancy;
             journal.write(Event::Redundancy { voters, healthy, failure_tolerance });
@@ -64,5 +105,36 @@ pub async fn watch(wires: Vec<LoadClient>, view: Arc<ClusterView>, token: String
         {
             journal.write(Event::Term { term: server.last_term, leader: NodeId::new(data.leader) });
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each letter is a member.
+    fn state(voters: &str, healthy: &str, unhealthy: &str) -> State {
+        let server = |id: char| (id.to_string(), Server { last_term: 1, healthy: healthy.contains(id) });
+        State {
+            failure_tolerance: 1,
+            leader: "a".into(),
+            servers: healthy.chars().chain(unhealthy.chars()).map(server).collect(),
+            voters: voters.chars().map(String::from).collect(),
+        }
+    }
+
+    #[test]
+    fn a_promoted_non_voter_does_not_hide_the_voter_that_it_replaced() {
+        let mut members = Members::default();
+        for (state, redundancy, change) in [
+            (state("abc", "abcd", ""), (3, 3, 1), None),
+            (state("abd", "abd", "c"), (4, 3, 1), None),
+            (state("abd", "abd", ""), (4, 3, 1), Some(("c".to_owned(), false))),
+            (state("abd", "abcd", ""), (3, 3, 1), Some(("c".to_owned(), true))),
+        ] {
+            assert_eq!(members.update(&state), Vec::from_iter(change));
+            assert_eq!(members.redundancy(&state), redundancy);
+        }
+        assert_eq!(members.update(&state("", "", "")), []);
     }
 }

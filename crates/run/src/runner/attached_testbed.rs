@@ -5,6 +5,7 @@ use super::RunError;
 use super::attached_clients::choose_logins;
 use super::attached_members::{Members, disturbs_nodes};
 use super::attached_services::check_services;
+use super::attached_survey::Survey;
 use super::hook_preflight::HookPreflight;
 use crate::watchdog::{self, AttachRecord, CleanupReport, Watchdog, active_node, possible_leftovers, undo};
 use std::os::unix::fs::PermissionsExt;
@@ -13,13 +14,13 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ProxySettings};
 use vaultquake_cluster::backend::attach::{AttachCluster, Consent, proxies_of, unready};
-use vaultquake_cluster::backend::{Cluster, Credentials, Node};
+use vaultquake_cluster::backend::{Cluster, Credentials, HealthSource, Node};
 use vaultquake_cluster::bootstrap::{
-    self, BootstrapError, CreatedResource, ResourceLog, find_ours, made_file, wait_for_redundancy,
+    self, BootstrapError, CreatedResource, ResourceLog, find_ours, made_file, wait_until_healthy,
 };
 use vaultquake_cluster::services::Database;
 use vaultquake_model::record::{RecordError, RunFolder};
-use vaultquake_model::{AttachFile, AttachSwitch, Scenario};
+use vaultquake_model::{AttachFile, AttachSwitch, Scenario, Server, is_active};
 
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
 const REDUNDANCY_WITHIN: Duration = Duration::from_secs(20);
@@ -112,6 +113,18 @@ impl Attached {
         proxies_of(&self.file)
     }
 
+    /// Finds out how the health of the cluster can be read, and refuses what cannot be judged or undone on it. Returns
+    /// remarks for the report.
+    pub async fn survey(&self, scenario: &Scenario, to: Option<&Server>) -> Result<Vec<String>, RunError> {
+        // The setup reports a token file that cannot be read.
+        let token = self.cluster.access().map(|access| access.root_token).unwrap_or_default();
+        let survey = Survey::of(&self.cluster, &token).await?;
+        let checked = survey.check(scenario, to, self.may_move());
+        checked.map_err(|what| RunError::Unsupported { backend: "attach", what })?;
+        self.cluster.found_health_source(survey.source);
+        Ok(survey.remark().into_iter().collect())
+    }
+
     /// Checks that the cluster is healthy, then sets up the blueprint. All names begin with `prefix`.
     pub async fn bring_up(
         &self,
@@ -143,29 +156,7 @@ impl Attached {
             .map_err(|error| RunError::SetUp(format!("the token is not accepted: {error}")))?;
         steps.step(&format!("attach to {} nodes, {} leads", nodes.len(), leader.id), began.elapsed());
 
-        let began = Instant::now();
-        let path = "sys/storage/raft/autopilot/state";
-        // With a node down, the others must be able to go on without it.
-        let patience = if disturbs_nodes(scenario) { VOTES_WITHIN } else { Duration::ZERO };
-        let (autopilot, members) = loop {
-            let autopilot = operator.call(reqwest::Method::GET, path, None).await?;
-            let members = Members::of(&autopilot.body["data"]);
-            if !members.is_some_and(Members::may_grow) || began.elapsed() >= patience {
-                break (autopilot, members);
-            }
-            tokio::time::sleep(LOOK_EVERY).await;
-        };
-        if let Some(members) = members.filter(|_| autopilot.is_success()) {
-            if disturbs_nodes(scenario) {
-                members.check(nodes.len()).map_err(RunError::SetUp)?;
-            }
-            self.cluster.found_voters(members.voters);
-            wait_for_redundancy(&operator, members.voters, REDUNDANCY_WITHIN).await?;
-            steps.step(&format!("{} healthy voters", members.voters), began.elapsed());
-        } else {
-            let why = format!("redundancy is not known: autopilot answered {}", autopilot.status);
-            steps.step(&why, began.elapsed());
-        }
+        self.check_members(scenario, &operator, &access.root_token, steps).await?;
         if let Some(there) = find_ours(&operator).await?.iter().find(|made| made.name().starts_with(prefix)) {
             let why =
                 format!("{} already exists from a run with the same id: start the run again", there.name());
@@ -177,6 +168,7 @@ impl Attached {
             cluster: &self.cluster,
             folder: &self.folder,
             operator: &operator,
+            token: &access.root_token,
             leader: &leader.id,
         };
         trial.run(scenario, &access, steps).await?;
@@ -192,6 +184,38 @@ impl Attached {
         )
         .await?;
         Ok(access)
+    }
+
+    /// Checks that the attach file names the nodes that the scenario needs, and waits until they are healthy.
+    async fn check_members(
+        &self,
+        scenario: &Scenario,
+        operator: &Client,
+        token: &str,
+        steps: &dyn bootstrap::Progress,
+    ) -> Result<(), RunError> {
+        let (began, source) = (Instant::now(), self.cluster.health_source());
+        let named = self.cluster.nodes().len();
+        // With a node down, the others must be able to go on without it.
+        let patience = if disturbs_nodes(scenario) { VOTES_WITHIN } else { Duration::ZERO };
+        let members = loop {
+            let members = Members::read(operator, source, named).await?;
+            if !members.may_grow || began.elapsed() >= patience {
+                break members;
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        };
+        if disturbs_nodes(scenario) {
+            members.check(named, scenario).map_err(RunError::SetUp)?;
+        }
+        let (count, what) = match source {
+            HealthSource::Autopilot => (members.voters, "voters"),
+            HealthSource::Nodes { .. } => (named, "nodes"),
+        };
+        self.cluster.found_voters(count);
+        wait_until_healthy(self.cluster.as_ref(), operator, token, REDUNDANCY_WITHIN).await?;
+        steps.step(&format!("{count} healthy {what}"), began.elapsed());
+        Ok(())
     }
 
     /// Creates an audit device for the time of the run, if the attach file names a folder for its file.
@@ -228,7 +252,7 @@ impl Attached {
         let (mut leaders, mut elsewhere) = (Vec::new(), None);
         for node in nodes {
             let said = Client::new(&node.endpoint)?.get("sys/leader").await?.body;
-            if said["is_self"] == true {
+            if is_active(&said) {
                 leaders.push(node.id.as_str());
             }
             let address = said["leader_address"].as_str().filter(|address| !address.is_empty());

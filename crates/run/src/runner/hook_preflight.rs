@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::backend::{Ability, Cluster, Credentials, HostFault, Hosts, Signal};
-use vaultquake_cluster::bootstrap::{self, wait_for_redundancy};
+use vaultquake_cluster::bootstrap::{self, HEALTH_CHECK, wait_until_healthy};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{HookName, NodeId, Scenario};
 
@@ -21,6 +21,7 @@ pub(super) struct HookPreflight<'a> {
     pub folder: &'a RunFolder,
     /// A client of the leader.
     pub operator: &'a Client,
+    pub token: &'a str,
     pub leader: &'a NodeId,
 }
 
@@ -244,19 +245,14 @@ impl HookPreflight<'_> {
     async fn serves(&self, id: &NodeId) -> Result<(), String> {
         let node = self.cluster.node(id).ok_or_else(|| format!("there is no node {id}"))?;
         let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
-        let path = "sys/health?standbyok=true&perfstandbyok=true";
         let what = format!("{id} serves");
         let healthy = wait_until(&what, SERVES_WITHIN, LOOK_EVERY, || async {
-            let response = client.call(Method::GET, path, None).await.map_err(|error| error.to_string())?;
+            let response =
+                client.call(Method::GET, HEALTH_CHECK, None).await.map_err(|error| error.to_string())?;
             if response.is_success() { Ok(()) } else { Err(format!("its health is {}", response.status)) }
         });
         healthy.await.map_err(|error| error.to_string())?;
-        let path = "sys/storage/raft/autopilot/state";
-        let known = self.operator.call(Method::GET, path, None).await;
-        if !known.is_ok_and(|response| response.body["data"]["voters"].is_array()) {
-            return Ok(());
-        }
-        let whole = wait_for_redundancy(self.operator, self.cluster.voters(), SERVES_WITHIN);
+        let whole = wait_until_healthy(self.cluster, self.operator, self.token, SERVES_WITHIN);
         whole.await.map_err(|error| error.to_string())
     }
 }
@@ -334,8 +330,13 @@ mod tests {
         let cluster = cluster.watched_by(Box::new(|| Ok(())));
         let operator = Client::new(&cluster.nodes()[0].endpoint).unwrap();
         let leader = fake.n1();
-        let trial =
-            HookPreflight { cluster: &cluster, folder: &folder, operator: &operator, leader: &leader };
+        let trial = HookPreflight {
+            cluster: &cluster,
+            folder: &folder,
+            operator: &operator,
+            token: "",
+            leader: &leader,
+        };
         let access = Credentials { threshold: 1, ..Credentials::default() };
         let told = Told::default();
         let done = trial.run(&scenario(faults), &access, &told).await;

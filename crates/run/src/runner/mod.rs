@@ -23,6 +23,7 @@ mod alerts;
 mod attached_clients;
 mod attached_members;
 mod attached_services;
+mod attached_survey;
 mod attached_testbed;
 mod before_after_nodes;
 mod blame_server;
@@ -47,6 +48,7 @@ mod testbed;
 mod timeline;
 mod token_renewal;
 mod under_load;
+mod upgrade_advice;
 
 pub use before_after_nodes::{SidesPlan, compare_sides};
 pub use copy_inspection::inventory_of_snapshot;

@@ -5,7 +5,7 @@ use super::copy_inspection::{inspect_copy_after_run, with_kms_of_copy};
 use super::sizing::longest;
 use super::slow_steps::noting_quotas;
 use super::under_load::Run;
-use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan};
+use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan, upgrade_advice};
 use crate::fault::of_step;
 use crate::observe::RunFiles;
 use std::sync::Arc;
@@ -124,9 +124,12 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String, started_at: jiff::Timesta
     let scenario = &request.scenario;
     check_abilities(scenario, ground.cluster.as_ref())?;
     check_tokens(scenario)?;
-    check_product(request, ground)?;
+    let mut remarks = ground.survey(scenario, request.upgraded_to.as_ref()).await?;
+    remarks.extend(upgrade_advice::remarks(scenario, &request.first_server(ground), ground.is_attached()));
+    remarks.iter().for_each(|remark| progress.note(remark));
     actions::prepare(scenario, ground)?;
-    let info = describe(request, run_id, started_at, ground);
+    let mut info = describe(request, run_id, started_at, ground);
+    info.overrides.extend(remarks);
     folder.write_whole("run.json", &serde_json::to_vec_pretty(&info).expect("model types serialise"))?;
     scenario.blueprint_file.as_deref().map_or(Ok(()), |file| folder.keep_blueprint(file))?;
 
@@ -145,7 +148,10 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String, started_at: jiff::Timesta
     match brought_up {
         None => Ok(()),
         Some(Err(error)) => Err(error),
-        Some(Ok((access, database))) => with_kms_of_copy(ground, stop, run.run_load(access, database)).await,
+        Some(Ok((access, database))) => {
+            upgrade_advice::disable_migration(scenario, &info.server, ground, &access.root_token).await?;
+            with_kms_of_copy(ground, stop, run.run_load(access, database)).await
+        }
     }
 }
 
@@ -190,22 +196,6 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
         }
     }
     Ok(())
-}
-
-/// An attached cluster moves to another product only if its owner allows it, because there is no way back once that has led.
-fn check_product(request: &RunRequest, testbed: &Testbed) -> Result<(), RunError> {
-    let products = testbed.server_product().zip(request.upgraded_to.as_ref());
-    match products.filter(|(now, to)| *now != to.product && !testbed.may_move()) {
-        None => Ok(()),
-        Some((now, to)) => {
-            let what = format!(
-                "the nodes are {now} and would become {}, which only a snapshot can undo: rehearse it on a cluster that Vaultquake \
-                 starts, or write `allow_move: true` into the attach file",
-                to.product
-            );
-            Err(RunError::Unsupported { backend: "attach", what })
-        }
-    }
 }
 
 /// Tokens can be renewed, but not beyond the maximum of their role.

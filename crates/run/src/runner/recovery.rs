@@ -7,7 +7,7 @@ use crate::observe;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::ClusterView;
-use vaultquake_cluster::bootstrap::wait_for_redundancy;
+use vaultquake_cluster::bootstrap::wait_until_healthy;
 use vaultquake_load::LoadEngine;
 use vaultquake_model::{SUCCESSES_MIN, Scenario};
 
@@ -33,11 +33,11 @@ pub(super) async fn record_redundancy(
         let left = within.saturating_sub(began.elapsed()).min(Duration::from_secs(5));
         if let Some(leader) = view.leader()
             && let Ok(client) = Client::new(&nodes[leader].endpoint)
+            && wait_until_healthy(faults.cluster.as_ref(), &client, &faults.access.root_token, left)
+                .await
+                .is_ok()
         {
-            let operator = client.with_token(&faults.access.root_token);
-            if wait_for_redundancy(&operator, faults.cluster.voters(), left).await.is_ok() {
-                break;
-            }
+            break;
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
     }

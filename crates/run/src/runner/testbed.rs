@@ -351,6 +351,18 @@ impl Testbed {
         self.attached.as_ref().map(|attached| attached.cluster.product())
     }
 
+    /// Refuses what cannot be judged or undone on an attached cluster. Returns remarks for the report.
+    pub(super) async fn survey(
+        &self,
+        scenario: &Scenario,
+        to: Option<&Server>,
+    ) -> Result<Vec<String>, RunError> {
+        match &self.attached {
+            Some(attached) => attached.survey(scenario, to).await,
+            None => Ok(Vec::new()),
+        }
+    }
+
     pub fn may_move(&self) -> bool {
         self.attached.as_ref().is_some_and(Attached::may_move)
     }

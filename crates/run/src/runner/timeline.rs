@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 use vaultquake_client::Client;
-use vaultquake_cluster::bootstrap::wait_for_redundancy;
+use vaultquake_cluster::bootstrap::wait_until_healthy;
 use vaultquake_cluster::machine::poll_for;
 use vaultquake_load::{FailoverProbe, LoadEngine};
 use vaultquake_model::{Event, FaultKind, LinkFault, NodeId, Step, Target, When};
@@ -279,9 +279,9 @@ impl Timeline {
             };
             let nodes = self.faults.cluster.nodes();
             let Ok(client) = Client::new(&nodes[leader].endpoint) else { return false };
-            let operator = client.with_token(&self.faults.access.root_token);
+            let token = &self.faults.access.root_token;
             let left = self.settle_within.saturating_sub(began.elapsed()).min(Duration::from_secs(5));
-            if wait_for_redundancy(&operator, self.faults.cluster.voters(), left).await.is_ok() {
+            if wait_until_healthy(self.faults.cluster.as_ref(), &client, token, left).await.is_ok() {
                 return true;
             }
         }

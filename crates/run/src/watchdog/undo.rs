@@ -302,7 +302,7 @@ pub async fn active_node(nodes: &[Node], within: Duration) -> Result<&Node, Clie
             let Ok(client) = Client::new(&node.endpoint) else { continue };
             let asked = tokio::time::timeout(Duration::from_secs(1), client.get("sys/leader")).await;
             if let Ok(Ok(response)) = asked
-                && response.body["is_self"] == true
+                && vaultquake_model::is_active(&response.body)
             {
                 return Ok(node);
             }

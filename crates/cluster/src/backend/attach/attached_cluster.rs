@@ -5,7 +5,8 @@ use super::disposable_check::{Consent, health, judge, product_of, read_cluster_i
 use super::intent_log::{IntentLog, OpenFault, intents_file};
 use super::run_hook::{HookRunner, output_folder};
 use crate::backend::{
-    Ability, Cluster, ClusterError, Credentials, FaultEvidence, Hosts, Node, NodeFiles, Signal, capabilities,
+    Ability, Cluster, ClusterError, Credentials, FaultEvidence, HealthSource, Hosts, Node, NodeFiles, Signal,
+    capabilities,
 };
 use async_trait::async_trait;
 use std::path::{Path, PathBuf};
@@ -33,6 +34,9 @@ pub struct AttachCluster {
     /// The version to which nodes are upgraded, if the run upgrades them.
     upgrade_to: Option<String>,
     voters: OnceLock<usize>,
+    /// The type of the storage, unless it is Raft.
+    shared_storage: Option<String>,
+    health_source: OnceLock<HealthSource>,
     /// The file to which our own audit device writes, if there is one.
     own_audit: OnceLock<PathBuf>,
 }
@@ -76,7 +80,7 @@ impl AttachCluster {
         }
         let cluster_id = first.map(|(_, id)| id.clone()).or(recorded);
         let (mut version, mut unseals_itself, mut threshold) = (String::new(), false, 0);
-        let mut product = "openbao";
+        let (mut product, mut shared_storage) = ("unknown", None);
         for node in &nodes {
             let Some(health) = health(node).await else { continue };
             version = health["version"].as_str().unwrap_or_default().to_owned();
@@ -84,6 +88,8 @@ impl AttachCluster {
             if let Ok(status) = Client::new(&node.endpoint)?.get("sys/seal-status").await {
                 unseals_itself = status.body["type"].as_str().is_some_and(|kind| kind != "shamir");
                 threshold = status.body["t"].as_u64().unwrap_or(0) as usize;
+                let storage = status.body["storage_type"].as_str();
+                shared_storage = storage.filter(|kind| !["raft", ""].contains(kind)).map(str::to_owned);
                 break;
             }
         }
@@ -102,6 +108,8 @@ impl AttachCluster {
             watched: None,
             upgrade_to: None,
             voters: OnceLock::new(),
+            shared_storage,
+            health_source: OnceLock::new(),
             own_audit: OnceLock::new(),
         })
     }
@@ -126,7 +134,7 @@ impl AttachCluster {
         self.cluster_id.as_deref()
     }
 
-    /// `openbao` or `vault`, as the first node that responds shows.
+    /// `openbao`, `vault` or `unknown`, as the first node that responds shows.
     pub fn product(&self) -> &'static str {
         self.product
     }
@@ -171,6 +179,17 @@ impl AttachCluster {
     /// Sets the number of voters in the cluster, which may differ from the number of nodes in the attach file.
     pub fn found_voters(&self, voters: usize) {
         let _ = self.voters.set(voters);
+    }
+
+    /// The type of the storage, such as `consul`; `None` for Raft.
+    #[doc(hidden)]
+    pub fn shared_storage(&self) -> Option<&str> {
+        self.shared_storage.as_deref()
+    }
+
+    #[doc(hidden)]
+    pub fn found_health_source(&self, source: HealthSource) {
+        let _ = self.health_source.set(source);
     }
 
     /// Sets the file to which our own audit device writes for all nodes.
@@ -223,6 +242,10 @@ impl Cluster for AttachCluster {
         self.voters.get().copied().unwrap_or(self.nodes.len())
     }
 
+    fn health_source(&self) -> HealthSource {
+        self.health_source.get().copied().unwrap_or_default()
+    }
+
     fn files(&self, id: &NodeId) -> NodeFiles {
         let Ok((_, spec)) = self.find(id) else { return NodeFiles::default() };
         let AttachNode { audit_file, log_file, data_dir, .. } = spec.clone();
@@ -235,6 +258,12 @@ impl Cluster for AttachCluster {
             Consent::NotDisposable(why) | Consent::Mismatch(why) => return Some(why.clone()),
             Consent::Silent => return Some("no node in the attach file reports its cluster id".into()),
             Consent::Disposable => {}
+        }
+        if let (Some(storage), Ability::Isolate | Ability::Wipe) = (&self.shared_storage, ability) {
+            return Some(format!(
+                "this needs Raft; with {storage} as storage the nodes keep no data, and elect their leader through the \
+                 storage"
+            ));
         }
         match ability {
             Ability::Kill => self.lacks_hooks(&[HookName::Kill]),

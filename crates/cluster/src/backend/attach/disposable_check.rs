@@ -5,7 +5,7 @@ use crate::backend::Node;
 use reqwest::Method;
 use std::time::Duration;
 use vaultquake_client::Client;
-use vaultquake_model::NodeId;
+use vaultquake_model::{NodeId, identify_product};
 
 /// Whether the cluster may be disturbed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,9 +39,9 @@ pub async fn health(node: &Node) -> Option<serde_json::Value> {
     Some(response.ok()?.ok()?.body)
 }
 
-/// Tells the products apart: only Vault's health check has the field `enterprise`.
+/// `vault`, `openbao` or `unknown`, from the body of `sys/health`.
 pub fn product_of(health: &serde_json::Value) -> &'static str {
-    if health.get("enterprise").is_some() { "vault" } else { "openbao" }
+    identify_product(health).unwrap_or("unknown")
 }
 
 /// The ids must be identical: an id that differs in one character belongs to another cluster.
@@ -94,12 +94,6 @@ mod tests {
         for nearly in ["A1", "a1 ", "a", ""] {
             assert!(matches!(judge(Some(nearly), &said(&[Some("a1")])), Consent::Mismatch(_)), "{nearly:?}");
         }
-    }
-
-    #[test]
-    fn only_vault_reports_enterprise() {
-        let health = serde_json::json!({ "version": "1.21.1", "enterprise": false });
-        assert_eq!((product_of(&health), product_of(&serde_json::json!({}))), ("vault", "openbao"));
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Checks whether nodes can be reached and serve requests, and says what is wrong with each one that does not.
 
+use super::disposable_check::health;
 use crate::backend::Node;
 use std::time::Duration;
 use vaultquake_client::{Client, explain_unreachable};
@@ -18,9 +19,19 @@ async fn trouble(node: &Node) -> Option<String> {
     match status.map(|status| (status.body["initialized"].as_bool(), status.body["sealed"].as_bool())) {
         Some((Some(false), _)) => Some(format!("{id} at {} is not initialised", endpoint.url)),
         Some((_, Some(true))) => Some(format!("{id} at {} is sealed: unseal it first", endpoint.url)),
-        Some((_, Some(false))) => None,
+        Some((_, Some(false))) => {
+            Some(format!("{id} at {} {}", endpoint.url, unusable(&health(node).await?)?))
+        }
         _ => explain_unreachable(endpoint, id.as_str(), "ca_cert").await,
     }
+}
+
+/// Why an unsealed node serves no client, from the body of its `sys/health`. The statuses are 472 and 530.
+pub fn unusable(health: &serde_json::Value) -> Option<&'static str> {
+    if health["replication_dr_mode"] == "secondary" {
+        return Some("is a disaster recovery secondary, which serves no clients: use the primary cluster");
+    }
+    (health["removed_from_cluster"] == true).then_some("is no longer a member of its cluster")
 }
 
 #[cfg(test)]
@@ -38,6 +49,7 @@ mod tests {
             said(json!({ "initialized": true, "sealed": true })).await,
             said(json!({ "initialized": false, "sealed": true })).await,
             said(json!({ "hello": "world" })).await,
+            said(json!({ "initialized": true, "sealed": false, "replication_dr_mode": "secondary" })).await,
         ];
         let node = |(number, server): (usize, &Scripted)| Node {
             id: NodeId(format!("n{number}")),
@@ -45,8 +57,10 @@ mod tests {
         };
         let nodes: Vec<Node> = (1..).zip(&servers).map(node).collect();
         let said = unready(&nodes).await;
-        assert_eq!(said.len(), 3, "{said:?}");
-        for (said, part) in said.iter().zip(["n2 at http", "n3 at http", "port of n4 right"]) {
+        assert_eq!(said.len(), 4, "{said:?}");
+        for (said, part) in
+            said.iter().zip(["n2 at http", "n3 at http", "port of n4 right", "recovery secondary"])
+        {
             assert!(said.contains(part), "{said}");
         }
         assert!(said[0].ends_with("is sealed: unseal it first") && said[1].ends_with("is not initialised"));

@@ -105,10 +105,15 @@ async fn one_of_three(folder: &Path, id: &str, began: Instant) -> Scripted {
         let body = json!({
             "cluster_id": CLUSTER_ID, "version": "2.7.2", "sealed": false, "type": "shamir", "t": 1,
             "is_self": leads && !is_cut, "raft_applied_index": index, "server_time_utc": now_s,
+            "data": healthy_autopilot(),
         });
         Some((200, body))
     })
     .await
+}
+
+fn healthy_autopilot() -> serde_json::Value {
+    json!({ "voters": ["n1", "n2", "n3"], "healthy": true, "failure_tolerance": 1 })
 }
 
 /// Sends the same response to every request, which is enough for these tests, and closes the connection.
@@ -124,8 +129,11 @@ fn answer(mut stream: std::net::TcpStream, down: &Path) {
     if down.exists() {
         return;
     }
-    let body =
-        format!(r#"{{"cluster_id":"{CLUSTER_ID}","version":"2.7.2","sealed":false,"type":"shamir","t":1}}"#);
+    let body = json!({
+        "cluster_id": CLUSTER_ID, "version": "2.7.2", "sealed": false, "type": "shamir", "t": 1,
+        "data": healthy_autopilot(),
+    });
+    let body = body.to_string();
     let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", body.len());
     let _ = stream.write_all((head + &body).as_bytes());
 }

@@ -204,7 +204,7 @@ fn check_refusals(facts: &Facts, leases: &[Lease], watch: &Watch) -> Vec<Violati
 
 /// Requests that were refused. Status 429 only asks the client to wait.
 fn refused<'f>(facts: &Facts<'f>) -> impl Iterator<Item = &'f Operation> {
-    let says_no = |status: u16| (400..500).contains(&status) && status != 429;
+    let says_no = |status: u16| (400..500).contains(&status) && ![412, 429].contains(&status);
     let of_run = facts.run.history.iter();
     of_run.filter(move |op| op.outcome == Outcome::Failed && op.status.is_some_and(says_no))
 }

@@ -1,0 +1,206 @@
+//! What an attached cluster is: the product of each node, its storage, and what the token may read of its health. A
+//! scenario that could not be judged or undone there is refused. Only reads.
+
+use super::RunError;
+use reqwest::Method;
+use serde_json::Value;
+use std::time::Duration;
+use vaultquake_client::{Client, Response, wait_until};
+use vaultquake_cluster::backend::attach::AttachCluster;
+use vaultquake_cluster::backend::{Cluster, HealthSource};
+use vaultquake_model::{InvariantId, NodeId, Scenario, Server, enterprise_edition, identify_product};
+
+const DECIDED_WITHIN: Duration = Duration::from_secs(15);
+const EVERY: Duration = Duration::from_millis(500);
+pub(super) const AUTOPILOT_CONFIGURATION: &str = "sys/storage/raft/autopilot/configuration";
+
+pub(super) struct Survey {
+    /// The body of each node's `sys/health`.
+    health: Vec<(NodeId, Value)>,
+    /// `None` for Raft.
+    storage: Option<String>,
+    pub source: HealthSource,
+    /// Whether Enterprise's automated upgrade migration is off; `None` if that could not be read.
+    migration_disabled: Option<bool>,
+}
+
+impl Survey {
+    pub async fn of(cluster: &AttachCluster, token: &str) -> Result<Self, RunError> {
+        let (mut health, mut active) = (Vec::new(), None);
+        for node in cluster.nodes() {
+            let client = Client::new(&node.endpoint)?;
+            let body = client.call(Method::GET, "sys/health", None).await?.body;
+            if active.is_none() || body["standby"] == false {
+                active = Some(client.with_token(token));
+            }
+            health.push((node.id.clone(), body));
+        }
+        let active = active.ok_or_else(|| RunError::SetUp("the attach file names no node".to_owned()))?;
+        let storage = cluster.shared_storage().map(str::to_owned);
+        let (mut source, mut migration_disabled) = (HealthSource::Autopilot, None);
+        if !read(&active, "sys/storage/raft/autopilot/state").await?["voters"].is_array() {
+            let lists_standbys = read(&active, "sys/ha-status").await?["nodes"].is_array();
+            source = HealthSource::Nodes { lists_standbys, needs_majority: storage.is_none() };
+        }
+        if health.iter().any(|(_, body)| is_enterprise(body)) {
+            let configuration = read(&active, AUTOPILOT_CONFIGURATION).await?;
+            migration_disabled = configuration["disable_upgrade_migration"].as_bool();
+        }
+        Ok(Self { health, storage, source, migration_disabled })
+    }
+
+    /// What the report must say about how health was judged.
+    pub fn remark(&self) -> Option<String> {
+        let HealthSource::Nodes { lists_standbys, .. } = self.source else { return None };
+        let why = match &self.storage {
+            Some(storage) => format!("the storage is {storage}, which has no autopilot"),
+            None => "autopilot cannot be read with this token".to_owned(),
+        };
+        Some(match lists_standbys {
+            true => format!("{why}: health is taken from sys/health and sys/ha-status"),
+            false => format!(
+                "{why}: health is taken from sys/health and a request through each node; without sys/ha-status it is \
+                 not known whether the attach file names every node"
+            ),
+        })
+    }
+
+    /// `to` is the version for upgrades, and `may_move` is `allow_move` of the attach file.
+    pub fn check(&self, scenario: &Scenario, to: Option<&Server>, may_move: bool) -> Result<(), String> {
+        let upgrades = scenario.replaces_versions();
+        if let Some(storage) = &self.storage {
+            let lacks = format!("only Raft has snapshots, and the storage of this cluster is {storage}");
+            if upgrades {
+                return Err(format!("an upgrade begins with a snapshot as its way back, but {lacks}"));
+            }
+            if scenario.expects(InvariantId::SnapshotEqual.name()) {
+                return Err(format!("`snapshot-equal` cannot be judged: {lacks}; remove it from `expect`"));
+            }
+        }
+        let Some(to) = to.filter(|_| upgrades) else { return Ok(()) };
+        self.health.iter().try_for_each(|(id, health)| check_upgrade(id, health, to, may_move))?;
+        if !self.health.iter().any(|(_, body)| is_enterprise(body)) {
+            return Ok(());
+        }
+        match self.migration_disabled {
+            Some(true) => Ok(()),
+            Some(false) => Err(format!(
+                "automated upgrade migration is on, so autopilot would change the voters and the leader while nodes are \
+                 replaced: set `disable_upgrade_migration` to true in {AUTOPILOT_CONFIGURATION} first"
+            )),
+            None => Err(format!(
+                "it is not known whether automated upgrade migration is off: let the token read {AUTOPILOT_CONFIGURATION}"
+            )),
+        }
+    }
+}
+
+fn is_enterprise(health: &Value) -> bool {
+    health["enterprise"] == true || health["version"].as_str().and_then(enterprise_edition).is_some()
+}
+
+/// A node changes its product only if its owner allows it, because there is no way back once the new one has led.
+fn check_upgrade(id: &NodeId, health: &Value, to: &Server, may_move: bool) -> Result<(), String> {
+    let version = health["version"].as_str().unwrap_or_default();
+    let Some(now) = identify_product(health).filter(|_| !version.is_empty()) else {
+        return Err(format!(
+            "{id} does not report its product and version in sys/health, so an upgrade could neither be checked nor \
+             known to be safe: use the address of a listener without `redact_version`"
+        ));
+    };
+    if now == "openbao" && to.product != now {
+        return Err(format!(
+            "{id} is openbao and would become {}, which finds none of its mounts in a store of OpenBao",
+            to.product
+        ));
+    }
+    if now != to.product && !may_move {
+        return Err(format!(
+            "the nodes are {now} and would become {}, which only a snapshot can undo: rehearse it on a cluster that Vaultquake \
+             starts, or write `allow_move: true` into the attach file",
+            to.product
+        ));
+    }
+    match enterprise_edition(version) {
+        Some(edition) if now == to.product && enterprise_edition(&to.version) != Some(edition) => {
+            let number = to.version.split('+').next().unwrap_or_default();
+            Err(format!(
+                "{id} is Vault Enterprise {version}, and {} is another edition: write --to vault@{number}+{edition}",
+                to.version
+            ))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The data at `path`; null if the cluster has none or the token may not read it. Other errors are repeated, because they
+/// do not decide this.
+async fn read(client: &Client, path: &str) -> Result<Value, RunError> {
+    let what = format!("GET {path} gets a clear response");
+    let response = wait_until(&what, DECIDED_WITHIN, EVERY, || async {
+        let response = client.call(Method::GET, path, None).await.map_err(|error| error.to_string())?;
+        match response.status {
+            200..=299 | 400..=405 => Ok(response),
+            status => Err(format!("status {status}: {}", response.errors())),
+        }
+    });
+    let Response { body, .. } = response.await?;
+    Ok(body["data"].clone())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+    use vaultquake_model::testing::RunBuilder;
+    use vaultquake_model::{FaultKind, Span, Step, Target};
+
+    fn survey(versions: &[&str]) -> Survey {
+        let node = |(number, version)| (NodeId(format!("n{number}")), json!({ "version": version }));
+        let health = (1..).zip(versions).map(node).collect();
+        Survey { health, storage: None, source: HealthSource::Autopilot, migration_disabled: Some(true) }
+    }
+
+    fn refusal(survey: &Survey, to: &str, may_move: bool) -> String {
+        let mut scenario = RunBuilder::new().build().info.scenario;
+        scenario.timeline = vec![Step::plain(Span::default(), FaultKind::Upgrade, Target::Each, None)];
+        let (product, version) = to.split_once('@').unwrap();
+        let to = Server { product: product.into(), version: version.into() };
+        survey.check(&scenario, Some(&to), may_move).err().unwrap_or_default()
+    }
+
+    #[test]
+    fn an_upgrade_is_refused_unless_every_node_is_known_to_survive_it() {
+        for (versions, to, may_move, why) in [
+            (&["1.15.6"][..], "openbao@2.7.2", false, "the nodes are vault and would become openbao"),
+            (&["2.7.1", "1.15.6"], "openbao@2.7.2", false, "the nodes are vault"),
+            (&["1.15.6"], "openbao@2.7.2", true, ""),
+            (&["1.15.6"], "vault@2.0.1", false, ""),
+            (&["2.0.0"], "vault@2.0.1", true, "n1 is openbao and would become vault"),
+            (&["2.7.1", ""], "openbao@2.7.2", true, "n2 does not report its product"),
+            (&["1.20.4+ent.hsm"], "vault@1.21.1", true, "write --to vault@1.21.1+ent.hsm"),
+            (&["1.20.4+ent"], "vault@1.21.1+ent", false, ""),
+        ] {
+            let refused = refusal(&survey(versions), to, may_move);
+            assert!(refused.contains(why) && refused.is_empty() == why.is_empty(), "{versions:?}: {refused}");
+        }
+    }
+
+    #[test]
+    fn enterprise_is_upgraded_only_while_migration_is_known_to_be_off() {
+        for (migration_disabled, why) in [(Some(false), "migration is on"), (None, "let the token read")] {
+            let survey = Survey { migration_disabled, ..survey(&["1.20.4+ent"]) };
+            assert!(refusal(&survey, "vault@1.21.1+ent", false).contains(why));
+        }
+        let community = Survey { migration_disabled: None, ..survey(&["1.20.4"]) };
+        assert_eq!(refusal(&community, "vault@1.21.1", false), "");
+    }
+
+    #[test]
+    fn what_needs_a_snapshot_is_refused_without_raft() {
+        let consul = Survey { storage: Some("consul".into()), ..survey(&["1.20.4"]) };
+        assert!(refusal(&consul, "vault@1.21.1", false).contains("the storage of this cluster is consul"));
+        let scenario = RunBuilder::new().expect(&["snapshot-equal"]).build().info.scenario;
+        assert!(consul.check(&scenario, None, false).unwrap_err().contains("remove it from `expect`"));
+    }
+}
