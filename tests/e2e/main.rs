@@ -7,6 +7,7 @@ mod compose;
 mod config_service;
 mod conformance;
 mod docker;
+mod field;
 mod group;
 mod harness;
 #[cfg(feature = "kubernetes")]
@@ -41,6 +42,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("scenarios", scenarios::run_all),
     ("vault", vault::run_all),
     ("attached_vault", attached_vault::run_all),
+    ("field", field::run_all),
     #[cfg(feature = "kubernetes")]
     ("kubernetes", kubernetes::run_all),
 ];

@@ -1,0 +1,37 @@
+//! Attached clusters of a real Vault as they are in the field: with other storage than Raft, and behind a proxy that
+//! responds like Enterprise. `VAULTQUAKE_VAULT` and `VAULTQUAKE_CONSUL` are the paths of the programs.
+
+mod enterprise;
+mod enterprise_proxy;
+mod fixture;
+mod storage;
+
+use crate::group::Group;
+use std::path::PathBuf;
+use vaultquake_test_support::{Unmet, default_postgres};
+
+pub fn run_all(group: &mut Group) {
+    group.prefer_threads(1);
+    let vault = || program("VAULTQUAKE_VAULT");
+    let with_postgres = move || Ok((vault()?, default_postgres()?));
+    let with_consul = move || Ok((vault()?, program("VAULTQUAKE_CONSUL")?));
+    let weekly = [
+        "a_leader_kill_passes_on_consul",
+        "a_standby_that_stays_away_does_not_pass",
+        "a_removed_member_is_named",
+    ];
+    let trials = vec![
+        group.trial("a_leader_kill_passes_on_postgresql", with_postgres, storage::on_postgresql),
+        group.trial("enterprise_is_understood", vault, enterprise::is_understood),
+        group.trial(weekly[0], with_consul, storage::on_consul),
+        group.trial(weekly[1], with_postgres, storage::standby_stays_away),
+        group.trial(weekly[2], vault, storage::removed_member),
+    ];
+    group.run(group.only_weekly(trials, &weekly));
+}
+
+fn program(variable: &str) -> Result<PathBuf, Unmet> {
+    std::env::var_os(variable)
+        .map(PathBuf::from)
+        .ok_or_else(|| Unmet::Missing(format!("{variable} is not set")))
+}
