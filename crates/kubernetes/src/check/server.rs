@@ -70,7 +70,7 @@ pub fn probes(layout: &Layout, checked: &mut Checked) {
             what: "A sealed server is restarted again and again".to_owned(),
             why: "the probe takes a sealed server for a dead one, and each restart forgets the unseal keys entered so far",
             seen: format!("livenessProbe: {path}"),
-            mend: "server: { livenessProbe: { path: \"/v1/sys/health?standbyok=true&sealedcode=204&uninitcode=204\" } }".to_owned(),
+            mend: "server: { livenessProbe: { path: \"/v1/sys/health?standbyok=true&perfstandbyok=true&sealedcode=204&uninitcode=204\" } }".to_owned(),
         });
     }
     if ready.is_null() {
