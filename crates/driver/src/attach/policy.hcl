@@ -16,6 +16,7 @@ path "auth/token/lookup-self" { capabilities = ["read"] }
 # cluster: its members and their health.
 path "sys/storage/raft/configuration" { capabilities = ["read"] }
 path "sys/storage/raft/autopilot/state" { capabilities = ["read"] }
+path "sys/storage/raft/autopilot/configuration" { capabilities = ["read"] }
 path "sys/ha-status" { capabilities = ["read"] }
 
 # Secret engines of the run and their content.
@@ -70,9 +71,6 @@ path "sys/leases/revoke-prefix/auth/token/create/vq-*" { capabilities = ["create
 
 # cluster: upgrades and `snapshot-equal` take a snapshot. It contains the whole store, encrypted.
 path "sys/storage/raft/snapshot" { capabilities = ["read"] }
-
-# cluster: before an upgrade of Vault Enterprise, automated upgrade migration must be seen to be off.
-path "sys/storage/raft/autopilot/configuration" { capabilities = ["read"] }
 
 # cluster: scenarios with alerts.
 path "sys/metrics" { capabilities = ["read"] }

@@ -8,11 +8,17 @@ use std::time::Duration;
 use vaultquake_client::{Client, Response, wait_until};
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::backend::{Cluster, HealthSource};
-use vaultquake_model::{InvariantId, NodeId, Scenario, Server, enterprise_edition, identify_product};
+use vaultquake_model::{
+    FaultKind, InvariantId, NodeId, Scenario, Server, Span, enterprise_edition, identify_product,
+};
 
 const DECIDED_WITHIN: Duration = Duration::from_secs(15);
 const EVERY: Duration = Duration::from_millis(500);
 pub(super) const AUTOPILOT_CONFIGURATION: &str = "sys/storage/raft/autopilot/configuration";
+const TAKE_NODES_AWAY: [FaultKind; 8] = {
+    use FaultKind::{Drain, Evict, Isolate, Kill, LoseHost, Pause, Seal, Stop};
+    [Kill, Stop, Pause, Seal, Isolate, Evict, Drain, LoseHost]
+};
 
 pub(super) struct Survey {
     /// The body of each node's `sys/health`.
@@ -22,6 +28,8 @@ pub(super) struct Survey {
     pub source: HealthSource,
     /// Whether Enterprise's automated upgrade migration is off; `None` if that could not be read.
     migration_disabled: Option<bool>,
+    /// The time after which autopilot is known to remove a node that is away.
+    removes_after: Option<Duration>,
 }
 
 impl Survey {
@@ -37,16 +45,15 @@ impl Survey {
         }
         let active = active.ok_or_else(|| RunError::SetUp("the attach file names no node".to_owned()))?;
         let storage = cluster.shared_storage().map(str::to_owned);
-        let (mut source, mut migration_disabled) = (HealthSource::Autopilot, None);
+        let mut source = HealthSource::Autopilot;
         if !read(&active, "sys/storage/raft/autopilot/state").await?["voters"].is_array() {
             let lists_standbys = read(&active, "sys/ha-status").await?["nodes"].is_array();
             source = HealthSource::Nodes { lists_standbys, needs_majority: storage.is_none() };
         }
-        if health.iter().any(|(_, body)| is_enterprise(body)) {
-            let configuration = read(&active, AUTOPILOT_CONFIGURATION).await?;
-            migration_disabled = configuration["disable_upgrade_migration"].as_bool();
-        }
-        Ok(Self { health, storage, source, migration_disabled })
+        let configuration = read(&active, AUTOPILOT_CONFIGURATION).await?;
+        let migration_disabled = configuration["disable_upgrade_migration"].as_bool();
+        let removes_after = removes_after(&configuration, health.len());
+        Ok(Self { health, storage, source, migration_disabled, removes_after })
     }
 
     /// What the report must say about how health was judged.
@@ -77,6 +84,16 @@ impl Survey {
                 return Err(format!("`snapshot-equal` cannot be judged: {lacks}; remove it from `expect`"));
             }
         }
+        let taken_away = scenario.timeline.iter().filter(|step| TAKE_NODES_AWAY.contains(&step.fault));
+        let longest = taken_away.filter_map(|step| step.heal_after).max();
+        if let Some((away, limit)) = longest.zip(self.removes_after).filter(|(away, limit)| away.0 >= *limit)
+        {
+            return Err(format!(
+                "a node would be away for {away}, but autopilot removes it from the cluster after {}, which no hook can \
+                 undo: shorten `heal_after`",
+                Span(limit)
+            ));
+        }
         let Some(to) = to.filter(|_| upgrades) else { return Ok(()) };
         self.health.iter().try_for_each(|(id, health)| check_upgrade(id, health, to, may_move))?;
         if !self.health.iter().any(|(_, body)| is_enterprise(body)) {
@@ -93,6 +110,15 @@ impl Survey {
             )),
         }
     }
+}
+
+/// Autopilot removes nodes only while `min_quorum` of them remain.
+fn removes_after(configuration: &Value, nodes: usize) -> Option<Duration> {
+    let removes =
+        configuration["cleanup_dead_servers"] == true && configuration["min_quorum"].as_u64()? < nodes as u64;
+    let limit: jiff::SignedDuration =
+        configuration["dead_server_last_contact_threshold"].as_str()?.parse().ok()?;
+    removes.then(|| limit.unsigned_abs())
 }
 
 fn is_enterprise(health: &Value) -> bool {
@@ -153,12 +179,18 @@ mod tests {
     use super::*;
     use serde_json::json;
     use vaultquake_model::testing::RunBuilder;
-    use vaultquake_model::{FaultKind, Span, Step, Target};
+    use vaultquake_model::{Step, Target};
 
     fn survey(versions: &[&str]) -> Survey {
         let node = |(number, version)| (NodeId(format!("n{number}")), json!({ "version": version }));
         let health = (1..).zip(versions).map(node).collect();
-        Survey { health, storage: None, source: HealthSource::Autopilot, migration_disabled: Some(true) }
+        Survey {
+            health,
+            storage: None,
+            source: HealthSource::Autopilot,
+            migration_disabled: Some(true),
+            removes_after: None,
+        }
     }
 
     fn refusal(survey: &Survey, to: &str, may_move: bool) -> String {
@@ -194,6 +226,25 @@ mod tests {
         }
         let community = Survey { migration_disabled: None, ..survey(&["1.20.4"]) };
         assert_eq!(refusal(&community, "vault@1.21.1", false), "");
+    }
+
+    #[test]
+    fn no_node_is_taken_away_for_so_long_that_autopilot_removes_it() {
+        for (cleanup, nodes, away_s, is_refused) in
+            [(true, 5, 90, true), (true, 5, 30, false), (true, 3, 90, false), (false, 5, 90, false)]
+        {
+            let configuration = json!({ "cleanup_dead_servers": cleanup, "min_quorum": 3, "dead_server_last_contact_threshold": "1m0s" });
+            let survey = Survey { removes_after: removes_after(&configuration, nodes), ..survey(&["2.0.1"]) };
+            let mut scenario = RunBuilder::new().build().info.scenario;
+            let heal_after = Some(Span::from_secs(away_s));
+            scenario.timeline =
+                vec![Step::plain(Span::default(), FaultKind::Kill, Target::Leader, heal_after)];
+            assert_eq!(
+                survey.check(&scenario, None, false).is_err(),
+                is_refused,
+                "{nodes} nodes, {away_s} s"
+            );
+        }
     }
 
     #[test]

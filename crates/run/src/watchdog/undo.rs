@@ -236,6 +236,9 @@ async fn heal(
     let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
     let is_stranger = intent.fault == OpenFault::LoseVolume && !joins_by_itself(&client).await;
     let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?;
+    if status.body["removed_from_cluster"] == true {
+        return Err("it is no longer a member of the cluster, and has to join again as a new node".to_owned());
+    }
     if is_stranger && status.body["initialized"] == false {
         how += &take_in(cluster, node).await?;
     } else if status.body["sealed"] == true {
@@ -285,6 +288,8 @@ async fn manual_steps(cluster: &AttachCluster, id: &NodeId) -> String {
     let url = &node.endpoint.url;
     let status = async { Client::new(&node.endpoint).ok()?.get("sys/seal-status").await.ok() };
     match tokio::time::timeout(ANSWER_WITHIN, status).await.ok().flatten() {
+        // No key unseals a node that was removed.
+        Some(status) if status.body["removed_from_cluster"] == true => String::new(),
         Some(status) if status.body["sealed"] == true => format!(
             "; {id} is up but sealed: run `bao operator unseal -address={url}` (or `vault …`) once for each of \
              {} keys",
