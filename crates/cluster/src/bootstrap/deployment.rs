@@ -7,7 +7,7 @@ use super::{BootstrapError, CreatedResource, Identities, Progress, ResourceLog, 
 use crate::backend::{Credentials, TenantAccess};
 use serde_json::{Value, json};
 use std::time::Instant;
-use vaultquake_client::Client;
+use vaultquake_client::{Client, ClientError};
 use vaultquake_model::Blueprint;
 
 const TENANT: &str = "{tenant_id}";
@@ -182,10 +182,17 @@ async fn make_tenant(
         identities.assign(number, &role_id).await?;
     }
     let metadata = json!({ "metadata": json!({ "tenant_id": tenant_id }).to_string() });
-    let secret = operator.post(&format!("{role}/secret-id"), metadata).await?;
-    let secret_id = text(&secret.body["data"]["secret_id"], "secret_id")?;
-    let (token, _) = login(operator, mount, &role_id, &secret_id).await?;
-    Ok(TenantAccess { tenant_id: tenant_id.to_owned(), role_id, secret_id, token })
+    let log_in = || async {
+        let secret = operator.post(&format!("{role}/secret-id"), metadata.clone()).await?;
+        let secret_id = text(&secret.body["data"]["secret_id"], "secret_id")?;
+        let (token, _) = login(operator, mount, &role_id, &secret_id).await?;
+        Ok(TenantAccess { tenant_id: tenant_id.to_owned(), role_id: role_id.clone(), secret_id, token })
+    };
+    match log_in().await {
+        // Vault's tidying, once a minute, can destroy a secret id that is being created (docs/findings.md).
+        Err(BootstrapError::Api(ClientError::Refused { status: 400, .. })) => log_in().await,
+        tenant => tenant,
+    }
 }
 
 /// Logs in and returns the token and its accessor.
