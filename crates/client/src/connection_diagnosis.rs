@@ -42,12 +42,16 @@ impl ConnectProblem {
     /// The message for the user. `node` is the node's name, and `ca` the setting that names the trusted CA: `ca_cert` in
     /// an attach file. Commands without such a file read the other TLS settings from variables.
     pub fn of(&self, node: &str, url: &str, ca: &str) -> String {
+        let proxy = match ca == "ca_cert" && !crate::ProxySettings::of_this_process().variables().is_empty() {
+            true => " An attach file uses the proxy of the environment only with `use_proxy: true`",
+            false => "",
+        };
         match self {
             ConnectProblem::Refuses => {
-                format!("{node} refuses connections at {url}: is it up, and is the port right?")
+                format!("{node} refuses connections at {url}: is it up, and is the port right?{proxy}")
             }
             ConnectProblem::Silent => format!(
-                "{node} does not answer at {url}: is the address right, and can it be reached from here?"
+                "{node} does not answer at {url}: is the address right, and can it be reached from here?{proxy}"
             ),
             ConnectProblem::SpeaksHttps => format!("{node} speaks https, but its address {url} says http"),
             ConnectProblem::SpeaksHttp => format!("{node} speaks http, but its address {url} says https"),

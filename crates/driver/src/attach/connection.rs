@@ -31,7 +31,7 @@ pub(crate) struct Options<'a> {
 pub(crate) struct Connection {
     pub endpoint: Endpoint,
     pub tls: TlsSettings,
-    proxies: ProxySettings,
+    pub proxies: ProxySettings,
     pub namespace: Option<String>,
     pub token: Option<String>,
 }

@@ -33,6 +33,11 @@ pub(super) fn attach_file(
     if addresses.any(|address| address.starts_with("https:")) {
         lines.extend(tls(&connection.tls));
     }
+    if !connection.proxies.variables().is_empty() {
+        lines.push(
+            "use_proxy: true # HTTPS_PROXY, NO_PROXY and the like apply, as they do for `vault`.".to_owned(),
+        );
+    }
     if let Some(namespace) = &connection.namespace {
         lines.push(format!("namespace: {}", quoted(namespace)));
     }

@@ -64,6 +64,7 @@ async fn described(
         token: Some(HeaderText(token)),
         ..AttachFile::default()
     }
+    .with(AttachSwitch::UseProxy, true)
     .with(AttachSwitch::TlsSkipVerify, connection.tls.skip_verify))
 }
 

@@ -64,7 +64,7 @@ async fn open_and_clean(
         );
     }
     let path = |path: &Path| absolute(path).map(|path| json!(path)).map_err(|error| text(&error));
-    let mut file = json!({ "nodes": nodes, "no_proxy": true });
+    let mut file = json!({ "nodes": nodes });
     let files = [
         ("token_file", &options.token_file),
         ("unseal_keys_file", &options.unseal_keys_file),

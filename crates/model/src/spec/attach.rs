@@ -196,7 +196,7 @@ mod tests {
     fn a_switch_is_a_key_in_files_and_never_a_header() {
         let headers = BTreeMap::from([("x-team".to_owned(), HeaderText("a".to_owned()))]);
         let file = AttachFile { headers, ..AttachFile::default() }.with(AttachSwitch::TlsSkipVerify, true);
-        assert!(file.is_on(AttachSwitch::TlsSkipVerify) && !file.is_on(AttachSwitch::NoProxy));
+        assert!(file.is_on(AttachSwitch::TlsSkipVerify) && !file.is_on(AttachSwitch::UseProxy));
         assert_eq!(file.http_headers().collect::<Vec<_>>(), [("x-team", "a")]);
         let written =
             json!({ "nodes": [], "headers": { "x-team": "a" }, "tls_skip_verify": true, "token_file": "" });

@@ -28,17 +28,17 @@ pub const TLS_NOT_VERIFIED: &str = "TLS certificates are NOT verified (VAULT_SKI
 pub enum AttachSwitch {
     /// Accept every certificate.
     TlsSkipVerify,
-    /// Connect directly, whatever proxy the environment names.
-    NoProxy,
+    /// Connect through the proxies that the environment names.
+    UseProxy,
 }
 
 impl AttachSwitch {
-    pub(super) const ALL: [Self; 2] = [Self::TlsSkipVerify, Self::NoProxy];
+    pub(super) const ALL: [Self; 2] = [Self::TlsSkipVerify, Self::UseProxy];
 
     pub(super) fn entry(self) -> &'static str {
         match self {
             Self::TlsSkipVerify => ":tls_skip_verify",
-            Self::NoProxy => ":no_proxy",
+            Self::UseProxy => ":use_proxy",
         }
     }
 
@@ -58,19 +58,19 @@ struct Keys {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     tls_skip_verify: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    no_proxy: bool,
+    use_proxy: bool,
 }
 
 pub(super) fn serialize<S: Serializer>(headers: &Headers, serializer: S) -> Result<S::Ok, S::Error> {
     let mut headers = headers.clone();
-    let [tls_skip_verify, no_proxy] =
+    let [tls_skip_verify, use_proxy] =
         AttachSwitch::ALL.map(|switch| headers.remove(switch.entry()).is_some());
-    Keys { headers, tls_skip_verify, no_proxy }.serialize(serializer)
+    Keys { headers, tls_skip_verify, use_proxy }.serialize(serializer)
 }
 
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Headers, D::Error> {
-    let Keys { mut headers, tls_skip_verify, no_proxy } = Keys::deserialize(deserializer)?;
+    let Keys { mut headers, tls_skip_verify, use_proxy } = Keys::deserialize(deserializer)?;
     AttachSwitch::TlsSkipVerify.set(&mut headers, tls_skip_verify);
-    AttachSwitch::NoProxy.set(&mut headers, no_proxy);
+    AttachSwitch::UseProxy.set(&mut headers, use_proxy);
     Ok(headers)
 }

@@ -43,7 +43,8 @@ fn parse_and_check(source: &Source) -> Result<AttachFile, FileErrors> {
     let raw: RawAttach = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
     let file = check(&mut checker, &raw).map(|file| {
-        file.with(AttachSwitch::TlsSkipVerify, raw.tls_skip_verify).with(AttachSwitch::NoProxy, raw.no_proxy)
+        file.with(AttachSwitch::TlsSkipVerify, raw.tls_skip_verify)
+            .with(AttachSwitch::UseProxy, raw.use_proxy)
     });
     checker.finish(file)
 }

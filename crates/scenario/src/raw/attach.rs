@@ -57,9 +57,9 @@ pub(crate) struct RawAttach {
     /// Accept every certificate, as VAULT_SKIP_VERIFY does. Any server could then get the token. Reports say so.
     #[serde(default)]
     pub tls_skip_verify: bool,
-    /// Connect directly, even if HTTPS_PROXY, VAULT_PROXY_ADDR or a similar variable names a proxy.
+    /// Connect through the proxy that HTTPS_PROXY, VAULT_PROXY_ADDR or a similar variable names, as `vault` does.
     #[serde(default)]
-    pub no_proxy: bool,
+    pub use_proxy: bool,
     /// The namespace in which everything is created and used.
     #[serde(default)]
     #[schemars(with = "Option<String>")]

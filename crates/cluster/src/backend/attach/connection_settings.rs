@@ -27,11 +27,11 @@ pub fn services_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
     file.services.iter().map(service).collect()
 }
 
-/// The proxies of the environment. No proxy knows the addresses of nodes that move.
+/// The proxies of the environment, if the file asks for them. No proxy knows the addresses of nodes that move.
 pub fn proxies_of(file: &AttachFile) -> ProxySettings {
-    match file.is_on(AttachSwitch::NoProxy) || file.addresses.is_some() {
-        true => ProxySettings::default(),
-        false => ProxySettings::of_this_process(),
+    match file.is_on(AttachSwitch::UseProxy) && file.addresses.is_none() {
+        true => ProxySettings::of_this_process(),
+        false => ProxySettings::default(),
     }
 }
 

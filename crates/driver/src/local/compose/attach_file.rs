@@ -3,7 +3,7 @@
 use super::{ComposeNode, ca_file, scheme};
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::backend::node_config::audit_file;
-use vaultquake_model::{AttachFile, AttachNode, AttachSwitch, Blueprint, HookName, NodeId};
+use vaultquake_model::{AttachFile, AttachNode, Blueprint, HookName, NodeId};
 
 /// A clean stop hands over leadership and closes the store. The time limit must stay below that of a hook.
 const STOP_WITHIN_S: u8 = 20;
@@ -38,7 +38,6 @@ pub fn attach_file(blueprint: &Blueprint, nodes: &[ComposeNode], out: &Path, clu
         disposable: Some(cluster_id.to_owned()),
         ..AttachFile::default()
     }
-    .with(AttachSwitch::NoProxy, true)
 }
 
 fn hooks(container: &str) -> std::collections::BTreeMap<HookName, String> {

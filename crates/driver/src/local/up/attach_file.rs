@@ -4,7 +4,7 @@ use super::UpFolder;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::backend::node_config::audit_file;
-use vaultquake_model::{AttachFile, AttachNode, AttachSwitch, Blueprint, HookName, NodeId};
+use vaultquake_model::{AttachFile, AttachNode, Blueprint, HookName, NodeId};
 
 /// The owner writes the process id of a running node to this file. It does not exist while the node is down.
 pub fn pid_file(folder: &UpFolder, node: &NodeId) -> PathBuf {
@@ -44,7 +44,6 @@ pub fn attach_file(
         disposable: Some(cluster_id.to_owned()),
         ..AttachFile::default()
     }
-    .with(AttachSwitch::NoProxy, true)
 }
 
 fn hooks(folder: &UpFolder, node: &NodeId) -> std::collections::BTreeMap<HookName, String> {
