@@ -103,8 +103,9 @@ fn health_of(polls: &[(u16, f64)], bound: &Bound, unit: f64, seconds: f64) -> Me
         let needed = samples_for_quantile(0.99, keep as f64 / samples as f64);
         note = undecided(samples, needed, seconds);
     }
+    // With 474 a standby of Vault says that it works, and that no node leads.
     let unhealthy: Vec<u16> =
-        polls.iter().map(|(status, _)| *status).filter(|status| *status != 200).collect();
+        polls.iter().map(|(status, _)| *status).filter(|status| !matches!(status, 200 | 474)).collect();
     if let Some(status) = unhealthy.first() {
         verdict = Verdict::Fail;
         let first = if *status == 0 { "no answer".into() } else { format!("status {status}") };

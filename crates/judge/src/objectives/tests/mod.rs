@@ -414,6 +414,8 @@ fn health_latency() {
     check(polled(steady_run(), 50.0, &|_, _| (200, 300.0)), "health.latency", Fail, Some(300.0), "");
     let sealed = |name: &str, t_ms: f64| (if name == "n2" && t_ms == 9e3 { 503 } else { 200 }, 3.0);
     check(polled(steady_run(), 50.0, &sealed), "health.latency", Fail, Some(3.0), "n2: 1 of 619 checks");
+    let leaderless = |_: &str, t_ms: f64| (if t_ms == 9e3 { 474 } else { 200 }, 3.0);
+    check(polled(steady_run(), 50.0, &leaderless), "health.latency", Pass, Some(3.0), "");
     check(polled(steady_run(), 1e3, &fine), "health.latency", Inconclusive, Some(3.0), "samples are too few");
     check(steady_run(), "health.latency", Inconclusive, None, "no health check");
     // A node that a fault had stopped need not be healthy in that time. Every other node must.
