@@ -225,8 +225,8 @@ fn write_files(folder: &Path, watched: &Watched<'_>) -> io::Result<PathBuf> {
         "job_name": JOB,
         "metrics_path": "/v1/sys/metrics",
         "params": { "format": ["prometheus"] },
-        // If a standby redirects the scrape, following it would count the metrics of another node as its own.
-        "follow_redirects": false,
+        // Prometheus' default. Vault's standbys redirect a scrape with a token, so they show the leader's metrics.
+        "follow_redirects": true,
         "static_configs": watched.nodes.iter().map(|(name, url)| {
             let address = url.split_once("://").map_or(url.as_str(), |(_, address)| address);
             json!({ "targets": [address], "labels": { "instance": name } })
