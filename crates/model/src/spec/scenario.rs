@@ -1,8 +1,8 @@
 //! A scenario after validation: every default is filled in, and targets are still roles.
 
 use crate::{
-    Action, ActionKind, AlertWatch, Assertion, Blueprint, FaultKind, Objective, Program, RandomFaults, Rate,
-    Replaced, Route, Span, Step, Target, Workload,
+    Action, ActionKind, AlertWatch, Assertion, Blueprint, Deployment, FaultKind, Objective, Program,
+    RandomFaults, Rate, Replaced, Route, Span, Step, Target, Workload,
 };
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -56,6 +56,14 @@ pub struct Scenario {
 }
 
 impl Scenario {
+    pub fn deployment(&self) -> &Deployment {
+        &self.server.deployment
+    }
+
+    pub fn deployment_mut(&mut self) -> &mut Deployment {
+        &mut self.server.deployment
+    }
+
     /// The blueprint with its own number of nodes and its own objectives.
     pub fn documented_blueprint(&self) -> Blueprint {
         let documented = |objective: &Objective| match self.replaced.objectives.get(&objective.id) {
@@ -157,6 +165,8 @@ pub struct ServerTuning {
     /// The folder of external plugins.
     #[serde(skip)]
     pub plugins: Option<PathBuf>,
+    #[serde(default, skip_serializing_if = "Deployment::is_empty")]
+    pub deployment: Deployment,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,0 +1,16 @@
+//! What a scenario takes from the user's own deployment, beyond its blueprint.
+//!
+//! Callers of the library build `Scenario`, `Load`, `Step` and `Blueprint` by literal, so those cannot get new fields. They
+//! build `ServerTuning` from its default, so it carries this struct. It is stored in `run.json` and must hold no secret.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Deployment {}
+
+impl Deployment {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
