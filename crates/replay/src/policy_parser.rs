@@ -61,7 +61,7 @@ fn json(hcl: &Hcl) -> Value {
     match hcl {
         Hcl::Scalar(value) => value.clone(),
         Hcl::List(values) => values.iter().map(json).collect(),
-        Hcl::Block(fields) => fields.iter().map(|(name, value)| (name.clone(), json(value))).collect(),
+        Hcl::Block(fields) => fields.iter().map(|field| (field.key.clone(), json(&field.value))).collect(),
     }
 }
 

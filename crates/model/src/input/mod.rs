@@ -6,14 +6,16 @@ mod guess_content;
 mod hcl;
 mod key_encoding;
 mod read_small_file;
+mod server_config_files;
 mod text_encoding;
 mod token_file;
 mod unseal_keys;
 
 pub use expand_tilde::{NoHome, at_home};
 pub use guess_content::{Kind, is_token, kind_of};
-pub use hcl::{Hcl, HclError};
+pub use hcl::{Attribute, Form, Hcl, HclError};
 pub use read_small_file::{InputError, read_bytes, read_text, shown};
+pub use server_config_files::{ConfigFile, ConfigText, read_server_config, read_server_config_texts};
 pub use text_encoding::{NotText, decode};
 pub use token_file::{read_password, read_token};
 pub use unseal_keys::{read_unseal_keys, read_unseal_or_recovery_keys};
