@@ -46,8 +46,7 @@ items:
 
         service_registration "kubernetes" {}
 
-  # The chart uses `policy/v1`, which came with Kubernetes 1.21.
-  - apiVersion: policy/v1beta1
+  - apiVersion: policy/v1
     kind: PodDisruptionBudget
     metadata: { name: openbao, namespace: openbao, labels: *chart }
     spec:
