@@ -27,8 +27,8 @@ pub enum DockerError {
     )]
     NoImage { reference: String, why: String },
     #[error(
-        "{path} needs a dynamic linker and libraries, which an image with this program alone lacks; use a static \
-         build (`openbao@VERSION` and `vault@VERSION` are), or an image of your own with `--server image:REF`"
+        "{path} needs a dynamic linker or libraries that this machine lacks; use a static build \
+         (`openbao@VERSION` and `vault@VERSION` are), or an image of your own with `--server image:REF`"
     )]
     NotStatic { path: String },
     #[error(

@@ -1,6 +1,7 @@
 //! Images: built here from a server's program, or pulled by name.
 
-use super::image_tarball::{Recipe, check_static, write};
+use super::image_tarball::{Recipe, write};
+use super::linked_files::linked_files;
 use super::{ContainerPlan, DockerError, Engine, Owner};
 use crate::machine::Sha256;
 use bollard::models::CreateImageInfo;
@@ -64,9 +65,9 @@ impl Engine {
         {
             return Ok(Image { name, id, is_new: false });
         }
-        check_static(&source.binary)?;
+        let linked = linked_files(&source.binary)?;
         say(&format!("building the image {name}"));
-        let archive = archive_stream(source.clone(), name.clone());
+        let archive = archive_stream(source.clone(), linked, name.clone());
         let options = ImportImageOptions { quiet: true, ..ImportImageOptions::default() };
         let responses = self.api.import_image(options, bollard::body_try_stream(archive), None);
         let responses: Result<Vec<_>, _> = responses.try_collect().await;
@@ -170,6 +171,7 @@ fn with_tag(reference: &str) -> String {
 /// Streams the archive while another thread writes it, because writing may wait for the disk.
 fn archive_stream(
     source: ImageSource,
+    linked: Vec<(String, PathBuf)>,
     name: String,
 ) -> impl futures_util::Stream<Item = io::Result<Bytes>> + Send {
     let (sender, receiver) = tokio::sync::mpsc::channel(4);
@@ -177,6 +179,7 @@ fn archive_stream(
         let recipe = Recipe {
             binary: &source.binary,
             program: &source.program,
+            linked: &linked,
             name: &name,
             labels: vec![
                 (BINARY, source.sha256.clone()),

@@ -1,12 +1,13 @@
-//! Writes an image in the format that `docker load` reads. It contains one static program. The same program always
-//! gives the same bytes, so the image has the same id on every machine.
+//! Writes an image in the format that `docker load` reads. It contains one program, and its libraries if it has any.
+//! The same files always give the same bytes, so the image of a static program has the same id on every machine.
 
-use super::DockerError;
+use super::linked_files::LIBRARIES;
 use crate::machine::Sha256;
 use serde_json::json;
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Cursor, Read, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use tar::{Builder, EntryType, Header};
 
 const BLOCK: u64 = 512;
@@ -19,6 +20,8 @@ pub(super) struct Recipe<'a> {
     pub binary: &'a Path,
     /// The name of the program in the image.
     pub program: &'a str,
+    /// The program's linker and libraries, each with its name in the image.
+    pub linked: &'a [(String, PathBuf)],
     /// The name and tag of the image.
     pub name: &'a str,
     pub labels: Vec<(&'static str, String)>,
@@ -48,6 +51,8 @@ pub(super) fn write(recipe: &Recipe, to: impl Write) -> io::Result<()> {
 fn config(recipe: &Recipe, layer_digest: &str) -> serde_json::Value {
     let labels: serde_json::Map<_, _> =
         recipe.labels.iter().map(|(name, value)| ((*name).to_owned(), value.as_str().into())).collect();
+    let mut env = vec!["PATH=/bin".to_owned()];
+    env.extend((!recipe.linked.is_empty()).then(|| format!("LD_LIBRARY_PATH=/{LIBRARIES}")));
     json!({
         "architecture": match std::env::consts::ARCH {
             "x86_64" => "amd64",
@@ -56,26 +61,34 @@ fn config(recipe: &Recipe, layer_digest: &str) -> serde_json::Value {
         },
         "os": "linux",
         "created": TIME,
-        "config": { "Entrypoint": [recipe.program], "Env": ["PATH=/bin"], "Labels": labels },
+        "config": { "Entrypoint": [recipe.program], "Env": env, "Labels": labels },
         "rootfs": { "type": "layers", "diff_ids": [format!("sha256:{layer_digest}")] },
         "history": [{ "created": TIME, "created_by": "vaultquake" }],
     })
 }
 
-/// The only layer: the program, and a folder for its temporary files.
+/// The only layer: the program, what it is linked with, and a folder for its temporary files.
 fn layer(recipe: &Recipe) -> io::Result<impl Read> {
-    let file = File::open(recipe.binary)?;
-    let len = file.metadata()?.len();
-    let mut before = Vec::new();
     // Without entries of their own, the folders would be created for root only.
-    for (name, mode) in [("bin/", 0o755), ("tmp/", 0o1777)] {
-        before.extend_from_slice(header(name, EntryType::Directory, mode, 0)?.as_bytes());
+    let mut folders = BTreeMap::from([(Path::new("bin"), 0o755), (Path::new("tmp"), 0o1777)]);
+    let above = recipe.linked.iter().flat_map(|(name, _)| Path::new(name).ancestors().skip(1));
+    folders.extend(above.filter(|folder| *folder != Path::new("")).map(|folder| (folder, 0o755)));
+    let mut before = Vec::new();
+    for (folder, mode) in folders {
+        let name = format!("{}/", folder.display());
+        before.extend_from_slice(header(&name, EntryType::Directory, mode, 0)?.as_bytes());
     }
-    let program = format!("bin/{}", recipe.program);
-    before.extend_from_slice(header(&program, EntryType::Regular, 0o755, len)?.as_bytes());
-    // Fills the last block, and adds the two empty blocks that end an archive.
-    let after = vec![0; (len.next_multiple_of(BLOCK) - len + 2 * BLOCK) as usize];
-    Ok(Cursor::new(before).chain(file.take(len)).chain(Cursor::new(after)))
+    let mut layer: Box<dyn Read> = Box::new(Cursor::new(before));
+    let program = (format!("bin/{}", recipe.program), recipe.binary.to_owned());
+    for (name, path) in [&program].into_iter().chain(recipe.linked) {
+        let file = File::open(path)?;
+        let len = file.metadata()?.len();
+        let header = Cursor::new(*header(name, EntryType::Regular, 0o755, len)?.as_bytes());
+        let padding = io::repeat(0).take(len.next_multiple_of(BLOCK) - len);
+        layer = Box::new(layer.chain(header).chain(file.take(len)).chain(padding));
+    }
+    // Two empty blocks end an archive.
+    Ok(layer.chain(io::repeat(0).take(2 * BLOCK)))
 }
 
 fn header(name: &str, kind: EntryType, mode: u32, len: u64) -> io::Result<Header> {
@@ -91,46 +104,13 @@ fn header(name: &str, kind: EntryType, mode: u32, len: u64) -> io::Result<Header
     Ok(header)
 }
 
-/// Refuses a program that needs a dynamic linker. A file that is not in the ELF format is accepted here, and the
-/// engine refuses it.
-pub(super) fn check_static(binary: &Path) -> Result<(), DockerError> {
-    let read = |source| DockerError::Read { path: binary.display().to_string(), source };
-    // The program headers come right after the ELF header.
-    let mut head = Vec::new();
-    File::open(binary).map_err(read)?.take(4096).read_to_end(&mut head).map_err(read)?;
-    match asks_for_a_linker(&head) {
-        true => Err(DockerError::NotStatic { path: binary.display().to_string() }),
-        false => Ok(()),
-    }
-}
-
-/// Whether a 64-bit little-endian ELF file has a segment of type PT_INTERP.
-fn asks_for_a_linker(head: &[u8]) -> bool {
-    const PT_INTERP: [u8; 4] = [3, 0, 0, 0];
-    let number = |at: usize, len: usize| -> Option<usize> {
-        let bytes = head.get(at..at + len)?;
-        Some(bytes.iter().rev().fold(0, |sum, byte| sum << 8 | usize::from(*byte)))
-    };
-    if !head.starts_with(b"\x7fELF\x02\x01") {
-        return false;
-    }
-    let (Some(table), Some(size), Some(count)) = (number(32, 8), number(54, 2), number(56, 2)) else {
-        return false;
-    };
-    (0..count).any(|index| {
-        let at = table.saturating_add(index * size);
-        head.get(at..at.saturating_add(4)) == Some(&PT_INTERP)
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::collections::BTreeMap;
 
     fn archive(binary: &Path) -> Vec<u8> {
         let labels = vec![("a", "b".to_owned())];
-        let recipe = Recipe { binary, program: "bao", name: "x/y:1", labels };
+        let recipe = Recipe { binary, program: "bao", linked: &[], name: "x/y:1", labels };
         let mut bytes = Vec::new();
         write(&recipe, &mut bytes).unwrap();
         bytes
@@ -178,17 +158,5 @@ mod tests {
         let inside = entries(layer);
         assert_eq!(inside.keys().collect::<Vec<_>>(), ["bin/", "bin/bao", "tmp/"]);
         assert_eq!(inside["bin/bao"], vec![7; 1000]);
-    }
-
-    #[test]
-    fn a_program_that_needs_libraries_is_refused() {
-        let mut elf = vec![0; 64 + 2 * 56];
-        elf[..6].copy_from_slice(b"\x7fELF\x02\x01");
-        (elf[32], elf[54], elf[56]) = (64, 56, 2);
-        assert!(!asks_for_a_linker(&elf));
-        elf[64 + 56] = 3;
-        assert!(asks_for_a_linker(&elf));
-        assert!(!asks_for_a_linker(&elf[..60]) && !asks_for_a_linker(b"#!/bin/sh\n"));
-        assert!(check_static(&std::env::current_exe().unwrap()).is_err(), "tests are linked dynamically");
     }
 }

@@ -25,6 +25,7 @@ mod image;
 mod image_tarball;
 mod leftovers;
 mod limits;
+mod linked_files;
 mod network;
 mod owner_labels;
 mod resource_log;
