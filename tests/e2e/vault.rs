@@ -17,10 +17,11 @@ type Test = fn(&Vault) -> Result<(), Failed>;
 pub fn run_all(group: &mut Group) {
     // The tests wait for the machine anyway.
     group.prefer_threads(1);
-    let tests: [(&str, Test); 4] = [
+    let tests: [(&str, Test); 5] = [
         ("a_leader_kill_passes_with_every_audit_row_decided", leader_kill),
         ("conform_finds_nothing_new", conform),
         ("a_server_that_does_not_start_is_quoted", refused),
+        ("a_configuration_acts_and_calls_none_of_its_hosts", own_configuration),
         ("settings_that_name_other_hosts_call_none", every_setting),
     ];
     let mut trials =
@@ -117,6 +118,11 @@ fn conform(vault: &Vault) -> Result<(), Failed> {
 
 fn every_setting(vault: &Vault) -> Result<(), Failed> {
     vault.succeeds(&["run", "scenarios/changes/every-setting.yaml"]).map(drop)
+}
+
+fn own_configuration(vault: &Vault) -> Result<(), Failed> {
+    let said = vault.succeeds(&["run", "tests/server-configs/limits.yaml"])?;
+    if Path::new("/outside.d").exists() { Err(Failed::from(said)) } else { Ok(()) }
 }
 
 fn refused(vault: &Vault) -> Result<(), Failed> {

@@ -11,6 +11,7 @@ mod program;
 mod released;
 mod report;
 mod scenario_files;
+mod server_config;
 mod server_provision;
 mod shipped;
 mod validate_command;

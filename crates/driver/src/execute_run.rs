@@ -21,7 +21,7 @@ use vaultquake_report as report;
 use vaultquake_run::runner::{
     self, BackendChoice, ParallelRuns, Progress, RunError, RunRequest, Stop, StopReason,
 };
-use vaultquake_scenario::{as_typed, overrides, with_faults_drawn};
+use vaultquake_scenario::{as_typed, describe_config, overrides, with_faults_drawn};
 
 /// The outcome of one run.
 pub enum RunOutcome {
@@ -62,6 +62,7 @@ pub fn execute_run(
         Err(error) => return trouble(error.to_string()),
     };
     terminal.line(&format!("{scenario}: {} (seed {seed})", planned.scenario.summary));
+    describe_config(&planned.scenario).iter().for_each(|line| lines.line(line));
     let mut request = request(options, job, target, siblings);
     if let BackendChoice::Attach { file, .. } = &target.backend
         && let Some(added) = load_the_balancer(&mut request.scenario, file)
@@ -175,6 +176,9 @@ fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
         if let Some(server) = server {
             command += &format!(" {option} {}", shell_quote(server));
         }
+    }
+    for path in &options.config {
+        command += &format!(" --config {}", shell_quote(&path.to_string_lossy()));
     }
     if options.server.allow_unpinned {
         command += " --allow-unpinned";

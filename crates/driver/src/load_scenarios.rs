@@ -1,14 +1,39 @@
 //! Reads and checks the scenario files of a command line before anything is started.
 
+use crate::error::{CommandError, usage};
 use std::path::PathBuf;
-use vaultquake_model::{KnownFinding, Scenario};
-use vaultquake_scenario::{find_known_findings, find_scenarios, load_known_findings, load_scenario};
+use vaultquake_model::{KnownFinding, Scenario, ServerConfig};
+use vaultquake_scenario::{
+    find_known_findings, find_scenarios, load_known_findings, load_scenario, load_scenario_with, read_config,
+};
 
 #[derive(Clone)]
 pub struct LoadedScenario {
     pub path: PathBuf,
     pub scenario: Scenario,
     pub known_findings: Vec<KnownFinding>,
+}
+
+impl LoadedScenario {
+    /// Lets its nodes start with the configuration of `--config`, if there is one.
+    ///
+    /// # Errors
+    /// What the scenario needs and the configuration does not have, such as TLS or unseal keys.
+    pub fn use_config(&mut self, config: Option<&ServerConfig>) -> Result<(), String> {
+        let Some(config) = config else { return Ok(()) };
+        self.scenario = load_scenario_with(&self.path, config).map_err(|errors| {
+            let mut problems: Vec<_> = errors.diagnostics.into_iter().map(|error| error.message).collect();
+            problems.dedup();
+            format!("it does not work with your configuration: {}", problems.join("; "))
+        })?;
+        Ok(())
+    }
+}
+
+/// Reads the files of `--config`; `None` if there are none.
+pub fn load_config(paths: &[PathBuf]) -> Result<Option<ServerConfig>, CommandError> {
+    let read = (!paths.is_empty()).then(|| read_config(paths)).transpose();
+    read.map_err(|error| usage(format!("--config: {error}")))
 }
 
 /// # Errors

@@ -6,7 +6,7 @@ use crate::execute_run::{RunOutcome, execute_run};
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
 use crate::interrupts::Interrupts;
-use crate::load_scenarios::{LoadedScenario, load_scenarios};
+use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios};
 use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::{Round, jobs, rounds};
 use crate::progress_output::Console;
@@ -44,7 +44,8 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
             missing: false,
         });
     }
-    let first_seed = first_seed(options)?;
+    let (first_seed, found) = (first_seed(options)?, planned.len());
+    use_config(options, &mut planned)?;
     if options.seed.is_some() {
         planned.iter_mut().for_each(|planned| planned.scenario.seed = None);
     }
@@ -52,7 +53,6 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     let terminal = Console::new();
     let interrupts = Interrupts::listen()?;
     check_out(&options.out).map_err(CommandError::setup)?;
-    let found = planned.len();
     let servers = find_requirements(options, &mut planned, &terminal)?;
     let rounds = rounds(jobs(&planned, options.repeat, first_seed), options.jobs);
     warn_of_too_many(&rounds, &terminal);
@@ -69,6 +69,19 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
         return Err(nothing_judged(false));
     }
     Ok(Exit::worst(exits))
+}
+
+/// Applies `--config`, and skips the scenarios that do not work with it.
+fn use_config(options: &RunOptions, planned: &mut Vec<LoadedScenario>) -> Result<(), CommandError> {
+    let config = load_config(&options.config)?;
+    planned.retain_mut(|planned| {
+        let used = planned.use_config(config.as_ref());
+        used.inspect_err(|why| errln!("skipped {}: {why}", planned.scenario.name)).is_ok()
+    });
+    match planned.is_empty() {
+        true => Err(usage("no scenario is left: name another one, or remove --config")),
+        false => Ok(()),
+    }
 }
 
 fn first_seed(options: &RunOptions) -> Result<u64, CommandError> {

@@ -65,6 +65,7 @@ pub use spec::program::*;
 pub use spec::random_faults::*;
 pub use spec::route::*;
 pub use spec::scenario::*;
+pub use spec::server_config::*;
 pub use spec::service_level::*;
 pub use spec::step::*;
 pub use spec::suite::*;

@@ -1,30 +1,47 @@
-//! Recognises the configuration of a server. Users with a cluster often try that file first, and the YAML parser would only
-//! complain about its braces.
+//! Recognises the configuration of a server, and that of vault-benchmark. Users with a cluster often try these files first,
+//! and the YAML parser would only complain about their braces.
 
 use crate::diagnostic::Diagnostic;
 use crate::source_file::Source;
 
 /// Blocks that every server configuration has. No file of Vaultquake has them at the start of a line.
-const STANZAS: [&str; 2] = ["storage", "listener"];
+const STANZAS: [&[&str]; 2] = [&["storage", "backend"], &["listener"]];
 
 /// `expected` is the kind of file that was expected, and `copied` the name of an included example.
 pub(super) fn refuse(source: &Source, expected: &str, copied: &str) -> Result<(), Diagnostic> {
-    if !is_one(&source.text) {
+    let path = source.path.display();
+    let (whose, advice) = if is_one(&source.text) {
+        let advice = format!(
+            "`vaultquake check {path}` looks for mistakes in it, and `vaultquake run leader-kill --config {path}` starts \
+             nodes with it"
+        );
+        ("a server", advice)
+    } else if is_of_benchmark(&source.text) {
+        (
+            "vault-benchmark",
+            "Vaultquake does not read it; each `test` becomes a line of a scenario's `load`".into(),
+        )
+    } else {
         return Ok(());
-    }
-    let message = format!("this is the configuration of a server, not a {expected}");
-    let help = format!(
-        "Vaultquake configures its nodes itself: `vaultquake scenarios copy {copied}` gives a {expected} to edit. To test \
-         the cluster that runs with this file, use `vaultquake run SCENARIO --backend attach --cluster FILE`"
-    );
+    };
+    let message = format!("this is the configuration of {whose}, not a {expected}");
+    let help = format!("{advice}. `vaultquake scenarios copy {copied}` gives a {expected} to edit");
     Err(Diagnostic::of_file(&source.path, message, help))
 }
 
+/// Its tests are blocks with a type and a name: `test "kvv2_write" "settings" {`.
+fn is_of_benchmark(text: &str) -> bool {
+    text.lines().any(|line| {
+        opens(line, "test") && line.split('{').next().is_some_and(|it| it.matches('"').count() == 4)
+    })
+}
+
 fn is_one(text: &str) -> bool {
-    match text.trim_start().starts_with('{') {
-        true => STANZAS.iter().all(|name| has_key(text, name)),
-        false => STANZAS.iter().all(|name| text.lines().any(|line| opens(line, name))),
-    }
+    let has = |name: &&str| match text.trim_start().starts_with('{') {
+        true => has_key(text, name),
+        false => text.lines().any(|line| opens(line, name)),
+    };
+    STANZAS.iter().all(|names| names.iter().any(has))
 }
 
 /// JSON: `"storage": …`, also if the whole file is one line.
@@ -58,11 +75,22 @@ mod tests {
             let path = Path::new("server.hcl");
             let scenario = scenario_from_text(path, text).unwrap_err().to_string();
             assert!(scenario.contains("the configuration of a server, not a scenario"), "{scenario}");
-            assert!(scenario.contains("scenarios copy leader-kill") && scenario.contains("--backend attach"));
+            assert!(
+                scenario.contains("scenarios copy leader-kill") && scenario.contains("--config server.hcl")
+            );
+            assert!(scenario.contains("vaultquake check server.hcl"), "{scenario}");
             let blueprint = blueprint_from_text(path, text).unwrap_err().to_string();
             assert!(blueprint.contains("not a blueprint"), "{blueprint}");
             assert!(blueprint.contains("scenarios copy blueprints/alphapulse"), "{blueprint}");
         }
+    }
+
+    #[test]
+    fn a_file_of_vault_benchmark_is_named_as_one() {
+        let text = "duration = \"30s\"\n\ntest \"kvv2_write\" \"settings\" {\n  weight = 100\n}\n";
+        let said = scenario_from_text(Path::new("benchmark.hcl"), text).unwrap_err().to_string();
+        assert!(said.contains("the configuration of vault-benchmark, not a scenario"), "{said}");
+        assert!(!is_of_benchmark("summary: >-\n  test \"one\" thing\n"));
     }
 
     #[test]

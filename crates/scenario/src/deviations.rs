@@ -73,5 +73,6 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
             }
         }
     }
+    overrides.extend(crate::server_config::describe_config(scenario));
     overrides
 }

@@ -14,6 +14,8 @@ use vaultquake_model::{
 pub fn describe(scenario: &Scenario) -> String {
     let mut text = format!("{}: {}\n", scenario.name, scenario.summary);
     section(&mut text, "cluster", cluster(&scenario.blueprint));
+    let paths = scenario.deployment().config.iter().flat_map(|config| &config.paths);
+    section(&mut text, "server configuration", paths.map(|path| path.display().to_string()).collect());
     section(&mut text, "phases", phases(scenario));
     let mut loads: Vec<String> = scenario.load.iter().map(load).collect();
     loads.extend(scenario.keys.map(|keys| format!("all loads share {keys} secrets")));

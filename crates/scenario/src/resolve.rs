@@ -11,12 +11,12 @@ use crate::validate::{
     action, alert, assertion, audit, certificate, database, expect, load, overrides, random, seal, timeline,
 };
 use crate::yaml::Text;
-use crate::{detect_server_config, random_timeline, yaml};
+use crate::{detect_server_config, random_timeline, server_config, yaml};
 use serde_saphyr::Spanned;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
     AbortWhen, Action, ActionKind, Blueprint, InvariantId, Load, RandomFaults, Recovery, RestoreInto,
-    Scenario, ScenarioFeatures, ServerTuning, Span, Step,
+    Scenario, ScenarioFeatures, ServerConfig, ServerTuning, Span, Step,
 };
 
 const WARM_UP_DEFAULT: Span = Span::from_secs(3);
@@ -39,21 +39,26 @@ pub fn load_scenario(path: &Path) -> Result<Scenario, ScenarioErrors> {
     resolve(&Source::read(path)?)
 }
 
+/// Like [`load_scenario`], with this configuration in place of the one that the file may name.
+pub fn load_scenario_with(path: &Path, config: &ServerConfig) -> Result<Scenario, ScenarioErrors> {
+    parse_and_check(&Source::read(path)?, Some(config))
+}
+
 /// Like [`load_scenario`], from text. `path` is named in errors, and the blueprint's path is relative to it.
 pub fn scenario_from_text(path: &Path, text: &str) -> Result<Scenario, ScenarioErrors> {
     resolve(&Source::from_bytes(path, text.as_bytes().to_vec())?)
 }
 
 fn resolve(source: &Source) -> Result<Scenario, ScenarioErrors> {
-    name_in_errors(source, parse_and_check)
+    name_in_errors(source, |source| parse_and_check(source, None))
 }
 
-fn parse_and_check(source: &Source) -> Result<Scenario, ScenarioErrors> {
+fn parse_and_check(source: &Source, config: Option<&ServerConfig>) -> Result<Scenario, ScenarioErrors> {
     detect_server_config::refuse(source, "scenario", "leader-kill")?;
     refuse_other_kinds(source)?;
     let raw: RawScenario = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
-    let scenario = check(&mut checker, &raw);
+    let scenario = check(&mut checker, &raw, config);
     checker.finish(scenario)
 }
 
@@ -78,12 +83,14 @@ fn refuse_other_kinds(source: &Source) -> Result<(), Diagnostic> {
     Err(source.at(kind.referenced, message, help))
 }
 
-fn check(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<Scenario> {
+fn check(checker: &mut ErrorCollector, raw: &RawScenario, config: Option<&ServerConfig>) -> Option<Scenario> {
     let name = checker.kebab_case(&raw.name, "name");
     let summary = checker.not_blank(&raw.summary, "summary");
     let mut blueprint =
         find_blueprint_at(checker, &raw.blueprint).map_err(|errors| checker.absorb(errors)).ok();
     let sealed = seal::put_in_place(checker, raw.seal.as_ref(), blueprint.as_mut());
+    let config = server_config::put_in_place(checker, raw, config, blueprint.as_mut());
+    let sealed = sealed.filter(|()| config.is_some());
     let audited = audit::put_in_place(checker, raw.audit.as_ref(), blueprint.as_mut());
     let replaced = overrides::put_in_place(checker, raw, blueprint.as_mut());
     // With errors in what the scenario replaces, nothing is checked against the blueprint's own values.
@@ -117,7 +124,7 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<Scenario> {
     let tags = tags(checker, raw);
     let (alerts, mut server) = (alerts?, sealed.and(audited).and(server)?);
     server.metrics_retention = alerts.as_ref().map(|watch| Span(RETENTION.0.mul_f64(watch.scale)));
-    let scenario = Scenario {
+    let mut scenario = Scenario {
         name: name?,
         summary: summary?,
         blueprint: blueprint?,
@@ -140,6 +147,7 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<Scenario> {
         own_expectations: own_expectations?,
         tags: tags?,
     };
+    server_config::tune(&mut scenario, config?);
     check_size(checker, raw, &scenario);
     Some(scenario)
 }

@@ -33,7 +33,7 @@ macro_rules! convert_enum {
     };
 }
 
-convert!(RunArgs => RunOptions: paths, backend, cluster, kube, server, from, to, seed, date, out, tag,
+convert!(RunArgs => RunOptions: paths, backend, cluster, config, kube, server, from, to, seed, date, out, tag,
     repeat, jobs, reuse, deny_skips);
 convert!(ServerArgs => ServerChoice: server, allow_unpinned);
 convert_enum!(BackendArg => Backend: Process, Docker, Attach, Kubernetes);
@@ -47,7 +47,7 @@ convert!(ServiceArgs => ServiceOptions: config_service, config_service_command, 
 convert_enum!(LocalBackendArg => LocalBackend: Process, Docker);
 convert_enum!(FormatArg => ConformFormat: Text, Json, Junit, Markdown, Html);
 convert!(SnapshotArgs => SnapshotOptions: snapshot, keys, seal, from, plugins);
-convert!(RehearseArgs => RehearseOptions: copy, to, change, audit_log, check, accept, allow_unpinned,
+convert!(RehearseArgs => RehearseOptions: copy, config, to, change, audit_log, check, accept, allow_unpinned,
     hide_paths, keep, seed, out, cluster);
 convert!(KubeLocationArgs => KubeLocation: context, namespace, statefulset);
 convert!(KubeFeatureArgs => KubeFeatures: chaos_mesh, runners);

@@ -166,6 +166,9 @@ pub struct RunArgs {
     /// Attach file that describes the cluster [default: VAULT_ADDR, VAULT_TOKEN and so on, for runs without faults]
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
+    /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`. May be repeated
+    #[arg(value_parser = path_parser(), long, value_name = "PATH")]
+    pub config: Vec<PathBuf>,
     #[command(flatten)]
     pub kube: KubeRunArgs,
     #[command(flatten)]

@@ -29,6 +29,9 @@ pub struct SnapshotArgs {
 pub struct RehearseArgs {
     #[command(flatten)]
     pub copy: SnapshotArgs,
+    /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`. May be repeated
+    #[arg(value_parser = path_parser(), long, value_name = "PATH")]
+    pub config: Vec<PathBuf>,
     /// Server to upgrade to, or OpenBao in place of Vault
     #[arg(long, value_name = "SERVER", required_unless_present = "change")]
     pub to: Option<String>,

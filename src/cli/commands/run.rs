@@ -16,6 +16,12 @@ pub fn run(args: RunArgs) -> Exit {
         }
     };
     match options.backend {
+        Backend::Attach | Backend::Kubernetes if !options.config.is_empty() => {
+            errln!(
+                "vaultquake: --config starts new nodes, and an existing cluster keeps its configuration: remove --config or --backend"
+            );
+            Exit::Usage
+        }
         Backend::Kubernetes => kube::run(&options),
         _ => vaultquake_driver::run_scenarios::run(&options),
     }

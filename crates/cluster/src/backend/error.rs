@@ -24,7 +24,14 @@ impl ClusterError {
     }
 }
 
+const CANNOT_LOCK: &str = "This machine does not let the server lock memory: add a last --config file with \
+                           `disable_mlock = true`, or run the process backend as root";
+
 /// Only the first lines, because they say what a dump is about.
 fn beginning(said: &[String]) -> String {
-    said[..said.len().min(4)].join(" | ")
+    let lines = said[..said.len().min(4)].join(" | ");
+    match lines.contains("Failed to lock memory") {
+        true => format!("{lines}. {CANNOT_LOCK}"),
+        false => lines,
+    }
 }

@@ -27,6 +27,7 @@ mod links_trait;
 pub mod node_config;
 mod node_folders;
 mod node_states;
+mod overlay_config;
 mod packet_links;
 mod parallel_runs;
 pub mod process;

@@ -1,4 +1,5 @@
-//! Renders the server configuration of one node. Settings that are not written here have the server's default.
+//! Renders the server configuration of one node. Settings that are not written here have the server's default, or the
+//! value of the user's own configuration.
 
 use std::fmt::Write;
 use std::net::SocketAddr;
@@ -75,12 +76,20 @@ pub const FILE: &str = "server.hcl";
 /// The configuration of a copy whose responses to clients are compared. It has its root token already, so it refuses to make
 /// one as a server does by default. The salts of its audit devices are read through `sys/raw`.
 pub fn for_comparison(config: &str) -> String {
-    let lines =
-        config.lines().filter(|line| !line.contains("generate-root") && !line.contains("generate_root"));
+    let replaced = ["generate-root", "generate_root", "raw_storage_endpoint"];
+    let lines = config.lines().filter(|line| !replaced.iter().any(|name| line.contains(name)));
     lines.chain(["raw_storage_endpoint = true\n"]).collect::<Vec<_>>().join("\n")
 }
 
 pub fn render(blueprint: &Blueprint, tuning: &ServerTuning, node: &NodePlan) -> String {
+    let ours = render_ours(blueprint, tuning, node);
+    match &tuning.deployment.config {
+        Some(config) => super::overlay_config::overlay(config, &ours),
+        None => ours,
+    }
+}
+
+fn render_ours(blueprint: &Blueprint, tuning: &ServerTuning, node: &NodePlan) -> String {
     let quoted = |path: &Path| format!("{:?}", path.display().to_string());
     let scheme = if node.certificate.is_some() { "https" } else { "http" };
     let mut text = String::new();

@@ -40,6 +40,11 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
     if planned.is_empty() {
         return Err((Exit::Inconclusive, "no scenario was found".to_owned()));
     }
+    if planned.iter().any(|planned| planned.scenario.deployment().config.is_some()) {
+        return Err(usage(
+            "a cluster in Kubernetes keeps its configuration: remove `config` from the scenario",
+        ));
+    }
     check_out(&args.out).map_err(|why| (Exit::Trouble, why))?;
     let runtime = runtime()?;
     runtime.block_on(async {

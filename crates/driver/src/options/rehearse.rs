@@ -12,6 +12,7 @@ pub struct SnapshotOptions {
 
 pub struct RehearseOptions {
     pub copy: SnapshotOptions,
+    pub config: Vec<PathBuf>,
     pub to: Option<String>,
     pub change: Option<String>,
     pub audit_log: Vec<PathBuf>,

@@ -5,11 +5,11 @@ use super::sandbox_launcher::CheckedSnapshot;
 use super::{accepted_differences, preflight};
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
-use crate::load_scenarios::{LoadedScenario, load_scenarios};
+use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios};
 use crate::options::RehearseOptions;
 use crate::shell::shell_quote;
-use vaultquake_model::{AbortWhen, InvariantId, ObjectiveId, Span};
-use vaultquake_scenario::find_named;
+use vaultquake_model::{AbortWhen, InvariantId, ObjectiveId, ServerConfig, Span};
+use vaultquake_scenario::{describe_config, find_named, fit_config_to_copy};
 
 pub fn rehearse(options: &RehearseOptions) -> Exit {
     prepare_and_run(options).unwrap_or_else(CommandError::report)
@@ -20,6 +20,7 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
     let accepted = options.accept.as_deref().map(accepted_differences::read).transpose();
     let accepted = accepted.map_err(|error| usage(format!("--accept:\n{error}")))?.unwrap_or_default();
     let audit_logs = preflight::audit_logs(&options.audit_log)?;
+    let config = load_config(&options.config)?;
     let has_commands = options.change.is_some() || !options.check.is_empty();
     let folder_of_commands = has_commands.then(std::env::current_dir).transpose();
     let folder_of_commands =
@@ -30,7 +31,10 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
         Some(to) => opened.installed(to, options.allow_unpinned)?,
         None => (from.clone(), Vec::new()),
     };
-    let LoadedScenario { mut scenario, known_findings, .. } = planned(&from, &to, opened.seen.bytes)?;
+    let LoadedScenario { mut scenario, known_findings, .. } =
+        planned(&from, &to, opened.seen.bytes, config.as_ref())?;
+    let of_config = describe_config(&scenario);
+    of_config.iter().for_each(|line| opened.terminal.line(line));
     if from.server == to.server {
         scenario.name = if options.change.is_some() { "change" } else { "same-version" }.to_owned();
     }
@@ -44,7 +48,7 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
         accepted,
         known_findings,
         seed,
-        overrides: from_notes.into_iter().chain(to_notes).collect(),
+        overrides: from_notes.into_iter().chain(to_notes).chain(of_config).collect(),
         command: command(options, seed),
         hide_paths: options.hide_paths,
         keeps_copy: options.keep,
@@ -53,13 +57,20 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
 }
 
 /// The ordinary rehearsal, without what cannot be judged on a copy.
-fn planned(from: &Installed, to: &Installed, bytes: u64) -> Result<LoadedScenario, CommandError> {
+fn planned(
+    from: &Installed,
+    to: &Installed,
+    bytes: u64,
+    config: Option<&ServerConfig>,
+) -> Result<LoadedScenario, CommandError> {
     let name = match from.server.product == to.server.product {
         true => "upgrade/rolling",
         false => "migration/nodes-in-turn",
     };
     let paths = find_named(&[name.into()]).map_err(CommandError::setup)?;
     let mut planned = load_scenarios(&paths, None).map_err(CommandError::setup)?.remove(0);
+    let used = planned.use_config(config).and_then(|()| fit_config_to_copy(&mut planned.scenario));
+    used.map_err(|why| usage(format!("--config: {why}")))?;
     let scenario = &mut planned.scenario;
     // The copy brings its own audit devices.
     scenario.blueprint.audit.clear();
@@ -87,6 +98,7 @@ fn command(options: &RehearseOptions, seed: u64) -> String {
     let optional = [("--seal", &copy.seal), ("--plugins", &copy.plugins), ("--accept", &options.accept)];
     let paths = [("--snapshot", &copy.snapshot), ("--keys", &copy.keys)].into_iter();
     let paths = paths.chain(optional.into_iter().filter_map(|(option, path)| Some((option, path.as_ref()?))));
+    let paths = paths.chain(options.config.iter().map(|path| ("--config", path)));
     for (option, path) in paths.chain(options.audit_log.iter().map(|path| ("--audit-log", path))) {
         command += &format!(" {option} {}", shell_quote(&path.to_string_lossy()));
     }

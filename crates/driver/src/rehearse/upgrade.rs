@@ -39,6 +39,7 @@ pub fn upgrade(
         None
     };
     lines.finish();
+    seen.config_changes = job.scenario.deployment().config.as_ref().map(|config| config.changes_by_reason());
     seen.kms_opening = copied.kms_opening();
     copied.with_facts(|facts| facts.took_ms = began.elapsed().as_secs_f64() * 1e3);
     let exit = write_upgrade_report(rehearsal, folder, copied, (&seen, result), zero, stop)?;

@@ -11,6 +11,7 @@ mod runner;
 use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
+use crate::load_scenarios::load_config;
 use crate::options::{Backend, RunOptions};
 use crate::writable_folders::check_out;
 use plan::{Night, Plan, expand_suite};
@@ -19,7 +20,7 @@ use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
 use vaultquake_cluster::server::ServerSpec;
-use vaultquake_model::Span;
+use vaultquake_model::{LeftOut, LeftOutFor, Span};
 use vaultquake_scenario::is_suite;
 
 /// Runs the suite that the command line names. `None` if it names no suite.
@@ -39,7 +40,9 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
     }
     Some(match expand_suite(path, Night::of(options.seed, options.date)) {
         Ok(plan) => match check_out(&options.out) {
-            Ok(()) => SuiteRunner::run(plan, options).unwrap_or_else(CommandError::report),
+            Ok(()) => with_config(plan, options)
+                .and_then(|plan| SuiteRunner::run(plan, options))
+                .unwrap_or_else(CommandError::report),
             Err(why) => {
                 errln!("vaultquake: {why}");
                 Exit::Trouble
@@ -50,6 +53,19 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
             Exit::Usage
         }
     })
+}
+
+/// Applies `--config`, and leaves out the scenarios that do not work with it.
+fn with_config(mut plan: Plan, options: &RunOptions) -> Result<Plan, CommandError> {
+    let config = load_config(&options.config)?;
+    plan.tonight.retain_mut(|entry| {
+        let Err(why) = entry.planned.use_config(config.as_ref()) else { return true };
+        if !plan.left_out.iter().any(|left| left.item == entry.item) {
+            plan.left_out.push(LeftOut { item: entry.item.clone(), reason: LeftOutFor::Unsupported, why });
+        }
+        false
+    });
+    Ok(plan)
 }
 
 /// Options that would contradict the suite file.

@@ -51,6 +51,9 @@ pub fn judge_rehearsal(
         .kms_opening
         .clone()
         .map(|opening| KmsOpening { address: names.path(&opening.address), ..opening });
+    if let Some(changes) = &seen.config_changes {
+        untested::of_config(&mut report.copy.not_tested, changes);
+    }
     let mut found = Findings::default();
     if let Some(clients) = &seen.clients {
         let mut judged = clients::judge(clients, &mut accepted, &names, &mut found);

@@ -1,7 +1,7 @@
 //! What a sandbox without a network cannot test, for everything that this cluster uses.
 
 use super::redact::Names;
-use vaultquake_model::{CopyFacts, Inventory, NotTested, Rehearsed, Resource, ResourceKind};
+use vaultquake_model::{ConfigChange, CopyFacts, Inventory, NotTested, Rehearsed, Resource, ResourceKind};
 
 struct ExternalDependency {
     /// The plugins that need it. A name that ends with `*` is a beginning.
@@ -72,6 +72,19 @@ const WORLDS: [ExternalDependency; 9] = [
 
 const NO_NETWORK: &str = "The sandbox has no network, so that the copy cannot touch production.";
 
+const OWN_CONFIG: &str = "Your configuration files and certificates";
+
+/// For a copy that started with the user's configuration: only what was changed in it is untested.
+pub(super) fn of_config(untested: &mut Vec<NotTested>, changes: &[ConfigChange]) {
+    untested.retain(|part| part.what != OWN_CONFIG);
+    untested.extend(changes.iter().map(|ConfigChange { kind, option, why }| NotTested {
+        what: format!("Of your configuration: {option}"),
+        used_by: Vec::new(),
+        why: format!("This was {kind}, because {why}."),
+        advice: String::new(),
+    }));
+}
+
 pub(super) fn untested(
     facts: &CopyFacts,
     rehearsed: Rehearsed,
@@ -100,10 +113,10 @@ pub(super) fn untested(
         return untested;
     }
     untested.push(NotTested {
-        what: "Your configuration files and certificates".to_owned(),
+        what: OWN_CONFIG.to_owned(),
         used_by: Vec::new(),
         why: "The sandbox starts the servers with a configuration of its own.".to_owned(),
-        advice: "Start the new version once with your configuration on an empty test machine.".to_owned(),
+        advice: "Pass your configuration with --config.".to_owned(),
     });
     if facts.load.is_none() {
         untested.push(NotTested {

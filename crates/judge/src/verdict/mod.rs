@@ -19,6 +19,7 @@ mod load_rows;
 mod missed_shares;
 mod noisy_host;
 mod run_validity;
+mod stand_ins;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]

@@ -28,6 +28,7 @@ pub fn reasons(facts: &Facts) -> Vec<Reason> {
     let ours = harness(facts).into_iter().map(|text| Reason { text, ours: true });
     let about_the_run =
         stops(facts).into_iter().chain(faults(facts)).chain(shut_out(facts)).chain(surroundings(facts));
+    let about_the_run = about_the_run.chain(super::stand_ins::doubts(&facts.run.info));
     ours.chain(about_the_run.map(|text| Reason { text, ours: false })).collect()
 }
 

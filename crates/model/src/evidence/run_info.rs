@@ -84,6 +84,14 @@ pub struct Server {
 }
 
 impl Server {
+    /// OpenBao 2.7 moved the seals of cloud providers into plugins.
+    #[doc(hidden)]
+    pub fn lacks_cloud_seals(&self) -> bool {
+        let mut parts = self.version.split('.').map(|part| part.parse::<u32>().ok());
+        let version = parts.next().flatten().zip(parts.next().flatten());
+        self.product == "openbao" && version.is_some_and(|version| version >= (2, 7))
+    }
+
     /// Whether an entry in a list of known differences or findings concerns this server. `1.21` means every
     /// release of that series, and `1.21.1` only that one. The version may begin with `v`, as in a tag. An entry
     /// without an edition such as `+ent` concerns all editions.

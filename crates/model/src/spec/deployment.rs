@@ -7,7 +7,11 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Deployment {}
+pub struct Deployment {
+    /// The user's own configuration of the servers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub config: Option<crate::ServerConfig>,
+}
 
 impl Deployment {
     pub fn is_empty(&self) -> bool {

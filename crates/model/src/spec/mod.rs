@@ -14,6 +14,7 @@ pub(crate) mod program;
 pub(crate) mod random_faults;
 pub(crate) mod route;
 pub(crate) mod scenario;
+pub(crate) mod server_config;
 pub(crate) mod service_level;
 pub(crate) mod step;
 pub(crate) mod suite;

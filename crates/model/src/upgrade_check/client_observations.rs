@@ -18,6 +18,8 @@ pub struct RehearsalFacts {
     /// The paths of the rate limit quotas that were lifted in the copy.
     pub quotas_lifted: Vec<String>,
     pub kms_opening: Option<KmsOpening>,
+    /// How the nodes' configuration differs from the user's; `None` if they did not start with it.
+    pub config_changes: Option<Vec<crate::ConfigChange>>,
 }
 
 /// What lies between before and after.

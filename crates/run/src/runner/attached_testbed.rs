@@ -51,7 +51,8 @@ impl Attached {
         let multiplier =
             scenario.server.performance_multiplier.map(|it| format!("performance_multiplier {it}"));
         let trailing = scenario.server.trailing_logs.map(|count| format!("trailing_logs {count}"));
-        if let Some(setting) = multiplier.or(trailing) {
+        let config = scenario.deployment().config.as_ref().map(|_| "a server configuration".to_owned());
+        if let Some(setting) = config.or(multiplier).or(trailing) {
             let what = format!(
                 "the scenario sets {setting}, but the settings of an attached cluster cannot be changed"
             );

@@ -49,7 +49,7 @@ impl SealSetup {
                 let log = std::path::absolute(folder.private().join("kms.log")).map_err(cannot)?;
                 Ok(Self::with(SealKms::transit(binary, &place, &log).await.map_err(to_run_error)?))
             }
-            SealKind::AwsKms if has_no_awskms(server) => {
+            SealKind::AwsKms if server.lacks_cloud_seals() => {
                 let what = format!(
                     "{} {} has no built-in awskms seal; releases before OpenBao 2.7 have one, such as --server openbao@2.6.2",
                     server.product, server.version
@@ -88,31 +88,6 @@ pub fn in_memory_key_store() -> KeepKeys {
     Box::new(|_| Ok(()))
 }
 
-/// OpenBao 2.7 moved the seals of cloud providers into plugins.
-fn has_no_awskms(server: &Server) -> bool {
-    let mut parts = server.version.split('.').map(|part| part.parse::<u32>().ok());
-    let version = parts.next().flatten().zip(parts.next().flatten());
-    server.product == "openbao" && version.is_some_and(|version| version >= (2, 7))
-}
-
 fn to_run_error(error: SealKmsError) -> RunError {
     RunError::SetUp(error.to_string())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_server_without_the_seal_is_known_by_its_release() {
-        let has_none = |product: &str, version: &str| {
-            has_no_awskms(&Server { product: product.into(), version: version.into() })
-        };
-        assert!(
-            has_none("openbao", "2.7.0") && has_none("openbao", "2.10.1") && has_none("openbao", "3.0.0")
-        );
-        assert!(
-            !has_none("openbao", "2.6.2") && !has_none("vault", "2.7.0") && !has_none("openbao", "unknown")
-        );
-    }
 }

@@ -7,7 +7,7 @@ use crate::find_blueprint;
 use std::fmt::{Display, Write};
 use vaultquake_model::{
     Arrivals, AuditDevice, Blueprint, ByteRate, Connections, Cut, FaultKind, HandOver, LinkFault, Load,
-    Objective, RatePlan, ResourceFault, RestoreInto, Scenario, Shape, Share, Span, Step, Target,
+    Objective, RatePlan, ResourceFault, RestoreInto, Scenario, SealKind, Shape, Share, Span, Step, Target,
 };
 
 /// Comments for the file.
@@ -28,10 +28,11 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     if scenario.runs_programs() {
         return Err("it runs programs of its own folder".into());
     }
-    if scenario.blueprint.seal.kind.opens_itself() {
+    let config = scenario.deployment().config.as_ref();
+    if scenario.blueprint.seal.kind != config.map_or(SealKind::Shamir, crate::server_config::seal_kind) {
         return Err("it has a seal of its own".into());
     }
-    if scenario.alerts.is_some() || scenario.server.open_metrics {
+    if scenario.alerts.is_some() || scenario.server.open_metrics && config.is_none() {
         return Err("its alerts are watched".into());
     }
     let mut text: String = notes.head.iter().map(|line| format!("# {line}\n")).collect();
@@ -73,7 +74,12 @@ fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
     let blueprint = &scenario.blueprint;
     // The scenario may have replaced parts of its blueprint.
     let documented = scenario.documented_blueprint();
-    let of_built_in = find_blueprint(&blueprint.name).ok().and_then(|built_in| {
+    let config = scenario.deployment().config.as_ref();
+    let of_built_in = find_blueprint(&blueprint.name).ok().and_then(|mut built_in| {
+        if config.is_some() {
+            let Blueprint { tls, seal, deviations, .. } = blueprint.clone();
+            built_in = Blueprint { tls, seal, deviations, ..built_in };
+        }
         let devices = built_in.audit.clone();
         (Blueprint { audit: blueprint.audit.clone(), ..built_in } == documented).then_some(devices)
     });
@@ -104,7 +110,11 @@ fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
     }
     let multiplier = scenario.server.performance_multiplier.map(|it| format!("performance_multiplier: {it}"));
     let trailing = scenario.server.trailing_logs.map(|count| format!("trailing_logs: {count}"));
-    let settings: Vec<String> = multiplier.into_iter().chain(trailing).collect();
+    let path = |path: &std::path::PathBuf| quoted(&path.to_string_lossy());
+    let config =
+        config.map(|it| format!("config: [{}]", Vec::from_iter(it.paths.iter().map(path)).join(", ")));
+    // A configuration has its own multiplier.
+    let settings: Vec<String> = config.or(multiplier).into_iter().chain(trailing).collect();
     if !settings.is_empty() {
         line("server", &format!("{{ {} }}", settings.join(", ")));
     }

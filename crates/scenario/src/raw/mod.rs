@@ -126,6 +126,11 @@ pub(super) struct RawScenario {
 #[serde(deny_unknown_fields, expecting = "a mapping such as `{ performance_multiplier: 1 }`")]
 #[schemars(rename = "server")]
 pub(super) struct RawServer {
+    /// Your own server configuration, as the server gets it with `-config`: a file, a folder, or a list of them, relative to
+    /// this file. It decides timing, limits, TLS, the seal and the storage. `--config` replaces it.
+    #[serde(default)]
+    #[schemars(with = "Option<RawPaths>")]
+    pub config: Option<Spanned<RawPaths>>,
     /// Multiplier for Raft's timeouts, 1 to 10. With the server's default of 5, writes stop for about 11 s after the leader
     /// is killed.
     #[serde(default)]
@@ -141,6 +146,24 @@ pub(super) struct RawServer {
     #[serde(default)]
     #[schemars(with = "Option<bool>")]
     pub open_metrics: Option<bool>,
+}
+
+/// One path or several.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(untagged, expecting = "expected a path such as `./vault.hcl`, or a list of paths")]
+#[schemars(rename = "paths")]
+pub(super) enum RawPaths {
+    One(String),
+    Several(Vec<String>),
+}
+
+impl RawPaths {
+    pub fn paths(&self) -> &[String] {
+        match self {
+            Self::One(path) => std::slice::from_ref(path),
+            Self::Several(paths) => paths,
+        }
+    }
 }
 
 /// The alerts that must fire, and how their waiting times are scaled.

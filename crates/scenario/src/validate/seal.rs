@@ -17,14 +17,22 @@ pub(crate) fn put_in_place(
 ) -> Option<()> {
     let Some(text) = raw else { return Some(()) };
     let kind = checker.one_of(text, "seal", SealKind::ALL.map(|kind| (kind.name(), kind)))?;
-    let Some(blueprint) = blueprint.filter(|blueprint| blueprint.seal.kind != kind) else { return Some(()) };
-    blueprint.seal.kind = kind;
+    if let Some(blueprint) = blueprint {
+        replace(blueprint, kind, &format!("The scenario says `seal: {}`", kind.name()));
+    }
+    Some(())
+}
+
+/// `why` is a sentence without its full stop.
+pub(crate) fn replace(blueprint: &mut Blueprint, kind: SealKind, why: &str) {
+    if std::mem::replace(&mut blueprint.seal.kind, kind) == kind {
+        return;
+    }
     let replaced = |deviation: &&mut Deviation| deviation.documented.to_lowercase().contains(DOCUMENTED);
     for deviation in blueprint.deviations.iter_mut().filter(replaced) {
         deviation.tested = words(kind).to_owned();
-        deviation.why = format!("The scenario says `seal: {}`. A cloud KMS needs an account.", kind.name());
+        deviation.why = format!("{why}. A cloud KMS needs an account.");
     }
-    Some(())
 }
 
 /// The seal as text.

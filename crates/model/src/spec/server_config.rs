@@ -1,0 +1,121 @@
+//! The user's server configuration as nodes get it. It is stored in `run.json`, so it holds only options that are known
+//! to be harmless, and of all others only the names.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::fmt;
+use std::path::PathBuf;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ServerConfig {
+    /// The files and folders that it was read from, as absolute paths.
+    pub paths: Vec<PathBuf>,
+    /// With exactly one `storage` and one `listener`.
+    pub options: Vec<ConfigOption>,
+    pub changes: Vec<ConfigChange>,
+    /// The type of its seal, for which a stand-in runs; `None` for a Shamir seal.
+    pub seal: Option<String>,
+    /// Whether it declares a plugin that can provide a seal.
+    pub has_seal_plugin: bool,
+    /// Its storage in words, if the nodes run on another one.
+    pub untested_storage: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ConfigOption {
+    pub name: String,
+    pub value: ConfigValue,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ConfigValue {
+    /// A string, a number, a boolean, or a list of them.
+    Plain(Value),
+    Block {
+        labels: Vec<String>,
+        options: Vec<ConfigOption>,
+    },
+    /// An address or a path, of which each node gets its own.
+    OfNode,
+}
+
+/// One difference between the user's configuration and that of the nodes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ConfigChange {
+    pub kind: ConfigChangeKind,
+    /// With the stanzas around it, such as `listener.address`.
+    pub option: String,
+    pub why: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ConfigChangeKind {
+    Replaced,
+    Added,
+    LeftOut,
+    /// A setting of the scenario gave way to the configuration.
+    Overruled,
+}
+
+impl fmt::Display for ConfigChangeKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Replaced => "replaced",
+            Self::Added => "added",
+            Self::LeftOut => "left out and not tested",
+            Self::Overruled => "not taken from the scenario",
+        })
+    }
+}
+
+impl ConfigOption {
+    pub fn plain(name: &str, value: impl Into<Value>) -> Self {
+        Self { name: name.to_owned(), value: ConfigValue::Plain(value.into()) }
+    }
+
+    pub fn block(name: &str, labels: Vec<String>, options: Vec<ConfigOption>) -> Self {
+        Self { name: name.to_owned(), value: ConfigValue::Block { labels, options } }
+    }
+
+    pub fn is(&self, name: &str) -> bool {
+        self.name.eq_ignore_ascii_case(name)
+    }
+
+    /// The options of a block; empty for any other value.
+    pub fn options(&self) -> &[ConfigOption] {
+        match &self.value {
+            ConfigValue::Block { options, .. } => options,
+            ConfigValue::Plain(_) | ConfigValue::OfNode => &[],
+        }
+    }
+}
+
+impl ServerConfig {
+    /// The options of the stanza with this name.
+    pub fn stanza(&self, name: &str) -> &[ConfigOption] {
+        self.options.iter().find(|option| option.is(name)).map(ConfigOption::options).unwrap_or_default()
+    }
+
+    pub fn note(&mut self, kind: ConfigChangeKind, option: impl Into<String>, why: impl Into<String>) {
+        let change = ConfigChange { kind, option: option.into(), why: why.into() };
+        if !self.changes.contains(&change) {
+            self.changes.push(change);
+        }
+    }
+
+    /// The changes, with one entry for all options that have the same reason.
+    pub fn changes_by_reason(&self) -> Vec<ConfigChange> {
+        let mut grouped: Vec<ConfigChange> = Vec::new();
+        for change in &self.changes {
+            match grouped.iter_mut().find(|group| (group.kind, &group.why) == (change.kind, &change.why)) {
+                Some(group) => group.option += &format!(", {}", change.option),
+                None => grouped.push(change.clone()),
+            }
+        }
+        grouped.sort_by_key(|change| change.kind);
+        grouped
+    }
+}

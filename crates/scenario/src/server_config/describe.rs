@@ -1,0 +1,27 @@
+//! Says what nodes get of a configuration, and what they do not get.
+
+use vaultquake_model::{ConfigChange, ConfigOption, ConfigValue, Scenario};
+
+/// Lines for the terminal and for reports; empty without a configuration. They show the values that were kept, so runs with
+/// different configurations have different lines.
+pub fn describe_config(scenario: &Scenario) -> Vec<String> {
+    let Some(config) = &scenario.deployment().config else { return Vec::new() };
+    let kept = kept("", &config.options);
+    let kept = if kept.is_empty() { "only its defaults".to_owned() } else { kept.join(", ") };
+    let change = |ConfigChange { kind, option, why }| format!("configuration, {kind}: {option} ({why})");
+    let changes = config.changes_by_reason().into_iter().map(change);
+    [format!("configuration, kept: {kept}")].into_iter().chain(changes).collect()
+}
+
+fn kept(stanza: &str, options: &[ConfigOption]) -> Vec<String> {
+    let is_users = |option: &&ConfigOption| !option.name.starts_with("left_out_");
+    let words = |ConfigOption { name, value }: &ConfigOption| match value {
+        ConfigValue::OfNode => Vec::new(),
+        _ if name.eq_ignore_ascii_case("custom_response_headers") => {
+            vec![format!("{stanza}{name}")]
+        }
+        ConfigValue::Plain(value) => vec![format!("{stanza}{name} = {value}")],
+        ConfigValue::Block { options, .. } => kept(&format!("{stanza}{name}."), options),
+    };
+    options.iter().filter(is_users).flat_map(words).collect()
+}

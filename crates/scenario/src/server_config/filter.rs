@@ -1,0 +1,119 @@
+//! Decides for each option of a block whether nodes get it, and notes what they do not get.
+
+use super::known_options::{Treatment, UNKNOWN, treatment};
+use super::values::{blocks, is_block, is_name, shown, text, typed};
+use serde_json::Value;
+use vaultquake_model::ConfigChangeKind::{LeftOut, Replaced};
+use vaultquake_model::input::{Attribute, Form, Hcl};
+use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig};
+
+/// What makes a server look outside of its file, or makes HCL read a string beyond its closing quote.
+const INDIRECT: [&str; 4] = ["env://", "file://", "{{", "${"];
+
+/// The options that nodes get of these. `stanza` is as for [`treatment`].
+pub fn filter(config: &mut ServerConfig, stanza: &str, attributes: &[&Attribute]) -> Vec<ConfigOption> {
+    let mut options = Vec::new();
+    for (index, attribute) in attributes.iter().enumerate() {
+        // Newer servers refuse an option that HCL assigns twice in the same way. Of other repetitions the last counts.
+        let again = |other: &&&Attribute| other.key == attribute.key && !is_block(&other.value);
+        let is_refused_with = |other: &&Attribute| other.form == attribute.form && other.form != Form::Json;
+        let is_twice = attributes.iter().filter(again).filter(|other| is_refused_with(other)).count() > 1;
+        if !is_twice && !is_block(&attribute.value) && attributes[index + 1..].iter().any(|it| again(&it)) {
+            continue;
+        }
+        match options_for(config, stanza, attribute) {
+            Ok(kept) => options.extend(kept),
+            Err(why) => {
+                config.note(LeftOut, format!("{stanza}{}", shown(&attribute.key)), why);
+                // The repetition is refused under any name.
+                if is_twice && is_name(&attribute.key) {
+                    options.push(ConfigOption::plain(&format!("left_out_{}", attribute.key), ""));
+                }
+            }
+        }
+    }
+    options
+}
+
+/// The error says why the attribute is left out.
+fn options_for(
+    config: &mut ServerConfig,
+    stanza: &str,
+    Attribute { key, value, .. }: &Attribute,
+) -> Result<Vec<ConfigOption>, &'static str> {
+    // Servers compare names by Unicode's rules, in which `ſ` is an `s`.
+    if !is_name(key) {
+        return Err(UNKNOWN);
+    }
+    let name = key.to_ascii_lowercase();
+    let mut inside = |labels: Vec<String>, body: &Hcl| {
+        ConfigOption::block(key, labels, filter(config, &format!("{stanza}{name}."), &body.entries()))
+    };
+    match (name.as_str(), treatment(stanza, &name)) {
+        ("user_lockout", _) if is_block(value) => {
+            let named = typed(value).into_iter().filter(|(label, _)| is_name(label));
+            Ok(named.map(|(label, body)| inside(vec![label], body)).collect())
+        }
+        ("custom_response_headers", _) => Ok(vec![headers(key, value)?]),
+        (_, Treatment::LookInside) if is_block(value) => {
+            Ok(blocks(value).into_iter().map(|body| inside(Vec::new(), body)).collect())
+        }
+        (_, Treatment::Keep) => {
+            let value = plain(value)?;
+            hinders_the_run(&name, &text(&value)).map_or(Ok(vec![ConfigOption::plain(key, value)]), Err)
+        }
+        // A single word or number is no address and no path.
+        (_, Treatment::Misspelt) => match plain(value)? {
+            value if text(&value).chars().all(|c| c.is_ascii_alphanumeric()) && text(&value).len() <= 12 => {
+                Ok(vec![ConfigOption::plain(key, value)])
+            }
+            _ => Err(UNKNOWN),
+        },
+        (_, Treatment::Replace(why)) => {
+            config.note(Replaced, format!("{stanza}{key}"), why);
+            Ok(vec![ConfigOption { name: key.clone(), value: ConfigValue::OfNode }])
+        }
+        (_, Treatment::LeaveOut(why)) => Err(why),
+        (_, Treatment::LookInside) => Err(UNKNOWN),
+    }
+}
+
+fn plain(value: &Hcl) -> Result<Value, &'static str> {
+    match value {
+        Hcl::Scalar(Value::String(text)) => direct(text).map(Value::from),
+        Hcl::Scalar(Value::Null) => Err("the value is null"),
+        Hcl::Scalar(value) => Ok(value.clone()),
+        Hcl::List(values) => values.iter().map(plain).collect(),
+        Hcl::Block(_) => Err(UNKNOWN),
+    }
+}
+
+fn direct(text: &str) -> Result<&str, &'static str> {
+    let lower = text.to_lowercase();
+    match INDIRECT.iter().any(|sign| lower.contains(sign)) {
+        true => Err("the value is a template, or stands in a file or variable of your server"),
+        false => Ok(text),
+    }
+}
+
+/// The headers of responses by status, which have any names.
+fn headers(name: &str, value: &Hcl) -> Result<ConfigOption, &'static str> {
+    if !is_block(value) {
+        return Ok(ConfigOption::plain(direct(name)?, plain(value)?));
+    }
+    let options = value.attributes().into_iter().map(|(name, value)| headers(name, value));
+    Ok(ConfigOption::block(direct(name)?, Vec::new(), options.collect::<Result<_, _>>()?))
+}
+
+/// Harmless values with which a run would miss something, or measure something untrue.
+fn hinders_the_run(name: &str, value: &str) -> Option<&'static str> {
+    match name {
+        "log_format" if value.trim().eq_ignore_ascii_case("json") => {
+            Some("Vaultquake searches the text form of the logs for panics")
+        }
+        "tls_cipher_suites" if value.contains("_RSA_") && !value.contains("_ECDSA_") => {
+            Some("the nodes' certificates have ECDSA keys, for which it names no suite")
+        }
+        _ => None,
+    }
+}
