@@ -6,21 +6,21 @@ use crate::frontend::{errln, outln, wants_colour};
 use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::Job;
 use crate::progress_output::{Console, TaskConsole};
+use crate::rehearse::CheckedSnapshot;
+use crate::runtime::run_blocking;
 use crate::server_under_test::ServerUnderTest;
 use crate::shell::shell_quote;
 use crate::write_reports::{JudgedRun, judge_and_report};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
-use vaultquake_cluster::machine::priority;
+use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_cluster::server::cache_folder;
 use vaultquake_cluster::services::find_prometheus;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{RunResult, Scenario};
 use vaultquake_report as report;
-use vaultquake_run::runner::{
-    self, BackendChoice, ParallelRuns, Progress, RunError, RunRequest, Stop, StopReason,
-};
+use vaultquake_run::runner::{BackendChoice, ParallelRuns, RunError, RunRequest, Stop, StopReason};
 use vaultquake_scenario::{as_typed, describe_config, overrides, with_faults_drawn};
 
 /// The outcome of one run.
@@ -33,18 +33,25 @@ pub enum RunOutcome {
     },
     /// The harness or the setup failed. The reason is already on the terminal.
     HarnessError(String),
+    /// The keys do not open the snapshot. The reason is already on the terminal.
+    WrongKeys(String),
     Unsupported(String),
 }
 
+/// With `snapshot`, the run is on a copy of it.
 pub fn execute_run(
     options: &RunOptions,
     job: &Job,
     target: &ServerUnderTest,
+    snapshot: Option<&CheckedSnapshot>,
     terminal: &Arc<Console>,
     siblings: &ParallelRuns,
     stop: &Stop,
 ) -> RunOutcome {
     let Job { planned, seed, .. } = *job;
+    if let Some(why) = snapshot.and_then(|snapshot| snapshot.refusal(&planned.scenario, options.backend)) {
+        return RunOutcome::Unsupported(why);
+    }
     let scenario = &planned.scenario.name;
     let name = match (siblings.at_most(), options.repeat) {
         (1, _) => None,
@@ -70,13 +77,25 @@ pub fn execute_run(
         terminal.line(&added);
         request.overrides.push(added);
     }
-    let progress: Arc<dyn Progress> = lines.clone();
-    let ended = run_blocking(request, &folder, started_at, zero, progress, stop);
+    let ended = match snapshot {
+        Some(snapshot) => {
+            // The sandbox has a progress bar of its own.
+            lines.finish();
+            snapshot.run_scenario(request, &folder, stop)
+        }
+        None => run_blocking(request, &folder, started_at, zero, lines.clone(), stop),
+    };
     let setup_error = match ended {
         Ok(()) => None,
         Err(RunError::Unsupported { backend, what }) => {
             let _ = std::fs::remove_dir_all(folder.root());
             return RunOutcome::Unsupported(format!("unsupported on the {backend} backend: {what}"));
+        }
+        Err(RunError::Bootstrap(BootstrapError::WrongKeys(why))) => {
+            let _ = std::fs::remove_dir_all(folder.root());
+            let why = format!("the keys do not open the snapshot: {why}");
+            lines.last(|| errln!("vaultquake: {why}"));
+            return RunOutcome::WrongKeys(why);
         }
         Err(error) => Some(error),
     };
@@ -148,24 +167,6 @@ fn request(options: &RunOptions, job: &Job, target: &ServerUnderTest, siblings: 
     }
 }
 
-pub fn run_blocking(
-    request: RunRequest,
-    folder: &RunFolder,
-    started_at: jiff::Timestamp,
-    zero: Instant,
-    progress: Arc<dyn Progress>,
-    stop: &Stop,
-) -> Result<(), RunError> {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .on_thread_start(priority::raise_thread_priority)
-        .build();
-    let runtime = runtime.map_err(|error| RunError::SetUp(format!("cannot start the runtime: {error}")))?;
-    runtime.block_on(async {
-        runner::run(request, folder.clone(), started_at, zero, progress, stop.clone()).await.map(|_| ())
-    })
-}
-
 fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
     let scenario = as_typed(path);
     let mut command = format!("vaultquake run {} --seed {seed}", shell_quote(&scenario.to_string_lossy()));
@@ -183,6 +184,7 @@ fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
     if options.server.allow_unpinned {
         command += " --allow-unpinned";
     }
+    command += &options.copy.as_typed();
     if options.reuse {
         command += " --reuse";
     }

@@ -10,6 +10,7 @@ use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios};
 use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::{Round, jobs, rounds};
 use crate::progress_output::Console;
+use crate::rehearse::CheckedSnapshot;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::suite;
 use crate::upgrade_versions::resolve_versions;
@@ -53,11 +54,14 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     let terminal = Console::new();
     let interrupts = Interrupts::listen()?;
     check_out(&options.out).map_err(CommandError::setup)?;
+    let snapshot = CheckedSnapshot::of_run(options, &terminal, &interrupts)?;
+    snapshot.iter().try_for_each(|snapshot| snapshot.runs_any(&planned, options.backend))?;
     let servers = find_requirements(options, &mut planned, &terminal)?;
     let rounds = rounds(jobs(&planned, options.repeat, first_seed), options.jobs);
     warn_of_too_many(&rounds, &terminal);
     let _lock = terminal.lock_machine()?;
-    let Some(ended) = run_rounds(options, &rounds, &servers, &terminal, &interrupts) else {
+    let Some(ended) = run_rounds(options, &rounds, &servers, snapshot.as_ref(), &terminal, &interrupts)
+    else {
         return Ok(Exit::Interrupted);
     };
     let (results, mut exits): (Vec<_>, Vec<_>) = ended.into_iter().unzip();
@@ -160,6 +164,7 @@ fn run_rounds(
     options: &RunOptions,
     rounds: &[Round],
     servers: &Servers,
+    snapshot: Option<&CheckedSnapshot>,
     terminal: &Arc<Console>,
     interrupts: &Interrupts,
 ) -> Option<Vec<(Option<RunResult>, Exit)>> {
@@ -176,10 +181,18 @@ fn run_rounds(
             let stop = Stop::default();
             let _registered = interrupts.register(&stop)?;
             Some(
-                match execute_run(options, job, servers.of(&job.planned.scenario), terminal, &siblings, &stop)
-                {
+                match execute_run(
+                    options,
+                    job,
+                    servers.of(&job.planned.scenario),
+                    snapshot,
+                    terminal,
+                    &siblings,
+                    &stop,
+                ) {
                     RunOutcome::Judged { result, exit, .. } => Some((Some(*result), exit)),
                     RunOutcome::HarnessError(_) => Some((None, Exit::Trouble)),
+                    RunOutcome::WrongKeys(_) => Some((None, Exit::Usage)),
                     // The backend does not support the scenario. This affects no exit code and is the same for every seed.
                     RunOutcome::Unsupported(why) => {
                         if unsupported.lock().unwrap().insert(path.clone()) {

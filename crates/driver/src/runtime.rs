@@ -1,10 +1,31 @@
-//! The runtime of commands that query servers.
+//! The runtimes of commands that query servers, and of runs.
 
+use std::sync::Arc;
+use std::time::Instant;
 use tokio::runtime::{Builder, Runtime};
+use vaultquake_cluster::machine::priority;
+use vaultquake_model::record::RunFolder;
+use vaultquake_run::runner::{self, Progress, RunError, RunRequest, Stop};
 
 /// # Errors
 /// A sentence for the terminal.
 pub fn runtime() -> Result<Runtime, String> {
     let runtime = Builder::new_multi_thread().enable_all().build();
     runtime.map_err(|error| format!("cannot start the runtime: {error}"))
+}
+
+pub fn run_blocking(
+    request: RunRequest,
+    folder: &RunFolder,
+    started_at: jiff::Timestamp,
+    zero: Instant,
+    progress: Arc<dyn Progress>,
+    stop: &Stop,
+) -> Result<(), RunError> {
+    let runtime =
+        Builder::new_multi_thread().enable_all().on_thread_start(priority::raise_thread_priority).build();
+    let runtime = runtime.map_err(|error| RunError::SetUp(format!("cannot start the runtime: {error}")))?;
+    runtime.block_on(async {
+        runner::run(request, folder.clone(), started_at, zero, progress, stop.clone()).await.map(|_| ())
+    })
 }

@@ -1,13 +1,13 @@
 //! `vaultquake shrink`: runs ever smaller schedules of a failed run, and keeps the smallest one that still fails.
 
 use crate::error::{CommandError, usage};
-use crate::execute_run::run_blocking;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
 use crate::interrupts::Interrupts;
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::options::{Backend, RunOptions, ServerChoice, ShrinkOptions};
 use crate::progress_output::Console;
+use crate::runtime::run_blocking;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::write_reports::judge_and_report;
 use std::collections::BTreeSet;
@@ -86,6 +86,10 @@ fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), Command
     let rows = shrink::failed_rows(&past.result);
     if rows.is_empty() {
         return Err(usage(format!("nothing failed in this run, which is {}", past.result.verdict)));
+    }
+    if past.info.scenario.deployment().from_snapshot {
+        let way = "run its schedule.yaml with --snapshot, and remove faults from it by hand";
+        return Err(usage(format!("{shown}: a run on the copy of a snapshot cannot be shrunk; {way}")));
     }
     if !folder.root().join(shrink::SCHEDULE).is_file() {
         let why = "it has no schedule.yaml: only runs with random faults (`random`) can be shrunk";

@@ -1,13 +1,13 @@
 //! Turns parsed arguments into the options of the driver, which does not depend on clap.
 
 use super::kube::{KubeFeatureArgs, KubeHookArgs, KubeLocationArgs, KubeRunArgs, LoadFromArg};
-use super::rehearse::{RehearseArgs, SnapshotArgs};
+use super::rehearse::{CopyArgs, RehearseArgs, SnapshotArgs};
 use super::{
     AttachInitArgs, BackendArg, ConformArgs, ConnectionArgs, FormatArg, LocalBackendArg, RunArgs, ServerArgs,
     ServiceArgs, ShrinkArgs,
 };
 use vaultquake_driver::options::{
-    AttachInitOptions, Backend, ConformFormat, ConformOptions, ConnectionOptions, KubeFeatures,
+    AttachInitOptions, Backend, ConformFormat, ConformOptions, ConnectionOptions, CopyOptions, KubeFeatures,
     KubeHookOptions, KubeLocation, KubeOptions, LoadFrom, LocalBackend, RehearseOptions, RunOptions,
     ServerChoice, ServiceOptions, ShrinkOptions, SnapshotOptions,
 };
@@ -33,7 +33,7 @@ macro_rules! convert_enum {
     };
 }
 
-convert!(RunArgs => RunOptions: paths, backend, cluster, config, kube, server, from, to, seed, date, out, tag,
+convert!(RunArgs => RunOptions: paths, backend, cluster, config, kube, server, copy, from, to, seed, date, out, tag,
     repeat, jobs, reuse, deny_skips);
 convert!(ServerArgs => ServerChoice: server, allow_unpinned);
 convert_enum!(BackendArg => Backend: Process, Docker, Attach, Kubernetes);
@@ -46,6 +46,7 @@ convert!(ServiceArgs => ServiceOptions: config_service, config_service_command, 
     kv_mount, events_in_redis);
 convert_enum!(LocalBackendArg => LocalBackend: Process, Docker);
 convert_enum!(FormatArg => ConformFormat: Text, Json, Junit, Markdown, Html);
+convert!(CopyArgs => CopyOptions: snapshot, keys, seal, plugins);
 convert!(SnapshotArgs => SnapshotOptions: snapshot, keys, seal, from, plugins);
 convert!(RehearseArgs => RehearseOptions: copy, config, to, change, audit_log, check, accept, allow_unpinned,
     hide_paths, keep, seed, out, cluster);

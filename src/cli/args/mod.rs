@@ -6,7 +6,7 @@ mod rehearse;
 mod scenarios;
 
 pub use kube::{KubeCommand, KubeHookArgs, KubeRunArgs};
-pub use rehearse::{FromSnapshotArgs, RehearseArgs};
+pub use rehearse::{CopyArgs, FromSnapshotArgs, RehearseArgs};
 pub use scenarios::{ExportArgs, ScenariosArgs, ScenariosCommand};
 
 use clap::builder::{PathBufValueParser, PossibleValuesParser, TypedValueParser};
@@ -173,6 +173,8 @@ pub struct RunArgs {
     pub kube: KubeRunArgs,
     #[command(flatten)]
     pub server: ServerArgs,
+    #[command(flatten)]
+    pub copy: CopyArgs,
     /// For upgrade scenarios: version to start from [default: the previous known version; none for Vault]
     #[arg(long, value_name = "SERVER")]
     pub from: Option<String>,

@@ -25,6 +25,24 @@ pub struct SnapshotArgs {
     pub plugins: Option<PathBuf>,
 }
 
+/// The same for `run`, where it is optional.
+#[derive(Args, Clone)]
+pub struct CopyArgs {
+    /// Run on a copy of this Raft snapshot of your cluster, in a sandbox without a network
+    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "keys")]
+    pub snapshot: Option<PathBuf>,
+    /// For --snapshot: file with the unseal or recovery keys, such as the saved output of `operator init`
+    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "snapshot")]
+    pub keys: Option<PathBuf>,
+    /// For --snapshot: file with the `seal` stanza of a cluster that unseals itself. Allows the copy to use that key of your
+    /// KMS
+    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "snapshot")]
+    pub seal: Option<PathBuf>,
+    /// For --snapshot: folder with the external plugins of your cluster, its `plugin_directory`
+    #[arg(value_parser = path_parser(), long, value_name = "DIR", requires = "snapshot")]
+    pub plugins: Option<PathBuf>,
+}
+
 #[derive(Args)]
 pub struct RehearseArgs {
     #[command(flatten)]

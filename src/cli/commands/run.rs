@@ -15,6 +15,9 @@ pub fn run(args: RunArgs) -> Exit {
             return Exit::Usage;
         }
     };
+    if let Err(error) = vaultquake_driver::rehearse::check_copy_options(&options) {
+        return error.report();
+    }
     match options.backend {
         Backend::Attach | Backend::Kubernetes if !options.config.is_empty() => {
             errln!(

@@ -6,7 +6,7 @@ mod rehearse;
 
 pub use conform::{ConformFormat, ConformOptions, LocalBackend, ServiceOptions};
 pub use kubernetes::{KubeFeatures, KubeHookOptions, KubeLocation, KubeOptions, LoadFrom};
-pub use rehearse::{RehearseOptions, SnapshotOptions};
+pub use rehearse::{CopyOptions, RehearseOptions, SnapshotOptions};
 
 use std::path::PathBuf;
 use vaultquake_model::Span;
@@ -22,6 +22,7 @@ pub struct RunOptions {
     pub config: Vec<PathBuf>,
     pub kube: KubeOptions,
     pub server: ServerChoice,
+    pub copy: CopyOptions,
     pub from: Option<String>,
     pub to: Option<String>,
     pub seed: Option<u64>,
@@ -43,6 +44,7 @@ impl Default for RunOptions {
             config: Vec::new(),
             kube: KubeOptions::default(),
             server: ServerChoice { server: DEFAULT_SERVER.to_owned(), allow_unpinned: false },
+            copy: CopyOptions::default(),
             from: None,
             to: None,
             seed: None,

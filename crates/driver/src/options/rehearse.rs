@@ -1,6 +1,28 @@
 //! The options of commands that restore a snapshot.
 
+use crate::shell::shell_quote;
 use std::path::PathBuf;
+
+/// What `run` needs to run on the copy of a snapshot. All are `None` in other runs.
+#[derive(Clone, Default)]
+pub struct CopyOptions {
+    pub snapshot: Option<PathBuf>,
+    pub keys: Option<PathBuf>,
+    pub seal: Option<PathBuf>,
+    pub plugins: Option<PathBuf>,
+}
+
+impl CopyOptions {
+    /// Each with a space before it.
+    pub fn as_typed(&self) -> String {
+        let Self { snapshot, keys, seal, plugins } = self;
+        let all = [("--snapshot", snapshot), ("--keys", keys), ("--seal", seal), ("--plugins", plugins)];
+        let typed = |(option, path): (&str, &Option<PathBuf>)| {
+            Some(format!(" {option} {}", shell_quote(&path.as_ref()?.to_string_lossy())))
+        };
+        all.into_iter().filter_map(typed).collect()
+    }
+}
 
 pub struct SnapshotOptions {
     pub snapshot: PathBuf,

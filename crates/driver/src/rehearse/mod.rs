@@ -1,7 +1,7 @@
-//! `vaultquake rehearse`: an upgrade or a change on a copy of somebody's own cluster.
+//! Work on a copy of somebody's own cluster: `rehearse`, `run --snapshot` and `blueprint from-snapshot`.
 //!
 //! The command checks everything that can be checked without a server. Then it starts itself again in a sandbox
-//! without a network, where the copy is restored, upgraded and looked through. The keys go there through a pipe. When the
+//! without a network, where the copy is restored and used. The keys go there through a pipe. When the
 //! pipe closes, the sandbox ends, so nothing goes on after this command was killed.
 
 pub(crate) mod accepted_differences;
@@ -11,10 +11,15 @@ mod preflight;
 mod sandbox_entrypoint;
 mod sandbox_job;
 mod sandbox_launcher;
+mod scenario_fit;
+mod scenario_run;
 mod seal;
 mod upgrade;
+mod whole_scenario;
 mod write_report;
 
 pub use blueprint::blueprint_of_snapshot;
 pub use command::rehearse;
 pub use sandbox_entrypoint::sandbox;
+pub use sandbox_launcher::CheckedSnapshot;
+pub use scenario_fit::check_copy_options;

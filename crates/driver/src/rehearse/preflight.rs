@@ -93,7 +93,7 @@ pub fn space(out: &Path, bytes: u64) -> Result<(), CommandError> {
     let needed_mib = (bytes >> 20) * COPIES + SPARE_MIB;
     enough(free_disk_mib(out), needed_mib, |free_mib| {
         format!(
-            "a rehearsal with this snapshot needs about {needed_mib} MiB in {}, and {free_mib} MiB are free; {REPORTS_HINT}",
+            "a copy of this snapshot needs about {needed_mib} MiB in {}, and {free_mib} MiB are free; {REPORTS_HINT}",
             out.display()
         )
     })
@@ -126,12 +126,12 @@ pub fn memory(bytes: u64) -> Result<(), CommandError> {
 }
 
 /// A remark if the cluster of the snapshot has never run the version that the user names.
-pub fn other_version(seen: &SnapshotSeen, from: &str) -> Option<String> {
+pub fn other_version(seen: &SnapshotSeen, from: &str, option: &str) -> Option<String> {
     // Servers leave out what follows the number of a development build.
     let is_known = seen.versions.is_empty() || seen.versions.iter().any(|version| from.starts_with(version));
     (!is_known).then(|| {
         format!(
-            "the cluster of this snapshot has run {}, and --from names {from}: use the version that it runs now",
+            "the cluster of this snapshot has run {}, and {option} names {from}: use the version that it runs now",
             seen.versions.join(", ")
         )
     })
@@ -153,12 +153,14 @@ mod tests {
     fn a_version_that_the_cluster_never_ran_is_remarked() {
         let seen =
             SnapshotSeen { versions: vec!["1.19.0".into(), "2.6.1".into()], ..SnapshotSeen::default() };
-        assert_eq!(other_version(&seen, "2.6.1"), None);
-        assert_eq!(other_version(&seen, "1.19.0-beta1"), None);
+        assert_eq!(other_version(&seen, "2.6.1", "--from"), None);
+        assert_eq!(other_version(&seen, "1.19.0-beta1", "--from"), None);
         assert!(
-            other_version(&seen, "2.7.2").unwrap().contains("has run 1.19.0, 2.6.1, and --from names 2.7.2")
+            other_version(&seen, "2.7.2", "--from")
+                .unwrap()
+                .contains("has run 1.19.0, 2.6.1, and --from names 2.7.2")
         );
-        assert_eq!(other_version(&SnapshotSeen::default(), "2.7.2"), None);
+        assert_eq!(other_version(&SnapshotSeen::default(), "2.7.2", "--from"), None);
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use super::blueprint::write_blueprint_of;
 use super::sandbox_job::{Job, STOP, Task};
+use super::scenario_run::run_inside;
 use super::upgrade::upgrade;
 use crate::exit::Exit;
 use crate::frontend::errln;
@@ -10,11 +11,12 @@ use std::io;
 use std::path::PathBuf;
 use std::process::Command;
 use vaultquake_cluster::sandbox::{CopySeal, SandboxSpec, enter, set_up_rootfs_with};
+use vaultquake_cluster::services::Installation;
 use vaultquake_model::record::RunFolder;
 use vaultquake_run::runner::{Stop, StopReason};
 use vaultquake_run::snapshot_copy::{CopiedCluster, CopyPlan, ROOM};
 
-const NO_JOB: &str = "`sandbox` is started by `vaultquake rehearse`, not by people";
+const NO_JOB: &str = "`sandbox` is started by `vaultquake rehearse` and `run --snapshot`, not by people";
 
 /// The hidden subcommand `sandbox`. Without `inside` it only leaves the machine's namespaces and starts itself again.
 pub fn sandbox(inside: bool) -> Exit {
@@ -45,7 +47,10 @@ fn run_job() -> Result<Exit, String> {
     let at = folder.private().join(ROOM);
     std::fs::create_dir_all(&at).map_err(|error| format!("cannot create {}: {error}", at.display()))?;
     let room = SandboxSpec { at, writable: vec![job.run.clone()], readable: readable(&job) };
-    let shown = if let Task::Rehearse(rehearsal) = &job.task { rehearsal.shown() } else { Vec::new() };
+    let mut shown = job.files.clone();
+    if let Task::Rehearse(rehearsal) = &job.task {
+        shown.extend(rehearsal.shown());
+    }
     set_up_rootfs_with(&room, &shown).map_err(|error| error.to_string())?;
     let stop = Stop::default();
     listen(stop.clone());
@@ -61,10 +66,14 @@ fn run_job() -> Result<Exit, String> {
         to: job.task.to().unwrap_or(&job.from).in_words(),
         began_at: job.started_at,
     };
-    let copied = CopiedCluster::with_seal(plan, seal);
+    let copied = match job.task {
+        Task::Run(_) => CopiedCluster::for_scenario(plan, seal),
+        _ => CopiedCluster::with_seal(plan, seal),
+    };
     copied.prove_isolation("everything else")?;
     match &job.task {
         Task::Rehearse(rehearsal) => upgrade(&job, rehearsal, &folder, &copied, &stop),
+        Task::Run(run) => run_inside(&job, run, &folder, &copied, &stop),
         Task::Blueprint { voters } => write_blueprint_of(&job, *voters, &folder, &copied, &stop),
     }
 }
@@ -72,7 +81,16 @@ fn run_job() -> Result<Exit, String> {
 fn readable(job: &Job) -> Vec<PathBuf> {
     let servers = [Some(&job.from), job.task.to()].into_iter().flatten();
     let programs = servers.map(|server| server.binary.clone());
-    programs.chain([job.snapshot.clone()]).chain(job.plugins.clone()).collect()
+    let mut paths: Vec<_> = programs.chain([job.snapshot.clone()]).chain(job.plugins.clone()).collect();
+    if let Task::Run(run) = &job.task {
+        paths.extend(run.prometheus.clone());
+        paths.extend(run.postgres.iter().map(|postgres| match postgres {
+            // Its programs look for their other files beside their folder.
+            Installation::Folder(programs) => programs.parent().unwrap_or(programs).to_owned(),
+            Installation::Wheel(wheel) => wheel.clone(),
+        }));
+    }
+    paths
 }
 
 /// Waits for the command outside. When it is gone, everything in the sandbox ends with this process.

@@ -1,8 +1,10 @@
 //! What a command tells the program inside the sandbox, as one line of JSON.
 
+use super::whole_scenario;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::sandbox::SealPlan;
+use vaultquake_cluster::services::Installation;
 use vaultquake_model::{Acceptance, CopyServer, KnownFinding, Scenario, Server, SnapshotFacts};
 use vaultquake_run::snapshot_copy::OPERATORS_FOLDER;
 
@@ -20,7 +22,10 @@ pub struct Job {
     pub seal: Option<SealPlan>,
     /// What the cluster of the snapshot runs.
     pub from: Installed,
+    #[serde(with = "whole_scenario")]
     pub scenario: Scenario,
+    /// The files that the scenario needs, each with its path in the sandbox.
+    pub files: Vec<(PathBuf, PathBuf)>,
     pub started_at: jiff::Timestamp,
     pub task: Task,
 }
@@ -33,6 +38,8 @@ pub enum Task {
         voters: Option<u8>,
     },
     Rehearse(Box<Rehearsal>),
+    /// Run the scenario. It is judged outside.
+    Run(Box<ScenarioRun>),
 }
 
 impl Task {
@@ -41,8 +48,21 @@ impl Task {
         match self {
             Task::Blueprint { .. } => None,
             Task::Rehearse(rehearsal) => Some(&rehearsal.to),
+            Task::Run(run) => run.to.as_ref(),
         }
     }
+}
+
+/// The rest of a `RunRequest`.
+#[derive(Serialize, Deserialize)]
+pub struct ScenarioRun {
+    pub to: Option<Installed>,
+    pub known_findings: Vec<KnownFinding>,
+    pub seed: u64,
+    pub overrides: Vec<String>,
+    pub command: String,
+    pub postgres: Option<Installation>,
+    pub prometheus: Option<PathBuf>,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -4,10 +4,11 @@
 use super::preflight;
 use super::sandbox_job::{Installed, Job, STOP, Task};
 use super::seal::{self, AutoSeal, no_relay};
+use super::whole_scenario;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::interrupts::Interrupts;
-use crate::options::{ServerChoice, SnapshotOptions};
+use crate::options::{RunOptions, ServerChoice, SnapshotOptions};
 use crate::progress_output::Console;
 use crate::server_under_test::{ServerUnderTest, as_process};
 use crate::shell::verbosity_flag;
@@ -16,7 +17,7 @@ use rustix::process::Signal;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use vaultquake_cluster::machine::{ChildProcess, describe};
 use vaultquake_cluster::sandbox::keep_no_dumps;
@@ -35,18 +36,41 @@ pub struct CheckedSnapshot {
     plugins: Option<PathBuf>,
     unseal_keys: Vec<String>,
     threshold: usize,
-    seal: Option<AutoSeal>,
+    /// The type of the seal, and the file with its stanza.
+    seal: (String, Option<PathBuf>),
+    /// Each sandbox uses one up.
+    unused_seal: Mutex<Option<AutoSeal>>,
     interrupts: Arc<Interrupts>,
 }
 
 impl CheckedSnapshot {
     /// `out` is the folder for run folders.
     pub fn check(options: &SnapshotOptions, out: &Path) -> Result<Self, CommandError> {
+        Self::check_with(options, out, Console::new(), Interrupts::listen()?)
+    }
+
+    /// The snapshot that `run` was given, if any.
+    pub fn of_run(
+        options: &RunOptions,
+        terminal: &Arc<Console>,
+        interrupts: &Arc<Interrupts>,
+    ) -> Result<Option<Self>, CommandError> {
+        let copy = options.copy.clone();
+        let Some((snapshot, keys)) = copy.snapshot.zip(copy.keys) else { return Ok(None) };
+        let from = options.server.server.clone();
+        let files = SnapshotOptions { snapshot, keys, seal: copy.seal, from, plugins: copy.plugins };
+        Self::check_with(&files, &options.out, terminal.clone(), interrupts.clone()).map(Some)
+    }
+
+    fn check_with(
+        options: &SnapshotOptions,
+        out: &Path,
+        terminal: Arc<Console>,
+        interrupts: Arc<Interrupts>,
+    ) -> Result<Self, CommandError> {
         keep_no_dumps();
         let plugins = options.plugins.as_deref().map(preflight::plugins).transpose()?;
         check_out(out).map_err(CommandError::setup)?;
-        let interrupts = Interrupts::listen()?;
-        let terminal = Console::new();
         terminal.line(&format!("reading {}", options.snapshot.display()));
         let (seen, sealed_by) = preflight::snapshot(&options.snapshot)?;
         // The seal decides which keys are needed.
@@ -57,24 +81,38 @@ impl CheckedSnapshot {
         preflight::memory(seen.bytes)?;
         let snapshot = absolute(&options.snapshot)?;
         let seal = seal.map(|seal| AutoSeal::check(seal, &|text| terminal.line(text))).transpose()?;
-        Ok(Self { seen, terminal, snapshot, plugins, unseal_keys, threshold, seal, interrupts })
+        let (seal, unused_seal) = ((sealed_by.kind, options.seal.clone()), Mutex::new(seal));
+        Ok(Self { seen, terminal, snapshot, plugins, unseal_keys, threshold, seal, unused_seal, interrupts })
+    }
+
+    /// Whether the nodes of the copy unseal themselves.
+    pub(super) fn has_auto_unseal(&self) -> bool {
+        self.seal.1.is_some()
+    }
+
+    fn seal_for_a_sandbox(&self) -> Result<Option<AutoSeal>, CommandError> {
+        if let Some(seal) = self.unused_seal.lock().unwrap().take() {
+            return Ok(Some(seal));
+        }
+        let seal = seal::read(&self.seal.0, self.seal.1.as_deref()).map_err(usage)?;
+        seal.map(|seal| AutoSeal::check(seal, &|text| self.terminal.line(text))).transpose()
     }
 
     /// The server that the cluster runs now, with a remark if it never ran this version.
-    pub fn runs_now(
+    pub(super) fn runs_now(
         &self,
         server: &str,
         allow_unpinned: bool,
     ) -> Result<(Installed, Vec<String>), CommandError> {
         let found = self.installed(server, allow_unpinned)?;
-        if let Some(remark) = preflight::other_version(&self.seen, &found.0.server.version) {
+        if let Some(remark) = preflight::other_version(&self.seen, &found.0.server.version, "--from") {
             self.terminal.line(&remark);
         }
         Ok(found)
     }
 
     /// Finds or downloads a server. Also returns what reports must say about it.
-    pub fn installed(
+    pub(super) fn installed(
         &self,
         server: &str,
         allow_unpinned: bool,
@@ -94,47 +132,64 @@ impl CheckedSnapshot {
         }
     }
 
-    /// Does the task on a copy that runs `from`, and removes the copy. Also returns the run folder, which stays.
-    pub fn run_in_sandbox(
-        mut self,
+    /// Does the task on a copy that runs `from`, as a whole command. Also returns the run folder, which stays.
+    pub(super) fn run_in_sandbox(
+        self,
         out: &Path,
         from: Installed,
         scenario: Scenario,
         task: Task,
     ) -> Result<(Exit, RunFolder), CommandError> {
-        let (seed, keeps_copy) = match &task {
-            Task::Rehearse(rehearsal) => (rehearsal.seed, rehearsal.keeps_copy),
-            Task::Blueprint { .. } => (0, false),
-        };
+        let seed = if let Task::Rehearse(rehearsal) = &task { rehearsal.seed } else { 0 };
         let _lock = self.terminal.lock_machine()?;
-        let started_at = jiff::Timestamp::now();
-        let folder = RunFolder::create(out, started_at, &scenario.name, seed)
-            .and_then(|folder| expect_copy(&folder).map(|()| folder))
-            .map_err(CommandError::setup)?;
-        if let Some(seal) = &mut self.seal {
+        let folder = RunFolder::create(out, jiff::Timestamp::now(), &scenario.name, seed);
+        let (folder, stop) = (folder.map_err(CommandError::setup)?, Stop::default());
+        let Some(_registered) = self.interrupts.register(&stop) else {
+            return Ok((Exit::Interrupted, folder));
+        };
+        let exit = self.do_task(&folder, from, scenario, task, &stop)?;
+        Ok((if self.interrupts.caught() { Exit::Interrupted } else { exit }, folder))
+    }
+
+    /// Does the task on a copy that runs `from`, and removes the copy.
+    pub(super) fn do_task(
+        &self,
+        folder: &RunFolder,
+        from: Installed,
+        mut scenario: Scenario,
+        task: Task,
+        stop: &Stop,
+    ) -> Result<Exit, CommandError> {
+        let keeps_copy = matches!(&task, Task::Rehearse(rehearsal) if rehearsal.keeps_copy);
+        let files = whole_scenario::move_files(&mut scenario).map_err(CommandError::setup)?;
+        whole_scenario::check_arrives(&scenario).map_err(CommandError::setup)?;
+        let mut seal = self.seal_for_a_sandbox()?;
+        expect_copy(folder).map_err(CommandError::setup)?;
+        if let Some(seal) = &mut seal {
             seal.relay.listen(&folder.private()).map_err(no_relay)?;
         }
         let job = Job {
             run: absolute(folder.root())?,
-            snapshot: self.snapshot,
-            plugins: self.plugins,
+            snapshot: self.snapshot.clone(),
+            plugins: self.plugins.clone(),
             facts: SnapshotFacts { bytes: self.seen.bytes, taken_at: self.seen.taken_at, restore_ms: None },
-            unseal_keys: self.unseal_keys,
+            unseal_keys: self.unseal_keys.clone(),
             threshold: self.threshold,
-            seal: self.seal.as_ref().map(|seal| seal.relay.plan()),
+            seal: seal.as_ref().map(|seal| seal.relay.plan()),
             from,
             scenario,
-            started_at,
+            files,
+            started_at: jiff::Timestamp::now(),
             task,
         };
-        let ended = run_job(&job, self.seal, &self.interrupts);
-        if !keeps_copy && let Err(error) = remove_copy(&folder) {
+        let ended = run_job(&job, seal, stop);
+        if !keeps_copy && let Err(error) = remove_copy(folder) {
             let run = folder.root().display();
             return Err(CommandError::setup(format!(
                 "parts of the copied cluster are left in {run}: {error}; `vaultquake clean {run}` tries again"
             )));
         }
-        ended.map(|exit| (exit, folder))
+        ended
     }
 }
 
@@ -145,12 +200,10 @@ fn absolute(path: &Path) -> Result<PathBuf, CommandError> {
 
 /// Runs the job in a sandbox, and passes on that it should stop. The sandbox ends with this process, and its
 /// opening with this function.
-fn run_job(job: &Job, seal: Option<AutoSeal>, interrupts: &Interrupts) -> Result<Exit, CommandError> {
+fn run_job(job: &Job, seal: Option<AutoSeal>, stop: &Stop) -> Result<Exit, CommandError> {
     let failed = |error: std::io::Error| CommandError::setup(format!("cannot start the sandbox: {error}"));
     let exe = std::env::current_exe().map_err(failed)?;
     let (reader, mut pipe) = std::io::pipe().map_err(failed)?;
-    let stop = Stop::default();
-    let Some(_registered) = interrupts.register(&stop) else { return Ok(Exit::Interrupted) };
     let mut command = Command::new(exe);
     command.arg("sandbox").args(verbosity_flag()).stdout(Stdio::inherit()).stderr(Stdio::inherit());
     for name in seal.iter().flat_map(|seal| &seal.secret_variables) {
@@ -174,7 +227,6 @@ fn run_job(job: &Job, seal: Option<AutoSeal>, interrupts: &Interrupts) -> Result
         std::thread::sleep(POLL_INTERVAL);
     };
     match status.code().and_then(Exit::of_code) {
-        Some(_) if interrupts.caught() => Ok(Exit::Interrupted),
         Some(exit) => Ok(exit),
         None => Err(CommandError::setup(format!("the sandbox broke down: {}", describe(status)))),
     }

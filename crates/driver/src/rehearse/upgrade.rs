@@ -1,11 +1,11 @@
 //! Rehearses inside the sandbox: first the requests of the clients on two single nodes, then the upgrade of three.
 
 use super::sandbox_job::{Job, Rehearsal};
+use super::scenario_run::without_keys;
 use super::write_report::write_upgrade_report;
-use crate::execute_run::run_blocking;
 use crate::exit::Exit;
 use crate::progress_output::Console;
-use crate::runtime::runtime;
+use crate::runtime::{run_blocking, runtime};
 use crate::write_reports::judge_and_report;
 use std::sync::Arc;
 use std::time::Instant;
@@ -43,11 +43,7 @@ pub fn upgrade(
     seen.kms_opening = copied.kms_opening();
     copied.with_facts(|facts| facts.took_ms = began.elapsed().as_secs_f64() * 1e3);
     let exit = write_upgrade_report(rehearsal, folder, copied, (&seen, result), zero, stop)?;
-    match copied.find_leak(folder) {
-        Ok(None) => Ok(exit),
-        Ok(Some(leak)) => Err(format!("this is a bug in Vaultquake: {leak}; remove that file")),
-        Err(error) => Err(format!("the run folder could not be searched for keys: {error}")),
-    }
+    without_keys(copied, folder).map(|()| exit)
 }
 
 fn compare(

@@ -11,6 +11,7 @@ use crate::interrupts::Interrupts;
 use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::Job;
 use crate::progress_output::Console;
+use crate::rehearse::CheckedSnapshot;
 use crate::run_index::write_index;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::upgrade_versions::{resolve_versions, version_before};
@@ -32,6 +33,8 @@ pub struct SuiteRunner<'a> {
     options: &'a RunOptions,
     terminal: Arc<Console>,
     search_path: SearchPath,
+    /// Every entry runs on a copy of it.
+    snapshot: Option<CheckedSnapshot>,
     /// Found once for all entries that share it, or the reason why it is missing.
     servers: BTreeMap<ServerKey, Result<ServerUnderTest, SkipReason>>,
     began: Instant,
@@ -68,8 +71,10 @@ impl<'a> SuiteRunner<'a> {
     pub fn run(plan: Plan, options: &'a RunOptions) -> Result<Exit, CommandError> {
         let terminal = Console::new();
         let interrupts = Interrupts::listen()?;
+        let snapshot = CheckedSnapshot::of_run(options, &terminal, &interrupts)?;
         let _lock = terminal.lock_machine()?;
         let (mut runner, tonight) = SuiteRunner::begin(plan, options, terminal);
+        runner.snapshot = snapshot;
         runner.run_all(tonight, &interrupts).map_err(CommandError::setup)?;
         Ok(runner.end())
     }
@@ -94,6 +99,7 @@ impl<'a> SuiteRunner<'a> {
             options,
             terminal,
             search_path: SearchPath::of_this_machine(),
+            snapshot: None,
             servers: BTreeMap::new(),
             began: Instant::now(),
             within: suite.within.0,
@@ -170,7 +176,15 @@ impl<'a> SuiteRunner<'a> {
             }
             Ready::Go(target) => {
                 let job = Job { place: number, planned: &entry.planned, seed: entry.seed };
-                execute_run(&options, &job, target, &terminal, &ParallelRuns::at_once(1), stop)
+                execute_run(
+                    &options,
+                    &job,
+                    target,
+                    self.snapshot.as_ref(),
+                    &terminal,
+                    &ParallelRuns::at_once(1),
+                    stop,
+                )
             }
         };
         let took_ms = began.elapsed().as_secs_f64() * 1e3;
@@ -182,6 +196,7 @@ impl<'a> SuiteRunner<'a> {
         match done {
             RunOutcome::Unsupported(why) => self.leave_out(&entry.item, LeftOutFor::Unsupported, why),
             RunOutcome::HarnessError(why) => self.ended(entry, Exit::Trouble, None, why, None, took_ms),
+            RunOutcome::WrongKeys(why) => self.ended(entry, Exit::Usage, None, why, None, took_ms),
             RunOutcome::Judged { result, exit, folder, harness_failed } => {
                 let verdict = harness_failed.is_none().then_some(result.verdict);
                 let said = harness_failed.unwrap_or_else(|| report::said(&result));

@@ -18,11 +18,18 @@ pub struct Criterion {
     pub applies: Applies,
     /// A restore takes back acknowledged changes, which it would report.
     pub invalidated_by_restore: bool,
+    /// Why it cannot be judged on the copy of a snapshot.
+    pub not_on_a_copy: Option<&'static str>,
     /// A miss proves nothing if other programs used most of the machine.
     pub depends_on_host_speed: bool,
     /// The limit of the objective comes from the scenario, so no blueprint has to promise it.
     pub limit_from_scenario: bool,
 }
+
+pub(super) const READS_AUDIT_FILES: Option<&str> =
+    Some("the copy has the audit devices of its cluster, whose entries are discarded");
+pub(super) const SEARCHES_FOR_SECRETS: Option<&str> =
+    Some("the search needs the keys in a file, and those of a copy stay in memory");
 
 /// Which runs produce data for a criterion that their scenario does not expect.
 pub enum Applies {
@@ -46,6 +53,7 @@ impl Criterion {
         requires: &[],
         applies: Applies::IfPossible,
         invalidated_by_restore: false,
+        not_on_a_copy: None,
         depends_on_host_speed: false,
         limit_from_scenario: false,
     };
@@ -64,6 +72,7 @@ impl Criterion {
     pub fn is_exercised(&self, scenario: &Scenario, backend: BackendKind) -> bool {
         let has = |preconditions| first_missing(preconditions, &ScenarioFeatures::new(scenario)).is_none();
         match self.applies {
+            _ if self.not_on_a_copy.is_some() && scenario.deployment().from_snapshot => false,
             Applies::IfPossible => has(self.requires),
             Applies::With(preconditions) => has(preconditions),
             Applies::When(applies) => applies(scenario, backend),

@@ -1,6 +1,6 @@
 //! The descriptor of each invariant. Its checker is in the crate `judge`.
 
-use super::descriptor::{Applies, Criterion, criteria};
+use super::descriptor::{Applies, Criterion, READS_AUDIT_FILES, SEARCHES_FOR_SECRETS, criteria};
 use super::features::divides;
 use super::scenario_requirements::*;
 
@@ -89,6 +89,7 @@ criteria! {
         title: "Requests without an audit entry are rejected",
         meaning: "a node that cannot write audit entries rejects every request",
         requires: &[AUDIT_FAULT],
+        not_on_a_copy: READS_AUDIT_FILES,
     }
     AuditComplete {
         id: "audit-complete",
@@ -96,6 +97,7 @@ criteria! {
         meaning: "every acknowledged request is in an audit file, with its request and its response",
         requires: &[AUDIT_FILE],
         applies: Applies::With(&[]),
+        not_on_a_copy: READS_AUDIT_FILES,
     }
     NoPlaintext {
         id: "no-plaintext",
@@ -103,6 +105,7 @@ criteria! {
         meaning: "audit files, server logs and stored data contain no secret in plaintext",
         requires: &[SECRET_WRITES],
         applies: Applies::With(&[]),
+        not_on_a_copy: SEARCHES_FOR_SECRETS,
     }
     TokenExpiry {
         id: "token-expiry",

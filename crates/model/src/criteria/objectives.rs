@@ -1,6 +1,6 @@
 //! The descriptor of each objective. The crate `judge` measures it.
 
-use super::descriptor::{Applies, Criterion, criteria};
+use super::descriptor::{Applies, Criterion, READS_AUDIT_FILES, SEARCHES_FOR_SECRETS, criteria};
 use super::features::{divides, is_ramp, takes_the_leader_away};
 use super::invariants::InvariantId;
 use super::scenario_requirements::*;
@@ -120,6 +120,7 @@ criteria! {
         units: &Unit::TIMES,
         applies: Applies::When(|_, backend| backend.owns_nodes()),
         depends_on_host_speed: true,
+        not_on_a_copy: Some("a copy is restored, not initialised"),
     }
     NodeJoin {
         id: "node.join",
@@ -190,6 +191,7 @@ criteria! {
         units: &[Unit::Percent],
         requires: &[AUDIT_FILE],
         applies: Applies::When(|scenario, _| !scenario.load.is_empty()),
+        not_on_a_copy: READS_AUDIT_FILES,
     }
     AuditSecrecy {
         id: "audit.secrecy",
@@ -197,6 +199,7 @@ criteria! {
         meaning: "secret values found in plaintext in audit files, server logs and stored data",
         units: &[Unit::Count],
         requires: &[SECRET_WRITES],
+        not_on_a_copy: SEARCHES_FOR_SECRETS,
     }
     AuditFields {
         id: "audit.fields",
@@ -206,6 +209,7 @@ criteria! {
         units: &[Unit::Percent],
         requires: &[AUDIT_FILE],
         applies: Applies::When(|scenario, _| !scenario.load.is_empty()),
+        not_on_a_copy: READS_AUDIT_FILES,
     }
     AuditRetention {
         id: "audit.retention",
@@ -233,6 +237,7 @@ criteria! {
         meaning: "secret values found in plaintext in snapshots",
         units: &[Unit::Count],
         applies: Applies::When(takes_a_snapshot),
+        not_on_a_copy: SEARCHES_FOR_SECRETS,
     }
     UnsealKeys {
         id: "unseal.keys",
@@ -247,6 +252,7 @@ criteria! {
         meaning: "manual unseal requests after a restart",
         units: &[Unit::Count],
         requires: &[AUTO_UNSEAL, RESTART],
+        not_on_a_copy: Some("a copy has the seal of its cluster"),
     }
     UpgradeRolling {
         id: "upgrade.rolling",

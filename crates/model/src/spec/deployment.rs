@@ -2,6 +2,7 @@
 //!
 //! Callers of the library build `Scenario`, `Load`, `Step` and `Blueprint` by literal, so those cannot get new fields. They
 //! build `ServerTuning` from its default, so it carries this struct. It is stored in `run.json` and must hold no secret.
+//! A field that serde skips must be added to `driver::rehearse::whole_scenario`, or it would not reach the sandbox.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,6 +12,9 @@ pub struct Deployment {
     /// The user's own configuration of the servers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<crate::ServerConfig>,
+    /// The run is on the copy of a snapshot, in the sandbox.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub from_snapshot: bool,
 }
 
 impl Deployment {

@@ -21,7 +21,7 @@ pub(super) async fn with_kms_of_copy<T>(testbed: &Testbed, stop: &Stop, load: im
     load.await
 }
 
-/// Looks at the copied cluster for the last time, and ends its nodes. Does nothing on other clusters.
+/// Looks at the copy of a rehearsal for the last time, and ends its nodes. Does nothing on other clusters.
 pub(super) async fn inspect_copy_after_run(
     request: &RunRequest,
     folder: &RunFolder,
@@ -30,6 +30,9 @@ pub(super) async fn inspect_copy_after_run(
     stop: &Stop,
 ) -> Result<(), RunError> {
     let BackendChoice::Copied { binary, copied, .. } = &request.backend else { return Ok(()) };
+    if !copied.is_rehearsal() {
+        return Ok(());
+    }
     let is_of_server = !matches!(stop.reason(), Some(StopReason::Interrupted(_) | StopReason::Trouble(_)));
     if is_of_server
         && let Err(error) = copied.look_again(testbed.cluster.as_ref(), &testbed.prefix, progress).await

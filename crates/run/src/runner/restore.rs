@@ -5,6 +5,7 @@ use super::collect_evidence::NODE_AGREEMENT;
 use super::{BackendChoice, RunError, Stop, Testbed};
 use crate::observe::{self, Listed, ReadSource};
 use crate::snapshot;
+use crate::snapshot_copy::RESTORED;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError, LoadClient, wait_until};
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
@@ -83,7 +84,7 @@ impl Restoring<'_> {
             self.journal.write(Event::SnapshotFailed { reason: reason.into() });
             return Ok(());
         }
-        let place = RunFolder::make(self.folder.private().join("restored"))
+        let place = RunFolder::make(self.folder.private().join(RESTORED))
             .map_err(|error| RunError::SetUp(error.to_string()))?;
         let _lock =
             FileLock::try_acquire(&place.lock()).map_err(|error| RunError::SetUp(error.to_string()))?;
@@ -111,6 +112,11 @@ impl Restoring<'_> {
         if scenario.recovery.restore_into == RestoreInto::One {
             scenario.blueprint.nodes = 1;
         }
+        if let BackendChoice::Copied { .. } = self.backend {
+            // After the restore, a server asks for as many keys as before it.
+            let (seal, threshold) = (&mut scenario.blueprint.seal, self.access.threshold as u8);
+            (seal.shares, seal.threshold) = (threshold, threshold);
+        }
         scenario.server.performance_multiplier = Some(1);
         scenario.timeline.clear();
         scenario
@@ -119,8 +125,10 @@ impl Restoring<'_> {
     async fn restore(&self, testbed: &Testbed, snapshot: Vec<u8>) -> Result<(), String> {
         let text = |error: &dyn std::fmt::Display| error.to_string();
         // The steps of starting this cluster are not part of the run's setup.
-        let formed =
-            testbed.form(&self.scenario.blueprint.seal, &Quiet).await.map_err(|error| text(&error))?;
+        let formed = testbed
+            .form(&self.scenario_for_restore().blueprint.seal, &Quiet)
+            .await
+            .map_err(|error| text(&error))?;
         let node = &testbed.cluster.nodes()[0];
         let client = Client::new(&node.endpoint).map_err(|error| text(&error))?;
         let began = Instant::now();

@@ -59,6 +59,9 @@ impl BackendChoice {
                 upgrade_to: None,
                 here: here.clone(),
             },
+            Self::Copied { upgrade_to: Some(binary), copied, .. } => {
+                Self::Copied { binary: binary.clone(), upgrade_to: None, copied: copied.clone() }
+            }
             Self::Behind { backend, front } => {
                 Self::Behind { backend: Box::new(backend.after_upgrades()), front: front.clone() }
             }
@@ -308,13 +311,6 @@ impl Testbed {
             return attached.bring_up(scenario, &self.prefix, steps).await;
         }
         let blueprint = &scenario.blueprint;
-        if let Some(copied) = &self.copied {
-            let mut access = copied.bring_up(&self.cluster, self.ca_file.as_deref(), steps).await?;
-            let leader = active_node(self.cluster.nodes(), COPY_LED_WITHIN).await?;
-            let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
-            bootstrap::apply(&operator, blueprint, &self.prefix, None, &mut access, steps).await?;
-            return Ok(access);
-        }
         let on_formed = |formed: &Formed| {
             for (node, asked, voter) in formed.joins.iter().cloned() {
                 let (requested_ms, voter_ms) = (journal.ms_of(asked), journal.ms_of(voter));
@@ -323,16 +319,46 @@ impl Testbed {
             let took_ms = (formed.ready_at - began).as_secs_f64() * 1e3;
             journal.write(Event::ClusterReady { took_ms, reused_state: formed.reused_state });
         };
-        let host = self.docker.as_ref().map_or(Ipv4Addr::LOCALHOST, |docker| docker.gateway());
-        let collector = self.collector.as_ref().map(|collector| SocketAddr::from((host, collector.port())));
-        let options = StartOptions { saved: self.saved.as_ref(), collector, on_formed: Some(&on_formed) };
-        let (mut access, operator) = launch::start(self.cluster.as_ref(), blueprint, options, steps).await?;
+        let (mut access, operator) = match &self.copied {
+            Some(copied) => self.start_copy(copied, &on_formed, steps).await?,
+            None => {
+                let host = self.docker.as_ref().map_or(Ipv4Addr::LOCALHOST, |docker| docker.gateway());
+                let collector =
+                    self.collector.as_ref().map(|collector| SocketAddr::from((host, collector.port())));
+                let options =
+                    StartOptions { saved: self.saved.as_ref(), collector, on_formed: Some(&on_formed) };
+                launch::start(self.cluster.as_ref(), blueprint, options, steps).await?
+            }
+        };
         bootstrap::apply(&operator, blueprint, &self.prefix, None, &mut access, steps).await?;
         if scenario.revokes_root() {
             let token = bootstrap::make_operator(&operator).await?;
             access.initial_root = std::mem::replace(&mut access.root_token, token);
         }
         Ok(access)
+    }
+
+    /// The client is the leader's, with a root token.
+    async fn start_copy(
+        &self,
+        copied: &CopiedCluster,
+        on_formed: &(dyn Fn(&Formed) + Sync),
+        steps: &dyn bootstrap::Progress,
+    ) -> Result<(Credentials, Client), RunError> {
+        let access = if copied.is_rehearsal() {
+            copied.bring_up(&self.cluster, self.ca_file.as_deref(), steps).await?
+        } else {
+            let formed = copied.form(self.cluster.as_ref(), self.ca_file.as_deref(), steps).await?;
+            on_formed(&formed);
+            formed.access
+        };
+        let leader = active_node(self.cluster.nodes(), COPY_LED_WITHIN).await?;
+        let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
+        Ok((access, operator))
+    }
+
+    pub(super) fn is_rehearsal(&self) -> bool {
+        self.copied.as_ref().is_some_and(|copied| copied.is_rehearsal())
     }
 
     /// Starts the nodes and forms an empty cluster.

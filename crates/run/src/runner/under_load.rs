@@ -127,7 +127,7 @@ impl Run<'_> {
         let Self { request, journal, ground, .. } = *self;
         let cluster = &ground.cluster;
         let view = Arc::new(ClusterView::new(cluster.nodes().iter().map(|node| node.id.clone()).collect()));
-        if ground.copied.is_some() {
+        if ground.is_rehearsal() {
             view.use_long_timeouts();
         }
         let (siblings, token) = (request.siblings.clone(), Some(access.root_token.as_str()));
@@ -216,8 +216,8 @@ impl Run<'_> {
             return Err(RunError::SetUp(what));
         }
         // Read before the load, because what the load creates is not configuration.
-        // Of a copied cluster there are inventories.
-        let configured = match scenario.replaces_versions() && ground.copied.is_none() {
+        // In a rehearsal there are inventories.
+        let configured = match scenario.replaces_versions() && !ground.is_rehearsal() {
             true => tokio::select! {
                 read = read_configuration(&cluster.nodes()[leader], &access.root_token, journal) => read,
                 () = stop.asked() => return Ok(None),

@@ -14,6 +14,8 @@ const MARK: &str = "copy-of-a-cluster";
 pub const WAY_BACK: &str = "way-back";
 /// The folder for the two sides whose responses are compared.
 pub const SIDES: &str = "sides";
+/// The folder for the cluster into which a snapshot of the run is restored.
+pub const RESTORED: &str = "restored";
 const NODES: &str = "nodes";
 /// The empty folder in which the file system of the sandbox is put together.
 pub const ROOM: &str = "room";
@@ -32,7 +34,7 @@ pub fn remove_copy(folder: &RunFolder) -> io::Result<Vec<PathBuf>> {
         return Ok(Vec::new());
     }
     let (mut removed, mut trouble) = (Vec::new(), None);
-    let named = [NODES, SIDES, WAY_BACK, ROOM, KMS_SOCKET].map(|name| private.join(name));
+    let named = [NODES, RESTORED, SIDES, WAY_BACK, ROOM, KMS_SOCKET].map(|name| private.join(name));
     for path in named.into_iter().chain(folder.snapshots()?) {
         let done = match fs::symlink_metadata(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,

@@ -1,5 +1,5 @@
-//! A cluster that is the copy of another one: restored from its snapshot, opened with its keys, looked through before and
-//! after an upgrade. Runs only in the sandbox (`vaultquake_cluster::sandbox`).
+//! A cluster that is the copy of another one: restored from its snapshot, opened with its keys, and then given to a
+//! scenario, or looked through before and after an upgrade. Runs only in the sandbox (`vaultquake_cluster::sandbox`).
 //!
 //! * **The snapshot goes into one node,** and two empty ones join. Restoring into a running cluster of three has failed.
 //! * **Operators' ways only.** The copy opens with the operators' unseal keys, and a root token is made from them as after
@@ -33,7 +33,7 @@ pub use snapshot_file::{SealSeen, SnapshotSeen, look_into};
 pub use user_script::OPERATORS_FOLDER;
 
 pub(crate) use cluster::first_end;
-pub(crate) use leftovers::SIDES;
+pub(crate) use leftovers::{RESTORED, SIDES};
 pub(crate) use lift_quotas::lift_quotas;
 pub(crate) use restore::OPENS_WITHIN;
 pub(crate) use user_script::Script;

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 const DEBIAN: &str = "/usr/lib/postgresql";
 
 /// The programs of one PostgreSQL version.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Installation {
     /// This folder contains `initdb` and `postgres`.
     Folder(PathBuf),

@@ -21,7 +21,7 @@ use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::process::StartGuard;
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node};
 use vaultquake_cluster::bootstrap::{
-    BootstrapError, Progress, find_ours, join_within, remove, wait_for_redundancy,
+    BootstrapError, Formed, Progress, find_ours, join_within, remove, wait_for_redundancy,
 };
 use vaultquake_cluster::sandbox::{CopySeal, KmsOpen, sealed_off};
 use vaultquake_inventory::collect::{self, Options};
@@ -59,6 +59,8 @@ pub struct CopiedCluster {
     access: Mutex<Credentials>,
     /// Present when nodes unseal themselves.
     seal: Option<CopySeal>,
+    /// Otherwise the copy only runs a scenario: it gets no inventories, no control restart and no way back.
+    is_rehearsal: bool,
     options: Options,
     facts: Mutex<CopyFacts>,
     logs: Mutex<StagedLogs>,
@@ -73,6 +75,15 @@ impl CopiedCluster {
 
     /// With a seal, nodes unseal themselves, and the keys of the plan are recovery keys.
     pub fn with_seal(plan: CopyPlan, seal: Option<CopySeal>) -> Arc<Self> {
+        Arc::new(Self::of(plan, seal))
+    }
+
+    /// A copy that only runs a scenario.
+    pub fn for_scenario(plan: CopyPlan, seal: Option<CopySeal>) -> Arc<Self> {
+        Arc::new(Self { is_rehearsal: false, ..Self::of(plan, seal) })
+    }
+
+    fn of(plan: CopyPlan, seal: Option<CopySeal>) -> Self {
         let CopyPlan { snapshot, plugins, facts, unseal_keys, threshold, from, to, began_at } = plan;
         let facts = CopyFacts {
             version: COPY_FACTS_VERSION,
@@ -97,17 +108,22 @@ impl CopiedCluster {
             Some(_) => Credentials { recovery_keys: unseal_keys, ..Credentials::default() },
             None => Credentials { unseal_keys, threshold, ..Credentials::default() },
         };
-        Arc::new(Self {
+        Self {
             snapshot,
             plugins,
             access: Mutex::new(access),
             seal,
+            is_rehearsal: true,
             options: Options { within: INVENTORY_WITHIN, ..Options::default() },
             facts: Mutex::new(facts),
             logs: Mutex::default(),
             memory: Mutex::default(),
             reading: Mutex::default(),
-        })
+        }
+    }
+
+    pub(crate) fn is_rehearsal(&self) -> bool {
+        self.is_rehearsal
     }
 
     /// The keys, and the token once there is one.
@@ -217,6 +233,54 @@ impl CopiedCluster {
         brought_up
     }
 
+    /// Only forms a cluster from the snapshot.
+    pub(crate) async fn form(
+        &self,
+        cluster: &dyn Cluster,
+        ca_file: Option<&Path>,
+        progress: &dyn Progress,
+    ) -> Result<Formed, BootstrapError> {
+        let formed = async {
+            let operator = self.restore_into(cluster, first_node(cluster)?, progress).await?;
+            keep_audit_short(&operator).await;
+            let _open = self.kms_open();
+            self.join_others(cluster, &operator, ca_file, progress).await
+        };
+        tokio::select! {
+            biased;
+            formed = formed => formed,
+            ended = first_end(cluster) => Err(BootstrapError::Cluster(ended)),
+        }
+    }
+
+    /// Joins the empty nodes to the restored one, which `operator` talks to.
+    async fn join_others(
+        &self,
+        cluster: &dyn Cluster,
+        operator: &Client,
+        ca_file: Option<&Path>,
+        progress: &dyn Progress,
+    ) -> Result<Formed, BootstrapError> {
+        let (first, others) = (first_node(cluster)?, &cluster.nodes()[1..]);
+        let (began, access, mut joins) = (Instant::now(), self.access(), Vec::new());
+        // Only lets joined nodes become voters sooner.
+        let speed_up = json!({ "server_stabilization_time": "1s" });
+        operator.post("sys/storage/raft/autopilot/configuration", speed_up).await?;
+        let ca_text = ca_file.map(std::fs::read_to_string).transpose().map_err(|error| {
+            BootstrapError::Unexpected(format!("cannot read the CA of the sandbox: {error}"))
+        })?;
+        for node in others {
+            cluster.start(&node.id).await?;
+            let (leader, ca_text) = (&first.endpoint.url, ca_text.as_deref());
+            joins.push(
+                self.with_kms(join_within(node, leader, ca_text, &access, operator, OPENS_WITHIN)).await?,
+            );
+        }
+        wait_for_redundancy(operator, cluster.nodes().len(), OPENS_WITHIN).await?;
+        progress.step(&format!("join {} empty nodes as voters", others.len()), began.elapsed());
+        Ok(Formed { access, joins, ready_at: Instant::now(), reused_state: true })
+    }
+
     async fn bring_up_in_stages(
         &self,
         cluster: &Arc<dyn Cluster>,
@@ -224,7 +288,7 @@ impl CopiedCluster {
         stage: &Mutex<CopyStage>,
         progress: &dyn Progress,
     ) -> Result<Credentials, BootstrapError> {
-        let (first, others) = (first_node(cluster.as_ref())?, &cluster.nodes()[1..]);
+        let first = first_node(cluster.as_ref())?;
         *self.memory.lock().unwrap() = Some(MemoryWatch::start(cluster.clone()));
         self.logs.lock().unwrap().begin(CopyStage::Restore, cluster.as_ref());
         let operator = match self.access().root_token.is_empty() {
@@ -237,20 +301,7 @@ impl CopiedCluster {
         self.with_facts(|facts| facts.before = Some(before));
 
         let open = self.kms_open();
-        let began = Instant::now();
-        // Only lets joined nodes become voters sooner.
-        let speed_up = json!({ "server_stabilization_time": "1s" });
-        operator.post("sys/storage/raft/autopilot/configuration", speed_up).await?;
-        let ca_text = ca_file.map(std::fs::read_to_string).transpose().map_err(|error| {
-            BootstrapError::Unexpected(format!("cannot read the CA of the sandbox: {error}"))
-        })?;
-        for node in others {
-            cluster.start(&node.id).await?;
-            let (leader, ca_text) = (&first.endpoint.url, ca_text.as_deref());
-            self.with_kms(join_within(node, leader, ca_text, &access, &operator, OPENS_WITHIN)).await?;
-        }
-        wait_for_redundancy(&operator, cluster.nodes().len(), OPENS_WITHIN).await?;
-        progress.step(&format!("join {} empty nodes as voters", others.len()), began.elapsed());
+        self.join_others(cluster.as_ref(), &operator, ca_file, progress).await?;
 
         *stage.lock().unwrap() = CopyStage::Control;
         self.logs.lock().unwrap().begin(CopyStage::Control, cluster.as_ref());
