@@ -72,7 +72,7 @@ groups:
     scenarios: [alerts]
     per_night: 1
   - name: storms
-    scenarios: [storms]
+    scenarios: [storms, takeover/few-leases.yaml]
     per_night: 1
   - name: steady
     scenarios: [steady]

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 use vaultquake_cluster::bootstrap::BootstrapError;
-use vaultquake_cluster::server::cache_folder;
+use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_cluster::services::find_prometheus;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{RunResult, Scenario};
@@ -160,7 +160,7 @@ fn request(options: &RunOptions, job: &Job, target: &ServerUnderTest, siblings: 
         out: options.out.clone(),
         command: repeat_command(options, &planned.path, seed),
         known_findings: planned.known_findings.clone(),
-        saved_states: cache_folder().ok().filter(|_| options.reuse).map(|cache| cache.join("states")),
+        saved_states: saved_stores_folder().ok().filter(|_| options.reuse),
         siblings: siblings.clone(),
         postgres: target.postgres.clone(),
         prometheus: find_prometheus(&std::env::var_os("PATH").unwrap_or_default()).ok(),

@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 use vaultquake_cluster::bootstrap::Quiet;
-use vaultquake_cluster::server::cache_folder;
+use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_model::record::{RecordError, RunFolder, find_past_runs};
 use vaultquake_model::{PastRun, Step};
 use vaultquake_run::runner::{ParallelRuns, RunRequest, Stop};
@@ -219,7 +219,7 @@ impl Search<'_> {
         let (started_at, zero) = (jiff::Timestamp::now(), Instant::now());
         let folder = RunFolder::create(&self.options.out, started_at, &scenario.name, self.seed)
             .map_err(|error| error.to_string())?;
-        let saved_states = cache_folder().ok().filter(|_| self.options.reuse);
+        let saved_states = saved_stores_folder().ok().filter(|_| self.options.reuse);
         let request = RunRequest {
             overrides: overrides(&scenario).into_iter().chain(self.target.overrides.clone()).collect(),
             scenario,
@@ -230,7 +230,7 @@ impl Search<'_> {
             out: self.options.out.clone(),
             command: format!("vaultquake run {}", shrink::SCHEDULE),
             known_findings: self.planned.known_findings.clone(),
-            saved_states: saved_states.map(|cache| cache.join("states")),
+            saved_states,
             siblings: ParallelRuns::none(),
             postgres: self.target.postgres.clone(),
             prometheus: None,

@@ -59,6 +59,7 @@ pub use spec::attach_switches::{AttachSwitch, HeaderText, TLS_NOT_VERIFIED};
 pub use spec::blueprint::*;
 pub use spec::blueprint_overrides::*;
 pub use spec::deployment::*;
+pub use spec::fill::*;
 pub use spec::objective::*;
 pub use spec::phase::*;
 pub use spec::program::*;

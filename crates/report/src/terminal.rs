@@ -5,7 +5,7 @@ use crate::sanitize::visible as clean;
 use crate::violations::{counted, kinds};
 use crate::{labels, number_format, result_rows, summary_sentence, upgrade_steps};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
-use vaultquake_model::{Failover, RunResult, Verdict};
+use vaultquake_model::{Failover, ObjectiveId, RunResult, Verdict};
 
 const COLUMNS: usize = 100;
 const SCENARIO_COLUMNS: usize = 40;
@@ -177,7 +177,8 @@ fn cells(result: &RunResult) -> Vec<([String; 7], bool, String)> {
         let samples = row.samples.split(' ').next().unwrap_or_default().to_owned();
         // A deciding row that passes still names the worst of its routes.
         let names_a_part = row.gating && row.parts.iter().any(|part| row.note.starts_with(&part.name));
-        let note = if row.verdict == Verdict::Pass && !names_a_part { String::new() } else { row.note };
+        let is_told = names_a_part || row.id == ObjectiveId::FailoverTakeover.name();
+        let note = if row.verdict == Verdict::Pass && !is_told { String::new() } else { row.note };
         let line = [
             mark.to_owned(),
             row.id,

@@ -53,6 +53,9 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
     {
         overrides.push(format!("credentials of the database TTL {}, tested at {ttl}", database.default_ttl));
     }
+    if let Some(fill) = &scenario.deployment().fill {
+        overrides.push(format!("the store is filled with {} before the load", fill.words()));
+    }
     if scenario.server.open_metrics {
         let told = "metrics are given to everybody (unauthenticated_metrics_access), the server's default asks for a token";
         overrides.push(told.to_owned());

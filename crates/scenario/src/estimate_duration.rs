@@ -25,6 +25,8 @@ const CONTAINERS: Duration = Duration::from_secs(6);
 const LEASE: Duration = Duration::from_millis(16);
 /// Writing one of the secrets that the scenario asks for, and reading it back.
 const SECRET: Duration = Duration::from_millis(5);
+/// Creating one secret or lease of `fill`, if no filled store is saved.
+const FILLED: Duration = Duration::from_millis(2);
 
 /// Estimated duration of a run on a machine that is otherwise idle.
 pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
@@ -47,7 +49,11 @@ pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
         (backend == SuiteBackend::Docker, CONTAINERS),
     ];
     let leases: u32 = scenario.timeline.iter().filter_map(|step| step.count).sum();
-    let many = LEASE * leases + SECRET * scenario.keys.unwrap_or(0);
+    let filled = scenario
+        .deployment()
+        .fill
+        .map_or(Duration::ZERO, |fill| SET_UP + FILLED * (fill.secrets + fill.leases));
+    let many = filled + LEASE * leases + SECRET * scenario.keys.unwrap_or(0);
     let extra: Duration = extra.into_iter().filter(|(holds, _)| *holds).map(|(_, takes)| takes).sum();
     Span(
         SET_UP

@@ -274,7 +274,7 @@ fn promise(scenario: &Scenario, id: &str) -> String {
     }
     let meaning = Criterion::find(id).map_or("", |criterion| criterion.meaning);
     match ObjectiveId::from_name(id) {
-        Some(ObjectiveId::RecoveryRedundancy) => {
+        Some(ObjectiveId::RecoveryRedundancy | ObjectiveId::FailoverTakeover) => {
             format!("{id:<19} ≤ {:<9} {meaning}", scenario.recovery.within)
         }
         _ => format!("{id:<19} {meaning}"),

@@ -8,7 +8,8 @@ use crate::raw::step::RawStep;
 use crate::raw::{RawAbortWhen, RawRecovery, RawScenario};
 use crate::source_file::Source;
 use crate::validate::{
-    action, alert, assertion, audit, certificate, database, expect, load, overrides, random, seal, timeline,
+    action, alert, assertion, audit, certificate, database, expect, fill, load, overrides, random, seal,
+    timeline,
 };
 use crate::yaml::Text;
 use crate::{detect_server_config, random_timeline, server_config, yaml};
@@ -99,7 +100,11 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario, config: Option<&Server
     let seed = checker.optional_number(raw.seed.as_ref(), 0..=u64::MAX);
     let server = server(checker, raw);
     let load = load::check(checker, &raw.load, tested);
-    let keys = checker.optional_number(raw.keys.as_ref(), 1..=KEYS_MAX);
+    let keys = raw
+        .keys
+        .as_ref()
+        .map_or(Some(None), |text| fill::number_below_a_fill(checker, text, KEYS_MAX, "secrets").map(Some));
+    let fill = fill::check(checker, raw.fill.as_ref());
     let warm_up = checker.span_or(raw.warm_up.as_ref(), WARM_UP_DEFAULT);
     let steady = steady(checker, raw, load.as_deref());
     let Disturbances { timeline, actions, random, possible } = disturbances(checker, raw, nodes);
@@ -124,6 +129,7 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario, config: Option<&Server
     let tags = tags(checker, raw);
     let (alerts, mut server) = (alerts?, sealed.and(audited).and(server)?);
     server.metrics_retention = alerts.as_ref().map(|watch| Span(RETENTION.0.mul_f64(watch.scale)));
+    server.deployment.fill = fill?;
     let mut scenario = Scenario {
         name: name?,
         summary: summary?,

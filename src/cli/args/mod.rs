@@ -91,6 +91,9 @@ pub enum Command {
         /// runs still use
         #[arg(value_parser = path_parser(), long, value_name = "FILE", conflicts_with = "folder")]
         cluster: Option<PathBuf>,
+        /// Remove the stores that `fill` and `--reuse` have saved in the cache instead
+        #[arg(long, conflicts_with_all = ["folder", "cluster"])]
+        stores: bool,
     },
     /// Write an attach file, which describes an existing cluster; changes nothing on the cluster
     Attach {

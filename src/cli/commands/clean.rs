@@ -1,6 +1,9 @@
 //! `vaultquake clean`.
 
 use std::path::Path;
+use vaultquake_cluster::bootstrap::SavedState;
+use vaultquake_cluster::server::saved_stores_folder;
+use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::runtime::runtime;
@@ -49,6 +52,23 @@ pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
             Exit::Trouble
         }
     }
+}
+
+pub fn clean_stores() -> Exit {
+    let root = match saved_stores_folder() {
+        Ok(root) => root,
+        Err(error) => return CommandError::from(error).report(),
+    };
+    let mut cleaned = Cleaned::default();
+    for saved in SavedState::all(&root) {
+        match std::fs::remove_dir_all(saved.folder()) {
+            Ok(()) => cleaned.did.push(format!("removed {}", saved.folder().display())),
+            Err(error) => {
+                cleaned.trouble.push(format!("cannot remove {}: {error}", saved.folder().display()))
+            }
+        }
+    }
+    report(&[cleaned], "the cache")
 }
 
 /// `elsewhere` names the place of things that have no run folder.

@@ -23,6 +23,8 @@ const INIT_WITHIN: Duration = Duration::from_secs(60);
 const ASK_AGAIN: Duration = Duration::from_millis(500);
 const JOIN_WITHIN: Duration = Duration::from_secs(60);
 const VOTERS_WITHIN: Duration = Duration::from_secs(90);
+/// For each step with a filled store, which a node reads when it starts and copies when it joins.
+const FILLED_WITHIN: Duration = Duration::from_secs(30 * 60);
 const EVERY: Duration = Duration::from_millis(50);
 
 /// Starts the nodes and forms the cluster. Joining nodes use `ca_file` to verify the first node. With `saved`, the
@@ -48,6 +50,11 @@ pub async fn form(
     let reused_state = reused.is_some();
     let formed = form_with(cluster, seal, ca_file, saved.as_ref(), reused, progress).await;
     match (&formed, &saved) {
+        (Err(error), Some((saved, _))) if reused_state && saved.is_filled() => {
+            let hint =
+                "the first node had started with a filled store, which `vaultquake clean --stores` removes";
+            Err(BootstrapError::Unexpected(format!("{error}; {hint}")))
+        }
         (Err(error), Some((saved, _))) if reused_state => {
             saved.remove();
             let hint = "the first node had started with saved storage, which was removed: try again";
@@ -82,7 +89,9 @@ async fn form_with(
             access
         }
     };
-    join_all(nodes, None, access, ca_file, progress).await
+    let at_least =
+        if saved.is_some_and(|(saved, _)| saved.is_filled()) { FILLED_WITHIN } else { Duration::ZERO };
+    join_all(nodes, None, access, ca_file, at_least, progress).await
 }
 
 /// The storage can only be copied while the node is down.
@@ -96,7 +105,7 @@ async fn save_storage(
 ) -> Result<(), BootstrapError> {
     let began = Instant::now();
     unseal(&Client::new(&first.endpoint)?, access, INIT_WITHIN).await?;
-    wait_until_active(&Client::new(&first.endpoint)?).await?;
+    wait_until_active(&Client::new(&first.endpoint)?, INIT_WITHIN).await?;
     cluster.signal(&first.id, Signal::Stop).await?;
     let kept = saved.save(place, access).await;
     cluster.start(&first.id).await?;
@@ -119,26 +128,27 @@ pub async fn form_running(
     progress: &dyn Progress,
 ) -> Result<Formed, BootstrapError> {
     let access = initialise(nodes.first().ok_or_else(no_node)?, seal, progress).await?;
-    join_all(nodes, first_addr, access, ca_file, progress).await
+    join_all(nodes, first_addr, access, ca_file, Duration::ZERO, progress).await
 }
 
 fn no_node() -> BootstrapError {
     BootstrapError::Unexpected("a cluster needs a node".into())
 }
 
-async fn wait_until_active(client: &Client) -> Result<(), ClientError> {
-    wait_until("the first node becomes active", INIT_WITHIN, EVERY, || async {
+async fn wait_until_active(client: &Client, within: Duration) -> Result<(), ClientError> {
+    wait_until("the first node becomes active", within, EVERY, || async {
         client.get("sys/health").await.map(drop).map_err(|error| error.to_string())
     })
     .await
 }
 
-/// Takes a cluster from an initialised first node to the full number of voters.
+/// Takes a cluster from an initialised first node to the full number of voters. Each step may take `at_least`.
 async fn join_all(
     nodes: &[Node],
     first_addr: Option<&str>,
     access: Credentials,
     ca_file: Option<&Path>,
+    at_least: Duration,
     progress: &dyn Progress,
 ) -> Result<Formed, BootstrapError> {
     let (first, others) = nodes.split_first().ok_or_else(no_node)?;
@@ -146,9 +156,9 @@ async fn join_all(
     let leader = Client::new(&first.endpoint)?;
     let began = Instant::now();
     tracing::info!("unsealing {}", first.id);
-    unseal(&leader, &access, INIT_WITHIN).await?;
+    unseal(&leader, &access, INIT_WITHIN.max(at_least)).await?;
     let operator = leader.with_token(&access.root_token);
-    wait_until_active(&operator).await?;
+    wait_until_active(&operator, INIT_WITHIN.max(at_least)).await?;
     // This setting is not from the blueprint's document. It only lets joined nodes become voters sooner.
     let speed_up = json!({ "server_stabilization_time": "1s" });
     operator.post("sys/storage/raft/autopilot/configuration", speed_up).await?;
@@ -161,12 +171,15 @@ async fn join_all(
             BootstrapError::Unexpected(format!("cannot read {}: {error}", path.display()))
         })?),
     };
-    let joins = others.iter().map(|node| join(node, first_addr, ca_text.as_deref(), &access, &operator));
+    let within = VOTERS_WITHIN.max(at_least);
+    let joins = others
+        .iter()
+        .map(|node| join_within(node, first_addr, ca_text.as_deref(), &access, &operator, within));
     let joins = futures_util::future::try_join_all(joins).await?;
     progress.step(&format!("join {} nodes as voters", others.len()), began.elapsed());
 
     let began = Instant::now();
-    wait_for_redundancy(&operator, nodes.len(), VOTERS_WITHIN).await?;
+    wait_for_redundancy(&operator, nodes.len(), within).await?;
     progress.step(&format!("{} healthy voters", nodes.len()), began.elapsed());
     Ok(Formed { access, joins, ready_at: Instant::now(), reused_state: false })
 }

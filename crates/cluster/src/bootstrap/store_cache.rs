@@ -1,39 +1,73 @@
 //! Saves the storage of a newly initialised first node for later runs. Most of the time to a cluster of three voters
-//! is the first election, and a node that restarts alone becomes leader at once.
+//! is the first election, and a node that restarts alone becomes leader at once. A store that was filled is saved
+//! in the same way, until its leases expire.
 //!
 //! The node has a new address in each run. The server reads it from its own recovery file, `raft/peers.json`.
 
 use super::BootstrapError;
 use crate::backend::{Credentials, DataDir};
 use crate::machine::{blocking, copy_below};
+use jiff::Timestamp;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 use std::fs::{self, DirBuilder, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use vaultquake_model::Blueprint;
+use vaultquake_model::{Blueprint, Fill};
 
 /// The format of the saved storage. Increase it when the format changes, so that storage saved by earlier versions is
 /// ignored.
 const FORMAT: &str = "1";
 const STORE: &str = "store";
 const ACCESS: &str = "access.json";
+/// Has the time at which the first lease in the store expires.
+const EXPIRES: &str = "expires";
 
 /// The place where the storage of one kind of first node is saved. It may not exist yet.
 #[derive(Clone, Debug)]
 pub struct SavedState {
     folder: PathBuf,
+    is_filled: bool,
 }
 
 impl SavedState {
     /// The place below `root` for this server and this blueprint. Only the blueprint's seal and audit devices count,
     /// because the storage depends on nothing else in it.
     pub fn of(root: &Path, server: &str, blueprint: &Blueprint) -> Self {
-        let of_blueprint = json!([blueprint.seal, blueprint.audit]).to_string();
-        let digest = Sha256::digest(format!("{FORMAT}\n{server}\n{of_blueprint}"));
+        Self::at(root, server, &json!([blueprint.seal, blueprint.audit]), false)
+    }
+
+    /// The place for a filled store. It is made without audit devices, so it fits any.
+    pub fn of_fill(root: &Path, server: &str, blueprint: &Blueprint, fill: &Fill) -> Self {
+        let kv_version = blueprint.kv().map(|(_, kv)| kv.version);
+        Self::at(root, server, &json!([blueprint.seal, kv_version, fill]), true)
+    }
+
+    fn at(root: &Path, server: &str, contents: &serde_json::Value, is_filled: bool) -> Self {
+        let digest = Sha256::digest(format!("{FORMAT}\n{server}\n{contents}"));
         let key: String = digest.iter().take(16).map(|byte| format!("{byte:02x}")).collect();
-        Self { folder: root.join(key) }
+        Self { folder: root.join(key), is_filled }
+    }
+
+    /// Everything below `root`, also what a killed run had begun to save.
+    pub fn all(root: &Path) -> Vec<Self> {
+        let entries = fs::read_dir(root).into_iter().flatten().flatten();
+        entries.map(|entry| Self { folder: entry.path(), is_filled: false }).collect()
+    }
+
+    pub fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// A filled store is large, and takes long to make again.
+    pub fn is_filled(&self) -> bool {
+        self.is_filled
+    }
+
+    /// When its first lease expires; `None` if it has none.
+    pub fn expires(&self) -> Option<Timestamp> {
+        fs::read_to_string(self.folder.join(EXPIRES)).ok()?.parse().ok()
     }
 
     pub fn exists(&self) -> bool {
@@ -55,6 +89,16 @@ impl SavedState {
     /// Saves the storage of a node that does not run. If another run has saved it meanwhile, that copy is kept: it is
     /// equally good.
     pub async fn save(&self, place: &DataDir, access: &Credentials) -> Result<(), BootstrapError> {
+        self.save_until(place, access, None).await
+    }
+
+    /// The same for storage with leases.
+    pub async fn save_until(
+        &self,
+        place: &DataDir,
+        access: &Credentials,
+        expires: Option<Timestamp>,
+    ) -> Result<(), BootstrapError> {
         let (folder, place, access) = (self.folder.clone(), place.clone(), access.clone());
         let kept = blocking(move || {
             let root = folder.parent().unwrap_or(Path::new("."));
@@ -64,6 +108,7 @@ impl SavedState {
                 let mut file =
                     OpenOptions::new().write(true).create_new(true).mode(0o600).open(part.join(ACCESS))?;
                 file.write_all(&serde_json::to_vec(&access)?)?;
+                expires.map_or(Ok(()), |expires| fs::write(part.join(EXPIRES), expires.to_string()))?;
                 fs::rename(&part, &folder)
             });
             match copied {
@@ -94,6 +139,25 @@ mod tests {
 
     fn place(data: PathBuf) -> DataDir {
         DataDir { node: vaultquake_model::NodeId::new("n1"), data, raft_addr: "127.0.0.1:7".to_owned() }
+    }
+
+    #[tokio::test]
+    async fn a_filled_store_is_kept_apart_by_what_it_holds_and_knows_its_end() {
+        let folder = tempfile::tempdir().unwrap();
+        let (root, data) = (folder.path().join("states"), folder.path().join("data"));
+        fs::create_dir(&data).unwrap();
+        let blueprint = vaultquake_model::testing::steady_run().build().info.scenario.blueprint;
+        let fill = Fill { secrets: 1, leases: 2, ttl: Fill::TTL_MAX };
+        let of = |server, fill| SavedState::of_fill(&root, server, &blueprint, &fill);
+        let end = Some(Timestamp::UNIX_EPOCH);
+        of("a", fill).save_until(&place(data), &Credentials::default(), end).await.unwrap();
+        assert!(
+            of("a", fill).exists()
+                && !of("b", fill).exists()
+                && !of("a", Fill { leases: 3, ..fill }).exists()
+        );
+        assert!(!SavedState::of(&root, "a", &blueprint).exists());
+        assert_eq!(SavedState::all(&root).iter().map(SavedState::expires).collect::<Vec<_>>(), [end]);
     }
 
     #[tokio::test]

@@ -23,6 +23,11 @@ pub fn cache_folder() -> Result<PathBuf, ServerError> {
         .ok_or(ServerError::NoCacheFolder)
 }
 
+/// Where the stores of `--reuse` and `fill` are saved.
+pub fn saved_stores_folder() -> Result<PathBuf, ServerError> {
+    Ok(cache_folder()?.join("states"))
+}
+
 /// The paths of one version in the cache.
 pub(super) struct Slot {
     root: PathBuf,

@@ -21,7 +21,7 @@ mod unpack;
 mod wheel;
 
 pub use binary::{Origin, ServerBinary};
-pub use cache::{cache_folder, sha256_of};
+pub use cache::{cache_folder, saved_stores_folder, sha256_of};
 pub use error::ServerError;
 pub use find_in_path::{NO_CALLS_OUT, find_in_path, read_version};
 pub use list_versions::{Listed, list};

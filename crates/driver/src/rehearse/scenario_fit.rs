@@ -100,6 +100,9 @@ fn refusal(scenario: &Scenario, has_auto_unseal: bool, is_root: bool) -> Option<
         let why = "it needs a PostgreSQL, which only root can start in the sandbox";
         (scenario.uses_a_database() && !is_root).then(|| why.to_owned())
     };
+    if scenario.deployment().fill.is_some() {
+        return Some("the snapshot decides what the store holds; remove `fill`".to_owned());
+    }
     let step = scenario.possible_steps().find_map(of_step);
     step.or_else(|| scenario.expect.iter().find_map(of_expected)).or_else(of_database)
 }
@@ -123,6 +126,7 @@ mod tests {
         assert!(why("audit-rotated", false, true).starts_with("`rotate-audit: "));
         assert!(why("audited-leader-kill", false, true).ends_with("remove it from `expect`"));
         assert!(why("leader-sealed", true, true).contains("no unseal keys"));
+        assert!(why("few-leases", false, true).ends_with("remove `fill`"));
         assert!(why("lease-partition", false, false).contains("only root"));
     }
 

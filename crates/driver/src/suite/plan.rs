@@ -204,7 +204,9 @@ mod tests {
         }
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
         // Not every machine can get HashiCorp Vault, or has a Kubernetes.
-        let elsewhere = ["migration", "kubernetes"].map(|folder| root.join(folder));
+        // `many-leases` shows a failure.
+        let elsewhere =
+            ["migration", "kubernetes", "takeover/many-leases.yaml"].map(|folder| root.join(folder));
         let mut all: BTreeSet<PathBuf> = find_scenarios(&[root]).unwrap().into_iter().collect();
         all.retain(|path| !elsewhere.iter().any(|folder| path.starts_with(folder)));
         let never: Vec<_> = all.difference(&seen).collect();

@@ -11,12 +11,15 @@ pub enum Mark {
     TakingOver,
     /// `core: post-unseal setup complete`: the node serves, if this line follows the one above.
     Ready,
+    /// `expiration: lease restore complete`: the node has loaded every lease. Until then none expires.
+    LeasesRestored,
 }
 
-const LINES: [(&str, Mark); 3] = [
+const LINES: [(&str, Mark); 4] = [
     ("storage.raft: entering leader state", Mark::Elected),
     ("core: acquired lock, enabling active operation", Mark::TakingOver),
     ("core: post-unseal setup complete", Mark::Ready),
+    ("expiration: lease restore complete", Mark::LeasesRestored),
 ];
 
 #[derive(Clone, Debug, PartialEq)]

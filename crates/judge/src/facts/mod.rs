@@ -27,7 +27,7 @@ mod history_by_load;
 mod history_index;
 mod latency;
 mod leadership;
-mod leadership_from_logs;
+pub mod leadership_from_logs;
 mod network_faults;
 mod outages;
 mod phases;

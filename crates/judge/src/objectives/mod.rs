@@ -20,6 +20,7 @@ mod measurement;
 mod quorum;
 mod service_level;
 mod staleness;
+mod takeover;
 #[cfg(test)]
 mod tests;
 mod throughput;
@@ -79,6 +80,11 @@ pub fn promises(facts: &Facts) -> Vec<Promise> {
         let bound = recovery_bound(facts);
         add(ObjectiveId::RecoveryRedundancy.name(), Some(bound), bound.to_string());
     }
+    let takeover = ObjectiveId::FailoverTakeover.name();
+    if expected(takeover) || is_exercised(scenario, facts.run.info.backend_kind(), takeover) {
+        let bound = recovery_bound(facts);
+        add(takeover, Some(bound), bound.to_string());
+    }
     if expected(ObjectiveId::ThroughputKnee.name()) || !facts.stages.is_empty() {
         let bound = Bound { comparison: Comparison::More, value: 0.0, unit: Unit::PerSecond };
         add(ObjectiveId::ThroughputKnee.name(), Some(bound), "found".into());
@@ -120,6 +126,7 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         ObjectiveId::AuthSuccess => availability::judge(facts, bound, Some(Workload::ApproleLogin), route),
         ObjectiveId::FailoverRto => failover::rto(facts, bound, route),
         ObjectiveId::FailoverMttr => write_recovery::mttr(facts, bound, route),
+        ObjectiveId::FailoverTakeover => takeover::judge(facts, bound),
         ObjectiveId::FailoverRpo => failover::rpo(lost, bound),
         ObjectiveId::RecoveryRedundancy => recovery(facts).into(),
         ObjectiveId::UpgradeRolling => failover::upgrade(facts, bound, route),

@@ -283,6 +283,20 @@ criteria! {
         units: &[Unit::Percent],
         applies: Applies::Never("`vaultquake conform sys/metrics` tests each name"),
     }
+    FailoverTakeover {
+        id: "failover.takeover",
+        title: "Time until a new leader has taken over",
+        meaning: "time from the election until the new leader has served a write and restored its leases",
+        units: &Unit::TIMES,
+        requires: &[WRITE_LOAD, NODE_FAULT, LEADER_FAULT],
+        applies: Applies::When(|scenario, _| {
+            let has_data = scenario.deployment().from_snapshot || scenario.deployment().fill.is_some();
+            let writes = scenario.load.iter().any(|load| load.workload.stores_a_version());
+            has_data && writes && scenario.timeline.iter().any(takes_the_leader_away)
+        }),
+        depends_on_host_speed: true,
+        limit_from_scenario: true,
+    }
 }
 
 /// If the scenario shortens the time to live, `lease-expiry` judges it.

@@ -15,6 +15,8 @@ pub struct Deployment {
     /// The run is on the copy of a snapshot, in the sandbox.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub from_snapshot: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fill: Option<crate::Fill>,
 }
 
 impl Deployment {

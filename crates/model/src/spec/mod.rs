@@ -8,6 +8,7 @@ pub(crate) mod attach_switches;
 pub(crate) mod blueprint;
 pub(crate) mod blueprint_overrides;
 pub(crate) mod deployment;
+pub(crate) mod fill;
 pub(crate) mod objective;
 pub(crate) mod phase;
 pub(crate) mod program;

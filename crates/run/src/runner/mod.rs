@@ -30,6 +30,7 @@ mod blame_server;
 mod collect_evidence;
 mod copy_inspection;
 mod file_scan;
+mod fill;
 mod hook_preflight;
 mod load_plan;
 mod phases;

@@ -5,7 +5,9 @@ use super::copy_inspection::{inspect_copy_after_run, with_kms_of_copy};
 use super::sizing::longest;
 use super::slow_steps::noting_quotas;
 use super::under_load::Run;
-use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan, upgrade_advice};
+use super::{
+    Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan, fill, upgrade_advice,
+};
 use crate::fault::of_step;
 use crate::observe::RunFiles;
 use std::sync::Arc;
@@ -99,6 +101,9 @@ async fn set_up_and_run(
     {
         ground = ground.with_saved_states(root, &request.backend, &request.server, &scenario.blueprint);
     }
+    if let Some(filled) = fill::saved_store(request, &ground) {
+        ground.saved = Some(filled);
+    }
     request.siblings.join(&ground.cluster);
     let nodes = &ground.cluster.nodes().to_vec();
     let run = Run { request, folder, journal, history, ground: &ground, progress: &progress, stop };
@@ -124,6 +129,7 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String, started_at: jiff::Timesta
     let scenario = &request.scenario;
     check_abilities(scenario, ground.cluster.as_ref())?;
     check_tokens(scenario)?;
+    fill::check(run)?;
     let mut remarks = ground.survey(scenario, request.upgraded_to.as_ref()).await?;
     remarks.extend(upgrade_advice::remarks(scenario, &request.first_server(ground), ground.is_attached()));
     remarks.iter().for_each(|remark| progress.note(remark));
@@ -133,7 +139,14 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String, started_at: jiff::Timesta
     folder.write_whole("run.json", &serde_json::to_vec_pretty(&info).expect("model types serialise"))?;
     scenario.blueprint_file.as_deref().map_or(Ok(()), |file| folder.keep_blueprint(file))?;
 
-    let bring_up = ground.bring_up(scenario, request.postgres.as_ref(), journal, progress.as_ref());
+    fill::save_store(run).await?;
+    if stop.is_asked() {
+        return Ok(());
+    }
+    let bring_up = async {
+        let up = ground.bring_up(scenario, request.postgres.as_ref(), journal, progress.as_ref()).await?;
+        fill::complete(run, &up.0).await.map(|()| up)
+    };
     tokio::pin!(bring_up);
     let brought_up = tokio::select! {
         result = &mut bring_up => Some(result),

@@ -46,6 +46,22 @@ pub enum BackendChoice {
 }
 
 impl BackendChoice {
+    /// What tells the saved stores of this server from those of others; `None` if the store is that of another cluster.
+    pub(super) fn store_key(&self, server: &Server) -> Option<String> {
+        // A replaced binary counts as another server, whatever version it reports.
+        let program = match self {
+            Self::Process { binary, .. } => {
+                let about = std::fs::metadata(binary).ok();
+                let about = about.and_then(|about| Some((about.len(), about.modified().ok()?)));
+                format!("{} {about:?}", binary.display())
+            }
+            Self::Docker { image, .. } => image.clone(),
+            Self::Behind { backend, .. } => return backend.store_key(server),
+            Self::Attach { .. } | Self::Copied { .. } => return None,
+        };
+        Some(format!("{} {} {program}", server.product, server.version))
+    }
+
     /// The same backend with the version that nodes have after the upgrade. An earlier version need not
     /// understand the latest data.
     pub fn after_upgrades(&self) -> Self {
@@ -91,7 +107,7 @@ pub struct Testbed {
     /// Present when the cluster is a copy of another one.
     pub(super) copied: Option<Arc<CopiedCluster>>,
     docker: Option<Arc<DockerCluster>>,
-    saved: Option<SavedState>,
+    pub(super) saved: Option<SavedState>,
     /// The parent folder for the files and the log of a database that the run starts.
     private: PathBuf,
     _ports: Vec<ReservedPort>,
@@ -248,22 +264,7 @@ impl Testbed {
         server: &Server,
         blueprint: &Blueprint,
     ) -> Self {
-        // A replaced binary counts as another server, whatever version it reports.
-        let program = match choice {
-            BackendChoice::Process { binary, .. } => {
-                let about = std::fs::metadata(binary).ok();
-                let about = about.and_then(|about| Some((about.len(), about.modified().ok()?)));
-                format!("{} {about:?}", binary.display())
-            }
-            BackendChoice::Docker { image, .. } => image.clone(),
-            BackendChoice::Behind { backend, .. } => {
-                return self.with_saved_states(root, backend, server, blueprint);
-            }
-            // The store is that of the other cluster.
-            BackendChoice::Attach { .. } | BackendChoice::Copied { .. } => return self,
-        };
-        let server = format!("{} {} {program}", server.product, server.version);
-        self.saved = Some(SavedState::of(root, &server, blueprint));
+        self.saved = choice.store_key(server).map(|server| SavedState::of(root, &server, blueprint));
         self
     }
 

@@ -105,6 +105,9 @@ fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
         let devices: Vec<_> = blueprint.audit.iter().map(device).collect();
         line("audit", &format!("[{}]", devices.join(", ")));
     }
+    if let Some(fill) = &scenario.deployment().fill {
+        line("fill", &crate::validate::fill::as_written(fill));
+    }
     if let Some(seed) = scenario.seed {
         line("seed", &seed);
     }

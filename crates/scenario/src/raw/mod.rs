@@ -5,6 +5,7 @@ pub(crate) mod action;
 pub(crate) mod attach;
 pub(crate) mod blueprint;
 pub(crate) mod expectation;
+pub(crate) mod fill;
 pub(crate) mod shared_keys;
 pub(crate) mod step;
 pub(crate) mod suite;
@@ -68,6 +69,10 @@ pub(super) struct RawScenario {
     /// Server settings that differ from the server's defaults. Reports show them beside the promises.
     #[serde(default)]
     pub server: Option<RawServer>,
+    /// Secrets and leases that are in the store before the load begins. The filled store is saved for later runs.
+    #[serde(default)]
+    #[schemars(with = "Option<fill::RawFill>")]
+    pub fill: Option<Spanned<fill::RawFill>>,
     /// What clients do during all phases.
     #[schemars(with = "Vec<RawLoad>", length(min = 1))]
     pub load: Spanned<Vec<Spanned<RawLoad>>>,

@@ -8,6 +8,7 @@ pub(crate) mod blueprint;
 pub(crate) mod certificate;
 pub(crate) mod database;
 pub(crate) mod expect;
+pub(crate) mod fill;
 pub(crate) mod link;
 pub(crate) mod load;
 pub(crate) mod mount;

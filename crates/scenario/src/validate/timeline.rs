@@ -214,6 +214,9 @@ fn count(checker: &mut ErrorCollector, line: &Spanned<RawStep>, fault: FaultKind
             checker.error(text, format!("`{fault}` takes no `count`"), "`count` belongs to `storm` only");
             None
         }
+        (Some(text), true) if line.value.aims_at("leases").next().is_some() => {
+            super::fill::number_below_a_fill(checker, text, STORM_MAX, "leases").map(Some)
+        }
         (Some(text), true) => checker.number(text, 1..=STORM_MAX).map(Some),
     }
 }
@@ -248,8 +251,14 @@ fn ttl(
             let ttl = checker.quantity::<Span>(text)?;
             let is_whole = ttl.0.subsec_nanos() == 0 && !ttl.0.is_zero();
             if !is_whole || ttl > EXPIRE_TTL_MAX {
-                let help =
-                    format!("write whole seconds, from 1s to {EXPIRE_TTL_MAX}: servers count in seconds");
+                let help = match is_whole && fault == FaultKind::Storm {
+                    true => format!(
+                        "a storm ends within {EXPIRE_TTL_MAX}; `fill` creates leases that outlast the run"
+                    ),
+                    false => {
+                        format!("write whole seconds, from 1s to {EXPIRE_TTL_MAX}: servers count in seconds")
+                    }
+                };
                 checker.error(text, format!("a TTL of {ttl} is not possible here"), help);
                 return None;
             }

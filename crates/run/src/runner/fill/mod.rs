@@ -1,0 +1,173 @@
+//! `fill`: puts secrets and leases into the store before the load, and keeps the store for later runs.
+//!
+//! * **A node of its own is filled:** alone, without TLS and audit devices, which is the fastest way. Its store is saved, and
+//!   the first node of every run starts with it. So the first run has the same cluster as later ones.
+//! * **Where no store can be saved, the cluster itself is filled,** in every run: with auto-unseal, whose key is new each
+//!   time, on storage other than Raft, and when the start from nothing is measured.
+//! * **The cluster under test counts what it holds,** however it got it. With less than the scenario says, no load begins.
+
+mod contents;
+
+use super::sizing::longest;
+use super::under_load::Run;
+use super::{RunError, RunRequest, Testbed};
+use crate::watchdog::active_node;
+use contents::Contents;
+use jiff::Timestamp;
+use std::time::{Duration, Instant};
+use vaultquake_cluster::backend::{Credentials, Signal};
+use vaultquake_cluster::bootstrap::{Quiet, SavedState};
+use vaultquake_cluster::machine::{FileLock, free_disk_mib, random_run_id};
+use vaultquake_cluster::server::saved_stores_folder;
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{Event, Fill, ObjectiveId, Scenario, ServerTuning};
+
+const LEADER_WITHIN: Duration = Duration::from_secs(60);
+/// For the start of the cluster, in which the leases of a saved store must not expire either.
+const SPARE_LIFE: Duration = Duration::from_secs(30 * 60);
+/// What a secret or a lease takes of a node's disk, with its part of Raft's log.
+const BYTES_EACH: u64 = 4096;
+
+/// Where the filled store of this run is saved, or will be. `None` without `fill`, or if no store can be saved.
+pub(super) fn saved_store(request: &RunRequest, testbed: &Testbed) -> Option<SavedState> {
+    let scenario = &request.scenario;
+    let fill = scenario.deployment().fill.as_ref()?;
+    if scenario.blueprint.seal.kind.opens_itself() || scenario.expects(ObjectiveId::ClusterInit.name()) {
+        return None;
+    }
+    testbed.cluster.store(&testbed.cluster.nodes().first()?.id)?;
+    let server = request.backend.store_key(&request.server)?;
+    Some(SavedState::of_fill(&saved_stores_folder().ok()?, &server, &scenario.blueprint, fill))
+}
+
+/// Refuses a fill that would harm a cluster, end during the run, or not fit on the disk.
+pub(super) fn check(run: &Run<'_>) -> Result<(), RunError> {
+    let scenario = &run.request.scenario;
+    let Some(fill) = scenario.deployment().fill else { return Ok(()) };
+    if run.ground.is_attached() {
+        let what = "`fill` would leave so much in a cluster that it could not be removed in time".to_owned();
+        return Err(RunError::Unsupported { backend: "attach", what });
+    }
+    check_life(scenario, Some(Timestamp::now() + fill.ttl.0).filter(|_| fill.leases > 0))?;
+    // One more for the saved store, and one for a snapshot on its way to a follower.
+    let stores = u64::from(scenario.blueprint.nodes) + 2;
+    let needed_mib = (u64::from(fill.secrets + fill.leases) * BYTES_EACH * stores) >> 20;
+    match free_disk_mib(run.folder.root()) {
+        Ok(free_mib) if free_mib < needed_mib => Err(RunError::SetUp(format!(
+            "{} need about {needed_mib} MiB of disk, and {free_mib} MiB are free; fill less, or choose another disk with --out",
+            fill.words()
+        ))),
+        _ => Ok(()),
+    }
+}
+
+fn check_life(scenario: &Scenario, expires: Option<Timestamp>) -> Result<(), RunError> {
+    match expires.is_some_and(|expires| expires < Timestamp::now() + longest(scenario)) {
+        true => Err(RunError::SetUp(
+            "the leases of `fill` would expire during the run: raise its `ttl`".to_owned(),
+        )),
+        false => Ok(()),
+    }
+}
+
+/// Makes sure that the store with which the first node will start exists. Returns early if the run is stopped.
+pub(super) async fn save_store(run: &Run<'_>) -> Result<(), RunError> {
+    let Run { request, folder, ground, stop, .. } = *run;
+    let saved = ground.saved.as_ref().filter(|saved| saved.is_filled());
+    let Some((saved, fill)) = saved.zip(request.scenario.deployment().fill) else { return Ok(()) };
+    let ends_before = |saved: &SavedState, time| saved.expires().is_some_and(|expires| expires < time);
+    let all = saved.folder().parent().map(SavedState::all).unwrap_or_default();
+    all.iter().filter(|other| ends_before(other, Timestamp::now())).for_each(SavedState::remove);
+    if ends_before(saved, Timestamp::now() + longest(&request.scenario) + SPARE_LIFE) {
+        saved.remove();
+    }
+    if saved.exists() {
+        return Ok(());
+    }
+    let failed = |error: &dyn std::fmt::Display| RunError::SetUp(format!("the node that is filled: {error}"));
+    // `clean` removes the folder `nodes` of a killed run.
+    let place = RunFolder::make(folder.private().join("nodes/fill"))?;
+    let _lock = FileLock::try_acquire(&place.lock()).map_err(|error| failed(&error))?;
+    let scenario = of_one_node(&request.scenario);
+    let alone =
+        Testbed::prepare(&request.backend, &request.server, &scenario, &place, &random_run_id()).await?;
+    let filled = tokio::select! {
+        filled = fill_and_save(run, &alone, &fill, saved) => filled,
+        () = stop.asked() => Ok(()),
+    };
+    alone.tear_down().await?;
+    filled.map_err(|error| failed(&format!("{error}; its log is in {}", place.logs().display())))?;
+    std::fs::remove_dir_all(place.root()).map_err(|error| failed(&error))
+}
+
+fn of_one_node(scenario: &Scenario) -> Scenario {
+    let mut scenario = scenario.clone();
+    scenario.blueprint.nodes = 1;
+    scenario.blueprint.tls.enabled = false;
+    scenario.blueprint.audit.clear();
+    scenario.timeline.clear();
+    // A short log keeps the saved store small.
+    scenario.server = ServerTuning {
+        performance_multiplier: Some(1),
+        trailing_logs: Some(1000),
+        ..ServerTuning::default()
+    };
+    scenario
+}
+
+async fn fill_and_save(
+    run: &Run<'_>,
+    alone: &Testbed,
+    fill: &Fill,
+    saved: &SavedState,
+) -> Result<(), RunError> {
+    let blueprint = &run.request.scenario.blueprint;
+    let access = alone.form(&blueprint.seal, &Quiet).await?.access;
+    let (node, began) = (&alone.cluster.nodes()[0], Instant::now());
+    let expires =
+        Contents::new(node, &access.root_token, blueprint, fill)?.create(run.progress.as_ref()).await?;
+    step(run, &format!("fill the store with {}", fill.words()), began);
+    let began = Instant::now();
+    alone.cluster.signal(&node.id, Signal::Stop).await.map_err(|error| RunError::Bootstrap(error.into()))?;
+    let store = alone.cluster.store(&node.id).ok_or_else(|| RunError::SetUp("it has no store".to_owned()))?;
+    saved.save_until(&store, &access, expires).await?;
+    step(run, &format!("save the store for later runs in {}", saved.folder().display()), began);
+    Ok(())
+}
+
+/// Fills the cluster unless it started with a filled store, and counts what it holds.
+pub(super) async fn complete(run: &Run<'_>, access: &Credentials) -> Result<(), RunError> {
+    let Run { request, ground, progress, .. } = *run;
+    let Some(fill) = &request.scenario.deployment().fill else { return Ok(()) };
+    let leader = active_node(ground.cluster.nodes(), LEADER_WITHIN).await?;
+    let contents = Contents::new(leader, &access.root_token, &request.scenario.blueprint, fill)?;
+    let saved = ground.saved.as_ref().filter(|saved| saved.is_filled());
+    let expires = match saved {
+        Some(saved) => saved.expires(),
+        None => {
+            let began = Instant::now();
+            let expires = contents.create(progress.as_ref()).await?;
+            step(run, &format!("fill the cluster with {}, for this run only", fill.words()), began);
+            expires
+        }
+    };
+    check_life(&request.scenario, expires)?;
+    let (began, counted) = (Instant::now(), contents.count().await?);
+    if counted.secrets < fill.secrets || counted.leases < fill.leases {
+        saved.into_iter().for_each(SavedState::remove);
+        return Err(RunError::SetUp(format!(
+            "the cluster lists {} secrets and {} leases, but was filled with {}; the next run fills it again",
+            counted.secrets,
+            counted.leases,
+            fill.words()
+        )));
+    }
+    step(run, &format!("count {} in the cluster", counted.words()), began);
+    Ok(())
+}
+
+fn step(run: &Run<'_>, step: &str, began: Instant) {
+    let took = began.elapsed();
+    run.journal.write(Event::SetUp { step: step.to_owned(), took_ms: took.as_secs_f64() * 1e3 });
+    run.progress.step(step, took);
+}

@@ -1,0 +1,25 @@
+//! The raw form of `fill`.
+
+use crate::schema_values::DurationText;
+use crate::yaml::Text;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+/// What the store contains before the load begins.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ secrets: 100000, leases: 20000 }`")]
+#[schemars(rename = "fill")]
+pub(crate) struct RawFill {
+    /// Number of secrets, in a KV mount of their own.
+    #[serde(default)]
+    #[schemars(with = "Option<u32>", range(max = 5_000_000))]
+    pub secrets: Option<Text>,
+    /// Number of leases. Each belongs to a service token.
+    #[serde(default)]
+    #[schemars(with = "Option<u32>", range(max = 5_000_000))]
+    pub leases: Option<Text>,
+    /// TTL of the leases, from 1h to 768h, which is the default. The store is used again until they expire.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub ttl: Option<Text>,
+}
