@@ -58,6 +58,26 @@ fn a_misspelt_name_gets_a_suggestion() {
 }
 
 #[test]
+fn a_copy_runs_on_the_blueprint_of_a_cluster() {
+    let empty = tempfile::tempdir().unwrap();
+    let mut inventory = vaultquake_model::testing::moved_copy().before.unwrap();
+    inventory.things.clear();
+    fs::write(empty.path().join("my #1.yaml"), vaultquake_scenario::write_blueprint(&inventory)).unwrap();
+    let elsewhere = empty.path().join("c").display().to_string();
+    for folder in [".", "a/b", &elsewhere] {
+        let copy =
+            told(empty.path(), &["scenarios", "copy", "leader-kill", folder, "--blueprint", "my #1.yaml"]);
+        assert!(told(empty.path(), &["validate", copy.trim()]).contains("blueprint my-cluster"));
+    }
+    refused(
+        empty.path(),
+        &["scenarios", "copy", "leader-kill", "d", "--blueprint", "none.yaml"],
+        64,
+        &["none.yaml"],
+    );
+}
+
+#[test]
 fn a_copy_is_never_overwritten_and_takes_precedence() {
     let empty = tempfile::tempdir().unwrap();
     let copy = ["scenarios", "copy", "failover/leader-kill", "--with-blueprint"];

@@ -52,6 +52,20 @@ pub fn copy_to_edit(word: &Path, with_blueprint: bool) -> Result<Copied, FileErr
     Ok(Copied { files, shows_known_findings: shows_known_findings(&scenario, &path)? })
 }
 
+/// The included scenario of this name for a blueprint of the user's. `blueprint` is its path as the copy names it.
+///
+/// # Errors
+/// No included scenario has this name.
+pub fn copy_for_blueprint(word: &Path, blueprint: &str) -> Result<Copied, FileErrors> {
+    let path = look_for_shipped(word)?;
+    let mut copied = copy_to_edit(word, true)?;
+    // The included blueprint comes last.
+    copied.files.pop();
+    let quoted = serde_json::Value::from(blueprint).to_string();
+    copied.files[0].1 = with_blueprint_at(&path, shipped_text(&path).unwrap_or_default(), &quoted)?;
+    Ok(copied)
+}
+
 fn file(path: &Path, text: &str) -> (String, String) {
     (path.file_name().unwrap_or_default().to_string_lossy().into_owned(), text.to_owned())
 }

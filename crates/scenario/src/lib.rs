@@ -48,7 +48,7 @@ pub use attach::hooks::fits_into_a_command;
 pub use attach::{attach_file_from_text, load_attach_file};
 pub use blueprint_file::{blueprint_from_text, built_in_blueprints, find_blueprint, load_blueprint};
 pub use builtin::{shipped_files, shipped_name};
-pub use copy_builtin::{Copied, copy_to_edit};
+pub use copy_builtin::{Copied, copy_for_blueprint, copy_to_edit};
 pub use deviations::overrides;
 pub use diagnostic::{Diagnostic, FileErrors, ScenarioErrors};
 pub use emit::blueprint::write_blueprint;

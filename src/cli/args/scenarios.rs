@@ -31,4 +31,7 @@ pub struct ExportArgs {
     /// Copy the blueprint too; the copied scenario then refers to it by path
     #[arg(long)]
     pub with_blueprint: bool,
+    /// Let the copied scenario use this blueprint file of your own
+    #[arg(value_parser = super::path_parser(), long, value_name = "FILE", conflicts_with = "with_blueprint")]
+    pub blueprint: Option<PathBuf>,
 }

@@ -11,9 +11,12 @@ use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::rehearse::blueprint_of_snapshot;
 use vaultquake_driver::runtime::runtime;
+use vaultquake_driver::shell::shell_quote;
 use vaultquake_inventory::collect::{Options, take};
 use vaultquake_model::input::shown;
 use vaultquake_scenario::{blueprint_from_text, write_blueprint};
+
+const SHOWN_LINES: usize = 60;
 
 pub fn blueprint(command: BlueprintCommand) -> Exit {
     let out = &match &command {
@@ -27,22 +30,28 @@ pub fn blueprint(command: BlueprintCommand) -> Exit {
         BlueprintCommand::FromSnapshot(args) => blueprint_of_snapshot(&args.copy.into(), args.allow_unpinned),
     });
     let written = text.and_then(|text| match text {
-        Ok(text) => write(out, &text).map(|()| Exit::Pass),
+        Ok(text) => write(out, &text).map(|()| print_next_steps(out, &text)).map(|()| Exit::Pass),
         Err(exit) => Ok(exit),
     });
-    match written {
-        Ok(Exit::Pass) => {
-            outln!("{}", out.display());
-            let here = if out.is_absolute() { "" } else { "./" };
-            errln!(
-                "Read the comments in the file, then name it in a scenario: blueprint: {here}{}",
-                out.display()
-            );
-            Exit::Pass
-        }
-        Ok(exit) => exit,
-        Err(error) => error.report(),
+    written.unwrap_or_else(CommandError::report)
+}
+
+fn print_next_steps(out: &Path, text: &str) {
+    let left_out: Vec<_> = text.lines().map_while(|line| line.strip_prefix('#')).skip(2).collect();
+    left_out.iter().take(SHOWN_LINES).for_each(|line| errln!("{}", line.strip_prefix(' ').unwrap_or(line)));
+    if left_out.len() > SHOWN_LINES {
+        errln!("… and {} more lines, at the top of the file", left_out.len() - SHOWN_LINES);
     }
+    outln!("{}", out.display());
+    // A name that begins with a hyphen would be an option.
+    let out = if out.to_string_lossy().starts_with('-') { Path::new(".").join(out) } else { out.to_owned() };
+    let folder = format!("{}-tests", out.with_extension("").display());
+    let [file, scenario, folder] = [out.display().to_string(), format!("{folder}/leader-kill.yaml"), folder]
+        .map(|path| shell_quote(&path));
+    errln!(
+        "To kill the leader of such a cluster (`run --server` chooses its version):\n  vaultquake scenarios copy \
+         failover/leader-kill {folder} --blueprint {file}\n  vaultquake run {scenario}"
+    );
 }
 
 fn from_cluster(args: FromClusterArgs) -> Result<String, CommandError> {

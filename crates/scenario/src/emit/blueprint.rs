@@ -4,33 +4,40 @@
 //! The load of a run needs rights and folders that no existing policy grants. So the file has one policy and one role
 //! of its own for it, next to those of the cluster.
 
+use super::left_out::{Written, comments};
 use serde_json::Value;
-use std::collections::BTreeMap;
 use std::fmt::Write;
 use vaultquake_model::{Inventory, KeyShares, Resource, ResourceKind, Span};
 
 const DAY_S: u64 = 86_400;
 const TENANTS: u8 = 8;
-const NAMED_MAX: usize = 10;
+/// What the built-in scenarios expect. A scenario is refused if its blueprint does not promise it.
+const OBJECTIVES: &str = r#"objectives:
+  - { id: failover.mttr, target: "< 60 s" }
+  - { id: failover.rpo, target: "= 0" }
+  - { id: read.p99, target: "< 50 ms" }
+  - { id: write.p99, target: "< 250 ms" }
+  - { id: auth.success, target: ">= 99 %" }
+  - { id: unseal.auto, target: "= 0" }
+  - { id: audit.coverage, target: ">= 100 %" }
+  - { id: audit.secrecy, target: "= 0" }
+"#;
 
 /// The text of a blueprint file. It contains paths, names and policies, but no secret.
 pub fn write_blueprint(inventory: &Inventory) -> String {
-    let mut left_out = LeftOut::default();
-    let mounts = mounts(inventory, &mut left_out);
-    let audit = audit(inventory, &mut left_out);
-    let policies = policies(inventory, &mut left_out);
-    other_resources(inventory, &mut left_out);
-    let KeyShares { shares, threshold } = inventory.key_shares.unwrap_or_else(|| {
-        left_out.add("auto-unseal", "replaced by unseal keys; choose another seal in the scenario");
-        KeyShares { shares: 5, threshold: 3 }
-    });
+    let mut written = Written::default();
+    let mounts = mounts(inventory, &mut written);
+    let audit = audit(inventory, &mut written);
+    let policies = policies(inventory, &mut written);
+    let KeyShares { shares, threshold } =
+        inventory.key_shares.unwrap_or(KeyShares { shares: 5, threshold: 3 });
     // Clusters of other sizes can only be built by hand.
     let nodes = inventory.nodes.filter(|nodes| (1..=9).contains(nodes)).unwrap_or(3);
     let (product, version) = (&inventory.product, &inventory.server_version);
     let mut text = format!(
         "# Written from a cluster with {product} {version}. It contains no secret, but names, paths and policies.\n"
     );
-    text.push_str(&left_out.comments());
+    text.push_str(&comments(inventory, &written, nodes));
     // Writing to a String cannot fail.
     let _ = write!(
         text,
@@ -38,39 +45,13 @@ pub fn write_blueprint(inventory: &Inventory) -> String {
          source: the cluster itself\n\nnodes: {nodes}\nseal: {{ kind: shamir, shares: {shares}, threshold: {threshold} }}\n\
          tls: {{ enabled: true, min_version: tls12 }}\n{audit}\n# Programs that use the cluster, each with its own \
          folder and login.\ntenants: {TENANTS}\n\nmounts:\n{}\npolicies:\n{}{policies}\n{}\n\
-         # Replace this with your own promises.\nobjectives:\n  - {{ id: failover.rpo, target: \"= 0\" }}\n\n\
+         # These limits are examples, not from the cluster. Replace them with your own.\n{OBJECTIVES}\n\
          # How often a failure like the tested one happens.\nassumed_failures_per_month: 1\n",
         mounts.text,
         mounts.policy(),
         approle(inventory),
     );
     text
-}
-
-/// What the file lacks, by reason.
-#[derive(Default)]
-struct LeftOut(BTreeMap<String, Vec<String>>);
-
-impl LeftOut {
-    fn add(&mut self, what: impl Into<String>, why: &str) {
-        self.0.entry(why.to_owned()).or_default().push(what.into());
-    }
-
-    fn comments(&self) -> String {
-        if self.0.is_empty() {
-            return String::new();
-        }
-        let mut text = "#\n# A blueprint cannot express the following parts of the cluster:\n".to_owned();
-        for (why, what) in &self.0 {
-            let more = what.len().saturating_sub(NAMED_MAX);
-            // A name with a line break would end the comment.
-            let names = what.iter().take(NAMED_MAX).map(|name| name.replace(char::is_control, " "));
-            let names = names.collect::<Vec<_>>().join(", ");
-            let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-            let _ = writeln!(text, "# - {names}{more}: {why}");
-        }
-        text
-    }
 }
 
 #[derive(Default)]
@@ -95,7 +76,7 @@ impl Mounts {
     }
 }
 
-fn mounts(inventory: &Inventory, left_out: &mut LeftOut) -> Mounts {
+fn mounts(inventory: &Inventory, written: &mut Written) -> Mounts {
     let mut mounts = Mounts::default();
     let mut has_database = false;
     if !inventory.of_kind(ResourceKind::Mount).any(is_versioned) {
@@ -103,27 +84,27 @@ fn mounts(inventory: &Inventory, left_out: &mut LeftOut) -> Mounts {
         kv(&mut mounts, "vaultquake-secret");
     }
     for mount in inventory.of_kind(ResourceKind::Mount) {
-        let named = format!("{}/ ({})", mount.full_path(), mount.plugin);
         let path = mount.path.as_str();
         if !mount.namespace.is_empty() || !is_path(path) {
-            left_out.add(named, "mounts in namespaces or with special characters");
             continue;
         }
         match mount.plugin.as_str() {
             "kv" if is_versioned(mount) => kv(&mut mounts, path),
-            "kv" | "generic" => left_out.add(named, "key-value engines without versions"),
             "transit" => {
-                transit(&mut mounts, path, &below(inventory, ResourceKind::Key, path, "keys"), left_out)
+                transit(&mut mounts, path, &below(inventory, ResourceKind::Key, path, "keys"), written)
             }
-            "pki" => pki(&mut mounts, path, &below(inventory, ResourceKind::Role, path, "roles"), left_out),
+            "pki" => pki(&mut mounts, path, &below(inventory, ResourceKind::Role, path, "roles"), written),
             "database" if !has_database => {
                 let connections = below(inventory, ResourceKind::Connection, path, "config");
                 let roles = below(inventory, ResourceKind::Role, path, "roles");
-                has_database = database(&mut mounts, path, &connections, &roles, left_out);
+                has_database = database(&mut mounts, path, &connections, &roles, written);
+                if !has_database {
+                    continue;
+                }
             }
-            "database" => left_out.add(named, "more than one database engine"),
-            _ => left_out.add(named, "engines that no load uses"),
+            _ => continue,
         }
+        written.add(mount);
     }
     mounts.allow("sys/leases/renew", &["update"]);
     mounts.allow("sys/leases/revoke", &["update"]);
@@ -144,21 +125,18 @@ fn kv(mounts: &mut Mounts, path: &str) {
     mounts.allow(&format!("{path}/metadata/tenants/{{tenant_id}}/*"), &["read", "list", "delete"]);
 }
 
-fn transit(mounts: &mut Mounts, path: &str, keys: &[(&str, &Resource)], left_out: &mut LeftOut) {
+fn transit(mounts: &mut Mounts, path: &str, keys: &[(&str, &Resource)], written: &mut Written) {
     // The load encrypts, so a key that only signs is of no use.
     let encrypts = |resource: &Resource| {
         let kind = resource.settings.get("type").and_then(Value::as_str).unwrap_or_default();
         kind.starts_with("aes") || kind.starts_with("chacha")
     };
-    let key =
-        keys.iter().find(|(name, resource)| is_kebab(name) && encrypts(resource)).map(|(name, _)| *name);
-    for (name, _) in keys.iter().filter(|(name, _)| Some(*name) != key) {
-        left_out.add(format!("{path}/keys/{name}"), "further encryption keys");
-    }
-    let Some(key) = key else {
+    let Some((key, resource)) = keys.iter().find(|(name, resource)| is_kebab(name) && encrypts(resource))
+    else {
         let _ = writeln!(mounts.text, "  - {{ path: {path}, engine: transit, empty: true }}");
         return;
     };
+    written.add(resource);
     let _ = writeln!(mounts.text, "  - {{ path: {path}, engine: transit, key: {key} }}");
     for deed in ["encrypt", "decrypt", "rewrap"] {
         mounts.allow(&format!("{path}/{deed}/{key}"), &["update"]);
@@ -166,21 +144,18 @@ fn transit(mounts: &mut Mounts, path: &str, keys: &[(&str, &Resource)], left_out
     mounts.allow(&format!("{path}/keys/{key}/rotate"), &["update"]);
 }
 
-fn pki(mounts: &mut Mounts, path: &str, roles: &[(&str, &Resource)], left_out: &mut LeftOut) {
+fn pki(mounts: &mut Mounts, path: &str, roles: &[(&str, &Resource)], written: &mut Written) {
     let domain = |role: &Resource| {
         let domains = role.settings.get("allowed_domains")?.as_array()?.iter().filter_map(Value::as_str);
         domains.map(str::to_owned).find(|domain| is_domain(domain))
     };
     let mut usable = roles.iter().filter(|(name, _)| is_kebab(name));
     let found = usable.find_map(|(name, role)| Some((*name, *role, domain(role)?)));
-    let chosen = found.as_ref().map(|(name, ..)| *name);
-    for (name, _) in roles.iter().filter(|(name, _)| Some(*name) != chosen) {
-        left_out.add(format!("{path}/roles/{name}"), "further roles for certificates");
-    }
     let Some((name, role, domain)) = found else {
         let _ = writeln!(mounts.text, "  - {{ path: {path}, engine: pki, empty: true }}");
         return;
     };
+    written.add(role);
     let (ttl, max_ttl) = (seconds(role, "ttl", DAY_S), seconds(role, "max_ttl", 30 * DAY_S));
     let (ttl, max_ttl) = (Span::from_secs(ttl.min(max_ttl)), Span::from_secs(max_ttl));
     let _ = writeln!(
@@ -198,7 +173,7 @@ fn database(
     path: &str,
     connections: &[(&str, &Resource)],
     roles: &[(&str, &Resource)],
-    left_out: &mut LeftOut,
+    written: &mut Written,
 ) -> bool {
     let is_usable = |(name, connection): &&(&str, &Resource)| {
         connection.plugin == "postgresql-database-plugin" && is_kebab(name)
@@ -210,21 +185,8 @@ fn database(
         usable.copied().collect::<Vec<_>>()
     };
     let chosen = connections.iter().filter(is_usable).find(|(name, _)| !usable(name).is_empty());
-    for (name, connection) in
-        connections.iter().filter(|(name, _)| chosen.map(|(name, _)| name) != Some(name))
-    {
-        left_out.add(
-            format!("{path}/config/{name} ({})", connection.plugin),
-            "further databases, or not PostgreSQL",
-        );
-    }
-    let Some((connection, _)) = chosen else {
-        left_out.add(
-            format!("{path}/ (database)"),
-            "database engines without a PostgreSQL connection and its roles",
-        );
-        return false;
-    };
+    let Some((connection, resource)) = chosen else { return false };
+    written.add(resource);
     let usable = usable(connection);
     let first = usable[0].1;
     let (ttl, max_ttl) = (seconds(first, "default_ttl", 3_600), seconds(first, "max_ttl", DAY_S));
@@ -235,6 +197,7 @@ fn database(
          {max_ttl}\n    roles:"
     );
     for (name, role) in usable {
+        written.add(role);
         let grants = grants(role).map(|grants| format!(", grants: {}", quoted(&grants))).unwrap_or_default();
         let _ = writeln!(mounts.text, "      - {{ name: {name}{grants} }}");
         mounts.allow(&format!("{path}/creds/{name}"), &["read"]);
@@ -253,19 +216,18 @@ fn grants(role: &Resource) -> Option<String> {
     grants.into_iter().find(|grants| grants.contains("IN SCHEMA public") && !grants.contains('{'))
 }
 
-fn audit(inventory: &Inventory, left_out: &mut LeftOut) -> String {
+fn audit(inventory: &Inventory, written: &mut Written) -> String {
     let mut text = String::new();
     for device in inventory.of_kind(ResourceKind::Audit) {
         if device.plugin == "file" && is_kebab(&device.path) {
             let _ = writeln!(text, "  - {{ kind: file, name: {} }}", device.path);
-        } else {
-            left_out.add(format!("{}/ ({})", device.path, device.plugin), "audit devices other than files");
+            written.add(device);
         }
     }
     if text.is_empty() { text } else { format!("audit:\n{text}") }
 }
 
-fn policies(inventory: &Inventory, left_out: &mut LeftOut) -> String {
+fn policies(inventory: &Inventory, written: &mut Written) -> String {
     let mut text = String::new();
     for policy in inventory.of_kind(ResourceKind::Policy) {
         let rules = policy.settings.get("policy").and_then(Value::as_str).unwrap_or_default();
@@ -279,9 +241,9 @@ fn policies(inventory: &Inventory, left_out: &mut LeftOut) -> String {
         let is_fine =
             policy.namespace.is_empty() && is_kebab(&policy.path) && !policy.path.starts_with("load-");
         if !is_fine || rules.is_empty() {
-            left_out.add(policy.full_path(), "policies in namespaces, without rules, or with special names");
             continue;
         }
+        written.add(policy);
         let _ = writeln!(text, "  - name: {}\n    rules: {}", policy.path, quoted(&rules.join("\n")));
     }
     text
@@ -315,21 +277,6 @@ fn approle(inventory: &Inventory) -> String {
          load-{{tenant_id}}\n  policies: [\"load-{{tenant_id}}\"]\n  token_ttl: {}\n",
         Span::from_secs(ttl)
     )
-}
-
-fn other_resources(inventory: &Inventory, left_out: &mut LeftOut) {
-    for resource in &inventory.things {
-        let named = || format!("{} ({})", resource.full_path(), resource.plugin);
-        match resource.kind {
-            ResourceKind::Auth if resource.plugin != "approle" => {
-                left_out.add(named(), "logins other than AppRole");
-            }
-            ResourceKind::Namespace => left_out.add(resource.full_path(), "namespaces"),
-            ResourceKind::Quota => left_out.add(resource.full_path(), "quotas"),
-            ResourceKind::Plugin => left_out.add(named(), "external plugins"),
-            _ => {}
-        }
-    }
 }
 
 /// The things of one kind below a folder of a mount, with their names.
@@ -421,10 +368,37 @@ mod tests {
         assert_eq!(blueprint.policies.len(), 2);
         let (_, database) = blueprint.database().unwrap();
         assert_eq!(database.roles[0].grants.as_deref(), Some("SELECT ON ALL TABLES IN SCHEMA public"));
-        assert!(text.contains("cloud/aws/ (aws): engines that no load uses"), "{text}");
-        assert!(text.contains("corp (ldap), github (github): logins other than AppRole"), "{text}");
+        assert!(
+            text.contains(
+                "# - engines that no load uses, with all that is in them:\n#     cloud/aws/ (aws)\n"
+            ),
+            "{text}"
+        );
+        assert!(text.contains("#     auth/corp/ (ldap), auth/github/ (github)"), "{text}");
         assert!(!text.contains("hunter2"), "{text}");
         assert!(blueprint.policies[1].rules.contains("path \"secret/data/shop/*\" {"), "{text}");
+    }
+
+    #[test]
+    fn everything_is_either_written_or_named_however_much_it_is() {
+        let mut inventory = moved_copy().before.unwrap();
+        let first = inventory.things[0].clone();
+        let kinds = [
+            ResourceKind::Role,
+            ResourceKind::Key,
+            ResourceKind::Policy,
+            ResourceKind::Auth,
+            ResourceKind::Mount,
+        ];
+        let many = (0..200).map(|number| Resource {
+            kind: kinds[number % 5],
+            path: format!("A.{number}.z"),
+            ..first.clone()
+        });
+        inventory.things.extend(many);
+        let text = write_blueprint(&inventory);
+        read(&text);
+        assert!((0..200).all(|number| text.contains(&format!("A.{number}.z"))), "{text}");
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 pub(crate) mod action;
 pub(crate) mod blueprint;
+mod left_out;
 
 use crate::find_blueprint;
 use std::fmt::{Display, Write};

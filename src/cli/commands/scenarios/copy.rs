@@ -4,15 +4,18 @@ use crate::cli::args::ExportArgs;
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::Path;
+use std::path::{Component, Path};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::extract_builtin::mode_of;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::shell::shell_quote;
-use vaultquake_scenario::{Copied, copy_to_edit, find_known_findings, is_suite, load_scenario};
+use vaultquake_scenario::{
+    Copied, FileErrors, copy_for_blueprint, copy_to_edit, find_known_findings, is_suite, load_blueprint,
+    load_scenario,
+};
 
 pub fn copy(args: &ExportArgs) -> Exit {
-    let copied = match copy_to_edit(&args.name, args.with_blueprint) {
+    let copied = match files(args) {
         Ok(copied) => copied,
         Err(errors) => {
             errln!("{errors}");
@@ -41,8 +44,29 @@ pub fn copy(args: &ExportArgs) -> Exit {
             }
         }
     }
-    print_next_steps(&copied, &paths[0]);
+    print_next_steps(&copied, &paths[0], args.blueprint.is_some());
     Exit::Pass
+}
+
+fn files(args: &ExportArgs) -> Result<Copied, FileErrors> {
+    let Some(blueprint) = &args.blueprint else { return copy_to_edit(&args.name, args.with_blueprint) };
+    load_blueprint(blueprint)?;
+    copy_for_blueprint(&args.name, &seen_from(&args.folder, blueprint))
+}
+
+/// The path by which a file in `folder` names `file`. It is relative where that is simple, so that both can be moved.
+fn seen_from(folder: &Path, file: &Path) -> String {
+    let below: Vec<_> = folder.components().filter(|part| *part != Component::CurDir).collect();
+    let is_plain = below.iter().all(|part| matches!(part, Component::Normal(_)))
+        && !folder.ancestors().any(Path::is_symlink);
+    let file = file.strip_prefix(".").unwrap_or(file);
+    match below.len() {
+        _ if !is_plain || file.is_absolute() => {
+            std::path::absolute(file).unwrap_or(file.into()).display().to_string()
+        }
+        0 => format!("./{}", file.display()),
+        depth => format!("{}{}", "../".repeat(depth), file.display()),
+    }
 }
 
 /// The same text may already be there, copied with another scenario that uses it.
@@ -56,7 +80,7 @@ fn write_new(path: &Path, text: &str) -> io::Result<()> {
     }
 }
 
-fn print_next_steps(copied: &Copied, path: &Path) {
+fn print_next_steps(copied: &Copied, path: &Path, has_own_blueprint: bool) {
     if copied.shows_known_findings && find_known_findings(path).is_none() {
         let folder = path.parent().unwrap_or(Path::new(".")).to_string_lossy();
         errln!(
@@ -65,7 +89,11 @@ fn print_next_steps(copied: &Copied, path: &Path) {
             shell_quote(&folder)
         );
     }
-    if is_suite(path) || load_scenario(path).is_ok() {
-        errln!("To see its plan: vaultquake validate {}", shell_quote(&path.to_string_lossy()));
+    match load_scenario(path) {
+        Err(errors) if has_own_blueprint => {
+            errln!("The blueprint lacks something that this scenario needs:\n{errors}")
+        }
+        Err(_) if !is_suite(path) => {}
+        _ => errln!("To see its plan: vaultquake validate {}", shell_quote(&path.to_string_lossy())),
     }
 }
