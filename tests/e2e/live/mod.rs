@@ -9,6 +9,7 @@ mod disk;
 mod limits;
 mod measurement_accuracy;
 mod messages;
+mod own_data;
 mod reused;
 mod runs;
 mod saved;
@@ -40,7 +41,7 @@ const WEEKLY: [&str; 12] = [
 pub fn run_all(group: &mut Group) {
     // Runs wait for the machine anyway, and a test that searches files would disturb measurements.
     group.prefer_threads(1);
-    let on_servers: [(&str, fn()); 30] = [
+    let on_servers: [(&str, fn()); _] = [
         ("limits::a_quota_below_the_load", limits::a_quota_below_the_load_passes_and_is_named),
         ("limits::a_quota_that_refuses_everything", limits::a_quota_that_refuses_everything_does_not_pass),
         ("limits::a_node_that_stays_stopped", limits::a_node_that_stays_stopped_is_given_up),
@@ -52,6 +53,11 @@ pub fn run_all(group: &mut Group) {
             copied_clients::are_told_what_a_change_does_to_them,
         ),
         ("copied_seal::reaches_its_kms_and_nothing_else", copied_seal::reaches_its_kms_and_nothing_else),
+        ("own_data::a_copy_has_the_data", own_data::a_copy_has_the_data_and_reaches_nothing),
+        (
+            "own_data::a_filled_store_is_used_again",
+            own_data::a_filled_store_is_counted_used_again_and_removed,
+        ),
         ("reused::from_the_second_run_on", reused::from_the_second_run_on),
         ("secrets::stay_private_in_a_run_that_passes", secrets::stay_private_in_a_run_that_passes),
         ("secrets::stay_private_in_a_run_that_does_not", secrets::stay_private_in_a_run_that_does_not),

@@ -8,8 +8,8 @@ use vaultquake_cluster::server::cache_folder;
 use vaultquake_model::Event;
 
 /// A separate cache with the installed servers.
-fn cache() -> PathBuf {
-    let cache = place("reused").join("cache");
+pub fn cache(name: &str) -> PathBuf {
+    let cache = place(name).join("cache");
     fs::create_dir(&cache).unwrap();
     symlink(cache_folder().unwrap().join("servers"), cache.join("servers")).unwrap();
     cache
@@ -45,7 +45,7 @@ fn states(cache: &Path) -> Vec<PathBuf> {
 }
 
 pub fn from_the_second_run_on() {
-    let cache = cache();
+    let cache = cache("reused");
     assert!(!reused(&finish(running(&cache, "first", &["--reuse"]))));
     let [state] = &states(&cache)[..] else { panic!("exactly one store must be saved") };
     let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
