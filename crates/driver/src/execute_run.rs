@@ -49,9 +49,6 @@ pub fn execute_run(
     stop: &Stop,
 ) -> RunOutcome {
     let Job { planned, seed, .. } = *job;
-    if let Some(why) = snapshot.and_then(|snapshot| snapshot.refusal(&planned.scenario, options.backend)) {
-        return RunOutcome::Unsupported(why);
-    }
     let scenario = &planned.scenario.name;
     let name = match (siblings.at_most(), options.repeat) {
         (1, _) => None,

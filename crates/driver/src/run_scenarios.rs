@@ -55,7 +55,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     let interrupts = Interrupts::listen()?;
     check_out(&options.out).map_err(CommandError::setup)?;
     let snapshot = CheckedSnapshot::of_run(options, &terminal, &interrupts)?;
-    snapshot.iter().try_for_each(|snapshot| snapshot.runs_any(&planned, options.backend))?;
+    snapshot.iter().try_for_each(|snapshot| snapshot.fit_all(&mut planned))?;
     let servers = find_requirements(options, &mut planned, &terminal)?;
     let rounds = rounds(jobs(&planned, options.repeat, first_seed), options.jobs);
     warn_of_too_many(&rounds, &terminal);

@@ -7,7 +7,7 @@ use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, RunOptions};
 use vaultquake_model::{Criterion, FaultKind, InvariantId, Scenario, SealKind, Step, Target};
 use vaultquake_run::runner::RunRequest;
-use vaultquake_scenario::overrides;
+use vaultquake_scenario::fit_config_to_copy;
 
 const AS_PROCESSES: &str = "the sandbox runs its nodes as processes";
 
@@ -26,35 +26,38 @@ pub fn check_copy_options(options: &RunOptions) -> Result<(), CommandError> {
 }
 
 impl CheckedSnapshot {
-    /// Why the scenario cannot run on a copy.
-    pub fn refusal(&self, scenario: &Scenario, backend: Backend) -> Option<String> {
-        let is_root = rustix::process::geteuid().is_root();
-        let why = match backend {
-            Backend::Process => refusal(scenario, self.has_auto_unseal(), is_root)?,
-            _ => AS_PROCESSES.to_owned(),
+    /// Takes out of the scenario what the snapshot decides. Fails with the reason why it cannot run on a copy.
+    pub fn fit(&self, scenario: &mut Scenario, backend: Backend) -> Result<(), String> {
+        let refused = match backend {
+            Backend::Process => {
+                refusal(scenario, self.has_auto_unseal(), rustix::process::geteuid().is_root())
+            }
+            _ => Some(AS_PROCESSES.to_owned()),
         };
-        Some(format!("cannot run on the copy of a snapshot: {why}"))
-    }
-
-    /// Fails if no scenario can run on a copy. Otherwise those that cannot are left out when it is their turn.
-    pub fn runs_any(&self, planned: &[LoadedScenario], backend: Backend) -> Result<(), CommandError> {
-        let refused = |LoadedScenario { scenario, .. }: &LoadedScenario| {
-            Some(format!("{} {}", scenario.name, self.refusal(scenario, backend)?))
-        };
-        let all: Option<Vec<_>> = planned.iter().map(refused).collect();
-        all.map_or(Ok(()), |all| Err(usage(all.join("\n"))))
-    }
-
-    /// Takes out of the request what the snapshot decides, and adds what reports must say about it.
-    pub(super) fn fit(&self, request: &mut RunRequest) {
-        let (scenario, seen) = (&mut request.scenario, &self.seen);
-        let before = overrides(scenario);
+        let fitted = refused.map_or_else(|| fit_config_to_copy(scenario), Err);
+        fitted.map_err(|why| format!("it cannot run on the copy of a snapshot: {why}"))?;
         scenario.deployment_mut().from_snapshot = true;
         scenario.blueprint.audit.clear();
         // Vaultquake starts no KMS. That of `--seal` is no part of the scenario.
         scenario.blueprint.seal.kind = SealKind::Shamir;
-        let after = overrides(scenario);
-        request.overrides.retain(|told| after.contains(told) || !before.contains(told));
+        Ok(())
+    }
+
+    /// Skips the scenarios that cannot run on a copy, and fails if none is left.
+    pub fn fit_all(&self, planned: &mut Vec<LoadedScenario>) -> Result<(), CommandError> {
+        planned.retain_mut(|LoadedScenario { scenario, .. }| {
+            let fitted = self.fit(scenario, Backend::Process);
+            fitted.inspect_err(|why| self.terminal.line(&format!("skipped {}: {why}", scenario.name))).is_ok()
+        });
+        match planned.is_empty() {
+            true => Err(usage("no scenario is left: name another one, or remove --snapshot")),
+            false => Ok(()),
+        }
+    }
+
+    /// Adds what reports must say about the copy.
+    pub(super) fn describe(&self, request: &mut RunRequest) {
+        let (scenario, seen) = (&request.scenario, &self.seen);
         let taken = seen.taken_at.map(|at| format!(" from {}", at.strftime("%F %R UTC"))).unwrap_or_default();
         let opening = if self.has_auto_unseal() { " but the key of --seal" } else { "" };
         request.overrides.push(format!(

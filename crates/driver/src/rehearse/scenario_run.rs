@@ -29,14 +29,14 @@ enum End {
 }
 
 impl CheckedSnapshot {
-    /// Runs the request on a copy, and removes the copy.
+    /// Runs the request on a copy, and removes the copy. Its scenario must have been [fitted](Self::fit).
     pub fn run_scenario(
         &self,
         mut request: RunRequest,
         folder: &RunFolder,
         stop: &Stop,
     ) -> Result<(), RunError> {
-        self.fit(&mut request);
+        self.describe(&mut request);
         let RunRequest {
             scenario,
             overrides,

@@ -164,6 +164,11 @@ impl<'a> SuiteRunner<'a> {
         if let Some(server) = &entry.item.server {
             options.server.server = server.clone();
         }
+        if let Some(Err(why)) =
+            self.snapshot.as_ref().map(|snapshot| snapshot.fit(&mut entry.planned.scenario, options.backend))
+        {
+            return self.leave_out(&entry.item, LeftOutFor::Unsupported, why);
+        }
         let began = Instant::now();
         let (terminal, search_path) = (self.terminal.clone(), &self.search_path);
         let done = match prepare_entry(&mut self.servers, &mut entry, &options, search_path, &terminal) {
