@@ -93,8 +93,8 @@ deviations:
       It needs an account there, and since OpenBao 2.7 an external plugin. A restarted node is therefore unsealed
       by Vaultquake, and the time this takes is part of the measured recovery.
   - documented: storage "Consul/Raft"
-    tested: Raft
-    why: The document's own figures show integrated storage; the server has no Consul storage.
+    tested: one Consul server in `storage/consul-*` and with `--storage consul`; Raft in all other scenarios
+    why: The document allows both. Only HashiCorp Vault has Consul storage.
   - documented: Kubernetes auth for services, AppRole for applications, tokens for administrators
     tested: AppRole for the application, a token for the administrator
     why: The nodes run without Kubernetes; both give tokens with the same policies and TTLs.

@@ -136,7 +136,8 @@ assumed_failures_per_month: 1
 
 deviations:
   - documented: 'storage "postgresql" with ha_enabled'
-    tested: Raft storage
+    tested: >-
+      one PostgreSQL without TLS in `storage/postgresql-*` and with `--storage postgresql`; Raft in all other scenarios
     why: The documented backup command (`vault operator raft snapshot save`) works only with Raft storage.
   - documented: 'seal "awskms" in production'
     tested: Shamir's seal, 5 shares, 3 of them unseal

@@ -7,6 +7,7 @@ use libtest_mimic::Failed;
 use std::ffi::OsString;
 use std::path::Path;
 use std::process::{Command, Output};
+use vaultquake_cluster::services::find_consul;
 use vaultquake_test_support::{Unmet, default_postgres};
 
 const VAULT: &str = "VAULTQUAKE_VAULT";
@@ -19,6 +20,7 @@ pub fn run_all(group: &mut Group) {
     group.prefer_threads(1);
     let tests: [(&str, Test); 5] = [
         ("a_leader_kill_passes_with_every_audit_row_decided", leader_kill),
+        ("writes_that_postgresql_loses_fail_the_run", lost_by_postgresql),
         ("conform_finds_nothing_new", conform),
         ("a_server_that_does_not_start_is_quoted", refused),
         ("a_configuration_acts_and_calls_none_of_its_hosts", own_configuration),
@@ -26,6 +28,8 @@ pub fn run_all(group: &mut Group) {
     ];
     let mut trials =
         Vec::from(tests.map(|(name, test)| group.trial(name, Vault::find, move |vault| test(&vault))));
+    let with_consul = || find_consul().map_err(Unmet::Missing).and_then(|_| Vault::find());
+    trials.push(group.trial("consul_survives_every_fault", with_consul, |vault| faults_of_consul(&vault)));
     trials.push(group.trial("the_watch_sees_connections_and_name_look_ups", can_watch, |()| watch_sees()));
     let trials = group.only_weekly(trials, &["settings_that_name_other_hosts_call_none"]);
     group.run(trials);
@@ -107,6 +111,28 @@ fn leader_kill(vault: &Vault) -> Result<(), Failed> {
     let row = |name: &str| said.lines().find(|line| line.trim_start().starts_with(name)).unwrap_or_default();
     let decided = ["audit.coverage", "audit.fields", "audit-complete", "no-plaintext"];
     if decided.iter().all(|name| row(name).ends_with("pass")) { Ok(()) } else { Err(Failed::from(said)) }
+}
+
+fn lost_by_postgresql(vault: &Vault) -> Result<(), Failed> {
+    let output = vault.vaultquake(&["run", "examples/asynchronous-commit.yaml"])?;
+    let said = text(&output);
+    if output.status.code() == Some(1) && said.contains("no-lost-writes fail") {
+        Ok(())
+    } else {
+        Err(Failed::from(said))
+    }
+}
+
+/// A run passes only with evidence for each fault and its heal.
+fn faults_of_consul(vault: &Vault) -> Result<(), Failed> {
+    let folder = tempfile::tempdir()?;
+    let scenario = folder.path().join("consul.yaml");
+    let faults = "{ at: 0s, pause: storage, heal_after: 1s }, { at: 0s, isolate: storage, heal_after: 1s, when: led }, \
+                  { at: 0s, kill: storage, heal_after: 1s, when: led }";
+    let text =
+        crate::harness::fast(faults).replace("server: { performance_multiplier: 1 }", "storage: consul");
+    std::fs::write(&scenario, text.replace("within: 30s", "within: 90s"))?;
+    vault.succeeds(&["run", &scenario.to_string_lossy()]).map(drop)
 }
 
 fn conform(vault: &Vault) -> Result<(), Failed> {

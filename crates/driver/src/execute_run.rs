@@ -182,6 +182,9 @@ fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
         command += " --allow-unpinned";
     }
     command += &options.copy.as_typed();
+    if let Some(storage) = options.storage {
+        command += &format!(" --storage {}", storage.name());
+    }
     if options.reuse {
         command += " --reuse";
     }

@@ -29,6 +29,7 @@ pub mod server_image;
 pub mod server_under_test;
 pub mod shell;
 pub mod shrink;
+pub mod storage;
 pub mod suite;
 mod upgrade_versions;
 pub mod validate;

@@ -12,6 +12,7 @@ use crate::parallel_jobs::{Round, jobs, rounds};
 use crate::progress_output::Console;
 use crate::rehearse::CheckedSnapshot;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
+use crate::storage;
 use crate::suite;
 use crate::upgrade_versions::resolve_versions;
 use crate::writable_folders::check_out;
@@ -52,6 +53,9 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     }
     check_options(options, &planned)?;
     let terminal = Console::new();
+    for planned in &mut planned {
+        storage::apply(options, &mut planned.scenario, &mut |text| terminal.line(text));
+    }
     let interrupts = Interrupts::listen()?;
     check_out(&options.out).map_err(CommandError::setup)?;
     let snapshot = CheckedSnapshot::of_run(options, &terminal, &interrupts)?;
@@ -139,20 +143,21 @@ fn find_requirements(
         }
         found => found?,
     };
-    if planned.iter().any(|planned| planned.scenario.uses_a_database())
+    if planned.iter().any(|planned| storage::needs_postgres(&planned.scenario, options))
         && let Err(error) = servers.find_postgres(&mut |text| terminal.line(text))
     {
         if !error.missing {
             return Err(error);
         }
         planned
-            .extract_if(.., |planned| planned.scenario.uses_a_database())
+            .extract_if(.., |planned| storage::needs_postgres(&planned.scenario, options))
             .for_each(|planned| skip(&planned, &error.why));
     }
     let search_path = SearchPath::of_this_machine();
     planned.retain_mut(|planned| {
-        let program = servers.of(&planned.scenario).program.as_deref();
-        find_programs(&mut planned.scenario, program, &search_path)
+        let target = servers.of(&planned.scenario);
+        storage::check_consul(&planned.scenario, target)
+            .and_then(|()| find_programs(&mut planned.scenario, target.program.as_deref(), &search_path))
             .inspect_err(|why| skip(planned, why))
             .is_ok()
     });

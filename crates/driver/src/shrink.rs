@@ -42,7 +42,7 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
     let terminal = Console::new();
     let interrupts = Interrupts::listen()?;
     let mut target = resolve_server(&run_options, &mut |text| terminal.line(text))?;
-    if planned.scenario.uses_a_database() {
+    if crate::storage::needs_postgres(&planned.scenario, &run_options) {
         target.find_postgres(&mut |text| terminal.line(text))?;
     }
     let _lock = terminal.lock_machine()?;

@@ -69,6 +69,7 @@ pub use spec::scenario::*;
 pub use spec::server_config::*;
 pub use spec::service_level::*;
 pub use spec::step::*;
+pub use spec::storage::*;
 pub use spec::suite::*;
 pub use spec::workload::*;
 pub use upgrade_check::client_observations::*;

@@ -82,6 +82,11 @@ pub fn fault_phrase(fault: &FaultRow) -> String {
     let done = fault.kind.done();
     match (fault.kind, &fault.network, &fault.strain) {
         (FaultKind::Degrade, None, Some(asked)) => format!("{whom} slowed ({asked})"),
+        (FaultKind::Isolate, Some(network), _)
+            if fault.target != Target::Storage && network.asked.contains("storage") =>
+        {
+            format!("{whom} cut off from the storage")
+        }
         (FaultKind::Degrade, Some(network), _) => format!("{whom} {done} ({})", network.asked),
         (
             FaultKind::SlowDisk | FaultKind::LimitCpu | FaultKind::LimitMemory | FaultKind::Clock,

@@ -20,6 +20,15 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
     if let Some(count) = scenario.server.trailing_logs {
         overrides.push(format!("trailing_logs {count}, the server's default is 10000"));
     }
+    if !scenario.storage().is_raft() {
+        let storage = scenario.storage();
+        overrides.push(format!(
+            "the storage is {storage}, not Raft: health is taken from sys/health and sys/ha-status"
+        ));
+    }
+    if scenario.deployment().asynchronous_commit {
+        overrides.push("synchronous_commit off, the default of PostgreSQL is on".to_owned());
+    }
     if let Some(documented) = scenario.replaced.nodes {
         overrides.push(format!("{documented} nodes documented, tested with {}", scenario.blueprint.nodes));
     }

@@ -19,6 +19,8 @@ const WALK: Duration = Duration::from_secs(8);
 const RESTORE: Duration = Duration::from_secs(25);
 /// Starting a database beside the cluster.
 const DATABASE: Duration = Duration::from_secs(5);
+/// Starting PostgreSQL or Consul, and waiting for a lock in it.
+const STORAGE: Duration = Duration::from_secs(20);
 /// Creating containers and their network.
 const CONTAINERS: Duration = Duration::from_secs(6);
 /// Creating one lease of a storm and ending it.
@@ -46,6 +48,7 @@ pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
         (scenario.expects(InvariantId::SnapshotEqual.name()), RESTORE),
         (scenario.recovery.restore_into == RestoreInto::All, SET_UP),
         (scenario.uses_a_database(), DATABASE),
+        (!scenario.storage().is_raft(), STORAGE),
         (backend == SuiteBackend::Docker, CONTAINERS),
     ];
     let leases: u32 = scenario.timeline.iter().filter_map(|step| step.count).sum();

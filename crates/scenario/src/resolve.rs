@@ -9,7 +9,7 @@ use crate::raw::{RawAbortWhen, RawRecovery, RawScenario};
 use crate::source_file::Source;
 use crate::validate::{
     action, alert, assertion, audit, certificate, database, expect, fill, load, overrides, random, seal,
-    timeline,
+    storage, timeline,
 };
 use crate::yaml::Text;
 use crate::{detect_server_config, random_timeline, server_config, yaml};
@@ -153,7 +153,9 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario, config: Option<&Server
         own_expectations: own_expectations?,
         tags: tags?,
     };
+    storage::put_in_place(checker, raw, &mut scenario)?;
     server_config::tune(&mut scenario, config?);
+    storage::fits(checker, raw, raw_steps(raw), &scenario);
     check_size(checker, raw, &scenario);
     Some(scenario)
 }

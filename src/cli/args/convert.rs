@@ -6,11 +6,18 @@ use super::{
     AttachInitArgs, BackendArg, ConformArgs, ConnectionArgs, FormatArg, LocalBackendArg, RunArgs, ServerArgs,
     ServiceArgs, ShrinkArgs,
 };
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use vaultquake_driver::options::{
     AttachInitOptions, Backend, ConformFormat, ConformOptions, ConnectionOptions, CopyOptions, KubeFeatures,
     KubeHookOptions, KubeLocation, KubeOptions, LoadFrom, LocalBackend, RehearseOptions, RunOptions,
     ServerChoice, ServiceOptions, ShrinkOptions, SnapshotOptions,
 };
+use vaultquake_model::Storage;
+
+pub(super) fn storage_parser() -> impl TypedValueParser<Value = Storage> {
+    PossibleValuesParser::new(Storage::ALL.map(Storage::name))
+        .try_map(|name| Storage::from_name(&name).ok_or("unknown storage"))
+}
 
 /// A field that is missing on either side does not compile.
 macro_rules! convert {
@@ -33,7 +40,7 @@ macro_rules! convert_enum {
     };
 }
 
-convert!(RunArgs => RunOptions: paths, backend, cluster, config, kube, server, copy, from, to, seed, date, out, tag,
+convert!(RunArgs => RunOptions: paths, backend, cluster, config, kube, server, copy, storage, from, to, seed, date, out, tag,
     repeat, jobs, reuse, deny_skips);
 convert!(ServerArgs => ServerChoice: server, allow_unpinned);
 convert_enum!(BackendArg => Backend: Process, Docker, Attach, Kubernetes);

@@ -13,8 +13,8 @@ use clap::builder::{PathBufValueParser, PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use std::path::PathBuf;
-use vaultquake_model::Span;
 use vaultquake_model::input::at_home;
+use vaultquake_model::{Span, Storage};
 
 /// A path. With `--out=~/x` the program receives the `~`, because most shells expand it only at the start of a word.
 pub(super) fn path_parser() -> impl TypedValueParser<Value = PathBuf> {
@@ -178,6 +178,9 @@ pub struct RunArgs {
     pub server: ServerArgs,
     #[command(flatten)]
     pub copy: CopyArgs,
+    /// Storage of the nodes; a PostgreSQL or Consul is started for the run [default: the scenario's, or raft]
+    #[arg(long, value_name = "KIND", value_parser = convert::storage_parser())]
+    pub storage: Option<Storage>,
     /// For upgrade scenarios: version to start from [default: the previous known version; none for Vault]
     #[arg(long, value_name = "SERVER")]
     pub from: Option<String>,

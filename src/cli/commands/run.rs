@@ -18,6 +18,10 @@ pub fn run(args: RunArgs) -> Exit {
     if let Err(error) = vaultquake_driver::rehearse::check_copy_options(&options) {
         return error.report();
     }
+    if let Some(why) = vaultquake_driver::storage::conflicting_option(&options) {
+        errln!("vaultquake: {why}");
+        return Exit::Usage;
+    }
     match options.backend {
         Backend::Attach | Backend::Kubernetes if !options.config.is_empty() => {
             errln!(

@@ -8,22 +8,24 @@ mod storage;
 
 use crate::group::Group;
 use std::path::PathBuf;
+use vaultquake_cluster::services::find_consul;
+use vaultquake_model::Storage;
 use vaultquake_test_support::{Unmet, default_postgres};
 
 pub fn run_all(group: &mut Group) {
     group.prefer_threads(1);
     let vault = || program("VAULTQUAKE_VAULT");
-    let with_postgres = move || Ok((vault()?, default_postgres()?));
-    let with_consul = move || Ok((vault()?, program("VAULTQUAKE_CONSUL")?));
+    let with_postgres = move || Ok((vault()?, default_postgres().map(|_| Storage::Postgresql)?));
+    let with_consul = move || Ok((vault()?, find_consul().map(|_| Storage::Consul).map_err(Unmet::Missing)?));
     let weekly = [
         "a_leader_kill_passes_on_consul",
         "a_standby_that_stays_away_does_not_pass",
         "a_removed_member_is_named",
     ];
     let trials = vec![
-        group.trial("a_leader_kill_passes_on_postgresql", with_postgres, storage::on_postgresql),
+        group.trial("a_leader_kill_passes_on_postgresql", with_postgres, storage::killed_leader),
         group.trial("enterprise_is_understood", vault, enterprise::is_understood),
-        group.trial(weekly[0], with_consul, storage::on_consul),
+        group.trial(weekly[0], with_consul, storage::killed_leader),
         group.trial(weekly[1], with_postgres, storage::standby_stays_away),
         group.trial(weekly[2], vault, storage::removed_member),
     ];

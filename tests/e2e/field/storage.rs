@@ -1,57 +1,38 @@
 //! Leader kills on PostgreSQL and Consul, and nodes that are missing afterwards.
 
 use super::fixture::{ENDS_WITHIN, LEADER_KILL, Servers, UPGRADE};
-use crate::harness::{RUN_WITHIN, Running, find_runs, place, result, signal, wait_for};
+use crate::harness::{RUN_WITHIN, Running, find_runs, place, result, signal};
 use libtest_mimic::Failed;
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use tokio::runtime::Runtime;
-use vaultquake_cluster::machine::ports::reserve;
-use vaultquake_cluster::services::{Database, Installation};
-use vaultquake_model::{Event, Verdict};
+use vaultquake_cluster::backend::storage_stanza;
+use vaultquake_cluster::services::{StoragePlan, StorageServer};
+use vaultquake_model::{Event, ServerTuning, Storage, Verdict};
 
-/// Vault's documentation has the operator create them.
-const TABLES: &str = "\
-CREATE TABLE vault_kv_store (parent_path TEXT COLLATE \"C\" NOT NULL, path TEXT COLLATE \"C\", key TEXT COLLATE \"C\", \
-value BYTEA, PRIMARY KEY (path, key)); CREATE TABLE vault_ha_locks (ha_key TEXT COLLATE \"C\" PRIMARY KEY, ha_identity TEXT \
-NOT NULL, ha_value TEXT, valid_until TIMESTAMP WITH TIME ZONE NOT NULL); GRANT ALL ON vault_kv_store, vault_ha_locks TO PUBLIC";
-
-fn with_postgresql(
+fn on_storage(
     name: &str,
-    (vault, installation): (PathBuf, Installation),
-    test: fn(&Servers) -> Result<(), Failed>,
+    (vault, storage): (PathBuf, Storage),
+    test: impl Fn(&Servers) -> Result<(), Failed>,
 ) -> Result<(), Failed> {
-    let (place, runtime) = (place(name), Runtime::new()?);
-    let database = runtime.block_on(Database::start(&installation, &place, None))?;
-    runtime.block_on(async { database.session().await?.execute(TABLES).await })?;
-    let access = database.server_access();
-    let url = access
-        .connection_url
-        .replace("{{username}}", &access.username)
-        .replace("{{password}}", &access.password);
-    let stanza = format!("storage \"postgresql\" {{\nconnection_url = {url:?}\nha_enabled = true\n}}");
-    test(&Servers::start(&place, &vault, |_, _| stanza.clone())?)
+    let (place, runtime, mut tuning) = (place(name), Runtime::new()?, ServerTuning::default());
+    tuning.deployment.storage = storage;
+    let plan = StoragePlan {
+        deployment: &tuning.deployment,
+        nodes: 3,
+        is_vault: true,
+        has_links: false,
+        private: &place,
+    };
+    let server = runtime.block_on(StorageServer::start(&plan))?.ok_or("Raft has no server")?;
+    tuning.storage_addresses = server.addresses();
+    test(&Servers::start(&place, &vault, |id, _| storage_stanza::render(&tuning, id, &place))?)
 }
 
-pub fn on_postgresql(programs: (PathBuf, Installation)) -> Result<(), Failed> {
-    with_postgresql("postgresql", programs, |servers| leader_kill(servers, "postgresql"))
-}
-
-pub fn on_consul((vault, consul): (PathBuf, PathBuf)) -> Result<(), Failed> {
-    let ports = reserve(3)?;
-    let [http, server, serf] = [0, 1, 2].map(|index| ports[index].port());
-    let settings = format!(
-        "disable_update_check = true\nports {{ http = {http}, server = {server}, serf_lan = {serf}, serf_wan = -1, dns = -1, \
-         grpc = -1 }}"
-    );
-    let agent = place("consul-agent");
-    let _consul = Running::start(&agent, Command::new(consul).args(["agent", "-dev", "-hcl", &settings]));
-    let log = || fs::read_to_string(agent.join("stdout")).ok();
-    wait_for("Consul is ready", RUN_WITHIN, || log().filter(|log| log.contains("Synced node info")));
-    let stanza = format!("storage \"consul\" {{\naddress = \"127.0.0.1:{http}\"\n}}");
-    leader_kill(&Servers::start(&place("consul"), &vault, |_, _| stanza.clone())?, "consul")
+pub fn killed_leader(programs: (PathBuf, Storage)) -> Result<(), Failed> {
+    let name = programs.1.name();
+    on_storage(name, programs, |servers| leader_kill(servers, name))
 }
 
 fn leader_kill(servers: &Servers, storage: &str) -> Result<(), Failed> {
@@ -77,8 +58,8 @@ fn leader_kill(servers: &Servers, storage: &str) -> Result<(), Failed> {
 }
 
 /// The fault is healed and all requests succeed again, so only the health of the nodes can show it.
-pub fn standby_stays_away(programs: (PathBuf, Installation)) -> Result<(), Failed> {
-    with_postgresql("stays-away", programs, |servers| {
+pub fn standby_stays_away(programs: (PathBuf, Storage)) -> Result<(), Failed> {
+    on_storage("stays-away", programs, |servers| {
         servers.describe(&servers.urls)?;
         let mut running = servers.run(&LEADER_KILL.replace("120s", "25s"), &[]);
         let folder = running.folder();

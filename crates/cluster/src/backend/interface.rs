@@ -2,7 +2,7 @@
 
 use super::error::ClusterError;
 use super::fault_evidence::FaultEvidence;
-use super::{DataDir, HealthSource, Hosts, Links};
+use super::{DataDir, HealthSource, Hosts, Links, SharedStorage};
 use async_trait::async_trait;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
@@ -223,7 +223,16 @@ pub trait Cluster: Send + Sync {
 
     #[doc(hidden)]
     fn health_source(&self) -> HealthSource {
-        HealthSource::Autopilot
+        match self.storage() {
+            None => HealthSource::Autopilot,
+            Some(_) => HealthSource::Nodes { lists_standbys: true, needs_majority: false },
+        }
+    }
+
+    /// The PostgreSQL or Consul that we started as the storage.
+    #[doc(hidden)]
+    fn storage(&self) -> Option<&dyn SharedStorage> {
+        None
     }
 
     /// The reason why this backend lacks an ability; `None` if it has it.

@@ -32,6 +32,8 @@ mod packet_links;
 mod parallel_runs;
 pub mod process;
 mod seal_stanza;
+pub mod storage_stanza;
+mod storage_trait;
 mod wipe_storage;
 
 pub use capabilities::Capability;
@@ -45,5 +47,6 @@ pub use links_trait::{LinkNeeds, LinkSighting, Links};
 pub use node_states::ClusterView;
 pub use parallel_runs::ParallelRuns;
 pub use seal_stanza::{SealStanza, aws_stanza};
+pub use storage_trait::{SharedStorage, StorageFault};
 pub use vaultquake_client::certificates;
 pub use wipe_storage::DataDir;

@@ -32,9 +32,6 @@ pub struct NodePlan<'a> {
 
 /// The documented value.
 const METRICS_RETENTION: Span = Span::from_secs(30);
-/// How often autopilot checks the cluster. This is not from the blueprint's document. It only lets joined nodes
-/// become voters sooner.
-const AUTOPILOT_INTERVAL: &str = "200ms";
 
 /// The audit file of a device, relative to the node's folder. A standby refuses to serve if its path differs from the
 /// leader's.
@@ -104,21 +101,8 @@ fn render_ours(blueprint: &Blueprint, tuning: &ServerTuning, node: &NodePlan) ->
     if let Some(plugins) = &tuning.plugins {
         line(format_args!("plugin_directory = {}", quoted(plugins)));
     }
-    line(format_args!("storage \"raft\" {{"));
-    line(format_args!("  path = {}", quoted(&node.folder.join(Disk::Data.folder()))));
-    line(format_args!("  node_id = \"{}\"", node.id));
-    line(format_args!("  autopilot_reconcile_interval = \"{AUTOPILOT_INTERVAL}\""));
-    line(format_args!("  autopilot_update_interval = \"{AUTOPILOT_INTERVAL}\""));
-    if let Some(multiplier) = tuning.performance_multiplier {
-        line(format_args!("  performance_multiplier = {multiplier}"));
-    }
-    if let Some(count) = tuning.trailing_logs {
-        // OpenBao removes old entries at this interval, once there are more than both numbers together.
-        line(format_args!(
-            "  trailing_logs = {count}\n  snapshot_threshold = {count}\n  snapshot_interval = \"1s\""
-        ));
-    }
-    line(format_args!("}}\nlistener \"tcp\" {{"));
+    line(format_args!("{}", super::storage_stanza::render(tuning, node.id, node.folder)));
+    line(format_args!("listener \"tcp\" {{"));
     line(format_args!("  address = \"{api}\""));
     line(format_args!("  cluster_address = \"{cluster}\""));
     match node.certificate {

@@ -1,10 +1,10 @@
-//! The health of a cluster whose autopilot cannot be read.
+//! The health of a cluster, by autopilot or by its nodes.
 //!
-//! A node is healthy if it passes its health check, belongs to the cluster of the active node, and serves a request with
-//! a token. That request is needed because the active node lists a standby for 15 s after their last contact, and before
+//! Without autopilot, a node is healthy if it passes its health check, belongs to the cluster of the active node, and
+//! serves a request with a token.
+//! That request is needed because the active node lists a standby for 15 s after their last contact, and before
 //! Vault 1.19 a standby passes its health check without any contact. No node is healthy unless exactly one is active.
 
-use super::raft_init::wait_for_redundancy;
 use crate::backend::{Cluster, HealthSource, Node};
 use futures_util::future::join_all;
 use serde_json::Value;
@@ -15,6 +15,7 @@ use vaultquake_client::{Client, ClientError, LoadClient, wait_until};
 pub const HEALTH_CHECK: &str = "sys/health?standbyok=true&perfstandbyok=true";
 const DEADLINE: Duration = Duration::from_secs(2);
 const EVERY: Duration = Duration::from_millis(200);
+const AUTOPILOT_EVERY: Duration = Duration::from_millis(50);
 const RATE_LIMITED: u16 = 429;
 
 pub struct NodeHealth {
@@ -116,6 +117,28 @@ pub async fn wait_until_healthy(
     wait_until(what, within, EVERY, || async {
         let count = health.count().await.ok_or("a rate limit quota refuses the requests")?;
         if count.problems.is_empty() { Ok(()) } else { Err(count.problems.join(", ")) }
+    })
+    .await
+}
+
+/// Waits until autopilot reports every node as a healthy voter and the cluster as able to lose a minority. Autopilot
+/// lags behind the Raft configuration: if a node were killed before autopilot agrees, the cluster could lose its
+/// quorum.
+pub async fn wait_for_redundancy(
+    operator: &Client,
+    nodes: usize,
+    within: Duration,
+) -> Result<(), ClientError> {
+    wait_until("every node is a healthy voter", within, AUTOPILOT_EVERY, || async {
+        let response =
+            operator.get("sys/storage/raft/autopilot/state").await.map_err(|error| error.to_string())?;
+        let state = &response.body["data"];
+        let voters = state["voters"].as_array().map_or(0, Vec::len);
+        let tolerance = state["failure_tolerance"].as_u64().unwrap_or(0) as usize;
+        if voters >= nodes && state["healthy"] == true && tolerance >= (nodes - 1) / 2 {
+            return Ok(());
+        }
+        Err(format!("{voters} voters, healthy: {}, failure tolerance {tolerance}", state["healthy"]))
     })
     .await
 }

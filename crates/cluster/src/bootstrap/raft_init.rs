@@ -1,5 +1,6 @@
-//! Forms one Raft cluster from running nodes: initialises the first, unseals all, and joins the others as voters.
+//! Forms one cluster from running nodes: initialises the first, unseals all, and with Raft joins the others as voters.
 
+use super::node_health::{wait_for_redundancy, wait_until_healthy};
 use super::{BootstrapError, Progress, SavedState, unseal};
 use crate::backend::{Cluster, Credentials, DataDir, Node, Signal};
 use serde_json::{Value, json};
@@ -36,6 +37,9 @@ pub async fn form(
     saved: Option<&SavedState>,
     progress: &dyn Progress,
 ) -> Result<Formed, BootstrapError> {
+    if cluster.storage().is_some() {
+        return form_on_shared_storage(cluster, seal, progress).await;
+    }
     let saved = saved.zip(cluster.nodes().first().and_then(|first| cluster.store(&first.id)));
     let reused = match &saved {
         Some((saved, place)) if saved.exists() => {
@@ -62,6 +66,32 @@ pub async fn form(
         }
         _ => formed.map(|formed| Formed { reused_state, ..formed }),
     }
+}
+
+/// Nodes that share their storage need not join. The others start once the first node leads, so that none of them wins
+/// the lock or creates tables at the same time.
+async fn form_on_shared_storage(
+    cluster: &dyn Cluster,
+    seal: &Seal,
+    progress: &dyn Progress,
+) -> Result<Formed, BootstrapError> {
+    let (first, others) = cluster.nodes().split_first().ok_or_else(no_node)?;
+    cluster.start(&first.id).await?;
+    let access = initialise(first, seal, progress).await?;
+    let (began, leader) = (Instant::now(), Client::new(&first.endpoint)?);
+    unseal(&leader, &access, INIT_WITHIN).await?;
+    wait_until_active(&leader).await?;
+    progress.step(&format!("unseal {}", first.id), began.elapsed());
+
+    let began = Instant::now();
+    let standbys = others.iter().map(|node| async {
+        cluster.start(&node.id).await?;
+        unseal(&Client::new(&node.endpoint)?, &access, INIT_WITHIN).await
+    });
+    futures_util::future::try_join_all(standbys).await?;
+    wait_until_healthy(cluster, &leader, &access.root_token, VOTERS_WITHIN).await?;
+    progress.step(&format!("start and unseal {} standbys", others.len()), began.elapsed());
+    Ok(Formed { access, joins: Vec::new(), ready_at: Instant::now(), reused_state: false })
 }
 
 async fn form_with(
@@ -287,26 +317,4 @@ pub async fn join_within(
     })
     .await?;
     Ok((node.id.clone(), asked, Instant::now()))
-}
-
-/// Waits until autopilot reports every node as a healthy voter and the cluster as able to lose a minority. Autopilot
-/// lags behind the Raft configuration: if a node were killed before autopilot agrees, the cluster could lose its
-/// quorum.
-pub async fn wait_for_redundancy(
-    operator: &Client,
-    nodes: usize,
-    within: Duration,
-) -> Result<(), ClientError> {
-    wait_until("every node is a healthy voter", within, EVERY, || async {
-        let response =
-            operator.get("sys/storage/raft/autopilot/state").await.map_err(|error| error.to_string())?;
-        let state = &response.body["data"];
-        let voters = state["voters"].as_array().map_or(0, Vec::len);
-        let tolerance = state["failure_tolerance"].as_u64().unwrap_or(0) as usize;
-        if voters >= nodes && state["healthy"] == true && tolerance >= (nodes - 1) / 2 {
-            return Ok(());
-        }
-        Err(format!("{voters} voters, healthy: {}, failure tolerance {tolerance}", state["healthy"]))
-    })
-    .await
 }

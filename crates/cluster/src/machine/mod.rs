@@ -27,6 +27,7 @@ pub mod open_files;
 pub mod ports;
 pub mod priority;
 mod process_start;
+pub(crate) mod process_tree;
 mod run_id;
 mod run_with_timeout;
 mod sha256;

@@ -1,5 +1,5 @@
 //! The services that a cluster needs besides its nodes. PostgreSQL, in which the server under test creates
-//! and drops roles, or stores its data; Redis, the cache of services in front of the cluster; the part of Kubernetes
+//! and drops roles, or stores its data; Consul, for the same; Redis, the cache of services in front of the cluster; the part of Kubernetes
 //! that signs and reviews the tokens of service accounts; a program with the API of AWS KMS, and another server,
 //! which keep the key of a seal; Prometheus, which reports the alerts that fire; a collector of audit entries, which
 //! can hang.
@@ -19,7 +19,7 @@
 //!   a database engine. It refuses to run as root, so under root it runs as `nobody`, who cannot enter the
 //!   run's private folder. Its data is then in the temporary folder, and a link in the private folder lets
 //!   `clean` find it. When the harness dies, PostgreSQL gets SIGQUIT and not SIGKILL, so that it releases its
-//!   shared memory. It is never paused, because SIGSTOP would reach only its first process.
+//!   shared memory.
 //! * **The Kubernetes API** checks what a cluster checks: the caller, the signature, the time, and whether
 //!   the account exists. So a forged token is refused by a real review.
 
@@ -30,6 +30,7 @@ mod prometheus;
 mod redis;
 mod seal_kms;
 mod service_account_token;
+mod storage;
 mod token_review;
 mod transit_kms;
 
@@ -46,5 +47,6 @@ pub use prometheus::{
 };
 pub use redis::{MonitorLog, Redis, RedisAddress, RedisError, RedisSession, RedisWatch, Stored, find_redis};
 pub use seal_kms::SealKms;
+pub use storage::{STORAGE_FOLDER, StoragePlan, StorageServer, find_consul, tables_of_vault};
 pub use token_review::Kubernetes;
 pub use transit_kms::SealKmsError;

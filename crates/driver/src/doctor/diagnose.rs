@@ -207,13 +207,22 @@ fn links(probes: &Probes) -> Diagnosis {
 fn postgres(probes: &Probes) -> Diagnosis {
     const NAME: &str = "PostgreSQL";
     match (&probes.postgres, &probes.pip) {
-        (Some(at), _) => works(NAME, format!("at {at}, for scenarios that request database credentials")),
+        (Some(at), _) => works(NAME, format!("at {at}, for database credentials and as the storage")),
         (None, Ok(_)) => works(NAME, "none yet: a run that needs it downloads it"),
         (None, Err(_)) => missing(
             NAME,
-            "none, and none can be downloaded; scenarios that request database credentials are skipped",
+            "none, and none can be downloaded; scenarios with database credentials or this storage are skipped",
             "install it (Debian: apt install postgresql), or install pip",
         ),
+    }
+}
+
+/// Callers of the library build [`Probes`] by literal, so Consul is not among them.
+pub(super) fn consul(found: Result<std::path::PathBuf, String>) -> Diagnosis {
+    const NAME: &str = "Consul";
+    match found {
+        Ok(at) => works(NAME, format!("at {}, as the storage of HashiCorp Vault", at.display())),
+        Err(way_out) => missing(NAME, "none; scenarios with this storage are skipped", way_out),
     }
 }
 

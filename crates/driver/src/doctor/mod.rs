@@ -17,7 +17,10 @@ use vaultquake_cluster::server::ProvisionOptions;
 
 /// Examines this machine. Takes about a second and changes nothing. `reports` is the folder for run folders.
 pub fn examine(options: &ProvisionOptions, reports: &Path) -> Vec<Diagnosis> {
-    diagnose(&probe(options, reports))
+    let mut all = diagnose(&probe(options, reports));
+    let place = all.iter().position(|seen| seen.name == "PostgreSQL").map_or(0, |index| index + 1);
+    all.insert(place, diagnose::consul(vaultquake_cluster::services::find_consul()));
+    all
 }
 
 /// 0 when the process backend can run, 3 when it cannot.

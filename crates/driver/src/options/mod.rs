@@ -9,7 +9,7 @@ pub use kubernetes::{KubeFeatures, KubeHookOptions, KubeLocation, KubeOptions, L
 pub use rehearse::{CopyOptions, RehearseOptions, SnapshotOptions};
 
 use std::path::PathBuf;
-use vaultquake_model::Span;
+use vaultquake_model::{Span, Storage};
 
 /// The default of `--server`.
 pub const DEFAULT_SERVER: &str = "openbao@2.7.2";
@@ -23,6 +23,7 @@ pub struct RunOptions {
     pub kube: KubeOptions,
     pub server: ServerChoice,
     pub copy: CopyOptions,
+    pub storage: Option<Storage>,
     pub from: Option<String>,
     pub to: Option<String>,
     pub seed: Option<u64>,
@@ -45,6 +46,7 @@ impl Default for RunOptions {
             kube: KubeOptions::default(),
             server: ServerChoice { server: DEFAULT_SERVER.to_owned(), allow_unpinned: false },
             copy: CopyOptions::default(),
+            storage: None,
             from: None,
             to: None,
             seed: None,

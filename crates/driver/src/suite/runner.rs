@@ -14,6 +14,7 @@ use crate::progress_output::Console;
 use crate::rehearse::CheckedSnapshot;
 use crate::run_index::write_index;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
+use crate::storage;
 use crate::upgrade_versions::{resolve_versions, version_before};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -313,7 +314,11 @@ fn prepare_entry<'s>(
         Ok(target) => target,
         Err(why) => return Ready::Not(why.clone()),
     };
-    if entry.planned.scenario.uses_a_database()
+    storage::apply(options, &mut entry.planned.scenario, &mut progress);
+    if let Err(words) = storage::check_consul(&entry.planned.scenario, target) {
+        return Ready::Not(SkipReason { missing: true, words });
+    }
+    if storage::needs_postgres(&entry.planned.scenario, options)
         && target.postgres.is_none()
         && let Err(error) = target.find_postgres(&mut progress)
     {

@@ -56,7 +56,8 @@ fn failover(
     applied_ms: f64,
 ) -> (Failover, Vec<RouteRecovery>) {
     let left = facts.nodes().saturating_sub(fault.down().len());
-    let everyone = fault.kind == FaultKind::StepDown || left <= facts.nodes() / 2;
+    let too_few = if facts.run.info.scenario.storage().is_raft() { facts.nodes() / 2 } else { 0 };
+    let everyone = fault.kind == FaultKind::StepDown || left <= too_few;
     let survivors = Survivors { fault, everyone };
     let later = facts.faults.iter().map(|other| other.requested_ms).filter(|&t_ms| t_ms > applied_ms);
     let until_ms = later.fold(facts.watched_until_ms(), f64::min);
@@ -136,6 +137,10 @@ fn first_error_ms(facts: &Facts, applied_ms: f64, until_ms: f64) -> Option<f64> 
 
 /// The first poll after the request in which a leader that the fault hit no longer led.
 fn lost_ms(facts: &Facts, fault: &FaultFact) -> Option<f64> {
+    // Without its storage a node can acknowledge no write, but it may claim to lead until the heal.
+    if fault.network.as_ref().is_some_and(|network| network.is_of_storage()) {
+        return None;
+    }
     // A node that steps down loses its role but stays up.
     let gone = if fault.kind.is_one_shot() { &fault.nodes } else { fault.down() };
     facts

@@ -1,7 +1,7 @@
 //! What a fault did to the network, according to the journal: when it was active, which nodes it cut off, and what
 //! probe packets showed.
 
-use vaultquake_model::{Event, LinkFault, LinkRow, NetworkRow, NodeId, ProbeRow, ProbeWhen};
+use vaultquake_model::{Between, Event, LinkFault, LinkRow, NetworkRow, NodeId, ProbeRow, ProbeWhen};
 
 /// One network fault.
 #[derive(Clone, Debug, PartialEq)]
@@ -9,6 +9,8 @@ pub struct NetworkFact {
     asked: LinkFault,
     /// The nodes that cannot reach a majority while the fault is active.
     pub without_quorum: Vec<NodeId>,
+    /// These nodes, or those that cannot reach their storage.
+    pub(super) cut_off: Vec<NodeId>,
     /// These nodes, and those that clients cannot reach.
     pub takes_out: Vec<NodeId>,
     /// Each time span in which the fault was active: from its effect to the request to heal it.
@@ -24,6 +26,7 @@ impl NetworkFact {
         Self {
             asked: asked.clone(),
             without_quorum: asked.without_quorum(all, hit).into_iter().collect(),
+            cut_off: asked.without_quorum(all, hit).into_iter().chain(asked.without_storage(hit)).collect(),
             takes_out: asked.unavailable_nodes(all, hit).into_iter().collect(),
             held_ms: Vec::new(),
             way: String::new(),
@@ -80,13 +83,17 @@ impl NetworkFact {
         })
     }
 
+    pub(super) fn is_of_storage(&self) -> bool {
+        self.asked.between == Between::Storage
+    }
+
     pub(super) fn link_rows(&self) -> Vec<LinkRow> {
         self.links.clone()
     }
 
-    /// The times in which `node` was cut off from the majority. Without a heal they last until `end_ms`.
+    /// The times in which `node` was cut off from the majority or its storage. Without a heal they last until `end_ms`.
     pub fn cut_off_ms(&self, node: &NodeId, end_ms: f64) -> Vec<(f64, f64)> {
-        if !self.without_quorum.contains(node) {
+        if !self.cut_off.contains(node) {
             return Vec::new();
         }
         self.held_ms.iter().map(|(from_ms, until_ms)| (*from_ms, until_ms.unwrap_or(end_ms))).collect()

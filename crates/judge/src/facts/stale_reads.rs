@@ -1,4 +1,4 @@
-//! The responses of nodes that were cut off from the majority, and how old they were.
+//! The responses of nodes that were cut off from the majority or their storage, and how old they were.
 //!
 //! A response is stale if a newer version of its key had been acknowledged before the read was sent. This is no
 //! violation, because a standby may respond with the data that it has. The age of the responses is measured.
@@ -19,7 +19,7 @@ pub fn stale_reads(facts: &Facts) -> Vec<StaleReads> {
     let mut cut_off_from: BTreeMap<&NodeId, f64> = BTreeMap::new();
     for fault in &facts.faults {
         let Some(network) = &fault.network else { continue };
-        for node in &network.without_quorum {
+        for node in &network.cut_off {
             let times = network.cut_off_ms(node, facts.load_end_ms);
             let (Some(&(first_ms, _)), Some(&(_, healed_ms))) = (times.first(), times.last()) else {
                 continue;

@@ -36,7 +36,7 @@ use crate::facts::Facts;
 use measurement::Judged;
 use vaultquake_model::{
     BackendKind, Bound, Comparison, InvariantId, Objective, ObjectiveId, ObjectiveRow, RoutedObjective,
-    Scenario, ServiceLevel, Unit, Verdict, Workload, is_exercised, needs_the_whole_machine,
+    Scenario, ServiceLevel, Unit, Verdict, Workload, is_exercised, needs_the_whole_machine, only_with_raft,
 };
 
 /// What one row judges: an objective of the blueprint, or a metric that only the scenario expects.
@@ -106,6 +106,10 @@ pub fn judge(facts: &Facts, promise: &Promise, lost: &LostWrites) -> ObjectiveRo
     let Some(bound) = promise.target else {
         return unjudged(promise, "the scenario expects it and its blueprint promises nothing".into());
     };
+    let storage = facts.run.info.scenario.storage();
+    if let Some(why) = only_with_raft(&promise.id).filter(|_| !storage.is_raft()) {
+        return row(promise, Measurement::unknown(format!("not judged: with {storage} {why}")).into());
+    }
     let judged = match (ServiceLevel::of(&promise.id), ObjectiveId::of(&promise.id)) {
         (Some(level), _) => service_level::judge(facts, bound, &level),
         (None, Some(id)) => measure(facts, id, bound, promise, lost),

@@ -63,8 +63,9 @@ pub(super) fn is_ramp(load: &Load) -> bool {
     matches!(load.rate, RatePlan::Ramp { .. })
 }
 
+/// No node can serve without its storage.
 pub(super) fn hits_nodes(step: &Step) -> bool {
-    !step.fault.is_non_disruptive() && !step.target.is_external_service()
+    !step.fault.is_non_disruptive() && (!step.target.is_external_service() || step.target == Target::Storage)
 }
 
 pub(super) fn cuts_off(step: &Step) -> bool {
@@ -107,6 +108,7 @@ pub(super) fn takes_the_leader_away(step: &Step) -> bool {
     }
     let of_links = step.link.as_ref().map(|link| &link.shape);
     match (of_links, &step.target) {
+        (_, Target::Storage) => false,
         (Some(Shape::Group), Target::Majority) => false,
         (None | Some(Shape::Group | Shape::Apart | Shape::Deaf | Shape::Mute), _) => true,
         (Some(Shape::Bridge | Shape::Ring | Shape::Grudge(_) | Shape::Every), _) => false,

@@ -16,7 +16,7 @@ pub use scenario_requirements::Precondition;
 
 use crate::{
     ActionKind, BackendKind, Blueprint, Bound, KvEffect, Load, Objective, Phase, Scenario, ServiceLevel,
-    Unit, Workload,
+    Unit, Workload, only_with_raft,
 };
 
 /// The ids and meanings of the first entries of an enum.
@@ -112,6 +112,9 @@ pub fn is_invalidated_by_restore(scenario: &Scenario, id: &str) -> bool {
 /// its evidence.
 pub fn is_exercised(scenario: &Scenario, backend: BackendKind, id: &str) -> bool {
     if RoutedObjective::of(id).is_some_and(|routed| !scenario.load.iter().any(|load| routed.includes(load))) {
+        return false;
+    }
+    if !scenario.storage().is_raft() && only_with_raft(id).is_some() {
         return false;
     }
     match ServiceLevel::of(id) {

@@ -37,29 +37,41 @@ pub static NODES: AllowedTargets = AllowedTargets {
 
 pub static KILLED: AllowedTargets = AllowedTargets {
     name: "killed",
-    words: &["leader", "follower", "each", "all", "majority", "minority", "database", "kms", "collector"],
+    words: &[
+        "leader",
+        "follower",
+        "each",
+        "all",
+        "majority",
+        "minority",
+        "database",
+        "kms",
+        "collector",
+        "storage",
+    ],
     nodes: NodeIds::Several,
     description: "\
         Target of the fault, determined when it is injected: leader, follower, each, all, majority, \
-        minority, or a node id such as n2; or a service next to the cluster: database, kms, collector.",
+        minority, or a node id such as n2; or a service next to the cluster: database, kms, collector, \
+        storage.",
 };
 
 pub static STOPPED: AllowedTargets = AllowedTargets {
     name: "ended",
-    words: &["leader", "follower", "each", "all", "majority", "minority", "database"],
+    words: &["leader", "follower", "each", "all", "majority", "minority", "database", "storage"],
     nodes: NodeIds::Several,
     description: "\
         Target of the fault, determined when it is injected: leader, follower, each, all, majority, \
-        minority, or a node id such as n2; or the database next to the cluster.",
+        minority, or a node id such as n2; or a service next to the cluster: database, storage.",
 };
 
 pub static PAUSED: AllowedTargets = AllowedTargets {
     name: "paused",
-    words: &["leader", "follower", "each", "all", "majority", "minority", "kms", "collector"],
+    words: &["leader", "follower", "each", "all", "majority", "minority", "kms", "collector", "storage"],
     nodes: NodeIds::Several,
     description: "\
         Target of the fault, determined when it is injected: leader, follower, each, all, majority, \
-        minority, or a node id such as n2; or a service next to the cluster: kms, collector.",
+        minority, or a node id such as n2; or a service next to the cluster: kms, collector, storage.",
 };
 
 pub static SEALED: AllowedTargets = AllowedTargets {
@@ -105,10 +117,11 @@ pub static DRAINED: AllowedTargets = AllowedTargets {
 
 pub static ISOLATED: AllowedTargets = AllowedTargets {
     name: "isolated",
-    words: &["leader", "follower", "minority", "majority", "all"],
+    words: &["leader", "follower", "minority", "majority", "all", "storage"],
     nodes: NodeIds::Several,
     description: "\
-        Nodes to cut off: leader, follower, minority, majority, all, or a node id such as n2.",
+        Nodes to cut off: leader, follower, minority, majority, all, or a node id such as n2; or the \
+        storage, from all nodes.",
 };
 
 pub static ONE_NODE: AllowedTargets = AllowedTargets {
@@ -127,11 +140,11 @@ pub static DIRECTIONS: AllowedTargets = AllowedTargets {
 
 pub static SLOWED: AllowedTargets = AllowedTargets {
     name: "slowed",
-    words: &["leader", "follower", "all", "kms"],
+    words: &["leader", "follower", "all", "kms", "storage"],
     nodes: NodeIds::Several,
     description: "\
-        Target of the fault: leader, follower, all, or a node id such as n2; or the KMS next to the \
-        cluster.",
+        Target of the fault: leader, follower, all, or a node id such as n2; or a service next to the \
+        cluster: kms, storage.",
 };
 
 pub static LIMITED: AllowedTargets = AllowedTargets {

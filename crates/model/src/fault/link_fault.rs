@@ -48,6 +48,8 @@ pub enum Between {
     /// Links between clients and the hit nodes. The nodes reach each other.
     Clients,
     Both,
+    /// Links between the hit nodes and a storage other than Raft. Nodes and clients reach each other.
+    Storage,
 }
 
 impl Between {
@@ -56,15 +58,16 @@ impl Between {
             Between::Peers => "peers",
             Between::Clients => "clients",
             Between::Both => "both",
+            Between::Storage => "storage",
         }
     }
 
     pub fn peers(self) -> bool {
-        self != Between::Clients
+        matches!(self, Between::Peers | Between::Both)
     }
 
     pub fn clients(self) -> bool {
-        self != Between::Peers
+        matches!(self, Between::Clients | Between::Both)
     }
 }
 
@@ -86,6 +89,7 @@ impl LinkFault {
             Between::Peers => ", between nodes",
             Between::Clients => ", between clients and nodes",
             Between::Both => ", between nodes and to clients",
+            Between::Storage => ", between nodes and their storage",
         };
         if let Some(flap) = self.flap {
             text += &format!(", {} of every {flap}", Span(flap.0 / 2));
@@ -167,9 +171,15 @@ impl LinkFault {
         if cut { hit.iter().cloned().collect() } else { BTreeSet::new() }
     }
 
+    /// The nodes that cannot talk to their storage.
+    pub fn without_storage(&self, hit: &[NodeId]) -> BTreeSet<NodeId> {
+        let cut = self.impairment.cut.is_some() && self.between == Between::Storage;
+        if cut { hit.iter().cloned().collect() } else { BTreeSet::new() }
+    }
+
     /// The nodes that cannot serve during the fault.
     pub fn unavailable_nodes(&self, all: &[NodeId], hit: &[NodeId]) -> BTreeSet<NodeId> {
-        &self.without_quorum(all, hit) | &self.unreachable(hit)
+        &(&self.without_quorum(all, hit) | &self.unreachable(hit)) | &self.without_storage(hit)
     }
 
     #[deprecated = "use `unavailable_nodes`"]

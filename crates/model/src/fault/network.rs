@@ -8,7 +8,7 @@ pub static ISOLATE: Descriptor = Descriptor {
     description: "\
         Cuts the target off from the other nodes in both directions; nodes within a group still reach \
         each other. `minority` is the largest group that is no majority, with the leader in it; `all` \
-        cuts every node off from every other.",
+        cuts every node off from every other. `storage` cuts PostgreSQL or Consul off from all nodes.",
     example: "isolate: leader",
     done: "isolated",
     targets: &allowed_targets::ISOLATED,
@@ -82,7 +82,7 @@ pub static DEGRADE: Descriptor = Descriptor {
     description: "\
         Degrades every link between the node and other nodes, in both directions. Needs at least one of \
         `delay`, `loss` and `bandwidth`; `spread` varies the delay. `kms` is the service that keeps the \
-        key of the seal; it takes only `delay`.",
+        key of the seal, and `storage` is PostgreSQL or Consul; they take only `delay`.",
     example: "degrade: leader",
     done: "with degraded links",
     targets: &allowed_targets::SLOWED,

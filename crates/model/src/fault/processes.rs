@@ -11,8 +11,9 @@ pub static KILL: Descriptor = Descriptor {
     name: "kill",
     description: "\
         Kills the node with SIGKILL. Healed by starting and unsealing it. Other targets are `database` \
-        (the database next to the cluster), `kms` (the service that keeps the key of the seal) and \
-        `collector` (the receiver of audit entries: it closes its connections and refuses new ones).",
+        (the database next to the cluster), `kms` (the service that keeps the key of the seal), \
+        `collector` (the receiver of audit entries: it closes its connections and refuses new ones) and \
+        `storage` (PostgreSQL or Consul).",
     example: "kill: leader",
     done: "killed",
     targets: &allowed_targets::KILLED,
@@ -25,7 +26,7 @@ pub static STOP: Descriptor = Descriptor {
     name: "stop",
     description: "\
         Stops the node with SIGTERM. Healed by starting and unsealing it. `database` is the database \
-        next to the cluster.",
+        next to the cluster, and `storage` is PostgreSQL or Consul.",
     example: "stop: leader",
     done: "stopped",
     targets: &allowed_targets::STOPPED,
@@ -38,8 +39,8 @@ pub static PAUSE: Descriptor = Descriptor {
     name: "pause",
     description: "\
         Suspends the node with SIGSTOP: its process exists but does nothing. Healed by SIGCONT. Other \
-        targets are `kms` (the service that keeps the key of the seal) and `collector` (the receiver of \
-        audit entries: it accepts connections but reads nothing).",
+        targets are `kms` (the service that keeps the key of the seal), `collector` (the receiver of \
+        audit entries: it accepts connections but reads nothing) and `storage` (PostgreSQL or Consul).",
     example: "pause: leader",
     done: "paused",
     targets: &allowed_targets::PAUSED,

@@ -35,13 +35,16 @@ pub enum Target {
     Leases,
     /// For `storm`: every tenant logs in many times.
     Logins,
+    /// The server that keeps the cluster's data, where that is not Raft.
+    Storage,
 }
 
 /// Stands between several targets. No name of a node contains it.
 const AND: &str = "+";
 
 impl Target {
-    /// The words that a scenario may use in place of node names.
+    /// The words that a scenario may use in place of node names. The length is part of the type, so `storage` is
+    /// missing.
     pub const WORDS: [&'static str; 11] = [
         "leader",
         "follower",
@@ -58,7 +61,15 @@ impl Target {
 
     /// Whether the target is a service that the cluster uses, not one of its nodes.
     pub fn is_external_service(&self) -> bool {
-        matches!(self, Target::Database | Target::Kms | Target::Collector | Target::Leases | Target::Logins)
+        matches!(
+            self,
+            Target::Database
+                | Target::Kms
+                | Target::Collector
+                | Target::Leases
+                | Target::Logins
+                | Target::Storage
+        )
     }
 
     #[deprecated = "use `is_external_service`"]
@@ -89,7 +100,9 @@ impl Target {
 
     /// Whether the text is one of these words, not the name of a node.
     pub fn is_word(text: &str) -> bool {
-        Self::WORDS.contains(&text) || Credential::ALL.iter().any(|credential| credential.name() == text)
+        Self::WORDS.contains(&text)
+            || text == "storage"
+            || Credential::ALL.iter().any(|credential| credential.name() == text)
     }
 }
 
@@ -110,6 +123,7 @@ impl fmt::Display for Target {
             Target::Collector => "collector",
             Target::Leases => "leases",
             Target::Logins => "logins",
+            Target::Storage => "storage",
             Target::Node(id) => id.as_str(),
             Target::Several(targets) => {
                 joined = targets.iter().map(Target::to_string).collect::<Vec<_>>().join(AND);
@@ -134,6 +148,7 @@ impl From<&str> for Target {
             "collector" => Target::Collector,
             "leases" => Target::Leases,
             "logins" => Target::Logins,
+            "storage" => Target::Storage,
             several if several.contains(AND) => {
                 Target::Several(several.split(AND).map(Target::from).collect())
             }
@@ -165,7 +180,9 @@ mod tests {
     fn every_target_is_saved_as_text() {
         let several = Target::Several(vec![Target::Leader, Target::Follower]);
         assert_eq!(serde_json::to_value(&several).unwrap(), "leader+follower");
-        for text in Target::WORDS.into_iter().chain(["n2", "token", "leader+follower+follower", "n1+n3"]) {
+        for text in
+            Target::WORDS.into_iter().chain(["storage", "n2", "token", "leader+follower+follower", "n1+n3"])
+        {
             assert_eq!(Target::from(text).to_string(), text);
         }
         assert_eq!(Target::from("leader+follower"), several);

@@ -4,6 +4,7 @@
 //! build `ServerTuning` from its default, so it carries this struct. It is stored in `run.json` and must hold no secret.
 //! A field that serde skips must be added to `driver::rehearse::whole_scenario`, or it would not reach the sandbox.
 
+use crate::Storage;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -17,6 +18,11 @@ pub struct Deployment {
     pub from_snapshot: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fill: Option<crate::Fill>,
+    #[serde(skip_serializing_if = "Storage::is_raft")]
+    pub storage: Storage,
+    /// PostgreSQL, as the storage, acknowledges a commit before it has written it (`synchronous_commit = off`).
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub asynchronous_commit: bool,
 }
 
 impl Deployment {

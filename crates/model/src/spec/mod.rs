@@ -18,5 +18,6 @@ pub(crate) mod scenario;
 pub(crate) mod server_config;
 pub(crate) mod service_level;
 pub(crate) mod step;
+pub(crate) mod storage;
 pub(crate) mod suite;
 pub(crate) mod workload;

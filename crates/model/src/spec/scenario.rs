@@ -5,6 +5,7 @@ use crate::{
     RandomFaults, Rate, Replaced, Route, Span, Step, Target, Workload,
 };
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -165,6 +166,9 @@ pub struct ServerTuning {
     /// The folder of external plugins.
     #[serde(skip)]
     pub plugins: Option<PathBuf>,
+    /// By node id, where the node reaches a storage other than Raft. It may contain a password.
+    #[serde(skip)]
+    pub storage_addresses: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "Deployment::is_empty")]
     pub deployment: Deployment,
 }

@@ -42,9 +42,12 @@ pub async fn clean_run(
             }
         }
     }
-    match services::remove_left(&folder.private()) {
-        Ok(removed) => cleaned.did.extend(removed.map(|path| format!("removed {}", path.display()))),
-        Err(error) => cleaned.trouble.push(format!("a database may be left: {error}")),
+    let places = [folder.private(), folder.private().join(services::STORAGE_FOLDER)];
+    for place in places.iter().filter(|place| is_plain(place)) {
+        match services::remove_left(place) {
+            Ok(removed) => cleaned.did.extend(removed.map(|path| format!("removed {}", path.display()))),
+            Err(error) => cleaned.trouble.push(format!("a database may be left: {error}")),
+        }
     }
     match remove_copy(folder) {
         Ok(removed) => cleaned.did.extend(removed.iter().map(|path| format!("removed {}", path.display()))),

@@ -60,6 +60,7 @@ mod rotate_audit;
 mod seal;
 mod step_down;
 mod stop;
+mod storage;
 #[cfg(test)]
 pub mod testing;
 mod upgrade;
@@ -238,6 +239,7 @@ pub fn disk_needs(timeline: &[Step]) -> Vec<Disk> {
 /// The only list of all faults.
 pub fn of_step(step: &Step) -> Box<dyn Fault> {
     match step.fault {
+        _ if step.disturbs_storage() => Box::new(storage::DisturbStorage(step.clone())),
         FaultKind::Kill if step.target == Target::Database => Box::new(database::DatabaseOutage::Killed),
         FaultKind::Stop if step.target == Target::Database => Box::new(database::DatabaseOutage::Stopped),
         FaultKind::Kill if step.target == Target::Collector => {

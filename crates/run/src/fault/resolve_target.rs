@@ -51,7 +51,12 @@ pub fn resolve(target: &Target, view: &ClusterView, rng: &mut StdRng) -> Result<
         }
         // The step itself names these nodes, so there is nothing to resolve.
         Target::Credential(_) | Target::Named => Vec::new(),
-        Target::Database | Target::Kms | Target::Collector | Target::Leases | Target::Logins => Vec::new(),
+        Target::Database
+        | Target::Kms
+        | Target::Collector
+        | Target::Leases
+        | Target::Logins
+        | Target::Storage => Vec::new(),
     })
 }
 

@@ -75,6 +75,10 @@ impl Survey {
     /// `to` is the version for upgrades, and `may_move` is `allow_move` of the attach file.
     pub fn check(&self, scenario: &Scenario, to: Option<&Server>, may_move: bool) -> Result<(), String> {
         let upgrades = scenario.replaces_versions();
+        let (asked, found) = (scenario.storage(), self.storage.as_deref().unwrap_or("raft"));
+        if !asked.is_raft() && asked.name() != found {
+            return Err(format!("the scenario is for {asked}, and the storage of this cluster is {found}"));
+        }
         if let Some(storage) = &self.storage {
             let lacks = format!("only Raft has snapshots, and the storage of this cluster is {storage}");
             if upgrades {
@@ -251,7 +255,9 @@ mod tests {
     fn what_needs_a_snapshot_is_refused_without_raft() {
         let consul = Survey { storage: Some("consul".into()), ..survey(&["1.20.4"]) };
         assert!(refusal(&consul, "vault@1.21.1", false).contains("the storage of this cluster is consul"));
-        let scenario = RunBuilder::new().expect(&["snapshot-equal"]).build().info.scenario;
+        let mut scenario = RunBuilder::new().expect(&["snapshot-equal"]).build().info.scenario;
         assert!(consul.check(&scenario, None, false).unwrap_err().contains("remove it from `expect`"));
+        scenario.use_storage(vaultquake_model::Storage::Postgresql);
+        assert!(consul.check(&scenario, None, false).unwrap_err().contains("the scenario is for PostgreSQL"));
     }
 }

@@ -2,13 +2,13 @@
 //! nothing.
 
 use super::slow_steps::named;
-use super::{Progress, RunError, Stop};
+use super::{Progress, RunError, Stop, leader_cache};
 use crate::observe::{self, Configuration, ReadSource};
 use std::fmt::Display;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::LoadClient;
-use vaultquake_cluster::backend::{ClusterView, Node};
+use vaultquake_cluster::backend::{Cluster, ClusterView, Node};
 use vaultquake_load::{DatabasePlan, LoadEngine, Mounts};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, InvariantId, RestoreInto, Scenario};
@@ -41,6 +41,7 @@ pub(super) fn with_hang_limits(nodes: &[Node]) -> Result<(Vec<Node>, Vec<Arc<Loa
 
 pub(super) struct Collecting<'a> {
     pub scenario: &'a Scenario,
+    pub cluster: &'a dyn Cluster,
     pub nodes: &'a [Node],
     pub view: &'a ClusterView,
     /// The clients of the nodes, in the same order.
@@ -62,6 +63,7 @@ impl Collecting<'_> {
         let progress = self.progress;
         named(progress, "waiting for the last requests of the load", self.drain()).await;
         named(progress, "waiting for the leases to end", self.wait_for_leases_to_end()).await;
+        named(progress, "emptying the cache of the leader", self.empty_cache()).await;
         named(progress, "reading the writes back", self.read_back()).await;
         named(progress, "decrypting on every node", self.decrypt_everywhere()).await;
         named(progress, "reading the revocation lists", self.note_certificates()).await;
@@ -95,6 +97,20 @@ impl Collecting<'_> {
         };
         tokio::select! {
             () = observe::wait_for_no_roles(database, left, self.journal) => {}
+            () = self.stop.asked() => {}
+        }
+    }
+
+    async fn empty_cache(&self) {
+        if self.cluster.storage().is_none() || self.scenario.timeline.is_empty() || self.stop.is_asked() {
+            return;
+        }
+        tokio::select! {
+            emptied = leader_cache::empty(self.cluster, self.view, self.operator_token) => {
+                if let Err(error) = emptied {
+                    not_compared("the storage and the leader's cache", error, self.journal);
+                }
+            }
             () = self.stop.asked() => {}
         }
     }

@@ -2,6 +2,7 @@
 
 use super::attached_testbed::Attached;
 use super::seal_setup::SealSetup;
+use super::storage_setup::{self, Nodes};
 use super::{Progress, RunError};
 use crate::fault::{disk_needs, link_needs};
 use crate::snapshot_copy::CopiedCluster;
@@ -18,7 +19,7 @@ use vaultquake_cluster::bootstrap::{self, BootstrapError, CreatedResource, Forme
 use vaultquake_cluster::docker::Owner;
 use vaultquake_cluster::launch::{self, NodeSetup, StartOptions};
 use vaultquake_cluster::machine::ports::ReservedPort;
-use vaultquake_cluster::services::{Collector, Database, Installation, SealKms};
+use vaultquake_cluster::services::{Collector, Database, Installation, SealKms, StorageServer};
 use vaultquake_load::Mounts;
 use vaultquake_model::record::{Journal, RecordError, RunFolder};
 use vaultquake_model::{AttachFile, Blueprint, Event, Scenario, Seal, Server, ServerTuning};
@@ -60,6 +61,16 @@ impl BackendChoice {
             Self::Attach { .. } | Self::Copied { .. } => return None,
         };
         Some(format!("{} {} {program}", server.product, server.version))
+    }
+
+    fn nodes(&self) -> Nodes {
+        match self {
+            Self::Process { .. } => Nodes::Processes,
+            Self::Copied { .. } => Nodes::Copies,
+            Self::Docker { .. } => Nodes::Containers,
+            Self::Attach { .. } => Nodes::Attached,
+            Self::Behind { backend, .. } => backend.nodes(),
+        }
     }
 
     /// The same backend with the version that nodes have after the upgrade. An earlier version need not
@@ -122,6 +133,7 @@ impl Testbed {
         folder: &RunFolder,
         run_id: &str,
     ) -> Result<Self, RunError> {
+        storage_setup::refuse_unsupported(scenario, server, choice.nodes())?;
         let audit_by_api = server.product == "vault";
         let tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
         match choice {
@@ -233,6 +245,9 @@ impl Testbed {
         let seal = SealSetup::start(scenario, "process", server, Some(binary), folder).await?;
         let collector = reserve_collector(&scenario.blueprint)?;
         let (private, logs) = (absolute(folder.private())?, absolute(folder.logs())?);
+        let storage = storage_setup::start(scenario, server, &private).await?;
+        let storage_addresses = storage.as_ref().map(StorageServer::addresses).unwrap_or_default();
+        let tuning = &ServerTuning { storage_addresses, ..tuning.clone() };
         let setup = NodeSetup {
             disks: &disk_needs(&scenario.timeline),
             seal: seal.stanza.as_ref(),
@@ -241,6 +256,7 @@ impl Testbed {
         };
         let (cluster, ports) =
             setup.processes(binary, upgrade_to, link_needs(&scenario.timeline)).map_err(setup_failed)?;
+        let cluster = cluster.stored_in(storage);
         if let Some(stanza) = copied.and_then(|copied| copied.seal_stanza()) {
             cluster
                 .configure(stanza)

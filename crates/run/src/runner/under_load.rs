@@ -92,6 +92,7 @@ impl Run<'_> {
         self.phase(Phase::Collect, None);
         let collecting = Collecting {
             scenario,
+            cluster: cluster.as_ref(),
             nodes: &nodes,
             view: &view,
             wires: &wires,

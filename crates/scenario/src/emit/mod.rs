@@ -7,8 +7,9 @@ mod left_out;
 use crate::find_blueprint;
 use std::fmt::{Display, Write};
 use vaultquake_model::{
-    Arrivals, AuditDevice, Blueprint, ByteRate, Connections, Cut, FaultKind, HandOver, LinkFault, Load,
-    Objective, RatePlan, ResourceFault, RestoreInto, Scenario, SealKind, Shape, Share, Span, Step, Target,
+    Arrivals, AuditDevice, Between, Blueprint, ByteRate, Connections, Cut, FaultKind, HandOver, LinkFault,
+    Load, Objective, RatePlan, ResourceFault, RestoreInto, Scenario, SealKind, Shape, Share, Span, Step,
+    Target,
 };
 
 /// Comments for the file.
@@ -108,6 +109,12 @@ fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
     }
     if let Some(fill) = &scenario.deployment().fill {
         line("fill", &crate::validate::fill::as_written(fill));
+    }
+    if !scenario.storage().is_raft() {
+        line("storage", &scenario.storage().name());
+    }
+    if scenario.deployment().asynchronous_commit {
+        line("postgresql", &"{ synchronous_commit: off }");
     }
     if let Some(seed) = scenario.seed {
         line("seed", &seed);
@@ -228,7 +235,7 @@ fn step_words(step: &Step) -> Vec<String> {
 }
 
 fn link_words(link: &LinkFault, word: &mut impl FnMut(&str, &dyn Display)) {
-    if link.between.clients() {
+    if link.between != Between::Peers {
         word("between", &link.between.name());
     }
     let impairment = &link.impairment;

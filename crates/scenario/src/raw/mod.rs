@@ -61,6 +61,14 @@ pub(super) struct RawScenario {
     #[serde(default)]
     #[schemars(with = "Option<String>", extend("enum" = ["shamir", "transit", "awskms", "static"]))]
     pub seal: Option<Text>,
+    /// Where the nodes keep their data. For `postgresql` and `consul`, one such server is started beside the cluster; the
+    /// timeline calls it `storage`. Defaults to `raft`. `--storage` overrides it.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["raft", "postgresql", "consul"]))]
+    pub storage: Option<Text>,
+    /// Settings of PostgreSQL as the storage.
+    #[serde(default)]
+    pub postgresql: Option<RawPostgresql>,
     /// Audit devices that replace those of the blueprint. For a device of kind `socket`, a collector is started beside the
     /// cluster; the timeline calls it `collector`.
     #[serde(default)]
@@ -169,6 +177,16 @@ impl RawPaths {
             Self::Several(paths) => paths,
         }
     }
+}
+
+/// Settings of PostgreSQL as the storage.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ synchronous_commit: off }`")]
+#[schemars(rename = "postgresql")]
+pub(super) struct RawPostgresql {
+    /// With `off`, PostgreSQL acknowledges a commit before it has written it. Its default is `on`.
+    #[schemars(with = "String", extend("enum" = ["on", "off"]))]
+    pub synchronous_commit: Text,
 }
 
 /// The alerts that must fire, and how their waiting times are scaled.

@@ -108,9 +108,10 @@ pub(crate) struct RawOptions {
     #[schemars(with = "Option<String>")]
     pub by: Option<Text>,
     /// For faults that cut the network: `peers` cuts nodes off from each other, and clients still reach all of them;
-    /// `clients` cuts clients off from the node; `both` does both. Defaults to `peers`.
+    /// `clients` cuts clients off from the node; `both` does both. For `isolate`, `storage` cuts the node off from
+    /// PostgreSQL or Consul. Defaults to `peers`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["peers", "clients", "both"]))]
+    #[schemars(with = "Option<String>", extend("enum" = ["peers", "clients", "both", "storage"]))]
     pub between: Option<Text>,
     /// For faults that cut the network: `black-hole` drops all traffic silently, `reject` resets and refuses connections.
     /// Defaults to `black-hole`.

@@ -55,7 +55,9 @@ fn weaker_than(step: &Step) -> Vec<Step> {
     let kind = match step.fault {
         FaultKind::Kill => Some(FaultKind::Stop),
         FaultKind::Stop | FaultKind::Restart if step.target == Target::Leader => Some(FaultKind::StepDown),
-        FaultKind::Isolate if matches!(step.target, Target::Leader | Target::Follower) => {
+        FaultKind::Isolate
+            if matches!(step.target, Target::Leader | Target::Follower) && !step.disturbs_storage() =>
+        {
             Some(FaultKind::CannotSpeak)
         }
         _ => None,

@@ -1,5 +1,6 @@
 //! Checks network faults: options that the kind supports, quantities that can be measured, existing nodes.
 
+use super::storage;
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
 use crate::yaml::{Text, shorten};
@@ -53,24 +54,32 @@ pub(crate) fn check(
         _ => return Some(None),
     };
     if fault == FaultKind::Degrade {
-        if aim.value.is("kms") {
-            return kms_takes(checker, raw).then_some(None);
+        if let Some(service) = slowed_service(given) {
+            return service_takes(checker, raw, service).then_some(None);
         }
         let impairment = impairment(checker, line)?;
         return Some(Some(LinkFault { shape, between: Between::Peers, impairment, flap: None }));
     }
     let (between, cut, flap) = (between(checker, raw, fault), how(checker, raw), flap(checker, raw));
+    let between = storage::links(checker, raw, (fault, aim.value.is("storage")), between?);
     let impairment = Impairment { cut: Some(cut?), ..Impairment::default() };
     Some(Some(LinkFault { shape, between: between?, impairment, flap: flap? }))
 }
 
-/// The link to the KMS is not part of the network between nodes. It can only be slowed.
-fn kms_takes(checker: &mut ErrorCollector, raw: &RawOptions) -> bool {
+/// The service beside the cluster that a `degrade` aims at, if it aims at one.
+pub(crate) fn slowed_service(given: &RawFault) -> Option<&'static str> {
+    ["kms", "storage"]
+        .into_iter()
+        .find(|service| given.kind == FaultKind::Degrade && given.aim.value.is(service))
+}
+
+/// The link to a service is not part of the network between nodes. It can only be slowed.
+fn service_takes(checker: &mut ErrorCollector, raw: &RawOptions, service: &str) -> bool {
     let mut fits = true;
     for (key, text) in [("spread", &raw.spread), ("loss", &raw.loss), ("bandwidth", &raw.bandwidth)] {
         if let Some(text) = text {
             let help = "set only the delay, such as `delay: 1s`";
-            checker.error(text, format!("`degrade: kms` takes no `{key}`"), help);
+            checker.error(text, format!("`degrade: {service}` takes no `{key}`"), help);
             fits = false;
         }
     }
@@ -91,7 +100,8 @@ pub(crate) fn delay(checker: &mut ErrorCollector, text: &Text, cut: &str) -> Opt
 
 fn between(checker: &mut ErrorCollector, raw: &RawOptions, fault: FaultKind) -> Option<Between> {
     let Some(text) = &raw.between else { return Some(Between::default()) };
-    let known = [Between::Peers, Between::Clients, Between::Both].map(|between| (between.name(), between));
+    let known = [Between::Peers, Between::Clients, Between::Both, Between::Storage]
+        .map(|between| (between.name(), between));
     let between = checker.one_of(text, "kind of link", known)?;
     if between.clients() && matches!(fault, FaultKind::Bridge | FaultKind::Ring | FaultKind::Partition) {
         let help = "to cut off clients, use `isolate`";

@@ -19,5 +19,6 @@ pub(crate) mod random;
 pub(crate) mod resource_fault;
 pub(crate) mod seal;
 pub(crate) mod service_level;
+pub(crate) mod storage;
 pub(crate) mod target;
 pub(crate) mod timeline;

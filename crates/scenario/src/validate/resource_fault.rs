@@ -34,13 +34,14 @@ pub(crate) fn check(
         FaultKind::FillAudit => ResourceFault::FullDisk(Disk::Audit),
         FaultKind::FillData => ResourceFault::FullDisk(Disk::Data),
         FaultKind::Disconnect => ResourceFault::NoNetwork,
-        FaultKind::Degrade if given.aim.value.is("kms") => {
+        FaultKind::Degrade => {
+            let Some(service) = link::slowed_service(given) else { return Some(None) };
             let Some(text) = &raw.delay else {
                 let help = "add the delay, such as `delay: 1s`";
-                checker.error(line, "`degrade: kms` needs `delay`", help);
+                checker.error(line, format!("`degrade: {service}` needs `delay`"), help);
                 return None;
             };
-            ResourceFault::SlowAnswers { delay: link::delay(checker, text, "pause: kms")? }
+            ResourceFault::SlowAnswers { delay: link::delay(checker, text, &format!("pause: {service}"))? }
         }
         FaultKind::SlowDisk => {
             let Some(text) = &raw.writes else { return needs("writes", "20/s") };

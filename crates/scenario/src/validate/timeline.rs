@@ -333,6 +333,8 @@ fn no_overlap(checker: &mut ErrorCollector, placed: &[(&Spanned<RawStep>, Step)]
             "the start of the other is not known in advance; let this one wait too, with `when: whole`"
         } else if earlier.target == Target::Each {
             "the end of `each` is not known in advance; put it last, or in a separate scenario"
+        } else if earlier.target == Target::Storage || later.target == Target::Storage {
+            "a fault of the storage affects every node; start the next fault after its end"
         } else if earlier.fault.is_of_links() || later.fault.is_of_links() {
             "a network fault affects every node; start the next fault at least 5s after its end"
         } else {
@@ -351,8 +353,10 @@ fn overlap(a: &Step, b: &Step) -> bool {
     if a.fault.is_of_credentials() || b.fault.is_of_credentials() {
         return false;
     }
-    // A service beside the cluster and the cluster itself may be disturbed at the same time, but each only once.
-    if (a.target.is_external_service() || b.target.is_external_service()) && a.target != b.target {
+    // A service beside the cluster and the cluster itself may be disturbed at the same time, but each only once. The
+    // storage counts as part of the cluster, because no node can be healed without it.
+    let is_beside = |step: &Step| step.target.is_external_service() && step.target != Target::Storage;
+    if (is_beside(a) || is_beside(b)) && a.target != b.target {
         return false;
     }
     // A network fault affects the links of every node, and no other fault may disturb its proof.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 use vaultquake_cluster::backend::{Ability, Capability, capabilities};
-use vaultquake_model::{Scenario, SealKind, Span, Step, Suite, SuiteBackend};
+use vaultquake_model::{Scenario, SealKind, Span, Step, Storage, Suite, SuiteBackend};
 use vaultquake_run::fault::{link_needs, of_step};
 
 /// The backend that can run the scenario, `process` if possible, and the requirements as text.
@@ -27,7 +27,8 @@ pub fn requirements(scenario: &Scenario) -> (SuiteBackend, Vec<String>) {
         (in_containers, "--backend docker"),
         (as_root, "root"),
         (by_packet, "nftables"),
-        (scenario.uses_a_database(), "PostgreSQL"),
+        (scenario.uses_a_database() || scenario.storage() == Storage::Postgresql, "PostgreSQL"),
+        (scenario.storage() == Storage::Consul, "Consul, --server vault"),
         (scenario.alerts.is_some(), "Prometheus"),
         (scenario.blueprint.seal.kind == SealKind::AwsKms, "moto_server"),
     ];

@@ -6,7 +6,7 @@ use crate::backend::node_config::NodeAddresses;
 use crate::backend::node_folders::{self, NodeFolder, NodeServices, PreparedNodes};
 use crate::backend::{
     Ability, Cluster, ClusterError, DataDir, FaultEvidence, LinkNeeds, Links, Node, NodeFiles, SealStanza,
-    Signal, UnexpectedExit, capabilities,
+    SharedStorage, Signal, UnexpectedExit, capabilities,
 };
 use crate::machine::{ChildProcess, describe, poll_until};
 use async_trait::async_trait;
@@ -58,6 +58,7 @@ pub struct ProcessCluster {
     binary: PathBuf,
     upgrade_to: Option<PathBuf>,
     guard: Option<StartGuard>,
+    storage: Option<Box<dyn SharedStorage>>,
 }
 
 struct Slot {
@@ -116,11 +117,17 @@ impl ProcessCluster {
         let pids = Arc::new(move || ids.iter().zip(held.iter()).filter_map(running).collect());
         let links = NodeLinks::start(fronts, &own_ports, pids)?;
         let ProcessOptions { binary, upgrade_to, .. } = options;
-        Ok(Self { nodes, slots, links, ca_file, ca, binary, upgrade_to, guard: None })
+        Ok(Self { nodes, slots, links, ca_file, ca, binary, upgrade_to, guard: None, storage: None })
     }
 
     pub fn guarded_by(self, guard: StartGuard) -> Self {
         Self { guard: Some(guard), ..self }
+    }
+
+    /// Lets the cluster own the storage that the configuration of its nodes names.
+    #[doc(hidden)]
+    pub fn stored_in(self, storage: Option<impl SharedStorage + 'static>) -> Self {
+        Self { storage: storage.map(|storage| Box::new(storage) as _), ..self }
     }
 
     /// Adds a stanza to the configuration of every node.
@@ -235,7 +242,15 @@ impl Cluster for ProcessCluster {
     }
 
     fn store(&self, id: &NodeId) -> Option<DataDir> {
-        Some(self.slot(id).ok()?.1.folder.store(id))
+        Some(self.slot(id).ok()?.1.folder.store(id)).filter(|_| self.storage.is_none())
+    }
+
+    fn storage(&self) -> Option<&dyn SharedStorage> {
+        self.storage.as_deref()
+    }
+
+    fn trouble(&self) -> Option<String> {
+        self.storage()?.trouble()
     }
 
     fn ca_file(&self) -> Option<&Path> {
@@ -243,7 +258,10 @@ impl Cluster for ProcessCluster {
     }
 
     fn files(&self, id: &NodeId) -> NodeFiles {
-        self.slot(id).map(|(_, slot)| slot.folder.files()).unwrap_or_default()
+        let files = self.slot(id).map(|(_, slot)| slot.folder.files()).unwrap_or_default();
+        // Shared data counts as that of the first node, so that it is searched once.
+        let shared = self.storage().filter(|_| self.nodes[0].id == *id).map(SharedStorage::data);
+        NodeFiles { data: shared.or(files.data), ..files }
     }
 
     async fn ended(&self, id: &NodeId) -> Option<String> {
@@ -399,7 +417,8 @@ impl Cluster for ProcessCluster {
     }
 
     fn pids(&self) -> Vec<u32> {
-        self.slots.iter().filter_map(Slot::pid).collect()
+        let of_storage = self.storage().into_iter().flat_map(SharedStorage::pids);
+        self.slots.iter().filter_map(Slot::pid).chain(of_storage).collect()
     }
 
     async fn shut_down(&self) {
@@ -411,6 +430,9 @@ impl Cluster for ProcessCluster {
         }
         if let Some(links) = &self.links {
             links.shut_down().await;
+        }
+        if let Some(storage) = &self.storage {
+            storage.shut_down().await;
         }
     }
 }

@@ -14,7 +14,7 @@ use process::{Instance, SUPERUSER};
 use rand::RngExt;
 use rustix::process::Signal;
 use session::{Session, try_login};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
@@ -63,9 +63,20 @@ impl Database {
         private: &Path,
         gateway: Option<Ipv4Addr>,
     ) -> Result<Self, PostgresError> {
+        Self::start_with(installation, private, gateway, Vec::new()).await
+    }
+
+    /// The same with further settings, each as `name=value`.
+    pub(super) async fn start_with(
+        installation: &Installation,
+        private: &Path,
+        gateway: Option<Ipv4Addr>,
+        settings: Vec<String>,
+    ) -> Result<Self, PostgresError> {
         tracing::info!("starting PostgreSQL");
         let (password, server_password) = (secret(), secret());
-        let instance = Instance::make(installation, private, gateway, &password).await?;
+        let mut instance = Instance::make(installation, private, gateway, &password).await?;
+        instance.settings = settings;
         let port = instance.port();
         let mut operator = Config::new();
         operator
@@ -119,6 +130,30 @@ impl Database {
 
     pub fn server_access(&self) -> &ServerAccess {
         &self.server
+    }
+
+    /// Where a database that we started listens.
+    pub(super) fn address(&self) -> SocketAddr {
+        SocketAddr::from((Ipv4Addr::LOCALHOST, self.operator.get_ports()[0]))
+    }
+
+    /// The URL with the server's credentials, for a proxy at `address` or for the database itself.
+    pub(super) fn url_at(&self, address: SocketAddr) -> String {
+        let ServerAccess { username, password, .. } = &self.server;
+        format!("postgresql://{username}:{password}@{address}/{NAME}?sslmode=disable")
+    }
+
+    /// Runs a query with this URL.
+    pub(super) async fn query_at(&self, address: SocketAddr) -> Result<(), String> {
+        match try_login(&self.url_at(address).parse().map_err(|error| reason(&error))?).await {
+            Login::Worked => Ok(()),
+            Login::Refused(why) | Login::Unclear(why) => Err(why),
+        }
+    }
+
+    /// The id of its first process, while that runs.
+    pub(super) async fn pid(&self) -> Option<u32> {
+        self.own.as_ref()?.lock().await.pid()
     }
 
     pub(super) fn operator_config(&self) -> Config {

@@ -3,7 +3,7 @@
 use super::data_dir::DataDir;
 use super::wheel;
 use crate::machine::ports::{self, ReservedPort};
-use crate::machine::{ChildProcess, describe, poll_until};
+use crate::machine::{ChildProcess, describe, poll_until, process_tree};
 use crate::services::{Installation, PostgresError};
 use rustix::process::Signal;
 use std::fs::{self, File, OpenOptions};
@@ -28,6 +28,8 @@ pub(crate) struct Instance {
     log: PathBuf,
     listen: Vec<IpAddr>,
     port: ReservedPort,
+    /// Each as `name=value`. They replace our defaults.
+    pub settings: Vec<String>,
     home: DataDir,
 }
 
@@ -53,7 +55,7 @@ impl Instance {
             ports::reserve(1).map_err(|error| PostgresError::failed("reserve a port", error))?.remove(0);
         let listen = [Some(Ipv4Addr::LOCALHOST), gateway].into_iter().flatten().map(IpAddr::from).collect();
         let log = private.join("postgres.log");
-        let mut instance = Self { process: None, programs, log, listen, port, home };
+        let mut instance = Self { process: None, programs, log, listen, port, settings: Vec::new(), home };
         instance.init(password).await?;
         Ok(instance)
     }
@@ -116,10 +118,8 @@ impl Instance {
 
     /// Starts the database. The caller has to check that it responds.
     pub fn start(&mut self) -> Result<u32, PostgresError> {
-        if let Some(process) = self.process.as_mut()
-            && process.ended().is_none()
-        {
-            return Ok(process.pid());
+        if let Some(pid) = self.pid() {
+            return Ok(pid);
         }
         let listen: Vec<String> = self.listen.iter().map(IpAddr::to_string).collect();
         let settings = [
@@ -136,7 +136,7 @@ impl Instance {
         ];
         let failed = |error: io::Error| PostgresError::failed("start it", error);
         let mut command = self.command("postgres").map_err(failed)?;
-        for setting in &settings {
+        for setting in settings.iter().chain(&self.settings) {
             command.arg("-c").arg(setting);
         }
         // If we die, SIGQUIT lets it end its own children and release its shared memory.
@@ -144,6 +144,11 @@ impl Instance {
         let pid = process.pid();
         self.process = Some(process);
         Ok(pid)
+    }
+
+    /// The process id, while the process runs.
+    pub fn pid(&mut self) -> Option<u32> {
+        self.process.as_mut().and_then(|process| process.ended().is_none().then(|| process.pid()))
     }
 
     /// How the process ended; `None` while it runs.
@@ -181,6 +186,8 @@ impl Instance {
 
 impl Drop for Instance {
     fn drop(&mut self) {
+        // Paused children would stay for ever.
+        let _ = self.pid().map(process_tree::resume);
         let Some(process) = self.process.as_mut() else { return };
         // First a clean shutdown, so that it releases its shared memory. Then SIGKILL, in case it still runs.
         let _ = process.signal(Signal::INT);

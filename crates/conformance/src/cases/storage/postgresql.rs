@@ -6,6 +6,7 @@ use crate::{
 use rustix::process::Signal;
 use serde_json::json;
 use std::time::Duration;
+use vaultquake_cluster::services::tables_of_vault;
 
 const SOON: Duration = Duration::from_secs(30);
 
@@ -114,22 +115,13 @@ async fn stanza(ctx: &CaseContext, password: Option<&str>) -> Checked<String> {
     if ctx.is_vault() {
         // With Vault, the operator must create the tables, as its document says. OpenBao creates them itself.
         let session = database.session().await.map_err(CaseError::broken)?;
-        session.execute(&tables_of_vault(&table, &access.username)).await.map_err(CaseError::broken)?;
+        let tables = tables_of_vault(&table, &format!("{table}_ha"), &access.username);
+        session.execute(&tables).await.map_err(CaseError::broken)?;
     }
     Ok(format!(
         "storage \"postgresql\" {{\n  connection_url = {url:?}\n  ha_enabled = true\n  table = \"{table}\"\n  \
          ha_table = \"{table}_ha\"\n  max_parallel = 4\n}}"
     ))
-}
-
-fn tables_of_vault(table: &str, owner: &str) -> String {
-    format!(
-        "CREATE TABLE {table} (parent_path TEXT COLLATE \"C\" NOT NULL, path TEXT COLLATE \"C\", key TEXT COLLATE \"C\", \
-         value BYTEA, PRIMARY KEY (path, key)); CREATE INDEX ON {table} (parent_path); CREATE TABLE {table}_ha (ha_key \
-         TEXT COLLATE \"C\" NOT NULL PRIMARY KEY, ha_identity TEXT COLLATE \"C\" NOT NULL, ha_value TEXT COLLATE \"C\", \
-         valid_until TIMESTAMP WITH TIME ZONE NOT NULL); ALTER TABLE {table} OWNER TO \"{owner}\"; \
-         ALTER TABLE {table}_ha OWNER TO \"{owner}\""
-    )
 }
 
 async fn active(ctx: &CaseContext, stanza: &str) -> Checked<(InitialisedServer, CaseContext)> {

@@ -1,0 +1,19 @@
+name: consul-leader-cut-off
+summary: >-
+  The leader gets no more responses from Consul, but clients and nodes still reach it. Another node takes over, and no
+  acknowledged write is lost.
+blueprint: consciousness
+storage: consul
+# The document promises no time for a failover.
+objectives:
+  - { id: failover.mttr, target: "<= 60 s", source: this scenario }
+load:
+  - { workload: kv2.read, route: any, rate: 20/s }
+  - { workload: kv2.write, route: leader, rate: 10/s }
+steady: 5s
+timeline:
+  - { at: 0s, isolate: leader, between: storage, heal_after: 60s }
+recovery: { within: 60s }
+abort_when: { outage: 90s }
+expect: [failover.mttr, no-lost-writes, single-leader]
+tags: [storage]
