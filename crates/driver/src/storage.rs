@@ -9,6 +9,9 @@ use vaultquake_run::runner::BackendChoice;
 /// Why `--storage` does not fit the other options.
 pub fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
     match (options.storage?, options.backend) {
+        _ if !options.config.is_empty() => {
+            Some("the configuration names the storage: remove --storage or --config")
+        }
         (_, Backend::Attach | Backend::Kubernetes) => {
             Some("an existing cluster keeps its storage: remove --storage")
         }
@@ -18,7 +21,12 @@ pub fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
 
 /// Puts the scenario on the storage that `--storage` names. The run refuses what does not work there.
 pub fn apply(options: &RunOptions, scenario: &mut Scenario, note: &mut dyn FnMut(&str)) {
-    if options.storage.is_some_and(|storage| scenario.use_storage(storage)) {
+    if options.storage.is_some() && scenario.deployment().config.is_some() {
+        note(&format!(
+            "{}: --storage is not used, because its configuration names the storage",
+            scenario.name
+        ));
+    } else if options.storage.is_some_and(|storage| scenario.use_storage(storage)) {
         note(&format!("{}: its settings of Raft have no effect on {}", scenario.name, scenario.storage()));
     }
 }

@@ -7,7 +7,7 @@ use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use crate::validate::seal;
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Overruled, Replaced};
-use vaultquake_model::{Blueprint, ConfigOption, ConfigValue, Scenario, SealKind, ServerConfig};
+use vaultquake_model::{Blueprint, ConfigOption, ConfigValue, Scenario, SealKind, ServerConfig, Storage};
 
 /// The stand-in for its seal. A transit seal works with every version and needs no other program.
 pub(crate) fn seal_kind(config: &ServerConfig) -> SealKind {
@@ -54,16 +54,23 @@ fn fit_blueprint(config: &mut ServerConfig, names_a_seal: bool, blueprint: &mut 
 pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
     let Some(mut config) = config else { return };
     const DECIDES: &str = "your configuration decides, also where it leaves the default";
+    let storage = config.options.iter().find_map(|option| match &option.value {
+        ConfigValue::Block { labels, .. } if option.is("storage") => Storage::from_name(labels.first()?),
+        _ => None,
+    });
+    let storage = storage.unwrap_or_default();
     // Unlike all other names, those of the storage's options must be in lower case.
     let multiplier = kept(config.stanza("storage"), |option| option.name == "performance_multiplier");
-    let multiplier = multiplier.and_then(|value| value.parse().ok());
+    let multiplier = multiplier.and_then(|value| value.parse().ok()).filter(|_| storage.is_raft());
     let telemetry = config.stanza("listener").iter().filter(|option| option.is("telemetry"));
     let telemetry: Vec<ConfigOption> = telemetry.flat_map(ConfigOption::options).cloned().collect();
     let open_metrics = kept(&telemetry, |option| option.is("unauthenticated_metrics_access"));
     let open_metrics = open_metrics.is_some_and(|value| is_true(&value));
 
+    let has_storage = scenario.storage() != storage && !scenario.storage().is_raft();
     let tuning = &mut scenario.server;
     for (name, is_overruled) in [
+        ("storage", has_storage),
         ("performance_multiplier", tuning.performance_multiplier.is_some_and(|own| Some(own) != multiplier)),
         ("open_metrics", tuning.open_metrics && !open_metrics),
         ("how long nodes keep metrics", tuning.metrics_retention.take().is_some()),
@@ -78,6 +85,7 @@ pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
         }
     }
     (tuning.performance_multiplier, tuning.open_metrics) = (multiplier, open_metrics);
+    tuning.deployment.storage = storage;
     tuning.deployment.config = Some(config);
 }
 
@@ -89,7 +97,7 @@ pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<(), String> {
     const OF_UPLOAD: &str = "the snapshot is uploaded, and a root token is made from your keys";
     let (blueprint, deployment) = (&mut scenario.blueprint, &mut scenario.server.deployment);
     let Some(config) = &mut deployment.config else { return Ok(()) };
-    if config.untested_storage.is_some() {
+    if !deployment.storage.is_raft() || config.untested_storage.is_some() {
         let why = "a snapshot comes from Raft storage, and this configuration has another storage; name the \
                    configuration of the cluster that the snapshot is from";
         return Err(why.to_owned());

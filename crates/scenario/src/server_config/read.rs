@@ -9,7 +9,7 @@ use crate::raw::RawScenario;
 use std::path::{Path, PathBuf};
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Replaced};
 use vaultquake_model::input::{Attribute, ConfigFile, Hcl, InputError, at_home, read_server_config};
-use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig};
+use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig, Storage};
 
 /// Ten times as many as a large configuration has.
 const OPTIONS_MAX: usize = 2_000;
@@ -102,8 +102,8 @@ fn storage(
             );
         }
     };
-    let storage = (kind == "raft").then_some(kind);
-    let options = storage.map(|_| filter(config, "storage.", &body.entries())).unwrap_or_default();
+    let storage = Storage::from_name(kind);
+    let mut options = storage.map(|_| filter(config, "storage.", &body.entries())).unwrap_or_default();
     if storage.is_none() {
         let named = format!("storage \"{}\"", shown(kind));
         config.note(Replaced, &named, "Vaultquake cannot start it, so the nodes use Raft");
@@ -116,6 +116,11 @@ fn storage(
             config.note(Added, "disable_mlock", "Vault does not start with Raft unless it is set");
         }
     }
+    if storage == Some(Storage::Postgresql) && !written(body, "ha_enabled").is_some_and(|it| is_true(&it)) {
+        options.retain(|option| !option.is("ha_enabled"));
+        config.note(Added, "storage.ha_enabled", "without it, every node would be active");
+        config.untested_storage = Some("PostgreSQL without `ha_enabled`".to_owned());
+    }
     for (of_ha, _) in for_ha {
         let named = format!("ha_storage \"{}\"", shown(of_ha));
         config.note(LeftOut, &named, "the nodes elect their leader through their storage");
@@ -123,7 +128,11 @@ fn storage(
             config.untested_storage = Some(format!("storage \"{}\" with {named}", shown(kind)));
         }
     }
-    config.options.push(ConfigOption::block("storage", vec!["raft".into()], options));
+    config.options.push(ConfigOption::block(
+        "storage",
+        vec![storage.unwrap_or_default().name().into()],
+        options,
+    ));
     Ok(())
 }
 

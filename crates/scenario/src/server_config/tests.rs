@@ -3,7 +3,7 @@
 use super::*;
 use crate::builtin::path_of;
 use crate::{Notes, as_file, load_scenario, load_scenario_with, overrides, scenario_from_text};
-use vaultquake_model::{Scenario, SealKind, ServerConfig};
+use vaultquake_model::{Scenario, SealKind, ServerConfig, Storage};
 
 const LISTENER: &str = "listener \"tcp\" {\n tls_disable = 1\n}\n";
 const RAFT: &str = "storage \"raft\" {\n path = \"/data\"\n}\n";
@@ -61,6 +61,19 @@ fn a_seal_gets_a_stand_in_only_where_a_server_would_read_it() {
     assert_eq!(kind("telemetry { seal \"awskms\" { } }"), SealKind::Shamir);
     let refused = scenario("recovery/total-loss", &[RAFT, LISTENER, "seal \"gcpckms\" { }"]).unwrap_err();
     assert!(refused.contains("cannot be judged with a transit seal"), "{refused}");
+}
+
+#[test]
+fn the_file_selects_the_storage_and_another_one_is_marked_as_untested() {
+    let of = |storage: &str| {
+        let scenario = fast(&[LISTENER, storage]).0;
+        (scenario.storage(), scenario.deployment().config.as_ref().unwrap().untested_storage.is_some())
+    };
+    assert_eq!(of("backend \"consul\" { }"), (Storage::Consul, false));
+    assert_eq!(of("storage \"postgresql\" { ha_enabled = \"true\" }"), (Storage::Postgresql, false));
+    assert_eq!(of("storage \"postgresql\" { }"), (Storage::Postgresql, true));
+    assert_eq!(of("storage \"dynamodb\" { }"), (Storage::Raft, true));
+    assert_eq!(of("storage \"consul\" { }\nha_backend \"etcd\" { }"), (Storage::Consul, true));
 }
 
 #[test]
