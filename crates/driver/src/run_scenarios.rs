@@ -54,7 +54,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     check_options(options, &planned)?;
     let terminal = Console::new();
     for planned in &mut planned {
-        storage::apply(options, &mut planned.scenario, &mut |text| terminal.line(text));
+        storage::apply(options, &mut planned.scenario, &mut |text| terminal.line(text)).map_err(usage)?;
     }
     let interrupts = Interrupts::listen()?;
     check_out(&options.out).map_err(CommandError::setup)?;

@@ -8,27 +8,27 @@ use vaultquake_run::runner::BackendChoice;
 
 /// Why `--storage` does not fit the other options.
 pub fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
-    match (options.storage?, options.backend) {
-        _ if !options.config.is_empty() => {
-            Some("the configuration names the storage: remove --storage or --config")
-        }
-        (_, Backend::Attach | Backend::Kubernetes) => {
-            Some("an existing cluster keeps its storage: remove --storage")
-        }
-        _ => None,
-    }
+    let is_existing = matches!(options.backend, Backend::Attach | Backend::Kubernetes);
+    (is_existing && options.storage.is_some())
+        .then_some("an existing cluster keeps its storage: remove --storage")
 }
 
 /// Puts the scenario on the storage that `--storage` names. The run refuses what does not work there.
-pub fn apply(options: &RunOptions, scenario: &mut Scenario, note: &mut dyn FnMut(&str)) {
-    if options.storage.is_some() && scenario.deployment().config.is_some() {
-        note(&format!(
-            "{}: --storage is not used, because its configuration names the storage",
-            scenario.name
-        ));
-    } else if options.storage.is_some_and(|storage| scenario.use_storage(storage)) {
-        note(&format!("{}: its settings of Raft have no effect on {}", scenario.name, scenario.storage()));
+pub fn apply(
+    options: &RunOptions,
+    scenario: &mut Scenario,
+    note: &mut dyn FnMut(&str),
+) -> Result<(), String> {
+    let Some(storage) = options.storage.filter(|storage| *storage != scenario.storage()) else {
+        return Ok(());
+    };
+    if scenario.deployment().config.is_some() {
+        return Err(format!("your configuration decides the storage of {}: remove --storage", scenario.name));
     }
+    if scenario.use_storage(storage) {
+        note(&format!("{}: its settings of Raft have no effect on {storage}", scenario.name));
+    }
+    Ok(())
 }
 
 /// Whether PostgreSQL must be looked for, as the database or as the storage.

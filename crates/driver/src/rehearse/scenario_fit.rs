@@ -106,6 +106,9 @@ fn refusal(scenario: &Scenario, has_auto_unseal: bool, is_root: bool) -> Option<
     if scenario.deployment().fill.is_some() {
         return Some("the snapshot decides what the store holds; remove `fill`".to_owned());
     }
+    if !scenario.storage().is_raft() {
+        return Some(format!("a snapshot can be restored only into Raft, not into {}", scenario.storage()));
+    }
     let step = scenario.possible_steps().find_map(of_step);
     step.or_else(|| scenario.expect.iter().find_map(of_expected)).or_else(of_database)
 }

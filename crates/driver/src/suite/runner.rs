@@ -314,7 +314,9 @@ fn prepare_entry<'s>(
         Ok(target) => target,
         Err(why) => return Ready::Not(why.clone()),
     };
-    storage::apply(options, &mut entry.planned.scenario, &mut progress);
+    if let Err(words) = storage::apply(options, &mut entry.planned.scenario, &mut progress) {
+        return Ready::Not(SkipReason { missing: false, words });
+    }
     if let Err(words) = storage::check_consul(&entry.planned.scenario, target) {
         return Ready::Not(SkipReason { missing: true, words });
     }
