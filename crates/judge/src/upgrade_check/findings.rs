@@ -24,6 +24,11 @@ const OF_A_MOUNT: [&str; 7] = [
 /// What a server logs when a write to its audit devices fails, which a busy machine causes too.
 const AUDIT_REFUSED: &str = "audit-refused";
 
+/// What Vault says since 1.21 of a policy that has a key twice in one block.
+const KEY_TWICE: &str = "was already set";
+const REMOVE_SECOND_KEY: &str = "The policy can no longer be parsed. Remove the second key, add its values to the first, and \
+                                 write the policy again before you upgrade.";
+
 #[derive(Default)]
 pub(super) struct Findings(pub Vec<CopyFinding>);
 
@@ -175,7 +180,8 @@ fn held(
         // What was not read only seems to be gone.
         let verdict =
             if is_partial && what.ends_with("gone") { Inconclusive.min(of_removals) } else { of_removals };
-        found.add(verdict, format!("{what}: {}.", listed(&paths)), compare);
+        let advice = if what.contains(KEY_TWICE) { REMOVE_SECOND_KEY } else { compare };
+        found.add(verdict, format!("{what}: {}.", listed(&paths)), advice);
     }
     for row in &report.counts {
         // Leases end by themselves, and servers tidy up old certificates.

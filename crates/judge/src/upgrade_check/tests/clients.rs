@@ -134,12 +134,13 @@ fn a_policy_that_cannot_be_parsed_is_not_gone() {
         .things
         .iter_mut()
         .find(|resource| resource.kind == ResourceKind::Policy);
-    policy.unwrap().state = ThingState::Stuck { why: "failed to parse policy".into() };
+    policy.unwrap().state = ThingState::Stuck { why: "The argument was already set".into() };
     let report = of(&facts, &client_facts(Vec::new()), &[]).copy;
     assert_eq!(
         decisive(&report),
-        ["Still there, but the server cannot read it (failed to parse policy): shop."]
+        ["Still there, but the server cannot read it (The argument was already set): shop."]
     );
+    assert!(report.findings.iter().any(|finding| finding.advice.contains("Remove the second key")));
 }
 
 #[test]
