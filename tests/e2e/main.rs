@@ -4,6 +4,7 @@
 mod attach;
 mod attached_vault;
 mod compose;
+mod config_check;
 mod config_service;
 mod conformance;
 mod docker;
@@ -35,6 +36,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("links", links::run_all),
     ("attach", attach::run_all),
     ("conformance", conformance::run_all),
+    ("config_check", config_check::run_all),
     ("config_service", config_service::run_all),
     ("live", live::run_all),
     ("docker", docker::run_all),

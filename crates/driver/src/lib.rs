@@ -4,6 +4,7 @@
 //! Internal: the library is the crate `vaultquake`.
 
 pub mod attach;
+pub mod check_config;
 mod client_programs;
 pub mod conform;
 pub mod doctor;

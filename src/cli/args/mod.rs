@@ -1,5 +1,6 @@
 //! The command line as users type it.
 
+mod check;
 mod convert;
 mod kube;
 mod rehearse;
@@ -42,6 +43,8 @@ pub enum Command {
     Run(Box<RunArgs>),
     /// Rehearse an upgrade or a change on a copy of your own cluster, in a sandbox without a network
     Rehearse(Box<RehearseArgs>),
+    /// Say what will go wrong with a server configuration, without starting a server
+    Check(check::CheckArgs),
     /// Check scenarios and other files, and show their plans without running them
     Validate(ValidateArgs),
     /// List the built-in scenarios and their requirements; `copy` writes one to edit

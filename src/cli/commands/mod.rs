@@ -21,7 +21,7 @@ use vaultquake_cluster::machine;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::outln;
-use vaultquake_driver::{attach, conform, rehearse, remote_runner, shrink, write_reports};
+use vaultquake_driver::{attach, check_config, conform, rehearse, remote_runner, shrink, write_reports};
 use vaultquake_scenario as scenario;
 
 pub fn dispatch(command: Command) -> Exit {
@@ -39,6 +39,7 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Conform(args) => conform::conform(&args.into()),
         Command::Rehearse(args) => rehearse::rehearse(&(*args).into()),
         Command::Sandbox { inside } => rehearse::sandbox(inside),
+        Command::Check(args) => check_config::check(&args.into()).unwrap_or_else(CommandError::report),
         Command::Validate(args) => validate::validate(&args),
         Command::Scenarios(args) => scenarios::scenarios(&args),
         Command::Recheck { run } => recheck::print_verdict(&run, write_reports::recheck),

@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Crates that only work on saved data, and the modules in them that read it.
-const PURE: [&str; 3] = ["judge", "report", "model"];
+const PURE: [&str; 4] = ["judge", "report", "model", "configcheck"];
 const READERS: [&str; 3] = ["model::input", "model::record", "model::secret_scan"];
 const LIVE: [&str; 7] =
     ["std::net", "std::process", "std::thread", "std::fs", "Instant", "SystemTime", "Timestamp::now"];

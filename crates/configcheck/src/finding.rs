@@ -1,0 +1,117 @@
+//! The result of a check.
+
+use std::path::{Path, PathBuf};
+
+/// The worst come first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Severity {
+    /// The server does not start, or cannot be initialised or unsealed.
+    Error,
+    /// The server runs, but not as the file says, or an outage is waiting.
+    Warning,
+    /// Good to know. It does not count as a problem.
+    Note,
+}
+
+impl Severity {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Error => "error",
+            Self::Warning => "warning",
+            Self::Note => "note",
+        }
+    }
+}
+
+macro_rules! codes {
+    ($($code:ident $name:literal,)*) => {
+        /// The kind of a finding. Pipelines match its name, so a name never changes.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Code { $($code),* }
+
+        impl Code {
+            pub const ALL: &[Self] = &[$(Self::$code),*];
+
+            pub fn name(self) -> &'static str {
+                match self { $(Self::$code => $name),* }
+            }
+        }
+    };
+}
+
+codes! {
+    Syntax "syntax",
+    ByteOrderMark "byte-order-mark",
+    SetTwice "set-twice",
+    Overridden "overridden",
+    Misplaced "misplaced",
+    UnknownOption "unknown-option",
+    UnsupportedOption "unsupported-option",
+    UnsupportedType "unsupported-type",
+    BadValue "bad-value",
+    Missing "missing",
+    MlockUnset "mlock-unset",
+    Conflict "conflict",
+    BadAddress "bad-address",
+    NoRetryJoin "no-retry-join",
+    SlowFailover "slow-failover",
+    NoHighAvailability "no-high-availability",
+    SingleAuditDevice "single-audit-device",
+    AuditCanBlock "audit-can-block",
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Finding {
+    pub code: Code,
+    pub severity: Severity,
+    pub file: PathBuf,
+    /// Counted from 1. What is missing has the line of the block that lacks it.
+    pub line: usize,
+    pub what: String,
+    pub mend: String,
+    /// The built-in scenario that shows it.
+    pub scenario: Option<&'static str>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Checked {
+    /// The worst come first.
+    pub findings: Vec<Finding>,
+    /// What the files cannot show, and why.
+    pub unknown: Vec<String>,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Place<'c> {
+    pub path: &'c Path,
+    pub line: usize,
+}
+
+impl std::fmt::Display for Place<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}:{}", self.path.display(), self.line)
+    }
+}
+
+impl Checked {
+    pub(crate) fn add(
+        &mut self,
+        severity: Severity,
+        code: Code,
+        at: Place,
+        what: impl Into<String>,
+        mend: impl Into<String>,
+    ) -> &mut Finding {
+        let (index, file, what, mend) = (self.findings.len(), at.path.to_owned(), what.into(), mend.into());
+        self.findings.push(Finding { code, severity, file, line: at.line, what, mend, scenario: None });
+        &mut self.findings[index]
+    }
+
+    pub(crate) fn error(&mut self, code: Code, at: Place, what: impl Into<String>, mend: impl Into<String>) {
+        self.add(Severity::Error, code, at, what, mend);
+    }
+
+    pub(crate) fn warn(&mut self, code: Code, at: Place, what: impl Into<String>, mend: impl Into<String>) {
+        self.add(Severity::Warning, code, at, what, mend);
+    }
+}

@@ -1,0 +1,32 @@
+//! The rules. Their cases in `tests/cases.txt` also run on real servers.
+
+mod addresses;
+mod audit;
+mod availability;
+mod names;
+mod repeats;
+mod startup;
+mod values;
+
+use crate::finding::Checked;
+use crate::stanza::Config;
+
+pub const ALL: [fn(&Config, &mut Checked); 17] = [
+    repeats::options,
+    repeats::stanzas,
+    repeats::across_files,
+    names::options,
+    names::types,
+    values::kinds,
+    values::lease_ttls,
+    startup::storage,
+    startup::listeners,
+    startup::seals,
+    startup::mlock,
+    addresses::listeners,
+    addresses::advertised,
+    addresses::joins,
+    availability::raft,
+    availability::other_storage,
+    audit::devices,
+];

@@ -1,0 +1,163 @@
+//! Options that the server ignores, and types that it does not have.
+
+use crate::finding::{Checked, Code};
+use crate::options::{self, Known, OF_EVERY_STORAGE, Section};
+use crate::release::Release;
+use crate::stanza::{Config, Setting, Stanza, nearest, quoted};
+
+/// No storage, seal or registration has an option of these names.
+const NEVER_UNLISTED: [&str; 11] = [
+    "storage",
+    "listener",
+    "seal",
+    "telemetry",
+    "service_registration",
+    "retry_join",
+    "ui",
+    "api_addr",
+    "disable_mlock",
+    "default_lease_ttl",
+    "max_lease_ttl",
+];
+
+/// Names that many blocks have, so they do not show which block was meant.
+const COMMON: [&str; 6] = ["path", "address", "type", "token", "role", "tls_ca_file"];
+
+const ENTERPRISE: &str = "only Vault Enterprise has it; for that edition, add `+ent` to the version";
+
+pub fn options(config: &Config, checked: &mut Checked) {
+    for stanza in &config.stanzas {
+        let is_storage = stanza.name.ends_with("storage");
+        for setting in stanza.settings() {
+            let is_read = match stanza.section {
+                Section::Unlisted => !NEVER_UNLISTED.contains(&setting.key),
+                _ if is_storage && OF_EVERY_STORAGE.contains(&setting.key) => true,
+                section => options::find(section, setting.key, config.release).is_some(),
+            };
+            // Without a type, the block is refused as a whole.
+            if !is_read && (stanza.kind().is_some() || !needs_type(stanza)) {
+                ignored(stanza, setting, config, checked);
+            }
+        }
+        if let (Section::Unlisted, Some(kind), true) =
+            (stanza.section, stanza.kind(), stanza.name != "plugin")
+        {
+            let (name, kind) = (stanza.name, quoted(&kind));
+            checked
+                .unknown
+                .push(format!("whether the options of the {name} {kind} are right ({})", stanza.at));
+        }
+    }
+}
+
+fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Checked) {
+    let (release, section, name) = (config.release, stanza.section, quoted(setting.key));
+    let named: Vec<Known> = options::all().filter(|known| known.name == setting.key).collect();
+    let is_used = |section| {
+        !matches!(section, Section::Postgres | Section::Consul)
+            || config.stanzas.iter().any(|it| it.section == section)
+    };
+    let home = named.iter().find(|known| known.servers.include(release) && is_used(known.section));
+    let of_others = named.iter().find(|known| known.section == section);
+    let here = options::all().filter(|known| known.section == section && known.servers.include(release));
+    let similar = nearest(setting.key, here.map(|known| known.name)).filter(|_| of_others.is_none());
+    let (code, what, mend) = match (home.filter(|_| !COMMON.contains(&setting.key)), similar) {
+        (Some(home), _) if similar.is_none() || section == Section::Unlisted => (
+            Code::Misplaced,
+            format!("{name} has no effect {}", section.place()),
+            format!("move it: it belongs {}", home.section.place()),
+        ),
+        (_, Some(similar)) => (
+            Code::UnknownOption,
+            format!("{release} ignores {name} here"),
+            format!("did you mean `{similar}`?"),
+        ),
+        _ if release.may_have_more() && setting.key != "audit" => {
+            return checked.unknown.push(format!("whether {release} has {name} ({})", setting.at));
+        }
+        _ => match of_others {
+            Some(known) => {
+                let (what, mend) = of_another_server(known, release);
+                (Code::UnsupportedOption, what, mend.to_owned())
+            }
+            None => {
+                let what = format!("{release} ignores {name}, which is no option {}", section.place());
+                (Code::UnknownOption, what, instead(section, setting.key).to_owned())
+            }
+        },
+    };
+    checked.warn(code, setting.at, what, mend);
+}
+
+fn of_another_server(known: &Known, release: &Release) -> (String, &'static str) {
+    let newest = Release::newest(release.is_vault);
+    let comes_later = options::find(known.section, known.name, &newest).is_some();
+    let owner =
+        if comes_later { newest.to_string() } else { Release::newest(!release.is_vault).product().into() };
+    let mend = match known.name {
+        "audit" => "remove it, and enable the device with `vault audit enable`",
+        _ if comes_later => "remove it, or upgrade",
+        _ => "remove it",
+    };
+    (format!("{release} ignores `{}`, which is an option of {owner}", known.name), mend)
+}
+
+fn instead(section: Section, key: &str) -> &'static str {
+    match (section, key) {
+        (Section::Top | Section::Raft, "autopilot" | "cleanup_dead_servers" | "min_quorum") => {
+            "remove it, and use `operator raft autopilot set-config`"
+        }
+        (Section::Top, "replication" | "reporting" | "sentinel" | "kms_library" | "enable_multiseal") => {
+            ENTERPRISE
+        }
+        (Section::Audit, _) => "move it into `options { … }`",
+        _ => "remove it",
+    }
+}
+
+fn needs_type(stanza: &Stanza) -> bool {
+    matches!(stanza.name, "storage" | "ha_storage" | "listener" | "seal" | "service_registration" | "audit")
+}
+
+pub fn types(config: &Config, checked: &mut Checked) {
+    let release = config.release;
+    for stanza in config.stanzas.iter().filter(|stanza| needs_type(stanza)) {
+        let name = stanza.name;
+        let types = options::types(name.trim_start_matches("ha_"), release);
+        let Some(kind) = stanza.kind() else {
+            let what = format!("`{name}` has no type, so the server does not start");
+            let mend =
+                format!("write `{name} \"TYPE\" {{ … }}`; in JSON, the type holds an object and no list");
+            checked.error(Code::UnsupportedType, stanza.at, what, mend);
+            continue;
+        };
+        // Vault looks the type of a storage up as it is written.
+        let written = stanza.labels.first().filter(|_| release.is_vault && name.ends_with("storage"));
+        let kind = written.map_or(kind.as_str(), |label| *label);
+        let is_plugin = name == "seal" && config.all("plugin").any(|plugin| plugin.labels == ["kms", kind]);
+        let is_replaced = matches!(name, "storage" | "ha_storage")
+            && config.last(name).is_some_and(|last| last.at.path != stanza.at.path);
+        if types.contains(&kind) || is_plugin || is_replaced {
+            continue;
+        }
+        let similar = nearest(kind, types.iter().copied());
+        let of_other_product = options::types(name, &Release::newest(!release.is_vault)).contains(&kind);
+        let mend = match similar {
+            Some(similar) => format!("did you mean `{similar}`?"),
+            None if kind.contains(['$', '{']) || release.may_have_more() && !of_other_product => {
+                checked.unknown.push(format!("whether {release} has this type of `{name}` ({})", stanza.at));
+                continue;
+            }
+            None if kind == "pkcs11" && release.is_vault => ENTERPRISE.to_owned(),
+            None if name == "seal" && !release.is_vault => {
+                "it is not built in: declare its plugin with `plugin \"kms\" \"TYPE\" { … }`".to_owned()
+            }
+            None if name == "storage" && of_other_product => {
+                "move the data to `raft` with `operator migrate`, using a server that has both".to_owned()
+            }
+            None => format!("it has {}", types.join(", ")),
+        };
+        let what = format!("{release} has no {name} of the type {}, and does not come up", quoted(kind));
+        checked.error(Code::UnsupportedType, stanza.at, what, mend);
+    }
+}

@@ -1,0 +1,93 @@
+//! Values that the server refuses.
+
+use crate::finding::{Checked, Code};
+use crate::options::{self, Kind, Section};
+use crate::stanza::{Config, Setting, Stanza};
+use serde_json::Value;
+use std::collections::HashMap;
+use vaultquake_model::input::Hcl;
+
+/// The default of both `default_lease_ttl` and `max_lease_ttl`.
+const LEASE_TTL_S: f64 = 768.0 * 3600.0;
+
+pub fn kinds(config: &Config, checked: &mut Checked) {
+    let mut placeholders = Vec::new();
+    for stanza in &config.stanzas {
+        // Of an option that is set twice, the last value counts.
+        let last: HashMap<_, _> = stanza.settings().map(|setting| (setting.key, setting.value)).collect();
+        for setting in stanza.settings().filter(|setting| last[setting.key] == setting.value) {
+            // A server looks up `{{ GetPrivateIP }}` itself.
+            let is_lookup = matches!(setting.value, Hcl::Scalar(Value::String(text)) if text.contains("Get"));
+            if setting.is_template() && !(is_lookup && setting.key.contains("addr")) {
+                placeholders.push(setting.at);
+            }
+            let Some(known) = options::find(stanza.section, setting.key, config.release) else { continue };
+            if let Some(wanted) = wanted(known.kind, stanza, setting).filter(|_| !setting.is_template()) {
+                let what = format!("the server refuses this value of `{}`", known.name);
+                checked.error(Code::BadValue, setting.at, what, format!("write {wanted}"));
+            }
+        }
+    }
+    if let Some(first) = placeholders.first() {
+        checked.unknown.push(format!(
+            "the values of placeholders, first in {first}: a server does not fill them in, so check the finished file"
+        ));
+    }
+}
+
+/// What the value should be, if it is not.
+fn wanted(kind: Kind, stanza: &Stanza, setting: Setting) -> Option<String> {
+    let is_scalar = matches!(setting.value, Hcl::Scalar(_));
+    let is_number = matches!(setting.value, Hcl::Scalar(Value::Number(_)));
+    let text = setting.text();
+    let (fits, wanted) = match kind {
+        Kind::Any if setting.key == "retry_join" => {
+            let has_blocks = setting.value.scalars().is_empty() && *setting.value != Hcl::List(Vec::new());
+            (has_blocks, "one block for each node: `retry_join { leader_api_addr = \"https://HOST:8200\" }`")
+        }
+        Kind::BareFlag => {
+            (matches!(setting.value, Hcl::Scalar(Value::Bool(_))), "`true` or `false`, without quotes")
+        }
+        Kind::Any => return None,
+        // An empty value counts as none.
+        _ if is_scalar && text.is_none() => return None,
+        Kind::Flag => (setting.flag().is_some(), "`true` or `false`"),
+        Kind::Number if setting.key == "auto_join_port" => (is_number, "a number without quotes"),
+        Kind::Number if setting.key == "performance_multiplier" => {
+            (setting.number().is_some_and(|number| number > 0), "a whole number from 1 up")
+        }
+        Kind::Number => (
+            setting.number().is_some() || is_number && stanza.section != Section::Raft,
+            "a whole number, without a unit",
+        ),
+        Kind::Duration => (setting.seconds().is_some(), "a duration such as \"90s\", \"1h30m\" or \"30d\""),
+        Kind::Text => (is_scalar, "one string"),
+        Kind::Word(_)
+            if stanza.section == Section::Listener && stanza.is_on("tls_disable") != Some(false) =>
+        {
+            return None;
+        }
+        Kind::Word(words) => {
+            let fits = text.is_some_and(|text| match stanza.section {
+                Section::Top => words.contains(&text.trim().to_lowercase().as_str()),
+                _ => words.contains(&text.as_str()),
+            });
+            return (!fits).then(|| format!("one of {}", words.join(", ")));
+        }
+    };
+    (!fits).then(|| wanted.to_owned())
+}
+
+pub fn lease_ttls(config: &Config, checked: &mut Checked) {
+    let (default, max) = (config.get("default_lease_ttl"), config.get("max_lease_ttl"));
+    let seconds = |setting: Option<Setting>| match setting.map_or(Some(0.0), Setting::seconds) {
+        Some(0.0) => Some(LEASE_TTL_S),
+        other => other,
+    };
+    if let (Some(default_s), Some(max_s), Some(setting)) = (seconds(default), seconds(max), default.or(max))
+        && default_s > max_s
+    {
+        let what = "`default_lease_ttl` is longer than `max_lease_ttl`, so the server does not start";
+        checked.error(Code::Conflict, setting.at, what, "set both; each is 768h unless it is set");
+    }
+}

@@ -1,0 +1,110 @@
+//! Every rule on edits of a sound configuration.
+
+mod cases;
+
+use crate::{Checked, Code, Release, check_texts};
+use cases::{SOUND, cases};
+use vaultquake_model::Server;
+use vaultquake_model::input::ConfigText;
+
+fn try_check(release: &str, texts: &[&str]) -> Result<Checked, &'static str> {
+    let (product, version) = release.split_once('@').unwrap();
+    let release = Release::of(&Server { product: product.into(), version: version.into() }).unwrap();
+    let file = |(text, name): (&&str, char)| ConfigText {
+        path: format!("{name}.hcl").into(),
+        text: (*text).to_owned(),
+        has_byte_order_mark: false,
+    };
+    check_texts(&texts.iter().zip('a'..).map(file).collect::<Vec<_>>(), &release)
+}
+
+fn with(release: &str, old: &str, new: &str) -> Checked {
+    try_check(release, &[&SOUND.replacen(old, new, 1)]).unwrap()
+}
+
+fn names(checked: &Checked) -> String {
+    let names = checked.findings.iter().map(|it| format!("{} {}", it.severity.name(), it.code.name()));
+    names.collect::<Vec<_>>().join(", ")
+}
+
+#[test]
+fn each_case_has_its_findings_and_no_others() {
+    let mut wrong = Vec::new();
+    for release in ["vault@1.19.0", "vault@1.21.4", "vault@2.0.1", "openbao@2.6.2", "openbao@2.7.2"] {
+        for case in cases(release) {
+            let found = names(&try_check(release, &[&case.text]).unwrap());
+            wrong.extend(
+                (found != case.findings).then(|| format!("{release} has `{found}` for {}", case.line)),
+            );
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn codes_never_change() {
+    let names: Vec<_> = Code::ALL.iter().map(|code| code.name()).collect();
+    let released = "syntax byte-order-mark set-twice overridden misplaced unknown-option unsupported-option \
+                    unsupported-type bad-value missing mlock-unset conflict bad-address no-retry-join slow-failover \
+                    no-high-availability single-audit-device audit-can-block";
+    assert!(names.join(" ").starts_with(released), "{names:?}");
+}
+
+#[test]
+fn the_mend_names_the_option_or_the_place_that_was_meant() {
+    for (old, new, line, mend) in [
+        ("#top", "api_address = \"\"", 4, "did you mean `api_addr`?"),
+        ("#listener", "disable_tls = true", 15, "did you mean `tls_disable`?"),
+        ("#listener", "cluster_addr = \"\"", 15, "did you mean `cluster_address`?"),
+        ("#top", "performance_multiplier = 1", 4, "move it: it belongs in `storage \"raft\"`"),
+        ("#top", "colour = 1", 4, "remove it"),
+    ] {
+        let found = with("vault@1.21.4", old, new).findings;
+        assert_eq!(found.iter().map(|it| (it.line, &*it.mend)).collect::<Vec<_>>(), [(line, mend)]);
+    }
+}
+
+#[test]
+fn what_the_file_cannot_show_is_unknown_and_no_finding() {
+    for (release, old, new, unknown) in [
+        ("vault@1.21.4", "api_addr", "#", "VAULT_API_ADDR"),
+        ("openbao@2.7.2", "cluster_addr", "#", "BAO_CLUSTER_ADDR"),
+        ("vault@1.21.4", "#top", "ui = \"${UI}\"", "placeholders, first in a.hcl:4"),
+        ("vault@1.21.4", "#top", "seal \"awskms\" { }", "the options of the seal `awskms`"),
+        ("vault@1.21.4+ent", "#top", "replication { }", "has `replication`"),
+        ("vault@1.21.4+ent", "#top", "seal \"pkcs11\" { }", "this type of `seal`"),
+        ("openbao@3.0.0", "#top", "colour = 1", "has `colour`"),
+        ("vault@1.20.1", "#top", "", "differs from 1.19.0, 1.21.4, 2.0.1"),
+    ] {
+        let checked = with(release, old, new);
+        assert!(checked.findings.is_empty() && checked.unknown.join("\n").contains(unknown), "{checked:?}");
+    }
+}
+
+#[test]
+fn several_files_are_one_configuration() {
+    let (first, second) = SOUND.split_at(SOUND.find("listener \"").unwrap());
+    let check = |texts: &[&str]| try_check("vault@1.21.4", texts).unwrap();
+    assert_eq!(names(&check(&[first, second])), "");
+    assert_eq!(names(&check(&[first])), "warning missing");
+    assert_eq!(names(&check(&[SOUND, "disable_mlock = false"])), "note overridden");
+    assert_eq!(names(&check(&[SOUND, second])), "error conflict");
+}
+
+#[test]
+fn other_files_are_named() {
+    let refusal = |text| try_check("vault@1.21.4", &[text]).unwrap_err();
+    assert!(refusal("path \"a\" { capabilities = [] }").contains("a policy"));
+    assert!(refusal("vault { address = \"a\" }\nlistener \"tcp\" { }").contains("an Agent"));
+}
+
+#[test]
+fn no_value_is_quoted() {
+    const SECRET: &str = "hvs.madeUpMadeUpMadeUpMadeUp";
+    let as_values = crate::options::all().map(|known| format!("{} = \"{SECRET}\"\n", known.name));
+    let all = as_values.chain([format!("{SECRET} = 1\nseal \"{SECRET}\" {{ }}\n")]).collect::<String>();
+    for marker in ["#top", "#raft", "#listener"] {
+        let checked = with("vault@1.21.4", marker, &all);
+        assert!(checked.findings.len() > 100 && !format!("{checked:?}").contains("madeUp"), "{checked:?}");
+    }
+}

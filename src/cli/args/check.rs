@@ -1,0 +1,32 @@
+//! The options of `check`.
+
+use super::path_parser;
+use clap::Args;
+use clap::builder::PossibleValuesParser;
+use std::path::PathBuf;
+use vaultquake_driver::check_config::{CheckOptions, Code};
+
+#[derive(Args)]
+#[command(after_help = "Exit codes: 0 no error or warning · 1 an error or a warning · 64 invalid arguments")]
+pub struct CheckArgs {
+    /// The HCL or JSON files and the folders of one server, as it is given them with `-config`
+    #[arg(value_parser = path_parser(), required = true)]
+    paths: Vec<PathBuf>,
+    /// Server to check for: PRODUCT@VERSION, which needs no program, PRODUCT for the program on PATH, or
+    /// PRODUCT=/path/to/binary [default: the newest known version of the product that the files mention]
+    #[arg(long)]
+    server: Option<String>,
+    /// Show findings with this code, but do not fail because of them
+    #[arg(long, value_name = "CODE", value_delimiter = ',', hide_possible_values = true)]
+    #[arg(value_parser = PossibleValuesParser::new(Code::ALL.iter().map(|code| code.name())))]
+    allow: Vec<String>,
+    /// Output format
+    #[arg(long, value_parser = ["text", "json"], default_value = "text")]
+    format: String,
+}
+
+impl From<CheckArgs> for CheckOptions {
+    fn from(CheckArgs { paths, server, allow, format }: CheckArgs) -> Self {
+        Self { paths, server, allow, json: format == "json" }
+    }
+}

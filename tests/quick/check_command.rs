@@ -1,0 +1,62 @@
+//! `check` as people and pipelines use it. The rules have their own tests, in `crates/configcheck`.
+
+use crate::program::assert_exit;
+use serde_json::Value;
+use std::fs;
+use std::process::{Command, Output};
+
+const SOUND: &str = include_str!("../../crates/configcheck/src/tests/sound.hcl");
+
+fn check(content: impl AsRef<[u8]>, arguments: &[&str]) -> (Output, String) {
+    let folder = tempfile::tempdir().unwrap();
+    fs::create_dir(folder.path().join("my conf")).unwrap();
+    fs::write(folder.path().join("my conf/vault.hcl"), content).unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_vaultquake"));
+    let output = command.current_dir(&folder).args(["check", "my conf"]).args(arguments).output().unwrap();
+    let said = String::from_utf8_lossy(&output.stdout).into_owned();
+    (output, said)
+}
+
+#[test]
+fn only_errors_and_warnings_that_are_not_allowed_fail() {
+    let (slow, slower) = (SOUND.replace("multiplier = 1", "multiplier = 5"), SOUND.replace("= 1\n", "= 9\n"));
+    for (text, arguments, code, words) in [
+        (SOUND, &[][..], 0, "No problem found for Vault 2.0.1. That server is a guess"),
+        (&slow, &[], 0, "my conf/vault.hcl:7: note[slow-failover]"),
+        (&slower, &[], 1, "see it: vaultquake run leader-kill --config 'my conf' --server vault@2.0.1\n"),
+        (&slower, &["--allow", "slow-failover", "--server", "openbao@2.7"], 0, "found for OpenBao 2.7.2.\n"),
+    ] {
+        let (output, said) = check(text, arguments);
+        assert_exit(&output, code, &[]);
+        assert!(said.contains(words), "{said}");
+    }
+}
+
+#[test]
+fn json_has_the_code_and_the_place_whatever_the_line_ends_are() {
+    let twice = SOUND.replace("#top", "disable_mlock = true");
+    let findings = |text: &str| {
+        let (output, said) = check(text, &["--server", "vault@1.21.4", "--format", "json"]);
+        assert_exit(&output, 1, &[]);
+        let report: Value = serde_json::from_str(&said).unwrap();
+        let found = report["findings"].as_array().unwrap().iter();
+        found.map(|it| format!("{} {}", it["code"].as_str().unwrap(), it["line"])).collect::<Vec<_>>()
+    };
+    assert_eq!(findings(&twice.replace('\n', "\r\n")), ["set-twice 4"]);
+    // Servers refuse the mark. The rest of the file is checked all the same.
+    assert_eq!(findings(&format!("\u{feff}{twice}")), ["byte-order-mark 1", "set-twice 4"]);
+}
+
+#[test]
+fn wrong_input_is_a_usage_error() {
+    for (text, arguments, words) in [
+        (SOUND, &["--server", "valut@1.21.4"][..], "did you mean `vault@1.21.4`"),
+        (SOUND, &["--server", "vault@1.x"], "not a version"),
+        (SOUND, &["--server", "image:vault"], "name the image's version"),
+        (SOUND, &["--allow", "slow"], "slow-failover"),
+        (SOUND, &["missing.hcl"], "no such file"),
+        ("path \"a\" { capabilities = [] }", &[], "this is a policy"),
+    ] {
+        assert_exit(&check(text, arguments).0, 64, &[words]);
+    }
+}
