@@ -80,7 +80,7 @@ async fn form_on_shared_storage(
     let access = initialise(first, seal, progress).await?;
     let (began, leader) = (Instant::now(), Client::new(&first.endpoint)?);
     unseal(&leader, &access, INIT_WITHIN).await?;
-    wait_until_active(&leader).await?;
+    wait_until_active(&leader, INIT_WITHIN).await?;
     progress.step(&format!("unseal {}", first.id), began.elapsed());
 
     let began = Instant::now();
