@@ -3,6 +3,7 @@
 
 mod attach;
 mod attached_vault;
+mod client_path;
 mod compose;
 mod config_check;
 mod config_service;
@@ -39,6 +40,7 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("config_check", config_check::run_all),
     ("config_service", config_service::run_all),
     ("live", live::run_all),
+    ("client_path", client_path::run_all),
     ("docker", docker::run_all),
     ("compose", compose::run_all),
     ("scenarios", scenarios::run_all),

@@ -28,7 +28,9 @@ impl SearchPath {
     }
 
     pub fn find(&self, name: &str) -> Option<PathBuf> {
-        find_program(name, &self.first, &self.search_path)
+        // Debian installs HAProxy and nginx there, and leaves it out of a user's PATH.
+        let of_daemons = || find_program(name, &[], "/usr/sbin".as_ref());
+        find_program(name, &self.first, &self.search_path).or_else(of_daemons)
     }
 }
 

@@ -48,7 +48,7 @@
 //!
 //! **Programs.** A client program is started anew for each operation, as a command line, a cron job or a
 //! sidecar would be. That needs no protocol with the harness, and a fault of one invocation cannot affect the
-//! next. The connection pool of a long-lived client is not measured.
+//! next. Clients that keep running are in the crate `run` (`client_path`).
 //!
 //! * A program gets the token of a tenant and nothing of the user's environment.
 //! * An exit code other than 0 says that the program gave up, not what became of its request. The outcome is

@@ -24,6 +24,7 @@ mod verdict;
 
 pub use criteria::*;
 pub use evidence::certificate::*;
+pub use evidence::client_delivery::*;
 pub use evidence::crash_log::*;
 pub use evidence::file_scan::*;
 pub use evidence::isolation_probe::*;
@@ -58,6 +59,7 @@ pub use spec::attach::*;
 pub use spec::attach_switches::{AttachSwitch, HeaderText, TLS_NOT_VERIFIED};
 pub use spec::blueprint::*;
 pub use spec::blueprint_overrides::*;
+pub use spec::client_path::*;
 pub use spec::deployment::*;
 pub use spec::fill::*;
 pub use spec::objective::*;

@@ -4,6 +4,7 @@
 
 pub mod action;
 pub mod cleanup;
+mod client_path;
 pub mod fault;
 pub mod observe;
 pub mod runner;

@@ -65,6 +65,7 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
     if let Some(fill) = &scenario.deployment().fill {
         overrides.push(format!("the store is filled with {} before the load", fill.words()));
     }
+    overrides.extend(crate::validate::client_path::differences(scenario));
     if scenario.server.open_metrics {
         let told = "metrics are given to everybody (unauthenticated_metrics_access), the server's default asks for a token";
         overrides.push(told.to_owned());

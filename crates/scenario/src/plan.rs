@@ -20,6 +20,9 @@ pub fn describe(scenario: &Scenario) -> String {
     let mut loads: Vec<String> = scenario.load.iter().map(load).collect();
     loads.extend(scenario.keys.map(|keys| format!("all loads share {keys} secrets")));
     section(&mut text, "load", loads);
+    let path = &scenario.deployment().client_path;
+    section(&mut text, "balancers", crate::emit::client_path::balancers(path));
+    section(&mut text, "clients", crate::emit::client_path::clients(path));
     section(&mut text, "timeline", timeline(scenario));
     section(&mut text, "random faults", scenario.random.as_ref().map(random).unwrap_or_default());
     let (gating, shown) = judged(scenario);

@@ -7,6 +7,7 @@ use crate::misleading_characters::name_in_errors;
 use crate::raw::step::RawStep;
 use crate::raw::{RawAbortWhen, RawRecovery, RawScenario};
 use crate::source_file::Source;
+use crate::validate::client_path;
 use crate::validate::{
     action, alert, assertion, audit, certificate, database, expect, fill, load, overrides, random, seal,
     storage, timeline,
@@ -120,6 +121,7 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario, config: Option<&Server
         scales_leases: raw.lease_ttl.is_some(),
         watches_alerts: raw.alerts.is_some(),
         changes_settings: actions.as_deref().is_none_or(changes_settings),
+        runs_clients: !raw.clients.is_empty(),
     };
     let lease_ttl = database::lease_ttl(checker, raw.lease_ttl.as_ref(), load.as_deref());
     check_steps_fit(checker, raw, blueprint.as_ref(), sealed.is_some(), audited.is_some());
@@ -127,7 +129,9 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario, config: Option<&Server
     let own_expectations = assertion::check(checker, &raw.expect.value.own, nodes);
     check_restore_into(checker, raw.recovery.as_ref(), expect.as_deref());
     let tags = tags(checker, raw);
+    let client_path = client_path::check(checker, raw, tested, recovery.as_ref().map(|it| it.within));
     let (alerts, mut server) = (alerts?, sealed.and(audited).and(server)?);
+    server.deployment.client_path = client_path?;
     server.metrics_retention = alerts.as_ref().map(|watch| Span(RETENTION.0.mul_f64(watch.scale)));
     server.deployment.fill = fill?;
     let mut scenario = Scenario {

@@ -51,7 +51,7 @@ word!(
     "route",
     json_schema!({ "type": "string", "pattern": format!("^({ROUTE})$"),
         "description": "How the node is chosen: leader, any, standby, healthy, a node id such as n2, or service:ID for \
-                        a load balancer in `services` of the attach file or a service of Kubernetes." })
+                        an entry of `balancers` or `clients`, of `services` in the attach file, or a service of Kubernetes." })
 );
 word!(
     ShareText,

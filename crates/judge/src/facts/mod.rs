@@ -16,6 +16,7 @@ mod compact_operation;
 pub mod confidence_interval;
 mod control_probe;
 mod cpu_contention;
+mod deliveries;
 #[cfg(test)]
 mod failover_tests;
 mod failovers;
@@ -47,6 +48,7 @@ mod version_order;
 pub use alerts::AlertsSeen;
 pub use compact_operation::KeyOp;
 pub use control_probe::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
+pub use deliveries::{Deliveries, deliveries};
 pub use faults::FaultFact;
 pub use file_scan::{audit_doubts, not_read, search_doubts};
 pub use forwarding::AppliedIndex;

@@ -2,9 +2,9 @@
 //!
 //! After the last heal, the load goes on for some time. If a program was served before the first fault and is never
 //! served in this time, it has not recovered. It may keep using an old address, a broken connection or an invalid
-//! token.
+//! token. `running_clients` checks the clients that run for the whole scenario.
 
-use super::{Checked, line, sentences, violation};
+use super::{Checked, line, running_clients, sentences, violation};
 use crate::facts::{Facts, LoadOps, due_within, is_served, longest_outage_ms};
 use vaultquake_model::{Operation, Phase, Verdict, ViolationCode as Code, Workload};
 
@@ -13,6 +13,14 @@ const INVOCATIONS_MIN: usize = 3;
 const EVIDENCE_MAX: usize = 3;
 
 pub fn has_data(facts: &Facts) -> bool {
+    has_running_clients(facts) || has_disturbed_programs(facts)
+}
+
+fn has_running_clients(facts: &Facts) -> bool {
+    !facts.run.info.scenario.deployment().client_path.clients.is_empty()
+}
+
+fn has_disturbed_programs(facts: &Facts) -> bool {
     programs(facts).next().is_some() && facts.disturbing_faults().next().is_some()
 }
 
@@ -25,6 +33,22 @@ fn served(ops: &[&Operation]) -> usize {
 }
 
 pub fn check(facts: &Facts) -> Checked {
+    match (has_running_clients(facts), has_disturbed_programs(facts)) {
+        (false, _) => check_programs(facts),
+        (true, false) => running_clients::check(facts),
+        (true, true) => {
+            let (running, called) = (running_clients::check(facts), check_programs(facts));
+            Checked {
+                checked: running.checked + called.checked,
+                coverage: running.coverage.max(called.coverage),
+                note: sentences([running.note, called.note]),
+                violations: [running.violations, called.violations].concat(),
+            }
+        }
+    }
+}
+
+fn check_programs(facts: &Facts) -> Checked {
     let nothing = |note: &str| Checked {
         checked: 0,
         coverage: Verdict::Inconclusive,

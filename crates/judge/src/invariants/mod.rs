@@ -35,6 +35,7 @@ mod node_agreement;
 mod pki_valid;
 mod renewal_unnoticed;
 mod retired_refused;
+mod running_clients;
 mod sealed_silent;
 mod sealed_unhealthy;
 mod served_through_every_node;

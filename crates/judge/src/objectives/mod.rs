@@ -12,6 +12,7 @@
 mod alerts;
 mod audit;
 mod availability;
+mod clients;
 mod cluster;
 mod credential_lifetimes;
 mod failover;
@@ -147,6 +148,8 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         ObjectiveId::AuditSecrecy => audit::secrecy(facts, bound),
         ObjectiveId::AuditFields => audit::fields(facts, bound),
         ObjectiveId::Alerts => alerts::judge(facts, bound),
+        ObjectiveId::ClientStaleness => clients::staleness(facts, bound),
+        ObjectiveId::ClientLostTokens => clients::lost_tokens(facts, bound),
         ObjectiveId::Quorum => quorum::judge(facts, bound),
         ObjectiveId::BackupEncrypted => audit::backups(facts, bound),
         // `service_level` judges these.

@@ -156,23 +156,14 @@ fn secret(keys: &Keyspace, number: u32) -> serde_json::Value {
 impl ProgramWork {
     fn command(&self, url: &str, number: u32) -> Command {
         let path = self.keys.below_mount(number, &name_of(number));
-        let server = self.program.server.as_deref().unwrap_or(Path::new("")).to_string_lossy();
-        let filled = |word: &String| {
-            word.replace("{mount}", self.keys.mount()).replace("{path}", &path).replace("{server}", &server)
-        };
         let program = self.program.found.as_deref().unwrap_or(Path::new(""));
         let mut command = Command::new(program);
-        command.args(self.program.command.iter().skip(1).map(filled)).current_dir(self.folder());
+        command
+            .args(self.program.arguments(self.keys.mount(), &path))
+            .current_dir(self.program.working_folder());
         self.plan.set_client_env(&mut command, url, &self.keys.tenant(number).token);
         command.env("VQ_MOUNT", self.keys.mount()).env("VQ_PATH", &path);
         command
-    }
-
-    fn folder(&self) -> &Path {
-        match self.program.folder.as_str() {
-            "" => Path::new("."),
-            folder => Path::new(folder),
-        }
     }
 }
 

@@ -18,6 +18,8 @@ pub struct ScenarioFeatures<'a> {
     pub watches_alerts: bool,
     /// Whether an action changes the settings.
     pub changes_settings: bool,
+    /// Whether `clients` lists clients that run for the whole scenario.
+    pub runs_clients: bool,
 }
 
 impl<'a> ScenarioFeatures<'a> {
@@ -31,6 +33,7 @@ impl<'a> ScenarioFeatures<'a> {
             scales_leases: scenario.lease_ttl.is_some(),
             watches_alerts: scenario.alerts.is_some(),
             changes_settings: scenario.actions.iter().any(changes_settings),
+            runs_clients: !scenario.deployment().client_path.clients.is_empty(),
         }
     }
 

@@ -132,7 +132,7 @@ criteria! {
         id: "clients-recover",
         title: "Client programs recover",
         meaning: "every client program that worked before the faults works again after them",
-        requires: &[PROGRAM_LOAD, NODE_FAULT],
+        requires: &[PROGRAM_LOAD, FAULT_OR_CLIENTS],
         depends_on_host_speed: true,
     }
     StormOver {

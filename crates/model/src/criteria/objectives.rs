@@ -297,6 +297,23 @@ criteria! {
         depends_on_host_speed: true,
         limit_from_scenario: true,
     }
+    ClientStaleness {
+        id: "client.staleness",
+        title: "Longest time that a client delivered an old secret",
+        meaning: "longest time from an acknowledged write until a client delivered that value or a newer one",
+        units: &Unit::TIMES,
+        requires: &[RUNNING_CLIENTS],
+        invalidated_by_restore: true,
+        depends_on_host_speed: true,
+    }
+    ClientLostTokens {
+        id: "client.lost-tokens",
+        title: "Tokens that a client lost",
+        meaning: "tokens that a client replaced, or that were invalid at the end; the worst client counts",
+        units: &[Unit::Count],
+        requires: &[RUNNING_CLIENTS],
+        depends_on_host_speed: true,
+    }
 }
 
 /// If the scenario shortens the time to live, `lease-expiry` judges it.

@@ -74,9 +74,19 @@ pub const DATABASE_LOAD: Precondition = Precondition {
 };
 
 pub const PROGRAM_LOAD: Precondition = Precondition {
-    is_missing: |it| it.no_workload(Workload::Program),
+    is_missing: |it| !it.runs_clients && it.no_workload(Workload::Program),
     why: "no load runs a program",
     help: "add a load such as `{ workload: program, command: [my-client], route: any, rate: 2/s }`",
+};
+
+/// A client that keeps running can also fail without a fault.
+pub const FAULT_OR_CLIENTS: Precondition =
+    Precondition { is_missing: |it| !it.runs_clients && it.no_step(hits_nodes), ..NODE_FAULT };
+
+pub const RUNNING_CLIENTS: Precondition = Precondition {
+    is_missing: |it| !it.runs_clients,
+    why: "no client runs for the whole scenario",
+    help: "add one, such as `clients: [{ id: app, program: agent, route: leader }]`",
 };
 
 pub const ENCRYPT_LOAD: Precondition = Precondition {

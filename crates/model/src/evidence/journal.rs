@@ -541,4 +541,10 @@ pub enum Event {
     },
     /// Everything was shut down, and the run is complete.
     Ended,
+
+    /// Something was seen of a client that runs for the whole scenario.
+    Client {
+        client: String,
+        seen: crate::ClientSeen,
+    },
 }

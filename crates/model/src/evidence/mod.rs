@@ -1,6 +1,7 @@
 //! What a run records: its settings, its journal, its requests, and what it saw on the nodes.
 
 pub(crate) mod certificate;
+pub(crate) mod client_delivery;
 pub(crate) mod crash_log;
 pub(crate) mod file_scan;
 pub(crate) mod isolation_probe;

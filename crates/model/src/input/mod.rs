@@ -1,6 +1,7 @@
 //! Reads the text that users give Vaultquake: keys, tokens and paths, in the formats in which people save
 //! them. Error messages say what is wrong and never quote a possible secret. Queries no server.
 
+pub mod client_path;
 mod expand_tilde;
 mod guess_content;
 mod hcl;

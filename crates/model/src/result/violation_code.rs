@@ -200,6 +200,8 @@ violation_codes! {
     InvariantId::ClientsRecover.name() => {
         /// A client program was never served again after the faults.
         ClientNotRecovered = "client-not-recovered",
+        /// A client that should run for the whole scenario ended.
+        ClientExited = "client-exited",
     }
     InvariantId::StormOver.name() => {
         /// Logins of a storm were never served.
@@ -324,6 +326,7 @@ mod tests {
         database-user-removed-after-late-renewal database-user-outlived-lease database-user-unexplained
         database-user-orphaned lease-request-rejected credentials-rejected key-version-lost
         old-key-version-used wrong-plaintext ciphertext-rejected unacknowledged-key-version
+        client-exited
         client-not-recovered storm-logins-unserved storm-leases-ended-early storm-leases-remain
         other-leases-ended serial-reused certificate-invalid crl-signature-invalid crl-lacks-revocation
         crl-has-unrequested-revocation node-not-serving retired-key-accepted failed-during-renewal

@@ -23,6 +23,8 @@ pub struct Deployment {
     /// PostgreSQL, as the storage, acknowledges a commit before it has written it (`synchronous_commit = off`).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub asynchronous_commit: bool,
+    #[serde(skip_serializing_if = "crate::ClientPath::is_empty")]
+    pub client_path: crate::ClientPath,
 }
 
 impl Deployment {

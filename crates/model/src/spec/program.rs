@@ -2,9 +2,9 @@
 
 use crate::Span;
 use serde::{Deserialize, Serialize};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-/// An external client program, run once for each operation.
+/// An external program. A load runs it once for each operation.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Program {
     /// The program and its arguments, in which `{server}`, `{mount}` and `{path}` are replaced.
@@ -24,6 +24,21 @@ pub struct Program {
     /// The path of the server on this machine, for `{server}`.
     #[serde(skip)]
     pub server: Option<PathBuf>,
+}
+
+impl Program {
+    /// The words after the first, for the secret at `path` below `mount`.
+    pub fn arguments(&self, mount: &str, path: &str) -> Vec<String> {
+        let server = self.server.as_deref().unwrap_or(Path::new("")).to_string_lossy();
+        let filled = |word: &String| {
+            word.replace("{mount}", mount).replace("{path}", path).replace("{server}", &server)
+        };
+        self.command.iter().skip(1).map(filled).collect()
+    }
+
+    pub fn working_folder(&self) -> &Path {
+        Path::new(if self.folder.is_empty() { "." } else { &self.folder })
+    }
 }
 
 /// A command that must exit with 0 before the run. Otherwise the scenario is skipped.

@@ -16,7 +16,8 @@ pub enum Route {
     /// The nodes that a Kubernetes service would route to by its readiness probe, in turn.
     Healthy,
     Node(NodeId),
-    /// A load balancer or a Kubernetes service, by its id in the attach file. Nobody knows which node responds.
+    /// A load balancer, an Agent or a Kubernetes service, by its id in the scenario or the attach file. Nobody knows which node
+    /// responds.
     Service(String),
 }
 

@@ -116,19 +116,26 @@ impl Scenario {
         self.timeline.iter().cloned().chain(drawable)
     }
 
-    /// The external programs of its loads and actions.
+    /// The external programs of its loads, actions, balancers and clients.
     pub fn programs_mut(&mut self) -> impl Iterator<Item = &mut Program> {
         let of_actions = self.actions.iter_mut().filter_map(|action| match &mut action.deed {
             ActionKind::Run(program) => Some(program),
             _ => None,
         });
-        self.load.iter_mut().filter_map(|load| load.program.as_mut()).chain(of_actions)
+        let of_loads = self.load.iter_mut().filter_map(|load| load.program.as_mut());
+        of_loads.chain(of_actions).chain(self.server.deployment.client_path.programs_mut())
     }
 
     /// Whether it runs a program of another author.
     pub fn runs_programs(&self) -> bool {
         self.load.iter().any(|load| load.program.is_some())
             || self.actions.iter().any(|action| action.program().is_some())
+            || self
+                .deployment()
+                .client_path
+                .clients
+                .iter()
+                .any(|client| client.kind == crate::ClientKind::Command)
     }
 
     /// The time of the last action, from the start of the timeline.

@@ -1,7 +1,9 @@
 //! Builds small synthetic runs for the tests of the judging half. It uses no clock and no random numbers.
 
+mod client;
 mod copy;
 
+pub use client::{running_client, with_client};
 pub use copy::{client_facts, copy_facts, lost_access, moved_copy};
 
 use crate::record::SavedRun;

@@ -21,7 +21,7 @@ pub use attached_limits::{creations, refusal};
 pub use placeholders::Names;
 
 use crate::fault::FaultContext;
-use redact::Redactor;
+pub(crate) use redact::Redactor;
 use settings::Held;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

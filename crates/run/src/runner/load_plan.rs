@@ -1,6 +1,7 @@
 //! Tells the load what it needs to know about the cluster and its database.
 
 use super::{RunError, Testbed};
+use crate::client_path::RunningPath;
 use std::sync::Arc;
 use vaultquake_client::LoadClient;
 use vaultquake_cluster::backend::{Cluster, Credentials, Node};
@@ -10,14 +11,17 @@ use vaultquake_model::Scenario;
 use vaultquake_model::record::RunFolder;
 
 /// Clients of the services that loads can go through.
-pub(super) fn service_wires(cluster: &dyn Cluster) -> Result<Vec<(String, Arc<LoadClient>)>, RunError> {
+pub(super) fn service_wires(
+    cluster: &dyn Cluster,
+    path: &RunningPath,
+) -> Result<Vec<(String, Arc<LoadClient>)>, RunError> {
     let client = |service: &Node| {
         let client = LoadClient::new(&service.endpoint);
         let client =
             client.map_err(|error| RunError::SetUp(format!("TLS of the service {}: {error}", service.id)))?;
         Ok((service.id.to_string(), Arc::new(client)))
     };
-    cluster.services().iter().map(client).collect()
+    cluster.services().iter().chain(&path.services).map(client).collect()
 }
 
 pub(super) fn database_plan(
@@ -41,14 +45,16 @@ pub(super) fn program_plan(
     scenario: &Scenario,
     testbed: &Testbed,
     folder: &RunFolder,
+    path: &RunningPath,
 ) -> Result<Option<ProgramPlan>, RunError> {
     if !scenario.runs_programs() {
         return Ok(None);
     }
-    let urls = testbed.cluster.nodes().iter().chain(testbed.cluster.services());
+    let urls = testbed.cluster.nodes().iter().chain(testbed.cluster.services()).chain(&path.services);
     let urls = urls.map(|node| (node.endpoint.address, node.endpoint.url.clone())).collect();
     let plan = std::path::absolute(folder.private()).and_then(|private| ProgramPlan::new(&private, urls));
     let plan = plan.map_err(|error| RunError::SetUp(format!("the folder of programs: {error}")))?;
     let (ca, identity) = testbed.trust();
+    let ca = path.ca_file.clone().or(ca);
     Ok(Some(plan.trusting(ca, identity).telling(testbed.variables()).through(testbed.proxies())))
 }

@@ -1,5 +1,6 @@
 //! The phases of a run, in order.
 
+use super::BackendChoice;
 use super::blame_server::aborted_if_a_server_broke_down;
 use super::copy_inspection::{inspect_copy_after_run, with_kms_of_copy};
 use super::sizing::longest;
@@ -90,6 +91,7 @@ async fn set_up_and_run(
     journal.write(Event::Phase { phase: Phase::Setup });
     progress.phase(Phase::Setup, None);
     let run_id = random_run_id();
+    check_client_path(scenario, &request.backend)?;
     let mut ground = Testbed::prepare(&request.backend, &request.server, scenario, folder, &run_id).await?;
     // A run that measures the start of a cluster must not use a saved store.
     if let Some(root) = &request.saved_states
@@ -182,7 +184,9 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
         let ids = ids.join(", ");
         return Err(RunError::SetUp(format!("{what} needs node {id}, but this cluster has {ids}")));
     }
+    let path = &scenario.deployment().client_path;
     let through = scenario.load.iter().find_map(|load| match &load.route {
+        route if path.provides(route) => None,
         Route::Service(name) if cluster.services().iter().all(|service| service.id.as_str() != name) => {
             Some(name)
         }
@@ -192,7 +196,10 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
         let routes: Vec<_> =
             cluster.services().iter().map(|service| format!("`service:{}`", service.id)).collect();
         let help = match routes.is_empty() {
-            true => "only `services` in an attach file and Kubernetes provide one".to_owned(),
+            true => format!(
+                "start one with `balancers: [{{ id: {name}, program: haproxy }}]`, or use `services` in an attach \
+                 file, or Kubernetes"
+            ),
             false => format!("it has {}", routes.join(", ")),
         };
         let what = format!(
@@ -209,6 +216,18 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
         }
     }
     Ok(())
+}
+
+fn check_client_path(scenario: &Scenario, backend: &BackendChoice) -> Result<(), RunError> {
+    let backend = match backend {
+        _ if scenario.deployment().client_path.is_empty() => return Ok(()),
+        BackendChoice::Docker { .. } => "docker",
+        BackendChoice::Attach { .. } => "attach",
+        _ => return Ok(()),
+    };
+    let what = "`balancers` and `clients` need `--backend process`; a balancer that already runs belongs in \
+                `services` of an attach file";
+    Err(RunError::Unsupported { backend, what: what.to_owned() })
 }
 
 /// Tokens can be renewed, but not beyond the maximum of their role.

@@ -13,6 +13,7 @@ use super::timeline::Timeline;
 use super::token_renewal::keep_alive;
 use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, alerts};
 use crate::action::ActionContext;
+use crate::client_path::{RunningPath, Setting};
 use crate::fault::{BACK_WITHIN, FaultContext, KeepKeys};
 use crate::observe::{self, Configuration, Observers};
 use rand::RngExt;
@@ -46,6 +47,7 @@ struct Prepared {
     plan: LoadPlan,
     /// The configuration before an upgrade.
     configured: Option<Configuration>,
+    path: RunningPath,
 }
 
 impl Run<'_> {
@@ -66,7 +68,7 @@ impl Run<'_> {
         let Some(prepared) = self.prepare_load(&view, &access, database.clone(), canary).await? else {
             return Ok(());
         };
-        let Prepared { engine, plan, configured } = prepared;
+        let Prepared { engine, plan, configured, mut path } = prepared;
         let (nodes, wires) = with_hang_limits(cluster.nodes())?;
         let alerts = alerts::watch(request, ground, folder, &access.root_token, journal).await?;
         let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
@@ -82,6 +84,7 @@ impl Run<'_> {
         self.warm_up_and_steady(&mut load).await;
         self.inject_faults(&faults, &engine, &acting).await;
         let snapshot = self.recover(&faults, &engine, &acting).await;
+        path.finish(scenario.recovery.within.0, stop.asked(), journal).await;
 
         if let Some(alerts) = alerts {
             alerts.end(journal).await;
@@ -106,6 +109,7 @@ impl Run<'_> {
             stop,
         };
         collecting.collect().await;
+        drop(path);
         renewal.abort();
         engine.close();
         observers.stop().await;
@@ -196,6 +200,10 @@ impl Run<'_> {
             )));
         }
 
+        let path = tokio::select! {
+            path = self.start_client_path(view, access, &engine.keys) => path?,
+            () = stop.asked() => return Ok(None),
+        };
         let plan = LoadPlan {
             loads: scenario.load.clone(),
             seed: request.seed,
@@ -203,8 +211,8 @@ impl Run<'_> {
             ramp_objective_us: ramp_objective_us(scenario),
             mounts,
             database: database.and_then(|database| database_plan(scenario, ground, database, access)),
-            programs: program_plan(scenario, ground, folder)?,
-            services: service_wires(cluster.as_ref())?,
+            programs: program_plan(scenario, ground, folder, &path)?,
+            services: service_wires(cluster.as_ref(), &path)?,
         };
         // On a busy machine there may be a new leader.
         let leader = wait_for_leader(view).await?;
@@ -225,7 +233,31 @@ impl Run<'_> {
             },
             false => None,
         };
-        Ok(Some(Prepared { engine, plan, configured }))
+        Ok(Some(Prepared { engine, plan, configured, path }))
+    }
+
+    async fn start_client_path(
+        &self,
+        view: &Arc<ClusterView>,
+        access: &Credentials,
+        keys: &Arc<Keyspace>,
+    ) -> Result<RunningPath, RunError> {
+        let Self { request, folder, journal, ground, progress, .. } = *self;
+        let private =
+            std::path::absolute(folder.private()).map_err(|error| RunError::SetUp(error.to_string()))?;
+        let setting = Setting {
+            scenario: &request.scenario,
+            nodes: ground.cluster.nodes(),
+            ca_file: ground.cluster.ca_file(),
+            view,
+            access,
+            keys,
+            prefix: &ground.prefix,
+            private: &private,
+            journal,
+            progress: progress.as_ref(),
+        };
+        RunningPath::start(&setting).await.map_err(RunError::SetUp)
     }
 
     fn fault_context(

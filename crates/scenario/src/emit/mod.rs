@@ -2,6 +2,7 @@
 
 pub(crate) mod action;
 pub(crate) mod blueprint;
+pub(crate) mod client_path;
 mod left_out;
 
 use crate::find_blueprint;
@@ -39,6 +40,7 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     }
     let mut text: String = notes.head.iter().map(|line| format!("# {line}\n")).collect();
     text += &cluster_keys(scenario, blueprint_beside);
+    text += &client_path::keys(&scenario.deployment().client_path);
     text += "load:\n";
     for load in &scenario.load {
         let _ = writeln!(text, "  - {}", load_line(load)?);

@@ -4,6 +4,7 @@
 pub(crate) mod action;
 pub(crate) mod attach;
 pub(crate) mod blueprint;
+pub(crate) mod client_path;
 pub(crate) mod expectation;
 pub(crate) mod fill;
 pub(crate) mod shared_keys;
@@ -81,6 +82,13 @@ pub(super) struct RawScenario {
     #[serde(default)]
     #[schemars(with = "Option<fill::RawFill>")]
     pub fill: Option<Spanned<fill::RawFill>>,
+    /// Real load balancers that are started in front of the nodes. Each is a route: `service:ID`.
+    #[serde(default)]
+    pub balancers: Vec<client_path::RawBalancer>,
+    /// Clients that run for the whole scenario: an Agent, a Proxy, or a program of your own. `clients-recover` then
+    /// decides the verdict too.
+    #[serde(default)]
+    pub clients: Vec<client_path::RawClient>,
     /// What clients do during all phases.
     #[schemars(with = "Vec<RawLoad>", length(min = 1))]
     pub load: Spanned<Vec<Spanned<RawLoad>>>,

@@ -6,7 +6,9 @@ use crate::raw::expectation::RawExpect;
 use crate::schema_values::expectations;
 use crate::yaml::Text;
 use serde_saphyr::Spanned;
-use vaultquake_model::{Criterion, ObjectiveId, RoutedObjective, ScenarioFeatures, ServiceLevel};
+use vaultquake_model::{
+    Criterion, InvariantId, ObjectiveId, RoutedObjective, ScenarioFeatures, ServiceLevel,
+};
 
 pub(crate) fn check(
     checker: &mut ErrorCollector,
@@ -40,7 +42,13 @@ pub(crate) fn check(
             checker.error(text, format!("`{id}` cannot be judged here: {why}"), help);
         }
     }
-    Some(named.iter().map(|text| text.value.clone()).collect())
+    let mut ids: Vec<String> = named.iter().map(|text| text.value.clone()).collect();
+    // A run in which a client exits or gives up must not pass.
+    let recover = InvariantId::ClientsRecover.name().to_owned();
+    if features.runs_clients && !ids.contains(&recover) {
+        ids.push(recover);
+    }
+    Some(ids)
 }
 
 /// Why the route that an objective names is not measured, and how to fix it.

@@ -12,7 +12,8 @@ use vaultquake_model::{Arrivals, Blueprint, Connections, Load, Rate, RatePlan, R
 const TOTAL_RATE_MAX: f64 = 50_000.0;
 const STAGES_MAX: usize = 500;
 const ROUTES: [&str; 4] = ["leader", "any", "standby", "healthy"];
-const SERVICES: &str = "`service:ID` goes through the load balancer with this id in `services` of the attach file; \
+const SERVICES: &str = "`service:ID` goes through the load balancer with this id in `balancers`, or in `services` \
+                        of the attach file, or through an Agent or Proxy in `clients`; \
                         Kubernetes has `service:active`, `service:standby` and `service:all`";
 
 pub(crate) fn check(

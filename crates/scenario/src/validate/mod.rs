@@ -6,6 +6,7 @@ pub(crate) mod assertion;
 pub(crate) mod audit;
 pub(crate) mod blueprint;
 pub(crate) mod certificate;
+pub(crate) mod client_path;
 pub(crate) mod database;
 pub(crate) mod expect;
 pub(crate) mod fill;

@@ -123,6 +123,7 @@ pub(crate) fn example(id: &str) -> String {
     let is_errors = ServiceLevel::of(id).is_some_and(|level| level.figure == LevelFigure::Errors);
     let target = match fitting_units(id) {
         _ if is_errors => "< 0.1 %",
+        _ if id == ObjectiveId::ClientStaleness.name() => "< 10 s",
         [Unit::Percent, ..] => ">= 99.9 %",
         [Unit::PerSecond, ..] => ">= 1000 /s",
         [Unit::Count, ..] => "= 0",

@@ -16,7 +16,7 @@ const TIMEOUT_MIN: Span = Span::from_ms(100);
 const RATE_MAX: f64 = 20.0;
 /// In the worst case every program runs until its time limit.
 const AT_ONCE_MAX: f64 = 64.0;
-const FILLED_IN: [&str; 3] = ["{server}", "{mount}", "{path}"];
+pub(crate) const FILLED_IN: [&str; 3] = ["{server}", "{mount}", "{path}"];
 
 /// Outer `None`: an error was found.
 pub(crate) fn check(
@@ -153,8 +153,12 @@ fn timeout(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Span> {
     let Some(text) = text else { return Some(TIMEOUT_MAX) };
     let timeout = checker.quantity::<Span>(text)?;
     if !(TIMEOUT_MIN..=TIMEOUT_MAX).contains(&timeout) {
-        let help =
+        let mut help =
             format!("from {TIMEOUT_MIN} to {TIMEOUT_MAX} is allowed, as for every request of the load");
+        if timeout > TIMEOUT_MAX {
+            help += "; a program that keeps running belongs in `clients`, such as \
+                     `clients: [{ id: app, program: agent, config: agent.hcl, route: leader }]`";
+        }
         checker.error(text, format!("a timeout of {timeout} is not allowed"), help);
         return None;
     }

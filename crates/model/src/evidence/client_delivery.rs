@@ -1,0 +1,21 @@
+//! What was seen of a client that runs for the whole scenario. Values of its secret are numbered in the order in which
+//! they were sent. Neither a value nor a token is recorded.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ClientSeen {
+    /// The cluster acknowledged a new value of the client's secret.
+    Written { value: u32, sent_ms: f64 },
+    /// The client delivers another value than at the look that began at `previous_ms`. A look that fails or
+    /// finds none of the values changes nothing.
+    Delivered { value: u32, previous_ms: f64 },
+    /// The client has a token that it did not have before, which includes its first.
+    NewToken,
+    /// The process ended by itself. `errors` are the last ones in the log of an Agent or Proxy.
+    Exited { how: String, errors: String },
+    /// The last look. The client had from `awaited_ms` until now to deliver a value that was written in this time.
+    /// `token_valid` is `None` if its token is unknown, or if the cluster gave no clear response.
+    Watched { awaited_ms: f64, token_valid: Option<bool>, errors: String },
+}

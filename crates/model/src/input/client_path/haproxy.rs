@@ -1,0 +1,350 @@
+//! Rewrites a haproxy.cfg so that it leads to the nodes of a run and nowhere else.
+
+use super::haproxy_sections::{Line, Sections, is_in};
+use super::rewritten::{BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, left_out};
+use crate::HealthCheck;
+
+const KEPT_GLOBALS: &str = "maxconn maxconnrate maxsessrate spread-checks max-spread-checks";
+const KEPT: &str = "acl backlog balance compression cookie default_backend fullconn hash-type http-reuse maxconn mode \
+                    monitor monitor-uri rate-limit retries retry-on stick timeout use_backend";
+/// These only decide what is logged or shown.
+const LEFT_OUT: &str = "capture declare description email-alert errorfile errorfiles errorloc errorloc302 errorloc303 \
+                        log log-format log-format-sd log-tag error-log-format source stats unique-id-format \
+                        unique-id-header";
+const OPTIONS_REFUSED: &str = "external-check http_proxy transparent";
+const ACTIONS: &str = "accept add-header allow del-header deny reject replace-header replace-path replace-value \
+                       set-header set-path set-query";
+
+const SERVER_FLAGS: &str = "backup check disabled enabled no-backup no-check non-stick";
+const SERVER_VALUES: &str = "cookie downinter error-limit fall fastinter id inter maxconn maxqueue minconn observe \
+                             on-error on-marked-down on-marked-up pool-max-conn pool-purge-delay rise slowstart weight";
+const SERVER_FLAGS_LEFT_OUT: &str = "check-send-proxy send-proxy send-proxy-v2 send-proxy-v2-ssl";
+const SERVER_VALUES_LEFT_OUT: &str =
+    "addr init-addr port resolve-net resolve-opts resolve-prefer resolvers source";
+const TLS_FLAGS: &str =
+    "check-ssl force-tlsv12 force-tlsv13 no-check-ssl no-ssl no-sslv3 no-tlsv10 no-tlsv11 ssl";
+const TLS_VALUES: &str = "alpn ca-file check-alpn check-sni ciphers ciphersuites crl-file crt sni ssl-max-ver \
+                          ssl-min-ver verify verifyhost";
+
+/// A file like those that people write for a health check.
+pub(super) fn with_check(check: &HealthCheck, nodes: usize) -> String {
+    let HealthCheck { path, status, interval, fall, rise } = check;
+    format!(
+        "listen nodes
+  mode tcp
+  timeout connect 5s
+  timeout client 30s
+  timeout server 30s
+  option httpchk GET {path}
+  http-check expect status {status}
+  server-template n {nodes} - check inter {}ms fall {fall} rise {rise}
+",
+        interval.0.as_millis()
+    )
+}
+
+pub(super) fn rewrite(
+    text: &str,
+    section: Option<&str>,
+    at: &BalancerAddresses,
+) -> Result<BalancerConfig, ConfigError> {
+    let sections = Sections::parse(text)?;
+    let used = sections.in_use(section)?;
+    let bind = sections.0[used[0]].with("bind").max_by_key(|line| line.has("ssl"));
+    let ends_tls = bind.is_some_and(|line| line.has("ssl"));
+    let reads_requests = |&index: &usize| {
+        let servers = sections.0[index].servers().chain(sections.applying(index, "default-server"));
+        sections.applying(index, "mode").next().is_some_and(|line| line.word(1) == "http")
+            || servers.into_iter().any(|line| line.has("ssl"))
+    };
+    let passes_tls = !ends_tls && !used.iter().any(reads_requests);
+    let changes = vec!["`bind` and `server` have the addresses and certificates of the run".to_owned()];
+    let mut out = Rewriting { sections: &sections, at, passes_tls, changes, left_out: Vec::new() };
+
+    let mut lines = vec![format!("global\n  no strict-limits\n  stats socket ipv4@{} level user", at.stats)];
+    for line in sections.0.iter().filter(|it| it.kind() == "global").flat_map(|it| &it.lines) {
+        match is_in(KEPT_GLOBALS, line.word(0)) {
+            true => lines.push(kept(line, &line.words)?),
+            false => out.left_out.push(name(line.word(0))),
+        }
+    }
+    for (index, section) in sections.0.iter().enumerate().filter(|(_, it)| it.kind() != "global") {
+        if !used.iter().any(|used| sections.lineage(*used).any(|it| it == index)) {
+            out.left_out.push(format!("{} {}", section.kind(), section.head.word(1)).trim().to_owned());
+            continue;
+        }
+        let mut head = section.head.words.clone();
+        let is_entrance = index == used[0];
+        if is_entrance && section.kind() == "backend" {
+            head[0] = "listen";
+        }
+        lines.push(kept(&section.head, &head)?.trim().to_owned());
+        if is_entrance {
+            lines.push(bind_line(bind.filter(|_| ends_tls), at)?);
+        }
+        for line in &section.lines {
+            lines.extend(out.line(line)?);
+        }
+        lines.extend(out.servers(index)?);
+    }
+    let mut changes = out.changes;
+    changes.extend(left_out(&out.left_out));
+    let has_tls = ends_tls || passes_tls && at.nodes_have_tls;
+    Ok(BalancerConfig { text: lines.join("\n") + "\n", has_tls, changes })
+}
+
+fn bind_line(with_tls: Option<&Line>, at: &BalancerAddresses) -> Result<String, ConfigError> {
+    let Some(line) = with_tls else { return Ok(format!("  bind {}", at.listen)) };
+    let alpn = line.words.iter().copied().skip_while(|word| *word != "alpn").take(2);
+    let words: Vec<_> = ["bind", at.listen, "ssl", "crt", CERTIFICATE_FILE].into_iter().chain(alpn).collect();
+    kept(line, &words)
+}
+
+struct Rewriting<'a> {
+    sections: &'a Sections<'a>,
+    at: &'a BalancerAddresses<'a>,
+    /// Whether it only copies bytes, so that clients speak TLS with the nodes themselves.
+    passes_tls: bool,
+    changes: Vec<String>,
+    left_out: Vec<String>,
+}
+
+impl Rewriting<'_> {
+    /// A line of a proxy or its defaults.
+    fn line(&mut self, line: &Line) -> Result<Option<String>, ConfigError> {
+        let (first, second, third) = (line.word(0), line.word(1), line.word(2));
+        let is_kept = match (first, second) {
+            ("bind" | "server" | "server-template", _) => return Ok(None),
+            ("default-server", _) => {
+                let options = self.server_options(line, 1)?;
+                return kept(line, &[vec![first], options].concat()).map(Some);
+            }
+            ("http-check" | "tcp-check", "connect") => {
+                let tls = if self.at.nodes_have_tls && (first == "http-check" || line.has("ssl")) {
+                    " ssl"
+                } else {
+                    ""
+                };
+                return Ok(Some(format!("  {first} connect{tls}")));
+            }
+            ("http-check" | "tcp-check", _) => true,
+            ("option", _) if second.chars().all(is_of_a_keyword) && !is_in(OPTIONS_REFUSED, second) => true,
+            ("no", _) => second == "option",
+            ("stick-table", _) if !line.has("peers") => true,
+            // Clients of the run already use the port with TLS.
+            ("redirect", "scheme") => false,
+            ("http-request", "redirect") if third == "scheme" => false,
+            ("http-request" | "http-response", "capture" | "set-log-level") => false,
+            ("http-request" | "http-response", _) if is_in(ACTIONS, second) => true,
+            ("tcp-request", _) if second == "inspect-delay" || is_in(ACTIONS, third) => true,
+            ("option" | "http-request" | "http-response", _) => {
+                return Err(unsupported(line, &format!("{first} {}", name(second))));
+            }
+            _ if is_in(KEPT, first) => true,
+            _ if is_in(LEFT_OUT, first) => false,
+            _ => return Err(unsupported(line, &name(first))),
+        };
+        if !is_kept {
+            let is_a_rule = first.starts_with("http-");
+            self.left_out.push(if is_a_rule { format!("{first} {second}") } else { first.to_owned() });
+        }
+        is_kept.then(|| kept(line, &line.words)).transpose()
+    }
+
+    /// One line for each of the user's servers, with the address of a node.
+    fn servers(&mut self, index: usize) -> Result<Vec<String>, ConfigError> {
+        let (section, nodes) = (&self.sections.0[index], self.at.nodes);
+        let mut lines = Vec::new();
+        for line in section.servers() {
+            let is_template = line.word(0) == "server-template";
+            let options = self.server_options(line, if is_template { 4 } else { 3 })?;
+            let tls = self.tls_options(index, line);
+            let count = if is_template { nodes.len().saturating_sub(lines.len()) } else { 1 };
+            for number in 1..=count {
+                let name =
+                    if is_template { format!("{}{number}", line.word(1)) } else { line.word(1).to_owned() };
+                let address = nodes.get(lines.len()).map_or("", String::as_str);
+                lines.push(kept(line, &[&["server", &name, address], &options[..], &tls[..]].concat())?);
+            }
+        }
+        if !lines.is_empty() && lines.len() != nodes.len() {
+            let why =
+                format!("the number of servers is {}, but that of the nodes is {}", lines.len(), nodes.len());
+            let help = "set `nodes` in the scenario, or use a copy with one `server` line for each node";
+            return Err(ConfigError::new(section.head.number, why, help));
+        }
+        Ok(lines)
+    }
+
+    /// The options from word `first` on, without those for TLS and for other addresses.
+    fn server_options<'t>(&mut self, line: &Line<'t>, first: usize) -> Result<Vec<&'t str>, ConfigError> {
+        let (mut words, mut options) = (line.words.iter().copied().skip(first), Vec::new());
+        while let Some(word) = words.next() {
+            let has_value =
+                [SERVER_VALUES, SERVER_VALUES_LEFT_OUT, TLS_VALUES].iter().any(|it| is_in(it, word));
+            let value = if has_value { words.next() } else { None };
+            if is_in(SERVER_FLAGS, word) || is_in(SERVER_VALUES, word) {
+                options.extend([word].into_iter().chain(value));
+            } else if is_in(SERVER_FLAGS_LEFT_OUT, word) || is_in(SERVER_VALUES_LEFT_OUT, word) {
+                self.left_out.push(word.to_owned());
+            } else if !has_value && !is_in(TLS_FLAGS, word) {
+                return Err(unsupported(line, &name(word)));
+            }
+        }
+        Ok(options)
+    }
+
+    /// TLS to the nodes follows the blueprint. Certificates are verified if the user's line does that.
+    fn tls_options(&mut self, index: usize, server: &Line) -> Vec<&'static str> {
+        let defaults = self.sections.applying(index, "default-server");
+        let mut words: Vec<&str> = server.words.clone();
+        words.extend(defaults.flat_map(|line| &line.words));
+        let asks =
+            self.sections.applying(index, "option").any(|line| is_in("httpchk tcp-check", line.word(1)));
+        let mut options = match (self.at.nodes_have_tls, self.passes_tls) {
+            (true, false) => vec!["ssl"],
+            (true, true) if asks || words.contains(&"check-ssl") => vec!["check-ssl"],
+            _ => Vec::new(),
+        };
+        let mut checks = self.sections.applying(index, "http-check tcp-check");
+        let had_tls =
+            words.iter().any(|word| is_in("ssl check-ssl", word)) || checks.any(|line| line.has("ssl"));
+        let change = match (had_tls, options.first()) {
+            (false, Some(added)) => format!("`{added}` is added, because the blueprint's nodes have TLS"),
+            (true, None) => "TLS to the nodes is off, as in the blueprint".to_owned(),
+            _ => String::new(),
+        };
+        if !change.is_empty() && !self.changes.contains(&change) {
+            self.changes.push(change);
+        }
+        let verifies = had_tls && words.iter().skip_while(|word| **word != "verify").nth(1) != Some(&"none");
+        match (options.is_empty(), verifies) {
+            (true, _) => {}
+            (false, true) => options.extend(["verify", "required", "ca-file", CA_FILE]),
+            (false, false) => options.extend(["verify", "none"]),
+        }
+        options
+    }
+}
+
+/// A variable would be empty here, and its default could stand for any words.
+fn kept(line: &Line, words: &[&str]) -> Result<String, ConfigError> {
+    let has_variable = |word: &&str| {
+        let is_a_name = |rest: &str| rest.starts_with(|c: char| c.is_alphabetic() || "{_.".contains(c));
+        word.contains('"') && word.split('$').skip(1).any(is_a_name)
+    };
+    if words.iter().any(has_variable) {
+        let help = "use a copy with its value; variables in addresses need no change";
+        return Err(ConfigError::new(line.number, "this line uses an environment variable", help));
+    }
+    Ok(format!("  {}", words.join(" ")))
+}
+
+fn is_of_a_keyword(character: char) -> bool {
+    character.is_ascii_lowercase() || character.is_ascii_digit() || "-_.".contains(character)
+}
+
+/// The beginning of a word, as far as it can be a keyword.
+fn name(word: &str) -> String {
+    word.chars().take_while(|character| is_of_a_keyword(*character)).take(40).collect()
+}
+
+fn unsupported(line: &Line, what: &str) -> ConfigError {
+    let help = "it may decide where requests go, or reach another machine; use a copy of the file without it";
+    let what = if what.is_empty() { "this line".to_owned() } else { format!("`{what}`") };
+    ConfigError::new(line.number, format!("{what} is not supported"), help)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use proptest::test_runner::{Config, RngSeed};
+
+    const PASSING: &str = "defaults\n mode tcp\n timeout server 30s\nlisten vault\n bind outside:8200\n \
+                           option httpchk GET /v1/sys/health\n http-check expect status 200\n \
+                           server a outside:1 check inter 5s fall 3 rise 2\n server b outside:2 check backup\n";
+
+    fn rewritten(text: &str, section: Option<&str>, tls: bool) -> Result<BalancerConfig, ConfigError> {
+        let nodes = ["n:1", "n:2"].map(String::from);
+        rewrite(
+            text,
+            section,
+            &BalancerAddresses { listen: "l:1", stats: "s:1", nodes: &nodes, nodes_have_tls: tls },
+        )
+    }
+
+    #[test]
+    fn the_health_check_stays_and_the_addresses_are_replaced() {
+        let config = rewritten(PASSING, None, true).unwrap();
+        let end = "listen vault\n  bind l:1\n  option httpchk GET /v1/sys/health\n  http-check expect status 200\n  \
+                   server a n:1 check inter 5s fall 3 rise 2 check-ssl verify none\n  \
+                   server b n:2 check backup check-ssl verify none\n";
+        assert!(config.has_tls && config.text.ends_with(end), "{}", config.text);
+        assert!(config.changes[1].contains("`check-ssl` is added"), "{:?}", config.changes);
+        assert_eq!(rewritten(&PASSING.replace('\n', "\r\n"), None, true).unwrap().text, config.text);
+        let plain = rewritten(PASSING, None, false).unwrap();
+        assert!(!plain.has_tls && !plain.text.contains("ssl"), "{}", plain.text);
+    }
+
+    #[test]
+    fn nothing_that_reaches_the_outside_is_left_and_no_value_is_listed() {
+        let text = "global\n log outside:514 local0\n lua-load outside.lua\n maxconn 99\n\
+                    resolvers dns\n nameserver a outside:53\nprogram p\n command outside\n\
+                    defaults\n mode http\n default-server ssl ca-file /outside.pem resolvers dns inter 1s\n\
+                    listen stats\n bind outside:1\n stats auth admin:outside\n\
+                    frontend in\n bind outside:80\n bind outside:443 ssl crt /outside.pem alpn h2\n \
+                    http-request redirect scheme https unless { ssl_fc }\n default_backend vault\n\
+                    backend vault\n log outside:514 local0\n option httpchk\n http-check connect addr outside ssl\n \
+                    server-template v 5 \"${outside}:8200\" check addr outside port 1\n";
+        let BalancerConfig { text, has_tls, changes } = rewritten(text, None, true).unwrap();
+        assert!(has_tls && !format!("{text}{changes:?}").contains("outside"), "{text}{changes:?}");
+        for kept in ["maxconn 99", "default-server inter 1s\n", "crt balancer.pem alpn h2", "connect ssl\n"] {
+            assert!(text.contains(kept), "{kept}: {text}");
+        }
+        assert!(text.ends_with("server v2 n:2 check ssl verify required ca-file ca.pem\n"), "{text}");
+        assert!(changes[1].starts_with("left out: `log`, `lua-load`, `resolvers dns`"), "{changes:?}");
+    }
+
+    #[test]
+    fn what_could_change_the_result_is_refused_with_its_line() {
+        for (more, line, why) in [
+            (" option external-check", 10, "`option external-check` is not"),
+            (" option \"transparent\"", 10, "is not supported"),
+            (" dispatch outside:1", 10, "`dispatch` is not"),
+            (" http-request redirect location https://outside", 10, "`http-request redirect` is not"),
+            (" default-server agent-check", 10, "`agent-check` is not"),
+            (" default-server inter \"${A-1s addr outside}\"", 10, "environment variable"),
+            (" server c outside:3", 4, "servers is 3, but that of the nodes is 2"),
+            (" use_backend vault if { hdr(Host) a }", 10, "by host name"),
+            (".if defined(A)", 10, "conditional"),
+            ("listen other\n server a outside:1", 0, "several sections"),
+        ] {
+            let error = rewritten(&format!("{PASSING}{more}"), None, true).unwrap_err();
+            assert!(error.line == line && error.why.contains(why), "{more}: {error:?}");
+        }
+    }
+
+    #[test]
+    fn a_named_backend_gets_a_listener_and_its_own_defaults() {
+        let text = format!("{PASSING}defaults\n mode http\nbackend web\n server a x:1\n server b x:2\n");
+        let config = rewritten(&text, Some("web"), true).unwrap();
+        let kept =
+            "level user\ndefaults\n  mode http\nlisten web\n  bind l:1\n  server a n:1 ssl verify none\n";
+        assert!(!config.has_tls && config.text.contains(kept), "{}", config.text);
+        assert!(rewritten(&text, Some("webb"), true).unwrap_err().help.contains("`vault`, `web`"));
+    }
+
+    proptest! {
+        #![proptest_config(Config { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() })]
+
+        #[test]
+        fn no_line_causes_a_panic_or_keeps_an_address(
+            line in "( |server a |default-server |http-check connect |bind |log |addr outside |backend |[\"'\\\\#é\n]){0,9}"
+        ) {
+            if let Ok(config) = rewritten(&format!("{PASSING}{line}"), None, true) {
+                prop_assert!(!config.text.contains("outside"), "{}", config.text);
+            }
+        }
+    }
+}

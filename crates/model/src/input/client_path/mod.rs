@@ -1,0 +1,36 @@
+//! The configurations of load balancers, Agents and Proxies. Plain text in and out; nothing is read or started here.
+//!
+//! * **A user's file is rewritten from a list of what is known to stay on this machine.** Everything else is left out
+//!   and listed, or refused if it could decide where requests go.
+//! * **Lists and errors name keywords and lines, never values,** because the files may contain secrets.
+//! * **Files have fixed names** in the folder in which the program runs, so no path needs quoting.
+
+mod agent;
+mod haproxy;
+mod haproxy_sections;
+mod nginx;
+mod rewritten;
+
+pub use agent::{
+    AgentAddresses, AgentConfig, LOGIN_TOKEN_FILE, ROLE_ID_FILE, SECRET_FILE, SECRET_ID_FILE, TOKEN_FILE,
+    agent_config,
+};
+pub use rewritten::{BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError};
+
+use crate::BalancerKind;
+
+pub fn balancer_config(kind: &BalancerKind, at: &BalancerAddresses) -> Result<BalancerConfig, ConfigError> {
+    match kind {
+        BalancerKind::Haproxy(check) => {
+            let config = haproxy::rewrite(&haproxy::with_check(check, at.nodes.len()), None, at)?;
+            Ok(BalancerConfig { changes: Vec::new(), ..config })
+        }
+        BalancerKind::HaproxyConfig { config, section } => {
+            haproxy::rewrite(&config.text, section.as_deref(), at)
+        }
+        BalancerKind::Nginx { max_fails, fail_timeout } => {
+            let text = nginx::config(*max_fails, *fail_timeout, at);
+            Ok(BalancerConfig { text, has_tls: false, changes: Vec::new() })
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! The programs between applications and the cluster: load balancers, and clients that run for the whole scenario.
+
+use crate::{Program, Route, Span};
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ClientPath {
+    pub balancers: Vec<Balancer>,
+    /// In the order in which they start.
+    pub clients: Vec<RunningClient>,
+}
+
+impl ClientPath {
+    pub fn is_empty(&self) -> bool {
+        self.balancers.is_empty() && self.clients.is_empty()
+    }
+
+    /// The ids that `service:ID` can name.
+    pub fn services(&self) -> impl Iterator<Item = &str> {
+        let listening = self.clients.iter().filter(|client| client.kind.listens());
+        self.balancers.iter().map(|it| it.id.as_str()).chain(listening.map(|it| it.id.as_str()))
+    }
+
+    /// Whether the route leads through one of these programs.
+    pub fn provides(&self, route: &Route) -> bool {
+        matches!(route, Route::Service(id) if self.services().any(|service| service == id))
+    }
+
+    pub fn programs(&self) -> impl Iterator<Item = &Program> {
+        self.balancers.iter().map(|it| &it.program).chain(self.clients.iter().map(|it| &it.program))
+    }
+
+    pub fn programs_mut(&mut self) -> impl Iterator<Item = &mut Program> {
+        let of_clients = self.clients.iter_mut().map(|it| &mut it.program);
+        self.balancers.iter_mut().map(|it| &mut it.program).chain(of_clients)
+    }
+}
+
+/// A configuration file of the user.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ConfigFile {
+    pub path: PathBuf,
+    /// Not stored, because it may contain secrets.
+    #[serde(skip)]
+    pub text: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Balancer {
+    pub id: String,
+    pub kind: BalancerKind,
+    pub program: Program,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum BalancerKind {
+    /// HAProxy in TCP mode.
+    Haproxy(HealthCheck),
+    /// HAProxy with the user's file. `section` names a `frontend`, `listen` or `backend` in it.
+    HaproxyConfig { config: ConfigFile, section: Option<String> },
+    /// nginx as an HTTP proxy. It has no active health check: it avoids a node after requests have failed.
+    Nginx { max_fails: u8, fail_timeout: Span },
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct HealthCheck {
+    pub path: String,
+    pub status: u16,
+    pub interval: Span,
+    /// How many failed checks take a node out.
+    pub fall: u8,
+    /// How many passed checks bring it back.
+    pub rise: u8,
+}
+
+/// A client that logs in by itself and keeps delivering one secret, which Vaultquake keeps changing.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RunningClient {
+    pub id: String,
+    pub kind: ClientKind,
+    pub program: Program,
+    /// Decides the one address that the client gets when it starts.
+    pub route: Route,
+    pub config: Option<ConfigFile>,
+    /// Replaces the Agent's `static_secret_render_interval`.
+    pub render_interval: Option<Span>,
+    pub approle: ClientRole,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ClientKind {
+    /// The server's `agent`, which renders a template.
+    Agent,
+    /// The server's `proxy`, through which the secret is read.
+    Proxy,
+    /// A program of the user, which writes the secret into a file.
+    Command,
+}
+
+impl ClientKind {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Agent => "agent",
+            Self::Proxy => "proxy",
+            Self::Command => "command",
+        }
+    }
+
+    pub fn listens(self) -> bool {
+        self != Self::Command
+    }
+}
+
+/// Options of a client's AppRole role. Without a TTL, that of the blueprint applies.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ClientRole {
+    pub token_ttl: Option<Span>,
+    pub token_max_ttl: Option<Span>,
+    pub secret_id_ttl: Option<Span>,
+    pub secret_id_num_uses: Option<u32>,
+}
+
+impl ClientRole {
+    /// The options that are set, by the server's names.
+    pub fn options(&self) -> Vec<(&'static str, String)> {
+        let seconds = |span: Option<Span>| span.map(|span| format!("{}s", span.0.as_secs()));
+        let options = [
+            ("token_ttl", seconds(self.token_ttl)),
+            ("token_max_ttl", seconds(self.token_max_ttl)),
+            ("secret_id_ttl", seconds(self.secret_id_ttl)),
+            ("secret_id_num_uses", self.secret_id_num_uses.map(|uses| uses.to_string())),
+        ];
+        options.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+    }
+}

@@ -1,0 +1,126 @@
+//! A program that runs beside the cluster until the run ends, with its log and its ports.
+
+use crate::action::Redactor;
+use rustix::process::Signal;
+use std::fs::File;
+use std::io::{Read, Seek, SeekFrom};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use vaultquake_cluster::machine::ports::ReservedPort;
+use vaultquake_cluster::machine::{ChildProcess, describe};
+use vaultquake_model::Program;
+
+const LOG: &str = "log";
+const TAIL_BYTES: u64 = 64 << 10;
+
+/// Dropping it ends the program and everything that it has started.
+pub(super) struct Process {
+    child: ChildProcess,
+    folder: PathBuf,
+    /// `None` for a program of the user, whose output may contain anything and is never quoted.
+    redactor: Option<Redactor>,
+    _ports: Vec<ReservedPort>,
+}
+
+/// The program without arguments and without an environment.
+pub(super) fn command_of(program: &Program) -> Result<Command, String> {
+    let mut command = Command::new(program.found.as_deref().ok_or("its program was not looked for")?);
+    command.env_clear();
+    Ok(command)
+}
+
+impl Process {
+    pub fn start(
+        mut command: Command,
+        folder: &Path,
+        redactor: Option<Redactor>,
+        ports: Vec<ReservedPort>,
+    ) -> Result<Self, String> {
+        let child = File::create(folder.join(LOG)).and_then(|log| {
+            command.stdout(log.try_clone()?).stderr(log);
+            ChildProcess::spawn(command, Signal::KILL)
+        });
+        let child = child.map_err(|error| error.to_string())?;
+        Ok(Self { child, folder: folder.to_owned(), redactor, _ports: ports })
+    }
+
+    /// How it ended; `None` while it runs.
+    pub fn ended(&mut self) -> Option<String> {
+        if !self.child.is_over() {
+            return None;
+        }
+        self.child.destroy_group();
+        self.child.ended().map(describe)
+    }
+
+    pub fn why_ended(&mut self) -> Option<String> {
+        self.ended().map(|how| self.explain(&format!("it ended with {how}")))
+    }
+
+    /// Adds the program's own errors and the place of its log.
+    pub fn explain(&self, what: &str) -> String {
+        let id = self.folder.file_name().unwrap_or_default().display();
+        let errors = Some(self.errors()).filter(|errors| !errors.is_empty());
+        let errors = errors.map(|errors| format!(" ({errors})")).unwrap_or_default();
+        format!("{what}{errors}; its output is in private/clients/{id}/{LOG}")
+    }
+
+    /// The last errors in its log, without secrets.
+    pub fn errors(&self) -> String {
+        let mut tail = Vec::new();
+        // Without a log there is nothing to quote.
+        let _ = File::open(self.folder.join(LOG)).and_then(|mut file| {
+            file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(TAIL_BYTES)))?;
+            file.take(TAIL_BYTES).read_to_end(&mut tail)
+        });
+        let errors = last_errors(&String::from_utf8_lossy(&tail));
+        self.redactor.as_ref().map(|redactor| redactor.clean(&errors)).unwrap_or_default()
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.child.destroy_group();
+    }
+}
+
+/// The last two different errors, in the order of the log. The server's reasons are lines that begin with `* `.
+fn last_errors(log: &str) -> String {
+    const MARKS: [&str; 4] = ["[ERROR]", "[ALERT]", "[emerg]", "Error "];
+    let mut errors = Vec::new();
+    for line in log.lines().rev().map(|line| line.trim_start_matches([' ', '\t', '|'])) {
+        let marked = MARKS.iter().find_map(|mark| Some(&line[line.find(mark)?..]));
+        let error = line.strip_prefix("* ").or(marked).map(without_retry);
+        let says_nothing = |error: &&str| error.ends_with(':') || error.contains("Error making API request");
+        if let Some(error) = error.filter(|error| !says_nothing(error) && !errors.contains(error)) {
+            errors.insert(0, error);
+        }
+        if errors.len() == 2 {
+            break;
+        }
+    }
+    errors.join("; ")
+}
+
+fn without_retry(error: &str) -> &str {
+    let end = [" backoff=", " (retry attempt"].iter().filter_map(|mark| error.find(mark)).min();
+    &error[..end.unwrap_or(error.len())]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_reasons_of_the_server_are_taken_from_the_log() {
+        let refused = |why: &str| {
+            format!(
+                "12:00 [ERROR] auth: error authenticating:\n  error=\n  | Error making API request.\n  | * {why}\n"
+            )
+        };
+        let log =
+            ["sealed", "permission denied", "invalid secret id", "invalid secret id"].map(refused).concat();
+        assert_eq!(last_errors(&log), "permission denied; invalid secret id");
+        assert_eq!(last_errors("12:00 [INFO] rendered\n"), "");
+    }
+}

@@ -1,0 +1,85 @@
+//! What balancers and clients need from the run.
+
+use std::fs;
+use std::io;
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Instant;
+use vaultquake_client::certificates::RunCa;
+use vaultquake_client::{Endpoint, TlsMaterial};
+use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
+use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_load::Keyspace;
+use vaultquake_model::input::client_path::{CA_FILE, CERTIFICATE_FILE};
+use vaultquake_model::record::{Journal, put_whole};
+use vaultquake_model::{Event, NodeId, Scenario};
+
+pub struct Setting<'a> {
+    pub scenario: &'a Scenario,
+    pub nodes: &'a [Node],
+    pub ca_file: Option<&'a Path>,
+    pub view: &'a Arc<ClusterView>,
+    pub access: &'a Credentials,
+    pub keys: &'a Arc<Keyspace>,
+    /// The beginning of every name that the run creates.
+    pub prefix: &'a str,
+    /// The run's private folder, as an absolute path.
+    pub private: &'a Path,
+    pub journal: &'a Journal,
+    pub progress: &'a dyn Progress,
+}
+
+/// A balancer that ends TLS shows the first node's certificate, which is for the same address. So clients need one CA,
+/// also when a standby redirects them to a node.
+pub(super) struct Trust {
+    pub ca_file: PathBuf,
+    /// A balancer's certificate and key.
+    identity: Vec<u8>,
+}
+
+impl Trust {
+    pub fn service(&self, id: &str, url: &str) -> Result<Node, String> {
+        let endpoint =
+            TlsMaterial::from_files(&self.ca_file, None).and_then(|tls| Endpoint::new(url, Some(&tls)));
+        Ok(Node { id: NodeId::new(id), endpoint: endpoint.map_err(|error| error.to_string())? })
+    }
+}
+
+impl Setting<'_> {
+    pub(super) fn trust(&self) -> io::Result<Trust> {
+        let folder = self.private.join("clients");
+        fs::create_dir_all(&folder)?;
+        let (ca_file, files) = match (self.ca_file, self.nodes.first()) {
+            (Some(ca_file), Some(Node { id, .. })) => {
+                let of_node = |ending| ca_file.with_file_name(id.as_str()).join(format!("{id}.{ending}"));
+                (ca_file.to_owned(), ["pem", "key"].map(of_node))
+            }
+            _ => {
+                let ca = RunCa::create(&folder)?;
+                let own = ca.issue("balancer", Ipv4Addr::LOCALHOST.into())?;
+                (ca.ca_file(), [own.cert_file, own.key_file])
+            }
+        };
+        Ok(Trust { ca_file, identity: [fs::read(&files[0])?, fs::read(&files[1])?].concat() })
+    }
+
+    /// Creates the folder of one program, with the certificates and these files.
+    pub(super) fn folder(&self, id: &str, trust: &Trust, files: &[(&str, &str)]) -> Result<PathBuf, String> {
+        let folder = self.private.join("clients").join(id);
+        let write = || {
+            fs::create_dir(&folder)?;
+            fs::copy(&trust.ca_file, folder.join(CA_FILE))?;
+            put_whole(&folder.join(CERTIFICATE_FILE), &trust.identity, 0o600)?;
+            files.iter().try_for_each(|(name, text)| put_whole(&folder.join(name), text.as_bytes(), 0o600))
+        };
+        write().map_err(|error| format!("cannot write in {}: {error}", folder.display()))?;
+        Ok(folder)
+    }
+
+    pub(super) fn step(&self, step: &str, began: Instant) {
+        let took = began.elapsed();
+        self.journal.write(Event::SetUp { step: step.to_owned(), took_ms: took.as_secs_f64() * 1e3 });
+        self.progress.step(step, took);
+    }
+}

@@ -1,0 +1,191 @@
+//! Keeps replacing the secret of one client, and records which value it delivers, its tokens and its exit.
+
+use super::process::Process;
+use super::setting::Setting;
+use serde_json::json;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+use tokio::time::{sleep, timeout};
+use vaultquake_client::{Client, ClientError};
+use vaultquake_cluster::backend::ClusterView;
+use vaultquake_load::Keyspace;
+use vaultquake_model::input::client_path::{SECRET_FILE, TOKEN_FILE};
+use vaultquake_model::input::{is_token, read_bytes};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{ClientSeen, Event};
+
+pub(super) const LOOK_EVERY: Duration = Duration::from_millis(100);
+const WRITE_EVERY: Duration = Duration::from_millis(500);
+const REQUEST_WITHIN: Duration = Duration::from_secs(2);
+/// Time to start, log in and deliver on a busy machine.
+const DELIVERS_WITHIN: Duration = Duration::from_secs(45);
+
+/// Where an application would get the secret.
+pub(super) enum Delivery {
+    File,
+    /// Unless the Proxy adds its token, the application takes it from the sink.
+    Listener {
+        proxy: Box<Client>,
+        adds_token: bool,
+    },
+}
+
+pub(super) struct Watch {
+    id: String,
+    process: Mutex<Process>,
+    folder: PathBuf,
+    delivery: Delivery,
+    secret_path: String,
+    /// With the operator's token, in the order of the view.
+    nodes: Vec<Client>,
+    view: Arc<ClusterView>,
+    keys: Arc<Keyspace>,
+    journal: Journal,
+    seen: Mutex<Seen>,
+}
+
+#[derive(Default)]
+struct Seen {
+    /// Every value that was sent, by its number.
+    values: Vec<String>,
+    /// The number of each acknowledged value, and when it was sent.
+    acknowledged: Vec<(u32, f64)>,
+    delivered: Option<u32>,
+    token: Option<String>,
+    has_exited: bool,
+}
+
+impl Watch {
+    pub fn new(
+        id: &str,
+        process: Process,
+        folder: PathBuf,
+        delivery: Delivery,
+        secret_path: String,
+        nodes: Vec<Client>,
+        setting: &Setting,
+    ) -> Self {
+        let (view, keys, journal) = (setting.view.clone(), setting.keys.clone(), setting.journal.clone());
+        let (id, process, seen) = (id.to_owned(), Mutex::new(process), Mutex::default());
+        Self { id, process, folder, delivery, secret_path, nodes, view, keys, journal, seen }
+    }
+
+    /// Never ends.
+    pub async fn run(self: Arc<Self>) {
+        tokio::join!(self.keep_writing(), self.keep_looking());
+    }
+
+    pub async fn first_delivery(&self) -> Result<(), String> {
+        let began = Instant::now();
+        while self.seen.lock().unwrap().delivered.is_none() {
+            if let Some(why) = self.process.lock().unwrap().why_ended() {
+                return Err(why);
+            }
+            if began.elapsed() >= DELIVERS_WITHIN {
+                let what = format!("it did not deliver its secret within {} s", DELIVERS_WITHIN.as_secs());
+                return Err(self.process.lock().unwrap().explain(&what));
+            }
+            sleep(LOOK_EVERY).await;
+        }
+        Ok(())
+    }
+
+    /// Whether it runs, but has not yet delivered a value that was written from `from_ms` on.
+    pub fn is_awaited(&self, from_ms: f64) -> bool {
+        let seen = self.seen.lock().unwrap();
+        let first = seen.acknowledged.iter().find(|(_, sent_ms)| *sent_ms >= from_ms);
+        !seen.has_exited && first.is_none_or(|(value, _)| seen.delivered < Some(*value))
+    }
+
+    pub async fn last_look(&self, awaited_ms: f64) {
+        self.look_at_process();
+        let token = self.seen.lock().unwrap().token.clone();
+        let mut token_valid = None;
+        if let (Some(token), Some(leader)) = (token, self.view.leader()) {
+            let lookup = self.nodes[leader].post("auth/token/lookup", json!({ "token": token }));
+            token_valid = match timeout(REQUEST_WITHIN, lookup).await {
+                Ok(Ok(_)) => Some(true),
+                Ok(Err(ClientError::Refused { errors, .. })) if errors.contains("bad token") => Some(false),
+                _ => None,
+            };
+        }
+        let errors = self.process.lock().unwrap().errors();
+        self.record(ClientSeen::Watched { awaited_ms, token_valid, errors });
+    }
+
+    async fn keep_writing(&self) {
+        loop {
+            let Some(leader) = self.view.leader() else {
+                sleep(LOOK_EVERY).await;
+                continue;
+            };
+            let (secret, sent_ms) = (self.keys.fresh_value(), self.journal.now_ms());
+            let data = json!({ "api_key": self.id, "api_secret": secret });
+            let body = if self.keys.keeps_versions() { json!({ "data": data }) } else { data };
+            let value = {
+                let values = &mut self.seen.lock().unwrap().values;
+                values.push(secret);
+                values.len() as u32 - 1
+            };
+            if let Ok(Ok(_)) = timeout(REQUEST_WITHIN, self.nodes[leader].post(&self.secret_path, body)).await
+            {
+                self.record(ClientSeen::Written { value, sent_ms });
+                self.seen.lock().unwrap().acknowledged.push((value, sent_ms));
+            }
+            sleep(WRITE_EVERY).await;
+        }
+    }
+
+    async fn keep_looking(&self) {
+        let (mut previous_ms, mut previous) = (self.journal.now_ms(), None);
+        loop {
+            let began_ms = self.journal.now_ms();
+            self.look_at_process();
+            let text = self.delivered_text().await;
+            if let Some(text) = text.as_ref().filter(|_| text != previous) {
+                let mut seen = self.seen.lock().unwrap();
+                let value =
+                    seen.values.iter().rposition(|value| text.contains(value)).map(|value| value as u32);
+                if let Some(value) = value.filter(|value| seen.delivered != Some(*value)) {
+                    self.record(ClientSeen::Delivered { value, previous_ms });
+                    seen.delivered = Some(value);
+                }
+            }
+            (previous_ms, previous) = (began_ms, text);
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    fn look_at_process(&self) {
+        // A file that is being written may hold only the beginning of a token.
+        let token = self.file(TOKEN_FILE).map(|text| text.trim().to_owned()).filter(|text| is_token(text));
+        let mut seen = self.seen.lock().unwrap();
+        if token.is_some() && token != seen.token {
+            self.record(ClientSeen::NewToken);
+            seen.token = token;
+        }
+        let mut process = self.process.lock().unwrap();
+        if let Some(how) = process.ended().filter(|_| !seen.has_exited) {
+            self.record(ClientSeen::Exited { how, errors: process.errors() });
+            seen.has_exited = true;
+        }
+    }
+
+    async fn delivered_text(&self) -> Option<String> {
+        let Delivery::Listener { proxy, adds_token } = &self.delivery else { return self.file(SECRET_FILE) };
+        let token = self.seen.lock().unwrap().token.clone();
+        let proxy = if *adds_token { proxy.without_token() } else { proxy.with_token(&token?) };
+        let response = timeout(REQUEST_WITHIN, proxy.get(&self.secret_path)).await.ok()?.ok()?;
+        Some(response.body["data"].to_string())
+    }
+
+    fn file(&self, name: &str) -> Option<String> {
+        let path = Some(self.folder.join(name)).filter(|path| path.is_file())?;
+        read_bytes(&path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+    }
+
+    fn record(&self, seen: ClientSeen) {
+        self.journal.write(Event::Client { client: self.id.clone(), seen });
+    }
+}

@@ -1,0 +1,54 @@
+//! Writes `balancers` and `clients`, for a scenario file and for its plan.
+
+use serde_json::json;
+use vaultquake_model::{
+    Balancer, BalancerKind, ClientKind, ClientPath, ConfigFile, HealthCheck, RunningClient,
+};
+
+/// The keys of a scenario file; empty if there is neither a balancer nor a client.
+pub(super) fn keys(path: &ClientPath) -> String {
+    let lists = [("balancers", balancers(path)), ("clients", clients(path))];
+    let lists = lists.into_iter().filter(|(_, lines)| !lines.is_empty());
+    lists.map(|(key, lines)| format!("{key}:\n  - {{ {} }}\n", lines.join(" }\n  - { "))).collect()
+}
+
+pub(crate) fn balancers(path: &ClientPath) -> Vec<String> {
+    let line = |Balancer { id, kind, program }: &Balancer| {
+        let options = match kind {
+            BalancerKind::Haproxy(HealthCheck { path, status, interval, fall, rise }) => format!(
+                "check: {{ path: {}, status: {status}, interval: {interval}, fall: {fall}, rise: {rise} }}",
+                json!(path)
+            ),
+            BalancerKind::HaproxyConfig { config, section: None } => file(config),
+            BalancerKind::HaproxyConfig { config, section } => {
+                format!("{}, section: {}", file(config), json!(section))
+            }
+            BalancerKind::Nginx { max_fails, fail_timeout } => {
+                format!("max_fails: {max_fails}, fail_timeout: {fail_timeout}")
+            }
+        };
+        format!("id: {id}, program: {}, {options}", program.command[0])
+    };
+    path.balancers.iter().map(line).collect()
+}
+
+pub(crate) fn clients(path: &ClientPath) -> Vec<String> {
+    let line = |client: &RunningClient| {
+        let runs = match client.kind {
+            ClientKind::Command => format!("command: {}", json!(client.program.command)),
+            kind => format!("program: {}", kind.name()),
+        };
+        let mut words = vec![format!("id: {}, {runs}, route: {}", client.id, client.route)];
+        words.extend(client.config.as_ref().map(file));
+        words.extend(client.render_interval.map(|interval| format!("render_interval: {interval}")));
+        let role: Vec<_> =
+            client.approle.options().iter().map(|(key, value)| format!("{key}: {value}")).collect();
+        words.extend((!role.is_empty()).then(|| format!("approle: {{ {} }}", role.join(", "))));
+        words.join(", ")
+    };
+    path.clients.iter().map(line).collect()
+}
+
+fn file(config: &ConfigFile) -> String {
+    format!("config: {}", json!(config.path.to_string_lossy()))
+}

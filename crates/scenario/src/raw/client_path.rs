@@ -1,0 +1,126 @@
+//! The raw form of `balancers` and `clients`. The doc comments are written for authors of scenarios.
+
+use crate::schema_values::*;
+use crate::yaml::Text;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_saphyr::Spanned;
+
+/// A real load balancer in front of the nodes. A load or a client reaches it with `route: service:ID`.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a mapping such as `{ id: lb, program: haproxy, config: haproxy.cfg }`"
+)]
+#[schemars(rename = "balancer")]
+pub(crate) struct RawBalancer {
+    /// Its name in routes and reports.
+    #[schemars(with = "NameText")]
+    pub id: Text,
+    /// `haproxy` or `nginx`. If it is not installed, the scenario is skipped.
+    #[schemars(with = "String", extend("enum" = ["haproxy", "nginx"]))]
+    pub program: Text,
+    /// For `haproxy`: your haproxy.cfg, relative to this file. Its addresses and certificates are replaced.
+    #[serde(default)]
+    #[schemars(with = "Option<String>")]
+    pub config: Option<Text>,
+    /// With `config`: the `frontend`, `listen` or `backend` of the cluster, if the file has several.
+    #[serde(default)]
+    #[schemars(with = "Option<String>")]
+    pub section: Option<Text>,
+    /// For `haproxy` without `config`: the health check.
+    #[serde(default)]
+    #[schemars(with = "Option<RawHealthCheck>")]
+    pub check: Option<Spanned<RawHealthCheck>>,
+    /// For `nginx`: failed requests after which a node is avoided. Defaults to 1.
+    #[serde(default)]
+    #[schemars(with = "Option<u8>")]
+    pub max_fails: Option<Text>,
+    /// For `nginx`: how long a node is avoided, in whole seconds. Defaults to 10s.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub fail_timeout: Option<Text>,
+}
+
+/// How HAProxy decides which nodes get requests.
+#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[serde(
+    default,
+    deny_unknown_fields,
+    expecting = "a mapping such as `{ path: /v1/sys/health, interval: 5s }`"
+)]
+#[schemars(rename = "health-check")]
+pub(crate) struct RawHealthCheck {
+    /// Defaults to `/v1/sys/health`, which only the active node passes.
+    #[schemars(with = "Option<String>")]
+    pub path: Option<Text>,
+    /// The status that passes. Defaults to 200.
+    #[schemars(with = "Option<u16>")]
+    pub status: Option<Text>,
+    /// Time between two checks of a node, at most 1m. Defaults to 2s.
+    #[schemars(with = "Option<DurationText>")]
+    pub interval: Option<Text>,
+    /// Failed checks that take a node out. Defaults to 3.
+    #[schemars(with = "Option<u8>")]
+    pub fall: Option<Text>,
+    /// Passed checks that bring a node back. Defaults to 2.
+    #[schemars(with = "Option<u8>")]
+    pub rise: Option<Text>,
+}
+
+/// A client that runs for the whole scenario, logs in by itself, and delivers a secret that keeps changing.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a mapping such as `{ id: app, program: agent, route: leader }`")]
+#[schemars(rename = "client")]
+pub(crate) struct RawClient {
+    /// Its name in reports. The listener of an Agent or Proxy is the route `service:ID`.
+    #[schemars(with = "NameText")]
+    pub id: Text,
+    /// `agent` or `proxy` of the server under test.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["agent", "proxy"]))]
+    pub program: Option<Text>,
+    /// In place of `program`: your own program and its arguments. It keeps writing the secret at VQ_MOUNT and VQ_PATH
+    /// into the file VQ_SECRET_FILE.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<String>>", length(min = 1))]
+    pub command: Option<Spanned<Vec<Text>>>,
+    /// The one address that it gets at its start: `leader`, `standby`, a node id, or `service:ID` of a balancer or of a
+    /// client above it.
+    #[schemars(with = "RouteText")]
+    pub route: Text,
+    /// With `program`: your configuration, relative to this file. Its addresses, login and templates are replaced.
+    #[serde(default)]
+    #[schemars(with = "Option<String>")]
+    pub config: Option<Text>,
+    /// For `agent`: replaces `static_secret_render_interval`. Without `config` it defaults to 1s.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub render_interval: Option<Text>,
+    /// Options of its AppRole role.
+    #[serde(default)]
+    pub approle: Option<RawClientRole>,
+}
+
+/// Options of a client's AppRole role. Times are whole seconds.
+#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[serde(
+    default,
+    deny_unknown_fields,
+    expecting = "a mapping such as `{ token_ttl: 10s, secret_id_num_uses: 1 }`"
+)]
+#[schemars(rename = "client-role")]
+pub(crate) struct RawClientRole {
+    /// Defaults to that of the blueprint.
+    #[schemars(with = "Option<DurationText>")]
+    pub token_ttl: Option<Text>,
+    /// Defaults to that of the blueprint.
+    #[schemars(with = "Option<DurationText>")]
+    pub token_max_ttl: Option<Text>,
+    /// By default the secret id does not expire.
+    #[schemars(with = "Option<DurationText>")]
+    pub secret_id_ttl: Option<Text>,
+    /// How many logins the secret id allows. Defaults to 0, which is no limit.
+    #[schemars(with = "Option<u32>")]
+    pub secret_id_num_uses: Option<Text>,
+}

@@ -1,0 +1,377 @@
+//! Checks `balancers` and `clients`, with the configuration files that they name.
+
+use super::program;
+use crate::error_collector::{ErrorCollector, node_ids};
+use crate::raw::RawScenario;
+use crate::raw::client_path::{RawBalancer, RawClient, RawClientRole, RawHealthCheck};
+use crate::source_file::Source;
+use crate::suggest::list;
+use crate::yaml::{Text, shorten};
+use serde_saphyr::Spanned;
+use vaultquake_model::input::client_path::{
+    AgentAddresses, BalancerAddresses, BalancerConfig, ConfigError, agent_config, balancer_config,
+};
+use vaultquake_model::{
+    Balancer, BalancerKind, Blueprint, ClientKind, ClientPath, ClientRole, ConfigFile, HealthCheck, Program,
+    Requirement, Route, RunningClient, Scenario, Span,
+};
+
+/// Each is a process with tens of MB.
+const PROGRAMS_MAX: usize = 16;
+const CHECK_INTERVALS: [Span; 2] = [Span::from_ms(100), Span::from_secs(60)];
+
+/// `within` is the time that clients get to recover.
+pub(crate) fn check(
+    checker: &mut ErrorCollector,
+    raw: &RawScenario,
+    blueprint: Option<&Blueprint>,
+    within: Option<Span>,
+) -> Option<ClientPath> {
+    let ids = || raw.balancers.iter().map(|it| &it.id).chain(raw.clients.iter().map(|it| &it.id));
+    checker.no_duplicates(ids(), "id");
+    if let Some(id) = ids().nth(PROGRAMS_MAX) {
+        checker.error(
+            id,
+            "there are too many balancers and clients",
+            format!("at most {PROGRAMS_MAX} are allowed"),
+        );
+        return None;
+    }
+    let balancers: Vec<_> = raw.balancers.iter().map(|raw| balancer(checker, raw, blueprint)).collect();
+    let mut services: Vec<&str> = raw.balancers.iter().map(|it| it.id.value.as_str()).collect();
+    let mut clients = Vec::new();
+    for raw in &raw.clients {
+        let route = route(checker, &raw.route, &services, blueprint);
+        clients.push(client(checker, raw, route, within));
+        services.extend(raw.program.as_ref().map(|_| raw.id.value.as_str()));
+    }
+    if let Some(first) = raw.clients.first().filter(|_| blueprint.is_some_and(|it| it.kv().is_none())) {
+        checker.error(&first.id, "a client needs a secret to deliver", "use a blueprint with a KV mount");
+    }
+    for text in raw.load.value.iter().map(|load| &load.value.route).filter(|_| ids().next().is_some()) {
+        if matches!(Route::named(&text.value), Some(Route::Service(id)) if !services.contains(&id.as_str())) {
+            checker.error(
+                text,
+                format!("unknown route `{}`", shorten(&text.value)),
+                possible(&[], &services),
+            );
+        }
+    }
+    let balancers = balancers.into_iter().collect::<Option<_>>()?;
+    Some(ClientPath { balancers, clients: clients.into_iter().collect::<Option<_>>()? })
+}
+
+/// How the configurations that run differ from the user's files, one sentence for each file.
+pub(crate) fn differences(scenario: &Scenario) -> Vec<String> {
+    let path = &scenario.deployment().client_path;
+    let of_balancers = path.balancers.iter().map(|it| {
+        (
+            &it.id,
+            for_blueprint(&it.kind, &scenario.blueprint).map(|config| config.changes).unwrap_or_default(),
+        )
+    });
+    let of_clients = path.clients.iter().map(|it| {
+        (
+            &it.id,
+            agent_config(it, &AgentAddresses::default()).map(|config| config.changes).unwrap_or_default(),
+        )
+    });
+    let changed = of_balancers.chain(of_clients).filter(|(_, changes)| !changes.is_empty());
+    changed.map(|(id, changes)| format!("configuration of {id}: {}", changes.join("; "))).collect()
+}
+
+fn for_blueprint(kind: &BalancerKind, blueprint: &Blueprint) -> Result<BalancerConfig, ConfigError> {
+    let (nodes, nodes_have_tls) = (&node_ids(blueprint.nodes), blueprint.tls.enabled);
+    balancer_config(kind, &BalancerAddresses { nodes, nodes_have_tls, ..BalancerAddresses::default() })
+}
+
+fn balancer(
+    checker: &mut ErrorCollector,
+    raw: &RawBalancer,
+    blueprint: Option<&Blueprint>,
+) -> Option<Balancer> {
+    let id = checker.kebab_case(&raw.id, "id");
+    let name = checker.one_of(&raw.program, "balancer", ["haproxy", "nginx"].map(|name| (name, name)))?;
+    let kind = if name == "nginx" { nginx(checker, raw) } else { haproxy(checker, raw) }?;
+    if let (BalancerKind::HaproxyConfig { config, .. }, Err(error)) =
+        (&kind, for_blueprint(&kind, blueprint?))
+    {
+        report(checker, config, error);
+    }
+    let command = vec![name.to_owned(), "-v".to_owned()];
+    let requires = Some(Requirement { command, get: format!("install it (Debian: apt install {name})") });
+    Some(Balancer { id: id?, kind, program: Program { requires, ..running(vec![name.to_owned()]) } })
+}
+
+fn nginx(checker: &mut ErrorCollector, raw: &RawBalancer) -> Option<BalancerKind> {
+    let help =
+        "nginx has no active health check; copy `max_fails` and `fail_timeout` from its `upstream` block";
+    refuse(checker, raw.check.as_ref(), "nginx does not support `check`", help);
+    refuse(checker, raw.config.as_ref().or(raw.section.as_ref()), "only a haproxy.cfg can be read", help);
+    let max_fails = checker.optional_number(raw.max_fails.as_ref(), 0..=u8::MAX);
+    let fail_timeout = seconds(checker, raw.fail_timeout.as_ref())?.unwrap_or(Span::from_secs(10));
+    Some(BalancerKind::Nginx { max_fails: max_fails?.unwrap_or(1), fail_timeout })
+}
+
+fn haproxy(checker: &mut ErrorCollector, raw: &RawBalancer) -> Option<BalancerKind> {
+    let of_nginx = raw.max_fails.as_ref().or(raw.fail_timeout.as_ref());
+    refuse(
+        checker,
+        of_nginx,
+        "this option is only for nginx",
+        "HAProxy has `check: { interval: 2s, fall: 3 }`",
+    );
+    let Some(path) = &raw.config else {
+        refuse(checker, raw.section.as_ref(), "`section` needs `config`", "add `config: haproxy.cfg`");
+        let default = RawHealthCheck::default();
+        return health_check(checker, raw.check.as_ref().map_or(&default, |it| &it.value))
+            .map(BalancerKind::Haproxy);
+    };
+    let help = "the health check comes from the file; remove one of them";
+    refuse(checker, raw.check.as_ref(), "`check` cannot be combined with `config`", help);
+    let section = raw.section.as_ref().map(|text| text.value.clone());
+    Some(BalancerKind::HaproxyConfig { config: read(checker, path)?, section })
+}
+
+fn health_check(checker: &mut ErrorCollector, raw: &RawHealthCheck) -> Option<HealthCheck> {
+    let is_of_a_url = |c: char| c.is_ascii_alphanumeric() || "/?&=-_.%".contains(c);
+    let invalid =
+        raw.path.as_ref().filter(|it| !it.value.starts_with('/') || !it.value.chars().all(is_of_a_url));
+    refuse(
+        checker,
+        invalid,
+        "this is not the path of a URL",
+        "write for example `/v1/sys/health?standbyok=true`",
+    );
+    let status = checker.optional_number(raw.status.as_ref(), 100..=599);
+    let [fall, rise] = [&raw.fall, &raw.rise].map(|text| checker.optional_number(text.as_ref(), 1..=100));
+    let ([least, most], interval) =
+        (CHECK_INTERVALS, checker.span_or(raw.interval.as_ref(), Span::from_secs(2))?);
+    let beyond = raw.interval.as_ref().filter(|_| !(least..=most).contains(&interval));
+    refuse(checker, beyond, "this interval is not allowed", &format!("from {least} to {most} is allowed"));
+    Some(HealthCheck {
+        path: raw
+            .path
+            .as_ref()
+            .filter(|_| invalid.is_none())
+            .map_or("/v1/sys/health", |it| &it.value)
+            .to_owned(),
+        status: status?.unwrap_or(200),
+        interval,
+        fall: fall?.unwrap_or(3),
+        rise: rise?.unwrap_or(2),
+    })
+}
+
+fn client(
+    checker: &mut ErrorCollector,
+    raw: &RawClient,
+    route: Option<Route>,
+    within: Option<Span>,
+) -> Option<RunningClient> {
+    let id = checker.kebab_case(&raw.id, "id");
+    let approle = role(checker, raw.approle.as_ref().unwrap_or(&RawClientRole::default()));
+    let (kind, program) = kind_and_program(checker, raw)?;
+    let of_agents = raw.render_interval.as_ref().filter(|_| kind != ClientKind::Agent);
+    refuse(checker, of_agents, "only an Agent has a `render_interval`", "remove it");
+    let render_interval = seconds(checker, raw.render_interval.as_ref())?;
+    let config = match &raw.config {
+        Some(path) => Some(read(checker, path)?),
+        None => None,
+    };
+    let client =
+        RunningClient { id: id?, kind, program, route: route?, config, render_interval, approle: approle? };
+    match (agent_config(&client, &AgentAddresses::default()), within) {
+        (Err(error), _) => report(checker, client.config.as_ref()?, error),
+        (Ok(config), Some(within)) if config.render_interval.0 * 2 > within.0 => {
+            let interval = config.render_interval;
+            let message =
+                format!("this Agent reads its secret only every {interval}, but has {within} to recover");
+            let help = format!(
+                "add `render_interval: 1s`, or test the real interval with `recovery: {{ within: {} }}`",
+                Span(interval.0 * 2)
+            );
+            checker.error(raw.render_interval.as_ref().unwrap_or(&raw.id), message, help);
+        }
+        (Ok(_), _) => {}
+    }
+    Some(client)
+}
+
+fn kind_and_program(checker: &mut ErrorCollector, raw: &RawClient) -> Option<(ClientKind, Program)> {
+    let kinds = [ClientKind::Agent, ClientKind::Proxy].map(|kind| (kind.name(), kind));
+    let (message, help) = match (&raw.program, &raw.command) {
+        (Some(text), None) => {
+            let kind = checker.one_of(text, "client", kinds)?;
+            return Some((kind, running(vec!["{server}".to_owned(), kind.name().to_owned()])));
+        }
+        (None, Some(words)) if is_agent_or_proxy(&words.value) => (
+            "an Agent or Proxy cannot run as `command`",
+            "write `program: agent` or `program: proxy`, and name your file with `config`; its addresses are then replaced",
+        ),
+        (None, Some(_)) if raw.config.is_some() => {
+            ("`config` is only for an Agent or Proxy", "pass the file to your program in `command`")
+        }
+        (None, Some(words)) => {
+            let command = program::command(checker, words, &program::FILLED_IN)?;
+            let folder = program::folder_of(checker).to_string_lossy().into_owned();
+            return Some((ClientKind::Command, Program { folder, ..running(command) }));
+        }
+        _ => (
+            "a client needs either `program` or `command`",
+            "write `program: agent`, or `command: [./my-client]`",
+        ),
+    };
+    checker.error(&raw.id, message, help);
+    None
+}
+
+fn is_agent_or_proxy(words: &[Text]) -> bool {
+    let is =
+        |text: &Text, names: &[&str]| text.value.rsplit('/').next().is_some_and(|name| names.contains(&name));
+    matches!(words, [first, second, ..] if is(first, &["{server}", "vault", "bao"]) && is(second, &["agent", "proxy"]))
+}
+
+/// A program without a time limit.
+fn running(command: Vec<String>) -> Program {
+    let (folder, timeout, failed) = Default::default();
+    Program { command, folder, timeout, failed, requires: None, found: None, server: None }
+}
+
+fn route(
+    checker: &mut ErrorCollector,
+    text: &Text,
+    services: &[&str],
+    blueprint: Option<&Blueprint>,
+) -> Option<Route> {
+    let nodes = node_ids(blueprint?.nodes);
+    let mut direct = vec!["leader"];
+    direct.extend((nodes.len() > 1).then_some("standby"));
+    direct.extend(nodes.iter().map(String::as_str));
+    let route = Route::from(text.value.as_str());
+    if direct.contains(&text.value.as_str())
+        || matches!(&route, Route::Service(id) if services.contains(&id.as_str()))
+    {
+        return Some(route);
+    }
+    let help = format!(
+        "a client keeps one address; to follow healthy nodes, add `balancers`; {}",
+        possible(&direct, services)
+    );
+    checker.error(text, format!("`{}` is no route for this client", shorten(&text.value)), help);
+    None
+}
+
+fn possible(direct: &[&str], services: &[&str]) -> String {
+    let services: Vec<String> = services.iter().map(|id| format!("service:{id}")).collect();
+    match list(direct.iter().copied().chain(services.iter().map(String::as_str))) {
+        routes if routes.is_empty() => "only a balancer, an Agent or a Proxy is a service".to_owned(),
+        routes => format!("this scenario has {routes}"),
+    }
+}
+
+fn role(checker: &mut ErrorCollector, raw: &RawClientRole) -> Option<ClientRole> {
+    let [token_ttl, token_max_ttl, secret_id_ttl] =
+        [&raw.token_ttl, &raw.token_max_ttl, &raw.secret_id_ttl].map(|text| seconds(checker, text.as_ref()));
+    let secret_id_num_uses = checker.optional_number(raw.secret_id_num_uses.as_ref(), 0..=1_000_000)?;
+    let (token_ttl, token_max_ttl) = (token_ttl?, token_max_ttl?);
+    let too_short = raw.token_max_ttl.as_ref().filter(|_| token_max_ttl < token_ttl);
+    refuse(
+        checker,
+        too_short,
+        "`token_max_ttl` is shorter than `token_ttl`",
+        "the server refuses such a role",
+    );
+    Some(ClientRole { token_ttl, token_max_ttl, secret_id_ttl: secret_id_ttl?, secret_id_num_uses })
+}
+
+/// Outer `None`: an error was found.
+fn seconds(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Option<Span>> {
+    let Some(text) = text else { return Some(None) };
+    let span = checker.quantity::<Span>(text)?;
+    let is_broken = span.0.is_zero() || span.0.subsec_nanos() > 0;
+    refuse(
+        checker,
+        is_broken.then_some(text),
+        &format!("{span} is not allowed"),
+        "use whole seconds, at least 1s",
+    );
+    Some(Some(span))
+}
+
+fn refuse<T>(checker: &mut ErrorCollector, given: Option<&Spanned<T>>, message: &str, help: &str) {
+    if let Some(given) = given {
+        checker.error(given, message, help);
+    }
+}
+
+/// The path is absolute, so that a schedule in a run folder finds the file too.
+fn read(checker: &mut ErrorCollector, text: &Text) -> Option<ConfigFile> {
+    let path = program::folder_of(checker).join(&text.value);
+    let read = vaultquake_model::input::read_text(&path);
+    let help = "the path is relative to the folder of this file";
+    let text = read.map_err(|error| checker.error(text, format!("the configuration: {error}"), help)).ok()?;
+    Some(ConfigFile { path: path.canonicalize().unwrap_or(path), text })
+}
+
+fn report(checker: &mut ErrorCollector, config: &ConfigFile, ConfigError { line, why, help }: ConfigError) {
+    let source = Source::new(&config.path, config.text.as_str()).confidential();
+    checker.absorb(source.diagnostic(line, 1, 1, why, help).into());
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Notes, as_file, overrides, scenario_from_text};
+    use std::fs;
+    use vaultquake_model::Scenario;
+
+    const CFG: &str = "listen v\r\n stats auth a:hunter2\r\n server-template v 3 x:1 check\r\n";
+
+    fn parsed(more: &str, config: &[u8]) -> (Result<Scenario, String>, tempfile::TempDir) {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join("my config"), config).unwrap();
+        let text = format!(
+            "name: x\nsummary: X.\nblueprint: alphapulse\nload: [{{ workload: kv2.write, route: leader, rate: 5/s }}]\n\
+             expect: [no-lost-writes]\n{more}\n"
+        );
+        (
+            scenario_from_text(&folder.path().join("x.yaml"), &text).map_err(|errors| errors.to_string()),
+            folder,
+        )
+    }
+
+    #[test]
+    fn a_file_as_people_save_it_is_read_listed_and_written_again_but_not_stored() {
+        let more = "balancers: [{ id: a, program: haproxy, config: my config, section: v }, { id: b, program: nginx }]";
+        let utf16: Vec<u8> = format!("\u{feff}{CFG}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let (scenario, _folder) = parsed(more, &utf16);
+        let scenario = scenario.unwrap();
+        assert!(overrides(&scenario)[0].ends_with("left out: `stats`"), "{:?}", overrides(&scenario));
+        assert!(!serde_json::to_string(&scenario).unwrap().contains("hunter2"));
+        let written = as_file(&scenario, "", &Notes::default()).unwrap();
+        assert_eq!(scenario_from_text("elsewhere/x.yaml".as_ref(), &written).unwrap(), scenario);
+    }
+
+    #[test]
+    fn an_error_in_a_configuration_names_its_line_and_quotes_nothing() {
+        let config = format!("{CFG} http-request auth realm hunter2\n");
+        let why = parsed("balancers: [{ id: a, program: haproxy, config: my config }]", config.as_bytes())
+            .0
+            .unwrap_err();
+        assert!(why.contains("my config:4") && !why.contains("hunter2"), "{why}");
+    }
+
+    #[test]
+    fn a_client_always_decides_the_verdict_and_must_read_often_enough_for_it() {
+        let client = |more: &str| {
+            let text =
+                format!("clients: [{{ id: a, program: agent, route: leader, config: my config{more} }}]");
+            parsed(&text, b"auto_auth {}").0
+        };
+        assert!(client("").unwrap_err().contains("only every 5m, but has 1m to recover"));
+        let scenario = client(", render_interval: 1s").unwrap();
+        assert!(
+            scenario.expects("clients-recover") && overrides(&scenario)[0].contains("is 5m, tested at 1s")
+        );
+    }
+}
