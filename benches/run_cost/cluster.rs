@@ -11,6 +11,8 @@ use vaultquake_model::{Event, Phase, RunResult};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_vaultquake");
 const BLUEPRINT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/benches/run_cost/light.yaml");
+/// In a mount of KV version 1 it is `kv1.read`.
+pub const READ: &str = "kv2.read";
 const NAME: &str = "run-cost";
 const TENANT: &str = "00000000-0000-0000-0000-000000000001";
 /// The path and the login are like those of a run. With simpler ones the server would need less time for a peer.
@@ -20,6 +22,8 @@ pub const SECRET: &str = "secret/tenants/00000000-0000-0000-0000-000000000001/ex
 pub struct Up {
     cluster: UpCluster,
     state: std::path::PathBuf,
+    /// That of the runs. They create mounts of their own.
+    blueprint: String,
 }
 
 impl Up {
@@ -33,9 +37,21 @@ impl Up {
         let folder = UpFolder::at(&state.join("vaultquake/up"), NAME).ok()?;
         let text = std::fs::read(folder.root().join("state.json")).ok()?;
         match serde_json::from_slice(&text).ok()? {
-            UpState::Ready(cluster) => Some(Self { cluster, state: state.to_owned() }),
+            UpState::Ready(cluster) => {
+                Some(Self { cluster, state: state.to_owned(), blueprint: BLUEPRINT.to_owned() })
+            }
             _ => None,
         }
+    }
+
+    /// Later runs use a mount of KV version 2.
+    pub fn keep_versions(&mut self) {
+        let text = include_str!("light.yaml")
+            .replace("version: 1", "version: 2")
+            .replace("secret/tenants", "secret/+/tenants");
+        let path = self.state.join("versioned.yaml");
+        std::fs::write(&path, text).unwrap();
+        self.blueprint = path.display().to_string();
     }
 
     pub fn leader(&self) -> Leader {
@@ -71,13 +87,14 @@ impl Up {
         Leader { url, ca: ca.display().to_string(), token, client, runtime }
     }
 
-    /// Reads through the leader at this rate. `rest` ends the scenario.
-    fn run(&self, rate: &str, rest: &str) -> Option<(SavedRun, RunResult)> {
+    /// Reads through the leader at this rate. `read` is the workload with its keys, and `rest` ends the scenario.
+    fn run(&self, read: &str, rate: &str, rest: &str) -> Option<(SavedRun, RunResult)> {
         let folder = tempfile::tempdir().unwrap();
         let scenario = folder.path().join("cost.yaml");
         let text = format!(
-            "name: cost\nsummary: Reads through the leader.\nblueprint: {BLUEPRINT}\nload:\n  \
-             - {{ workload: kv1.read, route: leader, rate: {rate} }}\nwarm_up: 2s\nrecovery: {{ hold: 1s }}\n{rest}\n"
+            "name: cost\nsummary: Reads through the leader.\nblueprint: {}\nload:\n  \
+             - {{ workload: {read}, route: leader, rate: {rate} }}\nwarm_up: 2s\nrecovery: {{ hold: 1s }}\n{rest}\n",
+            self.blueprint
         );
         std::fs::write(&scenario, text).unwrap();
         let out = folder.path().join("runs");
@@ -94,16 +111,16 @@ impl Up {
     /// The highest rate that a ramp sustained. Prints what the run says about it.
     pub fn knee(&self) -> Option<f64> {
         let ramp = "{ from: 600/s, to: 25000/s, step: x1.5, every: 15s }";
-        let (_, result) = self.run(ramp, "expect: [throughput.knee]")?;
+        let (_, result) = self.run(READ, ramp, "expect: [throughput.knee]")?;
         let row = result.objectives.iter().find(|row| row.id == "throughput.knee")?;
         println!("{}", row.note);
         row.measured
     }
 
     /// The steady phase of a run.
-    pub fn steady(&self, rate: u32) -> Option<Row> {
+    pub fn steady(&self, read: &str, rate: u32) -> Option<Row> {
         let (saved, result) =
-            self.run(&format!("{rate}/s"), &format!("steady: {LASTS_S}s\nexpect: [read.p99]"))?;
+            self.run(read, &format!("{rate}/s"), &format!("steady: {LASTS_S}s\nexpect: [read.p99]"))?;
         let steady = result.phases.iter().find(|row| row.phase == Phase::Steady.name())?;
         let (mut cpu_s, mut seconds) = (0.0, 0.0);
         for entry in saved.journal.iter().filter(|entry| entry.t_ms <= steady.end_ms) {

@@ -4,13 +4,14 @@
 //! * `cargo bench --bench run_cost -- 1000` prints the CPU time at this rate, the latency as each of them saw it, and the
 //!   server's own figure. It also prints the CPU time of a run that sends almost nothing.
 //! * `cargo bench --bench run_cost -- knee` runs a ramp twice, and lets the peers find the knee too.
+//! * `cargo bench --bench run_cost -- request 500` compares the CPU time of `workload: request` with that of `kv2.read`.
 
 mod cluster;
 #[path = "../peers/ended.rs"]
 mod ended;
 mod peers;
 
-use cluster::{Leader, Up};
+use cluster::{Leader, READ, Up};
 use peers::{KNEE_PEERS, PEERS, Peer};
 
 /// `wrk2` calibrates itself for the first ten.
@@ -20,13 +21,32 @@ const PROMISED_P99_MS: f64 = 50.0;
 
 fn main() {
     let folder = tempfile::tempdir().unwrap();
+    let is_asked = |word: &str| std::env::args().any(|argument| argument == word);
+    let rate = std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(1_000);
     match Up::start(folder.path()) {
         None => println!("skipped: `vaultquake up` could not start a cluster"),
-        Some(cluster) if std::env::args().any(|argument| argument == "knee") => knee(&cluster),
-        Some(cluster) => {
-            cost(&cluster, std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(1_000))
-        }
+        Some(cluster) if is_asked("knee") => knee(&cluster),
+        Some(cluster) if is_asked("request") => request(cluster, rate),
+        Some(cluster) => cost(&cluster, rate),
     }
+}
+
+/// Both read the same secrets with the same tokens. They take turns, because the speed of a machine changes.
+fn request(mut cluster: Up, rate: u32) {
+    const REQUEST: &str = "request, path: \"{mount}/data/{path}\"";
+    // It also simplifies the policy `default`.
+    cluster.leader();
+    cluster.keep_versions();
+    let (reads, mut sums) = ([READ, REQUEST], [(0, 0.0); 2]);
+    for turn in [0, 1, 1, 0] {
+        let Some(row) = cluster.steady(reads[turn], rate) else { return println!("skipped: a run failed") };
+        sums[turn] = (sums[turn].0 + row.requests, sums[turn].1 + row.cpu_s);
+    }
+    let [read, request] = sums.map(|(requests, cpu_s)| cpu_s / requests.max(1) as f64 * 1e5);
+    println!(
+        "CPU s / 100k at {rate} /s: kv2.read {read:.2}, request {request:.2}, ratio {:.2}",
+        request / read
+    );
 }
 
 fn knee(cluster: &Up) {
@@ -63,8 +83,8 @@ fn knee_of_peer(name: &str, peer: Peer, leader: &Leader, ours: f64) {
 
 fn cost(cluster: &Up, rate: u32) {
     let leader = cluster.leader();
-    let idle = cluster.steady(1);
-    let mut rows = vec![("a whole run", cluster.steady(rate), leader.own_ms())];
+    let idle = cluster.steady(READ, 1);
+    let mut rows = vec![("a whole run", cluster.steady(READ, rate), leader.own_ms())];
     for (name, peer) in PEERS {
         rows.push((name, peer(&leader, rate), leader.own_ms()));
     }

@@ -66,6 +66,7 @@ struct RequestEntry<'a> {
     operation: Text<'a>,
     namespace: Option<Namespace<'a>>,
     path: Option<Text<'a>>,
+    mount_type: Option<Text<'a>>,
     data: Option<&'a RawValue>,
     /// Collectors may write it as `60.0` or as a string.
     wrap_ttl: Option<&'a RawValue>,
@@ -152,6 +153,10 @@ impl Entry<'_> {
             return path.to_owned();
         }
         path.split('/').map(|part| if is_token(part) { REDACTED } else { part }).collect::<Vec<_>>().join("/")
+    }
+
+    pub fn engine(&self) -> &str {
+        text(&self.request.mount_type).trim_start_matches("ns_")
     }
 
     pub fn data(&self) -> Option<&RawValue> {

@@ -6,6 +6,7 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+mod arrivals;
 mod decompress;
 mod entry_fields;
 mod error;
@@ -20,6 +21,7 @@ mod testing;
 mod tests;
 mod traffic_summary;
 
+pub use arrivals::{ARRIVALS_MAX, Arrival};
 pub use error::{Cause, LogError};
-pub use reader::{check, read};
+pub use reader::{check, read, read_timed};
 pub use traffic_summary::{DISTINCT_MAX, ITEMS_MAX, Identity, Operation, Outcome, Request, Traffic, UNKNOWN};

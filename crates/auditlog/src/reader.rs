@@ -1,5 +1,6 @@
 //! Checks the files that someone named, and reads them.
 
+use crate::arrivals::{ARRIVALS_MAX, Arrival, Arrivals};
 use crate::decompress::{self, Gauge};
 use crate::entry_fields::{Entry, Kind};
 use crate::error::{Cause, LogError, quoted};
@@ -24,10 +25,26 @@ pub fn read(
     known: &HashMap<String, String>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Traffic, LogError> {
+    read_into(Tally::new(known, None), files, progress).map(|(traffic, _)| traffic)
+}
+
+/// The same, with the time of each request that has one, in their order.
+pub fn read_timed(
+    files: &[PathBuf],
+    known: &HashMap<String, String>,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(Traffic, Vec<Arrival>), LogError> {
+    read_into(Tally::new(known, Some(Arrivals::new(ARRIVALS_MAX))), files, progress)
+}
+
+fn read_into(
+    mut tally: Tally,
+    files: &[PathBuf],
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(Traffic, Vec<Arrival>), LogError> {
     let length = |file: &PathBuf| decompress::length(file).map_err(|cause| LogError::new(file, cause));
     let lengths = files.iter().map(length).collect::<Result<Vec<_>, _>>()?;
     let total = lengths.iter().sum();
-    let mut tally = Tally::new(known);
     let (mut done, mut reported) = (0, 0);
     for (file, length) in files.iter().zip(lengths) {
         let mut report = |position| {

@@ -1,5 +1,6 @@
 //! Counts equal requests, in bounded memory.
 
+use crate::arrivals::{Arrival, Arrivals};
 use crate::entry_fields::Entry;
 use crate::request_body::{Keeper, push_shape, push_text};
 use crate::traffic_summary::{DISTINCT_MAX, Identity, Request, Traffic};
@@ -20,10 +21,11 @@ pub(crate) struct Tally<'a> {
     key: Vec<u8>,
     kept: usize,
     span: Option<(Timestamp, Timestamp)>,
+    arrivals: Option<Arrivals>,
 }
 
 impl<'a> Tally<'a> {
-    pub fn new(known: &'a HashMap<String, String>) -> Self {
+    pub fn new(known: &'a HashMap<String, String>, arrivals: Option<Arrivals>) -> Self {
         Tally {
             traffic: Traffic::default(),
             keeper: Keeper::new(known),
@@ -32,6 +34,7 @@ impl<'a> Tally<'a> {
             key: Vec::new(),
             kept: 0,
             span: None,
+            arrivals,
         }
     }
 
@@ -40,16 +43,19 @@ impl<'a> Tally<'a> {
             return;
         }
         self.traffic.total += 1;
+        let index = self.keep(entry);
+        self.traffic.over_limit += u64::from(index.is_none());
         if let Some(time) = entry.time() {
             let (first, last) = self.span.unwrap_or((time, time));
             self.span = Some((first.min(time), last.max(time)));
-        }
-        if self.keep(entry).is_none() {
-            self.traffic.over_limit += 1;
+            if let Some(arrivals) = &mut self.arrivals {
+                arrivals.add(time, index.map(|index| index as u32));
+            }
         }
     }
 
-    fn keep(&mut self, entry: &Entry) -> Option<()> {
+    /// Returns the index of the request.
+    fn keep(&mut self, entry: &Entry) -> Option<usize> {
         let (data, data_size) = self.keeper.keep(entry.data(), entry.query()).unwrap_or_default();
         let identity = entry.identity();
         let next = self.identities.len();
@@ -60,6 +66,7 @@ impl<'a> Tally<'a> {
             operation: entry.operation(),
             namespace: entry.namespace(),
             path: entry.path(),
+            engine: String::new(),
             data,
             longest_array: self.keeper.longest_array,
             wrap_ttl: entry.wrap_ttl(),
@@ -77,7 +84,7 @@ impl<'a> Tally<'a> {
             let known = &mut self.traffic.requests[index];
             (known.times, known.longest_array) =
                 (known.times + 1, known.longest_array.max(request.longest_array));
-            return Some(());
+            return Some(index);
         }
 
         let new_identity = identity.filter(|_| request.identity == Some(next));
@@ -85,6 +92,7 @@ impl<'a> Tally<'a> {
         let size = size_of::<Request>()
             + 2 * key.len()
             + data_size
+            + entry.engine().len()
             + new_identity.as_ref().map_or(0, size_of_identity);
         if self.requests.len() == DISTINCT_MAX || size > REQUEST_MAX || self.kept + size > KEPT_MAX {
             return None;
@@ -92,22 +100,31 @@ impl<'a> Tally<'a> {
         self.kept += size;
         self.identities.extend(new_identity.map(|identity| (identity, next)));
         self.requests.insert(key.as_slice().into(), self.traffic.requests.len());
-        self.traffic.requests.push(request);
-        Some(())
+        self.traffic.requests.push(Request { engine: entry.engine().to_owned(), ..request });
+        Some(self.traffic.requests.len() - 1)
     }
 
-    pub fn finish(mut self) -> Traffic {
+    pub fn finish(mut self) -> (Traffic, Vec<Arrival>) {
+        let requests = &self.traffic.requests;
+        let arrivals = self.arrivals.map(|arrivals| {
+            let mut order: Vec<usize> = (0..requests.len()).collect();
+            order.sort_by_key(|&index| Reverse(requests[index].times));
+            let mut places = vec![0; order.len()];
+            order.into_iter().zip(0..).for_each(|(index, place)| places[index] = place);
+            arrivals.finish(&places)
+        });
         self.traffic.requests.sort_by_key(|request| Reverse(request.times));
         let mut identities: Vec<_> = self.identities.into_iter().collect();
         identities.sort_unstable_by_key(|(_, index)| *index);
-        Traffic {
+        let traffic = Traffic {
             identities: identities.into_iter().map(|(identity, _)| identity).collect(),
             hashes: self.keeper.hashes,
             hashes_recognised: self.keeper.hashes_recognised,
             first: self.span.map(|(first, _)| first.to_string()),
             last: self.span.map(|(_, last)| last.to_string()),
             ..self.traffic
-        }
+        };
+        (traffic, arrivals.unwrap_or_default())
     }
 }
 

@@ -53,6 +53,8 @@ pub struct Request {
     pub namespace: String,
     /// Below the namespace. A token or an accessor in it is replaced by `redacted`.
     pub path: String,
+    /// The type of its mount, such as `kv` or `userpass`; empty if the log does not say.
+    pub engine: String,
     /// Null if there is none, or too much. Numbers and long arrays are those of the first such request.
     pub data: serde_json::Value,
     /// The length of the longest array that was cut in the data of such a request; 0 if none was.
@@ -84,4 +86,13 @@ pub struct Traffic {
     /// The time of the earliest request, in RFC 3339 and UTC.
     pub first: Option<String>,
     pub last: Option<String>,
+}
+
+impl Traffic {
+    /// The time from the earliest request to the latest.
+    pub fn span(&self) -> std::time::Duration {
+        let time = |text: &Option<String>| text.as_ref()?.parse::<jiff::Timestamp>().ok();
+        let ends = time(&self.first).zip(time(&self.last));
+        ends.map(|(first, last)| last.duration_since(first).unsigned_abs()).unwrap_or_default()
+    }
 }

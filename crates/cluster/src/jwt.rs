@@ -17,6 +17,12 @@ impl JwtKey {
         Self::from_pkcs8(key.as_ref())
     }
 
+    /// A new key, and its public half as PEM.
+    pub fn with_public_pem() -> Result<(Self, String), String> {
+        let pair = rcgen::KeyPair::generate().map_err(|error| error.to_string())?;
+        Ok((Self::from_pkcs8(pair.serialized_der())?, pair.public_key_pem()))
+    }
+
     pub fn from_pkcs8(der: &[u8]) -> Result<Self, String> {
         EcdsaKeyPair::from_pkcs8(&ES256, der, &SystemRandom::new())
             .map(Self)

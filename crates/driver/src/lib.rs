@@ -32,6 +32,7 @@ pub mod shell;
 pub mod shrink;
 pub mod storage;
 pub mod suite;
+pub mod traffic;
 mod upgrade_versions;
 pub mod validate;
 mod writable_folders;

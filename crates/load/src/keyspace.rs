@@ -35,6 +35,8 @@ pub struct Keyspace {
     /// The key of the digests in the history. Without it, a guess of a value could be checked against its
     /// digest.
     salt: [u8; 16],
+    /// The size of the values of the loads' keys, if it is more than they need to be unique.
+    value_bytes: usize,
 }
 
 /// The reverse: the part and the key of a path below `mount`, if it belongs to a key.
@@ -79,12 +81,20 @@ impl KeyspacePlan {
 impl Keyspace {
     pub fn new(plan: KeyspacePlan, mount: KvMount, tenants: Vec<TenantAccess>, canary: String) -> Self {
         let operator_token = String::new();
-        Self { plan, mount, tenants, operator_token, canary, salt: rand::rng().random() }
+        Self { plan, mount, tenants, operator_token, canary, salt: rand::rng().random(), value_bytes: 0 }
     }
 
     /// Uses `token` for writes if the mount says that operators write.
     pub fn with_operator(self, token: &str) -> Self {
         Self { operator_token: token.to_owned(), ..self }
+    }
+
+    pub fn with_value_size(self, bytes: usize) -> Self {
+        Self { value_bytes: bytes, ..self }
+    }
+
+    pub(crate) fn operator_token(&self) -> &str {
+        &self.operator_token
     }
 
     pub fn shared(&self) -> Range<u32> {
@@ -185,6 +195,18 @@ impl Keyspace {
         format!("{}-{random:032x}", self.canary)
     }
 
+    /// The same, padded to a size.
+    pub(crate) fn fresh_value_of(&self, bytes: usize) -> String {
+        let value = self.fresh_value();
+        let padding = "x".repeat(bytes.saturating_sub(value.len()));
+        value + &padding
+    }
+
+    /// The same for a key. The failover probe writes a hundred times a second, so its values stay small.
+    pub(crate) fn fresh_value_for(&self, key: u32) -> String {
+        self.fresh_value_of(if key < self.probe(0) { self.value_bytes } else { 0 })
+    }
+
     /// The digest of a value that a response contains as base64; `None` if it is not valid base64.
     pub fn digest_of_base64(&self, value: &str) -> Option<String> {
         STANDARD.decode(value).ok().map(|bytes| self.digest(bytes))
@@ -263,6 +285,13 @@ mod tests {
         for other in ["other/tenants/vq-3", "old/vq-3", "old/tenants/mine"] {
             assert_eq!(key_of_value_path("old", other), None, "{other}");
         }
+    }
+
+    #[test]
+    fn only_the_keys_of_the_loads_get_values_of_the_size() {
+        let keys = keyspace().with_value_size(4096);
+        assert_eq!(keys.fresh_value_for(keys.cas().end - 1).len(), 4096);
+        assert!(keys.fresh_value_for(keys.probe(0)).len() < 64);
     }
 
     #[test]

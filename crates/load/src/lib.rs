@@ -84,7 +84,7 @@ pub use failover_probe::FailoverProbe;
 pub use issued_certificates::{Certificate, Certificates};
 pub use keyspace::{Keyspace, KeyspacePlan, key_of_path, key_of_value_path};
 pub use mount_paths::{KvMount, Mounts, PkiMount, TransitMount};
-pub use schedule::Schedule;
+pub use schedule::{Rhythm, Schedule};
 pub use stored_ciphertexts::{Ciphertext, Ciphertexts};
 pub use workload::database::DatabasePlan;
 pub use workload::isolation_probe::verb_of_probe;
@@ -92,6 +92,7 @@ pub use workload::kv1_read::read_value;
 pub use workload::kv2_read::read_secret;
 pub use workload::plan::LoadPlan;
 pub use workload::program::ProgramPlan;
+pub use workload::request::{Preset, RequestWork};
 
 /// [`record::HistoryWriter::create`], compiled in this crate, which is optimised in every profile.
 #[inline(never)]

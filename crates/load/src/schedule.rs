@@ -2,6 +2,7 @@
 
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
+use std::sync::Arc;
 use std::time::Duration;
 use vaultquake_model::{Arrivals, Rate, RatePlan};
 
@@ -15,6 +16,16 @@ pub struct Schedule {
     next: Duration,
     /// The number of runners that send at the rate together.
     runners: u8,
+    /// Replaces the rate's own times, with the number of requests that were due so far.
+    rhythm: Option<(Rhythm, usize)>,
+}
+
+/// Recorded times, which repeat.
+#[derive(Clone)]
+pub struct Rhythm {
+    /// In their order and within the period, each with the index of its request.
+    pub arrivals: Arc<[(Duration, u32)]>,
+    pub period: Duration,
 }
 
 /// One request to send.
@@ -46,7 +57,13 @@ impl Schedule {
             stage_began: Duration::ZERO,
             next: Duration::ZERO,
             runners: 1,
+            rhythm: None,
         }
+    }
+
+    /// The lower half of each draw is the index of the request then.
+    pub(crate) fn following(self, rhythm: Option<Rhythm>) -> Self {
+        Self { rhythm: rhythm.map(|rhythm| (rhythm, 0)), ..self }
     }
 
     /// The share of the runner with this number, counted from 1. They take turns, so that they send no bursts.
@@ -92,6 +109,13 @@ impl Iterator for Schedule {
 
     fn next(&mut self) -> Option<Due> {
         let (mut rate, mut lasts) = *self.stages.get(self.stage)?;
+        if let Some((Rhythm { arrivals, period }, count)) = &mut self.rhythm {
+            let round = count.checked_div(arrivals.len())?;
+            let (at, request) = arrivals[*count % arrivals.len()];
+            *count += 1;
+            let draw = (u64::from(self.rng.random::<u32>()) << 32) | u64::from(request);
+            return Some(Due { at: *period * round as u32 + at, stage: 0, rate, draw });
+        }
         while self.next.saturating_sub(self.stage_began) >= lasts {
             self.stage_began += lasts;
             self.stage += 1;
@@ -134,6 +158,15 @@ mod tests {
         assert!((mean - 0.005).abs() < 0.0002, "mean gap {mean}");
         // An exponential gap has a standard deviation equal to its mean. A constant gap has none.
         assert!((deviation / mean - 1.0).abs() < 0.05, "spread {deviation} for mean {mean}");
+    }
+
+    #[test]
+    fn a_rhythm_keeps_its_bursts_and_repeats() {
+        let arrivals = [(0, 7), (10, 3), (900, 7)].map(|(ms, request)| (Duration::from_millis(ms), request));
+        let rhythm = Rhythm { arrivals: arrivals.into(), period: Duration::from_secs(1) };
+        let schedule = Schedule::new(&RatePlan::Constant(Rate(3.0)), Arrivals::Constant, Duration::ZERO, 1);
+        let dues = schedule.following(Some(rhythm)).take(5).map(|due| (due.at.as_millis(), due.draw as u32));
+        assert_eq!(dues.collect::<Vec<_>>(), [(0, 7), (10, 3), (900, 7), (1_000, 7), (1_010, 3)]);
     }
 
     #[test]

@@ -27,6 +27,8 @@ use vaultquake_model::{LogFate, LogShare};
 
 /// One distinct request of the logs.
 pub struct Logged {
+    /// Its index in the traffic.
+    pub number: usize,
     pub request: auditlog::Request,
     pub sender: Sender,
 }
@@ -98,17 +100,21 @@ fn choices(described: &Value, found: &mut BTreeSet<String>) {
     }
 }
 
-pub async fn read(
+type Reader<T> =
+    fn(&[PathBuf], &HashMap<String, String>, &mut dyn FnMut(u64, u64)) -> Result<T, auditlog::LogError>;
+
+pub async fn read<T: Send + 'static>(
+    reader: Reader<T>,
     files: &[PathBuf],
     known: HashMap<String, String>,
     progress: &dyn Progress,
-) -> Result<Traffic, String> {
+) -> Result<T, String> {
     let bytes: u64 = files.iter().filter_map(|file| Some(file.metadata().ok()?.len())).sum();
     let counter = Counter::new("read the audit logs, in MB", (bytes >> 20) as usize, progress);
     let (files, done) = (files.to_owned(), Arc::new(AtomicU64::new(0)));
     let told = done.clone();
     let mut reading = tokio::task::spawn_blocking(move || {
-        auditlog::read(&files, &known, &mut |bytes, _| told.store(bytes, Ordering::Relaxed))
+        reader(&files, &known, &mut |bytes, _| told.store(bytes, Ordering::Relaxed))
     });
     loop {
         if let Ok(read) = tokio::time::timeout(Duration::from_secs(1), &mut reading).await {
@@ -132,7 +138,7 @@ pub fn assign(traffic: Traffic, survey: &Survey, clients: &mut Vec<Client>) -> (
         .map(|role| ((role.mount.path.as_str(), role.name.to_lowercase()), &role.path))
         .collect();
     let (mut finder, mut logged) = (Finder::new(survey, clients), Vec::new());
-    for request in traffic.requests {
+    for (number, request) in traffic.requests.into_iter().enumerate() {
         let identity = request.identity.map(|number| &traffic.identities[number]);
         let path = format!("{}{}", request.namespace, request.path);
         let method = survey.mount_of(&path).filter(|(mount, rest)| mount.is_auth && is_login(rest));
@@ -153,7 +159,7 @@ pub fn assign(traffic: Traffic, survey: &Survey, clients: &mut Vec<Client>) -> (
             (None, None) => Ok(Sender::Client(ANONYMOUS)),
         };
         match sender {
-            Ok(sender) => logged.push(Logged { request, sender }),
+            Ok(sender) => logged.push(Logged { number, request, sender }),
             Err(fate) => count(&mut share, fate, request.times),
         }
     }
@@ -276,6 +282,7 @@ mod tests {
     fn bodies(path: &str, data: Value) -> (Value, Option<Value>) {
         let (survey, objects) = cluster();
         let logged = auditlog::Request {
+            engine: String::new(),
             identity: None,
             operation: auditlog::Operation::Update,
             namespace: String::new(),

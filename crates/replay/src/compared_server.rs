@@ -2,12 +2,10 @@
 
 use crate::request::{Operation, Request};
 use crate::response::{Outcome, Response};
-use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use serde_json::Value;
-use std::path::{Path, PathBuf};
 use std::time::Duration;
-use vaultquake_client::{Endpoint, Failure, LoadClient, RawResponse, TlsMaterial, request};
+use vaultquake_client::{Endpoint, Failure, LoadClient, PreparedRequest, RawResponse};
 
 /// The number of concurrent requests to each side.
 pub const AT_ONCE: usize = 12;
@@ -20,22 +18,14 @@ const TARGET_BYTES_MAX: usize = 32 << 10;
 
 /// Has no `Debug`, because of the token.
 pub struct Server {
-    url: String,
-    ca_file: PathBuf,
     wire: LoadClient,
     root_token: String,
 }
 
 impl Server {
-    /// `ca_file` is the authority of its certificate.
-    pub fn new(endpoint: &Endpoint, ca_file: &Path, root_token: &str) -> Result<Self, String> {
+    pub fn new(endpoint: &Endpoint, root_token: &str) -> Result<Self, String> {
         let wire = LoadClient::new(endpoint).map_err(|error| error.to_string())?;
-        Ok(Self {
-            url: endpoint.url.clone(),
-            ca_file: ca_file.to_owned(),
-            wire,
-            root_token: root_token.to_owned(),
-        })
+        Ok(Self { wire, root_token: root_token.to_owned() })
     }
 
     pub(crate) fn root_token(&self) -> &str {
@@ -81,32 +71,11 @@ impl Server {
         if target.len() > TARGET_BYTES_MAX {
             return Err(Failure::Connect);
         }
-        let method = match sent.operation {
-            Operation::Update | Operation::Login => "POST",
-            Operation::Patch => "PATCH",
-            Operation::Delete => "DELETE",
-            _ => "GET",
-        };
-        let body =
-            if sent.has_body() && !sent.body.is_null() { sent.body.to_string() } else { String::new() };
-        let mut request = request(method, target, token, Bytes::from(body));
-        let headers = [
-            ("content-type", (method == "PATCH").then(|| "application/merge-patch+json".to_owned())),
-            ("x-vault-wrap-ttl", (sent.wrap_ttl_s > 0).then(|| sent.wrap_ttl_s.to_string())),
-            ("x-vault-namespace", sent.namespace_header.map(str::to_owned)),
-            ("x-forwarded-for", sent.forwarded_for.map(|address| address.to_string())),
-        ];
-        for (name, value) in headers {
-            if let Some(value) = value.and_then(|value| value.parse().ok()) {
-                request.headers_mut().insert(name, value);
-            }
+        let prepared = PreparedRequest { target: target.to_owned(), ..sent.prepared(token) };
+        match &prepared.certificate {
+            None => prepared.send(&self.wire, WITHIN).await,
+            Some(certificate) => prepared.send(&self.wire.showing(certificate), WITHIN).await,
         }
-        let Some([certificate, key]) = sent.certificate.as_deref() else {
-            return self.wire.send(request, WITHIN).await;
-        };
-        let tls = TlsMaterial::from_files(&self.ca_file, Some((certificate, key)));
-        let endpoint = tls.and_then(|tls| Endpoint::new(&self.url, Some(&tls))).map_err(|_| Failure::Tls)?;
-        LoadClient::new(&endpoint).map_err(|_| Failure::Tls)?.send(request, WITHIN).await
     }
 
     pub(crate) async fn as_root(&self, request: &Request) -> Option<Response> {

@@ -4,18 +4,21 @@
 //!   copies that store, starts the other side on it, and calls [`Clients::compare`].
 //! * **Side by side.** Each request goes to both at once, so a difference can be tried again right away.
 //! * **The servers decide.** Policies only choose the requests. No table of versions takes part.
+//! * **As load.** A [`Playlist`] has the requests of audit logs with their times, for a run on one copy.
 //! * **Only for copies.** It overwrites passwords, trusted keys and secrets.
 //!
 //! Internal: the library is the crate `vaultquake`.
 
 mod access_diff;
 mod audit_replay;
+mod busiest_time;
 mod client_identity;
 mod compared_server;
 mod engine_requests;
 mod logins;
 mod paired_request;
 mod parameter_limit_requests;
+mod playlist;
 mod policy_parser;
 mod policy_requests;
 mod progress;
@@ -28,7 +31,9 @@ mod response_content;
 mod run_and_diff;
 mod unusual_requests;
 
+pub use busiest_time::Reach;
 pub use compared_server::Server;
+pub use playlist::{Playlist, Track};
 
 use audit_replay::Logged;
 use client_identity::{ANONYMOUS, Client};
@@ -80,7 +85,7 @@ impl Clients {
         let mut traffic = None;
         if !audit_logs.is_empty() {
             let known = audit_replay::hashes(old, &survey, &objects).await;
-            traffic = Some(audit_replay::read(audit_logs, known, progress).await?);
+            traffic = Some(audit_replay::read(vaultquake_auditlog::read, audit_logs, known, progress).await?);
         }
         let began = Instant::now();
         let logins = Logins::prepare(old, &mut survey).await?;

@@ -2,9 +2,8 @@
 
 use serde_json::Value;
 use std::net::IpAddr;
-use std::sync::Arc;
-use tempfile::TempPath;
 use vaultquake_client::url_path::percent_encode;
+use vaultquake_client::{ClientCertificate, PreparedRequest};
 
 /// The name of whatever is made up: paths, values, users.
 pub const MADE_UP: &str = "vaultquake-probe";
@@ -82,8 +81,7 @@ pub struct Request {
     /// Sent first. If it returns a token, this request uses it. If it is a read, its data fills the fields of this
     /// body that have [`FROM_BEFORE`].
     pub before: Option<Box<Request>>,
-    /// The client's certificate and its key.
-    pub certificate: Option<Arc<[TempPath; 2]>>,
+    pub certificate: Option<ClientCertificate>,
 }
 
 impl Request {
@@ -150,6 +148,34 @@ impl Request {
         }
         let separator = if query.is_empty() { "" } else { "?" };
         format!("{}{separator}{}", percent_encode(&self.path), query.join("&"))
+    }
+
+    pub fn prepared(&self, token: Option<&str>) -> PreparedRequest {
+        let method = match self.operation {
+            Operation::Update | Operation::Login => "POST",
+            Operation::Patch => "PATCH",
+            Operation::Delete => "DELETE",
+            _ => "GET",
+        };
+        let body =
+            if self.has_body() && !self.body.is_null() { self.body.to_string() } else { String::new() };
+        let headers = [
+            ("content-type", (method == "PATCH").then(|| "application/merge-patch+json".to_owned())),
+            ("x-vault-wrap-ttl", (self.wrap_ttl_s > 0).then(|| self.wrap_ttl_s.to_string())),
+            ("x-vault-namespace", self.namespace_header.map(str::to_owned)),
+            ("x-forwarded-for", self.forwarded_for.map(|address| address.to_string())),
+        ];
+        PreparedRequest {
+            method,
+            target: self.target(),
+            token: token.map(str::to_owned),
+            body: body.into(),
+            headers: headers
+                .into_iter()
+                .filter_map(|(name, value)| Some((name, value?.parse().ok()?)))
+                .collect(),
+            certificate: self.certificate.clone(),
+        }
     }
 
     pub fn has_body(&self) -> bool {

@@ -174,7 +174,7 @@ impl<'s> Plan<'s> {
         share: &mut LogShare,
     ) {
         let mut logins_of: BTreeMap<String, u64> = BTreeMap::new();
-        for Logged { request: logged, sender } in log {
+        for Logged { request: logged, sender, .. } in log {
             let number = match sender {
                 Sender::Client(number) => number,
                 Sender::Role(path) => {

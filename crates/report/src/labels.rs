@@ -123,6 +123,11 @@ pub fn capitalised(text: &str) -> String {
     }
 }
 
+/// The workload in the `operation` of a row. The load's own name may follow it.
+pub fn workload_of(operation: &str) -> &str {
+    operation.split_once(' ').map_or(operation, |(workload, _)| workload)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

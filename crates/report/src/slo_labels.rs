@@ -8,6 +8,7 @@ use vaultquake_model::{
 /// The heading for an objective, or the id itself if it is unknown.
 pub fn title(id: &str) -> String {
     let known = match id {
+        vaultquake_model::TRAFFIC_ROW => "Share of the audit log that was sent",
         QUOTA_ROW => "Requests that a quota refused",
         CONNECTION_LIMIT_ROW => "Requests that got no connection",
         _ => labels::title(id),

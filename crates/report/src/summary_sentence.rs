@@ -68,14 +68,25 @@ fn faults(faults: &[FaultRow]) -> Option<String> {
 /// How long each kind of request had no success. If there was no such gap, the share that failed.
 fn service(result: &RunResult) -> String {
     let kinds = [
-        ("writes", &["kv2.write", "kv2.cas", "kv1.write"][..]),
-        ("reads", &["kv2.read", "kv1.read"]),
-        ("logins", &["approle.login"]),
+        ("writes", &["kv2.write", "kv2.cas", "kv1.write", "request.write"][..]),
+        ("reads", &["kv2.read", "kv1.read", "request.read"]),
+        (
+            "logins",
+            &[
+                "approle.login",
+                "userpass.login",
+                "jwt.login",
+                "cert.login",
+                "kubernetes.login",
+                "request.login",
+            ],
+        ),
+        ("token renewals", &["token.renew"]),
     ];
     let mut phrases = vec![];
     let mut any_failed = false;
     for (noun, operations) in kinds {
-        let asked = |operation: &str| operations.contains(&operation);
+        let asked = |operation: &str| operations.contains(&labels::workload_of(operation));
         if !result.load.iter().any(|row| asked(&row.operation) && row.sent > 0) {
             continue;
         }

@@ -5,8 +5,8 @@ use crate::{overrides, random_timeline};
 use std::fmt::Write;
 use vaultquake_model::{
     ACTIONS_ROW, Action, ActionKind, Actor, Arrivals, Assertion, BackendKind, Blueprint, Connections,
-    Criterion, FaultKind, HandOver, InvariantId, Load, ObjectiveId, Quorum, RandomFaults, RatePlan, Scenario,
-    Seal, SealKind, Span, SpanRange, Step, Target, When, is_exercised, is_invalidated_by_restore,
+    Criterion, FaultKind, HandOver, InvariantId, LoadOptions, ObjectiveId, Quorum, RandomFaults, RatePlan,
+    Scenario, Seal, SealKind, Span, SpanRange, Step, Target, When, is_exercised, is_invalidated_by_restore,
 };
 
 /// Several lines of plain text, each with a line break at the end. Times count from the moment at which the cluster is
@@ -17,7 +17,7 @@ pub fn describe(scenario: &Scenario) -> String {
     let paths = scenario.deployment().config.iter().flat_map(|config| &config.paths);
     section(&mut text, "server configuration", paths.map(|path| path.display().to_string()).collect());
     section(&mut text, "phases", phases(scenario));
-    let mut loads: Vec<String> = scenario.load.iter().map(load).collect();
+    let mut loads: Vec<String> = (0..scenario.load.len()).map(|index| load(scenario, index)).collect();
     loads.extend(scenario.keys.map(|keys| format!("all loads share {keys} secrets")));
     section(&mut text, "load", loads);
     let path = &scenario.deployment().client_path;
@@ -107,7 +107,8 @@ fn describe_steady(scenario: &Scenario) -> &'static str {
     }
 }
 
-fn load(load: &Load) -> String {
+fn load(scenario: &Scenario, index: usize) -> String {
+    let load = &scenario.load[index];
     let rate = match &load.rate {
         RatePlan::Constant(rate) => rate.to_string(),
         RatePlan::Ramp { stages, every } => {
@@ -124,7 +125,22 @@ fn load(load: &Load) -> String {
         Connections::Kept => "",
         Connections::Fresh => ", each on a new connection",
     };
-    format!("{:<26} {rate}{arrivals}{connections}", load.name())
+    let options = scenario.load_options(index).map(load_options).unwrap_or_default();
+    format!("{:<26} {rate}{arrivals}{connections}{options}", scenario.load_name(index))
+}
+
+/// Without bodies, which may hold a password.
+fn load_options(options: &LoadOptions) -> String {
+    let mut text = options.size.map(|size| format!(", values of {size}")).unwrap_or_default();
+    let Some(request) = &options.request else { return text };
+    for setup in &request.setup {
+        let _ = write!(text, "\n  before the load: write {}", setup.write);
+    }
+    let statuses: Vec<String> = request.statuses.iter().map(u16::to_string).collect();
+    let statuses = if statuses.is_empty() { "2xx".to_owned() } else { statuses.join(" or ") };
+    let field = request.returns.as_ref().map(|field| format!(" with {field}")).unwrap_or_default();
+    let (method, bearer) = (request.method.name(), request.bearer.name());
+    format!("{text}\n  {method} {}, as {bearer}; must answer {statuses}{field}", request.path)
 }
 
 fn timeline(scenario: &Scenario) -> Vec<String> {

@@ -57,6 +57,7 @@ fn resolve(source: &Source) -> Result<Scenario, ScenarioErrors> {
 
 fn parse_and_check(source: &Source, config: Option<&ServerConfig>) -> Result<Scenario, ScenarioErrors> {
     detect_server_config::refuse(source, "scenario", "leader-kill")?;
+    crate::detect_benchmark::refuse(source)?;
     refuse_other_kinds(source)?;
     let raw: RawScenario = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
@@ -100,7 +101,7 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario, config: Option<&Server
     let nodes = tested.map(|blueprint| blueprint.nodes);
     let seed = checker.optional_number(raw.seed.as_ref(), 0..=u64::MAX);
     let server = server(checker, raw);
-    let load = load::check(checker, &raw.load, tested);
+    let (load, load_options) = load::check(checker, &raw.load, tested).unzip();
     let keys = raw
         .keys
         .as_ref()
@@ -134,6 +135,7 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario, config: Option<&Server
     server.deployment.client_path = client_path?;
     server.metrics_retention = alerts.as_ref().map(|watch| Span(RETENTION.0.mul_f64(watch.scale)));
     server.deployment.fill = fill?;
+    server.deployment.load = load_options?;
     let mut scenario = Scenario {
         name: name?,
         summary: summary?,

@@ -5,6 +5,7 @@ mod convert;
 mod kube;
 mod rehearse;
 mod scenarios;
+mod traffic;
 
 pub use kube::{KubeCommand, KubeHookArgs, KubeRunArgs};
 pub use rehearse::{CopyArgs, FromSnapshotArgs, RehearseArgs};
@@ -49,6 +50,8 @@ pub enum Command {
     Validate(ValidateArgs),
     /// List the built-in scenarios and their requirements; `copy` writes one to edit
     Scenarios(ScenariosArgs),
+    /// Print the mix of requests in audit logs as a scenario to edit
+    Traffic(traffic::MixArgs),
     /// Test a server against its documented behaviour, case by case
     Conform(ConformArgs),
     /// Judge a saved run again, without a cluster (writes recheck.json)

@@ -42,6 +42,9 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Check(args) => check_config::check(&args.into()).unwrap_or_else(CommandError::report),
         Command::Validate(args) => validate::validate(&args),
         Command::Scenarios(args) => scenarios::scenarios(&args),
+        Command::Traffic(args) => {
+            vaultquake_driver::traffic::print_mix(&args.logs, args.speed).unwrap_or_else(CommandError::report)
+        }
         Command::Recheck { run } => recheck::print_verdict(&run, write_reports::recheck),
         Command::Report { run } => recheck::print_verdict(&run, write_reports::render_again),
         Command::Trend { folder } => trend::trend(&folder),

@@ -9,7 +9,7 @@ mod request_encoder;
 mod response_parser;
 
 use crate::tls_handshake::taking_ended;
-use crate::{Endpoint, Proxy, TlsVersions, is_exhaustion, is_proxy_failure};
+use crate::{ClientCertificate, Endpoint, Proxy, TlsVersions, is_exhaustion, is_proxy_failure};
 use bytes::Bytes;
 use connection::Connection;
 use futures_util::future::BoxFuture;
@@ -137,6 +137,18 @@ impl LoadClient {
         Self::over(&self.endpoint, tls, false)
     }
 
+    /// The same node, for a client that shows this certificate.
+    pub fn showing(&self, certificate: &ClientCertificate) -> Self {
+        let tls = self.tls.as_ref().map(|connector| {
+            let mut config = ClientConfig::clone(connector.config());
+            config.client_auth_cert_resolver = certificate.resolver();
+            // A session of another client would be resumed with its certificate.
+            config.resumption = Resumption::disabled();
+            TlsConnector::from(Arc::new(config))
+        });
+        Self::over(&self.endpoint, tls, self.keeps)
+    }
+
     #[deprecated = "use `without_keep_alive`"]
     pub fn without_keeping(&self) -> Self {
         self.without_keep_alive()
@@ -186,8 +198,20 @@ impl LoadClient {
         json: &str,
         within: Duration,
     ) -> Result<RawResponse, Failure> {
+        self.call("POST", path, token, json, within).await
+    }
+
+    /// The same with any method.
+    pub async fn call(
+        &self,
+        method: &str,
+        path: &str,
+        token: Option<&str>,
+        json: &str,
+        within: Duration,
+    ) -> Result<RawResponse, Failure> {
         let body = json.as_bytes();
-        self.boxed(RequestParts { method: "POST", root: API, path, token, body, headers: None }, within).await
+        self.boxed(RequestParts { method, root: API, path, token, body, headers: None }, within).await
     }
 
     /// Not `async` and never inlined, so that the exchange is compiled once, here and optimised, instead of in every

@@ -28,10 +28,11 @@ impl RequestParts<'_> {
         for part in [method, " ", root, path, " HTTP/1.1\r\n"] {
             to.extend_from_slice(part.as_bytes());
         }
+        let json = if method == "PATCH" { "application/merge-patch+json" } else { JSON };
         let own = [
             (HOST, Some(host.as_bytes())),
             (TOKEN, token.map(str::as_bytes)),
-            (CONTENT_TYPE, (headers.is_none() && !body.is_empty()).then_some(JSON.as_bytes())),
+            (CONTENT_TYPE, (headers.is_none() && !body.is_empty()).then_some(json.as_bytes())),
         ];
         for (name, value) in &own {
             if let Some(value) = value.filter(|_| !carried.contains_key(name)) {

@@ -2,7 +2,7 @@
 
 use super::connection::Connection;
 use super::discover::DiscoveredNode;
-use vaultquake_model::{AttachFile, Load, Rate, RatePlan, Route, Scenario};
+use vaultquake_model::{AttachFile, Load, LoadOptions, Rate, RatePlan, Route, Scenario, Workload};
 
 /// The most that is added for reads, and for writes. It decides a 99th percentile in 10 s.
 const ADDED_RATE_MAX: f64 = 50.0;
@@ -29,12 +29,22 @@ pub fn load_the_balancer(scenario: &mut Scenario, file: &AttachFile) -> Option<S
         rate: RatePlan::Constant(Rate(load.rate.highest().min(ADDED_RATE_MAX))),
         ..load.clone()
     };
-    let reads = scenario.load.iter().find(|load| load.workload.reads_a_secret());
-    let writes = scenario.load.iter().find(|load| load.workload.stores_a_version());
-    let added: Vec<Load> = reads.into_iter().chain(writes).map(through).collect();
-    let names: Vec<_> =
-        added.iter().map(|load| format!("{} at {}", load.name(), Rate(load.rate.highest()))).collect();
-    scenario.load.extend(added);
+    let first = |fits: fn(Workload) -> bool, or_else: Workload| {
+        let position =
+            |fits: &dyn Fn(Workload) -> bool| scenario.load.iter().position(|load| fits(load.workload));
+        position(&fits).or_else(|| position(&|workload| workload == or_else))
+    };
+    let reads = first(Workload::reads_a_secret, Workload::RequestRead);
+    let writes = first(Workload::stores_a_version, Workload::RequestWrite);
+    let mut names = Vec::new();
+    for original in reads.into_iter().chain(writes) {
+        let (load, added) = (scenario.load.len(), through(&scenario.load[original]));
+        let options = scenario.load_options(original).map(|options| LoadOptions { load, ..options.clone() });
+        scenario.deployment_mut().load.extend(options);
+        let rate = Rate(added.rate.highest());
+        scenario.load.push(added);
+        names.push(format!("{} at {rate}", scenario.load_name(load)));
+    }
     (!names.is_empty()).then(|| format!("added load: {}", names.join(", ")))
 }
 

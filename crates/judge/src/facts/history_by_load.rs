@@ -4,7 +4,7 @@ use super::Timing;
 use super::sort_by_time::sort_by_time;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use vaultquake_model::{Load, Operation, Route, Workload};
+use vaultquake_model::{Load, Operation, Route, TrafficSource, Workload};
 
 pub struct LoadOps<'a> {
     pub load: &'a Load,
@@ -51,18 +51,39 @@ fn sorted((mut ops, mut timings): Timed<'_>) -> (Vec<&Operation>, Arc<Vec<Timing
 }
 
 impl<'a> LoadOps<'a> {
-    pub(super) fn of(load: &'a Load, timed: Timed<'a>) -> Self {
+    pub(super) fn of(load: &'a Load, name: String, timed: Timed<'a>) -> Self {
         let (ops, timings) = sorted(timed);
-        Self { load, name: load.name(), ops, timings }
+        Self { load, name, ops, timings }
+    }
+
+    pub(crate) fn operation(&self) -> &str {
+        operation_in(&self.name)
     }
 }
 
-pub(super) fn parts<'a>(loads: &[LoadOps<'a>]) -> Vec<Part<'a>> {
-    let mut alike: BTreeMap<(Workload, &Route), Vec<&LoadOps<'a>>> = BTreeMap::new();
-    for load in loads {
-        alike.entry((load.load.workload, &load.load.route)).or_default().push(load);
+impl Part<'_> {
+    pub(crate) fn operation(&self) -> &str {
+        operation_in(&self.name)
     }
-    let parts = alike.into_iter().map(|((op, route), loads)| {
+}
+
+/// Whether the name is that of a load with the requests of an audit log.
+pub(super) fn is_logged(name: &str) -> bool {
+    operation_in(name).split_once(' ').is_some_and(|(_, own)| own == TrafficSource::LOAD_NAME)
+}
+
+/// The workload, and the load's own name if it has one.
+fn operation_in(name: &str) -> &str {
+    name.rsplit_once(" via ").map_or(name, |(operation, _)| operation)
+}
+
+pub(super) fn parts<'a>(loads: &[LoadOps<'a>]) -> Vec<Part<'a>> {
+    let mut alike: BTreeMap<(Workload, &Route, &str), Vec<&LoadOps<'a>>> = BTreeMap::new();
+    // A run may end before the first login of an audit log is due.
+    for load in loads.iter().filter(|load| !(load.ops.is_empty() && is_logged(&load.name))) {
+        alike.entry((load.load.workload, &load.load.route, &load.name)).or_default().push(load);
+    }
+    let parts = alike.into_iter().map(|((op, route, _), loads)| {
         let (ops, timings) = match loads[..] {
             [load] => (load.ops.clone(), load.timings.clone()),
             _ => sorted((

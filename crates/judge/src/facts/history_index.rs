@@ -48,7 +48,8 @@ pub(super) fn index_history(run: &SavedRun) -> (Vec<LoadOps<'_>>, Vec<&Operation
         }
     }
     sort_by_time(&mut writes, &mut sent_us, |us| *us);
-    let loads = planned.iter().zip(loads).map(|(load, timed)| LoadOps::of(load, timed));
+    let loads = planned.iter().zip(loads).enumerate();
+    let loads = loads.map(|(at, (load, timed))| LoadOps::of(load, run.info.scenario.load_name(at), timed));
     (loads.collect(), writes, contents)
 }
 

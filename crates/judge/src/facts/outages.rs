@@ -9,6 +9,7 @@
 //! completes, or with the last request if nothing was served any more. Healthy traffic also has such time spans, as
 //! long as a latency. Only longer ones are listed.
 
+use super::history_by_load::is_logged;
 use super::{FaultFact, Part, Timing, due_within, is_served};
 use foldhash::HashMap;
 use vaultquake_model::{Outage, Workload};
@@ -24,11 +25,12 @@ pub(super) fn outages(parts: &[Part], faults: &[FaultFact], within_ms: f64) -> V
         .flat_map(|part| {
             windows(&part.timings)
                 .map(|(start_us, end_us)| (start_us as f64 / 1e3, end_us as f64 / 1e3))
+                .map(|window| if is_logged(&part.name) { until_last_failure(part, window) } else { window })
                 .filter(|(start_ms, end_ms)| end_ms - start_ms >= LISTED_OUTAGE_MS)
                 .filter(|window| !is_our_delay(part, *window))
                 .filter(|window| part.op != Workload::Program || is_outage_of_a_program(part, *window))
                 .map(|(start_ms, end_ms)| Outage {
-                    operation: part.op.name().into(),
+                    operation: part.operation().into(),
                     route: part.route.to_string(),
                     start_ms,
                     end_ms,
@@ -42,6 +44,13 @@ pub(super) fn outages(parts: &[Part], faults: &[FaultFact], within_ms: f64) -> V
             .then_with(|| (&a.operation, &a.route).cmp(&(&b.operation, &b.route)))
     });
     outages
+}
+
+/// The requests of a log can be minutes apart, and the silence after a failed one is no outage.
+fn until_last_failure(part: &Part, (start_ms, end_ms): (f64, f64)) -> (f64, f64) {
+    let due = due_within(&part.ops, start_ms, end_ms).iter();
+    let waiting = due.filter(|op| !is_served(op) || op.done_ms() - op.due_ms() >= LISTED_OUTAGE_MS);
+    (start_ms, waiting.map(|op| op.done_ms()).reduce(f64::max).map_or(end_ms, |last_ms| last_ms.min(end_ms)))
 }
 
 /// Starting a program takes longer than the limit for requests. So it is an outage if one run of the program failed,

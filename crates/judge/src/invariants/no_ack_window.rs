@@ -64,6 +64,8 @@ pub fn check<'o>(
 ) -> Checked {
     let mut violations = Vec::new();
     let mut attempts = 0;
+    // A node may answer some requests in any state, such as `sys/health`, and the user's own may be among them.
+    let ops = ops.filter(|op| !op.op.is_user_defined());
     for Silenced { node, because, times } in silenced {
         for op in ops.clone().filter(|op| op.node.as_ref() == Some(node)) {
             let within = times.iter().find(|time| was_sent_within(op, **time));

@@ -16,7 +16,10 @@ type Counts = fn(&Timing) -> bool;
 /// The ratio over the whole run, from the end of the warm-up on. `workload` limits it to one kind of request. The
 /// breakdown also shows the fault phase alone, which does not count for the row.
 pub fn judge(facts: &Facts, bound: Bound, workload: Option<Workload>, route: Option<&Route>) -> Judged {
-    let parts = facts.parts_via(route).filter(|part| workload.is_none_or(|kind| part.op == kind)).collect();
+    let parts = facts
+        .parts_via(route)
+        .filter(|part| workload.is_none_or(|kind| part.op.counts_as() == kind))
+        .collect();
     let none = match workload {
         Some(kind) => format!("the scenario has no load of {kind}"),
         None => "the scenario has no load".into(),

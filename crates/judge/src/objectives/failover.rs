@@ -51,7 +51,7 @@ fn longest_outage(
     };
     let is_explained = |outage: &Outage| faults.iter().any(|fault| Some(&fault.id) == outage.fault.as_ref());
     let of_part = |part: &Part| {
-        let (operation, route) = (part.op.name(), part.route.to_string());
+        let (operation, route) = (part.operation(), part.route.to_string());
         let is_its =
             |outage: &&Outage| is_explained(outage) && outage.operation == operation && outage.route == route;
         let outages: Vec<&Outage> = facts.outages.iter().filter(is_its).collect();

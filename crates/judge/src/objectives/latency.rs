@@ -32,10 +32,10 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
     let mut parts = Vec::new();
     let mut ramps = 0;
     for part in facts.parts.iter().filter(|part| level.includes(part.op, &part.route)) {
-        let ramp = facts.loads.iter().any(|load| {
-            let same = load.load.workload == part.op && load.load.route == part.route;
-            same && matches!(load.load.rate, RatePlan::Ramp { .. })
-        });
+        let ramp = facts
+            .loads
+            .iter()
+            .any(|load| load.name == part.name && matches!(load.load.rate, RatePlan::Ramp { .. }));
         if ramp {
             ramps += 1;
             continue;

@@ -27,10 +27,11 @@ pub fn load_rows(facts: &Facts) -> Vec<LoadRow> {
     rows
 }
 
-/// How many operations the load's rate plans for a phase. `None` for phases after the ramp.
+/// How many operations the load's rate plans for a phase. `None` for phases after the ramp, and for the requests of a log.
 pub fn planned(facts: &Facts, index: usize, span: &PhaseSpan) -> Option<f64> {
     let length_s = (span.end_ms - span.start_ms).max(0.0) / 1e3;
     match (&facts.loads[index].load.rate, span.phase) {
+        _ if facts.run.info.scenario.is_from_audit_log(index) => None,
         (RatePlan::Constant(rate), _) => Some(rate.0 * length_s),
         (RatePlan::Ramp { stages, .. }, Phase::WarmUp) => stages.first().map(|rate| rate.0 * length_s),
         (RatePlan::Ramp { .. }, Phase::Steady) => {
@@ -76,7 +77,7 @@ impl Tally {
     fn row(&self, load: &LoadOps, phase: &str, planned: f64) -> LoadRow {
         LoadRow {
             name: load.name.clone(),
-            operation: load.load.workload.name().into(),
+            operation: load.operation().into(),
             route: load.load.route.to_string(),
             phase: phase.into(),
             planned: planned.round() as u64,

@@ -2,7 +2,7 @@
 
 use crate::facts::{Facts, Part, due_within, is_served};
 use crate::objectives::Promise;
-use vaultquake_model::{LevelFigure, ObjectiveId, Operation, RoutedObjective, ServiceLevel, Workload};
+use vaultquake_model::{LevelFigure, ObjectiveId, Operation, RoutedObjective, ServiceLevel};
 
 /// `None` if the promise is no share of requests.
 pub(super) fn is_missed_without(
@@ -18,7 +18,7 @@ pub(super) fn is_missed_without(
     }
     let is_included = |part: &&Part| match &level {
         Some(level) => level.includes(part.op, &part.route),
-        None => !of_logins || part.op == Workload::ApproleLogin,
+        None => !of_logins || part.op.is_login(),
     };
     let span = level.as_ref().and_then(|level| facts.phase(level.phase?));
     let (from_ms, until_ms) =

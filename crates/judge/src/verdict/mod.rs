@@ -16,8 +16,10 @@ mod catch_panic;
 mod chart_data;
 mod limited_load;
 mod load_rows;
+mod logged_traffic;
 mod missed_shares;
 mod noisy_host;
+mod own_requests;
 mod run_validity;
 mod stand_ins;
 #[cfg(test)]
@@ -69,6 +71,7 @@ fn result(facts: &Facts) -> RunResult {
     noisy_host::excuse_for_small_machine(facts, &mut objectives);
     limited_load::excuse_for_connection_limit(facts, &mut objectives);
     objectives.extend(limited_load::rows(facts));
+    objectives.extend(logged_traffic::row(facts));
     let verdict = verdict(&objectives, &invariants, &validity);
     let reasons = reasons(&objectives, &invariants, validity);
     let info = &facts.run.info;

@@ -29,6 +29,9 @@ pub fn reasons(facts: &Facts) -> Vec<Reason> {
     let about_the_run =
         stops(facts).into_iter().chain(faults(facts)).chain(shut_out(facts)).chain(surroundings(facts));
     let about_the_run = about_the_run.chain(super::stand_ins::doubts(&facts.run.info));
+    let about_the_run = about_the_run
+        .chain(super::own_requests::rejected(facts))
+        .chain(super::logged_traffic::too_little(facts));
     ours.chain(about_the_run.map(|text| Reason { text, ours: false })).collect()
 }
 

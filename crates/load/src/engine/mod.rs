@@ -14,11 +14,12 @@ use super::connection_limit::ConnectionLimit;
 use super::issued_certificates::Certificates;
 use super::keyspace::Keyspace;
 use super::ramp::StageMeter;
-use super::schedule::Schedule;
+use super::schedule::{Rhythm, Schedule};
 use super::stored_ciphertexts::Ciphertexts;
 use super::workload::driver_trait::{DEADLINE, WorkloadDriver};
 use super::workload::factory::{WorkloadFactory, stock};
 use super::workload::plan::LoadPlan;
+use super::workload::request::{RecordedWork, RequestWork};
 use super::workload::{kv1_write, kv2_write, program};
 use crate::dedicated_runtime::DedicatedRuntime;
 use remote::Shares;
@@ -28,7 +29,7 @@ use std::sync::{Arc, Mutex, mpsc};
 use std::time::{Duration, Instant};
 use ticker::Ticker;
 use tokio::sync::{oneshot, watch};
-use vaultquake_client::LoadClient;
+use vaultquake_client::{LoadClient, PreparedRequest};
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{
@@ -55,6 +56,9 @@ pub struct LoadEngine {
     kept: Vec<Arc<LoadClient>>,
     /// The same for `connections: fresh`.
     fresh: Vec<Arc<LoadClient>>,
+    /// The requests that the scenario or a preset describes, by the index of their load.
+    requests: Mutex<BTreeMap<usize, Arc<dyn WorkloadDriver>>>,
+    rhythms: Mutex<BTreeMap<usize, Rhythm>>,
     history: Mutex<Option<mpsc::Sender<Operation>>>,
     next_id: AtomicU64,
     /// Counts over all failover probes of a run, so that each write has a key of its own.
@@ -138,6 +142,8 @@ impl LoadEngine {
             kept: wires.iter().map(|client| Arc::new(client.apart())).collect(),
             fresh: wires.iter().map(|client| Arc::new(client.without_keep_alive())).collect(),
             wires,
+            requests: Mutex::default(),
+            rhythms: Mutex::default(),
             history: Mutex::new(Some(history)),
             next_id: AtomicU64::new(0),
             probe_attempts: AtomicU32::new(0),
@@ -149,6 +155,17 @@ impl LoadEngine {
             counted_from_us: AtomicU64::new(0),
             successes: Default::default(),
         })
+    }
+
+    /// Says what a load of the workload `request`, or of a preset, sends. Must come before the start.
+    pub fn set_request(&self, load: usize, work: RequestWork) {
+        self.requests.lock().unwrap().insert(load, Arc::new(work));
+    }
+
+    /// The same for a load that sends these requests at recorded times, instead of at its rate.
+    pub fn set_recording(&self, load: usize, requests: Vec<PreparedRequest>, rhythm: Rhythm) {
+        self.requests.lock().unwrap().insert(load, Arc::new(RecordedWork::new(requests)));
+        self.rhythms.lock().unwrap().insert(load, rhythm);
     }
 
     /// Writes every key, so that there is something to read. If a busy machine costs the leader its
@@ -231,6 +248,7 @@ impl LoadEngine {
     fn lane(&self, index: u16, load: &Load, works: &WorkloadFactory, plan: &LoadPlan) -> Arc<Lane> {
         let is_ramp = matches!(load.rate, RatePlan::Ramp { .. });
         let limited = self.wires.iter().filter(|_| !is_ramp);
+        let request = self.requests.lock().unwrap().get(&usize::from(index)).cloned();
         Arc::new(Lane {
             index,
             op: load.workload,
@@ -238,7 +256,7 @@ impl LoadEngine {
             router: Router::new(load.route.clone(), self.view.clone()),
             service: service(load, &plan.services),
             connections: load.connections,
-            work: works.of_load(load),
+            work: request.unwrap_or_else(|| works.of_load(load)),
             meter: is_ramp.then(|| StageMeter::new(plan.ramp_objective_us)),
             limits: limited.map(|_| ConnectionLimit::new(load.rate.highest())).collect(),
         })
@@ -258,7 +276,8 @@ impl LoadEngine {
             let seed = plan.seed.wrapping_add(u64::from(lane.index).wrapping_mul(0x9e37_79b9_7f4a_7c15));
             let schedule = Schedule::new(&load.rate, load.arrivals, plan.warm_up, seed);
             let schedule = schedule.share(1, shares.runners_of(&lane));
-            (lane, schedule)
+            let rhythm = self.rhythms.lock().unwrap().remove(&usize::from(lane.index));
+            (lane, schedule.following(rhythm))
         });
         let lanes: Vec<_> = lanes.collect();
         let threads = threads_for(&plan.loads);

@@ -104,6 +104,15 @@ impl WorkloadFactory {
                 Arc::new(PkiRevoke { keys, kept, mount })
             }
             Workload::Program => unreachable!("the scenario's rules let no such load be without its program"),
+            Workload::UserpassLogin
+            | Workload::JwtLogin
+            | Workload::CertLogin
+            | Workload::KubernetesLogin
+            | Workload::TokenRenew
+            | Workload::RequestRead
+            | Workload::RequestWrite
+            | Workload::RequestLogin
+            | Workload::Request => unreachable!("the run gives the engine the request of each such load"),
             Workload::IsolationProbe => Arc::new(isolation_probe::IsolationProbe::new(keys)),
             how @ (Workload::DatabaseCreds
             | Workload::DatabaseRenew

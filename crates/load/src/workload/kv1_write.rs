@@ -23,7 +23,7 @@ impl Kv1Write {
 }
 
 pub async fn write(keys: &Keyspace, client: &LoadClient, key: u32, deadline: Duration) -> OperationResult {
-    let value = keys.fresh_value();
+    let value = keys.fresh_value_for(key);
     let body = json!({ "api_key": format!("key-{key}"), "api_secret": value });
     let (path, token) = (keys.data_path(key), keys.writer_token(key));
     let done = concluded(client.post(&path, Some(token), &body.to_string(), deadline).await);

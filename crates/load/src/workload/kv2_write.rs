@@ -39,7 +39,7 @@ pub async fn write(
     struct Stored {
         version: u64,
     }
-    let value = keys.fresh_value();
+    let value = keys.fresh_value_for(key);
     let mut body = json!({ "data": { "api_key": format!("key-{key}"), "api_secret": value } });
     if let Some(version) = cas {
         body["options"] = json!({ "cas": version });

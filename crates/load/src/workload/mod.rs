@@ -17,6 +17,7 @@ mod pki_issue;
 mod pki_revoke;
 pub(crate) mod plan;
 pub mod program;
+pub mod request;
 mod transit_decrypt;
 mod transit_encrypt;
 mod transit_rewrap;

@@ -64,7 +64,7 @@ impl Blueprint {
 
     /// The 99th percentile that the blueprint promises for this kind of operation, in µs.
     pub fn promised_p99_us(&self, workload: Workload) -> Option<Bound> {
-        let id = match workload.kv_effect()? {
+        let id = match workload.counts_as().kv_effect()? {
             KvEffect::Read => ObjectiveId::ReadP99,
             KvEffect::Write => ObjectiveId::WriteP99,
             // There is no promise for other operations.

@@ -2,7 +2,7 @@
 //! `failover.mttr.service:haproxy`. Without a route the worst one counts.
 
 use super::objectives::ObjectiveId;
-use crate::{Load, Route, Workload};
+use crate::{Load, Route};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct RoutedObjective {
@@ -32,7 +32,7 @@ impl RoutedObjective {
         load.route == self.route
             && match self.objective {
                 ObjectiveId::FailoverMttr => load.workload.stores_a_version(),
-                ObjectiveId::AuthSuccess => load.workload == Workload::ApproleLogin,
+                ObjectiveId::AuthSuccess => load.workload.is_login(),
                 _ => true,
             }
     }

@@ -44,7 +44,7 @@ pub const LEADER_READS: Precondition = Precondition {
 };
 
 pub const LOGIN_LOAD: Precondition = Precondition {
-    is_missing: |it| it.no_workload(Workload::ApproleLogin),
+    is_missing: |it| it.no_load(|load| load.workload.is_login()),
     why: "there is no login load",
     help: "add a load such as `{ workload: approle.login, route: any, rate: 5/s }`",
 };

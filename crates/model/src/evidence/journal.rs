@@ -547,4 +547,6 @@ pub enum Event {
         client: String,
         seen: crate::ClientSeen,
     },
+    /// The requests of audit logs are ready to be sent.
+    TrafficPrepared(Box<crate::TrafficShare>),
 }

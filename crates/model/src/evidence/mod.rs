@@ -12,4 +12,5 @@ pub(crate) mod operation;
 pub(crate) mod product;
 pub(crate) mod run_info;
 pub(crate) mod settings_change;
+pub(crate) mod traffic;
 pub(crate) mod upgrade;

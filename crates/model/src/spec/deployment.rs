@@ -25,6 +25,12 @@ pub struct Deployment {
     pub asynchronous_commit: bool,
     #[serde(skip_serializing_if = "crate::ClientPath::is_empty")]
     pub client_path: crate::ClientPath,
+    /// For the lines of the load that have any. Requests are redacted before they are stored.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub load: Vec<crate::LoadOptions>,
+    /// Audit logs whose requests are sent beside the scenario's load.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub traffic: Option<crate::TrafficSource>,
 }
 
 impl Deployment {

@@ -14,6 +14,7 @@ pub(crate) mod objective;
 pub(crate) mod phase;
 pub(crate) mod program;
 pub(crate) mod random_faults;
+pub(crate) mod request;
 pub(crate) mod route;
 pub(crate) mod scenario;
 pub(crate) mod server_config;

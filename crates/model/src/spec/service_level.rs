@@ -71,8 +71,11 @@ impl ServiceLevel {
 
     /// Whether it includes the requests of a load.
     pub fn includes(&self, workload: Workload, route: &Route) -> bool {
-        let of_version_2 = workload.in_kv_version(2).unwrap_or(workload);
-        self.workload == of_version_2 && self.route.as_ref().is_none_or(|only| only == route)
+        let is_named = match self.workload {
+            Workload::Request => workload.is_user_defined(),
+            named => named == workload || named == workload.counts_as(),
+        };
+        is_named && self.route.as_ref().is_none_or(|only| only == route)
     }
 
     /// The requests, as reports name a load: `kv2.read via leader`.
@@ -228,6 +231,12 @@ mod tests {
         assert!(includes("read.p95", Workload::Kv1Read) && includes("read.p95", Workload::Kv2Read));
         assert!(includes("write.errors", Workload::Kv1Write) && !includes("write.errors", Workload::Kv1Read));
         assert!(includes("login.errors", Workload::ApproleLogin));
+        assert!(includes("login.errors", Workload::JwtLogin) && !includes("write.p99", Workload::JwtLogin));
+        assert!(includes("read.p95", Workload::RequestRead) && !includes("read.p95", Workload::RequestWrite));
+        assert!(
+            includes("request.p95", Workload::RequestWrite) && !includes("request.p95", Workload::Kv2Read)
+        );
+        assert!(includes("request.read.errors", Workload::RequestRead));
     }
 
     #[test]

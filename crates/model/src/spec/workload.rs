@@ -82,6 +82,19 @@ workloads! {
     Program("program") => ANY_BLUEPRINT,
     /// Reads the metadata of a secret, without its value.
     Kv2Metadata("kv2.metadata") => Descriptor { kv_version: Some(2), ..engine("kv") },
+    /// Logs in with a password. The run sets up the auth method, as for the next three.
+    UserpassLogin("userpass.login") => PRESET_LOGIN,
+    JwtLogin("jwt.login") => PRESET_LOGIN,
+    CertLogin("cert.login") => PRESET_LOGIN,
+    KubernetesLogin("kubernetes.login") => PRESET_LOGIN,
+    /// A tenant renews its own token.
+    TokenRenew("token.renew") => Descriptor { origin: Origin::Preset, ..ANY_BLUEPRINT },
+    /// A request that the scenario describes, and that counts as a read. No checker knows what it does.
+    RequestRead("request.read") => described(Some(Workload::Kv2Read)),
+    RequestWrite("request.write") => described(Some(Workload::Kv2Write)),
+    RequestLogin("request.login") => described(Some(Workload::ApproleLogin)),
+    /// In a file, the one of the last three that fits its method and path. In the id of an objective, all three.
+    Request("request") => described(None),
 }
 
 struct Descriptor {
@@ -89,6 +102,18 @@ struct Descriptor {
     kv_version: Option<u8>,
     kv_effect: Option<KvEffect>,
     audit_match: AuditMatch,
+    origin: Origin,
+    /// The workload whose objectives cover this one too.
+    counts_as: Option<Workload>,
+}
+
+/// Who says what the request is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin {
+    Driver,
+    /// A request like those of the user, with its setup.
+    Preset,
+    User,
 }
 
 /// What a request does to a secret of the KV engine.
@@ -114,8 +139,21 @@ pub enum AuditMatch {
     ProbeVerb,
 }
 
-const ANY_BLUEPRINT: Descriptor =
-    Descriptor { engine: None, kv_version: None, kv_effect: None, audit_match: RequestId };
+const ANY_BLUEPRINT: Descriptor = Descriptor {
+    engine: None,
+    kv_version: None,
+    kv_effect: None,
+    audit_match: RequestId,
+    origin: Origin::Driver,
+    counts_as: None,
+};
+
+const PRESET_LOGIN: Descriptor =
+    Descriptor { origin: Origin::Preset, counts_as: Some(Workload::ApproleLogin), ..ANY_BLUEPRINT };
+
+const fn described(counts_as: Option<Workload>) -> Descriptor {
+    Descriptor { origin: Origin::User, counts_as, ..ANY_BLUEPRINT }
+}
 
 const fn engine(name: &'static str) -> Descriptor {
     Descriptor { engine: Some(name), ..ANY_BLUEPRINT }
@@ -149,6 +187,25 @@ impl Workload {
 
     pub fn audit_match(self) -> AuditMatch {
         self.descriptor().audit_match
+    }
+
+    /// Whether the user says what its requests are.
+    pub fn is_user_defined(self) -> bool {
+        self.descriptor().origin == Origin::User
+    }
+
+    /// Whether it is a request like those of the user, for which the run sets up what it needs.
+    pub fn is_preset(self) -> bool {
+        self.descriptor().origin == Origin::Preset
+    }
+
+    /// The workload whose objectives cover it: `kv2.read` for every read, `approle.login` for every login.
+    pub fn counts_as(self) -> Workload {
+        self.descriptor().counts_as.or(self.in_kv_version(2)).unwrap_or(self)
+    }
+
+    pub fn is_login(self) -> bool {
+        self.counts_as() == Workload::ApproleLogin
     }
 
     /// Whether it concerns a secret of the KV engine, which has a number.

@@ -8,8 +8,7 @@ use rcgen::{
     ExtendedKeyUsagePurpose, IsCa, KeyPair, KeyUsagePurpose, SanType, date_time_ymd,
 };
 use serde_json::{Value, json};
-use std::sync::Arc;
-use tempfile::{NamedTempFile, TempPath};
+use vaultquake_client::ClientCertificate;
 use x509_parser::pem::parse_x509_pem;
 
 /// Each restriction with a value that it does not allow.
@@ -49,9 +48,9 @@ impl Authority {
         let own = allowed.signed_by(&key, &self.trusted).ok()?.pem();
         let trusted =
             if is_authority(&role.settings["certificate"]) { self.trusted.pem() } else { own.clone() };
-        let right = Request { certificate: files(own, &key), ..login(role, json!({ "name": role.name })) };
+        let right = Request { certificate: shown(own, &key), ..login(role, json!({ "name": role.name })) };
         let showing = |request: Request, params: &CertificateParams, key: &KeyPair, issuer| {
-            Some(Request { certificate: files(params.signed_by(key, issuer).ok()?.pem(), key), ..request })
+            Some(Request { certificate: shown(params.signed_by(key, issuer).ok()?.pem(), key), ..request })
         };
         let mut next = allowed.clone();
         next.not_before = date_time_ymd(2000, 1, 1);
@@ -96,12 +95,8 @@ fn is_authority(pem: &Value) -> bool {
     pem.is_none_or(|(_, pem)| pem.parse_x509().ok().is_none_or(|certificate| certificate.is_ca()))
 }
 
-fn files(certificate: String, key: &KeyPair) -> Option<Arc<[TempPath; 2]>> {
-    let file = |text: String| {
-        let path = NamedTempFile::new().ok()?.into_temp_path();
-        std::fs::write(&path, text).ok().map(|()| path)
-    };
-    Some(Arc::new([file(certificate)?, file(key.serialize_pem())?]))
+fn shown(certificate: String, key: &KeyPair) -> Option<ClientCertificate> {
+    ClientCertificate::from_pem(certificate.as_bytes(), key.serialize_pem().as_bytes()).ok()
 }
 
 /// A certificate that these settings allow.

@@ -3,7 +3,6 @@
 use super::{VALID_S, login};
 use crate::read_access_config::Role;
 use crate::request::{MADE_UP, Request, filled, strings};
-use rcgen::KeyPair;
 use serde_json::{Value, json};
 use vaultquake_cluster::jwt::JwtKey;
 
@@ -16,8 +15,7 @@ pub(super) struct Issuer {
 
 impl Issuer {
     pub fn new() -> Result<Self, String> {
-        let pair = KeyPair::generate().map_err(|error| error.to_string())?;
-        Ok(Self { public_pem: pair.public_key_pem(), key: JwtKey::from_pkcs8(pair.serialized_der())? })
+        JwtKey::with_public_pem().map(|(key, public_pem)| Self { public_pem, key })
     }
 
     /// The settings by which an auth method trusts our key.

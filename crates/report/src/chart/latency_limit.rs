@@ -5,9 +5,9 @@ use vaultquake_model::{Bound, ObjectiveId, RunResult, Unit};
 /// The promised 99th percentile for the operation of a load in microseconds, and a label for it.
 pub fn promised_p99_us(result: &RunResult, load: &str) -> Option<(f64, String)> {
     let (operation, _) = operation_and_route(result, load);
-    let id = match operation.as_str() {
-        "kv1.read" | "kv2.read" => ObjectiveId::ReadP99.name(),
-        "kv1.write" | "kv2.write" => ObjectiveId::WriteP99.name(),
+    let id = match crate::labels::workload_of(&operation) {
+        "kv1.read" | "kv2.read" | "request.read" => ObjectiveId::ReadP99.name(),
+        "kv1.write" | "kv2.write" | "request.write" => ObjectiveId::WriteP99.name(),
         _ => return None,
     };
     let row = result.objectives.iter().find(|row| row.id == id)?;

@@ -4,7 +4,9 @@
 use super::Names;
 use serde_json::Value;
 use vaultquake_cluster::bootstrap::CreatedResource;
-use vaultquake_model::{Action, ActionKind, Actor, Assertion, Scenario};
+use vaultquake_model::{
+    Action, ActionKind, Actor, Assertion, Bearer, NodeSelector, RequestSpec, Scenario, SetupWrite, Span,
+};
 
 /// Why an attached cluster cannot run these actions and expectations; `None` if it can.
 pub fn refusal(scenario: &Scenario, names: &Names) -> Option<String> {
@@ -53,6 +55,39 @@ fn refused(action: &Action, names: &Names) -> Option<&'static str> {
         ActionKind::Policy { name, .. } => names.fill(name).starts_with(&names.prefix),
     };
     (!fits).then_some(ONLY_OURS)
+}
+
+/// The setup of a request, which has the limits of actions.
+pub fn setup_actions(request: &RequestSpec) -> Vec<Action> {
+    let action = |setup: &SetupWrite| Action {
+        at: Span::default(),
+        deed: ActionKind::Write { path: setup.write.clone(), data: setup.data.clone() },
+        node: NodeSelector::Leader,
+        actor: Actor::Operator,
+        status: None,
+        within: None,
+    };
+    request.setup.iter().map(action).collect()
+}
+
+/// Why an attached cluster cannot get this request as load; `None` if it can.
+pub fn request_refusal(request: &RequestSpec, names: &Names) -> Option<String> {
+    let path = names.fill(&request.path);
+    let is_allowed = match path.as_str() {
+        "auth/token/lookup-self" => true,
+        "auth/token/renew-self" => request.bearer == Bearer::Tenant,
+        _ if request.method.reads() => may_read(&path, names),
+        // Names with a placeholder cannot be listed before the run, so they would not be removed after it.
+        _ => is_ours(&path, names) && !path.starts_with("sys/"),
+    };
+    let refused_setup = setup_actions(request).into_iter().find(|action| refused(action, names).is_some());
+    let words = (!is_allowed).then(|| format!("{} {}", request.method.name(), request.path));
+    words.or(refused_setup.map(|action| action.words())).map(|words| {
+        format!(
+            "`{words}` is refused: on an attached cluster, the load reaches only the mounts of the run; let the path \
+             begin with `{{mount}}`, or with `{{prefix}}` and the name of a mount that `setup` creates"
+        )
+    })
 }
 
 const REMOUNT: &str = "sys/remount";
@@ -124,7 +159,7 @@ fn created_at(path: &str) -> Option<CreatedResource> {
 mod tests {
     use super::*;
     use serde_json::json;
-    use vaultquake_model::{NodeSelector, SettingsStep, Span};
+    use vaultquake_model::{Method, SettingsStep};
 
     fn names() -> Names {
         let prefix = "vq-0a1b2c-".to_owned();
@@ -165,6 +200,25 @@ mod tests {
             action(ActionKind::Settings(SettingsStep::Check)),
         ] {
             assert!(refused(&action, &names()).is_some(), "{action:?}");
+        }
+    }
+
+    #[test]
+    fn a_load_stays_inside_the_mounts_of_the_run() {
+        let is_refused = |method, path: &str, setup: &str| {
+            let setup = vec![SetupWrite { write: setup.into(), data: json!({}) }];
+            let (path, bearer) = (path.into(), Bearer::Operator);
+            let request = RequestSpec { method, path, bearer, setup, ..RequestSpec::default() };
+            request_refusal(&request, &names()).is_some()
+        };
+        let own = "sys/mounts/{prefix}totp";
+        assert!(!is_refused(Method::Post, "{prefix}totp/keys/{n}", own));
+        assert!(!is_refused(Method::Get, "sys/mounts", own));
+        assert!(is_refused(Method::Get, "{mount}/data/a", "sys/mounts/totp"));
+        assert!(is_refused(Method::Get, "database/creds/app", own));
+        for path in ["secret/data/a", "sys/mounts/{prefix}{n}", "auth/token/create", "auth/token/renew-self"]
+        {
+            assert!(is_refused(Method::Post, path, own), "{path}");
         }
     }
 

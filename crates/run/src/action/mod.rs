@@ -17,7 +17,7 @@ mod placeholders;
 mod redact;
 mod settings;
 
-pub use attached_limits::{creations, refusal};
+pub use attached_limits::{creations, refusal, request_refusal, setup_actions};
 pub use placeholders::Names;
 
 use crate::fault::FaultContext;

@@ -1,5 +1,6 @@
 //! Takes secrets out of texts of the server and of commands, before they are written to the journal.
 
+use serde_json::Value;
 use vaultquake_cluster::backend::Credentials;
 use vaultquake_model::input::is_token;
 
@@ -21,6 +22,23 @@ impl Redactor {
         Self { secrets: secrets.filter(|secret| secret.len() >= LENGTH_MIN).cloned().collect() }
     }
 
+    /// Also takes out every string of these bodies that is long enough to be a password.
+    pub fn with_values_of<'v>(mut self, bodies: impl Iterator<Item = &'v Value>) -> Self {
+        const PASSWORD_MIN: usize = 4;
+        let mut open: Vec<&Value> = bodies.collect();
+        while let Some(value) = open.pop() {
+            match value {
+                Value::String(text) if text.len() >= PASSWORD_MIN => self.secrets.push(text.clone()),
+                Value::Array(values) => open.extend(values),
+                Value::Object(fields) => open.extend(fields.values()),
+                _ => {}
+            }
+        }
+        // A short secret may be part of a long one.
+        self.secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
+        self
+    }
+
     /// The text without secrets, in one line.
     pub fn clean(&self, text: &str) -> String {
         let mut text = text.to_owned();
@@ -40,6 +58,13 @@ fn has_token(word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_values_of_a_body_are_taken_out() {
+        let body = serde_json::json!({ "user": { "passwords": ["hunter", "hunter 22"] }, "ttl": "1h" });
+        let redactor = Redactor::of(&Credentials::default()).with_values_of([&body].into_iter());
+        assert_eq!(redactor.clean("\"hunter 22\" is not valid for 1h"), "\"(secret)\" is not valid for 1h");
+    }
 
     #[test]
     fn secrets_of_the_run_and_new_tokens_are_taken_out() {

@@ -1,12 +1,13 @@
 //! What a run adds to the number of clients by which an attached Vault is billed. It is said before anything is created.
 
 use super::RunError;
+use std::collections::BTreeSet;
 use std::time::Duration;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::bootstrap::{Identities, Logins, Progress};
-use vaultquake_model::{FaultKind, Scenario};
+use vaultquake_model::{FaultKind, Scenario, Workload};
 
 /// Chooses as whom the tenants log in, and says what that costs. OpenBao counts no clients, so nothing stays there.
 pub(super) async fn choose_logins(
@@ -27,6 +28,7 @@ pub(super) async fn choose_logins(
     });
     let clients = usize::from(scenario.blueprint.tenants) + roles.sum::<usize>();
     let adds = format!("this run adds up to {clients} to Vault's count of clients for the month");
+    announce_other_logins(scenario, steps);
     let (logins, more) = match Identities::are_allowed(operator).await? {
         true => (
             Logins::SharedIdentities,
@@ -41,4 +43,15 @@ pub(super) async fn choose_logins(
     };
     steps.step(&format!("{adds}, {more}"), Duration::ZERO);
     Ok(logins)
+}
+
+/// Logins by other auth methods share no entity with earlier runs.
+fn announce_other_logins(scenario: &Scenario, steps: &dyn Progress) {
+    let workloads: BTreeSet<Workload> = scenario.load.iter().map(|load| load.workload).collect();
+    for workload in workloads.into_iter().filter(|it| it.is_login() && *it != Workload::ApproleLogin) {
+        let clients = if workload.is_preset() { "1" } else { "1 for each user or role that logs in" };
+        let adds =
+            format!("`{workload}` adds {clients} to Vault's count of clients for the month, in every run");
+        steps.step(&adds, Duration::ZERO);
+    }
 }

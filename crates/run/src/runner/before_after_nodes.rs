@@ -248,8 +248,7 @@ impl<'s> Sides<'s> {
     async fn compare_clients(&self, seen: &mut RehearsalFacts) -> Result<(), Aborted> {
         let server = |side: &Side| {
             let endpoint = &side.ground.cluster.nodes()[0].endpoint;
-            vaultquake_replay::Server::new(endpoint, side.ca_file()?, &self.copied.access().root_token)
-                .map_err(ours)
+            vaultquake_replay::Server::new(endpoint, &self.copied.access().root_token).map_err(ours)
         };
         self.old.fill(&self.restored).await?;
         self.start_old().await?;

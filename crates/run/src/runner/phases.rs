@@ -135,6 +135,7 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String, started_at: jiff::Timesta
     let mut remarks = ground.survey(scenario, request.upgraded_to.as_ref()).await?;
     remarks.extend(upgrade_advice::remarks(scenario, &request.first_server(ground), ground.is_attached()));
     remarks.iter().for_each(|remark| progress.note(remark));
+    super::request_loads::check(scenario, ground)?;
     actions::prepare(scenario, ground)?;
     let mut info = describe(request, run_id, started_at, ground);
     info.overrides.extend(remarks);
@@ -252,6 +253,8 @@ fn describe(request: &RunRequest, run_id: String, started_at: jiff::Timestamp, t
             *data = serde_json::json!({});
         }
     }
+    let lines = scenario.deployment_mut().load.iter_mut();
+    lines.filter_map(|line| line.request.as_mut()).for_each(vaultquake_model::RequestSpec::redact);
     RunInfo {
         version: 1,
         run_id,

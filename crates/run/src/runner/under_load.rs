@@ -6,12 +6,13 @@ use super::load_plan::{database_plan, program_plan, service_wires};
 use super::pre_upgrade_snapshot::snapshot_first;
 use super::recovery::{hold, join_watchers, record_redundancy};
 use super::remote_runners::remote_runners;
+use super::request_loads::{self, Presets};
 use super::restore::{Restoring, take_snapshot};
 use super::seal_setup::{in_memory_key_store, keep_in};
 use super::sizing::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};
 use super::timeline::Timeline;
 use super::token_renewal::keep_alive;
-use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, alerts};
+use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, alerts, logged_traffic};
 use crate::action::ActionContext;
 use crate::client_path::{RunningPath, Setting};
 use crate::fault::{BACK_WITHIN, FaultContext, KeepKeys};
@@ -20,11 +21,12 @@ use rand::RngExt;
 use std::sync::Arc;
 use std::time::Duration;
 use vaultquake_client::{Client, LoadClient};
-use vaultquake_cluster::backend::{ClusterView, Credentials};
+use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::services::Database;
 use vaultquake_load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
 use vaultquake_model::record::{HistoryWriter, Journal, RunFolder};
 use vaultquake_model::{Event, FaultKind, InvariantId, Phase, Scenario, Versions};
+use vaultquake_replay::Playlist;
 
 /// How long a cluster may be without a leader before the load.
 const LED_WITHIN: Duration = Duration::from_secs(60);
@@ -48,6 +50,8 @@ struct Prepared {
     /// The configuration before an upgrade.
     configured: Option<Configuration>,
     path: RunningPath,
+    /// The servers trust their credentials for as long as they live.
+    logins: (Presets, Option<Playlist>),
 }
 
 impl Run<'_> {
@@ -68,7 +72,7 @@ impl Run<'_> {
         let Some(prepared) = self.prepare_load(&view, &access, database.clone(), canary).await? else {
             return Ok(());
         };
-        let Prepared { engine, plan, configured, mut path } = prepared;
+        let Prepared { engine, plan, configured, mut path, logins: _logins } = prepared;
         let (nodes, wires) = with_hang_limits(cluster.nodes())?;
         let alerts = alerts::watch(request, ground, folder, &access.root_token, journal).await?;
         let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
@@ -186,7 +190,8 @@ impl Run<'_> {
         self.note_cluster(view, access, &wires, &mounts).await?;
         let keyspace =
             Keyspace::new(keyspace_plan(scenario), mounts.kv.clone(), access.tenants.clone(), canary);
-        let keys = Arc::new(keyspace.with_operator(&access.root_token));
+        let keys = keyspace.with_value_size(scenario.secret_size().map_or(0, |size| size.0 as usize));
+        let keys = Arc::new(keys.with_operator(&access.root_token));
         let engine = LoadEngine::new(view.clone(), keys, journal.clone(), wires, history.sender());
         let unwritten = tokio::select! {
             unwritten = engine.seed_keys(LED_WITHIN) => unwritten,
@@ -204,7 +209,7 @@ impl Run<'_> {
             path = self.start_client_path(view, access, &engine.keys) => path?,
             () = stop.asked() => return Ok(None),
         };
-        let plan = LoadPlan {
+        let mut plan = LoadPlan {
             loads: scenario.load.clone(),
             seed: request.seed,
             warm_up: scenario.warm_up.0,
@@ -224,6 +229,7 @@ impl Run<'_> {
             let what = format!("{unmade} ciphertexts or certificates could not be created before the load");
             return Err(RunError::SetUp(what));
         }
+        let logins = self.prepare_own_requests(&cluster.nodes()[leader], access, &engine, &mut plan).await?;
         // Read before the load, because what the load creates is not configuration.
         // In a rehearsal there are inventories.
         let configured = match scenario.replaces_versions() && !ground.is_rehearsal() {
@@ -233,7 +239,7 @@ impl Run<'_> {
             },
             false => None,
         };
-        Ok(Some(Prepared { engine, plan, configured, path }))
+        Ok(Some(Prepared { engine, plan, configured, path, logins }))
     }
 
     async fn start_client_path(
@@ -258,6 +264,25 @@ impl Run<'_> {
             progress: progress.as_ref(),
         };
         RunningPath::start(&setting).await.map_err(RunError::SetUp)
+    }
+
+    /// The requests of audit logs come first, because they replace the credentials of the roles that they use.
+    async fn prepare_own_requests(
+        &self,
+        leader: &Node,
+        access: &Credentials,
+        engine: &LoadEngine,
+        plan: &mut LoadPlan,
+    ) -> Result<(Presets, Option<Playlist>), RunError> {
+        let Self { request, folder, ground, progress, stop, .. } = *self;
+        let (scenario, token) = (&request.scenario, &access.root_token);
+        let mut playlist =
+            logged_traffic::prepare(scenario, leader, token, progress.clone(), stop.clone()).await?;
+        if let Some((playlist, source)) = playlist.as_mut().zip(scenario.deployment().traffic.as_ref()) {
+            logged_traffic::add_loads(playlist, source.speed, plan, engine, folder)?;
+        }
+        // Not cut off by a stop: a request that is under way could create something after the cleanup.
+        Ok((request_loads::prepare(scenario, ground, leader, access, engine).await?, playlist))
     }
 
     fn fault_context(

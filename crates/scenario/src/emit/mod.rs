@@ -4,6 +4,7 @@ pub(crate) mod action;
 pub(crate) mod blueprint;
 pub(crate) mod client_path;
 mod left_out;
+mod request;
 
 use crate::find_blueprint;
 use std::fmt::{Display, Write};
@@ -38,12 +39,16 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     if scenario.alerts.is_some() || scenario.server.open_metrics && config.is_none() {
         return Err("its alerts are watched".into());
     }
+    if scenario.deployment().traffic.is_some() {
+        return Err("it sends the requests of an audit log".into());
+    }
     let mut text: String = notes.head.iter().map(|line| format!("# {line}\n")).collect();
     text += &cluster_keys(scenario, blueprint_beside);
     text += &client_path::keys(&scenario.deployment().client_path);
     text += "load:\n";
-    for load in &scenario.load {
-        let _ = writeln!(text, "  - {}", load_line(load)?);
+    for (index, load) in scenario.load.iter().enumerate() {
+        let options = scenario.load_options(index).map(request::keys).transpose()?;
+        let _ = writeln!(text, "  - {}", load_line(load, &options.unwrap_or_default())?);
     }
     let mut line = |key: &str, value: Option<&dyn Display>| {
         if let Some(value) = value {
@@ -161,7 +166,7 @@ fn objective_words(objective: &Objective) -> String {
     format!("{{ id: {id}, target: {}, source: {}{words} }}", quoted(&target.to_string()), quoted(source))
 }
 
-fn load_line(load: &Load) -> Result<String, String> {
+fn load_line(load: &Load, options: &str) -> Result<String, String> {
     let RatePlan::Constant(rate) = load.rate else { return Err("its load is a ramp".into()) };
     let arrivals = match load.arrivals {
         Arrivals::Constant => "",
@@ -172,7 +177,7 @@ fn load_line(load: &Load) -> Result<String, String> {
         Connections::Fresh => ", connections: fresh",
     };
     Ok(format!(
-        "{{ workload: {}, route: {}, rate: {rate}{arrivals}{connections} }}",
+        "{{ workload: {}, route: {}, rate: {rate}{arrivals}{connections}{options} }}",
         load.workload, load.route
     ))
 }

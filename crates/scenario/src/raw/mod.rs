@@ -275,6 +275,62 @@ pub(super) struct RawLoad {
     #[serde(default)]
     #[schemars(with = "Option<RawRequirement>")]
     pub requires: Option<Spanned<RawRequirement>>,
+    /// For `request`: the name of this line in reports. Needed for two requests with the same route.
+    #[serde(default)]
+    #[schemars(with = "Option<NameText>")]
+    pub name: Option<Text>,
+    /// For `request`. Defaults to POST with a body, and to GET without one.
+    #[serde(default)]
+    #[schemars(with = "Option<String>", extend("enum" = ["GET", "LIST", "POST", "PUT", "PATCH", "DELETE"]))]
+    pub method: Option<Text>,
+    /// For `request`: what follows `/v1/`. `{mount}`, `{prefix}`, `{tenant}`, `{path}` (one of the load's secrets), `{key}`
+    /// (a random number below `keys`), `{n}` (a counter) and `{random}` are replaced.
+    #[serde(default)]
+    #[schemars(with = "Option<String>")]
+    pub path: Option<Text>,
+    /// For `request`: the body, or the query of GET, LIST and DELETE. Beside the placeholders of `path`, a body can have
+    /// `{value}` (a new secret of `size`), `{base64}`, `{role_id}` and `{secret_id}`. Run folders do not keep it.
+    #[serde(default)]
+    #[schemars(with = "Option<BTreeMap<String, serde_json::Value>>")]
+    pub body: Option<Spanned<serde_json::Value>>,
+    /// For `request`: whose token it carries. Defaults to `tenant`, and for a login to `anonymous`.
+    #[serde(default, rename = "as")]
+    #[schemars(rename = "as", with = "Option<String>", extend("enum" = ["tenant", "operator", "anonymous"]))]
+    pub bearer: Option<Text>,
+    /// For `request`: the statuses that count as success. Defaults to any 2xx.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<u16>>", length(min = 1))]
+    pub status: Option<Spanned<Vec<Text>>>,
+    /// For `request`: a field that a successful response has, such as `data.ciphertext`. For a login it defaults to
+    /// `auth.client_token`.
+    #[serde(default)]
+    #[schemars(with = "Option<String>")]
+    pub returns: Option<Text>,
+    /// For `request`: what the operator writes once before the load, such as a mount and a role.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<RawSetup>>")]
+    pub setup: Option<Spanned<Vec<RawSetup>>>,
+    /// The size of `{value}` and `{base64}`, or for KV reads and writes that of the load's secrets, such as `4KiB`.
+    #[serde(default)]
+    #[schemars(with = "Option<String>")]
+    pub size: Option<Text>,
+}
+
+/// One write of the operator before the load. `{mount}` and `{prefix}` are replaced.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a mapping such as `{ write: sys/mounts/totp, data: { type: totp } }`"
+)]
+#[schemars(rename = "setup")]
+pub(super) struct RawSetup {
+    /// What follows `/v1/`.
+    #[schemars(with = "String")]
+    pub write: Text,
+    /// The body. Run folders do not keep it.
+    #[serde(default)]
+    #[schemars(with = "Option<BTreeMap<String, serde_json::Value>>")]
+    pub data: Option<Spanned<serde_json::Value>>,
 }
 
 /// A command that must exit with code 0 before the run. Otherwise the scenario is skipped.

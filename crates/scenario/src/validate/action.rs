@@ -186,7 +186,7 @@ fn check_keys(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option
     fine.then_some(())
 }
 
-fn data(checker: &mut ErrorCollector, raw: Option<&Spanned<Value>>) -> Option<Value> {
+pub(crate) fn data(checker: &mut ErrorCollector, raw: Option<&Spanned<Value>>) -> Option<Value> {
     match raw {
         None => Some(Value::Object(serde_json::Map::new())),
         Some(data) if data.value.is_object() => Some(data.value.clone()),
@@ -219,6 +219,12 @@ fn program(checker: &mut ErrorCollector, raw: &RawAction) -> Option<Program> {
 /// A path of the API, below `/v1/`. Nothing in it may lead elsewhere, because actions on an attached cluster are
 /// limited by their paths.
 pub(crate) fn path(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
+    let path = api_path(checker, text)?;
+    only_known_places(checker, text, &PLACES).then_some(path)
+}
+
+/// The same with any placeholders.
+pub(crate) fn api_path(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let path = text.value.as_str();
     let is_odd = |c: char| c.is_whitespace() || c.is_control() || matches!(c, '%' | '?' | '#' | '\\');
     let leads_elsewhere = path.split('/').any(|part| matches!(part, "." | ".."));
@@ -232,7 +238,7 @@ pub(crate) fn path(checker: &mut ErrorCollector, text: &Text) -> Option<String> 
         checker.error(text, format!("`{}` is not a path of the API", shorten(path)), help);
         return None;
     }
-    only_known_places(checker, text, &PLACES).then(|| path.to_owned())
+    Some(path.to_owned())
 }
 
 /// A role from `words`, or a node of the cluster.

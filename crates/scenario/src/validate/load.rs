@@ -1,12 +1,14 @@
 //! Checks loads: known words, possible rates, no duplicates, at most one ramp.
 
-use super::program;
+use super::{program, request, request_conflicts};
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::{RawLoad, RawRamp, RawRate};
 use crate::yaml::{Text, shorten};
 use serde_saphyr::{Location, Spanned};
 use std::collections::HashMap;
-use vaultquake_model::{Arrivals, Blueprint, Connections, Load, Rate, RatePlan, Route, Span, Workload};
+use vaultquake_model::{
+    Arrivals, Blueprint, Connections, Load, LoadOptions, Rate, RatePlan, Route, Span, Workload,
+};
 
 /// The harness cannot send more from one machine. Above this rate it would measure itself.
 const TOTAL_RATE_MAX: f64 = 50_000.0;
@@ -20,15 +22,20 @@ pub(crate) fn check(
     checker: &mut ErrorCollector,
     raw: &Spanned<Vec<Spanned<RawLoad>>>,
     blueprint: Option<&Blueprint>,
-) -> Option<Vec<Load>> {
+) -> Option<(Vec<Load>, Vec<LoadOptions>)> {
     let help = "write at least one line such as `- { workload: kv2.read, route: any, rate: 150/s }`";
     if !checker.not_empty(raw, "load", help) {
         return None;
     }
     no_line_twice(checker, &raw.value);
-    let loads: Vec<Option<Load>> =
-        raw.value.iter().map(|line| load(checker, &line.value, blueprint)).collect();
-    let loads: Vec<Load> = loads.into_iter().collect::<Option<_>>()?;
+    let lines = raw.value.iter().enumerate().map(|(index, line)| {
+        let mut load = load(checker, &line.value, blueprint)?;
+        request::check(checker, &line.value, index, &mut load).map(|options| (load, options))
+    });
+    let lines: Vec<_> = lines.collect();
+    let (loads, mut options): (Vec<Load>, Vec<LoadOptions>) = lines.into_iter().collect::<Option<_>>()?;
+    check_requests(checker, &raw.value, &loads, &options, blueprint);
+    options.retain(|options| options.request.is_some() || options.size.is_some());
     check_revocations(checker, &raw.value, &loads);
 
     let total: f64 = loads.iter().map(|load| load.rate.highest()).sum();
@@ -49,7 +56,38 @@ pub(crate) fn check(
         checker.error(&second.value.rate, "only one load can have a ramp", help);
         return None;
     }
-    Some(loads)
+    Some((loads, options))
+}
+
+/// What the lines' own requests and sizes mean for the other lines.
+fn check_requests(
+    checker: &mut ErrorCollector,
+    lines: &[Spanned<RawLoad>],
+    loads: &[Load],
+    options: &[LoadOptions],
+    blueprint: Option<&Blueprint>,
+) {
+    let (mut secret_size, mut named) = (None, HashMap::new());
+    for ((line, load), options) in lines.iter().zip(loads).zip(options) {
+        let Some(request) = &options.request else {
+            if options.size.is_some_and(|size| *secret_size.get_or_insert(size) != size) {
+                let help = "all KV loads share their secrets; give `size` once, or use `workload: request`";
+                checker.error(line, "the load's secrets can have only one size", help);
+            }
+            continue;
+        };
+        if let Some(earlier) = named.insert((load.workload, &load.route, &options.name), line.referenced) {
+            let message = format!("`{}` via `{}` appears twice", load.workload, load.route);
+            checker.error(line, message, format!("give it another `name` than line {}", earlier.line()));
+        }
+        let setup = request.setup.iter().map(|setup| (&setup.write, true));
+        let mut paths = [(&request.path, !request.method.reads())].into_iter().chain(setup);
+        let conflict =
+            paths.find_map(|(path, changes)| request_conflicts::conflict(path, changes, blueprint?, loads));
+        if let Some((message, help)) = conflict {
+            checker.error(line, message, help);
+        }
+    }
 }
 
 /// Without `blueprint`, because it has errors, every engine and every node id is accepted.
@@ -69,6 +107,10 @@ fn load(checker: &mut ErrorCollector, raw: &RawLoad, blueprint: Option<&Blueprin
                 format!("it has {has}; use another blueprint, such as `workflow`, or another workload");
             checker.error(&raw.workload, message, help);
         }
+    }
+    if workload == Some(Workload::CertLogin) && blueprint.is_some_and(|blueprint| !blueprint.tls.enabled) {
+        let help = "clients show their certificate in the handshake; use a blueprint with TLS";
+        checker.error(&raw.workload, "`cert.login` needs TLS", help);
     }
     let workload = workload.and_then(|workload| in_the_mount(checker, &raw.workload, workload, blueprint));
     let route = route(checker, &raw.route, blueprint.map(|blueprint| blueprint.nodes));
@@ -215,7 +257,8 @@ fn stages(from: Rate, to: Rate, growth: Growth) -> Vec<Rate> {
 
 fn no_line_twice(checker: &mut ErrorCollector, lines: &[Spanned<RawLoad>]) {
     let mut first: HashMap<(&str, &str), Location> = HashMap::new();
-    for line in lines {
+    // Requests have names, and are compared once their workloads are known.
+    for line in lines.iter().filter(|line| line.value.path.is_none()) {
         let (workload, route) = (line.value.workload.value.as_str(), line.value.route.value.as_str());
         // In one mount, the names of both KV versions mean the same.
         let what = workload.strip_prefix("kv1.").or(workload.strip_prefix("kv2.")).unwrap_or(workload);

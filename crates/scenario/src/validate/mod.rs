@@ -17,6 +17,8 @@ pub(crate) mod objective;
 pub(crate) mod overrides;
 pub(crate) mod program;
 pub(crate) mod random;
+mod request;
+mod request_conflicts;
 pub(crate) mod resource_fault;
 pub(crate) mod seal;
 pub(crate) mod service_level;

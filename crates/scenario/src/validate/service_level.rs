@@ -33,7 +33,11 @@ pub(crate) fn missing(
     let sends = |load: &Load| level.includes(load.workload, &load.route);
     load.is_some_and(|load| !load.iter().any(sends)).then(|| {
         let route = level.route.clone().unwrap_or(Route::Any);
-        let command = if level.workload == Workload::Program { "command: [my-client], " } else { "" };
+        let command = match level.workload {
+            Workload::Program => "command: [my-client], ",
+            workload if workload.is_user_defined() => "path: PATH, ",
+            _ => "",
+        };
         let example = format!("{{ workload: {}, {command}route: {route}, rate: 20/s }}", level.workload);
         (format!("there is no load of {}", level.requests()), format!("add a load such as `{example}`"))
     })

@@ -27,6 +27,8 @@ const BUFFER_BYTES: usize = 1 << 18;
 struct ByRequest {
     operation: u64,
     is_login: bool,
+    /// A request of the user or of a preset may have another sender.
+    is_of_tenant: bool,
     has_request: bool,
     has_answer: bool,
 }
@@ -165,7 +167,9 @@ impl Join {
         let id = operation.id;
         if let Some(request) = &operation.request {
             let is_login = operation.op == Workload::ApproleLogin;
-            let known = ByRequest { operation: id, is_login, has_request: false, has_answer: false };
+            let is_of_tenant = !operation.op.is_user_defined() && !operation.op.is_preset();
+            let known =
+                ByRequest { operation: id, is_login, is_of_tenant, has_request: false, has_answer: false };
             match self.by_request.entry(request.clone()) {
                 Entry::Vacant(free) => drop(free.insert(known)),
                 // One pair of entries proves only one request. The judging half reports that two requests had
@@ -206,7 +210,9 @@ impl Join {
             known.has_answer |= is_answer;
             // At a login the client has no identity yet.
             let nameless = known.is_login && is_request;
-            self.look_at_fields(&entry, nameless);
+            if known.is_of_tenant {
+                self.look_at_fields(&entry, nameless);
+            }
             return;
         }
         let of_entry =

@@ -1,0 +1,38 @@
+//! Audit logs as load: `vaultquake traffic`, which prints their mix as a scenario, and the options of `run --traffic`.
+
+mod mix_scenario;
+
+use crate::error::{CommandError, usage};
+use crate::exit::Exit;
+use crate::frontend::outln;
+use crate::progress_output::Console;
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+use vaultquake_auditlog as auditlog;
+
+const PROGRESS_EVERY: Duration = Duration::from_secs(5);
+
+/// Parses the value of `--speed`.
+pub fn parse_speed(text: &str) -> Result<f64, String> {
+    let speed = text.parse().ok().filter(|speed| (0.01..=1_000.0).contains(speed));
+    speed.ok_or_else(|| "write a factor from 0.01 to 1000, such as 2".to_owned())
+}
+
+pub fn print_mix(logs: &[PathBuf], speed: f64) -> Result<Exit, CommandError> {
+    let files = auditlog::check(logs).map_err(usage)?;
+    let (terminal, mut shown) = (Console::new(), Instant::now());
+    let mut progress = |done: u64, total: u64| {
+        if shown.elapsed() >= PROGRESS_EVERY {
+            shown = Instant::now();
+            terminal.line(&format!("read {} of {} MB", done >> 20, total >> 20));
+        }
+    };
+    let traffic = auditlog::read(&files, &HashMap::new(), &mut progress).map_err(usage)?;
+    let text = mix_scenario::scenario(&traffic, speed).map_err(usage)?;
+    if let Err(errors) = vaultquake_scenario::scenario_from_text(Path::new("the mix"), &text) {
+        return Err(usage(format!("this mix is beyond the limits of a scenario; lower --speed\n{errors}")));
+    }
+    outln!("{}", text.trim_end());
+    Ok(Exit::Pass)
+}

@@ -1,0 +1,49 @@
+//! Whether the user's own requests were a load at all. A request that is always refused costs the server nothing, and
+//! tests nothing.
+
+use crate::facts::{Facts, timings_within};
+use vaultquake_model::Phase;
+
+/// The loads of which most requests were rejected while nothing disturbed the cluster.
+pub(super) fn rejected(facts: &Facts) -> Vec<String> {
+    let Some(steady) = facts.phase(Phase::Steady) else { return Vec::new() };
+    let loads =
+        facts.loads.iter().filter(|it| it.load.workload.is_user_defined() || it.load.workload.is_preset());
+    // A ramp goes on until requests fail.
+    let loads = loads.filter(|it| it.load.rate.ramp_length().is_none());
+    let reasons = loads.filter_map(|load| {
+        let timings = timings_within(&load.timings, steady.start_ms, steady.end_ms);
+        let (served, all) = (timings.iter().filter(|timing| timing.is_served).count(), timings.len());
+        (served * 2 < all).then(|| {
+            format!("only {served} of {all} requests of {} succeeded in the steady phase", load.name)
+        })
+    });
+    reasons.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::testing::kill_run;
+    use vaultquake_model::{ErrorKind, LoadOptions, Outcome, Workload};
+
+    #[test]
+    fn a_request_that_is_refused_does_not_hide_behind_another_of_its_kind() {
+        let mut run = kill_run().build();
+        let scenario = &mut run.info.scenario;
+        let route = scenario.load[0].route.clone();
+        for (at, name) in ["works", "refused"].into_iter().enumerate() {
+            (scenario.load[at].workload, scenario.load[at].route) = (Workload::RequestRead, route.clone());
+            let options = LoadOptions { load: at, name: Some(name.into()), ..LoadOptions::default() };
+            scenario.deployment_mut().load.push(options);
+        }
+        assert_eq!(rejected(&Facts::of(&run)), [""; 0]);
+        for op in run.history.iter_mut().filter(|op| op.load == Some(1)) {
+            (op.outcome, op.error, op.status) = (Outcome::Failed, Some(ErrorKind::Status), Some(403));
+        }
+        let facts = Facts::of(&run);
+        let reasons = rejected(&facts);
+        assert!(matches!(&reasons[..], [only] if only.contains("request.read refused via")), "{reasons:?}");
+        assert!(facts.outages.iter().any(|outage| outage.operation == "request.read refused"));
+    }
+}

@@ -1,0 +1,97 @@
+//! Adds the requests of audit logs to the load of a run on a copy: one load each for reads, writes and logins.
+//!
+//! The scenario's own load goes on beside them, because the checkers need requests whose right answers are known.
+
+use super::sizing::{faults_for, longest, steady_for};
+use super::{Progress, RunError, Stop};
+use std::sync::Arc;
+use vaultquake_cluster::backend::Node;
+use vaultquake_load::{LoadEngine, LoadPlan, Rhythm};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{
+    Arrivals, Connections, Event, Load, LoadOptions, Rate, RatePlan, RunInfo, Scenario, TrafficSource,
+    Workload,
+};
+use vaultquake_replay::{Playlist, Reach, Server};
+
+/// As for the loads of a scenario.
+const RATE_MAX: f64 = 50_000.0;
+
+/// Reads the logs and tries their requests. `None` without logs, or if the run was stopped meanwhile.
+pub(super) async fn prepare(
+    scenario: &Scenario,
+    leader: &Node,
+    root_token: &str,
+    progress: Arc<dyn Progress>,
+    stop: Stop,
+) -> Result<Option<Playlist>, RunError> {
+    let Some(TrafficSource { files, speed }) = scenario.deployment().traffic.clone() else { return Ok(None) };
+    let usual = scenario.warm_up.0 + steady_for(scenario) + faults_for(scenario).unwrap_or_default();
+    let usual = usual + scenario.recovery.hold.0;
+    let reach = Reach { usual: usual.mul_f64(speed), longest: longest(scenario).max(usual).mul_f64(speed) };
+    let server = Server::new(&leader.endpoint, root_token).map_err(RunError::SetUp)?;
+    let runtime = tokio::runtime::Handle::current();
+    // Its future cannot move between threads, and that of a run must.
+    let preparing = tokio::task::spawn_blocking(move || {
+        runtime.block_on(async {
+            tokio::select! {
+                prepared = Playlist::prepare(&server, &files, reach, progress.as_ref()) => prepared.map(Some),
+                () = stop.asked() => Ok(None),
+            }
+        })
+    });
+    let prepared = preparing.await.map_err(|error| error.to_string()).and_then(|prepared| prepared);
+    prepared.map_err(|why| RunError::SetUp(format!("--traffic: {why}")))
+}
+
+/// Moves the tracks into the engine, and adds their loads to the plan and to `run.json`.
+pub(super) fn add_loads(
+    playlist: &mut Playlist,
+    speed: f64,
+    plan: &mut LoadPlan,
+    engine: &LoadEngine,
+    folder: &RunFolder,
+) -> Result<(), RunError> {
+    let (share, period) = (playlist.share.clone(), playlist.period.div_f64(speed));
+    let rate = share.playable() as f64 / period.as_secs_f64();
+    if share.playable() == 0 {
+        return Err(RunError::SetUp(format!(
+            "--traffic: no request of the log can be sent ({}); give a snapshot of the cluster that wrote it",
+            share.omissions()
+        )));
+    }
+    if rate > RATE_MAX {
+        let why =
+            format!("--traffic: {rate:.0} requests per second are more than {RATE_MAX:.0}; lower --speed");
+        return Err(RunError::SetUp(why));
+    }
+    let unreadable = |why: String| RunError::SetUp(format!("run.json: {why}"));
+    let stored =
+        std::fs::read(folder.root().join("run.json")).map_err(|error| unreadable(error.to_string()))?;
+    let mut info: RunInfo = serde_json::from_slice(&stored).map_err(|error| unreadable(error.to_string()))?;
+    for (workload, track) in std::mem::take(&mut playlist.tracks) {
+        let load = load(workload, Rate(track.arrivals.len() as f64 / period.as_secs_f64()), &plan.loads);
+        let arrivals = track.arrivals.iter().map(|(at, request)| (at.div_f64(speed), *request)).collect();
+        let (index, name) = (plan.loads.len(), Some(TrafficSource::LOAD_NAME.to_owned()));
+        engine.set_recording(index, track.requests, Rhythm { arrivals, period });
+        info.scenario.deployment_mut().load.push(LoadOptions { load: index, name, ..LoadOptions::default() });
+        info.scenario.load.push(load.clone());
+        plan.loads.push(load);
+    }
+    folder.write_whole("run.json", &serde_json::to_vec_pretty(&info).expect("model types serialise"))?;
+    engine.journal.write(Event::TrafficPrepared(Box::new(share)));
+    Ok(())
+}
+
+/// It takes the route of the scenario's first load of the same kind, or else of its first load.
+fn load(workload: Workload, average: Rate, others: &[Load]) -> Load {
+    let alike = others.iter().find(|other| other.workload.counts_as() == workload.counts_as());
+    Load {
+        workload,
+        route: alike.unwrap_or(&others[0]).route.clone(),
+        rate: RatePlan::Constant(Rate((average.0 * 1e3).ceil() / 1e3)),
+        arrivals: Arrivals::Poisson,
+        connections: Connections::Kept,
+        program: None,
+    }
+}

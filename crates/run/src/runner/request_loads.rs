@@ -1,0 +1,137 @@
+//! Prepares the loads of the workload `request` and of its presets: what they may do on an attached cluster, their setup,
+//! and one trial, so that a request that cannot succeed stops the run with the server's reason.
+
+use super::{RunError, Testbed};
+use crate::action::{Names, Redactor, creations, request_refusal, setup_actions};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+use vaultquake_client::{Client, LoadClient};
+use vaultquake_cluster::backend::{Credentials, Node};
+use vaultquake_load::{LoadEngine, Preset, RequestWork};
+use vaultquake_model::{BackendKind, Bearer, RequestSpec, Scenario, SetupWrite, Workload};
+
+/// A new KV mount refuses requests for a moment.
+const READY_WITHIN: Duration = Duration::from_secs(5);
+const TRIED_EVERY: Duration = Duration::from_millis(500);
+/// Enough for an RSA key on a busy machine.
+const TRIAL_WITHIN: Duration = Duration::from_secs(30);
+
+/// They must live as long as the load.
+pub(super) type Presets = BTreeMap<Workload, Preset>;
+
+fn names(scenario: &Scenario, testbed: &Testbed) -> Names {
+    Names { mount: testbed.kv_mount(&scenario.blueprint), prefix: testbed.prefix.clone(), tenant: None }
+}
+
+/// Refuses what this backend cannot run, or what would harm an attached cluster.
+pub(super) fn check(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunError> {
+    let backend = testbed.cluster.backend();
+    let reviews_tokens = scenario.load.iter().any(|load| load.workload == Workload::KubernetesLogin);
+    let refusal = if scenario.deployment().traffic.is_some() && testbed.copied.is_none() {
+        Some(
+            "the requests of an audit log overwrite secrets, so they are sent only to the copy of a snapshot"
+                .into(),
+        )
+    } else if reviews_tokens && BackendKind::from_name(backend) != BackendKind::Process {
+        let why =
+            "its nodes cannot reach the API that reviews tokens, which listens on this machine's loopback";
+        Some(format!("`kubernetes.login` needs the backend `process`: {why}"))
+    } else {
+        let mut requests = scenario.requests().filter(|_| testbed.is_attached());
+        requests.find_map(|(_, request)| request_refusal(request, &names(scenario, testbed)))
+    };
+    refusal.map_or(Ok(()), |what| Err(RunError::Unsupported { backend, what }))
+}
+
+/// Gives the engine the request of each such load.
+pub(super) async fn prepare(
+    scenario: &Scenario,
+    testbed: &Testbed,
+    leader: &Node,
+    access: &Credentials,
+    engine: &LoadEngine,
+) -> Result<Presets, RunError> {
+    let (names, mut presets, mut written) = (names(scenario, testbed), Presets::new(), Vec::new());
+    let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
+    let wire = LoadClient::new(&leader.endpoint).map_err(|error| RunError::SetUp(error.to_string()))?;
+    let wire = wire.waiting_for_quotas();
+    for (index, load) in scenario.load.iter().enumerate() {
+        let failed =
+            |why: String| RunError::SetUp(format!("the load `{}`: {why}", scenario.load_name(index)));
+        if load.workload.is_preset() && !presets.contains_key(&load.workload) {
+            let preset = Preset::new(load.workload, scenario.blueprint.approle.token_ttl).await;
+            presets.insert(load.workload, preset.map_err(failed)?);
+        }
+        let (options, preset) = (scenario.load_options(index), presets.get(&load.workload));
+        let described = options.and_then(|options| options.request.as_ref());
+        let Some(spec) = preset.map(|preset| &preset.request).or(described) else {
+            match load.workload.is_user_defined() {
+                true => return Err(failed("it has no `path`".to_owned())),
+                false => continue,
+            }
+        };
+        for made in creations(&setup_actions(spec), &names) {
+            testbed.about_to_make(&made)?;
+        }
+        let spec = filled(spec, &names);
+        let clean = |text: &str| Redactor::of(access).with_values_of(secrets(&spec)).clean(text);
+        // Several lines may need the same mount.
+        for setup in &spec.setup {
+            if !written.contains(setup) {
+                let done = patiently(|| write(&operator, setup)).await;
+                done.map_err(|why| failed(format!("its setup of {} failed: {}", setup.write, clean(&why))))?;
+                written.push(setup.clone());
+            }
+        }
+        let (size, certificate) =
+            (options.and_then(|it| it.size), preset.and_then(|it| it.certificate.clone()));
+        let work = RequestWork::new(engine.keys.clone(), &spec, size, certificate);
+        let tried = patiently(|| work.try_once(&wire, TRIAL_WITHIN)).await;
+        tried.map_err(|why| {
+            let (method, path) = (spec.method.name(), &spec.path);
+            let help = if preset.is_some() { "" } else { way_out(&why, spec.bearer) };
+            failed(format!("{method} {path} does not succeed before the load: {}{help}", clean(&why)))
+        })?;
+        engine.set_request(index, work);
+    }
+    Ok(presets)
+}
+
+fn filled(spec: &RequestSpec, names: &Names) -> RequestSpec {
+    let setup = spec.setup.iter();
+    let setup = setup.map(|it| SetupWrite { write: names.fill(&it.write), data: names.fill_in(&it.data) });
+    let (path, body) = (names.fill(&spec.path), names.fill_in(&spec.body));
+    RequestSpec { path, body, setup: setup.collect(), ..spec.clone() }
+}
+
+/// Servers quote what they refuse.
+fn secrets(spec: &RequestSpec) -> impl Iterator<Item = &Value> {
+    spec.setup.iter().map(|setup| &setup.data).chain([&spec.body])
+}
+
+async fn write(operator: &Client, setup: &SetupWrite) -> Result<(), String> {
+    operator.post(&setup.write, setup.data.clone()).await.map(drop).map_err(|error| error.to_string())
+}
+
+async fn patiently<F: Future<Output = Result<(), String>>>(attempt: impl Fn() -> F) -> Result<(), String> {
+    let began = Instant::now();
+    loop {
+        match attempt().await {
+            Err(_) if began.elapsed() < READY_WITHIN => tokio::time::sleep(TRIED_EVERY).await,
+            done => return done,
+        }
+    }
+}
+
+fn way_out(why: &str, bearer: Bearer) -> &'static str {
+    match why.split(':').next() {
+        Some("status 403") if bearer != Bearer::Operator => {
+            "; add `as: operator`, or allow the path in a policy of the blueprint"
+        }
+        Some("status 404") => {
+            "; create what it needs in `setup`, or add `status: [404]` if that is the right answer"
+        }
+        _ => "; correct the request or its `setup`, or name the right answer in `status`",
+    }
+}
