@@ -28,6 +28,11 @@ impl Server {
         Ok(Self { wire, root_token: root_token.to_owned() })
     }
 
+    /// For a copy that keeps its quotas: a request that one refuses is sent again.
+    pub fn waiting_for_quotas(self) -> Self {
+        Self { wire: self.wire.waiting_for_quotas(), ..self }
+    }
+
     pub(crate) fn root_token(&self) -> &str {
         &self.root_token
     }

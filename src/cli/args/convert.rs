@@ -53,7 +53,7 @@ convert!(ServiceArgs => ServiceOptions: config_service, config_service_command, 
     kv_mount, events_in_redis);
 convert_enum!(LocalBackendArg => LocalBackend: Process, Docker);
 convert_enum!(FormatArg => ConformFormat: Text, Json, Junit, Markdown, Html);
-convert!(CopyArgs => CopyOptions: snapshot, keys, seal, plugins);
+convert!(CopyArgs => CopyOptions: snapshot, keys, seal, plugins, traffic, speed);
 convert!(SnapshotArgs => SnapshotOptions: snapshot, keys, seal, from, plugins);
 convert!(RehearseArgs => RehearseOptions: copy, config, to, change, audit_log, check, accept, allow_unpinned,
     hide_paths, keep, seed, out, cluster);

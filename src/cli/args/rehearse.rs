@@ -41,6 +41,12 @@ pub struct CopyArgs {
     /// For --snapshot: folder with the external plugins of your cluster, its `plugin_directory`
     #[arg(value_parser = path_parser(), long, value_name = "DIR", requires = "snapshot")]
     pub plugins: Option<PathBuf>,
+    /// For --snapshot: audit log of your cluster, or a folder of them. Its requests are sent beside the scenario's load
+    #[arg(value_parser = path_parser(), long, value_name = "LOG")]
+    pub traffic: Vec<PathBuf>,
+    /// For --traffic: 2 sends the requests of a minute in 30 s [default: 1]
+    #[arg(value_parser = vaultquake_driver::traffic::parse_speed, long, value_name = "FACTOR", requires = "traffic")]
+    pub speed: Option<f64>,
 }
 
 #[derive(Args)]

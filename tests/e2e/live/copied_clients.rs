@@ -1,7 +1,7 @@
 //! Rehearsals of changes on a real cluster with a real audit log: whom they break, and that nothing else is found.
 
 use super::copied::{TO, one_node, walk};
-use crate::harness::{Ended, RUN_WITHIN, Running, place, vaultquake};
+use crate::harness::{Ended, RUN_WITHIN, Running, finish, place, vaultquake};
 use serde_json::{Value, json};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -118,6 +118,29 @@ fn rehearse(place: &Path, out: &str, options: &[&str]) -> (Ended, RehearsalRepor
         files.iter().find(|file| file.ends_with("copy.json")).unwrap_or_else(|| panic!("{}", ended.all()));
     let upgrade = serde_json::from_slice(&fs::read(upgrade).unwrap()).unwrap();
     (ended, upgrade)
+}
+
+pub fn send_their_requests_as_load() {
+    let place = place("copied-clients-load");
+    let machine = lock::exclusive(&mut |who| eprintln!("waiting for the machine: {who}")).unwrap();
+    Runtime::new().unwrap().block_on(original(&place));
+    drop(machine);
+    // The snapshot has a quota of 20 requests a second.
+    let scenario = "name: logged\nsummary: It serves.\nblueprint: alphapulse\nnodes: 1\nkeys: 4\n\
+                    server: { performance_multiplier: 1 }\nload: [{ workload: kv2.write, route: leader, rate: 1/s }]\n\
+                    warm_up: 1s\nsteady: 3s\nrecovery: { hold: 1s }\nexpect: [server-sound]\n";
+    fs::write(place.join("logged.yaml"), scenario).unwrap();
+    let mut command = vaultquake();
+    command.current_dir(&place).args(["run", "logged.yaml", "--snapshot", "prod.snap", "--keys", "keys"]);
+    command.args(["--server", TO, "--traffic", "audit.log", "--out"]).arg(place.join("out"));
+    let run = finish(Running::start(&place, &mut command));
+    run.ended.expect_code(0);
+    let row = run.result.objectives.iter().find(|row| row.id == "traffic.sent").unwrap();
+    assert!(row.note.contains("Left out: 1 delete, revoke or reconfigure"), "{}", row.note);
+    for kind in ["read", "write", "login"] {
+        let operation = format!("request.{kind} audit-log");
+        assert!(run.result.load.iter().any(|row| row.operation == operation && row.ok > 0), "{operation}");
+    }
 }
 
 pub fn are_told_what_a_change_does_to_them() {

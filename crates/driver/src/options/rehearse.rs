@@ -3,24 +3,31 @@
 use crate::shell::shell_quote;
 use std::path::PathBuf;
 
-/// What `run` needs to run on the copy of a snapshot. All are `None` in other runs.
+/// What `run` needs to run on the copy of a snapshot. All are empty in other runs.
 #[derive(Clone, Default)]
 pub struct CopyOptions {
     pub snapshot: Option<PathBuf>,
     pub keys: Option<PathBuf>,
     pub seal: Option<PathBuf>,
     pub plugins: Option<PathBuf>,
+    pub traffic: Vec<PathBuf>,
+    pub speed: Option<f64>,
 }
 
 impl CopyOptions {
     /// Each with a space before it.
     pub fn as_typed(&self) -> String {
-        let Self { snapshot, keys, seal, plugins } = self;
+        let Self { snapshot, keys, seal, plugins, traffic, speed } = self;
         let all = [("--snapshot", snapshot), ("--keys", keys), ("--seal", seal), ("--plugins", plugins)];
         let typed = |(option, path): (&str, &Option<PathBuf>)| {
             Some(format!(" {option} {}", shell_quote(&path.as_ref()?.to_string_lossy())))
         };
-        all.into_iter().filter_map(typed).collect()
+        let logs = traffic.iter().map(|log| format!(" --traffic {}", shell_quote(&log.to_string_lossy())));
+        all.into_iter()
+            .filter_map(typed)
+            .chain(logs)
+            .chain(speed.map(|it| format!(" --speed {it}")))
+            .collect()
     }
 }
 

@@ -7,6 +7,7 @@
 pub(crate) mod accepted_differences;
 mod blueprint;
 mod command;
+mod logged_traffic;
 mod preflight;
 mod sandbox_entrypoint;
 mod sandbox_job;

@@ -2,7 +2,7 @@
 
 use super::whole_scenario;
 use serde::{Deserialize, Serialize};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use vaultquake_cluster::sandbox::SealPlan;
 use vaultquake_cluster::services::Installation;
 use vaultquake_model::{Acceptance, CopyServer, KnownFinding, Scenario, Server, SnapshotFacts};
@@ -85,10 +85,8 @@ pub struct Rehearsal {
 }
 
 impl Rehearsal {
-    /// Where the sandbox shows the audit logs. At their own paths, the audit devices of the copy would write to them.
     pub fn audit_logs_inside(&self) -> Vec<PathBuf> {
-        let inside = |path: &PathBuf| Path::new("/audit-logs").join(path.strip_prefix("/").unwrap_or(path));
-        self.audit_logs.iter().map(inside).collect()
+        self.audit_logs.iter().map(|log| super::logged_traffic::inside(log)).collect()
     }
 
     /// What the sandbox shows for the operator, each with its path there.

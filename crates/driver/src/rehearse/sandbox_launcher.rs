@@ -22,7 +22,7 @@ use std::time::Duration;
 use vaultquake_cluster::machine::{ChildProcess, describe};
 use vaultquake_cluster::sandbox::keep_no_dumps;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Scenario, SnapshotFacts};
+use vaultquake_model::{Scenario, SnapshotFacts, TrafficSource};
 use vaultquake_run::runner::{BackendChoice, Stop};
 use vaultquake_run::snapshot_copy::{SnapshotSeen, expect_copy, remove_copy};
 
@@ -32,6 +32,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub struct CheckedSnapshot {
     pub seen: SnapshotSeen,
     pub terminal: Arc<Console>,
+    /// The audit logs whose requests each run sends.
+    pub(super) traffic: Option<TrafficSource>,
     snapshot: PathBuf,
     plugins: Option<PathBuf>,
     unseal_keys: Vec<String>,
@@ -59,7 +61,9 @@ impl CheckedSnapshot {
         let Some((snapshot, keys)) = copy.snapshot.zip(copy.keys) else { return Ok(None) };
         let from = options.server.server.clone();
         let files = SnapshotOptions { snapshot, keys, seal: copy.seal, from, plugins: copy.plugins };
-        Self::check_with(&files, &options.out, terminal.clone(), interrupts.clone()).map(Some)
+        let traffic = super::logged_traffic::source(options)?;
+        let checked = Self::check_with(&files, &options.out, terminal.clone(), interrupts.clone())?;
+        Ok(Some(Self { traffic, ..checked }))
     }
 
     fn check_with(
@@ -82,7 +86,18 @@ impl CheckedSnapshot {
         let snapshot = absolute(&options.snapshot)?;
         let seal = seal.map(|seal| AutoSeal::check(seal, &|text| terminal.line(text))).transpose()?;
         let (seal, unused_seal) = ((sealed_by.kind, options.seal.clone()), Mutex::new(seal));
-        Ok(Self { seen, terminal, snapshot, plugins, unseal_keys, threshold, seal, unused_seal, interrupts })
+        Ok(Self {
+            seen,
+            terminal,
+            traffic: None,
+            snapshot,
+            plugins,
+            unseal_keys,
+            threshold,
+            seal,
+            unused_seal,
+            interrupts,
+        })
     }
 
     /// Whether the nodes of the copy unseal themselves.

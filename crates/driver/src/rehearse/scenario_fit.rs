@@ -13,6 +13,7 @@ const AS_PROCESSES: &str = "the sandbox runs its nodes as processes";
 
 /// Refuses options of `run` that contradict `--snapshot`.
 pub fn check_copy_options(options: &RunOptions) -> Result<(), CommandError> {
+    super::logged_traffic::needs_a_copy(options)?;
     let rules = [
         (options.backend != Backend::Process, AS_PROCESSES, "--backend"),
         (options.cluster.is_some(), "a copy never touches a running cluster", "--cluster"),
@@ -37,6 +38,7 @@ impl CheckedSnapshot {
         let fitted = refused.map_or_else(|| fit_config_to_copy(scenario), Err);
         fitted.map_err(|why| format!("it cannot run on the copy of a snapshot: {why}"))?;
         scenario.deployment_mut().from_snapshot = true;
+        scenario.deployment_mut().traffic.clone_from(&self.traffic);
         scenario.blueprint.audit.clear();
         // Vaultquake starts no KMS. That of `--seal` is no part of the scenario.
         scenario.blueprint.seal.kind = SealKind::Shamir;
@@ -65,6 +67,10 @@ impl CheckedSnapshot {
              reach nothing{opening}, so databases, clouds and identity providers were not tested",
             seen.bytes as f64 / 1_048_576.0
         ));
+        let speed = self.traffic.as_ref().map(|traffic| traffic.speed);
+        request.overrides.extend(
+            speed.map(|it| format!("the requests of an audit log are added to the load, at speed {it}")),
+        );
         let nodes = scenario.blueprint.nodes;
         let other_size = seen.voters.filter(|voters| *voters != nodes).map(|voters| {
             format!("the copy has {nodes} voters, and the cluster of the snapshot has {voters}; `nodes` in a scenario sets the number")

@@ -62,6 +62,10 @@ pub fn move_files(scenario: &mut Scenario) -> Result<Vec<(PathBuf, PathBuf)>, St
     for program in scenario.programs_mut() {
         files.extend(move_program(program)?);
     }
+    for log in scenario.deployment_mut().traffic.iter_mut().flat_map(|traffic| &mut traffic.files) {
+        let inside = super::logged_traffic::inside(log);
+        files.push((std::mem::replace(log, inside.clone()), inside));
+    }
     files.sort();
     files.dedup();
     Ok(files)

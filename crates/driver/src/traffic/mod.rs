@@ -1,4 +1,4 @@
-//! Audit logs as load: `vaultquake traffic`, which prints their mix as a scenario, and the options of `run --traffic`.
+//! `vaultquake traffic`: prints the mix of audit logs as a scenario.
 
 mod mix_scenario;
 

@@ -29,7 +29,7 @@ pub(super) async fn prepare(
     let usual = scenario.warm_up.0 + steady_for(scenario) + faults_for(scenario).unwrap_or_default();
     let usual = usual + scenario.recovery.hold.0;
     let reach = Reach { usual: usual.mul_f64(speed), longest: longest(scenario).max(usual).mul_f64(speed) };
-    let server = Server::new(&leader.endpoint, root_token).map_err(RunError::SetUp)?;
+    let server = Server::new(&leader.endpoint, root_token).map_err(RunError::SetUp)?.waiting_for_quotas();
     let runtime = tokio::runtime::Handle::current();
     // Its future cannot move between threads, and that of a run must.
     let preparing = tokio::task::spawn_blocking(move || {

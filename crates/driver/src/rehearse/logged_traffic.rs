@@ -1,0 +1,63 @@
+//! `run --traffic`: audit logs whose requests are sent to the copy of a snapshot.
+
+use crate::error::{CommandError, usage};
+use crate::options::{Backend, RunOptions};
+use crate::shell::shell_quote;
+use std::path::{Path, PathBuf};
+use vaultquake_model::TrafficSource;
+
+/// Refuses logs without a copy. Their clients and paths exist only there and in the cluster that wrote them.
+pub(super) fn needs_a_copy(options: &RunOptions) -> Result<(), CommandError> {
+    let Some(log) = options.copy.traffic.first() else { return Ok(()) };
+    let mix = format!(
+        "`vaultquake traffic {}` prints its mix as a scenario that needs no snapshot",
+        shell_quote(&log.to_string_lossy())
+    );
+    let why = match (options.backend, &options.copy.snapshot) {
+        (Backend::Attach | Backend::Kubernetes, _) => {
+            "the requests of a log overwrite secrets, so they never go to a running cluster. Remove --backend, and give \
+             --snapshot FILE --keys FILE"
+        }
+        (_, None) => {
+            "a fresh cluster has none of the log's clients and paths. Add --snapshot FILE --keys FILE of the cluster that \
+             wrote it"
+        }
+        (_, Some(_)) => return Ok(()),
+    };
+    Err(usage(format!("--traffic: {why}; or {mix}")))
+}
+
+/// Checks the logs, before anything starts.
+pub(super) fn source(options: &RunOptions) -> Result<Option<TrafficSource>, CommandError> {
+    if options.copy.traffic.is_empty() {
+        return Ok(None);
+    }
+    let files = vaultquake_auditlog::check(&options.copy.traffic);
+    let files = files.map_err(|error| usage(format!("--traffic: {error}")))?;
+    Ok(Some(TrafficSource { files, speed: options.copy.speed.unwrap_or(1.0) }))
+}
+
+/// Where the sandbox shows an audit log. At its own path, the audit devices of the copy would write to it.
+pub(super) fn inside(log: &Path) -> PathBuf {
+    Path::new("/audit-logs").join(log.strip_prefix("/").unwrap_or(log))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::options::CopyOptions;
+
+    #[test]
+    fn a_log_is_sent_only_to_a_copy() {
+        let refusal = |backend, snapshot: Option<&str>| {
+            let (snapshot, traffic) = (snapshot.map(PathBuf::from), vec!["my audit.log".into()]);
+            let copy = CopyOptions { snapshot, traffic, ..CopyOptions::default() };
+            needs_a_copy(&RunOptions { backend, copy, ..RunOptions::default() }).err().map(|error| error.why)
+        };
+        assert_eq!(refusal(Backend::Process, Some("a.snap")), None);
+        assert!(refusal(Backend::Process, None).unwrap().contains("vaultquake traffic 'my audit.log'"));
+        for backend in [Backend::Attach, Backend::Kubernetes] {
+            assert!(refusal(backend, Some("a.snap")).unwrap().contains("never go to a running cluster"));
+        }
+    }
+}
