@@ -31,6 +31,9 @@ groups:
   - name: recovery
     scenarios: [recovery, backup]
     per_night: 1
+  - name: membership
+    scenarios: [membership]
+    per_night: 1
   - name: failover
     scenarios: [failover]
     per_night: 2

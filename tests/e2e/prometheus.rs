@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use vaultquake_cluster::services::{ActiveAlert, Prometheus, Watched, find_prometheus};
-use vaultquake_model::{AlertForm, LoadedRule};
+use vaultquake_model::{AlertForm, Labels, LoadedRule, RecordingRule, RuleExtras};
 
 pub fn run_all(group: &mut Group) {
     let trials = vec![
@@ -56,10 +56,16 @@ async fn node() -> String {
 
 async fn scrapes(program: &Path) -> Result<(), Failed> {
     let private = tempfile::tempdir()?;
-    let rules = [rule("Sealed", "vault_core_unsealed == 0"), rule("Never", "vault_no_such_metric > 0")];
+    let rules = [rule("Sealed", "vault:unsealed == 0"), rule("Never", "vault_no_such_metric > 0")];
     let nodes = vec![("n1".to_owned(), node().await)];
     let watched = Watched { nodes, ca_file: None, client: None, token: Some("t0k3n"), rules: &rules };
-    let prometheus = Prometheus::start(program, private.path(), &watched).await?;
+    let (record, expr) = ("vault:unsealed".to_owned(), r#"vault_core_unsealed{job="prod"}"#.to_owned());
+    let extras = RuleExtras {
+        recordings: vec![RecordingRule { record, expr, labels: Labels::new() }],
+        target_labels: [("job".to_owned(), "prod".to_owned())].into(),
+        ..RuleExtras::default()
+    };
+    let prometheus = Prometheus::start_with(program, private.path(), &watched, &extras).await?;
     let began = Instant::now();
     let active = loop {
         let seen = prometheus.rules().await?;
@@ -73,6 +79,12 @@ async fn scrapes(program: &Path) -> Result<(), Failed> {
     assert_eq!(active, [ActiveAlert { alert, form, instance, firing: true }]);
     let metrics = prometheus.metrics().await?;
     assert!(metrics.contains(&"vault_core_unsealed".to_owned()), "{metrics:?}");
+    assert!(!prometheus.has_series(r#"up{job="vault"}"#).await?);
+    prometheus.also_scrape(&[("n2".to_owned(), node().await)], &extras.target_labels)?;
+    while !prometheus.has_series(r#"up{job="prod", instance="n2"}"#).await? {
+        assert!(began.elapsed() < Duration::from_secs(60), "n2 is not scraped");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
     drop(prometheus);
     assert!(!private.path().join("prometheus").exists());
     Ok(())

@@ -44,8 +44,8 @@ impl<'a> NodeSetup<'a> {
         upgrade_to: Option<&Path>,
         links: LinkNeeds,
     ) -> Result<(ProcessCluster, Vec<ReservedPort>), ClusterError> {
-        let ports = ports::reserve(usize::from(self.blueprint.nodes) * 2)
-            .map_err(|error| ClusterError::Failed(error.to_string()))?;
+        let nodes = usize::from(self.blueprint.nodes) + self.tuning.deployment.membership.spare_nodes;
+        let ports = ports::reserve(nodes * 2).map_err(|error| ClusterError::Failed(error.to_string()))?;
         let pairs: Vec<_> = ports.chunks(2).map(|pair| (pair[0].port(), pair[1].port())).collect();
         let cluster = ProcessCluster::prepare(ProcessOptions {
             binary: binary.to_owned(),

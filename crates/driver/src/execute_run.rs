@@ -188,6 +188,9 @@ fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
     if options.reuse {
         command += " --reuse";
     }
+    for file in &options.rules {
+        command += &format!(" --rules {}", shell_quote(&file.to_string_lossy()));
+    }
     if options.backend == Backend::Docker {
         command += " --backend docker";
     }

@@ -4,7 +4,8 @@ use crate::error::{CommandError, usage};
 use std::path::PathBuf;
 use vaultquake_model::{KnownFinding, Scenario, ServerConfig};
 use vaultquake_scenario::{
-    find_known_findings, find_scenarios, load_known_findings, load_scenario, load_scenario_with, read_config,
+    RuleSet, find_known_findings, find_scenarios, load_known_findings, load_rules, load_scenario_given,
+    read_config,
 };
 
 #[derive(Clone)]
@@ -12,6 +13,8 @@ pub struct LoadedScenario {
     pub path: PathBuf,
     pub scenario: Scenario,
     pub known_findings: Vec<KnownFinding>,
+    /// The rules of `--rules`, with which it was read.
+    pub rules: Option<RuleSet>,
 }
 
 impl LoadedScenario {
@@ -21,11 +24,13 @@ impl LoadedScenario {
     /// What the scenario needs and the configuration does not have, such as TLS or unseal keys.
     pub fn use_config(&mut self, config: Option<&ServerConfig>) -> Result<(), String> {
         let Some(config) = config else { return Ok(()) };
-        self.scenario = load_scenario_with(&self.path, config).map_err(|errors| {
-            let mut problems: Vec<_> = errors.diagnostics.into_iter().map(|error| error.message).collect();
-            problems.dedup();
-            format!("it does not work with your configuration: {}", problems.join("; "))
-        })?;
+        self.scenario =
+            load_scenario_given(&self.path, Some(config), self.rules.as_ref()).map_err(|errors| {
+                let mut problems: Vec<_> =
+                    errors.diagnostics.into_iter().map(|error| error.message).collect();
+                problems.dedup();
+                format!("it does not work with your configuration: {}", problems.join("; "))
+            })?;
         Ok(())
     }
 }
@@ -39,18 +44,33 @@ pub fn load_config(paths: &[PathBuf]) -> Result<Option<ServerConfig>, CommandErr
 /// # Errors
 /// All errors in all files, formatted for the terminal.
 pub fn load_scenarios(paths: &[PathBuf], tag: Option<&str>) -> Result<Vec<LoadedScenario>, String> {
+    load_scenarios_with(paths, tag, &[])
+}
+
+/// The same with the files of `--rules`.
+pub fn load_scenarios_with(
+    paths: &[PathBuf],
+    tag: Option<&str>,
+    rules: &[PathBuf],
+) -> Result<Vec<LoadedScenario>, String> {
+    let rules =
+        (!rules.is_empty()).then(|| load_rules(rules)).transpose().map_err(|errors| errors.to_string())?;
     let files = find_scenarios(paths).map_err(|errors| errors.to_string())?;
     let mut planned = Vec::new();
     let mut errors = Vec::new();
     for path in files {
-        let read = load_scenario(&path).map_err(|error| error.to_string()).and_then(|scenario| {
-            let findings = find_known_findings(&path).map(|path| load_known_findings(&path)).transpose();
-            findings
-                .map_err(|error| error.to_string())
-                .map(|findings| (scenario, findings.unwrap_or_default()))
-        });
+        let read = load_scenario_given(&path, None, rules.as_ref())
+            .map_err(|error| error.to_string())
+            .and_then(|scenario| {
+                let findings = find_known_findings(&path).map(|path| load_known_findings(&path)).transpose();
+                findings
+                    .map_err(|error| error.to_string())
+                    .map(|findings| (scenario, findings.unwrap_or_default()))
+            });
         match read {
-            Ok((scenario, known_findings)) => planned.push(LoadedScenario { path, scenario, known_findings }),
+            Ok((scenario, known_findings)) => {
+                planned.push(LoadedScenario { path, scenario, known_findings, rules: rules.clone() })
+            }
             Err(error) => errors.push(error),
         }
     }

@@ -6,7 +6,7 @@ use crate::execute_run::{RunOutcome, execute_run};
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
 use crate::interrupts::Interrupts;
-use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios};
+use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios, load_scenarios_with};
 use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::{Round, jobs, rounds};
 use crate::progress_output::Console;
@@ -28,7 +28,7 @@ pub fn run(options: &RunOptions) -> Exit {
     if let Some(exit) = suite::run(options) {
         return exit;
     }
-    match load_scenarios(&options.paths, options.tag.as_deref()) {
+    match load_scenarios_with(&options.paths, options.tag.as_deref(), &options.rules) {
         Ok(planned) => run_scenarios(options, planned).unwrap_or_else(CommandError::report),
         Err(errors) => {
             errln!("{errors}");

@@ -79,6 +79,11 @@ fn check_yaml(path: &Path, kind: FileKind) -> Checked {
         FileKind::KnownDivergences => {
             scenario::read_yaml_with(path, Divergences::check).map(|count| listed("known divergences", count))
         }
+        FileKind::Rules => scenario::load_rules(&[path.to_owned()]).map(|it| {
+            let (alerts, recordings) = (it.alerts.len(), it.extras.recordings.len());
+            let counted = format!("rules for Prometheus (alerts: {alerts}, recording rules: {recordings})");
+            valid(path, counted + "; `run --rules` shows whether their functions and metrics exist")
+        }),
         FileKind::AcceptedDifferences => {
             accepted_differences::read(path).map(|it| listed("accepted differences", it.len()))
         }

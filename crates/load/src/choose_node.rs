@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use vaultquake_cluster::backend::ClusterView;
+use vaultquake_cluster::backend::{ClusterView, Presence};
 use vaultquake_model::{Role, Route};
 
 pub struct Router {
@@ -30,7 +30,9 @@ impl Router {
     }
 
     fn next_where(&self, fits: impl Fn(usize) -> bool) -> Option<usize> {
-        let fitting = || (0..self.view.ids().len()).filter(|&index| fits(index));
+        // Clients know a dead node for as long as it is a member.
+        let is_known = |index| matches!(self.view.presence(index), Presence::Running | Presence::Dead);
+        let fitting = || (0..self.view.ids().len()).filter(|&index| is_known(index) && fits(index));
         let turn = self.turn.fetch_add(1, Ordering::Relaxed);
         // The nodes are counted and chosen in two steps. If a node changes in between, one turn is lost but
         // the response is still correct.
@@ -64,6 +66,20 @@ mod tests {
         assert_eq!(picks(Route::Node(NodeId::new("n3"))), vec![Some(2); 4]);
         view.set_ready(0, false);
         assert_eq!(picks(Route::Healthy), vec![Some(1), Some(2), Some(1), Some(2)]);
+    }
+
+    #[test]
+    fn only_members_get_requests() {
+        let view = view();
+        let picks = |presences: [Presence; 2]| {
+            view.set_presence(0, presences[0]);
+            view.set_presence(2, presences[1]);
+            let router = Router::new(Route::Any, view.clone());
+            [router.pick(), router.pick()].map(Option::unwrap)
+        };
+        assert_eq!(picks([Presence::Dead, Presence::Spare]), [0, 1]);
+        assert_eq!(picks([Presence::Removed, Presence::Joining]), [1, 1]);
+        assert_eq!(picks([Presence::Removed, Presence::Running]), [1, 2]);
     }
 
     #[test]

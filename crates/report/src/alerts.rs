@@ -1,7 +1,7 @@
 //! What each alert did, for every medium. No markup here.
 
 use crate::number_format;
-use vaultquake_model::{AlertRow, RunResult};
+use vaultquake_model::{AlertRow, ObjectiveId, ObjectiveRow, RunResult, Verdict};
 
 pub const HEADINGS: [&str; 6] = ["Alert", "Rule", "Expression", "Waits", "Must fire", "Fired"];
 
@@ -9,6 +9,37 @@ pub const HEADINGS: [&str; 6] = ["Alert", "Rule", "Expression", "Waits", "Must f
 pub fn rows(result: &RunResult) -> Vec<Vec<String>> {
     result.alerts.iter().map(row).collect()
 }
+
+/// What a terminal must say about the alerts beside the note of their objective, which it shows only if that did not pass.
+pub fn findings(result: &RunResult) -> Vec<String> {
+    let objective = result.objectives.iter().find(|row| row.id == ObjectiveId::Alerts.name());
+    let shown = objective.filter(|row| row.verdict != Verdict::Pass).map_or("", |row| row.note.as_str());
+    let lacking = result.alerts.iter().filter(|row| row.missing_metrics.iter().any(|it| !shown.contains(it)));
+    let mut lines: Vec<String> = lacking
+        .map(|row| {
+            format!(
+                "alert {} ({}): no node has {}",
+                row.alert,
+                row.form.name(),
+                row.missing_metrics.join(", ")
+            )
+        })
+        .collect();
+    if result.alerts.iter().flat_map(|row| &row.missing_metrics).any(|missing| missing.contains('{')) {
+        lines.push(LABELS.to_owned());
+    }
+    // The table shows the note of an objective that passes only if it has several parts.
+    let is_hidden = |row: &&ObjectiveRow| row.verdict == Verdict::Pass && row.breakdown.len() == 1;
+    lines.extend(objective.filter(is_hidden).map(|row| row.note.clone()).filter(|note| !note.is_empty()));
+    let after_a_fault = result.alerts.iter().any(|row| row.fault_ms.is_some());
+    if after_a_fault && result.alerts.iter().all(|row| row.firing_ms.is_none()) {
+        lines.push("no alert fired".to_owned());
+    }
+    lines
+}
+
+const LABELS: &str = "nodes are scraped with job=\"vault\" and instance=\"n1\" and so on, unless the scenario sets \
+                      labels: `alerts: { labels: { job: NAME } }`";
 
 fn row(row: &AlertRow) -> Vec<String> {
     let wait = match row.wait_ms < row.documented_wait_ms {

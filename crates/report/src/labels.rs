@@ -95,6 +95,7 @@ pub fn fault_phrase(fault: &FaultRow) -> String {
         ) => {
             format!("{whom} {done} ({asked})")
         }
+        _ if fault.stays_down() => format!("{whom} {done} for good"),
         _ => format!("{whom} {done}"),
     }
 }

@@ -3,7 +3,7 @@
 
 use crate::sanitize::visible as clean;
 use crate::violations::{counted, kinds};
-use crate::{labels, number_format, result_rows, summary_sentence, upgrade_steps};
+use crate::{alerts, labels, number_format, result_rows, summary_sentence, upgrade_steps};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 use vaultquake_model::{Failover, ObjectiveId, RunResult, Verdict};
 
@@ -46,6 +46,11 @@ pub fn terminal(result: &RunResult, colour: bool) -> String {
     {
         out.wrapped(&finding.to_string(), "  ", "    ", |text| ink.bold(text));
     }
+    let of_alerts = alerts::findings(result);
+    for finding in of_alerts.iter().take(LINES_MAX) {
+        out.wrapped(finding, "  ", "    ", |text| ink.bold(text));
+    }
+    out.more(of_alerts.len(), LINES_MAX, "alerts");
     for failover in result.failovers.iter().take(LINES_MAX) {
         out.wrapped(&failover_line(failover), "  ", "    ", |text| text.to_owned());
     }

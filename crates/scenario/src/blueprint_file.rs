@@ -11,8 +11,8 @@ use crate::suggest::{list, nearest};
 use crate::validate::blueprint;
 use crate::yaml::{self, Text, shorten};
 use std::path::{Path, PathBuf};
-use vaultquake_model::Blueprint;
 use vaultquake_model::input::at_home;
+use vaultquake_model::{Blueprint, RuleExtras};
 
 /// The names of the built-in blueprints.
 pub fn built_in_blueprints() -> Vec<&'static str> {
@@ -39,11 +39,14 @@ pub fn find_blueprint(name: &str) -> Result<Blueprint, FileErrors> {
 }
 
 /// Like [`find_blueprint`], for the name in a scenario. Paths are relative to the scenario file.
-pub(super) fn find_blueprint_at(checker: &ErrorCollector, text: &Text) -> Result<Blueprint, FileErrors> {
+pub(super) fn find_blueprint_at(
+    checker: &ErrorCollector,
+    text: &Text,
+) -> Result<(Blueprint, RuleExtras), FileErrors> {
     let name = text.value.as_str();
     if !name.contains('/') {
         return match built_in(name) {
-            Some(source) => resolve(&source),
+            Some(source) => name_in_errors(&source, parse_and_check),
             None => {
                 let message = format!("unknown blueprint `{}`", shorten(name));
                 Err(checker.source.at(text.referenced, message, built_in_help(name)).into())
@@ -56,7 +59,7 @@ pub(super) fn find_blueprint_at(checker: &ErrorCollector, text: &Text) -> Result
         let help = error.help.replace(&format!("{}/", folder.display()), "");
         checker.source.at(text.referenced, message, help)
     })?;
-    resolve(&source)
+    name_in_errors(&source, parse_and_check)
 }
 
 /// Reads a blueprint file.
@@ -91,10 +94,10 @@ pub(super) fn built_in_path(name: &str) -> PathBuf {
 }
 
 fn resolve(source: &Source) -> Result<Blueprint, FileErrors> {
-    name_in_errors(source, parse_and_check)
+    name_in_errors(source, parse_and_check).map(|(blueprint, _)| blueprint)
 }
 
-fn parse_and_check(source: &Source) -> Result<Blueprint, FileErrors> {
+fn parse_and_check(source: &Source) -> Result<(Blueprint, RuleExtras), FileErrors> {
     detect_server_config::refuse(source, "blueprint", "blueprints/alphapulse")?;
     if let Some(kind) = yaml::declared_kind(source)
         && kind.value != "blueprint"

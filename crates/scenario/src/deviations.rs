@@ -66,11 +66,18 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
         overrides.push(format!("the store is filled with {} before the load", fill.words()));
     }
     overrides.extend(crate::validate::client_path::differences(scenario));
+    overrides.extend(
+        scenario.deployment().membership.autopilot.words().map(|words| format!("autopilot with {words}")),
+    );
     if scenario.server.open_metrics {
         let told = "metrics are given to everybody (unauthenticated_metrics_access), the server's default asks for a token";
         overrides.push(told.to_owned());
     }
     if let Some(watch) = &scenario.alerts {
+        let rules = &scenario.deployment().rules;
+        overrides.extend(rules.files.iter().map(|file| format!("rules from {file}")));
+        overrides
+            .extend(rules.target_labels.iter().map(|(name, value)| format!("scraped with {name}={value:?}")));
         if watch.scale < 1.0 {
             overrides.push(format!(
                 "alerts wait, and look back, for {} of the documented time; so long nodes keep metrics: {} of 30s",

@@ -16,6 +16,7 @@ pub enum FileKind {
     KnownFindings,
     KnownDivergences,
     AcceptedDifferences,
+    Rules,
 }
 
 /// Keys that only one kind has at its top level. Attach files come first, because their lines are never shown.
@@ -33,6 +34,9 @@ impl FileKind {
     /// `None` if nothing in the file or its name points to a kind.
     pub fn of(path: &Path) -> Option<Self> {
         let source = Source::read(path).ok()?;
+        if yaml::has_rules(&source) {
+            return Some(Self::Rules);
+        }
         // A file that can be parsed as it is keeps its meaning.
         let keys = yaml::parse(&source).unwrap_or_else(|_| keys_by_line(&plain(&source.text)));
         let keys: BTreeMap<String, Value> =

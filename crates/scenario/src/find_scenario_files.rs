@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 /// Files next to scenarios that list known behaviour of servers.
 const NO_SCENARIOS: [&str; 2] = [known_findings::FILE_NAME, "known-divergences.yaml"];
 
-/// Returns files as named, and folders with everything below them, except blueprints, suites, known findings and hidden
+/// Returns files as named, and folders with everything below them, except blueprints, suites, rules, known findings and hidden
 /// files. The result is sorted and has no duplicates.
 ///
 /// # Errors
@@ -112,8 +112,10 @@ fn is_scenario(path: &Path) -> bool {
     if !is_yaml(path) || NO_SCENARIOS.contains(&&*name) {
         return false;
     }
-    let kind = Source::read(path).ok().and_then(|source| yaml::declared_kind(&source));
+    let Ok(source) = Source::read(path) else { return true };
+    let kind = yaml::declared_kind(&source);
     !kind.is_some_and(|kind| matches!(kind.value.as_str(), "blueprint" | "suite"))
+        && !yaml::has_rules(&source)
 }
 
 fn unreadable(path: &Path, error: &std::io::Error) -> Diagnostic {
@@ -140,6 +142,7 @@ mod tests {
         write("a/all.yaml", "kind: suite\n");
         write("known-findings.yaml", "findings: []\n");
         write("known-divergences.yaml", "divergences: []\n");
+        write("a/rules.yml", "groups: [{ name: g, rules: [] }]\n");
         write("notes.txt", "name: no\n");
         write(".git/hidden.yaml", "name: hidden\n");
         let found = find_scenarios(&[root.path().to_path_buf(), second.clone()]).unwrap();

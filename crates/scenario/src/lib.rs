@@ -61,7 +61,8 @@ pub use known_findings::{find_known_findings, known_findings_from_text, load_kno
 pub use lookup_by_name::{as_typed, find_named};
 pub use misleading_characters::{invisible_characters, read_yaml_with};
 pub use random_timeline::with_faults_drawn;
-pub use resolve::{load_scenario, load_scenario_with, scenario_from_text};
+pub use resolve::{load_scenario, load_scenario_given, load_scenario_with, scenario_from_text};
 pub use schema::schema;
 pub use server_config::{ConfigError, describe_config, fit_config_to_copy, read_config};
 pub use suite_file::{is_suite, load_suite, shipped_suites, suite_from_text};
+pub use validate::rule::{RuleSet, load_rules};

@@ -25,6 +25,7 @@ pub fn describe(scenario: &Scenario) -> String {
     section(&mut text, "clients", crate::emit::client_path::clients(path));
     section(&mut text, "timeline", timeline(scenario));
     section(&mut text, "random faults", scenario.random.as_ref().map(random).unwrap_or_default());
+    section(&mut text, "alerts", alerts(scenario));
     let (gating, shown) = judged(scenario);
     section(&mut text, "expected (decides the verdict)", gating);
     section(&mut text, "also judged and shown", shown);
@@ -192,6 +193,9 @@ fn describe_step(step: &Step) -> String {
         let _ = write!(text, " with a TTL of {ttl}");
     }
     match (step.fault, step.heal_after, &step.target) {
+        _ if step.stays_down() => {
+            text.push_str(", never healed: without `heal_after` it stays down for good")
+        }
         (_, None, _) => {}
         (FaultKind::Restart, Some(after), Target::Each) => {
             let _ = write!(text, ", followers first, the leader last; each stays down for {after}");
@@ -228,6 +232,18 @@ fn describe_step(step: &Step) -> String {
         let _ = write!(text, "; up to {} later, chosen with the seed", step.jitter);
     }
     text
+}
+
+fn alerts(scenario: &Scenario) -> Vec<String> {
+    let extras = &scenario.deployment().rules;
+    let Some(watch) = &scenario.alerts else { return Vec::new() };
+    let line = |rule: &vaultquake_model::AlertRule| match watch.fires.iter().find(|it| it.alert == rule.name)
+    {
+        Some(expected) => format!("{} must fire within {}", rule.name, expected.within),
+        None if extras.any_may_fire => format!("{} may fire after the first fault", rule.name),
+        None => format!("{} must not fire", rule.name),
+    };
+    scenario.blueprint.alerts.iter().map(line).collect()
 }
 
 fn random(random: &RandomFaults) -> Vec<String> {

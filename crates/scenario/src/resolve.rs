@@ -8,9 +8,10 @@ use crate::raw::step::RawStep;
 use crate::raw::{RawAbortWhen, RawRecovery, RawScenario};
 use crate::source_file::Source;
 use crate::validate::client_path;
+use crate::validate::rule::RuleSet;
 use crate::validate::{
-    action, alert, assertion, audit, certificate, database, expect, fill, load, overrides, random, seal,
-    storage, timeline,
+    action, alert, assertion, audit, certificate, database, expect, fill, load, members, overrides, random,
+    seal, storage, timeline,
 };
 use crate::yaml::Text;
 use crate::{detect_server_config, random_timeline, server_config, yaml};
@@ -38,30 +39,51 @@ const REQUESTS_MAX: f64 = 20e6;
 /// # Errors
 /// All errors in both files that could be found.
 pub fn load_scenario(path: &Path) -> Result<Scenario, ScenarioErrors> {
-    resolve(&Source::read(path)?)
+    load_scenario_given(path, None, None)
+}
+
+/// Like [`load_scenario`], with what the command line puts in place of what the files name. `rules` decide the verdict.
+pub fn load_scenario_given(
+    path: &Path,
+    config: Option<&ServerConfig>,
+    rules: Option<&RuleSet>,
+) -> Result<Scenario, ScenarioErrors> {
+    resolve(&Source::read(path)?, config, rules)
 }
 
 /// Like [`load_scenario`], with this configuration in place of the one that the file may name.
 pub fn load_scenario_with(path: &Path, config: &ServerConfig) -> Result<Scenario, ScenarioErrors> {
-    parse_and_check(&Source::read(path)?, Some(config))
+    load_scenario_given(path, Some(config), None)
 }
 
 /// Like [`load_scenario`], from text. `path` is named in errors, and the blueprint's path is relative to it.
 pub fn scenario_from_text(path: &Path, text: &str) -> Result<Scenario, ScenarioErrors> {
-    resolve(&Source::from_bytes(path, text.as_bytes().to_vec())?)
+    resolve(&Source::from_bytes(path, text.as_bytes().to_vec())?, None, None)
 }
 
-fn resolve(source: &Source) -> Result<Scenario, ScenarioErrors> {
-    name_in_errors(source, |source| parse_and_check(source, None))
+fn resolve(
+    source: &Source,
+    config: Option<&ServerConfig>,
+    rules: Option<&RuleSet>,
+) -> Result<Scenario, ScenarioErrors> {
+    let mut scenario = name_in_errors(source, |source| parse_and_check(source, config, rules))?;
+    if rules.is_some() {
+        alert::let_them_decide(&mut scenario);
+    }
+    Ok(scenario)
 }
 
-fn parse_and_check(source: &Source, config: Option<&ServerConfig>) -> Result<Scenario, ScenarioErrors> {
+fn parse_and_check(
+    source: &Source,
+    config: Option<&ServerConfig>,
+    rules: Option<&RuleSet>,
+) -> Result<Scenario, ScenarioErrors> {
     detect_server_config::refuse(source, "scenario", "leader-kill")?;
     crate::detect_benchmark::refuse(source)?;
     refuse_other_kinds(source)?;
     let raw: RawScenario = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
-    let scenario = check(&mut checker, &raw, config);
+    let scenario = check(&mut checker, &raw, config, rules);
     checker.finish(scenario)
 }
 
@@ -71,6 +93,14 @@ fn refuse_other_kinds(source: &Source) -> Result<(), Diagnostic> {
         let help = "use it with a scenario: `vaultquake run SCENARIO --backend attach --cluster FILE`";
         let message = "this is an attach file, not a scenario";
         return Err(source.at(nodes.referenced, message.into(), help.into()));
+    }
+    if yaml::has_rules(source) {
+        let help = "use it with a scenario: `vaultquake run SCENARIO --rules FILE`";
+        return Err(Diagnostic::of_file(
+            &source.path,
+            "these are rules for Prometheus, not a scenario",
+            help,
+        ));
     }
     let Some(kind) = yaml::declared_kind(source) else { return Ok(()) };
     let (message, help) = match kind.value.as_str() {
@@ -86,11 +116,18 @@ fn refuse_other_kinds(source: &Source) -> Result<(), Diagnostic> {
     Err(source.at(kind.referenced, message, help))
 }
 
-fn check(checker: &mut ErrorCollector, raw: &RawScenario, config: Option<&ServerConfig>) -> Option<Scenario> {
+fn check(
+    checker: &mut ErrorCollector,
+    raw: &RawScenario,
+    config: Option<&ServerConfig>,
+    rules: Option<&RuleSet>,
+) -> Option<Scenario> {
     let name = checker.kebab_case(&raw.name, "name");
     let summary = checker.not_blank(&raw.summary, "summary");
-    let mut blueprint =
-        find_blueprint_at(checker, &raw.blueprint).map_err(|errors| checker.absorb(errors)).ok();
+    let (mut blueprint, extras) =
+        find_blueprint_at(checker, &raw.blueprint).map_err(|errors| checker.absorb(errors)).ok().unzip();
+    let mut extras = extras.unwrap_or_default();
+    let alerts = alert::of_scenario(checker, raw.alerts.as_ref(), rules, blueprint.as_mut(), &mut extras);
     let sealed = seal::put_in_place(checker, raw.seal.as_ref(), blueprint.as_mut());
     let config = server_config::put_in_place(checker, raw, config, blueprint.as_mut());
     let sealed = sealed.filter(|()| config.is_some());
@@ -113,27 +150,29 @@ fn check(checker: &mut ErrorCollector, raw: &RawScenario, config: Option<&Server
     no_faults_beside_a_ramp(checker, raw, load.as_deref());
     let recovery = recovery(checker, raw.recovery.as_ref());
     let abort_when = abort_when(checker, raw.abort_when.as_ref(), load.as_deref());
-    let alerts = alert::of_scenario(checker, raw.alerts.as_ref(), blueprint.as_ref());
+    let autopilot = members::autopilot(checker, raw.autopilot.as_ref());
     let features = ScenarioFeatures {
         blueprint: tested,
         load: load.as_deref(),
         timeline: possible.as_deref(),
         shares_keys: raw.keys.is_some(),
         scales_leases: raw.lease_ttl.is_some(),
-        watches_alerts: raw.alerts.is_some(),
+        watches_alerts: raw.alerts.is_some() || rules.is_some(),
         changes_settings: actions.as_deref().is_none_or(changes_settings),
         runs_clients: !raw.clients.is_empty(),
     };
     let lease_ttl = database::lease_ttl(checker, raw.lease_ttl.as_ref(), load.as_deref());
     check_steps_fit(checker, raw, blueprint.as_ref(), sealed.is_some(), audited.is_some());
     let expect = expect::check(checker, &raw.expect, &features);
-    let own_expectations = assertion::check(checker, &raw.expect.value.own, nodes);
+    let own_expectations =
+        assertion::check(checker, &raw.expect.value.own, members::with_joining(nodes, raw_steps(raw)));
     check_restore_into(checker, raw.recovery.as_ref(), expect.as_deref());
     let tags = tags(checker, raw);
     let client_path = client_path::check(checker, raw, tested, recovery.as_ref().map(|it| it.within));
     let (alerts, mut server) = (alerts?, sealed.and(audited).and(server)?);
     server.deployment.client_path = client_path?;
     server.metrics_retention = alerts.as_ref().map(|watch| Span(RETENTION.0.mul_f64(watch.scale)));
+    (server.deployment.rules, server.deployment.membership.autopilot) = (extras, autopilot);
     server.deployment.fill = fill?;
     server.deployment.load = load_options?;
     let mut scenario = Scenario {
@@ -178,7 +217,12 @@ struct Disturbances {
 fn disturbances(checker: &mut ErrorCollector, raw: &RawScenario, nodes: Option<u8>) -> Disturbances {
     let raw_actions = raw.timeline.as_ref().map(|timeline| timeline.actions.as_slice()).unwrap_or_default();
     let timeline = timeline::check(checker, raw_steps(raw), nodes);
-    let actions = action::check(checker, raw_actions, &raw.expect.value.named, nodes);
+    let actions = action::check(
+        checker,
+        raw_actions,
+        &raw.expect.value.named,
+        members::with_joining(nodes, raw_steps(raw)),
+    );
     let random = random::check(checker, raw.random.as_ref(), raw.timeline.is_some(), nodes);
     // The faults are not drawn yet, so all possible ones are checked.
     let possible = match &random {

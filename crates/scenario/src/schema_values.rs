@@ -117,7 +117,7 @@ word!(
 word!(
     FaultText,
     "fault-kind",
-    json_schema!({ "enum": FaultKind::ALL.map(FaultKind::name).to_vec(), "description": "The kind of fault." })
+    json_schema!({ "enum": FaultKind::VARIANTS.map(FaultKind::name).to_vec(), "description": "The kind of fault." })
 );
 word!(
     PhaseText,
@@ -160,7 +160,7 @@ fn rows() -> Vec<&'static str> {
 
 /// An example of a key with its value; `None` for keys that need none.
 pub(super) fn example(key: &str) -> Option<&'static str> {
-    const EXAMPLES: [&str; 64] = [
+    const EXAMPLES: [&str; 66] = [
         "name: leader-kill",
         "summary: The leader is killed under load; nothing is lost.",
         "blueprint: alphapulse",
@@ -191,6 +191,8 @@ pub(super) fn example(key: &str) -> Option<&'static str> {
         "jitter: 2s",
         "count: 10000",
         "alerts: { fires: [{ alert: VaultDown, within: 90s }] }",
+        "autopilot: { cleanup_dead_servers: true, min_quorum: 3 }",
+        "rule_files: [rules.yml]",
         "by: 5m",
         "between: peers",
         "how: black-hole",
@@ -226,7 +228,7 @@ pub(super) fn example(key: &str) -> Option<&'static str> {
         "backends: [process, docker]",
         "upgrades: [{ from: openbao@2.7.1, to: openbao@2.7.2 }]",
     ];
-    let faults = FaultKind::ALL.map(FaultKind::example);
+    let faults = FaultKind::VARIANTS.map(FaultKind::example);
     faults.into_iter().chain(EXAMPLES).find(|example| example.split(':').next() == Some(key))
 }
 

@@ -64,6 +64,14 @@ pub(super) fn declared_kind(source: &Source) -> Option<Text> {
     parse::<Declared>(source).ok()?.kind
 }
 
+/// Whether it is a file of rules for Prometheus, even a broken one. A suite has `groups` too, but none has `rules`.
+pub(super) fn has_rules(source: &Source) -> bool {
+    let lines = || source.text.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let has = |key: &str| lines().any(|line| line.replace('"', "").contains(&format!("{key}:")));
+    let has_own = |key: &str| lines().any(|line| line.trim_start().starts_with(&format!("{key}:")));
+    has("groups") && has("rules") && !["expect", "scenarios", "mounts", "api_addr"].into_iter().any(has_own)
+}
+
 /// The `nodes` of a file if they are a list, as in an attach file. A scenario has their number.
 pub(super) fn listed_nodes(source: &Source) -> Option<Spanned<Vec<IgnoredAny>>> {
     #[derive(serde::Deserialize)]

@@ -214,6 +214,9 @@ pub struct RunArgs {
     /// Start the first node with storage that an earlier `--reuse` run saved, so that the cluster is ready sooner
     #[arg(long)]
     pub reuse: bool,
+    /// Let a Prometheus evaluate your alerting rules during the run; a file with `groups`, or a PrometheusRule
+    #[arg(long, value_name = "FILE")]
+    pub rules: Vec<PathBuf>,
     /// Fail with exit code 3 when this machine cannot run a scenario, instead of skipping it
     #[arg(long)]
     pub deny_skips: bool,

@@ -8,6 +8,7 @@ mod copied_seal;
 mod disk;
 mod limits;
 mod measurement_accuracy;
+mod members;
 mod messages;
 mod own_data;
 mod reused;
@@ -96,7 +97,8 @@ pub fn run_all(group: &mut Group) {
             Ok(())
         })
     });
-    let trials = on_servers.chain(on_disks).collect();
+    let of_members = on_a_server(group, "members::a_dead_voter", members::a_dead_voter_costs_the_quorum);
+    let trials = on_servers.chain(on_disks).chain([of_members]).collect();
     group.run(group.only_weekly(trials, &WEEKLY));
 }
 

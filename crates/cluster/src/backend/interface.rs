@@ -221,6 +221,12 @@ pub trait Cluster: Send + Sync {
         self.nodes().len()
     }
 
+    /// The nodes that form the cluster. The others are started when they join.
+    #[doc(hidden)]
+    fn founders(&self) -> &[Node] {
+        self.nodes().get(..self.voters()).unwrap_or(self.nodes())
+    }
+
     #[doc(hidden)]
     fn health_source(&self) -> HealthSource {
         match self.storage() {

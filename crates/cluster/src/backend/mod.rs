@@ -44,7 +44,7 @@ pub use health_source::HealthSource;
 pub use hosts_trait::{HostFault, Hosts};
 pub use interface::{Ability, Cluster, Node, NodeFiles, Signal, UnexpectedExit};
 pub use links_trait::{LinkNeeds, LinkSighting, Links};
-pub use node_states::ClusterView;
+pub use node_states::{ClusterView, Presence};
 pub use parallel_runs::ParallelRuns;
 pub use seal_stanza::{SealStanza, aws_stanza};
 pub use storage_trait::{SharedStorage, StorageFault};

@@ -12,6 +12,8 @@ pub struct ClusterView {
     ids: Vec<NodeId>,
     roles: Vec<AtomicU8>,
     ready: Vec<AtomicBool>,
+    presences: Vec<AtomicU8>,
+    has_other_members: AtomicBool,
     looks: Vec<AtomicU64>,
     led: Vec<AtomicBool>,
     last_leader: AtomicUsize,
@@ -28,12 +30,31 @@ const STIRRED_FOR_MS: u64 = 10_000;
 
 const ROLES: [Role; 5] = [Role::Active, Role::Standby, Role::Sealed, Role::Confused, Role::Unreachable];
 
+/// Whether a node belongs to the cluster. A node that is down until its fault is healed is `Running`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Presence {
+    Running,
+    /// Prepared for a `join`, and not started yet.
+    Spare,
+    /// Started, and no voter yet.
+    Joining,
+    /// Down for good, and still a member.
+    Dead,
+    /// Down for good, and no longer a member.
+    Removed,
+}
+
+const PRESENCES: [Presence; 5] =
+    [Presence::Running, Presence::Spare, Presence::Joining, Presence::Dead, Presence::Removed];
+
 impl ClusterView {
     pub fn new(ids: Vec<NodeId>) -> Self {
         let unreachable = || AtomicU8::new(ROLES.len() as u8 - 1);
         Self {
             roles: ids.iter().map(|_| unreachable()).collect(),
             ready: ids.iter().map(|_| AtomicBool::new(true)).collect(),
+            presences: ids.iter().map(|_| AtomicU8::new(Presence::Running as u8)).collect(),
+            has_other_members: AtomicBool::new(false),
             looks: ids.iter().map(|_| AtomicU64::new(0)).collect(),
             led: ids.iter().map(|_| AtomicBool::new(false)).collect(),
             last_leader: AtomicUsize::new(0),
@@ -56,6 +77,35 @@ impl ClusterView {
 
     pub fn index_of(&self, id: &NodeId) -> Option<usize> {
         self.ids.iter().position(|other| other == id)
+    }
+
+    #[doc(hidden)]
+    pub fn presence(&self, index: usize) -> Presence {
+        PRESENCES[usize::from(self.presences[index].load(Ordering::Relaxed))]
+    }
+
+    #[doc(hidden)]
+    pub fn set_presence(&self, index: usize, presence: Presence) {
+        self.has_other_members.store(true, Ordering::Relaxed);
+        self.presences[index].store(presence as u8, Ordering::Relaxed);
+    }
+
+    /// Whether any node was ever something else than `Running`.
+    #[doc(hidden)]
+    pub fn has_other_members(&self) -> bool {
+        self.has_other_members.load(Ordering::Relaxed)
+    }
+
+    /// Of a list with one entry for each node, the entries of the nodes with this presence.
+    #[doc(hidden)]
+    pub fn those<'t, T>(&self, presence: Presence, all: &'t [T]) -> impl Iterator<Item = &'t T> {
+        all.iter().enumerate().filter(move |(index, _)| self.presence(*index) == presence).map(|(_, it)| it)
+    }
+
+    /// The nodes that have joined and are not down for good.
+    #[doc(hidden)]
+    pub fn running(&self) -> Vec<NodeId> {
+        self.those(Presence::Running, &self.ids).cloned().collect()
     }
 
     pub fn saw(&self, index: usize, role: Role) {

@@ -102,7 +102,7 @@ async fn form_with(
     reused: Option<Credentials>,
     progress: &dyn Progress,
 ) -> Result<Formed, BootstrapError> {
-    let nodes = cluster.nodes();
+    let nodes = cluster.founders();
     let began = Instant::now();
     tracing::info!("starting {} nodes", nodes.len());
     let starts = nodes.iter().map(|node| cluster.start(&node.id));

@@ -16,11 +16,14 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 use vaultquake_client::external_http;
-use vaultquake_model::{LoadedRule, Span};
+use vaultquake_model::record::put_whole;
+use vaultquake_model::{Labels, LoadedRule, RuleExtras, Span};
 
 const PROGRAM: &str = "prometheus";
 /// The name of the scrape job in the documented rules.
 const JOB: &str = "vault";
+/// The file with the nodes that have joined since the start. Prometheus watches it.
+const JOINED: &str = "joined.json";
 /// The time between two scrapes of a node, and between two evaluations of the rules.
 pub const SCRAPE_EVERY: Span = Span::from_secs(1);
 const READY_WITHIN: Duration = Duration::from_secs(30);
@@ -92,13 +95,23 @@ impl Prometheus {
         private: &Path,
         watched: &Watched<'_>,
     ) -> Result<Self, PrometheusError> {
+        Self::start_with(program, private, watched, &RuleExtras::default()).await
+    }
+
+    #[doc(hidden)]
+    pub async fn start_with(
+        program: &Path,
+        private: &Path,
+        watched: &Watched<'_>,
+        extras: &RuleExtras,
+    ) -> Result<Self, PrometheusError> {
         tracing::info!("starting Prometheus");
         let folder = private.join("prometheus");
         let make = failed("make its folder");
         DirBuilder::new().mode(0o700).create(&folder).map_err(|error| make(&error))?;
         let reserve = failed("reserve a port");
         let port = ports::reserve(1).map_err(|error| reserve(&error))?.remove(0);
-        let configuration = write_files(&folder, watched).map_err(|error| make(&error))?;
+        let configuration = write_files(&folder, watched, extras).map_err(|error| make(&error))?;
         let mut command = Command::new(program);
         command
             .arg(format!("--config.file={}", configuration.display()))
@@ -189,8 +202,24 @@ impl Prometheus {
         Ok(names.filter_map(|name| name.as_str().map(str::to_owned)).collect())
     }
 
+    /// Whether any series has matched this selector so far.
+    #[doc(hidden)]
+    pub async fn has_series(&self, selector: &str) -> Result<bool, PrometheusError> {
+        let encoded: String = selector.bytes().map(|byte| format!("%{byte:02x}")).collect();
+        let data = self.ask(&format!("series?match[]={encoded}")).await?;
+        Ok(data.as_array().is_some_and(|series| !series.is_empty()))
+    }
+
+    /// Scrapes these nodes too. The list replaces that of an earlier call.
+    #[doc(hidden)]
+    pub fn also_scrape(&self, nodes: &[(String, String)], labels: &Labels) -> Result<(), PrometheusError> {
+        let text = targets(nodes, labels).to_string();
+        put_whole(&self.folder.join(JOINED), text.as_bytes(), 0o600)
+            .map_err(|error| failed("add a node")(&error))
+    }
+
     async fn ask(&self, what: &str) -> Result<Value, PrometheusError> {
-        let doing = format!("ask it for {what}");
+        let doing = format!("ask it for {}", what.split('?').next().unwrap_or(what));
         let wrong = failed(&doing);
         let url = format!("http://127.0.0.1:{}/api/v1/{what}", self.port.port());
         let response = self.http.get(url).send().await.map_err(|error| wrong(&error))?;
@@ -204,21 +233,26 @@ impl Prometheus {
 }
 
 /// Writes the configuration, the rules and the token. The files are JSON, which is also valid YAML.
-fn write_files(folder: &Path, watched: &Watched<'_>) -> io::Result<PathBuf> {
+fn write_files(folder: &Path, watched: &Watched<'_>, extras: &RuleExtras) -> io::Result<PathBuf> {
     let write = |name: &str, text: String| {
         let path = folder.join(name);
         let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path)?;
         file.write_all(text.as_bytes()).map(|()| path)
     };
-    let rules: Vec<_> = watched
-        .rules
-        .iter()
-        .map(|rule| {
-            let wait = format!("{}ms", rule.wait_ms.round());
-            let labels = json!({ "form": rule.form.name() });
-            json!({ "alert": rule.alert, "expr": rule.expr, "for": wait, "labels": labels })
-        })
-        .collect();
+    let alerts = watched.rules.iter().map(|rule| {
+        let options = extras.options.get(&rule.alert).cloned().unwrap_or_default();
+        let wait = format!("{}ms", rule.wait_ms.round());
+        let mut alert =
+            json!({ "alert": rule.alert, "expr": rule.expr, "for": wait, "labels": options.labels });
+        alert["labels"]["form"] = rule.form.name().into();
+        // Prometheus knows this key from 2.42 on.
+        if let Some(span) = options.keep_firing_for {
+            alert["keep_firing_for"] = json!(span.to_string());
+        }
+        alert
+    });
+    // The rules of a group are evaluated in order.
+    let rules: Vec<_> = extras.recordings.iter().map(|rule| json!(rule)).chain(alerts).collect();
     let rules =
         write("rules.yml", json!({ "groups": [{ "name": "documented", "rules": rules }] }).to_string())?;
     let mut scrape = json!({
@@ -227,10 +261,8 @@ fn write_files(folder: &Path, watched: &Watched<'_>) -> io::Result<PathBuf> {
         "params": { "format": ["prometheus"] },
         // Prometheus' default. Vault's standbys redirect a scrape with a token, so they show the leader's metrics.
         "follow_redirects": true,
-        "static_configs": watched.nodes.iter().map(|(name, url)| {
-            let address = url.split_once("://").map_or(url.as_str(), |(_, address)| address);
-            json!({ "targets": [address], "labels": { "instance": name } })
-        }).collect::<Vec<_>>(),
+        "static_configs": targets(&watched.nodes, &extras.target_labels),
+        "file_sd_configs": [{ "files": [write(JOINED, "[]".to_owned())?], "refresh_interval": "1s" }],
     });
     if let Some(token) = watched.token {
         let file = write("token", token.to_owned())?;
@@ -248,6 +280,16 @@ fn write_files(folder: &Path, watched: &Watched<'_>) -> io::Result<PathBuf> {
     let global = json!({ "scrape_interval": every, "scrape_timeout": every, "evaluation_interval": every });
     let whole = json!({ "global": global, "rule_files": [rules], "scrape_configs": [scrape] });
     write("prometheus.yml", whole.to_string())
+}
+
+fn targets(nodes: &[(String, String)], labels: &Labels) -> Value {
+    let target = |(name, url): &(String, String)| {
+        let address = url.split_once("://").map_or(url.as_str(), |(_, address)| address);
+        let mut target = json!({ "targets": [address], "labels": labels });
+        target["labels"]["instance"] = json!(name);
+        target
+    };
+    nodes.iter().map(target).collect()
 }
 
 /// The first line of the log with an error. The lines after it usually report its consequences.

@@ -24,6 +24,9 @@ use crate::options::{LoadFrom, RunOptions};
 
 pub fn run(options: &RunOptions) -> Exit {
     let done = match options.kube.load_from {
+        _ if !options.rules.is_empty() => {
+            Err((Exit::Usage, "--rules does not work on Kubernetes; use the backend `process`".to_owned()))
+        }
         LoadFrom::Here if options.kube.features.runners() > 1 => {
             Err((Exit::Usage, "--runners counts pods; remove it, or remove --load-from here".to_owned()))
         }

@@ -45,6 +45,10 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
             "a cluster in Kubernetes keeps its configuration: remove `config` from the scenario",
         ));
     }
+    let refusal = |planned: &LoadedScenario| vaultquake_run::runner::refusal_if_attached(&planned.scenario);
+    if let Some(why) = planned.iter().find_map(refusal) {
+        return Err(usage(&why));
+    }
     check_out(&args.out).map_err(|why| (Exit::Trouble, why))?;
     let runtime = runtime()?;
     runtime.block_on(async {

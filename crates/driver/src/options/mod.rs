@@ -33,6 +33,7 @@ pub struct RunOptions {
     pub repeat: u16,
     pub jobs: u16,
     pub reuse: bool,
+    pub rules: Vec<PathBuf>,
     pub deny_skips: bool,
 }
 
@@ -56,6 +57,7 @@ impl Default for RunOptions {
             repeat: 1,
             jobs: 1,
             reuse: false,
+            rules: Vec::new(),
             deny_skips: false,
         }
     }

@@ -14,7 +14,7 @@ use crate::frontend::{errln, outln};
 use crate::load_scenarios::load_config;
 use crate::options::{Backend, RunOptions};
 use crate::writable_folders::check_out;
-use plan::{Night, Plan, expand_suite};
+use plan::{Night, Plan, expand_suite, expand_suite_with};
 use runner::SuiteRunner;
 use std::fmt::Write;
 use std::path::Path;
@@ -38,7 +38,7 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
     if let Err(error) = options.server.server.parse::<ServerSpec>() {
         return refused(&format!("--server: {error}"));
     }
-    Some(match expand_suite(path, Night::of(options.seed, options.date)) {
+    Some(match expand_suite_with(path, Night::of(options.seed, options.date), &options.rules) {
         Ok(plan) => match check_out(&options.out) {
             Ok(()) => with_config(plan, options)
                 .and_then(|plan| SuiteRunner::run(plan, options))

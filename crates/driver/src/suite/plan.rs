@@ -1,9 +1,9 @@
 //! Decides which scenarios of a suite run tonight, and in which order. Starts nothing.
 
-use crate::load_scenarios::{LoadedScenario, load_scenarios};
+use crate::load_scenarios::{LoadedScenario, load_scenarios_with};
 use jiff::civil::Date;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 use vaultquake_model::{Group, LeftOut, LeftOutFor, Suite, SuiteItem, UpgradePair};
 use vaultquake_scenario::{estimated_duration, load_suite};
@@ -61,12 +61,17 @@ struct LoadedSuite {
 /// # Errors
 /// All errors in the suite and its scenarios, formatted for the terminal.
 pub fn expand_suite(path: &Path, night: Night) -> Result<Plan, String> {
-    Ok(read(path)?.in_night(night))
+    expand_suite_with(path, night, &[])
 }
 
-fn read(path: &Path) -> Result<LoadedSuite, String> {
+/// The same with the files of `--rules`.
+pub fn expand_suite_with(path: &Path, night: Night, rules: &[PathBuf]) -> Result<Plan, String> {
+    Ok(read(path, rules)?.in_night(night))
+}
+
+fn read(path: &Path, rules: &[PathBuf]) -> Result<LoadedSuite, String> {
     let suite = load_suite(path).map_err(|errors| errors.to_string())?;
-    let groups = suite.groups.iter().map(items).collect::<Result<_, _>>();
+    let groups = suite.groups.iter().map(|group| items(group, rules)).collect::<Result<_, _>>();
     let groups = groups.map_err(|error| format!("{}: {error}", path.display()))?;
     Ok(LoadedSuite { suite, groups })
 }
@@ -113,8 +118,8 @@ fn each_once(tonight: Vec<SuiteEntry>, left_out: Vec<LeftOut>) -> (Vec<SuiteEntr
 }
 
 /// Every scenario with every pair of versions on every backend.
-fn items(group: &Group) -> Result<Vec<(SuiteItem, LoadedScenario)>, String> {
-    let planned = load_scenarios(&group.scenarios, None)?;
+fn items(group: &Group, rules: &[PathBuf]) -> Result<Vec<(SuiteItem, LoadedScenario)>, String> {
+    let planned = load_scenarios_with(&group.scenarios, None, rules)?;
     if !group.upgrades.is_empty() && !planned.iter().any(|planned| planned.scenario.replaces_versions()) {
         return Err(format!(
             "the group `{}` has `upgrades`, but none of its scenarios upgrades a node",
@@ -167,7 +172,6 @@ impl Plan {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::path::PathBuf;
     use std::sync::LazyLock;
     use vaultquake_cluster::backend::{Capability, capabilities};
     use vaultquake_model::SuiteBackend;
@@ -177,7 +181,7 @@ mod tests {
     fn shipped(night: u64) -> Plan {
         static READ: LazyLock<LoadedSuite> = LazyLock::new(|| {
             let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
-            read(&path).unwrap_or_else(|error| panic!("{error}"))
+            read(&path, &[]).unwrap_or_else(|error| panic!("{error}"))
         });
         READ.in_night(Night { number: night, first_seed: 1 })
     }

@@ -1,7 +1,7 @@
 //! What each alert did.
 
 use super::Facts;
-use vaultquake_model::{AlertRow, AlertState, Event, LoadedRule, metrics_of};
+use vaultquake_model::{AlertRow, AlertState, Event, LoadedRule};
 
 /// How the alerts were watched.
 pub struct AlertsSeen {
@@ -70,6 +70,8 @@ impl Facts<'_> {
         });
         let watch = self.run.info.scenario.alerts.as_ref();
         let expected = watch.and_then(|watch| watch.fires.iter().find(|fires| fires.alert == rule.alert));
+        let selectors = self.run.info.scenario.deployment().rules.selectors_behind(&rule.expr);
+        let is_needed = |name: &&String| selectors.iter().any(|it| it.metric == **name || it.text == **name);
         AlertRow {
             alert: rule.alert.clone(),
             form: rule.form,
@@ -82,10 +84,7 @@ impl Facts<'_> {
             firing_ms: firing.map(|(t_ms, ..)| *t_ms),
             resolved_ms: resolved.map(|(t_ms, ..)| *t_ms),
             instance: firing.map(|(_, instance, _)| (*instance).clone()).unwrap_or_default(),
-            missing_metrics: metrics_of(&rule.expr)
-                .into_iter()
-                .filter(|name| missing.contains(name))
-                .collect(),
+            missing_metrics: missing.iter().filter(is_needed).cloned().collect(),
         }
     }
 }

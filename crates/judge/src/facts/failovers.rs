@@ -1,4 +1,4 @@
-//! What each fault on the leader cost, phase by phase, from the moment when it took effect.
+//! What each fault on the leader or on the quorum cost, phase by phase, from the moment when it took effect.
 
 use super::leadership_from_logs::{LogMark, Mark, marks};
 use super::route_recovery::{Aftermath, RouteRecovery};
@@ -13,7 +13,7 @@ pub(super) fn failovers(facts: &Facts) -> (Vec<Failover>, Vec<RouteRecovery>) {
     let (failovers, routes): (Vec<_>, Vec<_>) = facts
         .faults
         .iter()
-        .filter(|fault| hit_the_active_node(facts, fault))
+        .filter(|fault| hit_the_active_node(facts, fault) || facts.lost_quorum(fault).is_some())
         .filter_map(|fault| fault.applied_ms().map(|applied_ms| failover(facts, &marks, fault, applied_ms)))
         .unzip();
     (failovers, routes.into_iter().flatten().collect())
@@ -55,11 +55,13 @@ fn failover(
     fault: &FaultFact,
     applied_ms: f64,
 ) -> (Failover, Vec<RouteRecovery>) {
-    let left = facts.nodes().saturating_sub(fault.down().len());
-    let too_few = if facts.run.info.scenario.storage().is_raft() { facts.nodes() / 2 } else { 0 };
-    let everyone = fault.kind == FaultKind::StepDown || left <= too_few;
+    let running = facts.running_at(fault.requested_ms.next_down()).len();
+    let left = running.saturating_sub(fault.down().len());
+    let too_few = if facts.run.info.scenario.storage().is_raft() { running / 2 } else { 0 };
+    let everyone = fault.kind == FaultKind::StepDown || left <= too_few || facts.lost_quorum(fault).is_some();
     let survivors = Survivors { fault, everyone };
-    let later = facts.faults.iter().map(|other| other.requested_ms).filter(|&t_ms| t_ms > applied_ms);
+    let others = facts.faults.iter().filter(|other| !other.kind.is_of_members());
+    let later = others.map(|other| other.requested_ms).filter(|&t_ms| t_ms > applied_ms);
     let until_ms = later.fold(facts.watched_until_ms(), f64::min);
     // A phase that ended before the evidence of the fault was complete took no measurable time.
     let from_applied = |t_ms: f64| (t_ms - applied_ms).max(0.0);

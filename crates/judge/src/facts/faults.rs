@@ -15,6 +15,7 @@ pub struct FaultFact {
     pub applied: Option<(f64, String)>,
     pub not_applied: Option<String>,
     pub heal_requested_ms: Option<f64>,
+    /// The time is infinite if the nodes stay down on purpose.
     pub healed: Option<(f64, String)>,
     pub heal_failed: Option<String>,
     /// Set for a network fault.
@@ -29,12 +30,17 @@ impl FaultFact {
     }
 
     pub fn healed_ms(&self) -> Option<f64> {
-        self.healed.as_ref().map(|(t_ms, _)| *t_ms)
+        self.healed.as_ref().map(|(t_ms, _)| *t_ms).filter(|t_ms| t_ms.is_finite())
     }
 
-    /// The moment when the fault was over: its heal, or its effect for a one-shot fault.
+    /// Whether its nodes stay down for good, as the scenario says.
+    pub(crate) fn stays_down(&self) -> bool {
+        self.healed.is_some() && self.healed_ms().is_none()
+    }
+
+    /// The moment when the fault was over: its heal, or its effect if no heal was planned.
     pub fn over_ms(&self) -> Option<f64> {
-        if self.kind.is_one_shot() { self.applied_ms() } else { self.healed_ms() }
+        if self.kind.is_one_shot() || self.stays_down() { self.applied_ms() } else { self.healed_ms() }
     }
 
     /// Whether clients may have noticed the fault at some moment of `[from_ms, to_ms]`. It counts from its request
@@ -68,8 +74,12 @@ impl FaultFact {
     }
 
     /// Whether `node` was down because of this fault at some moment of `[from_ms, to_ms]`. This counts from the
-    /// request on, because the evidence comes slightly later than the effect.
+    /// request on, because the evidence comes slightly later than the effect. A new node is down until it has joined.
     pub fn has_down(&self, node: &NodeId, from_ms: f64, to_ms: f64) -> bool {
+        if self.kind == FaultKind::Join {
+            return self.nodes.contains(node)
+                && self.applied_ms().is_none_or(|joined_ms| from_ms < joined_ms);
+        }
         self.not_applied.is_none()
             && self.down().contains(node)
             && self.requested_ms <= to_ms
@@ -105,8 +115,20 @@ impl FaultFact {
     }
 }
 
+/// The nodes that have joined by `t_ms` and are not down for good. A node that waits for its heal is one of them.
+pub(super) fn running_at<'r>(run: &'r SavedRun, faults: &[FaultFact], t_ms: f64) -> Vec<&'r NodeId> {
+    let founders = run.info.nodes.len().saturating_sub(run.info.scenario.joining_nodes());
+    let happened = |node: &NodeId, is_it: fn(&FaultFact) -> bool| {
+        let mut of_node = faults.iter().filter(|fault| is_it(fault) && fault.nodes.contains(node));
+        of_node.any(|fault| fault.applied_ms().is_some_and(|applied_ms| applied_ms <= t_ms))
+    };
+    let nodes = run.info.nodes.iter().map(|node| &node.id).enumerate();
+    let begun =
+        nodes.filter(|(index, node)| *index < founders || happened(node, |it| it.kind == FaultKind::Join));
+    begun.map(|(_, node)| node).filter(|node| !happened(node, FaultFact::stays_down)).collect()
+}
+
 pub(super) fn faults(run: &SavedRun) -> Vec<FaultFact> {
-    let all: Vec<NodeId> = run.info.nodes.iter().map(|node| node.id.clone()).collect();
     let mut faults: Vec<FaultFact> = Vec::new();
     for entry in &run.journal {
         let t_ms = entry.t_ms;
@@ -126,7 +148,10 @@ pub(super) fn faults(run: &SavedRun) -> Vec<FaultFact> {
                 heal_requested_ms: None,
                 healed: None,
                 heal_failed: None,
-                network: link.as_ref().map(|link| NetworkFact::of(link, &all, nodes)),
+                network: link.as_ref().map(|link| {
+                    let all: Vec<_> = running_at(run, &faults, t_ms).into_iter().cloned().collect();
+                    NetworkFact::of(link, &all, nodes)
+                }),
                 strain: *strain,
             }),
             Event::FaultApplied { fault, evidence } => {
@@ -140,6 +165,9 @@ pub(super) fn faults(run: &SavedRun) -> Vec<FaultFact> {
             }
             Event::Healed { fault, evidence } => {
                 named(&mut faults, fault, &|f| f.healed = Some((t_ms, evidence.clone())));
+            }
+            Event::LeftDown { fault } => {
+                named(&mut faults, fault, &|f| f.healed = Some((f64::INFINITY, FaultRow::STAYS_DOWN.into())));
             }
             Event::HealFailed { fault, reason } => {
                 named(&mut faults, fault, &|f| f.heal_failed = Some(reason.clone()));

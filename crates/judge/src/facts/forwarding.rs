@@ -2,6 +2,7 @@
 //! applied says something about their own data.
 
 use super::Facts;
+use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Event, NodeId, Role};
 
 /// How much of the log a standby had applied when the nodes were compared.
@@ -14,14 +15,18 @@ pub struct AppliedIndex {
     pub applied: Option<u64>,
 }
 
+pub(super) fn of(run: &SavedRun) -> Vec<NodeId> {
+    let told = run.journal.iter().filter_map(|entry| match &entry.event {
+        Event::StandbysForward { nodes } => Some(nodes),
+        _ => None,
+    });
+    told.flatten().cloned().collect()
+}
+
 impl Facts<'_> {
-    /// The standbys that forwarded every request when they were checked before the load.
+    /// The standbys that forwarded every request when they were checked: before the load, or when they had joined.
     pub fn forwarding(&self) -> &[NodeId] {
-        let told = self.events().find_map(|(_, event)| match event {
-            Event::StandbysForward { nodes } => Some(&nodes[..]),
-            _ => None,
-        });
-        told.unwrap_or_default()
+        &self.forwarding
     }
 
     pub fn has_led(&self, node: &NodeId) -> bool {
@@ -42,7 +47,7 @@ impl Facts<'_> {
         let Some(leader) = leader.map(|track| &track.node) else { return Vec::new() };
         let goal = samples(leader).flatten().filter(|sample| sample.0 <= at_ms).map(|sample| sample.2).max();
         let Some(goal) = goal else { return Vec::new() };
-        let standbys = self.forwarding().iter().filter(|node| *node != leader);
+        let standbys = self.forwarding().iter().filter(|node| *node != leader && !self.is_dead(node, at_ms));
         standbys
             .map(|node| {
                 let applied = samples(node).flatten().map(|sample| sample.1).max();

@@ -29,6 +29,7 @@ mod history_index;
 mod latency;
 mod leadership;
 pub mod leadership_from_logs;
+mod members;
 mod network_faults;
 mod outages;
 mod phases;
@@ -44,6 +45,7 @@ mod stale_reads;
 mod stale_sessions;
 mod upgrade_steps;
 mod version_order;
+mod voters;
 
 pub use alerts::AlertsSeen;
 pub use compact_operation::KeyOp;
@@ -73,7 +75,7 @@ pub use version_order::{Age, Value, Values};
 use history_index::Contents;
 use std::sync::OnceLock;
 use vaultquake_model::record::SavedRun;
-use vaultquake_model::{Entry, Event, Failover, FaultKind, Operation, Outage, Phase, Route};
+use vaultquake_model::{Entry, Event, Failover, FaultKind, NodeId, Operation, Outage, Phase, Route};
 
 pub struct Facts<'a> {
     pub run: &'a SavedRun,
@@ -84,6 +86,9 @@ pub struct Facts<'a> {
     /// One for each node, in the order of the cluster.
     pub roles: Vec<RoleTrack>,
     pub redundancy: Redundancy,
+    /// The same without the voters that the scenario took down for good.
+    pub(crate) settled: Redundancy,
+    forwarding: Vec<NodeId>,
     pub control: Vec<ControlWindow>,
     /// One for each load, in the order of the scenario.
     pub loads: Vec<LoadOps<'a>>,
@@ -115,7 +120,7 @@ impl<'a> Facts<'a> {
         let phases = phases::phases(run, end_ms);
         let faults = faults::faults(run);
         let roles = roles::tracks(run);
-        let redundancy = Redundancy::of(run);
+        let (redundancy, settled) = Redundancy::with_and_without_dead(run, &faults);
         let leadership = Leadership::of_roles(&roles);
         let by_load = || {
             let (loads, writes, contents) = history_index::index_history(run);
@@ -134,6 +139,8 @@ impl<'a> Facts<'a> {
             faults,
             roles,
             redundancy,
+            settled,
+            forwarding: forwarding::of(run),
             control,
             loads,
             parts,
@@ -237,9 +244,9 @@ impl<'a> Facts<'a> {
             .filter(|latest| latest.is_finite())
     }
 
-    /// The number of nodes in the cluster.
+    /// The number of nodes with which the cluster began.
     pub fn nodes(&self) -> usize {
-        self.run.info.nodes.len()
+        self.run.info.nodes.len().saturating_sub(self.run.info.scenario.joining_nodes())
     }
 }
 

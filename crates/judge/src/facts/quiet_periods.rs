@@ -29,7 +29,7 @@ impl Facts<'_> {
                 Some(next) => next.requested_ms,
                 None => self.phase(Phase::Recovery)?.end_ms,
             };
-            let start_ms = self.redundancy.full_from(fault.over_ms()?, end_ms)?;
+            let start_ms = self.settled.full_from(fault.over_ms()?, end_ms)?;
             let nodes: Vec<_> = fault.nodes.iter().map(|node| node.as_str()).collect();
             let when = format!("after {} ({})", fault.id, nodes.join(", "));
             Some(QuietPeriod { when, after: Some(fault.id.clone()), start_ms, end_ms })

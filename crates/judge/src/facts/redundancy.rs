@@ -1,5 +1,7 @@
 //! Whether the cluster could lose as many nodes as its size allows, by autopilot or, without one, by the nodes' health.
 
+use super::faults::{FaultFact, running_at};
+use super::voters::Voters;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Entry, Event};
 
@@ -45,10 +47,35 @@ impl Redundancy {
             })
             .collect();
         changes.sort_by(|a, b| a.0.total_cmp(&b.0));
-        let heard = |entry: &&Entry| matches!(entry.event, Event::Redundancy { .. } | Event::Term { .. });
+        let heard = |entry: &&Entry| {
+            matches!(entry.event, Event::Redundancy { .. } | Event::Term { .. } | Event::Voters { .. })
+        };
         let mut heard_ms: Vec<f64> = run.journal.iter().filter(heard).map(|entry| entry.t_ms).collect();
         heard_ms.sort_by(f64::total_cmp);
         Self { changes, heard_ms }
+    }
+
+    /// Whether every voter was healthy, and whether every node that should run was a healthy voter. These differ only while a
+    /// voter is down for good.
+    pub(super) fn with_and_without_dead(run: &SavedRun, faults: &[FaultFact]) -> (Self, Self) {
+        let counted = Self::of(run);
+        if !run.info.scenario.changes_members() {
+            return (counted.clone(), counted);
+        }
+        let said_ms = Voters::of(run).map(|voters| voters.t_ms);
+        let mut times_ms: Vec<f64> = said_ms.chain(faults.iter().filter_map(FaultFact::applied_ms)).collect();
+        times_ms.sort_by(f64::total_cmp);
+        let state = |t_ms: f64| {
+            let (voters, running) = (Voters::at(run, t_ms)?, running_at(run, faults, t_ms));
+            let is_settled = running.iter().all(|node| voters.healthy.contains(node));
+            // Autopilot takes a dead node for healthy at first.
+            let is_full = is_settled
+                && voters.all().count() == running.len()
+                && usize::from(voters.failure_tolerance) >= running.len().saturating_sub(1) / 2;
+            Some(((t_ms, is_full), (t_ms, is_settled)))
+        };
+        let (full, settled) = times_ms.into_iter().filter_map(state).unzip();
+        (Self { changes: full, ..counted.clone() }, Self { changes: settled, ..counted })
     }
 
     /// Whether redundancy was full at `t_ms`. `None` before the first response of autopilot.

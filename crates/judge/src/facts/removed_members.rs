@@ -18,23 +18,20 @@ impl Facts<'_> {
         removed
     }
 
-    /// The same in words; `None` if no member was removed.
+    /// The same in words, without the nodes that were down for good by then; `None` if there is no other.
     pub(crate) fn describe_removed_members(&self) -> Option<String> {
-        let describe = |(node, t_ms): (&NodeId, f64)| {
-            let mut faults = self.faults.iter().rev();
-            let fault = faults.find(|fault| fault.nodes.contains(node) && fault.requested_ms <= t_ms);
-            let after = fault.map_or(String::new(), |fault| {
-                format!(
-                    ", {:.1} s after {} ({}) began",
-                    (t_ms - fault.requested_ms) / 1e3,
-                    fault.id,
-                    fault.kind
-                )
-            });
-            format!("{node} is no longer a member since {:.1} s into the run{after}", t_ms / 1e3)
-        };
-        let removed: Vec<String> = self.removed_members().into_iter().map(describe).collect();
+        let removed = self.removed_members().into_iter().filter(|(node, t_ms)| !self.is_dead(node, *t_ms));
+        let removed: Vec<String> = removed.map(|(node, t_ms)| self.describe_removal(node, t_ms)).collect();
         (!removed.is_empty()).then(|| removed.join("; "))
+    }
+
+    pub(super) fn describe_removal(&self, node: &NodeId, t_ms: f64) -> String {
+        let mut faults = self.faults.iter().rev();
+        let fault = faults.find(|fault| fault.nodes.contains(node) && fault.requested_ms <= t_ms);
+        let after = fault.map_or(String::new(), |fault| {
+            format!(", {:.1} s after {} ({}) began", (t_ms - fault.requested_ms) / 1e3, fault.id, fault.kind)
+        });
+        format!("{node} is no longer a member since {:.1} s into the run{after}", t_ms / 1e3)
     }
 }
 

@@ -21,7 +21,7 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
             doubts.push(format!("no node was asked {when}"));
             continue;
         }
-        let nodes = facts.run.info.nodes.iter().map(|node| &node.id);
+        let nodes = facts.running_at_end().into_iter();
         let missing = nodes.filter(|id| expected.on == NodeSelector::Each && !asked.contains_key(id));
         doubts.extend(missing.map(|id| format!("{id} was not asked {when}")));
     }

@@ -131,7 +131,8 @@ impl Share {
 /// The shares before, during and after the faults. Without faults, one share for the whole run.
 fn shares(facts: &Facts) -> Vec<Share> {
     let combinations = Probe::all(facts.run.info.scenario.blueprint.tenants).count();
-    let all = || facts.run.info.nodes.iter().map(|node| &node.id).collect::<BTreeSet<_>>();
+    let (first_nodes, last_nodes) = (facts.running_at(0.0), facts.running_at_end());
+    let all = || first_nodes.iter().copied().collect::<BTreeSet<_>>();
     let share = |when, from_ms: f64, to_ms: f64, nodes: BTreeSet<&NodeId>| {
         let answered: BTreeSet<(&NodeId, Probe)> = probes(facts)
             .filter(|(op, _)| is_answered(op) && (from_ms * 1e3..to_ms * 1e3).contains(&(op.sent_us as f64)))
@@ -148,14 +149,16 @@ fn shares(facts: &Facts) -> Vec<Share> {
     let over_ms = facts.last_fault_over_ms().unwrap_or(f64::INFINITY);
     let mut shares = vec![share("before the faults", 0.0, first_ms, all())];
     // One-shot faults leave no time for requests.
-    let lasting = || facts.disturbing_faults().filter(|fault| !fault.kind.is_one_shot());
-    let serves = |fault: &FaultFact, node: &NodeId| !fault.down().contains(node);
+    let lasting =
+        || facts.disturbing_faults().filter(|fault| !fault.kind.is_one_shot() && !fault.stays_down());
+    let serves =
+        |fault: &FaultFact, node: &NodeId| !fault.down().contains(node) && last_nodes.contains(&node);
     let serving: BTreeSet<_> =
         all().into_iter().filter(|node| lasting().any(|fault| serves(fault, node))).collect();
     if !serving.is_empty() {
         shares.push(share("during them", first_ms, over_ms, serving));
     }
-    shares.push(share("after them", over_ms, f64::INFINITY, all()));
+    shares.push(share("after them", over_ms, f64::INFINITY, last_nodes.iter().copied().collect()));
     shares
 }
 

@@ -175,6 +175,11 @@ fn excuse(
     if facts.removed_members().contains_key(&not_back.node) {
         return Some("because it is no longer a member".to_owned());
     }
+    if let Some((left, voters)) =
+        facts.without_quorum_at(t_ms).filter(|(left, voters)| (left + 1) * 2 <= *voters)
+    {
+        return Some(format!("but only {left} other voters of {voters} were up"));
+    }
     if is_another_gone {
         return Some("and neither did another node".to_owned());
     }

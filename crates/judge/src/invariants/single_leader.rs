@@ -69,6 +69,9 @@ pub fn check(facts: &Facts) -> Checked {
         .iter()
         .filter(|track| !track.segments.is_empty())
         .filter_map(|track| {
+            // A node that joins is watched from its start on.
+            let is_new = !facts.running_at(from_ms).contains(&&track.node);
+            let from_ms = if is_new { track.segments[0].start_ms } else { from_ms };
             let (start_ms, end_ms) = track.unwatched(from_ms, until_ms, UNWATCHED_MAX_MS)?;
             Some(format!("{} was not seen from {:.1} s to {:.1} s", track.node, start_ms / 1e3, end_ms / 1e3))
         })

@@ -111,7 +111,7 @@ fn tells_key_version(op: &Operation) -> bool {
 
 fn responses_by_node<'f>(facts: &'f Facts) -> BTreeMap<&'f NodeId, FinalResponses<'f>> {
     let mut nodes: BTreeMap<&NodeId, FinalResponses> =
-        facts.run.info.nodes.iter().map(|node| (&node.id, FinalResponses::default())).collect();
+        facts.running_at_end().into_iter().map(|node| (node, FinalResponses::default())).collect();
     for (_, event) in facts.events() {
         match event {
             Event::Decrypted { node, plaintexts } => {

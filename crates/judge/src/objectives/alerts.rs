@@ -1,4 +1,4 @@
-//! Whether the documented alerts fire when their condition occurs, and only then.
+//! Whether the alerts fire when their condition occurs, and only then.
 
 use super::measurement::{Judged, Measurement};
 use crate::facts::{AlertsSeen, CONTAMINATED_SHARE_MAX, Contamination, DEFAULT_CONTAMINATION_MS, Facts};
@@ -21,7 +21,7 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     for rule in rules {
         let form = |form: AlertForm| rows.iter().find(|row| row.alert == rule.name && row.form == form);
         let Some(row) = form(rule.judged_form()) else { continue };
-        let (mut verdict, mut told) = one(row);
+        let (mut verdict, mut told) = one(row, facts.run.info.scenario.deployment().rules.any_may_fire);
         if verdict == Verdict::Fail
             && let Some(why) = the_machines(facts, row)
         {
@@ -91,13 +91,15 @@ fn was_busy(facts: &Facts) -> bool {
 }
 
 /// Compares what an alert did with what it should do.
-fn one(row: &AlertRow) -> (Verdict, String) {
+fn one(row: &AlertRow, any_may_fire: bool) -> (Verdict, String) {
     let seconds = |ms: f64| format!("{:.1} s", ms / 1e3);
     let name = &row.alert;
     let about = if row.instance.is_empty() { String::new() } else { format!(" for {}", row.instance) };
     let Some(firing_ms) = row.firing_ms else {
         return match (row.within_ms, row.fault_ms) {
-            (None, _) => (Verdict::Pass, format!("{name} stayed silent")),
+            (None, _) if row.missing_metrics.is_empty() => (Verdict::Pass, format!("{name} stayed silent")),
+            // No failure, because a server exports some metrics only after their event.
+            (None, _) => (Verdict::Inconclusive, format!("{name} had no data{}", because(row))),
             (Some(_), None) => {
                 (Verdict::Inconclusive, format!("{name} had no reason to fire: no fault took effect"))
             }
@@ -119,6 +121,7 @@ fn one(row: &AlertRow) -> (Verdict, String) {
         told += &format!(" for {}", seconds(resolved_ms - firing_ms));
     }
     match row.within_ms {
+        None if any_may_fire => (Verdict::Pass, told),
         None => (Verdict::Fail, format!("{told}, although it was not expected")),
         Some(within_ms) if took_ms > within_ms => {
             (Verdict::Fail, format!("{told}, later than {}", seconds(within_ms)))
@@ -184,6 +187,15 @@ mod tests {
         seen: &[(&str, AlertForm, f64)],
         watched: Event,
     ) -> (Verdict, Option<f64>, String) {
+        judged_with(fires, seen, watched, RuleExtras::default())
+    }
+
+    fn judged_with(
+        fires: &[&str],
+        seen: &[(&str, AlertForm, f64)],
+        watched: Event,
+        extras: RuleExtras,
+    ) -> (Verdict, Option<f64>, String) {
         let rules = vec![
             rule(DOWN, Some("up == 0"), None),
             rule(ERRORS, Some("vault_none > 0"), Some("vault_some > 0")),
@@ -211,6 +223,7 @@ mod tests {
             .map(|alert| ExpectedAlert { alert: (*alert).to_owned(), within: Span::from_secs(20) });
         run.info.scenario.alerts = Some(AlertWatch { scale: 0.1, fires: fires.collect() });
         run.info.scenario.blueprint.alerts = rules;
+        run.info.scenario.deployment_mut().rules = extras;
         let figure = judge(&Facts::of(&run), ">= 100 %".parse().unwrap()).figure;
         (figure.verdict, figure.measured, figure.note)
     }
@@ -311,6 +324,31 @@ mod tests {
         assert!(note.contains("after all"), "{note}");
         let (verdict, _, _) = judged(&[], &[(ERRORS, AlertForm::Documented, after)], watched(&[]));
         assert_eq!(verdict, Verdict::Fail, "a false alarm of the document's own rule");
+    }
+
+    #[test]
+    fn silence_without_data_is_no_pass() {
+        let without = |name: &str, extras| {
+            let missing = vec![name.to_owned()];
+            let end = Event::AlertsWatched { looks: 100, longest_gap_ms: 210.0, missing, troubles: vec![] };
+            let (verdict, _, note) = judged_with(&[], &[], end, extras);
+            (verdict, note)
+        };
+        let note = |name| (Verdict::Inconclusive, format!("Down had no data: no node has {name}"));
+        assert_eq!(without("up", RuleExtras::default()), note("up"));
+        let selector = r#"x{job="prod"}"#;
+        let recording = RecordingRule { record: "up".into(), expr: selector.into(), labels: Labels::new() };
+        let extras = RuleExtras { recordings: vec![recording], ..RuleExtras::default() };
+        assert_eq!(without(selector, extras), note(selector));
+    }
+
+    #[test]
+    fn without_a_list_any_alert_may_fire_but_not_before_the_fault() {
+        let fired = |after_ms| {
+            let extras = RuleExtras { any_may_fire: true, ..RuleExtras::default() };
+            judged_with(&[], &[(DOWN, AlertForm::Documented, fault_ms() + after_ms)], watched(&[]), extras).0
+        };
+        assert_eq!((fired(9e3), fired(-1e3)), (Verdict::Pass, Verdict::Fail));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
 use super::verdict_of;
-use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, Part, is_served, longest_outage_ms};
+use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, Part, Redundancy, is_served, longest_outage_ms};
 use vaultquake_model::{Bound, FaultKind, InvariantRow, NodeId, Outage, Route, Unit, Verdict};
 
 /// How often autopilot is queried.
@@ -158,7 +158,7 @@ fn repair(facts: &Facts, from_ms: f64) -> String {
 
 /// The time until every voter was healthy again, from the end of the last fault. After a permanent loss, from the
 /// start of the repair.
-pub fn recovery(facts: &Facts, bound: Bound) -> Measurement {
+pub fn recovery(facts: &Facts, redundancy: &Redundancy, bound: Bound) -> Measurement {
     if facts.disturbing_faults().next().is_none() {
         return Measurement::unknown("no fault was applied");
     }
@@ -166,17 +166,17 @@ pub fn recovery(facts: &Facts, bound: Bound) -> Measurement {
         return Measurement::unknown("a fault was not healed, so the cluster could not recover");
     };
     let until_ms = facts.watched_until_ms();
-    if facts.redundancy.first_heard_ms(over_ms, until_ms).is_none() {
+    if redundancy.first_heard_ms(over_ms, until_ms).is_none() {
         return Measurement::unknown("there is no data from autopilot after the last fault was over");
     }
-    match facts.redundancy.full_from(over_ms, until_ms) {
+    match redundancy.full_from(over_ms, until_ms) {
         Some(full_ms) => {
             let took_ms = full_ms - over_ms;
             // If redundancy was already full before, autopilot's next response about the term confirms it.
-            let unchanged = facts.redundancy.full_at(over_ms) == Some(true);
+            let unchanged = redundancy.full_at(over_ms) == Some(true);
             let resolution_ms = if unchanged { took_ms } else { AUTOPILOT_POLL_MS };
             let figure = Measurement::polled(&bound, took_ms / 1e3, resolution_ms / 1e3);
-            let note = [figure.note, repair(facts, over_ms)]
+            let note = [figure.note, repair(facts, over_ms), facts.describe_voters().unwrap_or_default()]
                 .into_iter()
                 .filter(|note| !note.is_empty())
                 .collect::<Vec<_>>()
@@ -186,16 +186,18 @@ pub fn recovery(facts: &Facts, bound: Bound) -> Measurement {
         None => {
             let watched_s = (until_ms - over_ms).max(0.0) / 1e3;
             let verdict = if bound.holds(watched_s) { Verdict::Inconclusive } else { Verdict::Fail };
-            let ended = format!("when monitoring ended, {watched_s:.1} s after the heal");
+            let last = if facts.run.info.scenario.changes_members() { "timeline" } else { "heal" };
+            let ended = format!("when monitoring ended, {watched_s:.1} s after the {last}");
             // Lost again without a fault, which is not the same as a recovery that takes too long.
-            let why = match facts.redundancy.first_full_ms(over_ms, until_ms) {
+            let why = match redundancy.first_full_ms(over_ms, until_ms) {
                 Some(full_ms) => format!(
-                    "every voter was healthy {:.1} s after the heal, but not {ended}",
+                    "every voter was healthy {:.1} s after the {last}, but not {ended}",
                     (full_ms - over_ms) / 1e3
                 ),
                 None => format!("not every voter was healthy {ended}"),
             };
             let why = facts.describe_removed_members().unwrap_or(why);
+            let why = facts.describe_voters().map_or(why.clone(), |voters| format!("{why}: {voters}"));
             Measurement { samples: 1, verdict, ..Measurement::unknown(why) }
         }
     }

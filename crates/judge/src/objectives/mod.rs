@@ -32,6 +32,7 @@ pub use availability::budget;
 pub use failover::LostWrites;
 pub use measurement::Measurement;
 pub(crate) use measurement::ms_in;
+pub(crate) use write_recovery::had_no_failover;
 
 use crate::facts::Facts;
 use measurement::Judged;
@@ -176,7 +177,12 @@ fn unless_disturbed(facts: &Facts, promise: &Promise, judged: Judged) -> Judged 
 
 /// How long it took until redundancy was full again. Fails if this took longer than the scenario allows.
 pub fn recovery(facts: &Facts) -> Measurement {
-    failover::recovery(facts, recovery_bound(facts))
+    failover::recovery(facts, &facts.redundancy, recovery_bound(facts))
+}
+
+/// The same without the voters that the scenario took down for good.
+pub(crate) fn recovery_of_running_nodes(facts: &Facts) -> Measurement {
+    failover::recovery(facts, &facts.settled, recovery_bound(facts))
 }
 
 /// The row of an objective that could not be judged.

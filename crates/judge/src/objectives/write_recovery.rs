@@ -11,6 +11,10 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
     let (mut parts, mut has_routes) = (Vec::new(), false);
     for failover in &facts.failovers {
+        if let Some(figure) = without_failover(facts, failover) {
+            parts.push((failover.fault.clone(), figure));
+            continue;
+        }
         let of_routes = facts.route_recoveries.iter().filter(|it| it.fault == failover.fault);
         let of_routes: Vec<_> =
             of_routes.filter(|it| route.map_or(it.differs, |route| *route == it.route)).collect();
@@ -31,6 +35,23 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     let mut judged = worst(&bound, parts, &none);
     judged.figure.samples = facts.failovers.len() as u64;
     judged
+}
+
+/// Without a quorum no node can take over. The time until writes work again is then the scenario's `heal_after`, and says
+/// nothing about the cluster. A restart ends by itself, so it is measured.
+fn without_failover(facts: &Facts, failover: &Failover) -> Option<Measurement> {
+    let fault = facts.faults.iter().rev().find(|fault| fault.id == failover.fault)?;
+    let lost = facts.lost_quorum(fault).filter(|_| fault.kind.heals_itself_after().is_none())?;
+    let then = failover.phases_ms.first_write.map_or("no write was acknowledged again".to_owned(), |ms| {
+        format!("writes worked again only after the heal, {:.1} s after the fault", ms / 1e3)
+    });
+    let why = format!("{lost}. No node could take over, and {then}");
+    Some(Measurement { samples: 1, verdict: Verdict::Fail, ..Measurement::unknown(why) })
+}
+
+/// Whether a fault left no node that could take over. No speed of the machine changes that.
+pub fn had_no_failover(facts: &Facts) -> bool {
+    facts.failovers.iter().any(|failover| without_failover(facts, failover).is_some())
 }
 
 /// The first acknowledged write through any surviving node, which the failover probe finds.

@@ -26,6 +26,8 @@ mod stand_ins;
 mod tests;
 #[cfg(test)]
 mod tests_of_causes;
+#[cfg(test)]
+mod tests_of_members;
 
 pub use chart_data::picture;
 

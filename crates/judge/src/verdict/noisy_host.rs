@@ -3,10 +3,10 @@
 use super::missed_shares::is_missed_without;
 use super::{excuse, excuse_the_server};
 use crate::facts::{Facts, needs_no_slowness};
-use crate::objectives::promises;
+use crate::objectives::{had_no_failover, promises};
 use vaultquake_model::{
-    Assertion, Criterion, Entry, ErrorKind, Event, InvariantRow, ObjectiveRow, Operation, Role, ServiceLevel,
-    Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
+    Assertion, Criterion, Entry, ErrorKind, Event, InvariantRow, ObjectiveId, ObjectiveRow, Operation, Role,
+    ServiceLevel, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
 };
 
 /// An election and the start of a node can go on for this long after a fault.
@@ -27,7 +27,10 @@ pub(super) fn excuse_for_busy_machine(
 ) {
     let Some(why) = facts.host_overload().map(|why| format!("missed, but {why}")) else { return };
     let promises = promises(facts);
-    for row in objectives.iter_mut().filter(|row| depends_on_host_speed(&row.id)) {
+    let is_certain_miss =
+        |id: &str| ObjectiveId::of(id) == Some(ObjectiveId::FailoverMttr) && had_no_failover(facts);
+    for row in objectives.iter_mut().filter(|row| depends_on_host_speed(&row.id) && !is_certain_miss(&row.id))
+    {
         let promise = promises.iter().find(|promise| promise.id == row.id);
         if promise.and_then(|promise| is_missed_without(facts, promise, |op| is_excused(facts, op)))
             != Some(true)

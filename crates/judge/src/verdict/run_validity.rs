@@ -111,10 +111,11 @@ fn faults(facts: &Facts) -> Vec<String> {
     let mut planned: BTreeMap<(FaultKind, String), usize> = BTreeMap::new();
     for step in &facts.run.info.scenario.timeline {
         // One request for each node, or one for all of them, as the run did it.
-        let mut done =
+        let done =
             facts.faults.iter().filter(|fault| fault.kind == step.fault && fault.target == step.target);
-        let one_by_one = step.target == Target::Each && done.all(|fault| fault.nodes.len() <= 1);
-        let nodes = if one_by_one { facts.nodes() } else { 1 };
+        let one_by_one = step.target == Target::Each && done.clone().all(|fault| fault.nodes.len() <= 1);
+        let running = done.map(|fault| facts.running_at(fault.requested_ms).len()).min();
+        let nodes = if one_by_one { running.unwrap_or(facts.nodes()) } else { 1 };
         *planned.entry((step.fault, step.target.to_string())).or_default() += usize::from(step.times) * nodes;
     }
     for ((kind, target), times) in planned {
@@ -154,12 +155,14 @@ fn surroundings(facts: &Facts) -> Vec<String> {
     // counts.
     let storms = facts.faults.iter().filter(|fault| fault.kind == FaultKind::Storm);
     let first_ms = storms.map(|fault| fault.requested_ms).fold(first_ms, f64::min);
-    match facts.redundancy.full_at(first_ms) {
+    match facts.settled.full_at(first_ms) {
         Some(true) => {}
         Some(false) => reasons.push("not every voter was healthy before the first fault".into()),
         None => reasons.push("it is not known whether the cluster was healthy before the first fault".into()),
     }
-    let recovery = objectives::recovery(facts);
+    let never_healed = facts.faults.iter().filter(|fault| fault.stays_down());
+    reasons.extend(never_healed.filter_map(|fault| facts.lost_quorum(fault)));
+    let recovery = objectives::recovery_of_running_nodes(facts);
     if recovery.verdict != Verdict::Pass && facts.last_fault_over_ms().is_some() {
         let within = facts.run.info.scenario.recovery.within;
         reasons.push(match recovery.measured {

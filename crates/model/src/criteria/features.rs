@@ -93,7 +93,11 @@ pub(super) fn changes_leader(step: &Step, nodes: Option<usize>) -> bool {
         }
         _ => false,
     };
-    hits_nodes(step) && hits_it && !keeps_quorums && !step.fault.is_degradation()
+    hits_nodes(step)
+        && hits_it
+        && !keeps_quorums
+        && !step.fault.is_degradation()
+        && !step.fault.is_of_members()
 }
 
 /// Whether the fault leaves some nodes without a majority, and the others with one.
@@ -106,7 +110,8 @@ pub(super) fn divides(step: &Step) -> bool {
 }
 
 pub(super) fn takes_the_leader_away(step: &Step) -> bool {
-    if !hits_nodes(step) || step.fault.is_degradation() || step.target.is_of_followers() {
+    let takes_none_down = step.fault.is_degradation() || step.fault.is_of_members();
+    if !hits_nodes(step) || takes_none_down || step.target.is_of_followers() {
         return false;
     }
     let of_links = step.link.as_ref().map(|link| &link.shape);

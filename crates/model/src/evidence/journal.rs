@@ -518,7 +518,7 @@ pub enum Event {
         state: AlertState,
         previous_ms: f64,
     },
-    /// The alerts are no longer watched. `missing` lists metrics in the rules that no node ever exported.
+    /// The alerts are no longer watched. `missing` lists metrics and selectors of the rules without any series.
     /// `troubles` lists problems with the rules or with querying Prometheus.
     AlertsWatched {
         looks: u64,
@@ -549,4 +549,14 @@ pub enum Event {
     },
     /// The requests of audit logs are ready to be sent.
     TrafficPrepared(Box<crate::TrafficShare>),
+    /// The nodes of this fault stay down for good, as the scenario says.
+    LeftDown {
+        fault: String,
+    },
+    /// The voters as autopilot reports them; written when they change, in runs with nodes that stay down or join.
+    Voters {
+        healthy: Vec<NodeId>,
+        unhealthy: Vec<NodeId>,
+        failure_tolerance: u8,
+    },
 }

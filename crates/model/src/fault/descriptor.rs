@@ -36,6 +36,8 @@ pub enum Effect {
     Keys,
     /// The load goes on undisturbed.
     Unnoticed,
+    /// It adds a member or removes one, and takes no node down.
+    Members,
 }
 
 /// How the fault ends.
@@ -45,6 +47,8 @@ pub enum End {
     OneShot,
     /// A scenario must say after which time it is healed.
     Healed,
+    /// A scenario says after which time it is healed, or its nodes stay down.
+    HealedOrNever,
     /// It is healed after this time, unless a scenario sets another one.
     Itself(Span),
 }

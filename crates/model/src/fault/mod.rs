@@ -9,6 +9,7 @@ mod descriptor;
 mod host;
 pub(crate) mod link;
 pub(crate) mod link_fault;
+mod members;
 mod network;
 mod processes;
 pub(crate) mod resource_fault;
@@ -35,7 +36,9 @@ macro_rules! kinds {
         }
 
         impl FaultKind {
-            pub const ALL: [FaultKind; [$(stringify!($kind)),*].len()] = [$(FaultKind::$kind,)*];
+            pub const VARIANTS: [FaultKind; [$(stringify!($kind)),*].len()] = [$(FaultKind::$kind,)*];
+            #[deprecated = "use `VARIANTS`; this list keeps its length, and so lacks newer faults"]
+            pub const ALL: [FaultKind; 35] = *Self::VARIANTS.first_chunk().unwrap();
 
             fn descriptor(self) -> &'static Descriptor {
                 match self {
@@ -83,6 +86,8 @@ kinds! {
     Evict => host::EVICT,
     Drain => host::DRAIN,
     LoseHost => host::LOSE_HOST,
+    Join => members::JOIN,
+    RemovePeer => members::REMOVE_PEER,
 }
 
 impl FaultKind {
@@ -123,8 +128,18 @@ impl FaultKind {
     pub fn heals_itself_after(self) -> Option<Span> {
         match self.descriptor().end {
             End::Itself(after) => Some(after),
-            End::OneShot | End::Healed => None,
+            End::OneShot | End::Healed | End::HealedOrNever => None,
         }
+    }
+
+    /// Whether its nodes stay down for good if the step has no `heal_after`.
+    pub fn may_stay_down(self) -> bool {
+        self.descriptor().end == End::HealedOrNever
+    }
+
+    /// Whether it adds a member to the cluster or removes one, and takes no node down.
+    pub fn is_of_members(self) -> bool {
+        self.descriptor().effect == Effect::Members
     }
 
     /// Whether no service has to recover from the fault, because the load goes on undisturbed.
@@ -190,7 +205,7 @@ mod tests {
     /// Saved runs contain the name of the variant, and scenario files that of the descriptor.
     #[test]
     fn each_kind_has_its_own_descriptor() {
-        for kind in FaultKind::ALL {
+        for kind in FaultKind::VARIANTS {
             assert_eq!(serde_json::to_value(kind).unwrap(), kind.name());
             assert_eq!(kind.example().split(':').next(), Some(kind.name()));
         }

@@ -10,7 +10,8 @@ const DOWN: Span = Span::from_secs(1);
 pub static KILL: Descriptor = Descriptor {
     name: "kill",
     description: "\
-        Kills the node with SIGKILL. Healed by starting and unsealing it. Other targets are `database` \
+        Kills the node with SIGKILL. Healed by starting and unsealing it; without `heal_after` it stays \
+        down for good. Other targets are `database` \
         (the database next to the cluster), `kms` (the service that keeps the key of the seal), \
         `collector` (the receiver of audit entries: it closes its connections and refuses new ones) and \
         `storage` (PostgreSQL or Consul).",
@@ -18,20 +19,21 @@ pub static KILL: Descriptor = Descriptor {
     done: "killed",
     targets: &allowed_targets::KILLED,
     effect: Effect::Restarts,
-    end: End::Healed,
+    end: End::HealedOrNever,
     options: &[],
 };
 
 pub static STOP: Descriptor = Descriptor {
     name: "stop",
     description: "\
-        Stops the node with SIGTERM. Healed by starting and unsealing it. `database` is the database \
+        Stops the node with SIGTERM. Healed by starting and unsealing it; without `heal_after` it stays \
+        down for good. `database` is the database \
         next to the cluster, and `storage` is PostgreSQL or Consul.",
     example: "stop: leader",
     done: "stopped",
     targets: &allowed_targets::STOPPED,
     effect: Effect::Restarts,
-    end: End::Healed,
+    end: End::HealedOrNever,
     options: &[],
 };
 

@@ -37,6 +37,8 @@ pub enum Target {
     Logins,
     /// The server that keeps the cluster's data, where that is not Raft.
     Storage,
+    /// For `remove-peer`: the nodes that stay down for good.
+    Dead,
 }
 
 /// Stands between several targets. No name of a node contains it.
@@ -117,6 +119,7 @@ impl fmt::Display for Target {
             Target::Majority => "majority",
             Target::Minority => "minority",
             Target::Named => "named",
+            Target::Dead => "dead",
             Target::Credential(credential) => credential.name(),
             Target::Database => "database",
             Target::Kms => "kms",
@@ -143,6 +146,7 @@ impl From<&str> for Target {
             "majority" => Target::Majority,
             "minority" => Target::Minority,
             "named" => Target::Named,
+            "dead" => Target::Dead,
             "database" => Target::Database,
             "kms" => Target::Kms,
             "collector" => Target::Collector,

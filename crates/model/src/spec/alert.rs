@@ -120,29 +120,13 @@ pub struct AlertRow {
     pub resolved_ms: Option<f64>,
     /// The instance of the first alert that fired, such as `n2`; empty where the expression has none.
     pub instance: String,
-    /// Metrics of the expression that no node exported during the run.
+    /// Metrics of the expression that no node exported during the run, and selectors whose labels matched no series.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_metrics: Vec<String>,
 }
 
-/// The expression with every window, such as `[5m]`, scaled. No window becomes shorter than `shortest`.
-///
-/// # Errors
-/// A window is not a duration.
-pub fn scaled_expression(expr: &str, scale: f64, shortest: Span) -> Result<String, String> {
-    let mut scaled = String::new();
-    let mut rest = expr;
-    while let Some((before, after)) = rest.split_once('[') {
-        let (window, after) = after.split_once(']').ok_or("a `[` is never closed")?;
-        let window: Span = window.trim().parse().map_err(|_| format!("`[{window}]` is not a duration"))?;
-        let window = Span(window.0.mul_f64(scale).max(shortest.0));
-        scaled += &format!("{before}[{window}]");
-        rest = after;
-    }
-    Ok(scaled + rest)
-}
-
 /// The server's metrics in an expression.
+#[deprecated = "it finds only names that begin with `vault_`; read `AlertRow::missing_metrics`"]
 pub fn metrics_of(expr: &str) -> Vec<String> {
     let mut names: Vec<String> = expr
         .split(|c: char| !c.is_ascii_alphanumeric() && c != '_' && c != ':')
@@ -152,20 +136,4 @@ pub fn metrics_of(expr: &str) -> Vec<String> {
     names.sort();
     names.dedup();
     names
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn windows_are_scaled_and_metrics_are_found() {
-        let scaled = |expr| scaled_expression(expr, 0.1, Span::from_secs(4));
-        assert_eq!(scaled("rate(a[5m]) > 0").unwrap(), "rate(a[30s]) > 0");
-        assert_eq!(scaled("max(a[1m]) > min(b[10s])").unwrap(), "max(a[6s]) > min(b[4s])");
-        assert_eq!(scaled("up{job=\"vault\"} == 0").unwrap(), "up{job=\"vault\"} == 0");
-        assert!(scaled("rate(a[soon])").is_err() && scaled("rate(a[5m").is_err());
-        let expr = "rate(vault_a[5m]) > vault_b{quantile=\"0.99\"} or vault_a == up";
-        assert_eq!(metrics_of(expr), ["vault_a", "vault_b"]);
-    }
 }

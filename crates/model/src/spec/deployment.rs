@@ -4,7 +4,7 @@
 //! build `ServerTuning` from its default, so it carries this struct. It is stored in `run.json` and must hold no secret.
 //! A field that serde skips must be added to `driver::rehearse::whole_scenario`, or it would not reach the sandbox.
 
-use crate::Storage;
+use crate::{Membership, RuleExtras, Storage};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -31,6 +31,10 @@ pub struct Deployment {
     /// Audit logs whose requests are sent beside the scenario's load.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic: Option<crate::TrafficSource>,
+    #[serde(skip_serializing_if = "Membership::is_empty")]
+    pub membership: Membership,
+    #[serde(skip_serializing_if = "RuleExtras::is_empty")]
+    pub rules: RuleExtras,
 }
 
 impl Deployment {

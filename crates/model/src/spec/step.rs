@@ -11,7 +11,7 @@ pub struct Step {
     pub jitter: Span,
     pub fault: FaultKind,
     pub target: Target,
-    /// `None` for one-shot faults.
+    /// `None` for one-shot faults, and for nodes that stay down.
     pub heal_after: Option<Span>,
     /// How many times the step happens (at least 1), `every` apart.
     pub times: u16,
@@ -40,7 +40,7 @@ pub struct Step {
 impl Step {
     /// Whether nodes end, and are started and unsealed again.
     pub fn restarts_nodes(&self) -> bool {
-        self.fault.restarts_nodes() && !self.target.is_external_service()
+        self.fault.restarts_nodes() && !self.target.is_external_service() && self.heal_after.is_some()
     }
 }
 

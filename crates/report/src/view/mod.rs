@@ -9,7 +9,9 @@ use crate::violations::{headline, kinds};
 use crate::{actions, alerts, labels, network, number_format, summary_sentence, upgrade_steps};
 use charts::{BudgetView, Chart, FailoverView, Ramp, Titled};
 use serde::Serialize;
-use vaultquake_model::{ChartData, ErrorCount, FaultRow, InvariantRow, LoadRow, Outcome, RunResult};
+use vaultquake_model::{
+    ChartData, ErrorCount, FaultKind, FaultRow, InvariantRow, LoadRow, Outcome, RunResult,
+};
 
 /// Longer lists are cut. `result.json` has all rows.
 const ROWS_MAX: usize = 200;
@@ -110,7 +112,8 @@ struct ViolationView {
 }
 
 pub fn view(result: &RunResult, picture: &ChartData) -> View {
-    let nodes = (!picture.lanes.is_empty()).then_some(picture.lanes.len());
+    let joins = result.faults.iter().filter(|fault| fault.kind == FaultKind::Join).count();
+    let nodes = (!picture.lanes.is_empty()).then_some(picture.lanes.len().saturating_sub(joins));
     let mut sources: Vec<String> = result.objectives.iter().map(|row| row.source.clone()).collect();
     sources.sort();
     sources.dedup();

@@ -24,7 +24,10 @@ impl ActionContext {
 
     async fn all_of(&self, whom: &NodeSelector) -> Vec<usize> {
         match whom {
-            NodeSelector::Each => (0..self.context.cluster.nodes().len()).collect(),
+            NodeSelector::Each => {
+                let view = &self.context.view;
+                view.running().iter().filter_map(|node| view.index_of(node)).collect()
+            }
             one => self.find(one).await.into_iter().collect(),
         }
     }

@@ -106,7 +106,7 @@ impl NodeFault for RotateKeyring {
         let at_ms = context.journal.now_ms();
         let operator = context.client(node)?.with_token(&context.access.root_token);
         unless_refused(operator.call(Method::PUT, "sys/rotate", None).await?, node, "sys/rotate")?;
-        let nodes = context.cluster.nodes();
+        let nodes = context.running_nodes();
         let heard = nodes.iter().map(|other| async {
             let what = format!("{} has a newer encryption key", other.id);
             wait_until(&what, HEARD_WITHIN, EVERY, || async {
@@ -146,7 +146,7 @@ impl NodeFault for RevokeRoot {
                 "the run has no other operator token, so it needs the root token".into(),
             ));
         }
-        let nodes = context.cluster.nodes();
+        let nodes = context.running_nodes();
         let with_root = nodes.iter().map(|node| Ok((&node.id, context.client(&node.id)?.with_token(root))));
         let with_root = with_root.collect::<Result<Vec<(&NodeId, Client)>, FaultError>>()?;
         for (node, client) in &with_root {

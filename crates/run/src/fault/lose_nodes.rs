@@ -146,7 +146,10 @@ async fn recover(context: &FaultContext, left: &[&Node]) -> Result<String, Fault
 }
 
 /// The node among `nodes` that leads, as observed from now on.
-async fn leader_among<'n>(context: &FaultContext, nodes: &[&'n Node]) -> Result<&'n Node, FaultError> {
+pub(super) async fn leader_among<'n>(
+    context: &FaultContext,
+    nodes: &[&'n Node],
+) -> Result<&'n Node, FaultError> {
     let leader = wait_until("a surviving node leads", LEADS_WITHIN, EVERY, || {
         let leads = |node: &&&Node| {
             let index = context.view.index_of(&node.id);
@@ -166,7 +169,7 @@ async fn peers(operator: &Client) -> Result<Vec<String>, String> {
     Ok(ids.map(str::to_owned).collect())
 }
 
-async fn remove_peer(operator: &Client, node: &NodeId) -> Result<String, FaultError> {
+pub(super) async fn remove_peer(operator: &Client, node: &NodeId) -> Result<String, FaultError> {
     let began = Instant::now();
     let what = format!("{node} is no longer a member of the cluster");
     wait_until(&what, REMOVED_WITHIN, ASK_EVERY, || async {
@@ -199,13 +202,7 @@ async fn replace(
             "{id} should start with an empty store, but is already initialised"
         )));
     }
-    let ca_text = match context.cluster.ca_file() {
-        None => None,
-        Some(path) => Some(
-            std::fs::read_to_string(path)
-                .map_err(|error| FaultError::Failed(format!("cannot read {}: {error}", path.display())))?,
-        ),
-    };
+    let ca_text = ca_text(context)?;
     let (_, asked, voter) =
         join(node, &leader.endpoint.url, ca_text.as_deref(), &context.access, operator).await?;
     let joined_ms = (voter - asked).as_millis();
@@ -214,6 +211,13 @@ async fn replace(
     Ok(format!(
         "{id}: {started} with an empty store; a voter {joined_ms} ms after its request to join; {serves} ({took_ms} ms in total)"
     ))
+}
+
+/// The CA by which a joining node verifies the leader.
+pub(super) fn ca_text(context: &FaultContext) -> Result<Option<String>, FaultError> {
+    let Some(path) = context.cluster.ca_file() else { return Ok(None) };
+    let text = std::fs::read_to_string(path);
+    text.map(Some).map_err(|error| FaultError::Failed(format!("cannot read {}: {error}", path.display())))
 }
 
 impl FaultContext {

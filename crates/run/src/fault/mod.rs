@@ -49,6 +49,7 @@ mod kms;
 mod lease_storm;
 mod link_evidence;
 mod lose_nodes;
+mod members;
 mod network;
 mod pause;
 mod per_node;
@@ -254,6 +255,8 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
             Box::new(disturbed_kms(step))
         }
         FaultKind::Kill => Box::new(PerNode(kill::Kill)),
+        FaultKind::Join => Box::new(PerNode(members::Join)),
+        FaultKind::RemovePeer => Box::new(PerNode(members::RemovePeer)),
         FaultKind::Lose => Box::new(lose_nodes::Lose),
         FaultKind::Stop => Box::new(PerNode(stop::Stop)),
         FaultKind::Pause => Box::new(PerNode(pause::Pause)),

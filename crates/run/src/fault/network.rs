@@ -44,7 +44,7 @@ impl JointFault for Link {
             _ => return untouched("this cluster has no network that could be disturbed".into()),
         };
         let network = Network { context, id, links, between: fault.between };
-        let all = context.view.ids();
+        let all = &context.view.running();
         let map = fault.map(all, nodes);
         if map.0.is_empty() {
             return untouched(format!("there is no link to disturb among {} nodes", all.len()));
@@ -222,7 +222,7 @@ impl Network<'_> {
     }
 
     async fn probe(&self) -> Result<Sightings, ClusterError> {
-        let ways = ways(self.context.view.ids());
+        let ways = ways(&self.context.view.running());
         let probes = ways.iter().map(|(from, to)| self.links.probe(from, to));
         let seen: Result<Vec<_>, _> = join_all(probes).await.into_iter().collect();
         Ok(ways.into_iter().zip(seen?).collect())

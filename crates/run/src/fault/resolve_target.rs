@@ -2,7 +2,7 @@
 
 use rand::RngExt;
 use rand::rngs::StdRng;
-use vaultquake_cluster::backend::ClusterView;
+use vaultquake_cluster::backend::{ClusterView, Presence};
 use vaultquake_model::{NodeId, Target};
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -13,14 +13,15 @@ pub enum TargetError {
     NoNode(NodeId),
     #[error("the cluster has too few followers for this fault")]
     TooFewFollowers,
+    #[error("no node is dead")]
+    NoDeadNode,
 }
 
 /// The nodes to hit together. `Each` gives all of them, followers first and the leader last.
 pub fn resolve(target: &Target, view: &ClusterView, rng: &mut StdRng) -> Result<Vec<NodeId>, TargetError> {
-    let ids = view.ids();
+    let ids = view.running();
     let leader = || view.leader().ok_or(TargetError::NoLeader);
-    let without =
-        |index: usize| ids.iter().enumerate().filter(move |(i, _)| *i != index).map(|(_, id)| id.clone());
+    let without = |index: usize| ids.iter().filter(move |id| *id != view.id(index)).cloned();
     Ok(match target {
         Target::Leader => vec![view.id(leader()?).clone()],
         Target::Follower => {
@@ -34,7 +35,15 @@ pub fn resolve(target: &Target, view: &ClusterView, rng: &mut StdRng) -> Result<
             let leader = leader()?;
             without(leader).chain([view.id(leader).clone()]).collect()
         }
-        Target::All => ids.to_vec(),
+        Target::All => ids.clone(),
+        Target::Dead => {
+            let gone = [Presence::Dead, Presence::Removed].map(|presence| view.those(presence, view.ids()));
+            let gone: Vec<_> = gone.into_iter().flatten().cloned().collect();
+            if gone.is_empty() {
+                return Err(TargetError::NoDeadNode);
+            }
+            gone
+        }
         Target::Majority => {
             let leader = leader()?;
             [view.id(leader).clone()].into_iter().chain(without(leader)).take(ids.len() / 2 + 1).collect()
@@ -64,7 +73,8 @@ pub fn resolve(target: &Target, view: &ClusterView, rng: &mut StdRng) -> Result<
 fn several(targets: &[Target], view: &ClusterView, rng: &mut StdRng) -> Result<Vec<NodeId>, TargetError> {
     // Asked only once, because another node may lead a moment later.
     let leader = view.leader().map(|index| view.id(index));
-    let mut followers: Vec<&NodeId> = view.ids().iter().filter(|id| Some(*id) != leader).collect();
+    let mut followers: Vec<&NodeId> =
+        view.those(Presence::Running, view.ids()).filter(|id| Some(*id) != leader).collect();
     let mut hit = Vec::new();
     for target in targets {
         hit.push(match target {
@@ -117,6 +127,18 @@ mod tests {
         let too_many = names(&Target::from("follower+follower+follower"), &view);
         assert_eq!(too_many, Err(TargetError::TooFewFollowers));
         assert_eq!(names(&Target::from("n1+n9"), &view), Err(TargetError::NoNode(NodeId::new("n9"))));
+    }
+
+    #[test]
+    fn roles_mean_only_nodes_that_run() {
+        let view = ClusterView::new(["n1", "n2", "n3", "n4"].map(NodeId::new).to_vec());
+        view.saw(1, Role::Active);
+        assert_eq!(names(&Target::Dead, &view), Err(TargetError::NoDeadNode));
+        view.set_presence(0, Presence::Dead);
+        view.set_presence(3, Presence::Spare);
+        assert_eq!(names(&Target::Each, &view).unwrap(), ["n3", "n2"]);
+        assert_eq!(names(&Target::from("follower+leader"), &view).unwrap(), ["n3", "n2"]);
+        assert_eq!(names(&Target::Dead, &view).unwrap(), ["n1"]);
     }
 
     #[test]

@@ -1,16 +1,39 @@
 //! Asks Prometheus which alerts are pending or firing, and writes the changes to the journal.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-use vaultquake_cluster::services::{ActiveAlert, Prometheus, RulesSeen, SCRAPE_EVERY};
+use vaultquake_cluster::backend::{ClusterView, Presence};
+use vaultquake_cluster::services::{ActiveAlert, Prometheus, PrometheusError, RulesSeen, SCRAPE_EVERY};
 use vaultquake_model::record::Journal;
-use vaultquake_model::{AlertForm, AlertState, Event, LoadedRule, metrics_of};
+use vaultquake_model::{AlertForm, AlertState, Event, LoadedRule, RuleExtras, Selector};
 
 const EVERY: Duration = Duration::from_millis(200);
 /// The maximum number of different problems. A repeated one is reported once.
 const TROUBLES_MAX: usize = 10;
+
+/// The name and the API address of a node.
+type ScrapeTarget = (String, String);
+/// Nodes with their indices in the view.
+type LaterTargets = Vec<(usize, ScrapeTarget)>;
+
+/// Where series come from, beside the nodes that Prometheus started with.
+#[derive(Default)]
+pub(crate) struct AlertSources {
+    pub extras: RuleExtras,
+    /// The nodes that are scraped once they have joined.
+    pub later: Option<(Arc<ClusterView>, LaterTargets)>,
+}
+
+impl AlertSources {
+    fn joined(&self) -> Vec<ScrapeTarget> {
+        let Some((view, later)) = &self.later else { return Vec::new() };
+        let has_joined = |index| !matches!(view.presence(index), Presence::Spare | Presence::Joining);
+        later.iter().filter(|(index, _)| has_joined(*index)).map(|(_, target)| target.clone()).collect()
+    }
+}
 
 /// Polls until it is ended.
 pub struct AlertObserver {
@@ -20,9 +43,19 @@ pub struct AlertObserver {
 
 impl AlertObserver {
     pub fn start(prometheus: Prometheus, rules: Vec<LoadedRule>, scale: f64, journal: Journal) -> Self {
+        Self::start_with(prometheus, rules, AlertSources::default(), scale, journal)
+    }
+
+    pub(crate) fn start_with(
+        prometheus: Prometheus,
+        rules: Vec<LoadedRule>,
+        sources: AlertSources,
+        scale: f64,
+        journal: Journal,
+    ) -> Self {
         journal.write(Event::AlertRules { scale, scrape_ms: SCRAPE_EVERY.as_ms(), rules: rules.clone() });
         let (stop, stopped) = oneshot::channel();
-        Self { stop, task: tokio::spawn(watch(prometheus, rules, journal, stopped)) }
+        Self { stop, task: tokio::spawn(watch(prometheus, rules, sources, journal, stopped)) }
     }
 
     /// When this returns, the result of the last request is in the journal.
@@ -40,6 +73,7 @@ type Active = BTreeMap<(String, AlertForm, String), AlertState>;
 async fn watch(
     prometheus: Prometheus,
     rules: Vec<LoadedRule>,
+    sources: AlertSources,
     journal: Journal,
     mut stopped: oneshot::Receiver<()>,
 ) {
@@ -52,7 +86,15 @@ async fn watch(
             troubles.insert(trouble);
         }
     };
+    let mut scraped = Vec::new();
     loop {
+        let joined = sources.joined();
+        if joined != scraped {
+            if let Err(error) = prometheus.also_scrape(&joined, &sources.extras.target_labels) {
+                tell(error.to_string(), &mut troubles);
+            }
+            scraped = joined;
+        }
         let asked_ms = journal.now_ms();
         match prometheus.rules().await {
             Ok(RulesSeen { active: now, broken }) => {
@@ -71,13 +113,10 @@ async fn watch(
         }
     }
     longest_gap_ms = longest_gap_ms.max(journal.now_ms() - seen_ms);
-    let missing = match prometheus.metrics().await {
-        Ok(there) => missing(&rules, &there),
-        Err(error) => {
-            tell(error.to_string(), &mut troubles);
-            Vec::new()
-        }
-    };
+    let missing = missing(&prometheus, &rules, &sources.extras).await.unwrap_or_else(|error| {
+        tell(error.to_string(), &mut troubles);
+        Vec::new()
+    });
     let troubles = troubles.into_iter().collect();
     journal.write(Event::AlertsWatched { looks, longest_gap_ms, missing, troubles });
 }
@@ -112,9 +151,22 @@ fn changes(before: &Active, now: &Active, previous_ms: f64) -> Vec<Event> {
         .collect()
 }
 
-fn missing(rules: &[LoadedRule], there: &[String]) -> Vec<String> {
-    let named: BTreeSet<String> = rules.iter().flat_map(|rule| metrics_of(&rule.expr)).collect();
-    named.into_iter().filter(|name| !there.contains(name)).collect()
+/// The metrics of the rules that never had a series, and the selectors that match none of their metric's series.
+async fn missing(
+    prometheus: &Prometheus,
+    rules: &[LoadedRule],
+    extras: &RuleExtras,
+) -> Result<Vec<String>, PrometheusError> {
+    let there = prometheus.metrics().await?;
+    let mut missing = BTreeSet::new();
+    for Selector { metric, text } in rules.iter().flat_map(|rule| extras.selectors_behind(&rule.expr)) {
+        if !metric.is_empty() && !there.contains(&metric) {
+            missing.extend((!extras.is_derived(&metric)).then_some(metric));
+        } else if text != metric && !metric.starts_with("ALERTS") && !prometheus.has_series(&text).await? {
+            missing.insert(text);
+        }
+    }
+    Ok(missing.into_iter().collect())
 }
 
 #[cfg(test)]

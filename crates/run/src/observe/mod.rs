@@ -40,6 +40,7 @@ mod tls_versions;
 
 pub use agreement::{Configuration, Listed, compare_nodes};
 pub use alerts::AlertObserver;
+pub(crate) use alerts::AlertSources;
 pub use approle_token::look_up_token;
 pub use certificates::{note_authority, note_certificates};
 pub use database_roles::wait_for_no_roles;
@@ -55,7 +56,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use vaultquake_client::LoadClient;
-use vaultquake_cluster::backend::{Cluster, ClusterView, HealthSource, ParallelRuns};
+use vaultquake_cluster::backend::{Cluster, ClusterView, HealthSource, ParallelRuns, Presence};
 use vaultquake_cluster::bootstrap::NodeHealth;
 use vaultquake_cluster::services::Database;
 use vaultquake_load::DedicatedRuntime;
@@ -88,9 +89,10 @@ impl Observers {
             // The observers have their own connections, so that the load's queues do not delay them.
             let wire = || LoadClient::taking_ended(&node.endpoint);
             let roles = roles::watch(index, node.id.clone(), wire()?, view.clone(), journal.clone());
-            tasks.spawn_on(roles, asking.handle());
+            tasks.spawn_on(after(&[Presence::Spare], index, view.clone(), roles), asking.handle());
             let health = health::watch(index, node.id.clone(), wire()?, view.clone(), journal.clone());
-            tasks.spawn_on(health, asking.handle());
+            let not_there = &[Presence::Spare, Presence::Joining];
+            tasks.spawn_on(after(not_there, index, view.clone(), health), asking.handle());
             wires.push(wire()?.waiting_for_quotas());
         }
         tasks.spawn(exits::watch(cluster.clone(), view.clone(), journal.clone()));
@@ -120,6 +122,14 @@ impl Observers {
         self.tasks.abort_all();
         tell_of_panics(&mut self.tasks, &self.journal).await;
     }
+}
+
+/// Begins to watch a node when its presence is none of these any more.
+async fn after(early: &[Presence], index: usize, view: Arc<ClusterView>, watch: impl Future<Output = ()>) {
+    while early.contains(&view.presence(index)) {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    watch.await;
 }
 
 /// Waits for the tasks and reports those that failed, because their observations are missing.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::{MissedTickBehavior, interval};
 use vaultquake_client::LoadClient;
-use vaultquake_cluster::backend::ClusterView;
+use vaultquake_cluster::backend::{ClusterView, Presence};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, NodeId};
 
@@ -33,6 +33,17 @@ struct State {
 struct Server {
     last_term: u64,
     healthy: bool,
+}
+
+impl State {
+    /// `None` from an autopilot that has only just started.
+    fn voters(&self) -> Option<Event> {
+        self.servers.get(&self.leader)?;
+        let voters: BTreeSet<_> = self.voters.iter().map(NodeId::new).collect();
+        let is_healthy = |id: &NodeId| self.servers.get(id.as_str()).is_some_and(|server| server.healthy);
+        let (healthy, unhealthy) = voters.into_iter().partition(is_healthy);
+        Some(Event::Voters { healthy, unhealthy, failure_tolerance: self.failure_tolerance })
+    }
 }
 
 /// The members that autopilot has reported in this run.
@@ -78,6 +89,7 @@ pub async fn watch(wires: Vec<LoadClient>, view: Arc<ClusterView>, token: String
     let mut ticks = interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut last_redundancy = None;
+    let mut last_voters = None;
     let mut members = Members::default();
     let mut term_due = Instant::now();
     loop {
@@ -93,7 +105,17 @@ pub async fn watch(wires: Vec<LoadClient>, view: Arc<ClusterView>, token: String
         };
         let Ok(Body { data }) = serde_json::from_slice(&response.body) else { continue };
         for (node, is_member) in members.update(&data) {
-            journal.write(Event::Membership { node: NodeId(node), is_member });
+            let node = NodeId(node);
+            if let Some(dead) = view.index_of(&node).filter(|index| view.presence(*index) == Presence::Dead) {
+                view.set_presence(dead, Presence::Removed);
+            }
+            journal.write(Event::Membership { node, is_member });
+        }
+        if view.has_other_members()
+            && let Some(voters) = data.voters()
+            && last_voters.replace(voters.clone()).as_ref() != Some(&voters)
+        {
+            journal.write(voters);
         }
         let redundancy = members.redundancy(&data);
         if last_redundancy.replace(redundancy) != Some(redundancy) {

@@ -1,12 +1,14 @@
-//! Starts a Prometheus with the blueprint's alerts for the cluster, if the scenario expects alerts.
+//! Starts a Prometheus with the scenario's rules for the cluster, if the scenario expects alerts.
 
 use super::{RunError, RunRequest, Testbed};
-use crate::observe::AlertObserver;
+use crate::observe::{AlertObserver, AlertSources};
 use std::path::{Path, absolute};
+use std::sync::Arc;
+use vaultquake_cluster::backend::ClusterView;
 use vaultquake_cluster::backend::attach::connection_remarks;
 use vaultquake_cluster::services::{Prometheus, SCRAPE_EVERY, Watched};
 use vaultquake_model::record::{Journal, RunFolder};
-use vaultquake_model::{AlertRule, LoadedRule, Span, scaled_expression};
+use vaultquake_model::{AlertRule, LoadedRule, RuleExtras, Span, scaled_expression};
 
 /// The minimum window of an expression, because a rate needs several samples.
 const WINDOW_MIN: Span = Span(SCRAPE_EVERY.0.saturating_mul(4));
@@ -14,6 +16,7 @@ const WINDOW_MIN: Span = Span(SCRAPE_EVERY.0.saturating_mul(4));
 pub(super) async fn watch(
     request: &RunRequest,
     testbed: &Testbed,
+    view: &Arc<ClusterView>,
     folder: &RunFolder,
     token: &str,
     journal: &Journal,
@@ -24,7 +27,9 @@ pub(super) async fn watch(
     let program = request.prometheus.as_deref().ok_or_else(none)?;
     let rules = scenario.blueprint.alerts.iter().map(|rule| loaded(rule, expected.scale));
     let rules: Vec<_> = rules.collect::<Result<Vec<_>, _>>()?.concat();
+    let extras = scaled(&scenario.deployment().rules, expected.scale)?;
     let nodes = testbed.cluster.nodes().iter();
+    let nodes: Vec<_> = nodes.map(|node| (node.id.as_str().to_owned(), node.endpoint.url.clone())).collect();
     if let Some(remark) = connection_remarks(testbed.cluster.nodes()).first() {
         return Err(RunError::SetUp(format!(
             "alerts are not supported here, because Prometheus connects directly and verifies certificates: {remark}"
@@ -32,16 +37,30 @@ pub(super) async fn watch(
     }
     let (ca_file, client) = testbed.trust();
     let watched = Watched {
-        nodes: nodes.map(|node| (node.id.as_str().to_owned(), node.endpoint.url.clone())).collect(),
+        nodes: nodes[..nodes.len() - scenario.joining_nodes()].to_vec(),
         ca_file: ca_file.as_deref(),
         client: client.as_ref().map(|(certificate, key)| (certificate.as_path(), key.as_path())),
         token: (!scenario.server.open_metrics).then_some(token),
         rules: &rules,
     };
     let private = absolute(folder.private()).map_err(|error| RunError::SetUp(error.to_string()))?;
-    let started = Prometheus::start(program, Path::new(&private), &watched).await;
+    let started = Prometheus::start_with(program, Path::new(&private), &watched, &extras).await;
     let prometheus = started.map_err(|error| RunError::SetUp(error.to_string()))?;
-    Ok(Some(AlertObserver::start(prometheus, rules, expected.scale, journal.clone())))
+    let later = nodes.into_iter().enumerate().skip(watched.nodes.len());
+    let sources = AlertSources { extras, later: Some((view.clone(), later.collect())) };
+    Ok(Some(AlertObserver::start_with(prometheus, rules, sources, expected.scale, journal.clone())))
+}
+
+fn scaled(extras: &RuleExtras, scale: f64) -> Result<RuleExtras, RunError> {
+    let mut extras = extras.clone();
+    for rule in &mut extras.recordings {
+        rule.expr = scaled_expression(&rule.expr, scale, WINDOW_MIN)
+            .map_err(|why| RunError::SetUp(format!("recording rule {}: {why}", rule.record)))?;
+    }
+    for span in extras.options.values_mut().filter_map(|options| options.keep_firing_for.as_mut()) {
+        *span = Span(span.0.mul_f64(scale));
+    }
+    Ok(extras)
 }
 
 /// Each form of a rule, with scaled times.

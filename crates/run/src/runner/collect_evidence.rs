@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::LoadClient;
-use vaultquake_cluster::backend::{Cluster, ClusterView, Node};
+use vaultquake_cluster::backend::{Cluster, ClusterView, Node, Presence};
 use vaultquake_load::{DatabasePlan, LoadEngine, Mounts};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, InvariantId, RestoreInto, Scenario};
@@ -74,6 +74,11 @@ impl Collecting<'_> {
         }
     }
 
+    /// Of a list in the order of the nodes, the entries of those that run.
+    fn running<T: Clone>(&self, all: &[T]) -> Vec<T> {
+        self.view.those(Presence::Running, all).cloned().collect()
+    }
+
     async fn drain(&self) {
         let drain = Instant::now();
         while self.engine.in_flight() > 0 && drain.elapsed() < DRAIN_WITHIN {
@@ -136,8 +141,8 @@ impl Collecting<'_> {
             return;
         }
         let (mount, token) = (&self.mounts.transit, self.operator_token);
-        let asked =
-            observe::decrypt_everywhere(self.nodes, self.wires, mount, self.engine, token, self.journal);
+        let (nodes, wires) = (self.running(self.nodes), self.running(self.wires));
+        let asked = observe::decrypt_everywhere(&nodes, &wires, mount, self.engine, token, self.journal);
         tokio::select! {
             () = asked => {}
             () = self.stop.asked() => {}
@@ -149,8 +154,8 @@ impl Collecting<'_> {
         if certificates.all().is_empty() || self.stop.is_asked() {
             return;
         }
-        let noted =
-            observe::note_certificates(self.nodes, self.wires, &self.mounts.pki, certificates, self.journal);
+        let (nodes, wires) = (self.running(self.nodes), self.running(self.wires));
+        let noted = observe::note_certificates(&nodes, &wires, &self.mounts.pki, certificates, self.journal);
         tokio::select! {
             () = noted => {}
             () = self.stop.asked() => {}
@@ -178,8 +183,9 @@ impl Collecting<'_> {
         let is_lost = self.scenario.recovery.restore_into == RestoreInto::All;
         if self.scenario.expects(NODE_AGREEMENT) && !is_lost && !self.stop.is_asked() {
             let listed = self.engine.keys.lists(&self.engine.written_keys());
+            let nodes = self.running(self.nodes);
             let compared = tokio::select! {
-                compared = observe::compare_nodes(self.nodes, self.operator_token, &listed, self.journal) => compared,
+                compared = observe::compare_nodes(&nodes, self.operator_token, &listed, self.journal) => compared,
                 () = self.stop.asked() => return,
             };
             if let Err(error) = compared {

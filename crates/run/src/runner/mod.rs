@@ -35,6 +35,7 @@ mod hook_preflight;
 mod leader_cache;
 mod load_plan;
 mod logged_traffic;
+mod membership;
 mod phases;
 mod pre_upgrade_snapshot;
 mod progress;
@@ -57,6 +58,7 @@ mod upgrade_advice;
 
 pub use before_after_nodes::{SidesPlan, compare_sides};
 pub use copy_inspection::inventory_of_snapshot;
+pub use membership::refusal_if_attached;
 pub use phases::{RunEnd, run};
 pub use progress::Progress;
 pub use run_error::RunError;

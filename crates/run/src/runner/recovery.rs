@@ -2,14 +2,14 @@
 //! judged.
 
 use super::Stop;
+use super::membership::{DeadVoters, wait_until_whole};
 use crate::fault::FaultContext;
 use crate::observe;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::ClusterView;
-use vaultquake_cluster::bootstrap::wait_until_healthy;
 use vaultquake_load::LoadEngine;
-use vaultquake_model::{SUCCESSES_MIN, Scenario};
+use vaultquake_model::{ObjectiveId, SUCCESSES_MIN, Scenario};
 
 /// The shorter limit after an interruption, because a person is waiting.
 const RECOVERY_AFTER_STOP: Duration = Duration::from_secs(10);
@@ -24,6 +24,10 @@ pub(super) async fn record_redundancy(
 ) {
     let began = Instant::now();
     let nodes = faults.cluster.nodes();
+    let dead = match scenario.expects(ObjectiveId::RecoveryRedundancy.name()) {
+        true => DeadVoters::MustGo,
+        false => DeadVoters::MayStay,
+    };
     loop {
         // Checked each time, because the person may interrupt the run during the recovery.
         let within = if stop.is_asked() { RECOVERY_AFTER_STOP } else { scenario.recovery.within.0 };
@@ -33,9 +37,7 @@ pub(super) async fn record_redundancy(
         let left = within.saturating_sub(began.elapsed()).min(Duration::from_secs(5));
         if let Some(leader) = view.leader()
             && let Ok(client) = Client::new(&nodes[leader].endpoint)
-            && wait_until_healthy(faults.cluster.as_ref(), &client, &faults.access.root_token, left)
-                .await
-                .is_ok()
+            && wait_until_whole(faults, &client, dead, left).await.is_ok()
         {
             break;
         }

@@ -3,7 +3,7 @@
 use super::attached_testbed::Attached;
 use super::seal_setup::SealSetup;
 use super::storage_setup::{self, Nodes};
-use super::{Progress, RunError};
+use super::{Progress, RunError, membership};
 use crate::fault::{disk_needs, link_needs};
 use crate::snapshot_copy::CopiedCluster;
 use crate::watchdog::active_node;
@@ -134,8 +134,10 @@ impl Testbed {
         run_id: &str,
     ) -> Result<Self, RunError> {
         storage_setup::refuse_unsupported(scenario, server, choice.nodes())?;
+        membership::check_storage(scenario)?;
         let audit_by_api = server.product == "vault";
-        let tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
+        let mut tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
+        tuning.deployment.membership.spare_nodes = scenario.joining_nodes();
         match choice {
             BackendChoice::Behind { backend, front } => {
                 let mut testbed = Box::pin(Self::prepare(backend, server, scenario, folder, run_id)).await?;
@@ -153,6 +155,9 @@ impl Testbed {
                 Err(RunError::Unsupported { backend: "attach", what })
             }
             BackendChoice::Attach { file, exe, upgrade_to } => {
+                if let Some(what) = membership::refusal_if_attached(scenario) {
+                    return Err(RunError::Unsupported { backend: "attach", what });
+                }
                 let attached = Attached::prepare(file, exe, upgrade_to.clone(), scenario, folder).await?;
                 let testbed = Self::new(attached.cluster.clone(), folder)?;
                 Ok(Self {
@@ -310,7 +315,7 @@ impl Testbed {
         };
         bootstrap::Progress::step(&steps, &step, began.elapsed());
         let database = Arc::new(database);
-        let leader = active_node(self.cluster.nodes(), LEADER_WITHIN).await?;
+        let leader = active_node(self.cluster.founders(), LEADER_WITHIN).await?;
         let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
         let (blueprint, ttl) = (&scenario.blueprint, scenario.lease_ttl);
         bootstrap::set_up_database(&operator, blueprint, &self.prefix, &database, ttl, &steps).await?;
@@ -369,7 +374,7 @@ impl Testbed {
             on_formed(&formed);
             formed.access
         };
-        let leader = active_node(self.cluster.nodes(), COPY_LED_WITHIN).await?;
+        let leader = active_node(self.cluster.founders(), COPY_LED_WITHIN).await?;
         let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
         Ok((access, operator))
     }

@@ -1,5 +1,6 @@
 //! Injects the faults of a scenario at their times and heals each of them, even if the run is stopped.
 
+use super::membership::{DeadVoters, wait_until_whole};
 use super::{Progress, Stop};
 use crate::fault::{Applied, Fault, FaultContext, Injected, TargetError, of_step, resolve};
 use rand::rngs::StdRng;
@@ -8,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 use vaultquake_client::Client;
-use vaultquake_cluster::bootstrap::wait_until_healthy;
+use vaultquake_cluster::backend::Presence;
 use vaultquake_cluster::machine::poll_for;
 use vaultquake_load::{FailoverProbe, LoadEngine};
 use vaultquake_model::{Event, FaultKind, LinkFault, NodeId, Step, Target, When};
@@ -49,7 +50,7 @@ fn occurrences(steps: &[Step], seed: u64) -> Vec<Occurrence> {
 }
 
 impl Timeline {
-    /// Runs the timeline. Returns when every fault is healed.
+    /// Runs the timeline. Returns when every fault is healed, except those whose nodes stay down.
     pub async fn run(self: &Arc<Self>, steps: &[Step], seed: u64) {
         let began = tokio::time::Instant::now();
         let mut running = Vec::new();
@@ -170,12 +171,17 @@ impl Timeline {
         // The probe starts before the fault. After a clean stop the leader hands over long before the
         // evidence is complete.
         let probe = self.probe_failover(step, &nodes, leader_before.as_ref());
-        let hit = self.inject(fault.as_ref(), id, &nodes, step.fault.is_of_credentials()).await;
+        let may_break_off = step.fault.is_of_credentials() || step.fault.is_of_members();
+        let hit = self.inject(fault.as_ref(), id, &nodes, may_break_off).await;
         if hit.is_empty() && !nodes.is_empty() {
             return true;
         }
         if let Some(probe) = &probe {
             probe.arm();
+        }
+        if step.stays_down() {
+            self.faults.leave_down(id, &hit);
+            self.progress.note(&format!("{id} is never healed: the step has no `heal_after`"));
         }
         let mut whole = true;
         if let Some(heal_after) = step.heal_after {
@@ -251,7 +257,7 @@ impl Timeline {
         }
         // A node that is cut off does not take part in the cluster, although its process runs.
         let hit: Vec<NodeId> = match &step.link {
-            Some(link) => link.unavailable_nodes(view.ids(), nodes).into_iter().collect(),
+            Some(link) => link.unavailable_nodes(&view.running(), nodes).into_iter().collect(),
             None => nodes.to_vec(),
         };
         if !hit.iter().any(|node| Some(node) == leader) {
@@ -259,7 +265,8 @@ impl Timeline {
         }
         // After a step-down the old leader may acknowledge writes like any other node.
         let gone = |index: usize| !step.fault.is_one_shot() && hit.contains(view.id(index));
-        let survivors: Vec<_> = (0..view.ids().len()).filter(|&index| !gone(index)).collect();
+        let survives = |index: &usize| view.presence(*index) == Presence::Running && !gone(*index);
+        let survivors: Vec<_> = (0..view.ids().len()).filter(survives).collect();
         // Without a majority no write can be acknowledged before the repair, and many attempts would only
         // delay it.
         if step.fault == FaultKind::Lose && survivors.len() <= view.ids().len() / 2 {
@@ -279,9 +286,8 @@ impl Timeline {
             };
             let nodes = self.faults.cluster.nodes();
             let Ok(client) = Client::new(&nodes[leader].endpoint) else { return false };
-            let token = &self.faults.access.root_token;
             let left = self.settle_within.saturating_sub(began.elapsed()).min(Duration::from_secs(5));
-            if wait_until_healthy(self.faults.cluster.as_ref(), &client, token, left).await.is_ok() {
+            if wait_until_whole(&self.faults, &client, DeadVoters::MayStay, left).await.is_ok() {
                 return true;
             }
         }

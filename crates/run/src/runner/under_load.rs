@@ -12,7 +12,9 @@ use super::seal_setup::{in_memory_key_store, keep_in};
 use super::sizing::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};
 use super::timeline::Timeline;
 use super::token_renewal::keep_alive;
-use super::{Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, alerts, logged_traffic};
+use super::{
+    Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, alerts, logged_traffic, membership,
+};
 use crate::action::ActionContext;
 use crate::client_path::{RunningPath, Setting};
 use crate::fault::{BACK_WITHIN, FaultContext, KeepKeys};
@@ -74,7 +76,7 @@ impl Run<'_> {
         };
         let Prepared { engine, plan, configured, mut path, logins: _logins } = prepared;
         let (nodes, wires) = with_hang_limits(cluster.nodes())?;
-        let alerts = alerts::watch(request, ground, folder, &access.root_token, journal).await?;
+        let alerts = alerts::watch(request, ground, &view, folder, &access.root_token, journal).await?;
         let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
         let mut load = engine.start_with(&plan, remote);
         let watching =
@@ -135,7 +137,7 @@ impl Run<'_> {
     ) -> Result<(Arc<ClusterView>, Observers), RunError> {
         let Self { request, journal, ground, .. } = *self;
         let cluster = &ground.cluster;
-        let view = Arc::new(ClusterView::new(cluster.nodes().iter().map(|node| node.id.clone()).collect()));
+        let view = Arc::new(membership::first_view(&request.scenario, cluster.as_ref()));
         if ground.is_rehearsal() {
             view.use_long_timeouts();
         }
@@ -146,7 +148,7 @@ impl Run<'_> {
         Ok((view, observers))
     }
 
-    /// Writes to the journal what the checkers need to know about the cluster before the load.
+    /// Configures autopilot, and writes to the journal what the checkers need to know about the cluster before the load.
     async fn note_cluster(
         &self,
         view: &ClusterView,
@@ -155,11 +157,13 @@ impl Run<'_> {
         mounts: &Mounts,
     ) -> Result<(), RunError> {
         let (cluster, journal) = (&self.ground.cluster, self.journal);
-        for node in cluster.nodes() {
+        for node in cluster.founders() {
             observe::probe_tls(node, journal).await;
         }
         let leader = wait_for_leader(view).await?;
-        observe::note_forwarding(cluster.nodes(), leader, &access.root_token, journal).await?;
+        let operator = Client::new(&cluster.nodes()[leader].endpoint)?.with_token(&access.root_token);
+        membership::configure_autopilot(&self.request.scenario, &operator).await?;
+        observe::note_forwarding(cluster.founders(), leader, &access.root_token, journal).await?;
         if let Some(tenant) = access.tenants.first() {
             let client = Client::new(&cluster.nodes()[leader].endpoint)?;
             observe::look_up_token(&client, &tenant.token, journal).await?;

@@ -42,6 +42,9 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     if scenario.deployment().traffic.is_some() {
         return Err("it sends the requests of an audit log".into());
     }
+    if !scenario.deployment().rules.files.is_empty() {
+        return Err("its blueprint names files of rules".into());
+    }
     let mut text: String = notes.head.iter().map(|line| format!("# {line}\n")).collect();
     text += &cluster_keys(scenario, blueprint_beside);
     text += &client_path::keys(&scenario.deployment().client_path);
@@ -135,6 +138,9 @@ fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
     let settings: Vec<String> = config.or(multiplier).into_iter().chain(trailing).collect();
     if !settings.is_empty() {
         line("server", &format!("{{ {} }}", settings.join(", ")));
+    }
+    if let Some(options) = scenario.deployment().membership.autopilot.words() {
+        line("autopilot", &format!("{{ {options} }}"));
     }
     text
 }

@@ -1,6 +1,7 @@
 //! The raw form of a blueprint file, before it is checked. The doc comments become the descriptions in the JSON Schema,
 //! so they are written for authors of blueprints.
 
+use super::rules::RawRule;
 use crate::schema_values::*;
 use crate::yaml::Text;
 use schemars::JsonSchema;
@@ -51,8 +52,12 @@ pub(crate) struct RawBlueprint {
     pub objectives: Spanned<Vec<RawObjective>>,
     /// The documented alerts, as rules for Prometheus.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<RawAlert>>")]
-    pub alerts: Vec<Spanned<RawAlert>>,
+    #[schemars(with = "Option<Vec<RawRule>>")]
+    pub alerts: Vec<Spanned<RawRule>>,
+    /// Files with further rules: `groups` as Prometheus reads them, or a PrometheusRule object. Relative to this file.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<String>>")]
+    pub rule_files: Vec<Text>,
     /// Assumed number of failures like the tested one in a month. With it, one measured outage is compared with the
     /// error budget of a month.
     #[schemars(with = "f64", range(min = 0))]
@@ -273,40 +278,6 @@ pub(crate) struct RawObjective {
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub words: Option<Text>,
-}
-
-/// One alert.
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(
-    deny_unknown_fields,
-    expecting = "a mapping such as `{ name: VaultSealed, expr: vault_core_unsealed == 0, for: 1m }`"
-)]
-#[schemars(rename = "alert")]
-pub(crate) struct RawAlert {
-    /// Name of the alert in scenarios.
-    #[schemars(with = "String")]
-    pub name: Text,
-    /// The expression exactly as in the document. Leave it out if the document only describes the alert.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub expr: Option<Text>,
-    /// An expression that works on a real server, if the documented one does not or there is none. Both are loaded, and
-    /// the alert is judged by this one.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub working: Option<Text>,
-    /// Why the documented expression does not work, or how the description was interpreted.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub why: Option<Text>,
-    /// How long the expression must hold before the alert fires.
-    #[serde(rename = "for")]
-    #[schemars(with = "DurationText")]
-    pub wait: Text,
-    /// The document that requires it. Defaults to the blueprint's document.
-    #[serde(default)]
-    #[schemars(with = "Option<String>")]
-    pub source: Option<Text>,
 }
 
 /// A difference from the document.

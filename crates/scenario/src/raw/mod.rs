@@ -3,10 +3,12 @@
 
 pub(crate) mod action;
 pub(crate) mod attach;
+pub(crate) mod autopilot;
 pub(crate) mod blueprint;
 pub(crate) mod client_path;
 pub(crate) mod expectation;
 pub(crate) mod fill;
+pub(crate) mod rules;
 pub(crate) mod shared_keys;
 pub(crate) mod step;
 pub(crate) mod suite;
@@ -14,6 +16,7 @@ pub(crate) mod suite;
 use crate::schema_values::*;
 use crate::yaml::Text;
 use action::{RawEntry, RawTimeline};
+use autopilot::RawAutopilot;
 use blueprint::{RawAudit, RawObjective};
 use expectation::{RawExpect, RawExpected};
 use schemars::JsonSchema;
@@ -111,6 +114,10 @@ pub(super) struct RawScenario {
     #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub steady: Option<Text>,
+    /// Options of Raft's autopilot, such as its cleanup of dead servers.
+    #[serde(default)]
+    #[schemars(with = "Option<RawAutopilot>")]
+    pub autopilot: Option<Spanned<RawAutopilot>>,
     /// Faults and actions, and when they happen.
     #[serde(default)]
     #[schemars(with = "Option<Vec<RawEntry>>")]
@@ -123,8 +130,7 @@ pub(super) struct RawScenario {
     /// What happens after the last fault.
     #[serde(default)]
     pub recovery: Option<RawRecovery>,
-    /// Starts a Prometheus that scrapes every node and evaluates the blueprint's alerts. Alerts that are not listed here
-    /// must not fire.
+    /// Starts a Prometheus that scrapes every node and evaluates the blueprint's alerts, or those of `rule_files`.
     #[serde(default)]
     #[schemars(with = "Option<RawAlerts>")]
     pub alerts: Option<Spanned<RawAlerts>>,
@@ -207,9 +213,19 @@ pub(super) struct RawAlerts {
     #[serde(default)]
     #[schemars(with = "Option<f64>", range(min = 0.05, max = 1))]
     pub scale: Option<Text>,
-    /// The alerts that must fire.
-    #[schemars(with = "Vec<RawExpectedAlert>")]
-    pub fires: Vec<Spanned<RawExpectedAlert>>,
+    /// The alerts that must fire; no other may. Without this key, any alert may fire after the first fault.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<RawExpectedAlert>>")]
+    pub fires: Option<Vec<Spanned<RawExpectedAlert>>>,
+    /// Files whose rules replace those of the blueprint: `groups` as Prometheus reads them, or a PrometheusRule object.
+    /// Relative to this file.
+    #[serde(default)]
+    #[schemars(with = "Option<Vec<String>>")]
+    pub rule_files: Vec<Text>,
+    /// Labels that your Prometheus adds to what it scrapes, such as `job` and `namespace`. Defaults to `{ job: vault }`.
+    #[serde(default)]
+    #[schemars(with = "Option<BTreeMap<String, String>>")]
+    pub labels: Option<rules::RawLabels>,
 }
 
 /// One alert that must fire.
@@ -217,7 +233,7 @@ pub(super) struct RawAlerts {
 #[serde(deny_unknown_fields, expecting = "a mapping such as `{ alert: VaultDown, within: 20s }`")]
 #[schemars(rename = "expected-alert")]
 pub(super) struct RawExpectedAlert {
-    /// Its name in the blueprint.
+    /// Its name in the rules. The second rule of the same name is `NAME#2`.
     #[schemars(with = "String")]
     pub alert: Text,
     /// Maximum time from the first fault until the alert fires, in real time.

@@ -1,13 +1,13 @@
 //! Checks a blueprint: known kinds, possible thresholds, existing policies.
 
-use super::{alert, audit, mount, objective};
+use super::{audit, mount, objective, rule};
 use crate::error_collector::ErrorCollector;
 use crate::raw::blueprint::{RawAppRole, RawBlueprint, RawPolicy, RawSeal, RawTls};
 use crate::yaml::Text;
 use serde_saphyr::Spanned;
-use vaultquake_model::{AppRole, Blueprint, Deviation, Policy, Seal, SealKind, Span, Tls};
+use vaultquake_model::{AppRole, Blueprint, Deviation, Policy, RuleExtras, Seal, SealKind, Span, Tls};
 
-pub(crate) fn check(checker: &mut ErrorCollector, raw: &RawBlueprint) -> Option<Blueprint> {
+pub(crate) fn check(checker: &mut ErrorCollector, raw: &RawBlueprint) -> Option<(Blueprint, RuleExtras)> {
     let name = checker.kebab_case(&raw.name, "name");
     let summary = checker.not_blank(&raw.summary, "summary");
     let source = checker.not_blank(&raw.source, "source");
@@ -20,7 +20,7 @@ pub(crate) fn check(checker: &mut ErrorCollector, raw: &RawBlueprint) -> Option<
     let policies = policies(checker, &raw.policies);
     let approle = approle(checker, raw);
     let objectives = objective::check(checker, &raw.objectives, raw.source.value.trim());
-    let alerts = alert::of_blueprint(checker, raw);
+    let rules = rule::of_blueprint(checker, raw);
     let failures = checker.decimal(&raw.assumed_failures_per_month, 0.0..=10_000.0);
     let deviations: Vec<Option<Deviation>> = raw
         .deviations
@@ -32,7 +32,7 @@ pub(crate) fn check(checker: &mut ErrorCollector, raw: &RawBlueprint) -> Option<
             Some(Deviation { documented: documented?, tested: tested?, why: why? })
         })
         .collect();
-    Some(Blueprint {
+    let blueprint = Blueprint {
         name: name?,
         summary: summary?,
         source: source?,
@@ -45,10 +45,11 @@ pub(crate) fn check(checker: &mut ErrorCollector, raw: &RawBlueprint) -> Option<
         policies: policies?,
         approle: approle?,
         objectives: objectives?,
-        alerts: alerts?,
+        alerts: rules.alerts,
         assumed_failures_per_month: failures?,
         deviations: deviations.into_iter().collect::<Option<_>>()?,
-    })
+    };
+    Some((blueprint, rules.extras))
 }
 
 fn seal(checker: &mut ErrorCollector, raw: &RawSeal) -> Option<Seal> {

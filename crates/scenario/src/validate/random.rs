@@ -92,7 +92,7 @@ fn weighted<T>(
 }
 
 fn fault_named(checker: &mut ErrorCollector, word: &str, place: &Text) -> Option<FaultKind> {
-    let found = FaultKind::ALL.into_iter().find(|kind| kind.name() == word);
+    let found = FaultKind::VARIANTS.into_iter().find(|kind| kind.name() == word);
     let kinds = RandomFaults::KINDS.map(FaultKind::name);
     match found {
         Some(kind) if RandomFaults::KINDS.contains(&kind) => return Some(kind),

@@ -1,6 +1,6 @@
 //! Checks a timeline: one fault per step, a suitable target, possible times, and no two faults on one node at the same time.
 
-use super::{link, resource_fault, target};
+use super::{link, members, resource_fault, target};
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
 use crate::yaml::shorten;
@@ -27,11 +27,13 @@ pub(crate) fn check(
         checker.error(excess, format!("more than {STEPS_MAX} steps"), "split the scenario, or use `times`");
         return None;
     }
-    let steps: Vec<Option<Step>> = raw.iter().map(|line| step(checker, line, nodes)).collect();
+    let all = members::with_joining(nodes, raw);
+    let steps: Vec<Option<Step>> = raw.iter().map(|line| step(checker, line, all)).collect();
     let steps: Vec<Step> = steps.into_iter().collect::<Option<_>>()?;
     let mut placed: Vec<(&Spanned<RawStep>, Step)> = raw.iter().zip(steps).collect();
     placed.sort_by_key(|(_, step)| step.at);
     no_overlap(checker, &placed);
+    members::check(checker, &placed, nodes);
     Some(placed.into_iter().map(|(_, step)| step).collect())
 }
 
@@ -42,7 +44,7 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
     let given = fault(checker, line)?;
     let fault = given.kind;
     let target = target(checker, given, nodes);
-    let heal_after = heal_after(checker, line, fault);
+    let heal_after = heal_after(checker, line, fault, target.as_ref());
     let ttl = ttl(checker, line, fault, target.as_ref());
     let count = count(checker, line, fault);
     let link = link::check(checker, line, given, nodes);
@@ -81,7 +83,7 @@ fn fault<'r>(checker: &mut ErrorCollector, line: &'r Spanned<RawStep>) -> Option
     match &line.value.faults[..] {
         [only] => Some(only),
         [] => {
-            let kinds = FaultKind::ALL.map(FaultKind::name);
+            let kinds = FaultKind::VARIANTS.map(FaultKind::name);
             let help = format!(
                 "add the kind of fault and its target, such as `kill: leader`; possible kinds: {}",
                 crate::suggest::list(kinds)
@@ -104,6 +106,10 @@ fn target(checker: &mut ErrorCollector, given: &RawFault, nodes: Option<u8>) -> 
         RawAim::List(list) => return target::several(checker, given, list, nodes),
         RawAim::Map(_) => return Some(Target::Named),
     };
+    if fault == FaultKind::Join {
+        // `members` checks the id.
+        return Some(Target::from(word));
+    }
     let allowed = fault.aims().words;
     if allowed.contains(&word) {
         let target = Target::from(word);
@@ -135,11 +141,12 @@ fn target(checker: &mut ErrorCollector, given: &RawFault, nodes: Option<u8>) -> 
     None
 }
 
-/// Outer `None`: an error was found. Inner `None`: nothing to heal.
+/// Outer `None`: an error was found. Inner `None`: it is not healed.
 fn heal_after(
     checker: &mut ErrorCollector,
     line: &Spanned<RawStep>,
     fault: FaultKind,
+    target: Option<&Target>,
 ) -> Option<Option<Span>> {
     match &line.value.options.heal_after {
         Some(text) if fault.is_one_shot() => {
@@ -151,9 +158,10 @@ fn heal_after(
             .positive_span(text, "a fault that is healed at once proves nothing; write for example 15s")
             .map(Some),
         None if fault.is_one_shot() => Some(None),
+        None if fault.may_stay_down() && target.is_none_or(members::may_stay_down) => Some(None),
         None if fault.heals_itself_after().is_some() => Some(fault.heals_itself_after()),
         None => {
-            let help = "add when it is healed, such as `heal_after: 15s`: every fault must be healed before the run ends";
+            let help = "add when it is healed, such as `heal_after: 15s`: only single nodes that are killed or stopped may stay down";
             checker.error(line, format!("`{fault}` needs `heal_after`"), help);
             None
         }
@@ -361,6 +369,10 @@ fn overlap(a: &Step, b: &Step) -> bool {
     }
     // A network fault affects the links of every node, and no other fault may disturb its proof.
     let of_links = a.fault.is_of_links() || b.fault.is_of_links();
+    // No role means a node that has not joined yet.
+    if b.fault == FaultKind::Join && a.when.is_due() && !of_links {
+        return false;
+    }
     let (of_a, of_b) = (a.target.node_ids(), b.target.node_ids());
     let are_named = !of_a.is_empty() && !of_b.is_empty();
     if are_named && !of_links && of_a.iter().all(|node| !of_b.contains(node)) {

@@ -58,6 +58,7 @@ pub struct DockerCluster {
     made: MadeList,
     watch: EngineWatch,
     nodes: Vec<Node>,
+    founders: usize,
     slots: Vec<Slot>,
     ca_file: Option<PathBuf>,
     ca: Option<RunCa>,
@@ -135,6 +136,7 @@ impl DockerCluster {
             owner: options.owner.clone(),
             made,
             nodes: Vec::new(),
+            founders: 0,
             slots: Vec::new(),
             ca_file: None,
             ca: None,
@@ -160,7 +162,9 @@ impl DockerCluster {
         self.made.about_to_make(run_id, "network", &self.network)?;
         let subnet = self.engine.create_network(&self.owner, &self.network, &candidates(seed)).await?;
         self.gateway = subnet.gateway();
-        let addresses = (0..usize::from(options.blueprint.nodes)).map(|index| NodeAddresses {
+        self.founders = usize::from(options.blueprint.nodes);
+        let all = self.founders + options.tuning.deployment.membership.spare_nodes;
+        let addresses = (0..all).map(|index| NodeAddresses {
             api: (subnet.node(index), API_PORT).into(),
             cluster: (subnet.node(index), CLUSTER_PORT).into(),
             known_api: format!("{}:{API_PORT}", subnet.node(index)),
@@ -324,6 +328,10 @@ impl Cluster for DockerCluster {
 
     fn nodes(&self) -> &[Node] {
         &self.nodes
+    }
+
+    fn voters(&self) -> usize {
+        self.founders
     }
 
     fn lacks(&self, ability: Ability) -> Option<String> {

@@ -51,6 +51,7 @@ pub type StartGuard = Box<dyn Fn(&NodeId) -> Result<(), String> + Send + Sync>;
 
 pub struct ProcessCluster {
     nodes: Vec<Node>,
+    spare_nodes: usize,
     slots: Arc<Vec<Slot>>,
     links: Option<NodeLinks>,
     ca_file: Option<PathBuf>,
@@ -116,8 +117,20 @@ impl ProcessCluster {
         let running = move |(id, slot): (&NodeId, &Slot)| Some((id.clone(), slot.pid()?));
         let pids = Arc::new(move || ids.iter().zip(held.iter()).filter_map(running).collect());
         let links = NodeLinks::start(fronts, &own_ports, pids)?;
+        let spare_nodes = options.tuning.deployment.membership.spare_nodes;
         let ProcessOptions { binary, upgrade_to, .. } = options;
-        Ok(Self { nodes, slots, links, ca_file, ca, binary, upgrade_to, guard: None, storage: None })
+        Ok(Self {
+            nodes,
+            spare_nodes,
+            slots,
+            links,
+            ca_file,
+            ca,
+            binary,
+            upgrade_to,
+            guard: None,
+            storage: None,
+        })
     }
 
     pub fn guarded_by(self, guard: StartGuard) -> Self {
@@ -221,6 +234,10 @@ impl Cluster for ProcessCluster {
 
     fn nodes(&self) -> &[Node] {
         &self.nodes
+    }
+
+    fn voters(&self) -> usize {
+        self.nodes.len() - self.spare_nodes
     }
 
     fn lacks(&self, ability: Ability) -> Option<String> {

@@ -96,11 +96,8 @@ pub fn check(facts: &Facts) -> Checked {
     }
 
     let silent: Vec<&str> = facts
-        .run
-        .info
-        .nodes
-        .iter()
-        .map(|node| &node.id)
+        .running_at_end()
+        .into_iter()
         .filter(|id| !found.lists.contains_key(id))
         .map(|id| id.as_str())
         .collect();

@@ -36,7 +36,8 @@ impl ActionContext {
     pub(super) async fn all_serve(&self) {
         let view = &self.context.view;
         let serves = |index: usize| matches!(view.role(index), Role::Active | Role::Standby);
-        poll_until(COMPLETE_WITHIN, || view.leader().is_some() && (0..view.ids().len()).all(serves)).await;
+        let all_serve = || view.running().iter().filter_map(|node| view.index_of(node)).all(serves);
+        poll_until(COMPLETE_WITHIN, || view.leader().is_some() && all_serve()).await;
     }
 
     /// Does one step. `node` receives the writes.
@@ -88,7 +89,7 @@ impl ActionContext {
             }
             self.read_settings(&held, within, token, read).await;
         }
-        Ok(format!("{} settings on {} nodes", held.settings.len(), self.context.cluster.nodes().len()))
+        Ok(format!("{} settings on {} nodes", held.settings.len(), self.context.running_nodes().len()))
     }
 
     /// Writes or removes every setting, and forgets those that the server does not have or refuses.
@@ -122,7 +123,7 @@ impl ActionContext {
 
     /// Queries all nodes at the same time and writes the result to the journal.
     async fn read_settings(&self, held: &Held, within: Duration, token: &str, read: SettingsRead) {
-        let nodes = self.context.cluster.nodes();
+        let nodes = self.context.running_nodes();
         let asked = nodes.iter().map(|node| self.ask_for_settings(held, within, token, node));
         let wrong = join_all(asked).await.into_iter().flatten().collect();
         let (nodes, settings) =

@@ -37,7 +37,7 @@ impl CredentialClient {
         subject: &str,
         question: ProbeRequest,
     ) -> Result<Self, FaultError> {
-        let nodes = context.cluster.nodes().iter();
+        let nodes = context.running_nodes().into_iter();
         let clients = nodes.map(|node| Ok((node.id.clone(), Client::new(&node.endpoint)?)));
         Ok(Self {
             journal: context.journal.clone(),

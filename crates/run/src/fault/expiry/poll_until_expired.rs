@@ -31,7 +31,7 @@ pub struct Watch<'a> {
 
 impl Watch<'_> {
     pub fn start(self, context: &FaultContext) -> Result<(), FaultError> {
-        for node in context.cluster.nodes() {
+        for node in context.running_nodes() {
             let client = Client::new(&node.endpoint)?;
             let (journal, question, node) = (context.journal.clone(), self.question.clone(), node.id.clone());
             let (fault, subject) = (self.fault.to_owned(), self.subject.to_owned());

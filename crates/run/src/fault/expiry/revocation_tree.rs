@@ -40,7 +40,7 @@ impl Revoke {
         id: &str,
     ) -> Result<Applied, FaultError> {
         let mint = Issuer::new(context)?;
-        for (index, node) in context.cluster.nodes().iter().enumerate() {
+        for (index, node) in context.running_nodes().into_iter().enumerate() {
             let name = |what: &str| format!("{id}-{}-{what}", node.id);
             match self.credential {
                 Credential::Lease => self.lease(context, id, &mint, &name("lease"), index).await?,

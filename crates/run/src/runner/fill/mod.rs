@@ -139,7 +139,7 @@ async fn fill_and_save(
 pub(super) async fn complete(run: &Run<'_>, access: &Credentials) -> Result<(), RunError> {
     let Run { request, ground, progress, .. } = *run;
     let Some(fill) = &request.scenario.deployment().fill else { return Ok(()) };
-    let leader = active_node(ground.cluster.nodes(), LEADER_WITHIN).await?;
+    let leader = active_node(ground.cluster.founders(), LEADER_WITHIN).await?;
     let contents = Contents::new(leader, &access.root_token, &request.scenario.blueprint, fill)?;
     let saved = ground.saved.as_ref().filter(|saved| saved.is_filled());
     let expires = match saved {

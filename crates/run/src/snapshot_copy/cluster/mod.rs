@@ -261,7 +261,7 @@ impl CopiedCluster {
         ca_file: Option<&Path>,
         progress: &dyn Progress,
     ) -> Result<Formed, BootstrapError> {
-        let (first, others) = (first_node(cluster)?, &cluster.nodes()[1..]);
+        let (first, others) = (first_node(cluster)?, &cluster.founders()[1..]);
         let (began, access, mut joins) = (Instant::now(), self.access(), Vec::new());
         // Only lets joined nodes become voters sooner.
         let speed_up = json!({ "server_stabilization_time": "1s" });
@@ -276,7 +276,7 @@ impl CopiedCluster {
                 self.with_kms(join_within(node, leader, ca_text, &access, operator, OPENS_WITHIN)).await?,
             );
         }
-        wait_for_redundancy(operator, cluster.nodes().len(), OPENS_WITHIN).await?;
+        wait_for_redundancy(operator, cluster.voters(), OPENS_WITHIN).await?;
         progress.step(&format!("join {} empty nodes as voters", others.len()), began.elapsed());
         Ok(Formed { access, joins, ready_at: Instant::now(), reused_state: true })
     }

@@ -1,0 +1,82 @@
+//! Who belonged to the cluster in a run with nodes that stay down or join, and which faults cost it the quorum.
+
+use super::faults::running_at;
+use super::voters::Voters;
+use super::{Facts, FaultFact};
+use vaultquake_model::NodeId;
+
+/// A process has ended this long after its signal, also if it stops in good order.
+const ENDED_MS: f64 = 500.0;
+
+fn are_dead(dead: &[&NodeId]) -> Option<String> {
+    let names: Vec<_> = dead.iter().map(|node| node.as_str()).collect();
+    match names[..] {
+        [] => None,
+        [one] => Some(format!("{one} is dead and still a voter")),
+        _ => Some(format!("{} are dead and still voters", names.join(", "))),
+    }
+}
+
+impl<'a> Facts<'a> {
+    pub(crate) fn running_at(&self, t_ms: f64) -> Vec<&'a NodeId> {
+        running_at(self.run, &self.faults, t_ms)
+    }
+
+    pub(crate) fn running_at_end(&self) -> Vec<&'a NodeId> {
+        self.running_at(f64::INFINITY)
+    }
+
+    /// Whether the scenario had taken the node down for good by `t_ms`.
+    pub(crate) fn is_dead(&self, node: &NodeId, t_ms: f64) -> bool {
+        self.faults.iter().any(|fault| fault.stays_down() && fault.has_down(node, t_ms, t_ms))
+    }
+
+    /// The voters that no fault had down at `t_ms`, and all voters, if the first are no majority.
+    pub(crate) fn without_quorum_at(&self, t_ms: f64) -> Option<(usize, usize)> {
+        let voters = Voters::at(self.run, t_ms)?;
+        let is_up = |node: &&NodeId| !self.faults.iter().any(|fault| fault.has_down(node, t_ms, t_ms));
+        let (left, all) = (voters.all().filter(is_up).count(), voters.all().count());
+        (left * 2 <= all).then_some((left, all))
+    }
+
+    /// In words, if this fault took the quorum although the cluster as it began would have kept it, or for good. The count
+    /// of voters is not enough: writes must have been tried, and none acknowledged, until a heal began.
+    pub(crate) fn lost_quorum(&self, fault: &FaultFact) -> Option<String> {
+        let applied_ms = fault.applied_ms().filter(|_| !fault.down().is_empty())?;
+        let (left, all) = self.without_quorum_at(applied_ms)?;
+        let voters = Voters::at(self.run, applied_ms)?;
+        let dead: Vec<_> = voters.all().filter(|node| self.is_dead(node, applied_ms)).collect();
+        let had_it = (left + fault.down().len()) * 2 > all;
+        // A cut also takes down the nodes that it leaves without a majority.
+        let aims_at = |it: &FaultFact, node: &NodeId| {
+            it.nodes.contains(node) && it.has_down(node, applied_ms, applied_ms) && !it.stays_down()
+        };
+        let away = voters.all().filter(|node| self.faults.iter().any(|it| aims_at(it, node))).count();
+        let are_few_away = away <= self.nodes().saturating_sub(1) / 2;
+        let heals = self.faults.iter().filter_map(|other| other.heal_requested_ms);
+        let until_ms = heals.filter(|t_ms| *t_ms > applied_ms).fold(f64::INFINITY, f64::min);
+        // A killed node may still acknowledge what reaches it in the next moment.
+        let writes =
+            || self.writes.iter().filter(|op| (applied_ms + ENDED_MS..until_ms).contains(&op.sent_ms()));
+        let have_stopped =
+            writes().next().is_some() && !writes().any(|op| op.is_ok() && op.done_ms() < until_ms);
+        (had_it && are_few_away && have_stopped).then(|| {
+            let why = are_dead(&dead).map(|dead| format!(" ({dead})")).unwrap_or_default();
+            format!("{} {} cost the quorum: {left} of {all} voters were left{why}", fault.kind, fault.target)
+        })
+    }
+
+    /// The voters at the end, if the scenario has changed them.
+    pub(crate) fn describe_voters(&self) -> Option<String> {
+        let voters = Voters::at(self.run, self.watched_until_ms())?;
+        let dead: Vec<_> = voters.all().filter(|node| self.is_dead(node, self.end_ms)).collect();
+        let (all, healthy) = (voters.all().count(), voters.healthy.len());
+        let counted = format!(
+            "autopilot last saw {healthy} of {all} voters healthy, failure tolerance {}",
+            voters.failure_tolerance
+        );
+        let removed = self.removed_members().into_iter().filter(|(node, t_ms)| self.is_dead(node, *t_ms));
+        let removed = removed.map(|(node, t_ms)| self.describe_removal(node, t_ms));
+        Some(are_dead(&dead).into_iter().chain(removed).chain([counted]).collect::<Vec<_>>().join("; "))
+    }
+}

@@ -1,0 +1,86 @@
+//! Nodes that stay dead or join during a run, and autopilot's configuration.
+
+use crate::{FaultKind, FaultRow, Scenario, Span, Step};
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Membership {
+    pub autopilot: Autopilot,
+    /// How many nodes are prepared beyond those of the blueprint, and not started with them.
+    #[serde(skip)]
+    pub spare_nodes: usize,
+}
+
+impl Membership {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// The options of `sys/storage/raft/autopilot/configuration`. `None` leaves an option as it is.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Autopilot {
+    pub cleanup_dead_servers: Option<bool>,
+    pub dead_server_last_contact_threshold: Option<Span>,
+    pub last_contact_threshold: Option<Span>,
+    pub max_trailing_logs: Option<u32>,
+    pub min_quorum: Option<u8>,
+    pub server_stabilization_time: Option<Span>,
+}
+
+impl Autopilot {
+    /// The options that are set, as the server and scenario files read them.
+    pub fn options(&self) -> Vec<(&'static str, serde_json::Value)> {
+        let seconds = |span: Option<Span>| span.map(|span| format!("{}s", span.0.as_secs()).into());
+        let all = [
+            ("cleanup_dead_servers", self.cleanup_dead_servers.map(Into::into)),
+            ("dead_server_last_contact_threshold", seconds(self.dead_server_last_contact_threshold)),
+            ("last_contact_threshold", seconds(self.last_contact_threshold)),
+            ("max_trailing_logs", self.max_trailing_logs.map(Into::into)),
+            ("min_quorum", self.min_quorum.map(Into::into)),
+            ("server_stabilization_time", seconds(self.server_stabilization_time)),
+        ];
+        all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+    }
+
+    /// For example `cleanup_dead_servers: true, min_quorum: 3`; `None` if no option is set.
+    pub fn words(&self) -> Option<String> {
+        let word = |(name, value)| format!("{name}: {value}").replace('"', "");
+        let words: Vec<String> = self.options().into_iter().map(word).collect();
+        (!words.is_empty()).then(|| words.join(", "))
+    }
+}
+
+impl Step {
+    /// Whether its nodes end and are never started again.
+    pub fn stays_down(&self) -> bool {
+        self.fault.may_stay_down() && self.heal_after.is_none()
+    }
+
+    /// Whether other nodes run after the step than before it, or other nodes are members.
+    pub fn changes_members(&self) -> bool {
+        self.stays_down() || self.fault.is_of_members()
+    }
+}
+
+impl Scenario {
+    pub fn changes_members(&self) -> bool {
+        self.timeline.iter().any(Step::changes_members)
+    }
+
+    /// The number of nodes that join during the timeline.
+    pub fn joining_nodes(&self) -> usize {
+        self.timeline.iter().filter(|step| step.fault == FaultKind::Join).count()
+    }
+}
+
+impl FaultRow {
+    /// The `heal_evidence` of a fault whose nodes stay down on purpose.
+    pub const STAYS_DOWN: &'static str = "stays down for good: the step has no `heal_after`";
+
+    pub fn stays_down(&self) -> bool {
+        self.heal_evidence == Self::STAYS_DOWN
+    }
+}

@@ -1,0 +1,93 @@
+//! `join` and `remove-peer`, and nodes that stay down for good. Nothing here is healed.
+
+use super::lose_nodes::{ca_text, leader_among, remove_peer};
+use super::per_node::NodeFault;
+use super::{Applied, FaultContext, FaultError};
+use crate::observe::forwards;
+use vaultquake_cluster::backend::{Ability, Node, Presence};
+use vaultquake_cluster::bootstrap::join_within;
+use vaultquake_model::{Event, NodeId};
+
+pub struct Join;
+pub struct RemovePeer;
+
+impl NodeFault for Join {
+    fn needs(&self) -> &'static [Ability] {
+        &[Ability::Start, Ability::Unseal, Ability::Operate]
+    }
+
+    async fn inject(&self, context: &FaultContext, id: &NodeId) -> Result<Applied, FaultError> {
+        let (index, journal, keys) = (context.index(id)?, &context.journal, context.keys());
+        if context.view.presence(index) != Presence::Spare {
+            return Err(FaultError::NotApplicable(format!("{id} is no new node")));
+        }
+        let started = context.start(id).await?;
+        context.view.set_presence(index, Presence::Joining);
+        let leader = leader_among(context, &context.running_nodes()).await?;
+        let operator = context.client(&leader.id)?.with_token(&context.access.root_token);
+        let (node, ca) = (&context.cluster.nodes()[index], ca_text(context)?);
+        let (_, asked, voter) =
+            join_within(node, &leader.endpoint.url, ca.as_deref(), &keys, &operator, context.back_within)
+                .await?;
+        let (requested_ms, voter_ms) = (journal.ms_of(asked), journal.ms_of(voter));
+        journal.write(Event::NodeJoined { node: id.clone(), requested_ms, voter_ms });
+        let serves = context.serves_again(id).await?;
+        if forwards(&context.client(id)?.with_token(&context.access.root_token)).await {
+            journal.write(Event::StandbysForward { nodes: vec![id.clone()] });
+        }
+        context.view.set_presence(index, Presence::Running);
+        let took_ms = voter_ms - requested_ms;
+        let evidence =
+            format!("{id}: {started}; a voter {took_ms:.0} ms after its request to join; {serves}");
+        Ok(Applied { at_ms: journal.now_ms(), evidence })
+    }
+}
+
+impl NodeFault for RemovePeer {
+    fn needs(&self) -> &'static [Ability] {
+        &[Ability::Operate]
+    }
+
+    async fn inject(&self, context: &FaultContext, id: &NodeId) -> Result<Applied, FaultError> {
+        let index = context.index(id)?;
+        if !matches!(context.view.presence(index), Presence::Dead | Presence::Removed) {
+            return Err(FaultError::NotApplicable(format!("{id} is not dead")));
+        }
+        let leader = leader_among(context, &context.running_nodes()).await?;
+        let operator = context.client(&leader.id)?.with_token(&context.access.root_token);
+        let evidence = remove_peer(&operator, id).await?;
+        context.view.set_presence(index, Presence::Removed);
+        Ok(Applied { at_ms: context.journal.now_ms(), evidence })
+    }
+}
+
+impl FaultContext {
+    /// The nodes that have joined and are not down for good.
+    pub(crate) fn running_nodes(&self) -> Vec<&Node> {
+        self.view.those(Presence::Running, self.cluster.nodes()).collect()
+    }
+
+    /// Records that nobody will start these nodes again.
+    pub(crate) fn leave_down(&self, fault: &str, nodes: &[NodeId]) {
+        for index in nodes.iter().filter_map(|node| self.view.index_of(node)) {
+            self.view.set_presence(index, Presence::Dead);
+        }
+        self.journal.write(Event::LeftDown { fault: fault.to_owned() });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fault::testing::context;
+    use vaultquake_client::testing::Scripted;
+
+    #[tokio::test]
+    async fn a_running_node_neither_joins_nor_is_removed() {
+        let node = Scripted::start(|_, _| None).await;
+        let (context, _folder) = context(&[&node], None);
+        let n1 = NodeId::new("n1");
+        assert!(matches!(Join.inject(&context, &n1).await, Err(FaultError::NotApplicable(_))));
+        assert!(matches!(RemovePeer.inject(&context, &n1).await, Err(FaultError::NotApplicable(_))));
+    }
+}
