@@ -118,20 +118,54 @@ async fn patiently<F: Future<Output = Result<(), String>>>(attempt: impl Fn() ->
     let began = Instant::now();
     loop {
         match attempt().await {
-            Err(_) if began.elapsed() < READY_WITHIN => tokio::time::sleep(TRIED_EVERY).await,
+            Err(why) if may_pass(&why) && began.elapsed() < READY_WITHIN => {
+                tokio::time::sleep(TRIED_EVERY).await
+            }
             done => return done,
         }
     }
 }
 
+/// A refusal is final. Repeating a wrong password would lock its user out, and hide the reason.
+fn may_pass(why: &str) -> bool {
+    let is_refusal =
+        ["400", "403", "404", "405"].iter().any(|code| why.starts_with(&format!("status {code}")));
+    !is_refusal || why.contains("Upgrading from non-versioned")
+}
+
 fn way_out(why: &str, bearer: Bearer) -> &'static str {
     match why.split(':').next() {
-        Some("status 403") if bearer != Bearer::Operator => {
+        Some("status 403") if bearer == Bearer::Tenant => {
             "; add `as: operator`, or allow the path in a policy of the blueprint"
         }
         Some("status 404") => {
             "; create what it needs in `setup`, or add `status: [404]` if that is the right answer"
         }
         _ => "; correct the request or its `setup`, or name the right answer in `status`",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::cell::Cell;
+
+    #[tokio::test]
+    async fn only_an_error_that_may_pass_is_tried_again() {
+        for (first, attempts) in [
+            ("status 400: invalid username or password", 1),
+            ("status 400: Upgrading from non-versioned to versioned data", 2),
+            ("status 503", 2),
+        ] {
+            let count = Cell::new(0);
+            let attempt = || {
+                std::future::ready(if count.replace(count.get() + 1) == 0 {
+                    Err(first.to_owned())
+                } else {
+                    Ok(())
+                })
+            };
+            assert_eq!((patiently(attempt).await.is_ok(), count.get()), (attempts > 1, attempts), "{first}");
+        }
     }
 }
