@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::path::{Path, PathBuf};
-use vaultquake_model::{Program, Scenario};
+use vaultquake_model::{BalancerKind, Program, Scenario};
 use vaultquake_run::snapshot_copy::OPERATORS_FOLDER;
 
 /// The fields of a scenario that serde skips.
@@ -14,6 +14,8 @@ struct Unstored {
     blueprint_file: Option<PathBuf>,
     /// `found` and `server` of each program.
     programs: Vec<(Option<PathBuf>, Option<PathBuf>)>,
+    /// The text of each configuration of a balancer or a client.
+    client_configs: Vec<String>,
 }
 
 impl Unstored {
@@ -25,6 +27,17 @@ impl Unstored {
         for ((found, server), program) in self.programs.iter_mut().zip(scenario.programs_mut()) {
             swap(found, &mut program.found);
             swap(server, &mut program.server);
+        }
+        let path = &mut scenario.deployment_mut().client_path;
+        let of_balancers = path.balancers.iter_mut().filter_map(|balancer| match &mut balancer.kind {
+            BalancerKind::HaproxyConfig { config, .. } => Some(config),
+            _ => None,
+        });
+        let configs: Vec<_> =
+            of_balancers.chain(path.clients.iter_mut().flat_map(|it| &mut it.config)).collect();
+        self.client_configs.resize(configs.len(), String::new());
+        for (text, config) in self.client_configs.iter_mut().zip(configs) {
+            swap(text, &mut config.text);
         }
     }
 }
@@ -118,6 +131,16 @@ mod tests {
         let sent = serialize(&scenario, serde_json::value::Serializer).unwrap();
         assert_eq!(deserialize(sent).unwrap(), scenario);
         assert!(!serde_json::to_string(&scenario).unwrap().contains("/opt/client"));
+    }
+
+    #[test]
+    fn the_configuration_of_a_client_arrives() {
+        let mut scenario = with_program("client", "/opt/client");
+        let mut client = vaultquake_model::testing::running_client("app");
+        client.config =
+            Some(vaultquake_model::ConfigFile { path: "agent.hcl".into(), text: "cache {}".into() });
+        scenario.deployment_mut().client_path.clients.push(client);
+        assert_eq!(check_arrives(&scenario), Ok(()));
     }
 
     #[test]
