@@ -6,10 +6,11 @@ use vaultquake_model::input::{Attribute, Form, Hcl};
 use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig};
 
 /// Our speed-ups and preferences. Where the user's configuration lacks them, the server's default applies.
-const USERS_CHOICE: [&str; 6] = [
+const USERS_CHOICE: [&str; 7] = [
     "autopilot_reconcile_interval",
     "autopilot_update_interval",
     "disable_mlock",
+    "max_idle_connections",
     "telemetry",
     "tls_disable",
     "tls_min_version",

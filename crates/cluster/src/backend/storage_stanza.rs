@@ -21,6 +21,8 @@ pub fn render(tuning: &ServerTuning, id: &str, folder: &Path) -> String {
         Storage::Postgresql => vec![
             format!("connection_url = {:?}", address()),
             "ha_enabled = true".to_owned(),
+            // By default a node keeps two, and PostgreSQL starts a process for every further request.
+            "max_idle_connections = 128".to_owned(),
             format!("table = {TABLE:?}"),
             format!("ha_table = {HA_TABLE:?}"),
         ],

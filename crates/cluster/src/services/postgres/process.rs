@@ -112,8 +112,9 @@ impl Instance {
             }
             None => return Err(PostgresError::failed("create its data", "initdb did not end in time")),
         }
-        // Every connection needs a password, wherever it comes from.
-        fs::write(self.data().join("pg_hba.conf"), "host all all 0.0.0.0/0 scram-sha-256\n").map_err(failed)
+        // Every connection needs a password, wherever it comes from. With `md5`, a password that is stored for SCRAM is
+        // still checked by SCRAM.
+        fs::write(self.data().join("pg_hba.conf"), "host all all 0.0.0.0/0 md5\n").map_err(failed)
     }
 
     /// Starts the database. The caller has to check that it responds.

@@ -28,6 +28,8 @@ pub async fn start(
     let commit = if plan.deployment.asynchronous_commit { "off" } else { "on" };
     let settings = vec![
         "fsync=on".to_owned(),
+        // After an outage the nodes open hundreds of connections. With SCRAM, those logins starve a small machine.
+        "password_encryption=md5".to_owned(),
         format!("synchronous_commit={commit}"),
         format!("max_connections={}", plan.nodes * CONNECTIONS_OF_A_NODE + OWN_CONNECTIONS),
     ];
