@@ -81,7 +81,8 @@ async fn probe(engine: Arc<LoadEngine>, survivors: Vec<usize>, took_hold: Arc<At
                 acknowledged.store(true, Ordering::Relaxed);
             }
             held_up.store(
-                write.error == Some(ErrorKind::Timeout) || write.is_refused_by_quota(),
+                matches!(write.error, Some(ErrorKind::Timeout | ErrorKind::ConnectTimeout))
+                    || write.is_refused_by_quota(),
                 Ordering::Relaxed,
             );
             in_flight.fetch_sub(1, Ordering::Relaxed);
