@@ -28,6 +28,11 @@ pub fn upgrade(
     let began = Instant::now();
     let lines = Arc::new(Console::new().part(None));
     let mut seen = compare(job, rehearsal, folder, copied, lines.as_ref(), stop)?;
+    // Each node would refuse the user's configuration again, minutes later.
+    let has_config = job.scenario.deployment().config.is_some() && seen.rehearsed == Rehearsed::Upgrade;
+    if let Some(end) = seen.not_compared.take_if(|end| has_config && end.by == Cause::Server) {
+        copied.broke_off(end.stage, end.by, end.why);
+    }
     let is_restored = copied.with_facts(|facts| facts.broken_off.is_none());
     let goes_on = seen.rehearsed == Rehearsed::Upgrade && is_restored && !stop.is_asked();
     let zero = Instant::now();
