@@ -28,7 +28,7 @@ pub fn check(files: &[ConfigFile], release: &Release) -> Checked {
 /// Like [`check`], and a file that a server cannot parse is a finding.
 ///
 /// # Errors
-/// The files are something else, such as a policy.
+/// The files are something else, such as a policy, or far too long.
 pub fn check_texts(texts: &[ConfigText], release: &Release) -> Result<Checked, &'static str> {
     let (mut files, mut checked) = (Vec::new(), Checked::default());
     for ConfigText { path, text, has_byte_order_mark } in texts {
@@ -62,13 +62,21 @@ pub fn check_texts(texts: &[ConfigText], release: &Release) -> Result<Checked, &
 
 fn other_kind(files: &[ConfigFile]) -> Option<&'static str> {
     let has = |keys: &[&str]| files.iter().any(|file| keys.iter().any(|key| !file.hcl.all(key).is_empty()));
-    if has(&["storage", "backend"]) {
+    if files.iter().map(|file| count_keys(&file.hcl)).sum::<usize>() > 2_000 {
+        Some("a configuration may have at most 2,000 keys; are these the right files?")
+    } else if has(&["storage", "backend"]) {
         None
     } else if has(&["auto_auth", "api_proxy", "cache", "template", "vault"]) {
         Some("this is the configuration of an Agent or a Proxy, not of a server")
+    } else if has(&["test"]) {
+        Some("this is a file of vault-benchmark, not the configuration of a server")
     } else {
         has(&["path"]).then_some("this is a policy, not the configuration of a server")
     }
+}
+
+fn count_keys(hcl: &Hcl) -> usize {
+    hcl.entries().iter().map(|entry| 1 + count_keys(&entry.value)).sum()
 }
 
 #[cfg(test)]

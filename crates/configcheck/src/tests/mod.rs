@@ -93,7 +93,9 @@ fn several_files_are_one_configuration() {
 
 #[test]
 fn other_files_are_named() {
-    let refusal = |text| try_check("vault@1.21.4", &[text]).unwrap_err();
+    let refusal = |text: &str| try_check("vault@1.21.4", &[text]).unwrap_err();
+    assert!(refusal(&SOUND.replace("#raft", &"a = 1\n".repeat(2_000))).contains("at most 2,000 keys"));
+    assert!(refusal("test \"a\" \"b\" { }").contains("vault-benchmark"));
     assert!(refusal("path \"a\" { capabilities = [] }").contains("a policy"));
     assert!(refusal("vault { address = \"a\" }\nlistener \"tcp\" { }").contains("an Agent"));
 }
