@@ -77,6 +77,8 @@ impl<'a> Facts<'a> {
         );
         let removed = self.removed_members().into_iter().filter(|(node, t_ms)| self.is_dead(node, *t_ms));
         let removed = removed.map(|(node, t_ms)| self.describe_removal(node, t_ms));
-        Some(are_dead(&dead).into_iter().chain(removed).chain([counted]).collect::<Vec<_>>().join("; "))
+        let unwell = self.running_at_end().into_iter().filter(|node| !voters.healthy.contains(node));
+        let unwell = unwell.map(|node| format!("{node} should run and is no healthy voter"));
+        Some(unwell.chain(are_dead(&dead)).chain(removed).chain([counted]).collect::<Vec<_>>().join("; "))
     }
 }

@@ -72,10 +72,12 @@ fn redundancy_is_back_when_the_dead_voter_is_removed() {
 
 #[test]
 fn a_dead_voter_does_not_excuse_another_node() {
-    for after in [voters(&["n1", "n4"], &["n2", "n3"], 0), voters(&["n1", "n2", "n3"], &[], 1)] {
+    for (unwell, after) in
+        [("n2", voters(&["n1", "n4"], &["n2", "n3"], 0)), ("n4", voters(&["n1", "n2", "n3"], &[], 1))]
+    {
         let result = judged(replaced(0.0..0.0).event(20e3, after), "no-lost-writes");
         assert_eq!(result.verdict, Verdict::Inconclusive);
-        assert!(result.reasons[0].contains("not every"), "{:?}", result.reasons);
+        assert!(result.reasons[0].contains(&format!("{unwell} should run")), "{:?}", result.reasons);
     }
 }
 
