@@ -19,7 +19,6 @@ mod attach;
 mod blueprint_file;
 mod builtin;
 mod copy_builtin;
-mod detect_benchmark;
 mod detect_server_config;
 mod deviations;
 mod diagnostic;

@@ -79,7 +79,6 @@ fn parse_and_check(
     rules: Option<&RuleSet>,
 ) -> Result<Scenario, ScenarioErrors> {
     detect_server_config::refuse(source, "scenario", "leader-kill")?;
-    crate::detect_benchmark::refuse(source)?;
     refuse_other_kinds(source)?;
     let raw: RawScenario = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
