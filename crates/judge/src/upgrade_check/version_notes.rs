@@ -41,7 +41,7 @@ pub(super) fn findings(
     if crosses(from, to, "Vault", [1, 20, 0]) {
         note(
             "Since Vault 1.20 a node with integrated storage does not start unless `disable_mlock` is set.",
-            "Add `disable_mlock = true` to the configuration of every node. The sandbox did it for its own nodes.",
+            "Add `disable_mlock = true` to the configuration of every node.",
         );
     }
     if crosses(from, to, "Vault", [1, 20, 3]) {
