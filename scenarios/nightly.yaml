@@ -77,13 +77,6 @@ groups:
   - name: storms
     scenarios: [storms, takeover/few-leases.yaml]
     per_night: 1
-  # The scenarios on Consul need HashiCorp Vault.
-  - name: storage
-    scenarios:
-      - storage/postgresql-leader-kill.yaml
-      - storage/postgresql-leader-cut-off.yaml
-      - storage/postgresql-outages.yaml
-    per_night: 1
   - name: steady
     scenarios: [steady]
     per_night: 1

@@ -15,5 +15,5 @@ timeline:
   - { at: 0s, isolate: leader, between: storage, heal_after: 60s }
 recovery: { within: 60s }
 abort_when: { outage: 90s }
-expect: [failover.mttr, no-lost-writes, single-leader]
+expect: [failover.mttr, recovery.redundancy, no-lost-writes, single-leader]
 tags: [storage]

@@ -15,5 +15,5 @@ timeline:
   - { at: 0s, kill: leader, heal_after: 20s }
 recovery: { within: 60s }
 abort_when: { outage: 90s }
-expect: [failover.mttr, no-lost-writes, single-leader, no-plaintext]
+expect: [failover.mttr, recovery.redundancy, no-lost-writes, single-leader, no-plaintext]
 tags: [storage]

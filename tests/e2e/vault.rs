@@ -31,7 +31,8 @@ pub fn run_all(group: &mut Group) {
     let with_consul = || find_consul().map_err(Unmet::Missing).and_then(|_| Vault::find());
     trials.push(group.trial("consul_survives_every_fault", with_consul, |vault| faults_of_consul(&vault)));
     trials.push(group.trial("the_watch_sees_connections_and_name_look_ups", can_watch, |()| watch_sees()));
-    let trials = group.only_weekly(trials, &["settings_that_name_other_hosts_call_none"]);
+    let trials = group
+        .only_weekly(trials, &["settings_that_name_other_hosts_call_none", "consul_survives_every_fault"]);
     group.run(trials);
 }
 

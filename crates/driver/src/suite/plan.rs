@@ -209,12 +209,16 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
         // Not every machine can get HashiCorp Vault, or has a Kubernetes.
         // `many-leases` and `agent-locked-out` show failures.
-        let elsewhere =
-            ["migration", "kubernetes", "takeover/many-leases.yaml", "clients/agent-locked-out.yaml"]
-                .map(|folder| root.join(folder));
+        let elsewhere = [
+            "migration",
+            "storage",
+            "kubernetes",
+            "takeover/many-leases.yaml",
+            "clients/agent-locked-out.yaml",
+        ]
+        .map(|folder| root.join(folder));
         let mut all: BTreeSet<PathBuf> = find_scenarios(&[root]).unwrap().into_iter().collect();
         all.retain(|path| !elsewhere.iter().any(|folder| path.starts_with(folder)));
-        all.retain(|path| !path.to_string_lossy().contains("/storage/consul-"));
         let never: Vec<_> = all.difference(&seen).collect();
         assert!(never.is_empty(), "no night runs {never:?}: add them to scenarios/nightly.yaml");
     }
