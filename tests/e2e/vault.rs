@@ -18,7 +18,7 @@ type Test = fn(&Vault) -> Result<(), Failed>;
 pub fn run_all(group: &mut Group) {
     // The tests wait for the machine anyway.
     group.prefer_threads(1);
-    let tests: [(&str, Test); 5] = [
+    let tests: [(&str, Test); 6] = [
         ("a_leader_kill_passes_with_every_audit_row_decided", leader_kill),
         ("writes_that_postgresql_loses_fail_the_run", lost_by_postgresql),
         ("conform_finds_nothing_new", conform),

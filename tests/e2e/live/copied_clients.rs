@@ -135,11 +135,12 @@ pub fn send_their_requests_as_load() {
     command.args(["--server", TO, "--traffic", "audit.log", "--out"]).arg(place.join("out"));
     let run = finish(Running::start(&place, &mut command));
     run.ended.expect_code(0);
-    let row = run.result.objectives.iter().find(|row| row.id == "traffic.sent").unwrap();
+    let result = crate::harness::result(&run.folder);
+    let row = result.objectives.iter().find(|row| row.id == "traffic.sent").unwrap();
     assert!(row.note.contains("Left out: 1 delete, revoke or reconfigure"), "{}", row.note);
     for kind in ["read", "write", "login"] {
         let operation = format!("request.{kind} audit-log");
-        assert!(run.result.load.iter().any(|row| row.operation == operation && row.ok > 0), "{operation}");
+        assert!(result.load.iter().any(|row| row.operation == operation && row.ok > 0), "{operation}");
     }
 }
 
