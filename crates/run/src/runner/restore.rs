@@ -5,7 +5,6 @@ use super::collect_evidence::NODE_AGREEMENT;
 use super::{BackendChoice, RunError, Stop, Testbed};
 use crate::observe::{self, Listed, ReadSource};
 use crate::snapshot;
-use crate::snapshot_copy::RESTORED;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError, LoadClient, wait_until};
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
@@ -84,7 +83,7 @@ impl Restoring<'_> {
             self.journal.write(Event::SnapshotFailed { reason: reason.into() });
             return Ok(());
         }
-        let place = RunFolder::make(self.folder.private().join(RESTORED))
+        let place = RunFolder::make(self.folder.private().join("restored"))
             .map_err(|error| RunError::SetUp(error.to_string()))?;
         let _lock =
             FileLock::try_acquire(&place.lock()).map_err(|error| RunError::SetUp(error.to_string()))?;

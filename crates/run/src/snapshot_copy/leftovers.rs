@@ -14,9 +14,6 @@ const MARK: &str = "copy-of-a-cluster";
 pub const WAY_BACK: &str = "way-back";
 /// The folder for the two sides whose responses are compared.
 pub const SIDES: &str = "sides";
-/// The folder for the cluster into which a snapshot of the run is restored.
-pub const RESTORED: &str = "restored";
-const NODES: &str = "nodes";
 /// The empty folder in which the file system of the sandbox is put together.
 pub const ROOM: &str = "room";
 
@@ -34,8 +31,10 @@ pub fn remove_copy(folder: &RunFolder) -> io::Result<Vec<PathBuf>> {
         return Ok(Vec::new());
     }
     let (mut removed, mut trouble) = (Vec::new(), None);
-    let named = [NODES, RESTORED, SIDES, WAY_BACK, ROOM, KMS_SOCKET].map(|name| private.join(name));
-    for path in named.into_iter().chain(folder.snapshots()?) {
+    // Every folder: besides stores, they hold what clients have read from the copy.
+    let mut paths: Vec<_> = fs::read_dir(&private)?.flatten().map(|entry| entry.path()).collect();
+    paths.retain(|path| path.is_dir() || path.ends_with(KMS_SOCKET));
+    for path in paths.into_iter().chain(folder.snapshots()?) {
         let done = match fs::symlink_metadata(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             Err(error) => Err(error),
@@ -69,13 +68,14 @@ mod tests {
         let folder = RunFolder::make(out.path().join("run")).unwrap();
         let fill = || {
             fs::create_dir_all(folder.private().join("nodes/n1/data")).unwrap();
+            fs::create_dir_all(folder.private().join("home-of-a-client")).unwrap();
             folder.write_snapshot("before-the-upgrade", b"store").unwrap();
             folder.write_secret("secrets.json", b"{}").unwrap();
         };
         fill();
         assert!(remove_copy(&folder).unwrap().is_empty() && folder.private().join("nodes").exists());
         expect_copy(&folder).unwrap();
-        assert_eq!(remove_copy(&folder).unwrap().len(), 2);
+        assert_eq!(remove_copy(&folder).unwrap().len(), 3);
         let left: Vec<_> =
             fs::read_dir(folder.private()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
         assert_eq!(left, ["secrets.json"]);

@@ -33,7 +33,7 @@ pub use snapshot_file::{SealSeen, SnapshotSeen, look_into};
 pub use user_script::OPERATORS_FOLDER;
 
 pub(crate) use cluster::first_end;
-pub(crate) use leftovers::{RESTORED, SIDES};
+pub(crate) use leftovers::SIDES;
 pub(crate) use lift_quotas::lift_quotas;
 pub(crate) use restore::OPENS_WITHIN;
 pub(crate) use user_script::Script;
