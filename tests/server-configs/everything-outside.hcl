@@ -2,7 +2,7 @@
 api_addr         = "https://{{ GetPrivateIP }}.outside.invalid:8200"
 CLUSTER_ADDR     = "https://192.0.2.1:8201"
 disable_mlock    = true
-max_lease_ttl    = "48h"
+max_lease_ttl    = "1000h"
 pid_file         = "/outside.d/vault.pid"
 log_file         = "/outside.d/vault.log"
 "pid_ſile"       = "/outside.d/vault.pid"

@@ -12,4 +12,4 @@ timeline:
 recovery: { hold: 3s }
 expect:
   - no-lost-writes
-  - { read: sys/config/state/sanitized, on: leader, as: operator, data.max_lease_ttl: 172800, data.default_lease_ttl: 0 }
+  - { read: sys/config/state/sanitized, on: leader, as: operator, data.max_lease_ttl: 3600000, data.default_lease_ttl: 0 }
