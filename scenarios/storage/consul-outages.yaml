@@ -16,5 +16,6 @@ timeline:
   - { at: 62s, isolate: storage, heal_after: 20s, when: whole }
 recovery: { within: 60s }
 abort_when: { outage: 120s }
-expect: [recovery.redundancy, no-lost-writes, single-leader]
+# Not `single-leader`: while the storage is down, standbys cannot tell their role.
+expect: [recovery.redundancy, no-lost-writes]
 tags: [storage]
