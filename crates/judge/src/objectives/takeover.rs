@@ -87,7 +87,7 @@ impl<'f> Takeover<'f> {
 #[cfg(test)]
 mod tests {
     use vaultquake_model::Verdict::{self, Fail, Inconclusive, Pass};
-    use vaultquake_model::testing::{RunBuilder, kill_run};
+    use vaultquake_model::testing::{Response, RunBuilder, kill_run};
 
     const RESTORED: &str = "expiration: lease restore complete";
 
@@ -101,7 +101,8 @@ mod tests {
 
     #[test]
     fn the_later_of_the_first_write_and_the_last_lease_counts() {
-        let restored_at = |t_ms| kill_run().log("n2", t_ms, RESTORED);
+        let restored_at =
+            |t_ms| kill_run().probe(22_990.0, "n2", Response::refused(1.0)).log("n2", t_ms, RESTORED);
         let said = "n2 was elected 10.30 s after the fault; from then, first write served after 0.70 s, leases restored after 0.20 s";
         check(restored_at(22_501.0), "< 1 s", Pass, said);
         check(restored_at(22_501.0), "< 500 ms", Fail, said);
