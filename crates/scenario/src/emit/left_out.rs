@@ -70,10 +70,16 @@ pub(super) fn comments(inventory: &Inventory, written: &Written, nodes: u8) -> S
         }
     }
     for count in inventory.counts.iter().filter(|count| count.number != Some(0)) {
-        let number = count.number.map_or("an unknown number of".to_owned(), thousands);
-        add(ALWAYS[0].0, format!("{number} {}", count.what));
+        let number = count.number.map_or("not counted".to_owned(), thousands);
+        add(ALWAYS[0].0, format!("{} ({number})", count.what));
     }
-    let cuts = inventory.unread.cuts.iter().map(|cut| format!("{}* after {}", cut.before, cut.last));
+    // The mounts are known from their tables.
+    let cuts = inventory
+        .unread
+        .cuts
+        .iter()
+        .filter(|cut| !cut.before.ends_with("sys/auth/") && !cut.before.ends_with("sys/mounts/"));
+    let cuts = cuts.map(|cut| format!("{}* after {}", cut.before, cut.last));
     let late = inventory.unread.some_settings.then(|| "some settings and roles".to_owned());
     for unread in cuts.chain(inventory.unread.namespaces.clone()).chain(late) {
         add("what was not read, so it is not known what is missing there", unread);
@@ -91,6 +97,7 @@ pub(super) fn comments(inventory: &Inventory, written: &Written, nodes: u8) -> S
     for (why, what) in ALWAYS {
         what.split(", ").for_each(|what| add(why, what.to_owned()));
     }
+    left.values_mut().for_each(Vec::dedup);
     let listed: String = left.iter().map(|(why, what)| format!("# - {why}:\n{}", wrapped(what))).collect();
     format!("#\n# Left out:\n{listed}")
 }
