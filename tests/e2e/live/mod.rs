@@ -43,6 +43,7 @@ pub fn run_all(group: &mut Group) {
     // Runs wait for the machine anyway, and a test that searches files would disturb measurements.
     group.prefer_threads(1);
     let on_servers: [(&str, fn()); _] = [
+        ("copied_clients::send_their_requests_as_load", copied_clients::send_their_requests_as_load),
         ("limits::a_quota_below_the_load", limits::a_quota_below_the_load_passes_and_is_named),
         ("limits::a_quota_that_refuses_everything", limits::a_quota_that_refuses_everything_does_not_pass),
         ("limits::a_node_that_stays_stopped", limits::a_node_that_stays_stopped_is_given_up),
