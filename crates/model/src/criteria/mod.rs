@@ -6,6 +6,7 @@ mod invariants;
 mod objectives;
 mod routed_objective;
 mod scenario_requirements;
+mod storage_conflicts;
 
 pub use descriptor::{Applies, Criterion};
 pub use features::ScenarioFeatures;
@@ -13,10 +14,11 @@ pub use invariants::InvariantId;
 pub use objectives::ObjectiveId;
 pub use routed_objective::RoutedObjective;
 pub use scenario_requirements::Precondition;
+pub use storage_conflicts::{StorageConflict, only_with_raft};
 
 use crate::{
     ActionKind, BackendKind, Blueprint, Bound, KvEffect, Load, Objective, Phase, Scenario, ServiceLevel,
-    Unit, Workload, only_with_raft,
+    Unit, Workload,
 };
 
 /// The ids and meanings of the first entries of an enum.

@@ -157,6 +157,15 @@ pub struct FaultRow {
     pub links: Vec<LinkRow>,
 }
 
+impl FaultRow {
+    /// The `heal_evidence` of a fault whose nodes stay down on purpose.
+    pub const STAYS_DOWN: &'static str = "stays down for good: the step has no `heal_after`";
+
+    pub fn stays_down(&self) -> bool {
+        self.heal_evidence == Self::STAYS_DOWN
+    }
+}
+
 /// An action of the timeline that was begun.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ActionRow {

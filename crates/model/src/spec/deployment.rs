@@ -4,7 +4,7 @@
 //! build `ServerTuning` from its default, so it carries this struct. It is stored in `run.json` and must hold no secret.
 //! A field that serde skips must be added to `driver::rehearse::whole_scenario`, or it would not reach the sandbox.
 
-use crate::{Membership, RuleExtras, Storage};
+use crate::{ClientPath, Fill, LoadOptions, Membership, RuleExtras, ServerConfig, Storage, TrafficSource};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -12,25 +12,25 @@ use serde::{Deserialize, Serialize};
 pub struct Deployment {
     /// The user's own configuration of the servers.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub config: Option<crate::ServerConfig>,
+    pub config: Option<ServerConfig>,
     /// The run is on the copy of a snapshot, in the sandbox.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub from_snapshot: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub fill: Option<crate::Fill>,
+    pub fill: Option<Fill>,
     #[serde(skip_serializing_if = "Storage::is_raft")]
     pub storage: Storage,
     /// PostgreSQL, as the storage, acknowledges a commit before it has written it (`synchronous_commit = off`).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub asynchronous_commit: bool,
-    #[serde(skip_serializing_if = "crate::ClientPath::is_empty")]
-    pub client_path: crate::ClientPath,
+    #[serde(skip_serializing_if = "ClientPath::is_empty")]
+    pub client_path: ClientPath,
     /// For the lines of the load that have any. Requests are redacted before they are stored.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub load: Vec<crate::LoadOptions>,
+    pub load: Vec<LoadOptions>,
     /// Audit logs whose requests are sent beside the scenario's load.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub traffic: Option<crate::TrafficSource>,
+    pub traffic: Option<TrafficSource>,
     #[serde(skip_serializing_if = "Membership::is_empty")]
     pub membership: Membership,
     #[serde(skip_serializing_if = "RuleExtras::is_empty")]

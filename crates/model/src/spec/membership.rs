@@ -1,6 +1,6 @@
 //! Nodes that stay dead or join during a run, and autopilot's configuration.
 
-use crate::{FaultKind, FaultRow, Scenario, Span, Step};
+use crate::Span;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -50,37 +50,5 @@ impl Autopilot {
         let word = |(name, value)| format!("{name}: {value}").replace('"', "");
         let words: Vec<String> = self.options().into_iter().map(word).collect();
         (!words.is_empty()).then(|| words.join(", "))
-    }
-}
-
-impl Step {
-    /// Whether its nodes end and are never started again.
-    pub fn stays_down(&self) -> bool {
-        self.fault.may_stay_down() && self.heal_after.is_none()
-    }
-
-    /// Whether other nodes run after the step than before it, or other nodes are members.
-    pub fn changes_members(&self) -> bool {
-        self.stays_down() || self.fault.is_of_members()
-    }
-}
-
-impl Scenario {
-    pub fn changes_members(&self) -> bool {
-        self.timeline.iter().any(Step::changes_members)
-    }
-
-    /// The number of nodes that join during the timeline.
-    pub fn joining_nodes(&self) -> usize {
-        self.timeline.iter().filter(|step| step.fault == FaultKind::Join).count()
-    }
-}
-
-impl FaultRow {
-    /// The `heal_evidence` of a fault whose nodes stay down on purpose.
-    pub const STAYS_DOWN: &'static str = "stays down for good: the step has no `heal_after`";
-
-    pub fn stays_down(&self) -> bool {
-        self.heal_evidence == Self::STAYS_DOWN
     }
 }

@@ -1,6 +1,6 @@
-//! What a line of the load says beyond [`Load`]: the request of the workload `request`, and the size of values.
+//! What a line of the load says beyond [`Load`](crate::Load): the request of the workload `request`, and the size of values.
 
-use crate::{ByteCount, Load, Scenario, Workload};
+use crate::{ByteCount, Workload};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -159,37 +159,6 @@ impl RequestSpec {
         for value in data.chain([&mut self.body]) {
             self.is_redacted |= value.take().as_object().is_some_and(|fields| !fields.is_empty());
         }
-    }
-}
-
-impl Scenario {
-    pub fn load_options(&self, load: usize) -> Option<&LoadOptions> {
-        self.deployment().load.iter().find(|options| options.load == load)
-    }
-
-    /// The lines that describe a request of their own.
-    pub fn requests(&self) -> impl Iterator<Item = (&Load, &RequestSpec)> {
-        let options = self.deployment().load.iter();
-        options.filter_map(|options| self.load.get(options.load).zip(options.request.as_ref()))
-    }
-
-    /// The name of a load in reports: its workload, its own name if it has one, and its route.
-    pub fn load_name(&self, index: usize) -> String {
-        let load = &self.load[index];
-        match self.load_options(index).and_then(|options| options.name.as_ref()) {
-            Some(name) => format!("{} {name} via {}", load.workload, load.route),
-            None => load.name(),
-        }
-    }
-
-    /// Whether a run added the load for the requests of an audit log. Its rate is only an average then.
-    pub fn is_from_audit_log(&self, index: usize) -> bool {
-        self.load_options(index).is_some_and(|options| options.name.is_some() && options.request.is_none())
-    }
-
-    /// The size of the load's own secrets, if a line sets one.
-    pub fn secret_size(&self) -> Option<ByteCount> {
-        self.deployment().load.iter().filter(|options| options.request.is_none()).find_map(|it| it.size)
     }
 }
 

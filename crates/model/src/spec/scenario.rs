@@ -1,8 +1,8 @@
 //! A scenario after validation: every default is filled in, and targets are still roles.
 
 use crate::{
-    Action, ActionKind, AlertWatch, Assertion, Blueprint, Deployment, FaultKind, Objective, Program,
-    RandomFaults, Rate, Replaced, Route, Span, Step, Target, Workload,
+    Action, ActionKind, AlertWatch, Assertion, Blueprint, ByteCount, Deployment, FaultKind, LoadOptions,
+    Objective, Program, RandomFaults, Rate, Replaced, RequestSpec, Route, Span, Step, Target, Workload,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -146,6 +146,44 @@ impl Scenario {
     /// Whether this objective or invariant decides the verdict.
     pub fn expects(&self, id: &str) -> bool {
         self.expect.iter().any(|expected| expected == id)
+    }
+
+    pub fn changes_members(&self) -> bool {
+        self.timeline.iter().any(Step::changes_members)
+    }
+
+    /// The number of nodes that join during the timeline.
+    pub fn joining_nodes(&self) -> usize {
+        self.timeline.iter().filter(|step| step.fault == FaultKind::Join).count()
+    }
+
+    pub fn load_options(&self, load: usize) -> Option<&LoadOptions> {
+        self.deployment().load.iter().find(|options| options.load == load)
+    }
+
+    /// The lines that describe a request of their own.
+    pub fn requests(&self) -> impl Iterator<Item = (&Load, &RequestSpec)> {
+        let options = self.deployment().load.iter();
+        options.filter_map(|options| self.load.get(options.load).zip(options.request.as_ref()))
+    }
+
+    /// The name of a load in reports: its workload, its own name if it has one, and its route.
+    pub fn load_name(&self, index: usize) -> String {
+        let load = &self.load[index];
+        match self.load_options(index).and_then(|options| options.name.as_ref()) {
+            Some(name) => format!("{} {name} via {}", load.workload, load.route),
+            None => load.name(),
+        }
+    }
+
+    /// Whether a run added the load for the requests of an audit log. Its rate is only an average then.
+    pub fn is_from_audit_log(&self, index: usize) -> bool {
+        self.load_options(index).is_some_and(|options| options.name.is_some() && options.request.is_none())
+    }
+
+    /// The size of the load's own secrets, if a line sets one.
+    pub fn secret_size(&self) -> Option<ByteCount> {
+        self.deployment().load.iter().filter(|options| options.request.is_none()).find_map(|it| it.size)
     }
 }
 

@@ -42,6 +42,16 @@ impl Step {
     pub fn restarts_nodes(&self) -> bool {
         self.fault.restarts_nodes() && !self.target.is_external_service() && self.heal_after.is_some()
     }
+
+    /// Whether its nodes end and are never started again.
+    pub fn stays_down(&self) -> bool {
+        self.fault.may_stay_down() && self.heal_after.is_none()
+    }
+
+    /// Whether other nodes run after the step than before it, or other nodes are members.
+    pub fn changes_members(&self) -> bool {
+        self.stays_down() || self.fault.is_of_members()
+    }
 }
 
 /// What a step waits for after its time has come.
