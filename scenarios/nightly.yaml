@@ -90,6 +90,7 @@ groups:
       - clients/bao-leader-kill.yaml
       - clients/hvac-leader-kill.yaml
       - clients/leader-kill-by-route.yaml
+      - clients/logins-leader-kill.yaml
       - clients/vaultrs-leader-kill.yaml
     per_night: 1
   # Scenarios that run as processes on other nights, here in containers.

@@ -189,7 +189,9 @@ fn the_scenarios_of_every_change_are_tagged() {
         .filter(|(_, scenario)| scenario.tags.iter().any(|tag| tag == "ci"))
         .map(|(_, scenario)| scenario.name)
         .collect();
-    assert_eq!(tagged, ["token-under-leader-kill", "leader-kill", "step-down", "leader-isolated"]);
+    let expected =
+        ["logins-leader-kill", "token-under-leader-kill", "leader-kill", "step-down", "leader-isolated"];
+    assert_eq!(tagged, expected);
 }
 
 /// A sentence that no scenario expects would excuse nothing, and nobody would notice.

@@ -1,23 +1,10 @@
-//! The traffic of an audit log as load: what the user asked for, and how much of the log can be sent.
+//! How much of an audit log can be sent as load.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 /// The id of the row that says how much of the log was sent.
 pub const TRAFFIC_ROW: &str = "traffic.sent";
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct TrafficSource {
-    pub files: Vec<PathBuf>,
-    /// 2 sends the requests of a minute in 30 s.
-    pub speed: f64,
-}
-
-impl TrafficSource {
-    /// The name of the loads that a log adds.
-    pub const LOAD_NAME: &str = "audit-log";
-}
 
 /// Why a request of the log is not sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

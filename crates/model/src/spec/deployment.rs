@@ -4,8 +4,9 @@
 //! build `ServerTuning` from its default, so it carries this struct. It is stored in `run.json` and must hold no secret.
 //! A field that serde skips must be added to `driver::rehearse::whole_scenario`, or it would not reach the sandbox.
 
-use crate::{ClientPath, Fill, LoadOptions, Membership, RuleExtras, ServerConfig, Storage, TrafficSource};
+use crate::{ClientPath, Fill, LoadOptions, Membership, RuleExtras, ServerConfig, Storage};
 use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -41,4 +42,17 @@ impl Deployment {
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
+}
+
+/// The audit logs of `--traffic`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct TrafficSource {
+    pub files: Vec<PathBuf>,
+    /// 2 sends the requests of a minute in 30 s.
+    pub speed: f64,
+}
+
+impl TrafficSource {
+    /// The name of the loads that a log adds.
+    pub const LOAD_NAME: &str = "audit-log";
 }
