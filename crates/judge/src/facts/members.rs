@@ -3,7 +3,7 @@
 use super::faults::running_at;
 use super::voters::Voters;
 use super::{Facts, FaultFact};
-use vaultquake_model::NodeId;
+use vaultquake_model::{FaultKind, NodeId};
 
 /// A process has ended this long after its signal, also if it stops in good order.
 const ENDED_MS: f64 = 500.0;
@@ -31,11 +31,23 @@ impl<'a> Facts<'a> {
         self.faults.iter().any(|fault| fault.stays_down() && fault.has_down(node, t_ms, t_ms))
     }
 
+    /// Autopilot is polled, so a `join` or `remove-peer` can be newer than its last response.
+    fn voters_at(&self, t_ms: f64) -> Option<Vec<&NodeId>> {
+        let said = Voters::at(self.run, t_ms)?;
+        let mut voters: Vec<_> = said.all().collect();
+        let is_newer = |it: &&FaultFact| it.applied_ms().is_some_and(|ms| (said.t_ms..=t_ms).contains(&ms));
+        for change in self.faults.iter().filter(|it| it.kind.is_of_members()).filter(is_newer) {
+            voters.retain(|node| !change.nodes.contains(node));
+            voters.extend(change.nodes.iter().filter(|_| change.kind == FaultKind::Join));
+        }
+        Some(voters)
+    }
+
     /// The voters that no fault had down at `t_ms`, and all voters, if the first are no majority.
     pub(crate) fn without_quorum_at(&self, t_ms: f64) -> Option<(usize, usize)> {
-        let voters = Voters::at(self.run, t_ms)?;
+        let voters = self.voters_at(t_ms)?;
         let is_up = |node: &&NodeId| !self.faults.iter().any(|fault| fault.has_down(node, t_ms, t_ms));
-        let (left, all) = (voters.all().filter(is_up).count(), voters.all().count());
+        let (left, all) = (voters.iter().copied().filter(is_up).count(), voters.len());
         (left * 2 <= all).then_some((left, all))
     }
 
@@ -44,14 +56,14 @@ impl<'a> Facts<'a> {
     pub(crate) fn lost_quorum(&self, fault: &FaultFact) -> Option<String> {
         let applied_ms = fault.applied_ms().filter(|_| !fault.down().is_empty())?;
         let (left, all) = self.without_quorum_at(applied_ms)?;
-        let voters = Voters::at(self.run, applied_ms)?;
-        let dead: Vec<_> = voters.all().filter(|node| self.is_dead(node, applied_ms)).collect();
+        let voters = self.voters_at(applied_ms)?;
+        let dead: Vec<_> = voters.iter().copied().filter(|node| self.is_dead(node, applied_ms)).collect();
         let had_it = (left + fault.down().len()) * 2 > all;
         // A cut also takes down the nodes that it leaves without a majority.
         let aims_at = |it: &FaultFact, node: &NodeId| {
             it.nodes.contains(node) && it.has_down(node, applied_ms, applied_ms) && !it.stays_down()
         };
-        let away = voters.all().filter(|node| self.faults.iter().any(|it| aims_at(it, node))).count();
+        let away = voters.iter().filter(|node| self.faults.iter().any(|it| aims_at(it, node))).count();
         let are_few_away = away <= self.nodes().saturating_sub(1) / 2;
         let heals = self.faults.iter().filter_map(|other| other.heal_requested_ms);
         let until_ms = heals.filter(|t_ms| *t_ms > applied_ms).fold(f64::INFINITY, f64::min);

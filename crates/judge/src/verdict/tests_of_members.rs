@@ -92,3 +92,10 @@ fn writes_that_only_the_heal_brings_back_are_no_failover() {
     let result = judged(then_n2_dies(replaced(0.0..0.0)).event(47e3, after()), "failover.mttr");
     assert!(!row(&result, "failover.mttr").note.contains("quorum"));
 }
+
+#[test]
+fn a_change_of_members_counts_before_autopilot_has_reported_it() {
+    let removed = replaced(25e3..46e3).requested(24.8e3, "f4", FaultKind::RemovePeer, "n3", &["n3"]);
+    let result = judged(then_n2_dies(removed.applied(24.9e3, "f4")), "failover.mttr");
+    assert!(!row(&result, "failover.mttr").note.contains("quorum"), "{:?}", result.reasons);
+}
