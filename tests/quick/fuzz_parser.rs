@@ -132,7 +132,7 @@ fn apply(text: &mut Vec<u8>, damage: &Damage) {
 
 /// Every parser gets every text: a valid scenario is an invalid blueprint.
 fn parse_all(bytes: &[u8]) -> Result<(), TestCaseError> {
-    let begun = Instant::now();
+    let begun = cpu_time();
     let path = Path::new("scenarios/failover/damaged.yaml");
     let text = String::from_utf8_lossy(bytes);
     let messages = [
@@ -154,8 +154,14 @@ fn parse_all(bytes: &[u8]) -> Result<(), TestCaseError> {
             );
         }
     }
-    prop_assert!(begun.elapsed() < ONE_FILE_MAX, "took {:?}", begun.elapsed());
+    let took = cpu_time() - begun;
+    prop_assert!(took < ONE_FILE_MAX, "took {took:?}");
     Ok(())
+}
+
+/// Of this thread, so that other tests and a busy machine do not count.
+fn cpu_time() -> Duration {
+    rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime).try_into().unwrap()
 }
 
 #[test]
