@@ -1,5 +1,5 @@
-# This scenario is meant to fail. It reproduces hashicorp/vault#1788, and `few-leases` has the change that ends it. The first
-# run fills the store, which takes minutes.
+# This scenario is meant to fail. It shows what is left of hashicorp/vault#1788, and `few-leases` has the change that ends it.
+# The first run fills the store, which takes minutes.
 name: many-leases
 summary: >-
   Clients log in every 14 s and keep the default TTL of 32 days, so 200 000 leases have piled up. The leader is killed,
