@@ -1,5 +1,6 @@
 # Three nodes of OpenBao as the official Helm chart (0.29.2) installs them with `server.ha.enabled` and `server.ha.raft.enabled`.
-# `cluster install` replaces IMAGE, and makes of this what Vault's chart (0.34.1) installs.
+# `cluster install` replaces IMAGE, and makes of this what Vault's chart (0.34.1) installs. Unlike the charts, it has no
+# injector, and two variables that keep the servers from calling out.
 apiVersion: v1
 kind: List
 items:
@@ -25,6 +26,13 @@ items:
     kind: RoleBinding
     metadata: { name: openbao-discovery-rolebinding, namespace: openbao, labels: *chart }
     roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: openbao-discovery-role }
+    subjects: [{ kind: ServiceAccount, name: openbao, namespace: openbao }]
+
+  # With this one it reviews the tokens of pods that log in.
+  - apiVersion: rbac.authorization.k8s.io/v1
+    kind: ClusterRoleBinding
+    metadata: { name: openbao-server-binding, labels: *chart }
+    roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "system:auth-delegator" }
     subjects: [{ kind: ServiceAccount, name: openbao, namespace: openbao }]
 
   - apiVersion: v1
@@ -117,12 +125,17 @@ items:
                 - { name: BAO_K8S_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
                 - { name: BAO_ADDR, value: "http://127.0.0.1:8200" }
                 - { name: BAO_API_ADDR, value: "http://$(POD_IP):8200" }
+                - { name: SKIP_CHOWN, value: "true" }
+                - { name: SKIP_SETCAP, value: "true" }
                 - { name: HOSTNAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
                 - { name: BAO_CLUSTER_ADDR, value: "https://$(HOSTNAME).openbao-internal:8201" }
                 - { name: HOME, value: /home/openbao }
                 - { name: CHECKPOINT_DISABLE, value: "1" }
                 - { name: AWS_EC2_METADATA_DISABLED, value: "true" }
-              ports: [{ name: http, containerPort: 8200 }, { name: https-internal, containerPort: 8201 }]
+              ports:
+                - { name: http, containerPort: 8200 }
+                - { name: https-internal, containerPort: 8201 }
+                - { name: http-rep, containerPort: 8202 }
               readinessProbe:
                 exec: { command: [/bin/sh, -ec, bao status -tls-skip-verify] }
                 initialDelaySeconds: 5
