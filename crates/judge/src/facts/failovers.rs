@@ -3,7 +3,7 @@
 use super::leadership_from_logs::{LogMark, Mark, marks};
 use super::route_recovery::{Aftermath, RouteRecovery};
 use super::{Facts, FaultFact, is_served};
-use vaultquake_model::{Failover, FailoverPhases, FaultKind, NodeId, Operation, Role, Route};
+use vaultquake_model::{BackendKind, Failover, FailoverPhases, FaultKind, NodeId, Operation, Role, Route};
 
 /// A server's log has timestamps in whole milliseconds, so an event can seem this much too early.
 const LOG_SLACK_MS: f64 = 5.0;
@@ -28,6 +28,18 @@ fn hit_the_active_node(facts: &Facts, fault: &FaultFact) -> bool {
         _ => facts.roles.iter().any(|track| {
             fault.down().contains(&track.node) && track.at(fault.requested_ms) == Some(Role::Active)
         }),
+    }
+}
+
+/// Whether the fault only asks a supervisor, such as Kubernetes, to stop the node in its own time.
+fn is_notice(facts: &Facts, fault: &FaultFact) -> bool {
+    use FaultKind::{Downgrade, Drain, Evict, Restart, Stop, Upgrade};
+    match fault.kind {
+        Evict | Drain => true,
+        Stop | Restart | Upgrade | Downgrade => {
+            BackendKind::from_name(&facts.run.info.backend) == BackendKind::Attach
+        }
+        _ => false,
     }
 }
 
@@ -100,7 +112,8 @@ fn failover(
     let redundant_ms = fault.over_ms().and_then(|over_ms| facts.redundancy.full_from(over_ms, until_ms));
 
     let back_ms = first_write.map(|op| op.done_ms());
-    let aftermath = Aftermath { fault: &fault.id, applied_ms, led_ms, back_ms, until_ms };
+    let (is_notice, outages) = (is_notice(facts, fault), &facts.outages);
+    let aftermath = Aftermath { fault: &fault.id, applied_ms, led_ms, back_ms, until_ms, is_notice, outages };
     let failover = Failover {
         fault: fault.id.clone(),
         resolution_ms: resolution_ms(facts, &survivors, applied_ms, first_write.copied()),

@@ -4,12 +4,16 @@
 //!   was back. Otherwise the failover probe has measured the same moment more precisely.
 //! * **A service** is always measured by its own requests. A balancer can let some writes through before its health
 //!   checks take every node out. So its writes work again after their longest run of failures.
+//! * **A leader that is given notice** serves until it stops, as during the `preStop` hook of a pod. That time is no outage,
+//!   as far as the route's own writes show it.
 
 use super::{Part, due_within, is_served};
-use vaultquake_model::{Operation, Route};
+use vaultquake_model::{Operation, Outage, Route};
 
 /// A shorter run of failures between acknowledged writes counts as errors, not as an outage.
 const RELAPSE_MS: f64 = 1_000.0;
+/// Acknowledged writes that are further apart say nothing about the time between them.
+const UNSEEN_MS: f64 = 1_000.0;
 
 /// Its times count from the fault.
 pub struct RouteRecovery {
@@ -22,6 +26,8 @@ pub struct RouteRecovery {
     /// When the last write before the first acknowledged one was sent in vain; 0 if none was.
     pub last_failure_ms: f64,
     pub first_write_ms: Option<f64>,
+    /// For how long after the fault the old leader went on acknowledging its writes.
+    pub served_ms: f64,
 }
 
 /// The time after one fault on the leader.
@@ -34,6 +40,9 @@ pub(super) struct Aftermath<'f> {
     pub back_ms: Option<f64>,
     /// The next fault, or the end.
     pub until_ms: f64,
+    /// Whether the leader was only given notice at `applied_ms`.
+    pub is_notice: bool,
+    pub outages: &'f [Outage],
 }
 
 impl Aftermath<'_> {
@@ -61,7 +70,24 @@ impl Aftermath<'_> {
             differs: is_service || failures().any(|op| is_late(op) && is_to_survivor(op)),
             last_failure_ms: failures().map(|op| op.sent_ms() - self.applied_ms).fold(0.0, f64::max),
             first_write_ms: first.map(|op| op.done_ms() - self.applied_ms),
+            served_ms: if self.is_notice { self.served_ms(part) } else { 0.0 },
         }
+    }
+
+    /// The time between consecutive writes that were both acknowledged before another node led, outside every outage.
+    fn served_ms(&self, part: &Part) -> f64 {
+        let route = part.route.to_string();
+        let is_its = |outage: &&Outage| outage.operation == part.operation() && outage.route == route;
+        let outages: Vec<&Outage> = self.outages.iter().filter(is_its).collect();
+        let is_acknowledged = |op: &&Operation| op.is_ok() && op.done_ms() <= self.led_ms;
+        let pairs = due_within(&part.ops, self.applied_ms, self.led_ms).windows(2);
+        pairs
+            .filter(|pair| pair.iter().all(is_acknowledged))
+            .map(|pair| (pair[0].due_ms(), pair[1].due_ms()))
+            .filter(|(from_ms, to_ms)| to_ms - from_ms <= UNSEEN_MS)
+            .filter(|(from_ms, to_ms)| !outages.iter().any(|it| it.start_ms < *to_ms && *from_ms < it.end_ms))
+            .map(|(from_ms, to_ms)| to_ms - from_ms)
+            .sum()
     }
 }
 

@@ -1,9 +1,10 @@
 //! `failover.mttr`: the time from a fault on the leader until writes work again. The cluster can be back long before a
-//! load balancer notices it, so every route that writes is measured, and the worst one counts.
+//! load balancer notices it, so every route that writes is measured, and the worst one counts. The time in which
+//! an evicted or stopped leader still acknowledges writes does not count.
 
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
 use super::verdict_of;
-use crate::facts::{Facts, RouteRecovery};
+use crate::facts::{Facts, LISTED_OUTAGE_MS, RouteRecovery};
 use vaultquake_model::{Bound, Failover, Route, Verdict};
 
 /// The worst failover and route count. With `route`, only the requests of that route do.
@@ -56,23 +57,45 @@ pub fn had_no_failover(facts: &Facts) -> bool {
 
 /// The first acknowledged write through any surviving node, which the failover probe finds.
 fn of_cluster(facts: &Facts, bound: &Bound, failover: &Failover, unit: f64) -> Measurement {
-    let Some(first_ms) = failover.phases_ms.first_write else {
-        return never_again(facts, bound, &failover.fault, unit);
+    let served_ms = served_by_the_old_leader_ms(facts, failover);
+    let Some(first_ms) = failover.phases_ms.first_write.map(|ms| ms - served_ms) else {
+        return never_again(facts, bound, &failover.fault, served_ms, unit);
     };
     let ends = [first_ms - failover.resolution_ms, first_ms + failover.resolution_ms];
-    between(bound, first_ms, ends, unit, format!("known only to ± {:.0} ms", failover.resolution_ms))
+    let doubt = format!("known only to ± {:.0} ms", failover.resolution_ms);
+    without_served(between(bound, first_ms, ends, unit, doubt), served_ms)
+}
+
+/// The cluster's figure stands for every route to nodes, so the least of theirs counts. Without one, any service shows
+/// that the leader served.
+fn served_by_the_old_leader_ms(facts: &Facts, failover: &Failover) -> f64 {
+    let routes = || facts.route_recoveries.iter().filter(|it| it.fault == failover.fault);
+    let to_nodes = routes().filter(|it| !it.route.is_service()).map(|it| it.served_ms).reduce(f64::min);
+    to_nodes.unwrap_or_else(|| routes().map(|it| it.served_ms).fold(0.0, f64::max))
+}
+
+/// Says what the figure leaves out.
+fn without_served(mut figure: Measurement, served_ms: f64) -> Measurement {
+    if served_ms >= LISTED_OUTAGE_MS {
+        let separator = if figure.note.is_empty() { "" } else { "; " };
+        let served_s = served_ms / 1e3;
+        figure.note +=
+            &format!("{separator}without {served_s:.1} s in which the old leader still acknowledged writes");
+    }
+    figure
 }
 
 fn of_route(bound: &Bound, recovery: &RouteRecovery, unit: f64) -> Measurement {
-    let RouteRecovery { last_failure_ms, first_write_ms, .. } = *recovery;
-    let Some(first_ms) = first_write_ms else {
+    let RouteRecovery { last_failure_ms, first_write_ms, served_ms, .. } = *recovery;
+    let last_failure_ms = (last_failure_ms - served_ms).max(0.0);
+    let Some(first_ms) = first_write_ms.map(|ms| ms - served_ms) else {
         let verdict = if bound.holds(last_failure_ms * unit) { Verdict::Inconclusive } else { Verdict::Fail };
         let why =
             format!("no write was acknowledged, and they still failed after {:.1} s", last_failure_ms / 1e3);
         return Measurement { samples: 1, verdict, ..Measurement::unknown(why) };
     };
     let doubt = format!("known only to {:.0} ms; write at a higher rate", first_ms - last_failure_ms);
-    between(bound, first_ms, [last_failure_ms, first_ms], unit, doubt)
+    without_served(between(bound, first_ms, [last_failure_ms, first_ms], unit, doubt), served_ms)
 }
 
 /// `doubt` is the note if the bound lies between the ends.
@@ -84,10 +107,10 @@ fn between(bound: &Bound, measured_ms: f64, ends_ms: [f64; 2], unit: f64, doubt:
 }
 
 /// If no write was acknowledged after the fault, the row fails only if the run waited longer than the promised time.
-fn never_again(facts: &Facts, bound: &Bound, fault: &str, unit: f64) -> Measurement {
+fn never_again(facts: &Facts, bound: &Bound, fault: &str, served_ms: f64, unit: f64) -> Measurement {
     let fault = facts.faults.iter().rev().find(|candidate| candidate.id == fault);
     let applied_ms = fault.and_then(|fault| fault.applied_ms()).unwrap_or(facts.load_end_ms);
-    let waited_ms = (facts.load_end_ms - applied_ms).max(0.0);
+    let waited_ms = (facts.load_end_ms - applied_ms - served_ms).max(0.0);
     let why = format!("no survivor acknowledged a write in the {:.1} s that followed", waited_ms / 1e3);
     let writes = facts.writes.iter().any(|op| op.sent_ms() > applied_ms);
     let verdict =

@@ -1,5 +1,6 @@
 //! Each objective in three ways: kept, broken for the expected reason, and undecided.
 
+mod notice_tests;
 mod ramp_tests;
 mod route_tests;
 
