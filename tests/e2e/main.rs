@@ -48,6 +48,8 @@ const GROUPS: &[(&str, RunAll)] = &[
     ("attached_vault", attached_vault::run_all),
     ("field", field::run_all),
     #[cfg(feature = "kubernetes")]
+    ("chart_mends", kubernetes::chart_mends::run_all),
+    #[cfg(feature = "kubernetes")]
     ("kubernetes", kubernetes::run_all),
 ];
 

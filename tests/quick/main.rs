@@ -7,6 +7,8 @@ mod check_command;
 mod compose_files;
 mod conformance_catalogue;
 mod fuzz_parser;
+#[cfg(feature = "kubernetes")]
+mod kube_check_command;
 mod messages;
 mod program;
 mod released;

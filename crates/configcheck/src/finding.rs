@@ -67,6 +67,8 @@ pub struct Finding {
     pub file: PathBuf,
     /// Counted from 1. What is missing has the line of the block that lacks it.
     pub line: usize,
+    /// The option that is misplaced or set twice, if the servers know one of that name.
+    pub option: Option<&'static str>,
     pub what: String,
     pub mend: String,
     /// The built-in scenario that shows it.
@@ -82,7 +84,7 @@ pub struct Checked {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) struct Place<'c> {
+pub struct Place<'c> {
     pub path: &'c Path,
     pub line: usize,
 }
@@ -103,7 +105,16 @@ impl Checked {
         mend: impl Into<String>,
     ) -> &mut Finding {
         let (index, file, what, mend) = (self.findings.len(), at.path.to_owned(), what.into(), mend.into());
-        self.findings.push(Finding { code, severity, file, line: at.line, what, mend, scenario: None });
+        self.findings.push(Finding {
+            code,
+            severity,
+            file,
+            line: at.line,
+            option: None,
+            what,
+            mend,
+            scenario: None,
+        });
         &mut self.findings[index]
     }
 

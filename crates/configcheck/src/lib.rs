@@ -8,19 +8,25 @@ mod options;
 mod release;
 mod rules;
 mod stanza;
+mod surroundings;
 
-pub use finding::{Checked, Code, Finding, Severity};
+pub use finding::{Checked, Code, Finding, Place, Severity};
 pub use release::Release;
+pub use rules::Address;
+pub use stanza::{Config, Setting, Stanza, nearest};
+pub use surroundings::Surroundings;
 
-use finding::Place;
-use stanza::Config;
 use vaultquake_model::input::{ConfigFile, ConfigText, Hcl};
 
 /// Applies every rule to the files of one server, given in the order in which it reads them.
 pub fn check(files: &[ConfigFile], release: &Release) -> Checked {
-    let (config, mut checked) = (Config::of(files, release), Checked::default());
-    checked.unknown.extend(release.caveat());
-    rules::ALL.iter().for_each(|rule| rule(&config, &mut checked));
+    apply_rules(&Config::of(files, release, Surroundings::default()))
+}
+
+fn apply_rules(config: &Config) -> Checked {
+    let mut checked = Checked::default();
+    checked.unknown.extend(config.release.caveat());
+    rules::ALL.iter().for_each(|rule| rule(config, &mut checked));
     checked.findings.sort_by(|a, b| (a.severity, &a.file, a.line).cmp(&(b.severity, &b.file, b.line)));
     checked
 }
@@ -30,6 +36,18 @@ pub fn check(files: &[ConfigFile], release: &Release) -> Checked {
 /// # Errors
 /// The files are something else, such as a policy, or far too long.
 pub fn check_texts(texts: &[ConfigText], release: &Release) -> Result<Checked, &'static str> {
+    check_texts_in(texts, release, Surroundings::default())
+}
+
+/// Like [`check_texts`], for a server of which more is known.
+///
+/// # Errors
+/// As there.
+pub fn check_texts_in(
+    texts: &[ConfigText],
+    release: &Release,
+    surroundings: Surroundings,
+) -> Result<Checked, &'static str> {
     let (mut files, mut checked) = (Vec::new(), Checked::default());
     for ConfigText { path, text, has_byte_order_mark } in texts {
         if *has_byte_order_mark {
@@ -55,7 +73,7 @@ pub fn check_texts(texts: &[ConfigText], release: &Release) -> Result<Checked, &
     if let Some(why) = other_kind(&files) {
         return Err(why);
     }
-    let Checked { findings, unknown } = check(&files, release);
+    let Checked { findings, unknown } = apply_rules(&Config::of(&files, release, surroundings));
     checked.findings.extend(findings);
     Ok(Checked { unknown, ..checked })
 }

@@ -13,7 +13,7 @@ const OPENBAO_TRIED: [Version; 2] = [[2, 6, 2], [2, 7, 2]];
 pub struct Release {
     pub(crate) is_vault: bool,
     pub(crate) version: Version,
-    pub(crate) is_enterprise: bool,
+    pub is_enterprise: bool,
 }
 
 impl Release {

@@ -3,12 +3,14 @@
 use crate::finding::Place;
 use crate::options::Section;
 use crate::release::Release;
+use crate::surroundings::Surroundings;
 use serde_json::Value;
 use std::path::Path;
 use vaultquake_model::input::{Attribute, ConfigFile, Form, Hcl};
 
 pub struct Config<'c> {
     pub release: &'c Release,
+    pub surroundings: Surroundings,
     /// Every block that the server reads, with the top level of each file, in the order of the text.
     pub stanzas: Vec<Stanza<'c>>,
 }
@@ -32,8 +34,8 @@ pub struct Setting<'c> {
 }
 
 impl<'c> Config<'c> {
-    pub fn of(files: &'c [ConfigFile], release: &'c Release) -> Self {
-        let mut config = Self { release, stanzas: Vec::new() };
+    pub fn of(files: &'c [ConfigFile], release: &'c Release, surroundings: Surroundings) -> Self {
+        let mut config = Self { release, surroundings, stanzas: Vec::new() };
         for ConfigFile { path, hcl } in files {
             let at = Place { path, line: 1 };
             config.add(Stanza { name: "", labels: Vec::new(), section: Section::Top, at, body: hcl });

@@ -3,7 +3,8 @@
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::frontend::outln;
-use crate::options::ServerChoice;
+use crate::options::{CheckFormat, ServerChoice};
+use crate::sarif::{self, Entry, Level};
 use crate::server_under_test::server_binary;
 use crate::shell::shell_quote;
 use serde_json::{Value, json};
@@ -22,7 +23,7 @@ pub struct CheckOptions {
     pub server: Option<String>,
     /// The names of the codes that do not count.
     pub allow: Vec<String>,
-    pub json: bool,
+    pub format: CheckFormat,
 }
 
 /// # Errors
@@ -32,7 +33,11 @@ pub fn check(options: &CheckOptions) -> Result<Exit, CommandError> {
     let release = options.server.as_deref().map_or_else(|| Ok(guess(&texts)), release_of)?;
     let checked = check_texts(&texts, &release).map_err(usage)?;
     let report = Report { options, release, checked };
-    outln!("{}", if options.json { format!("{:#}", report.as_json(&texts)) } else { report.in_words() });
+    match options.format {
+        CheckFormat::Text => outln!("{}", report.in_words()),
+        CheckFormat::Json => outln!("{:#}", report.as_json(&texts)),
+        CheckFormat::Sarif => outln!("{:#}", report.as_sarif()),
+    }
     Ok(if report.problems() == 0 { Exit::Pass } else { Exit::Failed })
 }
 
@@ -111,6 +116,23 @@ impl Report<'_> {
             None => " That server is a guess: name yours, as in `--server vault@1.21.4`.",
         };
         format!("{text}{problems} for {}.{guessed}", self.release)
+    }
+
+    fn as_sarif(&self) -> Value {
+        let entries = self.checked.findings.iter().map(|finding| Entry {
+            code: finding.code.name(),
+            level: match finding.severity {
+                Severity::Error => Level::Error,
+                Severity::Warning => Level::Warning,
+                Severity::Note => Level::Note,
+            },
+            message: format!("{}\nmend: {}", finding.what, finding.mend),
+            file: Some((&finding.file, finding.line)),
+            object: None,
+            accepted: self.is_allowed(finding).then_some("allowed with --allow"),
+        });
+        let unknown = self.checked.unknown.iter().map(|it| (Level::Note, format!("unknown: {it}")));
+        sarif::log(&entries.collect::<Vec<_>>(), &unknown.collect::<Vec<_>>())
     }
 
     fn as_json(&self, texts: &[ConfigText]) -> Value {

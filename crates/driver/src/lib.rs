@@ -26,6 +26,7 @@ pub mod remote_runner;
 pub mod run_index;
 pub mod run_scenarios;
 pub mod runtime;
+mod sarif;
 pub mod server_image;
 pub mod server_under_test;
 pub mod shell;

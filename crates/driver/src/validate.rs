@@ -84,6 +84,10 @@ fn check_yaml(path: &Path, kind: FileKind) -> Checked {
             let counted = format!("rules for Prometheus (alerts: {alerts}, recording rules: {recordings})");
             valid(path, counted + "; `run --rules` shows whether their functions and metrics exist")
         }),
+        #[cfg(feature = "kubernetes")]
+        FileKind::AcceptedDifferences if crate::kubernetes::accepted_findings::is_at(path) => {
+            crate::kubernetes::accepted_findings::read(path).map(|it| listed("accepted findings", it.len()))
+        }
         FileKind::AcceptedDifferences => {
             accepted_differences::read(path).map(|it| listed("accepted differences", it.len()))
         }

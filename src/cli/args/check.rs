@@ -2,9 +2,10 @@
 
 use super::path_parser;
 use clap::Args;
-use clap::builder::PossibleValuesParser;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use std::path::PathBuf;
 use vaultquake_driver::check_config::{CheckOptions, Code};
+use vaultquake_driver::options::CheckFormat;
 
 #[derive(Args)]
 #[command(after_help = "Exit codes: 0 no error or warning · 1 an error or a warning · 64 invalid arguments")]
@@ -21,12 +22,20 @@ pub struct CheckArgs {
     #[arg(value_parser = PossibleValuesParser::new(Code::ALL.iter().map(|code| code.name())))]
     allow: Vec<String>,
     /// Output format
-    #[arg(long, value_parser = ["text", "json"], default_value = "text")]
-    format: String,
+    #[arg(long, value_parser = format_parser(), default_value = "text")]
+    format: CheckFormat,
 }
 
 impl From<CheckArgs> for CheckOptions {
     fn from(CheckArgs { paths, server, allow, format }: CheckArgs) -> Self {
-        Self { paths, server, allow, json: format == "json" }
+        Self { paths, server, allow, format }
     }
+}
+
+pub(super) fn format_parser() -> impl TypedValueParser<Value = CheckFormat> {
+    PossibleValuesParser::new(["text", "json", "sarif"]).map(|name| match name.as_str() {
+        "json" => CheckFormat::Json,
+        "sarif" => CheckFormat::Sarif,
+        _ => CheckFormat::Text,
+    })
 }

@@ -5,15 +5,20 @@ use crate::stanza::{Config, Setting, Stanza};
 use core::net::IpAddr;
 
 pub struct Address {
-    scheme: Option<String>,
-    host: String,
-    port: Option<u16>,
+    pub scheme: Option<String>,
+    pub host: String,
+    pub port: Option<u16>,
 }
 
 impl Address {
     /// `None` for a template.
     pub fn of(setting: Setting) -> Option<Self> {
-        let text = setting.text()?.to_lowercase();
+        Self::parse(&setting.text()?)
+    }
+
+    /// A URL, or a host with a port.
+    pub fn parse(text: &str) -> Option<Self> {
+        let text = text.to_lowercase();
         let (scheme, rest) =
             text.split_once("://").map_or((None, &*text), |(it, rest)| (Some(it.into()), rest));
         let rest = rest.split('/').next()?;
@@ -21,7 +26,7 @@ impl Address {
         Some(Self { scheme, host: host.trim_matches(['[', ']']).to_owned(), port: port.parse().ok() })
     }
 
-    fn of_listener(listener: &Stanza) -> Option<Self> {
+    pub fn of_listener(listener: &Stanza) -> Option<Self> {
         let default = Self { scheme: None, host: "127.0.0.1".to_owned(), port: Some(8200) };
         listener.get("address").map_or(Some(default), Self::of).filter(|_| listener.is("tcp"))
     }
@@ -78,7 +83,10 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
         join.get("auto_join").is_some() || leader.is_some_and(|it| !it.is_loopback())
     };
     let has_remote_peers = config.all("retry_join").any(is_remote);
-    let (api, cluster) = (config.get("api_addr"), config.get("cluster_addr"));
+    // A variable overrides the file.
+    let in_force =
+        |key, variable| config.get(key).filter(|_| config.surroundings.has(variable) != Some(true));
+    let (api, cluster) = (in_force("api_addr", "API_ADDR"), in_force("cluster_addr", "CLUSTER_ADDR"));
     for (setting, key, is_cluster) in [(api, "api_addr", false), (cluster, "cluster_addr", true)] {
         let Some((setting, address)) = setting.and_then(|it| Some((it, Address::of(it)?))) else { continue };
         let own = "write the address at which the other nodes and clients reach this node";

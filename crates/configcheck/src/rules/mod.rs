@@ -8,6 +8,8 @@ mod repeats;
 mod startup;
 mod values;
 
+pub use addresses::Address;
+
 use crate::finding::Checked;
 use crate::stanza::Config;
 

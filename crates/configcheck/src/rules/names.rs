@@ -1,6 +1,6 @@
 //! Options that the server ignores, and types that it does not have.
 
-use crate::finding::{Checked, Code};
+use crate::finding::{Checked, Code, Severity};
 use crate::options::{self, Known, OF_EVERY_STORAGE, Section};
 use crate::release::Release;
 use crate::stanza::{Config, Setting, Stanza, nearest, quoted};
@@ -86,7 +86,8 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
             }
         },
     };
-    checked.warn(code, setting.at, what, mend);
+    checked.add(Severity::Warning, code, setting.at, what, mend).option =
+        named.first().map(|known| known.name);
 }
 
 fn of_another_server(known: &Known, release: &Release) -> (String, &'static str) {
@@ -138,6 +139,13 @@ pub fn types(config: &Config, checked: &mut Checked) {
         let is_replaced = matches!(name, "storage" | "ha_storage")
             && config.last(name).is_some_and(|last| last.at.path != stanza.at.path);
         if types.contains(&kind) || is_plugin || is_replaced {
+            continue;
+        }
+        if config.surroundings.has_other_files && name.ends_with("storage") {
+            checked.unknown.push(format!(
+                "whether another file replaces the `{name}` in {}, which {release} lacks",
+                stanza.at
+            ));
             continue;
         }
         let similar = nearest(kind, types.iter().copied());

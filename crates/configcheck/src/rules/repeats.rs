@@ -1,6 +1,7 @@
 //! What is set twice.
 
 use crate::finding::{Checked, Code, Place, Severity};
+use crate::options;
 use crate::stanza::{Config, Setting, quoted};
 use std::collections::HashMap;
 use std::path::Path;
@@ -38,7 +39,8 @@ fn within(hcl: &Hcl, path: &Path, config: &Config, checked: &mut Checked) {
         let what = format!("{} is already set in line {first}, so {effect}", quoted(&entry.key));
         let mend =
             if is_scalar { "remove one of the two" } else { "join the two, or write blocks without `=`" };
-        checked.add(severity, Code::SetTwice, Place { path, line: entry.line }, what, mend);
+        checked.add(severity, Code::SetTwice, Place { path, line: entry.line }, what, mend).option =
+            options::all().map(|known| known.name).find(|name| *name == entry.key);
     }
 }
 

@@ -9,6 +9,9 @@ const OTHER_FILES: &str = "if the server has more files, check them together";
 pub fn storage(config: &Config, checked: &mut Checked) {
     let Some(top) = config.stanzas.first() else { return };
     let Some(storage) = config.last("storage") else {
+        if config.surroundings.has_other_files {
+            return;
+        }
         let what = "there is no `storage`, so the server does not start";
         return checked.error(Code::Missing, top.at, what, format!("add one; {OTHER_FILES}"));
     };
@@ -44,15 +47,25 @@ pub fn storage(config: &Config, checked: &mut Checked) {
         from_environment.push((storage.get("connection_url"), "connection_url", "PG_CONNECTION_URL"));
     }
     for (_, option, variable) in from_environment.into_iter().filter(|(setting, ..)| setting.is_none()) {
-        let variable = config.release.variable(variable);
-        checked
-            .unknown
-            .push(format!("whether {variable} is set: the storage needs it, because there is no `{option}`"));
+        let (is_set, variable) = (config.surroundings.has(variable), config.release.variable(variable));
+        match is_set {
+            Some(true) => {}
+            // The server tries to find its `api_addr` itself.
+            Some(false) if !config.surroundings.has_other_files && option != "api_addr" => {
+                let what = format!("neither `{option}` nor {variable} is set, so the server does not start");
+                checked.error(Code::Missing, storage.at, what, format!("add `{option}`"));
+            }
+            _ => checked.unknown.push(format!(
+                "whether {variable} is set: the storage needs it, because there is no `{option}`"
+            )),
+        }
     }
 }
 
 pub fn listeners(config: &Config, checked: &mut Checked) {
-    if let (None, Some(top)) = (config.last("listener"), config.stanzas.first()) {
+    if let (None, Some(top), false) =
+        (config.last("listener"), config.stanzas.first(), config.surroundings.has_other_files)
+    {
         let what = "there is no `listener`, so no client can reach the server";
         checked.warn(Code::Missing, top.at, what, format!("add one; {OTHER_FILES}"));
     }
@@ -108,6 +121,8 @@ pub fn mlock(config: &Config, checked: &mut Checked) {
                 "remove it, and disable or encrypt swap",
             );
         }
+        _ if config.surroundings.has_other_files
+            || config.surroundings.has("DISABLE_MLOCK") == Some(true) => {}
         (None, Some(raft)) if release.is_vault_since(1, 20) => {
             let what = format!(
                 "with Raft, {release} does not start unless `disable_mlock` or VAULT_DISABLE_MLOCK is set"

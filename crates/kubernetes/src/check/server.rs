@@ -1,105 +1,226 @@
-//! How the servers start, unseal and end.
+//! What the rules know of the servers: their objects, their process and their parsed configuration.
 
-use super::{Checked, Finding, Weight};
-use crate::discover_cluster::Layout;
-use serde_json::Value;
+use super::finding::{Checked, Subject};
+use super::mend::{Change, Edit, Mend};
+use super::process::Process;
+use super::process::mounts::{File, is_claimed};
+use crate::installation::{Installation, Product, active_selector};
+use crate::resources::items;
+use k8s_openapi::Resource;
+use std::ops::Deref;
+use std::path::{Path, PathBuf};
+use vaultquake_configcheck::{Address, Config, Release, Stanza, Surroundings};
+use vaultquake_model::input::{ConfigFile, ConfigText, Hcl};
 
-const NO_CONFIGURATION: &str = "the server's configuration, because it is in no ConfigMap that may be read";
+/// The key of the ConfigMap in which the charts put the configuration of the values.
+const FILE_OF_CHART: &str = "extraconfig-from-values.hcl";
 
-pub fn seal(layout: &Layout, checked: &mut Checked) {
-    let by_variable = ["VAULT_SEAL_TYPE", "BAO_SEAL_TYPE"].iter().any(|name| layout.variable(name).is_some());
-    let Some(text) = layout.configuration() else {
-        checked.unknown.push(NO_CONFIGURATION.to_owned());
-        return;
-    };
-    let has_stanza = stanzas(&text).any(|line| line.starts_with("seal ") && !line.contains("shamir"));
-    let others = layout.pod_spec()["containers"].as_array().into_iter().flatten();
-    let has_helper =
-        others.filter(|other| *other != layout.container).any(|other| other.to_string().contains("unseal"));
-    if by_variable || has_stanza || has_helper {
-        return;
-    }
-    checked.findings.push(Finding {
-        rule: "unsealed-by-hand",
-        weight: Weight::Risk,
-        what: "After every restart of a pod, somebody has to unseal it".to_owned(),
-        why: "drains, evictions, updates and crashes restart pods, also at night; until then the cluster has no reserve, and \
-              the next drain hangs",
-        seen: "the configuration has no `seal` stanza".to_owned(),
-        mend: "add a `seal` stanza, such as one for the KMS of your cloud, to server.ha.raft.config".to_owned(),
-    });
+/// What a process reads, parsed.
+pub struct Parsed {
+    pub texts: Vec<ConfigText>,
+    /// Empty if one of them cannot be parsed.
+    files: Vec<ConfigFile>,
+    pub release: Release,
+    pub is_release_guessed: bool,
+    surroundings: Surroundings,
 }
 
-pub fn retry_join(layout: &Layout, checked: &mut Checked) {
-    let Some(text) = layout.configuration() else {
-        checked.unknown.push(NO_CONFIGURATION.to_owned());
-        return;
-    };
-    let is_raft = stanzas(&text).any(|line| line.starts_with("storage") && line.contains("raft"));
-    if !is_raft || stanzas(&text).any(|line| line.starts_with("retry_join")) {
-        return;
+impl Parsed {
+    pub fn of(installation: &Installation, process: &Process) -> Self {
+        let text = |file: &File| ConfigText {
+            path: path_of(file),
+            text: file.text.clone(),
+            has_byte_order_mark: file.text.starts_with('\u{feff}'),
+        };
+        let texts: Vec<ConfigText> = process.files.iter().map(text).collect();
+        let parse =
+            |it: &ConfigText| Some(ConfigFile { path: it.path.clone(), hcl: Hcl::parse(&it.text).ok()? });
+        let files: Vec<ConfigFile> = texts.iter().map(parse).collect::<Option<_>>().unwrap_or_default();
+        let own = |(name, _): (&str, &str)| {
+            Some(process.prefixes().iter().find_map(|it| name.strip_prefix(it))?.to_owned())
+        };
+        let surroundings = Surroundings {
+            variables: process.environment.all().filter_map(own).collect(),
+            has_no_other_variables: process.environment.unseen.is_empty() && !process.does_more,
+            has_other_files: files.is_empty() || !process.unseen.is_empty() || !process.missing.is_empty(),
+        };
+        let tagged = release_of(installation);
+        let release = tagged.unwrap_or(Release::newest(installation.product == Product::Vault));
+        Self { texts, files, release, is_release_guessed: tagged.is_none(), surroundings }
     }
-    let scheme = if layout.is_tls() { "https" } else { "http" };
-    let service = layout.set["spec"]["serviceName"].as_str().unwrap_or_default();
-    let joins = layout.pod_names().into_iter().map(|pod| {
-        format!("  retry_join {{ leader_api_addr = \"{scheme}://{pod}.{service}:{}\" }}", layout.port())
-    });
-    let joins: Vec<_> = joins.collect();
-    checked.findings.push(Finding {
-        rule: "no-retry-join",
-        weight: Weight::Risk,
-        what: "A pod that has lost its volume stays away until somebody joins it by hand".to_owned(),
-        why: "a server with an empty store does not know where its cluster is",
-        seen: "`storage \"raft\"` has no `retry_join`".to_owned(),
-        mend: format!("in server.ha.raft.config, within storage \"raft\" {{ … }}:\n{}", joins.join("\n")),
-    });
-}
 
-/// The lines of a configuration without comments.
-fn stanzas(text: &str) -> impl Iterator<Item = &str> {
-    text.lines().map(str::trim).filter(|line| !line.starts_with(['#', '/']))
-}
-
-pub fn probes(layout: &Layout, checked: &mut Checked) {
-    let (alive, ready) = (&layout.container["livenessProbe"], &layout.container["readinessProbe"]);
-    let path = alive["httpGet"]["path"].as_str().unwrap_or_default();
-    if path.contains("sys/health") && !path.contains("sealedcode=2") {
-        checked.findings.push(Finding {
-            rule: "liveness-of-sealed",
-            weight: Weight::Outage,
-            what: "A sealed server is restarted again and again".to_owned(),
-            why: "the probe takes a sealed server for a dead one, and each restart forgets the unseal keys entered so far",
-            seen: format!("livenessProbe: {path}"),
-            mend: "server: { livenessProbe: { path: \"/v1/sys/health?standbyok=true&perfstandbyok=true&sealedcode=204&uninitcode=204\" } }".to_owned(),
-        });
-    }
-    if ready.is_null() {
-        checked.findings.push(Finding {
-            rule: "no-readiness",
-            weight: Weight::Outage,
-            what: "Clients are sent to sealed servers, and drains do not wait for anybody".to_owned(),
-            why: "without a readiness probe, every pod that runs counts as ready",
-            seen: format!("the container {} has no readinessProbe", layout.container_name()),
-            mend: "server: { readinessProbe: { enabled: true } }".to_owned(),
-        });
+    pub fn config(&self) -> Config<'_> {
+        Config::of(&self.files, &self.release, self.surroundings.clone())
     }
 }
 
-/// The charts sleep before they stop the server, so that services forget the pod first.
-pub fn grace(layout: &Layout, checked: &mut Checked) {
-    let grace_s = layout.pod_spec()["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
-    let command = &layout.container["lifecycle"]["preStop"]["exec"]["command"];
-    let sleep_s = command.as_array().into_iter().flatten().filter_map(Value::as_str).find_map(|word| {
-        let (_, rest) = word.split_once("sleep ")?;
-        rest.split_whitespace().next()?.parse::<u64>().ok()
-    });
-    let Some(sleep_s) = sleep_s.filter(|sleep_s| *sleep_s >= grace_s) else { return };
-    checked.findings.push(Finding {
-        rule: "grace-too-short",
-        weight: Weight::Outage,
-        what: "A leader is killed before it can hand over".to_owned(),
-        why: "the pod's time to end is over before the server is told to stop, so every planned restart is a crash",
-        seen: format!("terminationGracePeriodSeconds {grace_s}, of which preStop sleeps {sleep_s} s"),
-        mend: format!("server: {{ terminationGracePeriodSeconds: {} }}", sleep_s + 10),
-    });
+fn path_of(file: &File) -> PathBuf {
+    format!("{}/{}", file.object, file.key).into()
+}
+
+/// From a tag such as `2.7.2`, `1.21.1-ent` or `1.19.0-ubi`.
+fn release_of(installation: &Installation) -> Option<Release> {
+    let (_, tag) = installation.image().split('@').next()?.rsplit('/').next()?.split_once(':')?;
+    let (product, version) = (installation.product.name().to_lowercase(), tag.replacen("-ent", "+ent.", 1));
+    Release::of(&vaultquake_model::Server { product, version })
+}
+
+/// How the servers agree on a leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Election {
+    /// By a majority of the servers.
+    Raft,
+    /// By a lock in their storage, so that one server is enough.
+    Lock,
+    /// Not at all: each of them is active.
+    None,
+    Unknown,
+}
+
+pub struct Server<'s> {
+    pub installation: Installation<'s>,
+    pub process: &'s Process<'s>,
+    pub parsed: &'s Parsed,
+    pub config: Config<'s>,
+}
+
+impl<'s> Deref for Server<'s> {
+    type Target = Installation<'s>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.installation
+    }
+}
+
+impl<'s> Server<'s> {
+    /// Whether what is not in the configuration is missing for certain.
+    pub fn is_config_complete(&self) -> bool {
+        !self.config.surroundings.has_other_files
+    }
+
+    /// Whether a variable of the server is not set, for certain.
+    pub fn lacks_variable(&self, name: &str) -> bool {
+        self.process.variable(name).is_none() && self.config.surroundings.has_no_other_variables
+    }
+
+    pub fn election(&self) -> Election {
+        let Some(stanza) = self.config.last("ha_storage").or(self.config.last("storage")) else {
+            return Election::Unknown;
+        };
+        let by_variable = self.process.environment.all().any(|(name, _)| name.ends_with("_HA_ENABLED"));
+        let election = match stanza.kind().unwrap_or_default().as_str() {
+            "raft" => Election::Raft,
+            "consul" | "zookeeper" => Election::Lock,
+            "file" | "inmem" | "s3" | "azure" | "swift" | "cassandra" | "couchdb" | "mssql"
+            | "alicloudoss" => Election::None,
+            "postgresql" | "mysql" | "dynamodb" | "gcs" | "spanner" | "etcd" | "cockroachdb" | "oci" => {
+                match stanza.is_on("ha_enabled") {
+                    Some(true) => Election::Lock,
+                    Some(false) if !by_variable && self.process.environment.unseen.is_empty() => {
+                        Election::None
+                    }
+                    _ => Election::Unknown,
+                }
+            }
+            _ => Election::Unknown,
+        };
+        // A file that cannot be seen may have `ha_storage`.
+        if election == Election::None && !self.is_config_complete() { Election::Unknown } else { election }
+    }
+
+    /// Whether some servers are standbys.
+    pub fn has_standbys(&self) -> bool {
+        self.replicas() > 1 && self.election() != Election::None
+    }
+
+    /// Whether a server unseals without a person. `None` if that cannot be seen.
+    pub fn unseals_itself(&self) -> Option<bool> {
+        let is_automatic = |seal: &Stanza| !seal.is("shamir") && seal.is_on("disabled") != Some(true);
+        let has_seal = self.config.all("seal").any(is_automatic)
+            || self.process.variable("SEAL_TYPE").is_some_and(|kind| kind != "shamir");
+        (has_seal || self.is_config_complete() && self.lacks_variable("SEAL_TYPE")).then_some(has_seal)
+    }
+
+    /// The listeners that are or may be on this port. One whose address is a template may be on any.
+    pub fn listeners_on(&self, port: u16) -> Vec<&Stanza<'s>> {
+        let is_on_port =
+            |listener: &&Stanza| Address::of_listener(listener).is_none_or(|it| it.port == Some(port));
+        self.config.all("listener").filter(|listener| listener.is("tcp")).filter(is_on_port).collect()
+    }
+
+    /// Whether the listeners on this port have TLS, if they agree.
+    pub fn has_tls_on(&self, port: u16) -> Option<bool> {
+        let mut disabled = self.listeners_on(port).into_iter().map(|listener| listener.is_on("tls_disable"));
+        let first = disabled.next()??;
+        disabled.all(|other| other == Some(first)).then_some(!first)
+    }
+
+    /// Whether the chart is in its mode `ha`, and not `standalone`.
+    pub fn is_chart_ha(&self) -> bool {
+        self.replicas() != 1
+            || self.services().into_iter().any(|service| active_selector(service).is_some())
+            || self.near(&self.resources.budgets).any(|budget| crate::resources::name(budget) == self.name())
+    }
+
+    pub fn file_at(&self, path: &Path) -> Option<&'s File> {
+        self.process.files.iter().find(|file| path_of(file) == path)
+    }
+
+    /// The object that holds a file of the configuration.
+    pub fn holder_of(&self, path: &Path) -> Subject {
+        self.file_at(path)
+            .map_or(self.set.into(), |file| Subject { kind: file.kind, name: file.object.clone() })
+    }
+
+    /// The file to which a stanza is added.
+    pub fn main_file(&self) -> &Path {
+        self.parsed.texts.first().map_or(Path::new(""), |first| &first.path)
+    }
+
+    pub fn is_json(&self, path: &Path) -> bool {
+        self.file_at(path).is_some_and(|file| file.text.trim_start().starts_with('{'))
+    }
+
+    /// An edit of the file at `path`, under the key of the values that the user has written it in.
+    pub fn configure(&self, path: &Path, edit: Edit) -> Mend {
+        let has_claim = is_claimed(self, "data");
+        let key = match self.file_at(path) {
+            Some(file) if file.key != FILE_OF_CHART => {
+                &format!("{} of the {} {}", file.key, file.kind, file.object)
+            }
+            _ if !self.is_chart_ha() => "server.standalone.config",
+            // Only with `raft.enabled` does the chart claim that volume.
+            _ if has_claim || self.config.last("storage").is_some_and(|it| it.is("raft")) => {
+                "server.ha.raft.config"
+            }
+            _ => "server.ha.config",
+        };
+        Mend::default().and(Change::Configure { key: key.to_owned(), edit })
+    }
+
+    /// Whether all objects of a kind were read. If not, `what` is noted as not checked.
+    pub fn has_read<K: Resource>(&self, what: &str, checked: &mut Checked) -> bool {
+        let is_known = self.resources.knows::<K>();
+        if !is_known && self.resources.is_live {
+            checked
+                .not_checked
+                .push(format!("{what}, which needs the right to read objects of the kind {}", K::KIND));
+        }
+        is_known
+    }
+
+    /// Whether other containers may listen, label or prepare files for the server.
+    pub fn has_sidecars(&self) -> bool {
+        self.pod_spec().containers.len() > 1 || !items(&self.pod_spec().init_containers).is_empty()
+    }
+
+    /// A command for a person, such as `kubectl -n vault describe pod vault-0`.
+    pub fn kubectl(&self, words: &[&str]) -> String {
+        let quoted =
+            |word: &&str| match word.chars().all(|it| it.is_ascii_alphanumeric() || "-.=".contains(it)) {
+                true => (*word).to_owned(),
+                false => format!("'{}'", word.replace('\'', r"'\''")),
+            };
+        ["kubectl", "-n", self.namespace()].iter().chain(words).map(quoted).collect::<Vec<_>>().join(" ")
+    }
 }

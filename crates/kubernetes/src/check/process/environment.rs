@@ -1,0 +1,125 @@
+//! The environment variables that a container gets.
+
+use super::shell::{Part, Word};
+use crate::installation::Installation;
+use crate::resources::{items, named};
+use k8s_openapi::api::core::v1::{Container, EnvVarSource};
+use std::collections::BTreeMap;
+
+/// It has no `Debug`, because values may be secrets.
+#[derive(Clone, Default)]
+pub struct Environment {
+    /// A value that cannot be seen is `${NAME}`, which the rules of the configuration take for a template.
+    values: BTreeMap<String, String>,
+    /// The objects that may set any further variable.
+    pub unseen: Vec<String>,
+}
+
+impl Environment {
+    /// As the pod with this index among the servers gets it. Its addresses are made up.
+    pub fn of(installation: &Installation, container: &Container, index: usize) -> Self {
+        let pod = installation.pod_names().get(index).cloned().unwrap_or_default();
+        let mut own = Self::default();
+        own.set("HOSTNAME", pod.clone());
+        for from in items(&container.env_from) {
+            let map = from.config_map_ref.as_ref().map(|it| ("ConfigMap", &it.name));
+            let Some((kind, name)) = map.or(from.secret_ref.as_ref().map(|it| ("Secret", &it.name))) else {
+                continue;
+            };
+            match data_of(installation, kind, name) {
+                Some(data) => {
+                    let prefix = from.prefix.as_deref().unwrap_or_default();
+                    data.into_iter().for_each(|(key, value)| own.set(&format!("{prefix}{key}"), value));
+                }
+                None => own.unseen.push(format!("the {kind} {name}")),
+            }
+        }
+        for variable in items(&container.env) {
+            let value = match &variable.value_from {
+                Some(source) => referenced(installation, source, &pod, index),
+                None => Some(own.expand(variable.value.as_deref().unwrap_or_default())),
+            };
+            own.set(&variable.name, value.unwrap_or_else(|| format!("${{{}}}", variable.name)));
+        }
+        own
+    }
+
+    pub fn set(&mut self, name: &str, value: String) {
+        self.values.insert(name.to_owned(), value);
+    }
+
+    /// The variables that are not empty.
+    pub fn all(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.values.iter().filter(|(_, value)| !value.is_empty()).map(|(name, value)| (&**name, &**value))
+    }
+
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.values.get(name).map(String::as_str).filter(|value| !value.is_empty())
+    }
+
+    /// Replaces `$(NAME)`, as Kubernetes does in values and commands.
+    pub fn expand(&self, text: &str) -> String {
+        let mut pieces = text.split("$(");
+        let mut expanded = pieces.next().unwrap_or_default().to_owned();
+        for piece in pieces {
+            match piece.split_once(')').and_then(|(name, rest)| Some((self.values.get(name)?, rest))) {
+                Some((value, rest)) if expanded.len() < TEXT_MAX => expanded.extend([value, rest]),
+                _ => expanded.extend(["$(", piece]),
+            }
+        }
+        expanded
+    }
+
+    /// The text that a shell makes of a word.
+    pub fn text_of(&self, word: &Word) -> String {
+        let text = |part: &Part| match part {
+            Part::Text(text) => text.clone(),
+            Part::Variable(name, default) => match self.get(name) {
+                Some(value) if value.len() < TEXT_MAX => value.to_owned(),
+                None if self.unseen.is_empty() => default.clone(),
+                _ => format!("${{{name}}}"),
+            },
+            Part::Computed => "${}".to_owned(),
+        };
+        word.iter().map(text).collect()
+    }
+}
+
+/// A ConfigMap holds no more. The limit keeps a text that is doubled again and again from filling the memory.
+pub const TEXT_MAX: usize = 1 << 20;
+
+/// Whether a value has a part that cannot be seen.
+pub fn is_hidden(value: &str) -> bool {
+    value.contains("${") || value.contains("$(")
+}
+
+fn referenced(installation: &Installation, source: &EnvVarSource, pod: &str, index: usize) -> Option<String> {
+    if let Some(field) = &source.field_ref {
+        return match field.field_path.as_str() {
+            "metadata.name" => Some(pod.to_owned()),
+            "metadata.namespace" => Some(installation.namespace().to_owned()),
+            "status.podIP" => Some(format!("192.0.2.{}", index + 1)),
+            "status.hostIP" => Some(format!("198.51.100.{}", index + 1)),
+            _ => None,
+        };
+    }
+    let map = source.config_map_key_ref.as_ref().map(|it| ("ConfigMap", &it.name, &it.key));
+    let (kind, name, key) = map.or(source.secret_key_ref.as_ref().map(|it| ("Secret", &it.name, &it.key)))?;
+    data_of(installation, kind, name)?.remove(key)
+}
+
+/// The content of a `ConfigMap` or a `Secret`, if it is among the objects.
+pub fn data_of(installation: &Installation, kind: &str, name: &str) -> Option<BTreeMap<String, String>> {
+    let resources = installation.resources;
+    let (texts, bytes) = match kind {
+        "Secret" => {
+            named(installation.near(&resources.secrets), name).map(|it| (&it.string_data, &it.data))?
+        }
+        _ => named(installation.near(&resources.config_maps), name).map(|it| (&it.data, &it.binary_data))?,
+    };
+    let decoded =
+        bytes.iter().flatten().map(|(key, it)| (key.clone(), String::from_utf8_lossy(&it.0).into_owned()));
+    let data: BTreeMap<_, _> = decoded.chain(texts.clone().into_iter().flatten()).collect();
+    // An operator fills an empty one later.
+    (!data.is_empty()).then_some(data)
+}

@@ -1,0 +1,267 @@
+//! What drains, evictions and updates will do.
+
+use crate::check::finding::{Checked, Code, Severity};
+use crate::check::mend::Mend;
+use crate::check::server::{Election, Server};
+use crate::installation::Product;
+use crate::resources::{is_ready, items, label, name, selects};
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use serde_json::json;
+
+/// How many pods an eviction may leave away, by a budget for this many pods.
+fn allowed(budget: &PodDisruptionBudgetSpec, pods: u64) -> Option<u64> {
+    let count = |value: &IntOrString| match value {
+        IntOrString::Int(number) => u64::try_from(*number).ok(),
+        // Kubernetes rounds shares up.
+        IntOrString::String(share) => {
+            Some((pods * u64::from(share.strip_suffix('%')?.parse::<u8>().ok()?)).div_ceil(100))
+        }
+    };
+    match &budget.max_unavailable {
+        Some(away) => Some(count(away)?.min(pods)),
+        None => Some(pods.saturating_sub(count(budget.min_available.as_ref()?)?)),
+    }
+}
+
+pub fn budget(server: &Server, checked: &mut Checked) {
+    if !server.has_read::<PodDisruptionBudget>("the disruption budget", checked) {
+        return;
+    }
+    let (pods, is_raft) = (server.replicas(), server.election() == Election::Raft);
+    let (can_miss, lost) = match is_raft {
+        true => (pods.saturating_sub(1) / 2, "the majority"),
+        false => (pods.saturating_sub(1), "the last server"),
+    };
+    let of_one = Mend::set("server.ha.disruptionBudget.enabled", true)
+        .and_set("server.ha.disruptionBudget.maxUnavailable", 1);
+    let mend = match (can_miss, server.election()) {
+        (0, Election::Raft) => of_one.and_set("server.ha.replicas", 3),
+        (0, Election::Lock) => of_one.and_set("server.ha.replicas", 2),
+        (0, _) => Mend::set("server.ha.disruptionBudget.enabled", false).advise("a drain is then an outage"),
+        _ => of_one,
+    };
+    let budgets = server.near(&server.resources.budgets).filter_map(|budget| {
+        let spec = budget.spec.as_ref()?;
+        selects(spec.selector.as_ref()?, server.pod_labels()).then_some((budget, spec))
+    });
+    let budgets: Vec<_> = budgets.collect();
+    let (budget, spec) = match budgets[..] {
+        [only] => only,
+        [] if pods < 2 => return,
+        [] => {
+            return checked
+                .add(
+                    Severity::Outage,
+                    Code::NoBudget,
+                    server.set,
+                    format!("Nodes that are drained together can take {lost} away"),
+                )
+                .why("only a disruption budget makes the second drain wait until the first pod is back")
+                .seen(format!("no PodDisruptionBudget selects the pods of {}", server.name()))
+                .mend(mend);
+        }
+        [(first, _), (second, _), ..] => {
+            return checked
+                .add(
+                    Severity::Risk,
+                    Code::SeveralBudgets,
+                    second,
+                    "No node with one of these pods can be drained",
+                )
+                .why("Kubernetes refuses to evict a pod that has more than one budget")
+                .seen(format!("the PodDisruptionBudgets {} and {} select them", name(first), name(second)))
+                .mend(Mend::by_hand("keep one of them"));
+        }
+    };
+    let mend = match name(budget) == server.name() && server.is_chart_ha() {
+        true => mend,
+        false => Mend::by_hand(format!(
+            "let {} allow one pod to be away, and have enough servers for that",
+            name(budget)
+        )),
+    };
+    let limit = spec
+        .max_unavailable
+        .as_ref()
+        .map(|it| ("maxUnavailable", it))
+        .or(spec.min_available.as_ref().map(|it| ("minAvailable", it)));
+    let Some(((key, limit), away)) = limit.zip(allowed(spec, pods)) else { return };
+    let finding = match away {
+        0 => checked
+            .add(Severity::Risk, Code::BudgetOfNone, budget, "No node with one of these pods can be drained")
+            .why("the budget refuses every eviction, so upgrades of nodes hang until somebody deletes the pod by hand"),
+        _ if away > can_miss => checked
+            .add(Severity::Outage, Code::BudgetTooLarge, budget, format!("Drains may take {away} of {pods} servers away, and {lost} with them"))
+            .why(if is_raft { "Raft needs more than half of its voters" } else { "one server must stay" }),
+        _ => return,
+    };
+    finding.seen(format!("PodDisruptionBudget {}: {key}: {}", name(budget), json!(limit))).mend(mend);
+}
+
+/// Only seen on a running cluster.
+pub fn pods(server: &Server, checked: &mut Checked) {
+    let pods = server.pods();
+    if let Some(absent) =
+        server.pod_names().iter().find(|pod| server.resources.is_live && server.pod(pod).is_none())
+    {
+        checked
+            .add(
+                Severity::Outage,
+                Code::NotReady,
+                server.set,
+                format!("Only {} of {} pods exist", pods.len(), server.replicas()),
+            )
+            .why("Kubernetes has refused a pod, or waits until the one before it is ready")
+            .seen(format!("there is no pod {absent}"))
+            .mend(Mend::by_hand(server.kubectl(&["describe", "statefulset", server.name()])));
+    }
+    for pod in pods {
+        let Some(status) = &pod.status else { continue };
+        let name = name(pod);
+        // During a move, a pod runs another product than the template has.
+        let product = [server.product, Product::Vault, Product::OpenBao]
+            .into_iter()
+            .find(|it| label(pod, it.sealed_label()).is_some());
+        let is_sealed = product.is_some_and(|product| label(pod, product.sealed_label()) == Some("true"));
+        let unseal = server.kubectl(&[
+            "exec",
+            "-it",
+            name,
+            "--",
+            product.unwrap_or(server.product).program(),
+            "operator",
+            "unseal",
+        ]);
+        let is_running = items(&status.container_statuses)
+            .iter()
+            .all(|it| it.state.as_ref().is_none_or(|it| it.running.is_some()));
+        if !is_ready(pod) {
+            let (seen, mend) = match is_sealed && is_running {
+                true => (format!("{name} is sealed"), unseal),
+                false => (
+                    format!("{name} is not ready: {}", state_of(pod)),
+                    server.kubectl(&["describe", "pod", name]),
+                ),
+            };
+            checked
+                .add(
+                    Severity::Outage,
+                    Code::NotReady,
+                    pod,
+                    format!("{name} serves nobody, and the cluster has less reserve"),
+                )
+                .why("a budget counts it as away, so the next drain hangs until it is ready")
+                .seen(seen)
+                .mend(Mend::by_hand(mend));
+        } else if is_sealed {
+            checked
+                .add(
+                    Severity::Outage,
+                    Code::SealedButReady,
+                    pod,
+                    format!("{name} is sealed, and counts as ready"),
+                )
+                .why("clients are sent to it, and the budget lets a drain take a second server away")
+                .seen(format!("{name} has labelled itself as sealed"))
+                .mend(Mend::by_hand(unseal));
+        } else if product.is_none()
+            && server.container.readiness_probe.as_ref().is_none_or(|it| server.status_address(it).is_none())
+        {
+            checked.unknown.push("whether a pod is sealed now: they have no label that tells".to_owned());
+        }
+    }
+}
+
+fn state_of(pod: &Pod) -> &str {
+    let containers = pod.status.iter().flat_map(|status| items(&status.container_statuses));
+    let waiting =
+        containers.into_iter().find_map(|it| it.state.as_ref()?.waiting.as_ref()?.reason.as_deref());
+    waiting.or_else(|| pod.status.as_ref()?.phase.as_deref()).unwrap_or("its state is unknown")
+}
+
+pub fn update_strategy(server: &Server, checked: &mut Checked) {
+    let strategy =
+        server.spec.update_strategy.as_ref().and_then(|it| it.type_.as_deref()).unwrap_or("RollingUpdate");
+    if strategy == "OnDelete"
+        || server.replicas() < 2
+        || !matches!(server.election(), Election::Raft | Election::Unknown)
+    {
+        return;
+    }
+    let why = match server.election() {
+        Election::Raft => {
+            "Kubernetes goes on when a pod is ready, which is up to 20 s before the server may vote again; with two away, nobody leads for over a minute"
+        }
+        _ => "Kubernetes goes on when a pod is ready, without regard to who leads",
+    };
+    checked
+        .add(
+            Severity::Risk,
+            Code::RollingUpdate,
+            server.set,
+            "An update replaces the pods too fast, and the leader at any moment",
+        )
+        .why(why)
+        .seen(format!("StatefulSet {}: updateStrategy {strategy}", server.name()))
+        .mend(
+            Mend::set("server.updateStrategyType", "OnDelete")
+                .advise("after a change, delete the pods one by one, the leader last"),
+        );
+}
+
+/// With `OnDelete`, pods keep their old version until they are deleted.
+pub fn old_revisions(server: &Server, checked: &mut Checked) {
+    let Some(newest) = server.set.status.as_ref().and_then(|it| it.update_revision.as_deref()) else {
+        return;
+    };
+    let mut old = server.pods();
+    old.retain(|pod| label(*pod, "controller-revision-hash").is_some_and(|hash| hash != newest));
+    old.sort_by_key(|pod| {
+        [Product::Vault, Product::OpenBao].map(|it| label(*pod, it.active_label()) == Some("true"))
+    });
+    let old: Vec<&str> = old.into_iter().map(name).collect();
+    let Some(first) = old.first() else { return };
+    checked
+        .add(Severity::Risk, Code::OldRevision, server.set, "The next drain or crash is an upgrade as well")
+        .why("these pods still run what the StatefulSet was before its last change, and come back with what it is now")
+        .seen(format!("{} are not of revision {newest}", old.join(", ")))
+        .mend(Mend::by_hand(server.kubectl(&["delete", "pod", first]) + "   # one by one, the leader last"));
+}
+
+/// The charts sleep before they stop the server, so that services forget the pod first.
+pub fn grace(server: &Server, checked: &mut Checked) {
+    let grace_s = server.pod_spec().termination_grace_period_seconds.unwrap_or(30);
+    let Some(hook) = server.container.lifecycle.as_ref().and_then(|it| it.pre_stop.as_ref()) else { return };
+    let command = hook.exec.as_ref().map(|exec| items(&exec.command).join(" ")).unwrap_or_default();
+    // A sleep after the signal only waits for the end.
+    let before_signal = command.split("kill").next().unwrap_or_default();
+    let by_command = before_signal
+        .split_once("sleep ")
+        .and_then(|(_, rest)| rest.split([' ', ';', '&', '\n', 's']).next()?.parse().ok());
+    let Some(sleep_s) = hook.sleep.as_ref().map(|it| it.seconds).or(by_command).filter(|it| *it >= grace_s)
+    else {
+        return;
+    };
+    checked
+        .add(Severity::Outage, Code::GraceTooShort, server.set, "A leader is killed before it can hand over")
+        .why("the pod's time to end is over before the server is told to stop, so every planned restart is a crash")
+        .seen(format!("terminationGracePeriodSeconds {grace_s}, of which preStop sleeps {sleep_s} s"))
+        .mend(Mend::set("server.terminationGracePeriodSeconds", sleep_s.saturating_add(10)));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn budgets_are_counted_as_kubernetes_does_it() {
+        let of = |spec, pods| allowed(&serde_json::from_value(spec).unwrap(), pods);
+        assert_eq!(of(json!({ "maxUnavailable": 1 }), 3), Some(1));
+        assert_eq!(of(json!({ "maxUnavailable": "34%" }), 3), Some(2));
+        assert_eq!(of(json!({ "minAvailable": 2 }), 3), Some(1));
+        assert_eq!(of(json!({ "minAvailable": "51%" }), 5), Some(2));
+        assert_eq!(of(json!({}), 3), None);
+    }
+}

@@ -1,0 +1,66 @@
+//! The rules, by topic.
+
+mod clients;
+mod configuration;
+mod disruption;
+mod labels;
+mod membership;
+mod placement;
+mod pod_security;
+mod probes;
+mod quotas;
+mod store;
+mod tls;
+
+use super::finding::{Checked, Code, Severity};
+use super::mend::Mend;
+use super::server::Server;
+
+const ALL: [fn(&Server, &mut Checked); 31] = [
+    configuration::files,
+    configuration::rules_of_check,
+    configuration::placeholders,
+    configuration::mlock,
+    configuration::licence,
+    configuration::seal,
+    store::location,
+    labels::registration,
+    labels::selectors,
+    clients::not_ready_addresses,
+    clients::listeners,
+    clients::snapshot_jobs,
+    tls::schemes,
+    tls::files,
+    probes::restarts,
+    probes::readiness,
+    membership::replicas,
+    membership::identity,
+    membership::joins,
+    membership::cluster_port,
+    disruption::budget,
+    disruption::pods,
+    disruption::update_strategy,
+    disruption::old_revisions,
+    disruption::grace,
+    placement::anti_affinity,
+    placement::volumes,
+    pod_security::level,
+    quotas::limit_ranges,
+    quotas::quotas,
+    quotas::resources,
+];
+
+pub fn apply(server: &Server, checked: &mut Checked) {
+    if !server.process.is_dev {
+        return ALL.iter().for_each(|rule| rule(server, checked));
+    }
+    // Nothing else that is true of a server is true of this one.
+    checked
+        .add(Severity::Outage, Code::DevMode, server.set, "Every restart of the server loses all data")
+        .why("in development mode it keeps its data in memory")
+        .seen("the start command has `-dev`")
+        .mend(
+            Mend::set("server.dev.enabled", false)
+                .advise("the server then begins empty, and must be initialised"),
+        );
+}

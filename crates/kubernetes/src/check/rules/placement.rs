@@ -1,0 +1,122 @@
+//! On which nodes the pods and their volumes are.
+
+use crate::check::finding::{Checked, Code, Severity};
+use crate::check::mend::Mend;
+use crate::check::server::{Election, Server};
+use crate::resources::{fulfils, items, labels, name, named, node_of, selects};
+use k8s_openapi::api::core::v1::{
+    Node, NodeSelectorTerm, PersistentVolume, PersistentVolumeClaim, PodAffinityTerm,
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use serde_json::json;
+
+const HOSTNAME: &str = "kubernetes.io/hostname";
+
+pub fn anti_affinity(server: &Server, checked: &mut Checked) {
+    if server.replicas() < 2 {
+        return;
+    }
+    let spec = server.pod_spec();
+    let mut affinity = spec.affinity.clone().unwrap_or_default();
+    let required = affinity
+        .pod_anti_affinity
+        .get_or_insert_default()
+        .required_during_scheduling_ignored_during_execution
+        .get_or_insert_default();
+    let is_of_servers = |selector: &Option<LabelSelector>| {
+        selector.as_ref().is_some_and(|it| selects(it, server.pod_labels()))
+    };
+    let by_rule = required.iter().any(|rule| is_of_servers(&rule.label_selector));
+    let mut spread = items(&spec.topology_spread_constraints).iter();
+    let by_spread =
+        spread.any(|rule| rule.when_unsatisfiable != "ScheduleAnyway" && is_of_servers(&rule.label_selector));
+    let nodes: Vec<&str> = server.pods().into_iter().filter_map(node_of).collect();
+    let shared = nodes.iter().find(|node| nodes.iter().filter(|other| other == node).count() > 1);
+    if !by_rule && !by_spread {
+        let label_selector = Some(server.spec.selector.clone());
+        required.push(PodAffinityTerm {
+            topology_key: HOSTNAME.to_owned(),
+            label_selector,
+            ..PodAffinityTerm::default()
+        });
+        let (severity, seen) = match shared {
+            Some(node) => (Severity::Outage, format!("several pods are on the node {node}")),
+            None => (Severity::Risk, format!("the pods of {} have no required anti-affinity", server.name())),
+        };
+        let lost = if server.election() == Election::Raft { "the majority" } else { "every server" };
+        // The value may be a string, which Helm replaces whole, so the mend repeats the user's own rules.
+        return checked
+            .add(
+                severity,
+                Code::NoAntiAffinity,
+                server.set,
+                format!("The loss of one node can take {lost} away"),
+            )
+            .why("nothing keeps two servers off the same node")
+            .seen(seen)
+            .mend(
+                Mend::set("server.affinity", json!(affinity))
+                    .advise(format!("this needs {} nodes", server.replicas())),
+            );
+    }
+    let is_usable = |node: &&Node| node.spec.as_ref().is_none_or(|spec| spec.unschedulable != Some(true));
+    let nodes = server.resources.nodes.iter().filter(is_usable).count() as u64;
+    if by_rule && nodes > 0 && nodes <= server.replicas() {
+        checked
+            .add(Severity::Note, Code::NoSpareNode, server.set, "The pod of a drained node waits until the node is back")
+            .why("every node already has a server, and two may not share one, so the cluster has no reserve in the meantime")
+            .seen(format!("{nodes} usable nodes for {} servers", server.replicas()))
+            .mend(Mend::by_hand("add a node before you drain one"));
+    }
+}
+
+pub fn volumes(server: &Server, checked: &mut Checked) {
+    const WHAT: &str = "whether volumes can follow their pods";
+    let (resources, templates) = (server.resources, items(&server.spec.volume_claim_templates));
+    if templates.is_empty()
+        || !server.has_read::<PersistentVolumeClaim>(WHAT, checked)
+        || !server.has_read::<PersistentVolume>(WHAT, checked)
+    {
+        return;
+    }
+    let names = templates
+        .iter()
+        .flat_map(|it| server.pod_names().into_iter().map(move |pod| format!("{}-{pod}", name(it))));
+    let bound = names.filter_map(|claim| {
+        let claim = named(server.near(&resources.claims), &claim)?;
+        Some((name(claim), named(&resources.volumes, claim.spec.as_ref()?.volume_name.as_ref()?)?))
+    });
+    let mut bound: Vec<_> = bound.collect();
+    if bound.is_empty() {
+        return checked.unknown.push(format!("{WHAT}, which only a running cluster shows"));
+    }
+    bound.retain(|(_, volume)| is_stuck(volume, &resources.nodes));
+    if !bound.is_empty() {
+        checked
+            .add(Severity::Risk, Code::VolumeCannotFollow, server.set, "A pod whose node is lost cannot start elsewhere")
+            .why("its volume exists on that node only, so the server is away until the node is back or somebody deletes the claim")
+            .seen(format!("{} can be used on one node only", bound.iter().map(|(claim, _)| *claim).collect::<Vec<_>>().join(", ")))
+            .mend(Mend::by_hand("for new volumes, name a class that any node can mount in server.dataStorage.storageClass; they begin empty, so replace one at a time"));
+    }
+}
+
+/// Whether a volume can be used on one node only.
+fn is_stuck(volume: &PersistentVolume, nodes: &[Node]) -> bool {
+    let Some(spec) = &volume.spec else { return false };
+    let Some(required) = spec.node_affinity.as_ref().and_then(|it| it.required.as_ref()) else {
+        return spec.host_path.is_some();
+    };
+    let terms = &required.node_selector_terms;
+    let by_host = terms
+        .iter()
+        .flat_map(|term| items(&term.match_expressions))
+        .any(|it| it.key == HOSTNAME && items(&it.values).len() == 1);
+    let fits = |node: &Node, term: &NodeSelectorTerm| {
+        items(&term.match_expressions)
+            .iter()
+            .all(|it| fulfils(labels(node), &it.key, &it.operator, items(&it.values)))
+    };
+    by_host
+        || nodes.len() > 1
+            && nodes.iter().filter(|node| terms.iter().any(|term| fits(node, term))).count() == 1
+}

@@ -1,0 +1,296 @@
+//! What each probe gets from a server in each state, and what Kubernetes then does.
+
+use crate::check::finding::{Checked, Code, Severity};
+use crate::check::mend::Mend;
+use crate::check::server::Server;
+use k8s_openapi::api::core::v1::Probe;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum State {
+    Active,
+    Standby,
+    /// A standby of Vault Enterprise, if its licence has the feature.
+    PerformanceStandby,
+    Sealed,
+    Uninitialised,
+}
+
+impl State {
+    /// The parameter of `sys/health` that sets its status code, the default, and the one that makes it count as active.
+    fn parameters(self) -> (&'static str, u16, Option<&'static str>) {
+        match self {
+            Self::Active => ("activecode", 200, None),
+            Self::Standby => ("standbycode", 429, Some("standbyok")),
+            Self::PerformanceStandby => ("performancestandbycode", 473, Some("perfstandbyok")),
+            Self::Sealed => ("sealedcode", 503, None),
+            Self::Uninitialised => ("uninitcode", 501, None),
+        }
+    }
+}
+
+/// What a probe does.
+enum Test<'p> {
+    /// With the parameters of its query.
+    Health(Vec<&'p str>),
+    /// The command `status`, which fails while the server is sealed.
+    Status,
+    /// It passes whenever the process listens.
+    Runs,
+}
+
+impl<'p> Test<'p> {
+    fn of(server: &Server, probe: &'p Probe) -> Option<Self> {
+        let Some(get) = &probe.http_get else {
+            let words = server.probe_command(probe).unwrap_or_default();
+            let only_runs = probe.tcp_socket.is_some()
+                || words.first().is_some_and(|it| ["true", "pidof", "pgrep"].contains(&&**it));
+            return if only_runs {
+                Some(Self::Runs)
+            } else {
+                server.status_address(probe).map(|_| Self::Status)
+            };
+        };
+        let target = get.path.as_deref().unwrap_or_default();
+        let (path, query) = target.split_once('?').unwrap_or((target, ""));
+        match path.trim_start_matches('/') {
+            "v1/sys/health" => Some(Self::Health(query.split('&').filter(|it| !it.is_empty()).collect())),
+            "v1/sys/seal-status" | "v1/sys/init" => Some(Self::Runs),
+            _ => None,
+        }
+    }
+
+    fn passes(&self, state: State) -> bool {
+        match self {
+            Self::Health(query) => (200..400).contains(&status_code(query, state)),
+            Self::Status => !matches!(state, State::Sealed | State::Uninitialised),
+            Self::Runs => true,
+        }
+    }
+
+    fn describe(&self, name: &str, state: State) -> String {
+        match self {
+            Self::Health(query) => {
+                format!("{name}: {} gets {}", health_path(query), status_code(query, state))
+            }
+            Self::Status => format!("{name} runs `status`, which then exits with 2"),
+            Self::Runs => format!("{name} only tests that the server runs"),
+        }
+    }
+
+    /// The path that passes in these states and fails in those, with the user's other parameters.
+    fn mended(&self, passing: &[State], failing: &[State]) -> String {
+        let mut query: Vec<String> = match self {
+            Self::Health(query) => query.iter().map(|it| (*it).to_owned()).collect(),
+            _ => Vec::new(),
+        };
+        for (state, should_pass) in
+            passing.iter().map(|it| (*it, true)).chain(failing.iter().map(|it| (*it, false)))
+        {
+            if Test::Health(query.iter().map(String::as_str).collect()).passes(state) != should_pass {
+                let (code, _, as_active) = state.parameters();
+                let name = as_active.unwrap_or(code);
+                query.retain(|it| it.split('=').next() != Some(name));
+                query.extend(
+                    should_pass
+                        .then(|| format!("{name}={}", if as_active.is_some() { "true" } else { "204" })),
+                );
+            }
+        }
+        health_path(&query.iter().map(String::as_str).collect::<Vec<_>>())
+    }
+}
+
+fn health_path(query: &[&str]) -> String {
+    format!("/v1/sys/health{}{}", if query.is_empty() { "" } else { "?" }, query.join("&"))
+}
+
+/// Of a parameter that is repeated, the first counts. One that cannot be parsed gives 400.
+fn status_code(query: &[&str], state: State) -> u16 {
+    let value = |name: &str| {
+        query
+            .iter()
+            .map(|it| it.split_once('=').unwrap_or((it, "")))
+            .find(|(key, _)| *key == name)
+            .map(|(_, it)| it)
+    };
+    let flag = |name: &str| match value(name) {
+        Some("1" | "t" | "T" | "true" | "True" | "TRUE") => Some(true),
+        None | Some("" | "0" | "f" | "F" | "false" | "False" | "FALSE") => Some(false),
+        Some(_) => None,
+    };
+    let code =
+        |state: State| value(state.parameters().0).map_or(Some(state.parameters().1), |it| it.parse().ok());
+    let states = [State::Active, State::Standby, State::Sealed, State::Uninitialised];
+    let is_valid = flag("standbyok").is_some() && states.into_iter().all(|state| code(state).is_some());
+    let state = if state.parameters().2.and_then(flag) == Some(true) { State::Active } else { state };
+    code(state).filter(|_| is_valid).unwrap_or(400)
+}
+
+fn standby_states(server: &Server) -> Vec<State> {
+    let count = usize::from(server.has_standbys()) * if server.parsed.release.is_enterprise { 2 } else { 1 };
+    [State::Standby, State::PerformanceStandby][..count].to_vec()
+}
+
+/// `None` if it is unknown, or if it fails in every state.
+fn understood<'p>(server: &Server, name: &str, probe: &'p Probe, checked: &mut Checked) -> Option<Test<'p>> {
+    let test = Test::of(server, probe);
+    let port = probe.http_get.as_ref().map(|it| &it.port).or(probe.tcp_socket.as_ref().map(|it| &it.port));
+    let address = server.status_address(probe);
+    let port = port.and_then(|port| server.port_number(port)).or(address.and_then(|it| it.port));
+    let listeners = port.map(|port| server.listeners_on(port)).unwrap_or_default();
+    let has_certificate = matches!(test, Some(Test::Status))
+        && (!server.lacks_variable("CLIENT_CERT")
+            || server.probe_command(probe).is_some_and(|it| it.concat().contains("client-cert")));
+    let wants_certificate = !listeners.is_empty()
+        && listeners.iter().all(|it| {
+            it.is_on("tls_require_and_verify_client_cert") == Some(true)
+                && it.is_on("tls_disable") == Some(false)
+        });
+    let is_alone = server.is_config_complete()
+        && server.pod_spec().containers.len() == 1
+        && server.config.last("listener").is_some();
+    let (seen, advice) = match (&test, port) {
+        (_, Some(port)) if listeners.is_empty() && is_alone => (
+            format!("{name} uses port {port}, on which there is no listener"),
+            "give it the port of the listener",
+        ),
+        (_, Some(_)) if wants_certificate && probe.tcp_socket.is_none() && !has_certificate => (
+            format!("the listener requires a client certificate, and {name} has none"),
+            "let the probe run `status` with the variables CLIENT_CERT and CLIENT_KEY, or give it a listener of its own",
+        ),
+        (Some(test), _) if !test.passes(State::Active) => {
+            (test.describe(name, State::Active), "correct the parameters of its path")
+        }
+        (Some(_), _) => return test,
+        (None, _) => {
+            checked
+                .unknown
+                .push(format!("when the {name} passes: it is neither sys/health nor a plain `status`"));
+            return None;
+        }
+    };
+    let effect = if name == "readinessProbe" {
+        "No pod ever becomes ready"
+    } else {
+        "Every server is restarted again and again"
+    };
+    checked
+        .add(Severity::Outage, Code::ProbeNeverPasses, server.set, effect)
+        .why("the probe fails even for the leader")
+        .seen(seen)
+        .mend(Mend::by_hand(advice));
+    None
+}
+
+/// The probes after whose failure Kubernetes restarts the container.
+pub fn restarts(server: &Server, checked: &mut Checked) {
+    for (name, probe) in server.probes().filter(|(name, _)| *name != "readinessProbe") {
+        let Some(test) = understood(server, name, probe, checked) else { continue };
+        let standbys = standby_states(server);
+        // The standby comes first also for a single server, which may get company.
+        let path = test.mended(
+            &[&[State::Standby][..], &standbys, &[State::Sealed, State::Uninitialised]].concat(),
+            &[],
+        );
+        let mend = match (name, &test) {
+            ("livenessProbe", Test::Health(_)) => Mend::set("server.livenessProbe.path", path),
+            ("livenessProbe", _) => Mend::set("server.livenessProbe.path", path)
+                .and_set("server.livenessProbe.execCommand", Vec::<String>::new()),
+            _ => Mend::by_hand(format!("let the {name} request {path}")),
+        };
+        if let Some(state) = standbys.into_iter().find(|state| !test.passes(*state)) {
+            let (severity, who) = if state == State::Standby {
+                (Severity::Outage, "standby")
+            } else {
+                (Severity::Risk, "performance standby")
+            };
+            checked
+                .add(
+                    severity,
+                    Code::LivenessOfStandby,
+                    server.set,
+                    format!("Every {who} is restarted again and again"),
+                )
+                .why(format!(
+                    "without `{}`, the probe takes it for a dead server",
+                    state.parameters().2.unwrap_or_default()
+                ))
+                .seen(test.describe(name, state))
+                .mend(mend.clone());
+        }
+        let Some(state) =
+            [State::Sealed, State::Uninitialised].into_iter().find(|state| !test.passes(*state))
+        else {
+            continue;
+        };
+        let (severity, what, why) = match (state, server.unseals_itself()) {
+            (State::Sealed, Some(false)) => {
+                (Severity::Outage, "A sealed server", "each restart forgets the unseal keys entered so far")
+            }
+            (State::Sealed, _) => (
+                Severity::Risk,
+                "A sealed server",
+                "the pauses between restarts grow to five minutes, in which it cannot be unsealed",
+            ),
+            _ => (
+                Severity::Risk,
+                "A server that is not initialised",
+                "the pauses between restarts grow to five minutes, in which it cannot be initialised or join",
+            ),
+        };
+        checked
+            .add(severity, Code::LivenessOfSealed, server.set, format!("{what} is restarted again and again"))
+            .why(format!("the probe takes it for a dead one, and {why}"))
+            .seen(test.describe(name, state))
+            .mend(mend);
+    }
+}
+
+pub fn readiness(server: &Server, checked: &mut Checked) {
+    const NAME: &str = "readinessProbe";
+    let Some(probe) = &server.container.readiness_probe else {
+        return checked
+            .add(
+                Severity::Outage,
+                Code::NoReadiness,
+                server.set,
+                "Clients are sent to sealed servers, and drains do not wait for anybody",
+            )
+            .why("without a readiness probe, every pod that runs counts as ready")
+            .seen(format!("the container {} has no {NAME}", server.container_name()))
+            .mend(Mend::set("server.readinessProbe.enabled", true));
+    };
+    let Some(test) = understood(server, NAME, probe, checked) else { return };
+    let (standbys, unusable) = (standby_states(server), [State::Sealed, State::Uninitialised]);
+    let mend = Mend::set("server.readinessProbe.path", test.mended(&standbys, &unusable));
+    if let Some(state) = unusable.into_iter().find(|state| test.passes(*state)) {
+        let who = if state == State::Sealed { "A sealed server" } else { "A server that is not initialised" };
+        let (severity, why) = match server.replicas() {
+            ..2 => (
+                Severity::Risk,
+                "as without a readiness probe, Kubernetes reports a healthy pod while it serves nobody",
+            ),
+            _ => (
+                Severity::Outage,
+                "as without a readiness probe, clients are sent to it, and the budget lets a drain take a second server away",
+            ),
+        };
+        checked
+            .add(severity, Code::ReadyWhenSealed, server.set, format!("{who} counts as ready"))
+            .why(why)
+            .seen(test.describe(NAME, state))
+            .mend(
+                mend.clone().advise(
+                    "`helm install --wait` then waits until the servers are initialised and unsealed",
+                ),
+            );
+    }
+    if let Some(state) = standbys.into_iter().find(|state| !test.passes(*state)) {
+        let who = if state == State::Standby { "standbys" } else { "performance standbys" };
+        checked
+            .add(Severity::Risk, Code::StandbyNotReady, server.set, format!("The {who} never become ready, so drains and updates hang"))
+            .why("the budget counts them as away, and a StatefulSet that starts its pods in order waits for them")
+            .seen(test.describe(NAME, state))
+            .mend(mend);
+    }
+}

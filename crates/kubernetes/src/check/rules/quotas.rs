@@ -1,0 +1,295 @@
+//! What the next pod of a server requests, and whether limit ranges and quotas admit that.
+
+use crate::check::finding::{Checked, Code, Severity};
+use crate::check::mend::{Change, Mend};
+use crate::check::server::Server;
+use crate::resources::{items, name, number};
+use k8s_openapi::api::core::v1::{Container, LimitRange, LimitRangeItem, PodSpec, ResourceQuota};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use std::collections::BTreeMap;
+
+const REFUSED: &str =
+    "The next pod of a server is refused, so one that is evicted or deleted does not come back";
+const RESOURCES: [&str; 3] = ["cpu", "memory", "ephemeral-storage"];
+
+/// In thousandths, rounded up as Kubernetes does it.
+fn amount(quantity: &Quantity) -> Option<u128> {
+    Some((number(quantity)? * 1e3 - 1e-6).ceil() as u128)
+}
+
+fn in_map(map: &Option<BTreeMap<String, Quantity>>, resource: &str) -> Option<u128> {
+    amount(map.as_ref()?.get(resource)?)
+}
+
+fn shown(resource: &str, thousandths: u128) -> String {
+    match resource {
+        "pods" => (thousandths / 1_000).to_string(),
+        "cpu" => format!("{thousandths}m"),
+        _ => format!("{}Mi", thousandths.div_ceil(1_000 << 20)),
+    }
+}
+
+fn ranges<'s>(
+    server: &Server<'s>,
+    kind: &'static str,
+) -> impl Iterator<Item = (&'s LimitRange, &'s LimitRangeItem)> {
+    let all = server.near(&server.resources.limit_ranges);
+    all.flat_map(|range| range.spec.iter().flat_map(|spec| &spec.limits).map(move |item| (range, item)))
+        .filter(move |(_, item)| item.type_ == kind)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Side {
+    Requests,
+    Limits,
+}
+
+impl Side {
+    fn name(self) -> &'static str {
+        if self == Self::Limits { "limits" } else { "requests" }
+    }
+
+    /// What a container has once the defaults are filled in. A limit without a request is a request too.
+    fn of(self, server: &Server, container: &Container, resource: &str) -> Option<u128> {
+        let own = container.resources.clone().unwrap_or_default();
+        let default = |(_, item): (_, &LimitRangeItem)| {
+            let limit = in_map(&item.default, resource).or(in_map(&item.max, resource));
+            if self == Self::Limits {
+                limit
+            } else {
+                in_map(&item.default_request, resource).or(limit).or(in_map(&item.min, resource))
+            }
+        };
+        let request = in_map(&own.requests, resource).filter(|_| self == Self::Requests);
+        request.or(in_map(&own.limits, resource)).or_else(|| ranges(server, "Container").find_map(default))
+    }
+
+    /// Init containers run before the others, unless they are sidecars.
+    fn of_pod(self, server: &Server, pod: &PodSpec, resource: &str) -> u128 {
+        let (sidecars, before): (Vec<_>, Vec<_>) =
+            items(&pod.init_containers).iter().partition(|it| it.restart_policy.is_some());
+        let of = |container| self.of(server, container, resource).unwrap_or(0);
+        before
+            .into_iter()
+            .map(of)
+            .fold(pod.containers.iter().chain(sidecars).map(of).fold(0, u128::saturating_add), u128::max)
+    }
+}
+
+fn containers<'s>(server: &Server<'s>) -> impl Iterator<Item = &'s Container> {
+    server.pod_spec().containers.iter().chain(items(&server.pod_spec().init_containers))
+}
+
+fn where_to_set(server: &Server, container: &str) -> String {
+    if container == server.container.name {
+        "server.resources".to_owned()
+    } else {
+        format!("the resources of the container {container}")
+    }
+}
+
+pub fn limit_ranges(server: &Server, checked: &mut Checked) {
+    if !server.has_read::<LimitRange>("whether a limit range admits the next pod", checked) {
+        return;
+    }
+    for (range, item) in ranges(server, "Container").chain(ranges(server, "Pod")) {
+        for resource in RESOURCES {
+            let sides = [Side::Requests, Side::Limits];
+            let of_pod =
+                sides.map(|side| Some(side.of_pod(server, server.pod_spec(), resource)).filter(|it| *it > 0));
+            let subjects: Vec<_> = match item.type_.as_str() {
+                "Pod" => vec![("the pod".to_owned(), "the resources of its containers".to_owned(), of_pod)],
+                _ => containers(server)
+                    .map(|it| {
+                        (
+                            format!("the container {}", it.name),
+                            where_to_set(server, &it.name),
+                            sides.map(|side| side.of(server, it, resource)),
+                        )
+                    })
+                    .collect(),
+            };
+            for (who, place, [request, limit]) in subjects {
+                let (min, max) = (in_map(&item.min, resource), in_map(&item.max, resource));
+                let ratio = in_map(&item.max_limit_request_ratio, resource);
+                let show = |amount: Option<u128>| amount.map_or("none".to_owned(), |it| shown(resource, it));
+                let rule = if min.is_some() && request < min {
+                    format!("a request of at least {}", show(min))
+                } else if max.is_some() && (limit.is_none() || limit.max(request) > max) {
+                    format!("a request and a limit of at most {}", show(max))
+                } else if item.type_ == "Container" && limit.is_some() && request > limit {
+                    "a limit of its own, because the default is below its request".to_owned()
+                } else if let Some(ratio) = ratio.filter(|ratio| {
+                    request.zip(limit).is_none_or(|(request, limit)| {
+                        limit.saturating_mul(1_000) > request.saturating_mul(*ratio)
+                    })
+                }) {
+                    format!("a limit of at most {} times its request", ratio as f64 / 1e3)
+                } else {
+                    continue;
+                };
+                checked
+                    .add(Severity::Outage, Code::LimitRange, range, REFUSED)
+                    .why(format!("for {resource}, the LimitRange {} makes {who} need {rule}", name(range)))
+                    .seen(format!("its request is {}, and its limit {}", show(request), show(limit)))
+                    .mend(Mend::by_hand(format!("change {resource} in {place}, or the LimitRange")));
+            }
+        }
+    }
+}
+
+/// The quotas that count the pods of the servers.
+fn applying<'s>(server: &Server<'s>, checked: &mut Checked) -> Vec<&'s ResourceQuota> {
+    let applies = |quota: &&ResourceQuota| {
+        let Some(spec) = &quota.spec else { return false };
+        let is_best_effort = containers(server).all(|it| {
+            ["cpu", "memory"].iter().all(|resource| Side::Requests.of(server, it, resource).is_none())
+        });
+        let class = server.pod_spec().priority_class_name.as_ref();
+        let selected = spec.scope_selector.iter().flat_map(|it| items(&it.match_expressions));
+        let scopes = items(&spec.scopes).iter().map(|scope| (scope.as_str(), "Exists", &[][..]));
+        scopes.chain(selected.map(|it| (&*it.scope_name, &*it.operator, items(&it.values)))).all(|scope| {
+            match scope {
+                ("NotTerminating", ..) => true,
+                ("Terminating", ..) => false,
+                ("BestEffort", ..) => is_best_effort,
+                ("NotBestEffort", ..) => !is_best_effort,
+                ("PriorityClass", "In", classes) => class.is_some_and(|class| classes.contains(class)),
+                ("PriorityClass", "Exists", _) => class.is_some(),
+                _ => {
+                    checked.unknown.push(format!(
+                        "whether the scope of the ResourceQuota {} includes the servers",
+                        name(*quota)
+                    ));
+                    false
+                }
+            }
+        })
+    };
+    server.near(&server.resources.quotas).filter(applies).collect()
+}
+
+pub fn quotas(server: &Server, checked: &mut Checked) {
+    // Without the limit ranges, the defaults are unknown.
+    if !server.has_read::<ResourceQuota>("whether a quota admits the next pod", checked)
+        || !server.resources.knows::<LimitRange>()
+    {
+        return;
+    }
+    for quota in applying(server, checked) {
+        for (key, hard) in quota.spec.iter().flat_map(|spec| spec.hard.iter().flatten()) {
+            let (side, resource) = match key.strip_prefix("limits.") {
+                Some(resource) => (Side::Limits, resource),
+                None => (Side::Requests, key.trim_start_matches("requests.").trim_start_matches("count/")),
+            };
+            let Some(hard) = amount(hard).filter(|_| resource == "pods" || RESOURCES.contains(&resource))
+            else {
+                continue;
+            };
+            let lacking = containers(server)
+                .find(|it| matches!(resource, "cpu" | "memory") && side.of(server, it, resource).is_none());
+            let of =
+                |pod: &PodSpec| if resource == "pods" { 1_000 } else { side.of_pod(server, pod, resource) };
+            let own = server
+                .pods()
+                .into_iter()
+                .filter_map(|pod| pod.spec.as_ref())
+                .map(of)
+                .fold(0, u128::saturating_add);
+            let others =
+                quota.status.as_ref().and_then(|it| in_map(&it.used, key)).unwrap_or(0).saturating_sub(own);
+            let needed = of(server.pod_spec()).saturating_mul(server.replicas().into());
+            let (seen, advice) = match lacking {
+                Some(container) => (
+                    format!(
+                        "the container {} has no {}.{resource}, and gets no default",
+                        container.name,
+                        side.name()
+                    ),
+                    format!(
+                        "set {}.{resource} in {} to what it needs",
+                        side.name(),
+                        where_to_set(server, &container.name)
+                    ),
+                ),
+                None if needed > 0 && needed.saturating_add(others) > hard => (
+                    format!(
+                        "the servers need {} and others use {}, of {}",
+                        shown(resource, needed),
+                        shown(resource, others),
+                        shown(resource, hard)
+                    ),
+                    format!("raise {key} in the quota to {}", shown(resource, needed.saturating_add(others))),
+                ),
+                None => continue,
+            };
+            checked
+                .add(Severity::Outage, Code::Quota, quota, REFUSED)
+                .why(format!(
+                    "the ResourceQuota {} limits {key}, which only new pods have to meet",
+                    name(quota)
+                ))
+                .seen(seen)
+                .mend(Mend::by_hand(advice));
+        }
+    }
+}
+
+pub fn resources(server: &Server, checked: &mut Checked) {
+    let (container, name) = (server.container, server.container_name());
+    if Side::Requests.of(server, container, "memory").is_none() {
+        checked
+            .add(
+                Severity::Risk,
+                Code::NoMemoryRequest,
+                server.set,
+                "When a node runs out of memory, the server is among the first to be ended",
+            )
+            .why("pods without a request come first when a node needs memory back")
+            .seen(format!("the container {name} requests no memory"))
+            .mend(
+                Mend::set("server.resources.requests.memory", "256Mi").advise("or more, if yours uses more"),
+            );
+    }
+    let own = container.resources.clone().unwrap_or_default();
+    let Some(limit) = own.limits.as_ref().and_then(|limits| limits.get("cpu")) else { return };
+    // A namespace that demands the limit would refuse the pod without it.
+    let demands = |quota: &ResourceQuota| {
+        quota.spec.as_ref().is_some_and(|spec| in_map(&spec.hard, "limits.cpu").is_some())
+    };
+    if server.near(&server.resources.quotas).any(demands)
+        || server.near(&server.resources.limit_ranges).next().is_some()
+    {
+        return;
+    }
+    let mend = match in_map(&own.requests, "cpu") {
+        Some(_) => Mend::default(),
+        None => Mend::set("server.resources.requests.cpu", limit.0.as_str()),
+    };
+    checked
+        .add(
+            Severity::Note,
+            Code::CpuLimit,
+            server.set,
+            "A burst of requests can make the server stand still",
+        )
+        .why("a server that has used up its processor time waits for more, heartbeats included")
+        .seen(format!("the container {name} has a cpu limit of {}", limit.0))
+        .mend(
+            mend.and(Change::Remove { key: "server.resources.limits.cpu".into() })
+                .advise("keep it if a quota demands it"),
+        );
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn quantities_are_read_as_kubernetes_does_it() {
+        let read = ["100m", "0.1", "1.1", "2", "1Ki", "1k", "1e3", "1.5Gi", "1u", "0"]
+            .map(|it| amount(&Quantity(it.into())).unwrap());
+        assert_eq!(read, [100, 100, 1_100, 2_000, 1_024_000, 1_000_000, 1_000_000, 1_500 << 30, 1, 0]);
+        assert_eq!(amount(&Quantity("1GB".into())), None);
+    }
+}

@@ -1,0 +1,111 @@
+//! Where the data of a server that stores it itself really lies.
+
+use crate::check::finding::{Checked, Code, Severity};
+use crate::check::mend::{Edit, Mend};
+use crate::check::process::environment::is_hidden;
+use crate::check::process::mounts::{Mounted, absolute, is_claimed, mounted};
+use crate::check::server::Server;
+use crate::resources::items;
+use vaultquake_configcheck::Stanza;
+
+const SAVE_FIRST: &str = "servers that run lose their data with their pods, so save a snapshot first";
+
+pub fn location(server: &Server, checked: &mut Checked) {
+    let Some(storage) = server.config.last("storage").filter(|it| it.is("raft") || it.is("file")) else {
+        return;
+    };
+    let by_variable = server.process.variable("RAFT_PATH").filter(|_| storage.is("raft")).map(str::to_owned);
+    let Some(path) = by_variable.or_else(|| storage.get("path")?.text()).filter(|path| !is_hidden(path))
+    else {
+        return checked.unknown.push("where the store lies, because its path cannot be seen".to_owned());
+    };
+    let path = absolute(server, &path).display().to_string();
+    let seen = match mounted(server, &path) {
+        None => format!("no volume is mounted at {path}, the path of the store"),
+        Some(it) if !it.is_writable() => {
+            format!("{path} is on the volume {}, which is read-only", it.mount.name)
+        }
+        Some(Mounted { volume: Some(volume), .. })
+            if volume.empty_dir.is_some() || volume.ephemeral.is_some() =>
+        {
+            format!("{path} is on the volume {}, which ends with its pod", volume.name)
+        }
+        Some(place) => return on_lasting_volume(server, storage, &path, &place, checked),
+    };
+    checked
+        .add(
+            Severity::Outage,
+            Code::NoVolume,
+            server.set,
+            "A server cannot keep its data: it does not start, or loses it with its pod",
+        )
+        .why("it stores its data itself, and not on a volume that it can write and that outlives the pod")
+        .seen(seen)
+        .mend(give_volume(server, &path));
+}
+
+fn give_volume(server: &Server, path: &str) -> Mend {
+    let mounts = items(&server.container.volume_mounts);
+    if let Some(own) = mounts.iter().find(|it| absolute(server, &it.mount_path).starts_with(path)) {
+        let advice = format!(
+            "take the mount {} out of server.volumeMounts, and use server.dataStorage for {path}",
+            own.name
+        );
+        return Mend::by_hand(advice).advise(SAVE_FIRST);
+    }
+    let mend = Mend::set("server.dataStorage.mountPath", path);
+    if is_claimed(server, "data") {
+        return mend.advise(SAVE_FIRST);
+    }
+    let mend = mend.and_set("server.dataStorage.enabled", true).advise(SAVE_FIRST);
+    let mend = mend.advise("an installed StatefulSet takes no new volume, so delete it with --cascade=orphan before `helm upgrade`");
+    match server.is_chart_ha() {
+        true => mend.advise("the chart claims the volume only with server.ha.raft.enabled, and then reads server.ha.raft.config"),
+        false => mend,
+    }
+}
+
+fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Mounted, checked: &mut Checked) {
+    let Some(volume) = place.volume else {
+        let is_prepared = server.has_sidecars() || server.process.does_more;
+        let is_below = absolute(server, &place.mount.mount_path).as_os_str() != path;
+        if storage.is("raft") && is_below && !is_prepared {
+            let text = format!("for a new cluster, set `path` to {}", place.mount.mount_path);
+            checked
+                .add(Severity::Outage, Code::StoreFolderMissing, server.holder_of(storage.at.path), "A server with a new volume does not start")
+                .why("Raft does not make the folder of its store")
+                .seen(format!("the store is at {path}, and the volume at {}", place.mount.mount_path))
+                .mend(server.configure(storage.at.path, Edit::Described { line: Some(storage.at.line), text }).advise(
+                    "with data, keep the path, and make the folder in one of server.extraInitContainers",
+                ));
+        }
+        return;
+    };
+    let mend = Mend::by_hand(format!(
+        "give each pod its own volume with server.dataStorage, in place of {}",
+        volume.name
+    ));
+    if volume.host_path.is_some() {
+        checked
+            .add(
+                Severity::Risk,
+                Code::VolumeCannotFollow,
+                server.set,
+                "A pod that starts on another node does not find its data",
+            )
+            .why("its store is a folder of the node")
+            .seen(format!("{path} is on the hostPath volume {}", volume.name))
+            .mend(mend.advise(SAVE_FIRST));
+    } else if volume.persistent_volume_claim.is_none() && volume.nfs.is_none() {
+        checked.unknown.push(format!("whether the volume {} outlives its pod", volume.name));
+    } else if server.replicas() > 1
+        && place.mount.sub_path_expr.is_none()
+        && !path.contains(&server.pod_names()[0])
+    {
+        checked
+            .add(Severity::Outage, Code::SharedVolume, server.set, "All servers use the same store")
+            .why("each needs its own: Raft locks its files against a second server, and other storage is corrupted by one")
+            .seen(format!("{path} is on the volume {}, which is the same for every pod", volume.name))
+            .mend(mend.advise(SAVE_FIRST));
+    }
+}
