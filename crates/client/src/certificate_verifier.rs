@@ -1,6 +1,7 @@
-//! Checks a server's certificate by the rules of Go, which `vault` and `bao` follow. The TLS library is stricter in two
-//! points: it refuses a server's certificate that says `CA:TRUE`, as those of `openssl req -x509` do, and it does not
-//! trust a certificate for being in the file of trusted ones. Dates, names and purposes are checked in both cases.
+//! Checks a server's certificate by the rules of Go, which `vault` and `bao` follow. The TLS library is stricter in three
+//! points: it refuses a server's certificate that says `CA:TRUE`, as those of `openssl req -x509` do, it does not trust a
+//! certificate for being in the file of trusted ones, and it ignores wildcards of two labels, such as `*.vault-internal`.
+//! Dates, names and purposes are checked in all cases.
 
 use crate::p521_signatures::ALGORITHMS;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -13,6 +14,7 @@ use rustls::pki_types::{
 use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 use std::sync::{Arc, Mutex};
+use x509_parser::extensions::GeneralName;
 use x509_parser::oid_registry::OID_X509_EXT_BASIC_CONSTRAINTS;
 
 /// The certificates that a user trusts.
@@ -114,6 +116,15 @@ impl SignatureVerificationAlgorithm for OfOriginal<'_> {
     }
 }
 
+/// Whether the certificate has `name` with a `*` in place of its first label. `None` if there is nothing to compare.
+fn has_wildcard_for(shown: &[u8], name: &ServerName) -> Option<bool> {
+    let ServerName::DnsName(name) = name else { return None };
+    let wildcard = format!("*.{}", name.as_ref().split_once('.').filter(|(_, rest)| !rest.is_empty())?.1);
+    let (_, parsed) = x509_parser::parse_x509_certificate(shown).ok()?;
+    let mut names = parsed.subject_alternative_name().ok()??.value.general_names.iter();
+    Some(names.any(|name| matches!(name, GeneralName::DNSName(name) if name.eq_ignore_ascii_case(&wildcard))))
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Verifier {
     /// `None` accepts every server.
@@ -145,7 +156,9 @@ impl ServerCertVerifier for Verifier {
             }
             checked => checked,
         }?;
-        verify_server_name(&ParsedCertificate::try_from(shown)?, self.name.as_ref().unwrap_or(name))?;
+        let name = self.name.as_ref().unwrap_or(name);
+        verify_server_name(&ParsedCertificate::try_from(shown)?, name)
+            .or_else(|error| has_wildcard_for(shown, name).filter(|has| *has).map(drop).ok_or(error))?;
         Ok(ServerCertVerified::assertion())
     }
 
@@ -245,6 +258,24 @@ mod tests {
             let at = bytes.windows(10).rposition(|window| window == b"vault.test").unwrap();
             bytes[at..at + 5].copy_from_slice(b"other");
             assert!(check(trusted, &bytes.into(), "other.test", VALID).is_err(), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_wildcard_of_two_labels_stands_for_one_label() {
+        let shown = rcgen::generate_simple_self_signed(["*.vault-internal".to_owned()]).unwrap().cert;
+        let trusted = Some(Arc::new(Trusted::new(vec![shown.der().clone()])));
+        let verifier = Verifier { trusted, ..Verifier::default() };
+        for (name, fits) in [
+            ("vault-0.vault-internal", true),
+            ("VAULT-0.Vault-Internal", true),
+            ("vault-internal", false),
+            ("a.vault-0.vault-internal", false),
+            ("vault-0.other-internal", false),
+        ] {
+            let host = name.try_into().unwrap();
+            let checked = verifier.verify_server_cert(shown.der(), &[], &host, &[], UnixTime::now());
+            assert_eq!(checked.is_ok(), fits, "{name}");
         }
     }
 
