@@ -63,7 +63,8 @@ impl fmt::Display for Proxy {
 }
 
 impl Proxy {
-    pub(super) fn new(variable: &'static str, value: &str, way_around: String) -> Result<Self, String> {
+    /// `value` is what `variable` says, and `way_around` how to do without the proxy.
+    pub fn new(variable: &'static str, value: &str, way_around: String) -> Result<Self, String> {
         let value = value.trim();
         let url =
             Url::parse(&if value.contains("://") { value.to_owned() } else { format!("http://{value}") });
@@ -131,7 +132,7 @@ impl Proxy {
     }
 
     /// A connection on which the next byte reaches `target`, which is a host and a port.
-    pub(super) async fn tunnel(&self, target: &str) -> io::Result<TcpStream> {
+    pub async fn tunnel(&self, target: &str) -> io::Result<TcpStream> {
         let mut stream = self.connect().await?;
         let mut request = format!("CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n").into_bytes();
         if let Some(value) = &self.authorization {

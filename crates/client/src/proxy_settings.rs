@@ -38,7 +38,7 @@ impl ProxySettings {
     }
 
     /// The variable that names the proxy for this address, and its value.
-    fn chosen(&self, https: bool, host: &str, port: u16) -> Option<&(&'static str, String)> {
+    pub fn chosen(&self, https: bool, host: &str, port: u16) -> Option<&(&'static str, String)> {
         self.first(&FOR_ALL).or_else(|| {
             let is_local = host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
             let mut exceptions = self.first(&EXCEPTIONS).into_iter().flat_map(|(_, list)| list.split(','));

@@ -57,6 +57,7 @@ pub fn execute_run(
     };
     let lines = Arc::new(terminal.part(name));
     let trouble = |text: String| {
+        let text = options.kube.in_flags(&text);
         lines.last(|| errln!("vaultquake: {scenario}: {text}"));
         RunOutcome::HarnessError(text)
     };
@@ -86,7 +87,8 @@ pub fn execute_run(
         Ok(()) => None,
         Err(RunError::Unsupported { backend, what }) => {
             let _ = std::fs::remove_dir_all(folder.root());
-            return RunOutcome::Unsupported(format!("unsupported on the {backend} backend: {what}"));
+            let why = format!("unsupported on the {backend} backend: {what}");
+            return RunOutcome::Unsupported(options.kube.in_flags(&why));
         }
         Err(RunError::Bootstrap(BootstrapError::WrongKeys(why))) => {
             let _ = std::fs::remove_dir_all(folder.root());

@@ -21,7 +21,7 @@ use std::sync::{Arc, Mutex};
 use vaultquake_judge::compare;
 use vaultquake_model::{RunResult, Scenario};
 use vaultquake_report as report;
-use vaultquake_run::runner::{ParallelRuns, Stop};
+use vaultquake_run::runner::{BackendChoice, ParallelRuns, Stop, place_clients_in_pods, pod_command};
 
 /// Runs the scenarios or the suite of `args`, whose paths must be resolved. Kubernetes has a `run` of its own.
 pub fn run(options: &RunOptions) -> Exit {
@@ -84,7 +84,7 @@ fn use_config(options: &RunOptions, planned: &mut Vec<LoadedScenario>) -> Result
     let config = load_config(&options.config)?;
     planned.retain_mut(|planned| {
         let used = planned.use_config(config.as_ref());
-        used.inspect_err(|why| errln!("skipped {}: {why}", planned.scenario.name)).is_ok()
+        used.inspect_err(|why| errln!("skipped {}: {}", planned.scenario.name, options.kube.in_flags(why))).is_ok()
     });
     match planned.is_empty() {
         true => Err(usage("no scenario is left: name another one, or remove --config")),
@@ -156,7 +156,12 @@ fn find_requirements(
     let search_path = SearchPath::of_this_machine();
     planned.retain_mut(|planned| {
         let target = servers.of(&planned.scenario);
+        let is_in_kubernetes =
+            matches!(&target.backend, BackendChoice::Attach { file, .. } if pod_command(file).is_some());
         storage::check_consul(&planned.scenario, target)
+            .and_then(
+                |()| if is_in_kubernetes { place_clients_in_pods(&mut planned.scenario) } else { Ok(()) },
+            )
             .and_then(|()| find_programs(&mut planned.scenario, target.program.as_deref(), &search_path))
             .inspect_err(|why| skip(planned, why))
             .is_ok()

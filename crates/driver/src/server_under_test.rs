@@ -94,7 +94,7 @@ pub fn resolve_server(
                 backend: BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None },
                 server,
                 upgraded_to: None,
-                overrides: shared.into_iter().chain(remarks).collect(),
+                overrides: shared.into_iter().chain(remarks).chain(args.kube.remarks.clone()).collect(),
                 postgres: None,
                 program: None,
             })

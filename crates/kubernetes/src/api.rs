@@ -1,30 +1,22 @@
 //! The API of one Kubernetes cluster, in one namespace that is always named.
 
-use crate::objects::Objects;
-use hyper::Request;
+use crate::api_proxy::NamedProxy;
+use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::core::v1::Pod;
-use kube::api::{Api, AttachParams, AttachedProcess};
+use k8s_openapi::serde::Serialize;
+use k8s_openapi::serde::de::DeserializeOwned;
+use kube::Resource;
+use kube::api::{
+    Api, ApiResource, AttachParams, AttachedProcess, DeleteParams, DynamicObject, ListParams, Patch,
+    PatchParams, PostParams,
+};
 use kube::client::UpgradeConnectionError;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde_json::Value;
+use std::error::Error;
+use std::fmt::Debug;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-
-/// The kinds that describe a cluster of Vault or OpenBao, and where the API lists them. All but the last three are in the
-/// namespace.
-const KINDS: [(&str, &str); 9] = [
-    ("StatefulSet", "/apis/apps/v1/namespaces/{ns}/statefulsets"),
-    ("Pod", "/api/v1/namespaces/{ns}/pods"),
-    ("Service", "/api/v1/namespaces/{ns}/services"),
-    ("ConfigMap", "/api/v1/namespaces/{ns}/configmaps"),
-    ("PersistentVolumeClaim", "/api/v1/namespaces/{ns}/persistentvolumeclaims"),
-    ("PodDisruptionBudget", "/apis/policy/v1/namespaces/{ns}/poddisruptionbudgets"),
-    ("PersistentVolume", "/api/v1/persistentvolumes"),
-    ("StorageClass", "/apis/storage.k8s.io/v1/storageclasses"),
-    ("Node", "/api/v1/nodes"),
-];
-/// Kubernetes before 1.21 has no other.
-const OLD_BUDGETS: &str = "/apis/policy/v1beta1/namespaces/{ns}/poddisruptionbudgets";
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(15);
 const PIPE_BYTES: usize = 256 << 10;
@@ -62,7 +54,11 @@ impl KubeError {
             kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(status)) => {
                 Self::Refused { what, code: status.as_u16(), message: status.to_string() }
             }
-            other => Self::Failed { what, why: other.to_string() },
+            other => {
+                // Only the innermost cause says more than `client error (Connect)`.
+                let causes = std::iter::successors(Some(&other as &dyn Error), |error| Error::source(*error));
+                Self::Failed { what, why: causes.last().map(ToString::to_string).unwrap_or_default() }
+            }
         }
     }
 }
@@ -73,6 +69,94 @@ pub struct KubeApi {
     pub namespace: String,
 }
 
+/// The objects of one kind. Every request has a time limit, and every error names the request.
+#[derive(Clone)]
+pub struct Handle<K> {
+    api: Api<K>,
+    plural: String,
+    /// `None` for the whole cluster.
+    namespace: Option<String>,
+}
+
+impl<K: Resource + Clone + Debug + Serialize + DeserializeOwned> Handle<K> {
+    /// For subresources and options, together with [`KubeApi::request`].
+    pub fn raw(&self) -> &Api<K> {
+        &self.api
+    }
+
+    /// The request in the words of `kubectl`.
+    fn what(&self, verb: &str, name: Option<&str>) -> String {
+        let name = name.map(|name| format!("/{name}")).unwrap_or_default();
+        let place = self.namespace.as_ref().map(|name| format!(" in namespace {name}")).unwrap_or_default();
+        format!("{verb} {}{name}{place}", self.plural)
+    }
+
+    pub async fn get(&self, name: &str) -> Result<K, KubeError> {
+        KubeApi::request(&self.what("get", Some(name)), self.api.get(name)).await
+    }
+
+    /// The object, or `None` if there is none.
+    pub async fn find(&self, name: &str) -> Result<Option<K>, KubeError> {
+        match self.get(name).await {
+            Err(error) if error.is_missing() => Ok(None),
+            other => other.map(Some),
+        }
+    }
+
+    /// An empty selector selects all objects.
+    pub async fn list(&self, label_selector: &str) -> Result<Vec<K>, KubeError> {
+        let label_selector = (!label_selector.is_empty()).then(|| label_selector.to_owned());
+        self.list_with(&ListParams { label_selector, ..ListParams::default() }).await
+    }
+
+    pub async fn list_with(&self, params: &ListParams) -> Result<Vec<K>, KubeError> {
+        Ok(KubeApi::request(&self.what("list", None), self.api.list(params)).await?.items)
+    }
+
+    pub async fn create(&self, object: &K) -> Result<K, KubeError> {
+        self.post(object, false).await
+    }
+
+    /// The object as admission would leave it, or the refusal. Nothing is stored.
+    pub async fn create_dry(&self, object: &K) -> Result<K, KubeError> {
+        self.post(object, true).await
+    }
+
+    async fn post(&self, object: &K, dry_run: bool) -> Result<K, KubeError> {
+        let what = self.what("create", object.meta().name.as_deref());
+        let params = PostParams { dry_run, ..PostParams::default() };
+        KubeApi::request(&what, self.api.create(&params, object)).await
+    }
+
+    /// A JSON merge patch (RFC 7396).
+    pub async fn merge(&self, name: &str, change: &Value) -> Result<K, KubeError> {
+        self.patch(name, Patch::Merge(change)).await
+    }
+
+    /// Merges lists of containers by their names, which a plain merge would replace.
+    pub async fn merge_strategically(&self, name: &str, change: &Value) -> Result<K, KubeError> {
+        self.patch(name, Patch::Strategic(change)).await
+    }
+
+    async fn patch(&self, name: &str, patch: Patch<&Value>) -> Result<K, KubeError> {
+        let params = PatchParams::default();
+        KubeApi::request(&self.what("patch", Some(name)), self.api.patch(name, &params, &patch)).await
+    }
+
+    /// An object that is gone already is no error.
+    pub async fn delete(&self, name: &str) -> Result<(), KubeError> {
+        self.delete_with(name, &DeleteParams::default()).await
+    }
+
+    /// Deletes with a grace period or preconditions. An object that is gone already is no error.
+    pub async fn delete_with(&self, name: &str, params: &DeleteParams) -> Result<(), KubeError> {
+        match KubeApi::request(&self.what("delete", Some(name)), self.api.delete(name, params)).await {
+            Err(error) if !error.is_missing() => Err(error),
+            _ => Ok(()),
+        }
+    }
+}
+
 /// The output of a command in a container.
 pub struct ExecOutput {
     pub stdout: Vec<u8>,
@@ -81,19 +165,29 @@ pub struct ExecOutput {
     pub failed: Option<String>,
 }
 
+/// Returns the `proxy-url` of a context. It leaves a placeholder, without which `kube` would read the environment, and fail on a
+/// value there that does not apply.
+fn take_proxy(kubeconfig: &mut Kubeconfig, context: &str) -> Option<String> {
+    let wanted = &kubeconfig.contexts.iter().find(|known| known.name == context)?.context.as_ref()?.cluster;
+    let cluster = kubeconfig.clusters.iter_mut().find(|known| known.name == *wanted)?.cluster.as_mut()?;
+    cluster.proxy_url.replace("http://unused.invalid".to_owned())
+}
+
 impl KubeApi {
     /// Reads the kubeconfig of this user. Without a context this program must be in a pod, and uses the pod's service
     /// account.
     pub async fn open(context: Option<&str>, namespace: &str) -> Result<Self, KubeError> {
-        let config = match context {
+        let mut of_kubeconfig = None;
+        let mut config = match context {
             Some(context) => {
-                let read = Kubeconfig::read().map_err(|error| KubeError::Config(error.to_string()))?;
+                let mut read = Kubeconfig::read().map_err(|error| KubeError::Config(error.to_string()))?;
                 if !read.contexts.iter().any(|known| known.name == context) {
                     let known: Vec<_> = read.contexts.iter().map(|known| known.name.as_str()).collect();
                     let known = if known.is_empty() { "no context".to_owned() } else { known.join(", ") };
                     let why = format!("the kubeconfig has no context `{context}`; it has {known}");
                     return Err(KubeError::Config(why));
                 }
+                of_kubeconfig = take_proxy(&mut read, context);
                 let options =
                     KubeConfigOptions { context: Some(context.to_owned()), ..KubeConfigOptions::default() };
                 let config = kube::Config::from_custom_kubeconfig(read, &options).await;
@@ -104,100 +198,60 @@ impl KubeApi {
                 KubeError::Config(why.to_owned())
             })?,
         };
-        let client = kube::Client::try_from(config).map_err(|error| KubeError::Config(error.to_string()))?;
+        config.proxy_url = None;
+        // A pod reaches its own API server directly.
+        let variable = |name: &str| std::env::var(name).ok().filter(|_| context.is_some());
+        let client = match NamedProxy::to(&config.cluster_url, of_kubeconfig, &variable) {
+            None => kube::Client::try_from(config).map_err(|error| KubeError::Config(error.to_string()))?,
+            Some(proxy) => {
+                let client = proxy.client(config).map_err(KubeError::Config)?;
+                let reached =
+                    Self::request("the API server cannot be reached", client.apiserver_version()).await;
+                if let Err(error @ KubeError::Failed { .. }) = reached {
+                    return Err(KubeError::Config(proxy.explain(&error.to_string())));
+                }
+                client
+            }
+        };
         Ok(Self { client, namespace: namespace.to_owned() })
     }
 
-    /// The path of an object in the namespace, or of all of a kind if `name` is empty. The group of pods and services is
-    /// empty. The version is `v1` unless the group names one.
-    pub fn path(&self, group: &str, plural: &str, name: &str) -> String {
-        let base = match group {
-            "" => "/api/v1".to_owned(),
-            group if group.contains('/') => format!("/apis/{group}"),
-            group => format!("/apis/{group}/v1"),
-        };
-        let path = format!("{base}/namespaces/{}/{plural}", self.namespace);
-        if name.is_empty() { path } else { format!("{path}/{name}") }
+    /// The objects of a kind in the namespace.
+    pub fn namespaced<K>(&self) -> Handle<K>
+    where
+        K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
+    {
+        self.in_namespace(&self.namespace)
     }
 
-    async fn send(
-        &self,
-        request: hyper::http::request::Builder,
-        body: Vec<u8>,
+    /// The objects of a kind in another namespace.
+    pub fn in_namespace<K>(&self, namespace: &str) -> Handle<K>
+    where
+        K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
+    {
+        let api = Api::namespaced(self.client.clone(), namespace);
+        Handle { api, plural: K::plural(&()).into_owned(), namespace: Some(namespace.to_owned()) }
+    }
+
+    /// The objects of a kind that has no namespace. Those of other kinds can be listed with it, across all namespaces.
+    pub fn cluster_wide<K: Resource<DynamicType = ()>>(&self) -> Handle<K> {
+        Handle { api: Api::all(self.client.clone()), plural: K::plural(&()).into_owned(), namespace: None }
+    }
+
+    /// The objects of a custom resource in the namespace.
+    pub fn dynamic(&self, resource: &ApiResource) -> Handle<DynamicObject> {
+        let api = Api::namespaced_with(self.client.clone(), &self.namespace, resource);
+        Handle { api, plural: resource.plural.clone(), namespace: Some(self.namespace.clone()) }
+    }
+
+    /// Gives a request of the crate `kube` a time limit, and its error the name `what`.
+    pub async fn request<T>(
         what: &str,
-    ) -> Result<Value, KubeError> {
-        let failed = |why: String| KubeError::Failed { what: what.to_owned(), why };
-        let request = request.body(body).map_err(|error| failed(error.to_string()))?;
-        let asked = tokio::time::timeout(ANSWER_WITHIN, self.client.request::<Value>(request)).await;
-        let response =
-            asked.map_err(|_| failed(format!("no answer within {} s", ANSWER_WITHIN.as_secs())))?;
+        request: impl Future<Output = Result<T, kube::Error>>,
+    ) -> Result<T, KubeError> {
+        let late = |_| KubeError::failed(what, format!("no response within {} s", ANSWER_WITHIN.as_secs()));
+        let response = tokio::time::timeout(ANSWER_WITHIN, request).await.map_err(late)?;
         response.map_err(|error| KubeError::of(what, error))
-    }
-
-    pub async fn get(&self, path: &str) -> Result<Value, KubeError> {
-        self.send(Request::get(path), Vec::new(), &format!("GET {path}")).await
-    }
-
-    /// The object, or `None` if there is none.
-    pub async fn find(&self, path: &str) -> Result<Option<Value>, KubeError> {
-        match self.get(path).await {
-            Ok(object) => Ok(Some(object)),
-            Err(error) if error.is_missing() => Ok(None),
-            Err(error) => Err(error),
-        }
-    }
-
-    pub async fn create(&self, path: &str, object: &Value) -> Result<Value, KubeError> {
-        let request = Request::post(path).header("content-type", "application/json");
-        self.send(request, object.to_string().into_bytes(), &format!("POST {path}")).await
-    }
-
-    /// A JSON merge patch (RFC 7396).
-    pub async fn merge(&self, path: &str, change: &Value) -> Result<Value, KubeError> {
-        let request = Request::patch(path).header("content-type", "application/merge-patch+json");
-        self.send(request, change.to_string().into_bytes(), &format!("PATCH {path}")).await
-    }
-
-    /// Merges lists of containers by their names, which a plain merge would replace.
-    pub async fn merge_strategically(&self, path: &str, change: &Value) -> Result<Value, KubeError> {
-        let request = Request::patch(path).header("content-type", "application/strategic-merge-patch+json");
-        self.send(request, change.to_string().into_bytes(), &format!("PATCH {path}")).await
-    }
-
-    /// `options` are `DeleteOptions`. An object that is gone already is no error.
-    pub async fn delete(&self, path: &str, options: &Value) -> Result<(), KubeError> {
-        let request = Request::delete(path).header("content-type", "application/json");
-        match self.send(request, options.to_string().into_bytes(), &format!("DELETE {path}")).await {
-            Err(error) if !error.is_missing() => Err(error),
-            _ => Ok(()),
-        }
-    }
-
-    /// Everything that describes the cluster. Kinds that may not be read are noted.
-    pub async fn read_all(&self) -> Result<Objects, KubeError> {
-        let mut objects = Objects::default();
-        for (kind, path) in KINDS {
-            let list = match self.get(&path.replace("{ns}", &self.namespace)).await {
-                Err(error) if error.is_missing() && kind == "PodDisruptionBudget" => {
-                    self.get(&OLD_BUDGETS.replace("{ns}", &self.namespace)).await
-                }
-                other => other,
-            };
-            match list {
-                Ok(list) => {
-                    for mut item in list["items"].as_array().cloned().unwrap_or_default() {
-                        // Inside a list, the API leaves the kind out.
-                        item["kind"] = kind.into();
-                        objects.add(item);
-                    }
-                }
-                // Without these two no rule can be checked.
-                Err(error) if matches!(kind, "StatefulSet" | "Pod") => return Err(error),
-                Err(KubeError::Refused { .. }) => objects.not_read(kind),
-                Err(error) => return Err(error),
-            }
-        }
-        Ok(objects)
     }
 
     /// Runs a command in a container and waits for its end. `input` becomes its standard input, which stays open until it

@@ -1,6 +1,6 @@
 //! Clusters in Kubernetes: what will go wrong there, faults of pods, and a runner pod for the load.
 //!
-//! * **Objects are plain JSON.** So every version of the API reads the same, and so do saved manifests.
+//! * **Objects have the types of `k8s-openapi`,** whether they come from the API or from a file.
 //! * **The context and the namespace are always named.** The current context of a kubeconfig is never used: it may be
 //!   production.
 //! * **Whatever is created carries a label,** by which it is found and removed.
@@ -8,10 +8,17 @@
 //! Internal: the library is the crate `vaultquake`.
 
 pub mod api;
+mod api_proxy;
+pub mod application;
 pub mod check;
-pub mod discover_cluster;
 pub mod hook;
-pub mod objects;
+pub mod image;
+pub mod image_trial;
+pub mod installation;
+pub mod manifests;
 pub mod pod_hosts_file;
 pub mod rbac_role;
+pub mod resources;
+pub mod role_manifest;
 pub mod runner;
+pub mod server_tls;

@@ -2,15 +2,16 @@
 //! because a name server keeps returning the old address of a pod for up to half a minute.
 
 use crate::api::{KubeApi, KubeError};
-use serde_json::Value;
+use k8s_openapi::api::core::v1::Pod;
 use std::path::Path;
 
 /// The lines for the pods that have an address now. The others are left out, so that nobody takes another pod for them.
-fn lines(pods: &[Value], namespace: &str) -> String {
-    let line = |pod: &Value| {
-        let address = pod["status"]["podIP"].as_str()?;
-        let (host, service) = (pod["spec"]["hostname"].as_str()?, pod["spec"]["subdomain"].as_str()?);
-        let has_ended = matches!(pod["status"]["phase"].as_str(), Some("Failed" | "Succeeded"));
+fn lines(pods: &[Pod], namespace: &str) -> String {
+    let line = |pod: &Pod| {
+        let (spec, status) = (pod.spec.as_ref()?, pod.status.as_ref()?);
+        let (address, host, service) =
+            (status.pod_ip.as_ref()?, spec.hostname.as_ref()?, spec.subdomain.as_ref()?);
+        let has_ended = matches!(status.phase.as_deref(), Some("Failed" | "Succeeded"));
         (!has_ended).then(|| format!("{address} {host}.{service}.{namespace}.svc\n"))
     };
     pods.iter().filter_map(line).collect()
@@ -18,8 +19,7 @@ fn lines(pods: &[Value], namespace: &str) -> String {
 
 /// Writes the file anew if an address has changed. A reader never sees half of it.
 pub async fn refresh(api: &KubeApi, file: &Path) -> Result<(), KubeError> {
-    let list = api.get(&api.path("", "pods", "")).await?;
-    let text = lines(list["items"].as_array().map_or(&[][..], Vec::as_slice), &api.namespace);
+    let text = lines(&api.namespaced().list("").await?, &api.namespace);
     if std::fs::read_to_string(file).is_ok_and(|before| before == text) {
         return Ok(());
     }
@@ -34,7 +34,7 @@ pub async fn refresh(api: &KubeApi, file: &Path) -> Result<(), KubeError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     #[test]
     fn only_pods_with_an_address_are_listed() {
@@ -45,6 +45,7 @@ mod tests {
             pod("bao-2", json!({ "podIP": "10.0.0.8", "phase": "Failed" })),
             json!({ "status": { "podIP": "10.0.0.9" } }),
         ];
+        let pods = pods.map(|pod| serde_json::from_value(pod).unwrap());
         assert_eq!(lines(&pods, "openbao"), "10.0.0.7 bao-0.bao-internal.openbao.svc\n");
     }
 }

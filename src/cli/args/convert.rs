@@ -1,6 +1,6 @@
 //! Turns parsed arguments into the options of the driver, which does not depend on clap.
 
-use super::kube::{KubeFeatureArgs, KubeHookArgs, KubeLocationArgs, KubeRunArgs, LoadFromArg};
+use super::kube::{KubeCheckArgs, KubeFeatureArgs, KubeHookArgs, KubeLocationArgs, KubeRunArgs, LoadFromArg};
 use super::rehearse::{CopyArgs, RehearseArgs, SnapshotArgs};
 use super::{
     AttachInitArgs, BackendArg, ConformArgs, ConnectionArgs, FormatArg, LocalBackendArg, RunArgs, ServerArgs,
@@ -8,9 +8,9 @@ use super::{
 };
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use vaultquake_driver::options::{
-    AttachInitOptions, Backend, ConformFormat, ConformOptions, ConnectionOptions, CopyOptions, KubeFeatures,
-    KubeHookOptions, KubeLocation, KubeOptions, LoadFrom, LocalBackend, RehearseOptions, RunOptions,
-    ServerChoice, ServiceOptions, ShrinkOptions, SnapshotOptions,
+    AttachInitOptions, Backend, ConformFormat, ConformOptions, ConnectionOptions, CopyOptions,
+    KubeCheckOptions, KubeFeatures, KubeHookOptions, KubeLocation, KubeOptions, LoadFrom, LocalBackend,
+    RehearseOptions, RunOptions, ServerChoice, ServiceOptions, ShrinkOptions, SnapshotOptions,
 };
 use vaultquake_model::Storage;
 
@@ -58,12 +58,13 @@ convert!(SnapshotArgs => SnapshotOptions: snapshot, keys, seal, from, plugins);
 convert!(RehearseArgs => RehearseOptions: copy, config, to, change, audit_log, check, accept, allow_unpinned,
     hide_paths, keep, seed, out, cluster);
 convert!(KubeLocationArgs => KubeLocation: context, namespace, statefulset);
+convert!(KubeCheckArgs => KubeCheckOptions: place, file, values, accept, format);
 convert!(KubeFeatureArgs => KubeFeatures: chaos_mesh, runners);
 convert!(KubeRunArgs => KubeOptions: place, token_file, unseal_keys_file, ca_cert, tls_server_name,
-    disposable, drain, lose_node, restore_node, to_image, delete_volumes, features, load_from,
-    runner_image);
+    disposable, drain, delete_emptydir_data, lose_node, restore_node, to_image, delete_volumes, features, load_from,
+    client_cert, client_key, runner_patch, remarks, runner_image);
 convert_enum!(LoadFromArg => LoadFrom: Pod, Here);
-convert!(KubeHookArgs => KubeHookOptions: hook, context, namespace, pod, nodes, image, chaos_mesh);
+convert!(KubeHookArgs => KubeHookOptions: hook, context, namespace, pod, nodes, delete_emptydir_data, image, chaos_mesh);
 
 impl From<ShrinkArgs> for ShrinkOptions {
     fn from(args: ShrinkArgs) -> Self {

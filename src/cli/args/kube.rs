@@ -1,8 +1,10 @@
 //! The options for clusters in Kubernetes.
 
+use super::check::format_parser;
 use super::path_parser;
 use clap::{Args, Subcommand, ValueEnum, value_parser};
 use std::path::PathBuf;
+use vaultquake_driver::options::CheckFormat;
 use vaultquake_model::AttachFile;
 
 /// Where the cluster is.
@@ -42,10 +44,16 @@ pub struct KubeRunArgs {
     /// File with the unseal keys, which restarted pods need unless they unseal themselves
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub unseal_keys_file: Option<PathBuf>,
-    /// CA certificate that signed the servers' certificates
+    /// CA certificate that signed the servers' certificates [default: found in their pods]
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub ca_cert: Option<PathBuf>,
-    /// Host name in the servers' certificates, if it is not that of the pods
+    /// Certificate of the clients, if the servers demand one
+    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "client_key")]
+    pub client_cert: Option<PathBuf>,
+    /// Private key of --client-cert
+    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "client_cert")]
+    pub client_key: Option<PathBuf>,
+    /// Name to verify in the servers' certificates [default: one of the pods or their services]
     #[arg(long, value_name = "NAME")]
     pub tls_server_name: Option<String>,
     /// The cluster_id of the cluster that may be harmed; its namespace needs a label with the same id
@@ -54,6 +62,9 @@ pub struct KubeRunArgs {
     /// A node of Kubernetes that may be drained, with all pods on it; can be repeated
     #[arg(long, value_name = "NODE")]
     pub drain: Vec<String>,
+    /// Let a drain evict pods of others that have emptyDir volumes, whose data is then lost
+    #[arg(long, requires = "drain")]
+    pub delete_emptydir_data: bool,
     /// Shell command on this machine that ends the node {node} of Kubernetes, for `lose-host`; reports show it, so it must
     /// contain no secret
     #[arg(long, value_name = "COMMAND", requires = "restore_node")]
@@ -75,6 +86,12 @@ pub struct KubeRunArgs {
     /// Image of the runner pod, which needs a shell [default: that of the servers]
     #[arg(long, value_name = "REF")]
     pub runner_image: Option<String>,
+    /// Part of a Pod that is merged into the runner pod, as `kubectl patch` does it; its container is named `runner`
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
+    pub runner_patch: Option<PathBuf>,
+    /// A sentence for the report; given to the run in the runner pod
+    #[arg(long = "runner-remark", hide = true)]
+    pub remarks: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -86,16 +103,30 @@ pub enum LoadFromArg {
     Here,
 }
 
+#[derive(Args)]
+#[command(after_help = "Exit codes: 0 no problem · 1 an outage or a risk · 2 not everything could be read · \
+                        3 no access to the cluster · 64 invalid arguments")]
+pub struct KubeCheckArgs {
+    #[command(flatten)]
+    pub place: KubeLocationArgs,
+    /// Read the objects from this file instead: `kubectl get -o yaml` or `helm template`; `-` is standard input
+    #[arg(value_parser = path_parser(), long, value_name = "FILE", conflicts_with = "context")]
+    pub file: Option<PathBuf>,
+    /// The chart's values that the objects were made from; findings in JSON and SARIF then name its lines
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
+    pub values: Option<PathBuf>,
+    /// File with the findings that you accept
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
+    pub accept: Option<PathBuf>,
+    /// Output format
+    #[arg(long, value_parser = format_parser(), default_value = "text")]
+    pub format: CheckFormat,
+}
+
 #[derive(Subcommand)]
 pub enum KubeCommand {
     /// Show what will go wrong with a cluster, why, and the line that mends it; only reads
-    Check {
-        #[command(flatten)]
-        place: KubeLocationArgs,
-        /// Read the objects from this file instead: `kubectl get -o yaml` or `helm template`; `-` is standard input
-        #[arg(value_parser = path_parser(), long, value_name = "FILE", conflicts_with = "context")]
-        file: Option<PathBuf>,
-    },
+    Check(KubeCheckArgs),
     /// Remove the pods, account and network cuts that killed runs left in a namespace
     Clean {
         #[command(flatten)]
@@ -132,7 +163,21 @@ pub struct KubeHookArgs {
     #[arg(long, value_delimiter = ',')]
     pub nodes: Vec<String>,
     #[arg(long)]
+    pub delete_emptydir_data: bool,
+    #[arg(long)]
     pub image: Option<String>,
     #[arg(long)]
     pub chaos_mesh: bool,
+}
+
+/// The hook `run-applications`.
+#[derive(Args)]
+pub struct KubeApplicationsArgs {
+    #[arg(long)]
+    pub context: Option<String>,
+    #[arg(long)]
+    pub namespace: String,
+    /// One of the servers' pods
+    #[arg(long)]
+    pub pod: String,
 }

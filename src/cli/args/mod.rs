@@ -122,9 +122,15 @@ pub enum Command {
     /// Runs scenarios in a pod
     #[command(hide = true)]
     KubeRunner,
+    /// Looks at the servers from the runner pod
+    #[command(hide = true)]
+    KubePreflight,
     /// Starts a remote runner in another runner pod
     #[command(hide = true)]
     KubeRelay { pod: String },
+    /// Runs the pods of clients for the run that has started it
+    #[command(hide = true)]
+    KubeApplications(kube::KubeApplicationsArgs),
     /// Sends a share of the reads for the run that has started it
     #[command(hide = true)]
     RemoteRunner {

@@ -10,9 +10,7 @@ pub fn kube(command: Command) -> Exit {
     use crate::cli::args::KubeCommand;
     use vaultquake_driver::kubernetes;
     match command {
-        Command::Kube { command: KubeCommand::Check { place, file } } => {
-            kubernetes::check(&place.into(), file.as_deref())
-        }
+        Command::Kube { command: KubeCommand::Check(args) } => kubernetes::check(&args.into()),
         Command::Kube { command: KubeCommand::Clean { place, drain } } => {
             kubernetes::clean(&place.into(), &drain)
         }
@@ -21,7 +19,11 @@ pub fn kube(command: Command) -> Exit {
         }
         Command::KubeHook(args) => kubernetes::hook(&args.into()),
         Command::KubeRunner => kubernetes::runner(),
+        Command::KubePreflight => kubernetes::preflight(),
         Command::KubeRelay { pod } => kubernetes::relay(&pod),
+        Command::KubeApplications(args) => {
+            kubernetes::applications(args.context.as_deref(), &args.namespace, &args.pod)
+        }
         Command::KubePack { folder } => kubernetes::pack(&folder),
         _ => unreachable!("not a command for Kubernetes"),
     }

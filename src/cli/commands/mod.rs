@@ -60,7 +60,9 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Kube { .. }
         | Command::KubeHook(_)
         | Command::KubeRunner
+        | Command::KubePreflight
         | Command::KubeRelay { .. }
+        | Command::KubeApplications(_)
         | Command::KubePack { .. } => kube::kube(command),
         Command::RemoteRunner { cluster } => remote_runner::remote_runner(&cluster),
         Command::Watchdog { run } => exit_of(vaultquake_run::watchdog::main(&run)),

@@ -3,17 +3,24 @@
 
 use super::address_watcher::AddressWatcher;
 use super::connect::{KubeFailure, open, runtime, trouble};
+use super::fault_preflight::check_faults;
+use super::preflight::{Obstacle, Verification};
+use super::preflight_plan::{check_tls_files, plan};
 use crate::exit::Exit;
+use crate::frontend::errln;
+use crate::load_scenarios::load_scenarios;
 use crate::options::{Backend, KubeOptions, RunOptions};
 use crate::run_scenarios;
 use crate::writable_folders::check_out;
 use serde_json::{Value, json};
-use std::path::{PathBuf, absolute};
+use std::io;
+use std::path::{Path, PathBuf, absolute};
 use vaultquake_kubernetes::api::KubeApi;
-use vaultquake_kubernetes::discover_cluster::Layout;
 use vaultquake_kubernetes::hook::has_chaos_mesh;
+use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::pod_hosts_file::refresh;
 use vaultquake_kubernetes::rbac_role::further_runners;
+use vaultquake_kubernetes::resources::{Resources, items, node_of};
 
 /// Refuses at once what the first fault would only find out.
 pub async fn check_features(api: &KubeApi, options: &KubeOptions) -> Result<(), KubeFailure> {
@@ -31,24 +38,62 @@ pub struct Files {
     pub token: PathBuf,
     pub unseal_keys: Option<PathBuf>,
     pub ca_cert: Option<PathBuf>,
+    pub identity: Option<(PathBuf, PathBuf)>,
+}
+
+impl Files {
+    /// The user's files on this machine. A CA from the servers' pods is written to `ca_file`.
+    pub fn here(
+        options: &KubeOptions,
+        addresses: PathBuf,
+        ca_file: &Path,
+        verification: &Verification,
+    ) -> io::Result<Self> {
+        let path = |path: &Option<PathBuf>| path.as_ref().map(absolute).transpose();
+        let found =
+            verification.ca_pem().map(|pem| std::fs::write(ca_file, pem).map(|()| ca_file.to_owned()));
+        Ok(Self {
+            addresses,
+            token: path(&options.token_file)?.unwrap_or_default(),
+            unseal_keys: path(&options.unseal_keys_file)?,
+            ca_cert: found.transpose()?.or(path(&options.ca_cert)?),
+            identity: path(&options.client_cert)?.zip(path(&options.client_key)?),
+        })
+    }
+
+    /// Adds the keys for the credentials to an attach file.
+    pub fn add_to(&self, file: &mut Value) {
+        let (cert, key) = self.identity.clone().unzip();
+        let paths = [
+            ("token_file", Some(self.token.clone())),
+            ("unseal_keys_file", self.unseal_keys.clone()),
+            ("ca_cert", self.ca_cert.clone()),
+            ("client_cert", cert),
+            ("client_key", key),
+        ];
+        for (key, path) in paths.into_iter().filter(|(_, path)| path.is_some()) {
+            file[key] = json!(path);
+        }
+    }
 }
 
 /// The content of the attach file. JSON is YAML too. Without a context, hooks use the account of their pod. `own_node` is the
 /// node of Kubernetes that the run is on.
 pub fn describe_cluster(
-    layout: &Layout,
+    layout: &Installation,
     options: &KubeOptions,
     context: Option<&str>,
     files: &Files,
+    verification: &Verification,
     own_node: &str,
 ) -> Value {
     let (scheme, port) = (if layout.is_tls() { "https" } else { "http" }, layout.port());
-    let is_beside = |pod: &str| {
-        let pod = layout.objects.find("Pod", pod);
-        pod.is_some_and(|pod| pod["spec"]["nodeName"] == own_node)
-    };
+    let is_beside = |pod: &str| layout.pod(pod).and_then(node_of) == Some(own_node);
     let node = |pod: &String| {
         let mut node = json!({ "id": pod, "api_addr": format!("{scheme}://{}:{port}", layout.host_of(pod)) });
+        if let Some(name) = verification.pod_names.get(pod) {
+            node["tls_server_name"] = name.as_str().into();
+        }
         // The run must outlive the node that it ends.
         if options.lose_node.is_some() && !is_beside(pod) {
             let context = context.map(|context| format!("--context {context} ")).unwrap_or_default();
@@ -66,11 +111,11 @@ pub fn describe_cluster(
     let named = layout.named_services();
     let services = [("active", named.active), ("standby", named.standby), ("all", named.all)];
     let services = services.into_iter().filter_map(|(id, name)| {
-        let service = layout.objects.find("Service", &name?)?;
+        let service = layout.service(&name?).filter(|_| verification.can_verify_services())?.spec.as_ref()?;
         // Its address never changes, and only pods can resolve its name.
-        let address = service["spec"]["clusterIP"].as_str().filter(|address| !address.is_empty())?;
+        let address = service.cluster_ip.as_deref().filter(|address| !["", "None"].contains(address))?;
         let address = if address.contains(':') { format!("[{address}]") } else { address.to_owned() };
-        let port = &service["spec"]["ports"][0]["port"];
+        let port = items(&service.ports).first()?.port;
         Some(json!({ "id": id, "api_addr": format!("{scheme}://{address}:{port}") }))
     });
     let mut hooks = json!({ "use": "kubernetes", "namespace": layout.namespace() });
@@ -83,6 +128,9 @@ pub fn describe_cluster(
     if let Some(image) = &options.to_image {
         hooks["image"] = image.as_str().into();
     }
+    if options.delete_emptydir_data {
+        hooks["delete_emptydir_data"] = true.into();
+    }
     if options.delete_volumes {
         hooks["delete_volumes"] = true.into();
     }
@@ -93,19 +141,15 @@ pub fn describe_cluster(
     let runners: Vec<String> = further_runners(options.features.runners()).iter().map(relay).collect();
     let mut file = json!({
         "nodes": nodes, "services": services.collect::<Vec<_>>(), "hooks": hooks, "runners": runners,
-        "addresses": files.addresses, "token_file": files.token,
+        "addresses": files.addresses,
         // Whoever names an image has chosen the product.
         "allow_move": options.to_image.is_some(),
     });
-    let optional = [
-        ("unseal_keys_file", files.unseal_keys.as_ref().map(|path| json!(path))),
-        ("ca_cert", files.ca_cert.as_ref().map(|path| json!(path))),
-        ("tls_server_name", options.tls_server_name.as_ref().map(|name| json!(name))),
-        ("disposable", options.disposable.as_ref().map(|id| json!(id))),
-    ];
+    files.add_to(&mut file);
+    let optional = [("tls_server_name", &verification.shared_name), ("disposable", &options.disposable)];
     for (key, value) in optional {
         if let Some(value) = value {
-            file[key] = value;
+            file[key] = value.as_str().into();
         }
     }
     file
@@ -114,37 +158,53 @@ pub fn describe_cluster(
 /// Runs the scenarios on this machine. Its load has to reach the pods directly.
 pub fn run_here(args: &RunOptions) -> Result<Exit, KubeFailure> {
     let options = &args.kube;
-    let token = options
-        .token_file
-        .as_ref()
-        .ok_or_else(|| (Exit::Usage, "add the token for the cluster with --token-file FILE".to_owned()))?;
+    if options.token_file.is_none() {
+        return Err((Exit::Usage, "add the token for the cluster with --token-file FILE".to_owned()));
+    }
+    check_tls_files(options)?;
+    let planned = load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors))?;
     check_out(&args.out).map_err(|why| (Exit::Trouble, why))?;
     let folder = absolute(args.out.join("kubernetes")).map_err(trouble)?;
     std::fs::create_dir_all(&folder).map_err(trouble)?;
     let runtime = runtime()?;
-    let (api, file) = runtime.block_on(async {
+    let (api, file, remarks) = runtime.block_on(async {
         let api = open(&options.place).await?;
-        let objects = api.read_all().await.map_err(trouble)?;
-        let layout =
-            Layout::find(&objects, options.place.statefulset.as_deref()).map_err(|why| (Exit::Usage, why))?;
+        let resources = Resources::read(&api).await.map_err(trouble)?;
+        let layout = Installation::find(&resources, options.place.statefulset.as_deref())
+            .map_err(|why| (Exit::Usage, why))?;
         check_features(&api, options).await?;
+        check_faults(&api, &layout, args, &planned).await?;
         let name = format!("{}-{}", layout.namespace(), layout.name());
-        let files = Files {
-            addresses: folder.join(format!("{name}.addresses")),
-            token: absolute(token).map_err(trouble)?,
-            unseal_keys: options.unseal_keys_file.as_ref().map(absolute).transpose().map_err(trouble)?,
-            ca_cert: options.ca_cert.as_ref().map(absolute).transpose().map_err(trouble)?,
-        };
+        let identity = options.client_cert.clone().zip(options.client_key.clone());
+        let preflight = plan(&api, &layout, options, &planned, options.ca_cert.clone(), identity).await?;
+        let verification = preflight.run(None).await.map_err(|obstacle| match obstacle {
+            Obstacle::Tls(why) => trouble(why),
+            Obstacle::Network { failures, .. } => trouble(format!(
+                "this machine cannot reach {}; remove --load-from here to send the load from a pod",
+                failures.join(", ")
+            )),
+        })?;
+        verification.summary().iter().chain(&verification.remarks).for_each(|line| errln!("{line}"));
+        let (addresses, ca_file) =
+            (folder.join(format!("{name}.addresses")), folder.join(format!("{name}.ca.pem")));
+        let files = Files::here(options, addresses, &ca_file, &verification).map_err(trouble)?;
         refresh(&api, &files.addresses).await.map_err(trouble)?;
-        let text = describe_cluster(&layout, options, options.place.context.as_deref(), &files, "");
+        let text =
+            describe_cluster(&layout, options, options.place.context.as_deref(), &files, &verification, "");
         let path = folder.join(format!("{name}.yaml"));
         std::fs::write(&path, format!("{text:#}\n")).map_err(trouble)?;
         for (hook, command) in options.host_commands() {
             std::fs::write(folder.join(hook), command).map_err(trouble)?;
         }
-        Ok::<_, KubeFailure>((api, (path, files.addresses)))
+        Ok::<_, KubeFailure>((api, (path, files.addresses), verification.remarks))
     })?;
     let (cluster, addresses) = file;
     let _watcher = AddressWatcher::start(api, &addresses).map_err(trouble)?;
-    Ok(run_scenarios::run(&RunOptions { backend: Backend::Attach, cluster: Some(cluster), ..args.clone() }))
+    let kube = KubeOptions { remarks, ..options.clone() };
+    Ok(run_scenarios::run(&RunOptions {
+        backend: Backend::Attach,
+        cluster: Some(cluster),
+        kube,
+        ..args.clone()
+    }))
 }

@@ -1,17 +1,19 @@
 //! Heals a cluster from outside after its runner pod has died. Kubernetes starts pods by itself. What is left are
 //! cuts, cordoned nodes, paused and sealed servers, and what the run created in the cluster.
 
+use super::attach_file::Files;
+use super::preflight::Verification;
 use crate::options::KubeOptions;
 use serde_json::{Value, json};
-use std::path::{Path, absolute};
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::net::TcpListener;
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::bootstrap::unseal;
 use vaultquake_kubernetes::api::KubeApi;
-use vaultquake_kubernetes::discover_cluster::Layout;
 use vaultquake_kubernetes::hook::{Order, run};
+use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::runner::remove_cuts;
 use vaultquake_run::cleanup::clean_runs_on_cluster;
 use vaultquake_scenario::attach_file_from_text;
@@ -21,7 +23,12 @@ const UNSEALED_WITHIN: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Returns what could not be done, one sentence each.
-pub async fn recover(api: &KubeApi, layout: &Layout<'_>, options: &KubeOptions) -> Vec<String> {
+pub async fn recover(
+    api: &KubeApi,
+    layout: &Installation<'_>,
+    options: &KubeOptions,
+    verification: &Verification,
+) -> Vec<String> {
     let mut trouble = Vec::new();
     if let Err(error) = remove_cuts(api).await {
         trouble.push(error.to_string());
@@ -41,7 +48,7 @@ pub async fn recover(api: &KubeApi, layout: &Layout<'_>, options: &KubeOptions) 
             }
         }
     }
-    if let Err(why) = open_and_clean(api, layout, options, &mut trouble).await {
+    if let Err(why) = open_and_clean(api, layout, options, verification, &mut trouble).await {
         trouble.push(why);
     }
     trouble
@@ -49,8 +56,9 @@ pub async fn recover(api: &KubeApi, layout: &Layout<'_>, options: &KubeOptions) 
 
 async fn open_and_clean(
     api: &KubeApi,
-    layout: &Layout<'_>,
+    layout: &Installation<'_>,
     options: &KubeOptions,
+    verification: &Verification,
     trouble: &mut Vec<String>,
 ) -> Result<(), String> {
     let text = |error: &dyn std::fmt::Display| error.to_string();
@@ -58,29 +66,20 @@ async fn open_and_clean(
     let mut nodes = Vec::new();
     for pod in layout.pod_names() {
         let port = forward(api, &pod, layout.port()).await.map_err(|error| text(&error))?;
-        let name = options.tls_server_name.clone().unwrap_or_else(|| layout.host_of(&pod));
+        let name = verification.pod_names.get(&pod).cloned().unwrap_or_else(|| layout.host_of(&pod));
         nodes.push(
             json!({ "id": pod, "api_addr": format!("{scheme}://127.0.0.1:{port}"), "tls_server_name": name }),
         );
     }
-    let path = |path: &Path| absolute(path).map(|path| json!(path)).map_err(|error| text(&error));
+    let scratch = tempfile::tempdir().map_err(|error| text(&error))?;
+    let files = Files::here(options, PathBuf::new(), &scratch.path().join("ca.pem"), verification);
     let mut file = json!({ "nodes": nodes });
-    let files = [
-        ("token_file", &options.token_file),
-        ("unseal_keys_file", &options.unseal_keys_file),
-        ("ca_cert", &options.ca_cert),
-    ];
-    for (key, named) in files {
-        if let Some(named) = named {
-            file[key] = path(named)?;
-        }
-    }
+    files.map_err(|error| text(&error))?.add_to(&mut file);
     if let Some(id) = &options.disposable {
         file["disposable"] = Value::from(id.as_str());
     }
     let file = attach_file_from_text(Path::new("cluster.yaml"), &file.to_string())
         .map_err(|errors| text(&errors))?;
-    let scratch = tempfile::tempdir().map_err(|error| text(&error))?;
     for node in vaultquake_cluster::backend::attach::nodes_of(&file).map_err(|error| text(&error))? {
         let client = Client::new(&node.endpoint).map_err(|error| text(&error))?;
         let what = format!("{} answers", node.id);

@@ -1,21 +1,28 @@
 //! Clusters in Kubernetes: `vaultquake kube`, and `run --backend kubernetes`.
 
 mod address_watcher;
+mod application_hook;
 mod attach_file;
 mod clean;
 mod connect;
+mod fault_preflight;
 mod heal_after_pod_death;
 mod hook_command;
 mod lint_deployment;
 mod node_hooks;
 mod pod_entrypoint;
 mod pod_launcher;
+mod pod_preparation;
+mod preflight;
+mod preflight_plan;
 mod print_role;
 
+pub use application_hook::applications;
 pub use clean::clean;
 pub use hook_command::hook;
+pub(crate) use lint_deployment::accepted_findings;
 pub use lint_deployment::check;
-pub use pod_entrypoint::{pack, relay, runner};
+pub use pod_entrypoint::{pack, preflight, relay, runner};
 pub use print_role::role;
 
 use crate::exit::Exit;
@@ -29,6 +36,9 @@ pub fn run(options: &RunOptions) -> Exit {
         }
         LoadFrom::Here if options.kube.features.runners() > 1 => {
             Err((Exit::Usage, "--runners counts pods; remove it, or remove --load-from here".to_owned()))
+        }
+        LoadFrom::Here if options.kube.runner_patch.is_some() => {
+            Err((Exit::Usage, "--runner-patch changes a pod; remove it, or remove --load-from here".to_owned()))
         }
         LoadFrom::Here => attach_file::run_here(options),
         LoadFrom::Pod => pod_launcher::in_pod(options),

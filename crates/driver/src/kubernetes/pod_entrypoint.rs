@@ -2,14 +2,16 @@
 
 use super::address_watcher::AddressWatcher;
 use super::connect::{KubeFailure, runtime, trouble};
+use super::preflight::Preflight;
 use crate::exit::Exit;
-use crate::frontend::errln;
+use crate::frontend::{errln, outln};
 use crate::remote_runner::on_standard_streams;
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
 use serde_json::json;
 use std::convert::Infallible;
 use std::fs::{self, File};
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
@@ -35,6 +37,28 @@ pub fn pack(folder: &Path) -> Exit {
         Err(error) => {
             errln!("vaultquake: {error}");
             Exit::Trouble
+        }
+    }
+}
+
+/// Makes the preflight that `preflight.json` describes, and prints its result as JSON.
+pub fn preflight() -> Exit {
+    let variable = |name: &str| std::env::var(format!("KUBERNETES_SERVICE_{name}")).ok();
+    let api_server =
+        || Some(SocketAddr::new(variable("HOST")?.parse().ok()?, variable("PORT")?.parse().ok()?));
+    let found = runtime().and_then(|runtime| {
+        let text = fs::read(Path::new(HOME).join("preflight.json")).map_err(trouble)?;
+        let preflight: Preflight = serde_json::from_slice(&text).map_err(trouble)?;
+        Ok(runtime.block_on(preflight.run(api_server())))
+    });
+    match found {
+        Ok(found) => {
+            outln!("{}", json!(found));
+            Exit::Pass
+        }
+        Err((exit, why)) => {
+            errln!("{why}");
+            exit
         }
     }
 }
@@ -88,7 +112,7 @@ pub fn runner() -> Exit {
     let deleted = runtime().map(|runtime| {
         runtime.block_on(async {
             let api = open().await?;
-            api.delete(&api.path("", "pods", RUNNER), &json!({})).await.map_err(trouble)
+            runner::delete_first_pod(&api).await.map_err(trouble)
         })
     });
     if let Ok(Err((_, why))) | Err((_, why)) = deleted {

@@ -1,5 +1,6 @@
 //! The options for clusters in Kubernetes.
 
+use super::flag_wording::in_flags;
 use crate::shell::shell_quote;
 use std::path::PathBuf;
 
@@ -22,9 +23,12 @@ pub struct KubeOptions {
     pub token_file: Option<PathBuf>,
     pub unseal_keys_file: Option<PathBuf>,
     pub ca_cert: Option<PathBuf>,
+    pub client_cert: Option<PathBuf>,
+    pub client_key: Option<PathBuf>,
     pub tls_server_name: Option<String>,
     pub disposable: Option<String>,
     pub drain: Vec<String>,
+    pub delete_emptydir_data: bool,
     pub lose_node: Option<String>,
     pub restore_node: Option<String>,
     pub to_image: Option<String>,
@@ -32,6 +36,9 @@ pub struct KubeOptions {
     pub features: KubeFeatures,
     pub load_from: LoadFrom,
     pub runner_image: Option<String>,
+    pub runner_patch: Option<PathBuf>,
+    /// What was found while the run was prepared, for its report.
+    pub remarks: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -47,6 +54,7 @@ pub struct KubeHookOptions {
     pub namespace: String,
     pub pod: String,
     pub nodes: Vec<String>,
+    pub delete_emptydir_data: bool,
     pub image: Option<String>,
     pub chaos_mesh: bool,
 }
@@ -69,6 +77,11 @@ impl KubeOptions {
         self.place.context.is_some()
     }
 
+    /// A message of the backend `attach`, worded for the user who has started this run.
+    pub fn in_flags(&self, message: &str) -> String {
+        if self.is_named() { in_flags(message) } else { message.to_owned() }
+    }
+
     /// The options that repeat the run.
     pub fn as_typed(&self) -> String {
         self.words()
@@ -86,6 +99,8 @@ impl KubeOptions {
             ("token-file", path(&self.token_file)),
             ("unseal-keys-file", path(&self.unseal_keys_file)),
             ("ca-cert", path(&self.ca_cert)),
+            ("client-cert", path(&self.client_cert)),
+            ("client-key", path(&self.client_key)),
             ("tls-server-name", self.tls_server_name.clone()),
             ("disposable", self.disposable.clone()),
             ("to-image", self.to_image.clone()),
@@ -94,11 +109,16 @@ impl KubeOptions {
             ("load-from", (self.load_from == LoadFrom::Here).then(|| "here".to_owned())),
             ("runners", self.features.runners.map(|runners| runners.to_string())),
             ("runner-image", self.runner_image.clone()),
+            ("runner-patch", path(&self.runner_patch)),
         ];
         let drain = self.drain.iter().map(|node| ("drain", Some(node.clone())));
         let given =
             options.into_iter().chain(drain).filter_map(|(name, value)| Some([format!("--{name}"), value?]));
-        let flags = [("--delete-volumes", self.delete_volumes), ("--chaos-mesh", self.features.chaos_mesh)];
+        let flags = [
+            ("--delete-emptydir-data", self.delete_emptydir_data),
+            ("--delete-volumes", self.delete_volumes),
+            ("--chaos-mesh", self.features.chaos_mesh),
+        ];
         let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| flag.to_owned());
         flags.chain(given.flatten()).collect()
     }

@@ -1,9 +1,12 @@
 //! The options of each command as plain data. Fields have the names of their flags, which `src/cli/args` describes.
 
+mod check;
 mod conform;
+mod flag_wording;
 mod kubernetes;
 mod rehearse;
 
+pub use check::{CheckFormat, KubeCheckOptions};
 pub use conform::{ConformFormat, ConformOptions, LocalBackend, ServiceOptions};
 pub use kubernetes::{KubeFeatures, KubeHookOptions, KubeLocation, KubeOptions, LoadFrom};
 pub use rehearse::{CopyOptions, RehearseOptions, SnapshotOptions};

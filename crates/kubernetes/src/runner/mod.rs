@@ -8,28 +8,44 @@
 //! * **If the pod dies,** the command heals the cluster from outside.
 //! * **Further runner pods** only share the reads. They belong to the first, so Kubernetes removes them with it.
 
+mod account;
+pub mod admission;
 mod clean;
+pub mod network_policy;
 mod pod_manifest;
+mod pod_patch;
+pub mod pod_state;
 mod program_bundle;
 mod results_archive;
 
 pub use clean::{clean, remove_cuts};
 pub use pod_manifest::{CONTAINER, HOME, Placement, manifest};
+pub use pod_patch::PodPatch;
 pub use program_bundle::{ProgramBundle, own_program};
 pub use results_archive::{pack, unpack};
 
-use crate::api::{KubeApi, KubeError};
-use crate::discover_cluster::Layout;
-use crate::hook::{OURS, Owner};
-use crate::objects::label;
-use crate::rbac_role::{ACCOUNT, ApiAction, RUNNER as POD, Scope, objects};
+use crate::api::{Handle, KubeApi, KubeError};
+use crate::installation::Installation;
+use crate::rbac_role::{ApiAction, RUNNER as POD, Scope};
+use crate::resources::{Labels, labels, name, node_of};
+use account::Account;
+use k8s_openapi::api::core::v1::{Event, Node, Pod};
+use kube::api::{DeleteParams, ListParams, LogParams, Preconditions};
+use kube::{Resource, ResourceExt};
+use pod_state::{PodState, lacking_processor, state_of, way_out};
 use results_archive::compress;
-use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
 const RUNS_WITHIN: Duration = Duration::from_secs(180);
+/// A cluster autoscaler looks for pods without a node every ten seconds.
+const BLOCKED_AT_MOST: Duration = Duration::from_secs(12);
+/// A pod that starts sooner needs no word about its progress.
+const SILENT_START: Duration = Duration::from_secs(3);
+/// The status of a pod lags behind its container.
+const STATUS_WITHIN: Duration = Duration::from_secs(3);
+const LOG_LINES: i64 = 20;
 const ACCOUNT_WITHIN: Duration = Duration::from_secs(15);
 const GONE_WITHIN: Duration = Duration::from_secs(60);
 const COPIED_WITHIN: Duration = Duration::from_secs(600);
@@ -46,11 +62,20 @@ pub struct Runner {
     pod: String,
 }
 
-/// The paths of what a run has created for itself.
-#[derive(Default)]
-struct CreatedPaths {
-    new: Vec<String>,
-    has_pod: bool,
+/// How often the CPU limit has stopped the pod, counted in the kernel's periods of 100 ms.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Throttling {
+    pub periods: u64,
+    pub throttled: u64,
+}
+
+fn read_throttling(stat: &str) -> Option<Throttling> {
+    let count = |key: &str| stat.lines().find_map(|line| line.strip_prefix(key)?.trim().parse().ok());
+    Some(Throttling { periods: count("nr_periods ")?, throttled: count("nr_throttled ")? })
+}
+
+fn phase(pod: &Pod) -> &str {
+    pod.status.as_ref().and_then(|status| status.phase.as_deref()).unwrap_or_default()
 }
 
 /// What is new in the pod.
@@ -93,86 +118,80 @@ fn read_news(lines: &str) -> (Vec<CommandRequest>, Option<u8>) {
     (asks, ended)
 }
 
+/// For the first runner pod itself, which cannot wait for its own end.
+pub async fn delete_first_pod(api: &KubeApi) -> Result<(), KubeError> {
+    api.namespaced::<Pod>().delete(POD).await
+}
+
 impl Runner {
     fn named(api: &KubeApi, pod: &str) -> Self {
         Self { api: api.clone(), pod: pod.to_owned() }
     }
 
+    fn pods(&self) -> Handle<Pod> {
+        self.api.namespaced()
+    }
+
     /// Creates the account, if there is none, and the pod. If that fails, nothing of it is left.
     pub async fn start(
         api: &KubeApi,
-        layout: &Layout<'_>,
-        placement: &Placement<'_>,
-        deeds: &BTreeSet<ApiAction>,
+        servers: &Installation<'_>,
+        pod: &Pod,
+        actions: &BTreeSet<ApiAction>,
     ) -> Result<Self, KubeError> {
         let runner = Self::named(api, POD);
         runner.make_room().await?;
-        let pods = layout.pod_names();
-        let scope = Scope { namespace: &api.namespace, set: layout.name(), pods: &pods, nodes: &[] };
-        let mut made = CreatedPaths::default();
-        let (account, pod) = (objects(&scope, deeds), manifest(POD, None, layout, placement));
-        if let Err(error) = runner.make(&account, &pod, &mut made).await {
-            if made.has_pod {
-                let _ = runner.remove().await;
-            }
-            for path in made.new {
-                let _ = api.delete(&path, &json!({})).await;
-            }
-            return Err(error);
-        }
-        Ok(runner)
+        let pods = servers.pod_names();
+        let scope = Scope { namespace: &api.namespace, set: servers.name(), pods: &pods, nodes: &[] };
+        let account = Account::create(api, &scope, actions).await?;
+        let created = runner.create(pod).await;
+        let Some(account) = account else { return created.map(|_| runner) };
+        let error = match created.map(|pod| pod.owner_ref(&()).unwrap_or_default()) {
+            Ok(owner) => match account.give_to(&owner).await {
+                Ok(()) => return Ok(runner),
+                Err(error) => runner.remove().await.err().unwrap_or(error),
+            },
+            Err(error) => error,
+        };
+        account.remove().await;
+        Err(error)
     }
 
     /// Creates another runner pod, which ends with this one.
-    pub async fn start_further(
-        &self,
-        name: &str,
-        layout: &Layout<'_>,
-        placement: &Placement<'_>,
-    ) -> Result<Self, KubeError> {
-        let first = self.as_owner(&self.api.get(&self.path()).await?);
-        self.create(&manifest(name, Some(&first), layout, placement)).await?;
-        Ok(Self::named(&self.api, name))
-    }
-
-    fn as_owner(&self, pod: &Value) -> Owner {
-        Owner { pod: self.pod.clone(), uid: pod["metadata"]["uid"].as_str().unwrap_or_default().to_owned() }
-    }
-
-    async fn make(&self, account: &[Value], pod: &Value, made: &mut CreatedPaths) -> Result<(), KubeError> {
-        self.make_account(account, made).await?;
-        let pod = self.create(pod).await?;
-        made.has_pod = true;
-        let owner = self.as_owner(&pod).reference();
-        for path in &made.new {
-            self.api.merge(path, &json!({ "metadata": { "ownerReferences": [owner] } })).await?;
-        }
-        Ok(())
+    pub async fn start_further(&self, mut pod: Pod) -> Result<Self, KubeError> {
+        pod.owner_references_mut().extend(self.pods().get(&self.pod).await?.owner_ref(&()));
+        let further = Self::named(&self.api, name(&pod));
+        further.create(&pod).await.map(|_| further)
     }
 
     /// Old versions of Kubernetes need a moment until a new account can be used.
-    async fn create(&self, pod: &Value) -> Result<Value, KubeError> {
+    async fn create(&self, pod: &Pod) -> Result<Pod, KubeError> {
         let began = Instant::now();
         loop {
-            match self.api.create(&self.api.path("", "pods", ""), pod).await {
+            match self.pods().create(pod).await {
                 Err(KubeError::Refused { message, .. })
-                    if message.contains("service account") && began.elapsed() < ACCOUNT_WITHIN => {}
+                    if message.contains("No API token found") && began.elapsed() < ACCOUNT_WITHIN => {}
+                Err(KubeError::Refused { message, .. }) => {
+                    let advice = match message.contains("cannot create resource") {
+                        true => "`vaultquake kube role` prints the rights that you need",
+                        false => way_out(&message),
+                    };
+                    return Err(KubeError::failed(
+                        "Kubernetes refuses the runner pod",
+                        format!("{message}\n  {advice}"),
+                    ));
+                }
                 other => return other,
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }
 
-    fn path(&self) -> String {
-        self.api.path("", "pods", &self.pod)
-    }
-
     /// Removes the pods of an earlier run that has ended.
     async fn make_room(&self) -> Result<(), KubeError> {
-        let Some(pod) = self.api.find(&self.path()).await? else { return self.remove().await };
-        let phase = pod["status"]["phase"].as_str().unwrap_or_default();
-        let is_leaving = !pod["metadata"]["deletionTimestamp"].is_null();
-        if matches!(phase, "Running" | "Pending") {
+        let Some(pod) = self.pods().find(&self.pod).await? else { return self.remove().await };
+        let is_leaving = pod.metadata.deletion_timestamp.is_some();
+        if matches!(phase(&pod), "Running" | "Pending") {
             let delete = format!("kubectl -n {} delete pod {POD}", self.api.namespace);
             // A pod that is terminating still heals the cluster.
             let (what, why) = match is_leaving {
@@ -190,75 +209,75 @@ impl Runner {
         self.remove().await
     }
 
-    /// Notes what it creates. An account that exists belongs to somebody who chose its rights.
-    async fn make_account(&self, objects: &[Value], made: &mut CreatedPaths) -> Result<(), KubeError> {
-        let account = self.api.path("", "serviceaccounts", "");
-        let there = self.api.find(&format!("{account}/{ACCOUNT}")).await?;
-        if there.is_some_and(|there| label(&there, OURS).is_none()) {
-            return Ok(());
-        }
-        for object in objects {
-            let plural = match object["kind"].as_str() {
-                Some("ServiceAccount") => account.clone(),
-                Some("Role") => self.api.path("rbac.authorization.k8s.io", "roles", ""),
-                Some("RoleBinding") => self.api.path("rbac.authorization.k8s.io", "rolebindings", ""),
-                // What reaches beyond the namespace is for its owner to allow.
-                _ => continue,
-            };
-            let mut object = object.clone();
-            object["metadata"]["labels"] = json!({ OURS: "runner" });
-            let path = format!("{plural}/{ACCOUNT}");
-            match self.replace(&plural, &path, &object).await {
-                Ok(_) => made.new.push(path),
-                Err(error) if error.is_code(403) => {
-                    let why = format!(
-                        "you may not create the account for the runner pod ({error}); ask somebody who may to run \
-                         `vaultquake kube role SCENARIO … | kubectl apply -f -`"
-                    );
-                    return Err(KubeError::failed("the run cannot start", why));
-                }
-                Err(error) => return Err(error),
-            }
-        }
-        Ok(())
-    }
-
-    /// Creates an object, in the place of one from an earlier run. That cannot be used again: it may have other rights,
-    /// and Kubernetes may be about to remove it with that run's pod.
-    async fn replace(&self, plural: &str, path: &str, object: &Value) -> Result<Value, KubeError> {
-        match self.api.create(plural, object).await {
-            Err(error) if error.is_code(409) => {
-                if self.api.find(path).await?.is_some_and(|there| label(&there, OURS).is_some()) {
-                    self.api.delete(path, &json!({})).await?;
-                }
-                self.api.create(plural, object).await
-            }
-            created => created,
-        }
-    }
-
-    /// Returns once the pod waits for the program.
-    pub async fn wait_until_it_runs(&self) -> Result<(), KubeError> {
-        let began = Instant::now();
+    /// Returns once the pod waits for the program. `progress` gets what Kubernetes says meanwhile.
+    pub async fn wait_until_it_runs(&self, progress: impl Fn(&str)) -> Result<(), KubeError> {
+        let (began, mut moved, mut told) = (Instant::now(), Instant::now(), String::new());
+        let what = format!("the runner pod {} does not start", self.pod);
         loop {
-            let pod = self.api.get(&self.path()).await?;
-            let state = &pod["status"]["containerStatuses"][0]["state"];
-            if !state["running"].is_null() {
-                return Ok(());
+            let pod = self.pods().get(&self.pod).await?;
+            let of_pod = format!("involvedObject.uid={}", pod.uid().unwrap_or_default());
+            // The status says enough to those who may not read events.
+            let events =
+                self.api.namespaced::<Event>().list_with(&ListParams::default().fields(&of_pod)).await;
+            let (why, is_over) = match state_of(&pod, CONTAINER, &events.unwrap_or_default()) {
+                PodState::Running => return Ok(()),
+                PodState::Failed(why) => (why, true),
+                PodState::Blocked(why) => (why, moved.elapsed() > BLOCKED_AT_MOST),
+                PodState::Starting(why) => {
+                    moved = Instant::now();
+                    (why, began.elapsed() > RUNS_WITHIN)
+                }
+            };
+            if is_over {
+                return Err(KubeError::failed(&what, self.explain(&pod, &why).await));
             }
-            let conditions = pod["status"]["conditions"].as_array().into_iter().flatten();
-            let mut reasons = conditions.filter(|condition| condition["status"] == "False");
-            let unscheduled = reasons.find(|condition| condition["type"] == "PodScheduled");
-            let why =
-                unscheduled.map(|condition| &condition["message"]).unwrap_or(&state["waiting"]["reason"]);
-            let why = why.as_str().unwrap_or("it does not say why");
-            let is_hopeless =
-                !state["terminated"].is_null() || ["ErrImageNeverPull", "InvalidImageName"].contains(&why);
-            if is_hopeless || began.elapsed() > RUNS_WITHIN {
-                return Err(KubeError::failed(&format!("the runner pod {} does not start", self.pod), why));
+            if began.elapsed() > SILENT_START && why != told {
+                progress(&format!("{} waits: {why}", self.pod));
+                told = why;
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
+    }
+
+    /// Adds the pod's log and the way out.
+    async fn explain(&self, pod: &Pod, why: &str) -> String {
+        let last = LogParams {
+            container: Some(CONTAINER.into()),
+            tail_lines: Some(LOG_LINES),
+            ..LogParams::default()
+        };
+        let log =
+            KubeApi::request("the log", self.pods().raw().logs(&self.pod, &last)).await.unwrap_or_default();
+        let log: String =
+            log.lines().map(|line| format!("\n  log: {}", line.replace(char::is_control, " "))).collect();
+        let nodes = match node_of(pod) {
+            None => self.api.cluster_wide::<Node>().list("").await.unwrap_or_default(),
+            Some(_) => Vec::new(),
+        };
+        let text = format!("{why}{log}");
+        format!("{text}\n  {}", lacking_processor(pod, &nodes).unwrap_or_else(|| way_out(&text).to_owned()))
+    }
+
+    /// Why the pod has ended, with its log. `None` while it runs, and once it is deleted.
+    pub async fn cause_of_end(&self) -> Option<String> {
+        let began = Instant::now();
+        while began.elapsed() < STATUS_WITHIN {
+            let pod = self.pods().get(&self.pod).await.ok()?;
+            if let PodState::Failed(why) = state_of(&pod, CONTAINER, &[]) {
+                return Some(self.explain(&pod, &why).await);
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+        None
+    }
+
+    /// The error of a command that prepares the run. If the pod has ended, that is the cause.
+    async fn not_usable(&self, error: KubeError) -> KubeError {
+        let why = self.cause_of_end().await.unwrap_or_else(|| match error.is_code(403) {
+            true => format!("{error}\n  `vaultquake kube role` prints the rights that you need"),
+            false => format!("{error}\n  {}", way_out(&error.to_string())),
+        });
+        KubeError::failed(&format!("the runner pod {} cannot run this program", self.pod), why)
     }
 
     async fn shell(
@@ -279,10 +298,13 @@ impl Runner {
 
     /// Writes a file into the pod. `name` is below its home.
     pub async fn put(&self, name: &str, content: &[u8], mode: &str) -> Result<(), KubeError> {
-        let path = format!("{HOME}/{name}");
+        // The script has it in single quotes.
+        let path = format!("{HOME}/{name}").replace('\'', r"'\''");
         let folder = path.rsplit_once('/').map_or(HOME, |(folder, _)| folder);
         // Large files are a third as large when compressed, and the way to the pod may be long.
-        let packed = (content.len() > PACKED_FROM_BYTES).then(|| compress(content));
+        let is_packed = content.len() > PACKED_FROM_BYTES
+            && self.shell("echo | gzip | gzip -dc", None, SAYS_WITHIN).await.is_ok();
+        let packed = is_packed.then(|| compress(content));
         let (sent, unpack) = match &packed {
             Some(packed) => (packed.as_slice(), "| gzip -dc "),
             None => (content, ""),
@@ -297,10 +319,22 @@ impl Runner {
 
     /// Copies this program into the pod.
     pub async fn put_program(&self, copied: &ProgramBundle) -> Result<(), KubeError> {
-        for (name, content) in &copied.files {
-            self.put(name, content, "755").await?;
+        let copy = async {
+            self.shell("echo | head -c 1 && echo | tail -c +1", None, SAYS_WITHIN).await?;
+            for (name, content) in &copied.files {
+                self.put(name, content, "755").await?;
+            }
+            self.run("--version").await
+        };
+        match copy.await {
+            Ok(_) => Ok(()),
+            Err(error) => Err(self.not_usable(error).await),
         }
-        Ok(())
+    }
+
+    /// Runs this program in the pod, and returns its output.
+    pub async fn run(&self, arguments: &str) -> Result<Vec<u8>, KubeError> {
+        Ok(self.shell(&format!("{HOME}/vaultquake {arguments}"), None, 3 * SAYS_WITHIN).await?.stdout)
     }
 
     /// Starts the run. From now on [`Runner::news`] has to be called again and again.
@@ -332,8 +366,23 @@ impl Runner {
 
     /// The node of Kubernetes that the pod is on.
     pub async fn node(&self) -> Result<String, KubeError> {
-        let pod = self.api.get(&self.path()).await?;
-        Ok(pod["spec"]["nodeName"].as_str().unwrap_or_default().to_owned())
+        Ok(node_of(&self.pods().get(&self.pod).await?).unwrap_or_default().to_owned())
+    }
+
+    pub async fn labels(&self) -> Result<Labels, KubeError> {
+        Ok(labels(&self.pods().get(&self.pod).await?).clone())
+    }
+
+    /// In millicores, as admission has left it.
+    pub async fn cpu_limit(&self) -> Option<u64> {
+        let containers = self.pods().get(&self.pod).await.ok()?.spec?.containers;
+        admission::amount(&containers.into_iter().find(|it| it.name == CONTAINER)?.resources?.limits, "cpu")
+    }
+
+    /// Since the pod's start. `None` if it cannot be read.
+    pub async fn throttling(&self) -> Option<Throttling> {
+        let script = "cat /sys/fs/cgroup/cpu.stat || cat /sys/fs/cgroup/cpu/cpu.stat";
+        read_throttling(&String::from_utf8_lossy(&self.shell(script, None, SAYS_WITHIN).await.ok()?.stdout))
     }
 
     /// Asks the run to stop gracefully.
@@ -360,13 +409,12 @@ impl Runner {
 
     /// Whether the pod is gone for good, so that nobody in it heals the cluster.
     pub async fn is_dead(&self) -> Result<bool, KubeError> {
-        let Some(pod) = self.api.find(&self.path()).await? else { return Ok(true) };
-        Ok(matches!(pod["status"]["phase"].as_str(), Some("Failed" | "Succeeded")))
+        Ok(self.pods().find(&self.pod).await?.is_none_or(|pod| matches!(phase(&pod), "Failed" | "Succeeded")))
     }
 
     /// Removes all runner pods. The first is last, because it keeps other runs away.
     pub async fn remove(&self) -> Result<(), KubeError> {
-        let further = clean::ours(&self.api, "", "pods").await?.into_iter().filter(|pod| *pod != self.pod);
+        let further = clean::ours(&self.pods()).await?.into_iter().filter(|pod| *pod != self.pod);
         let removing: JoinSet<_> = further
             .map(|pod| Self::named(&self.api, &pod))
             .map(|runner| async move { runner.remove_pod().await })
@@ -377,15 +425,15 @@ impl Runner {
 
     async fn remove_pod(&self) -> Result<(), KubeError> {
         let began = Instant::now();
-        let Some(pod) = self.api.find(&self.path()).await? else { return Ok(()) };
+        let Some(pod) = self.pods().find(&self.pod).await? else { return Ok(()) };
         // Only this very pod, never that of the next run.
-        let uid = &pod["metadata"]["uid"];
-        let after = |seconds: u32| json!({ "gracePeriodSeconds": seconds, "preconditions": { "uid": uid } });
-        self.api.delete(&self.path(), &after(1)).await?;
-        while self.api.find(&self.path()).await?.is_some_and(|now| now["metadata"]["uid"] == *uid) {
+        let same = Preconditions { uid: pod.uid(), resource_version: None };
+        let after = |seconds: u32| DeleteParams::default().grace_period(seconds).preconditions(same.clone());
+        self.pods().delete_with(&self.pod, &after(1)).await?;
+        while self.pods().find(&self.pod).await?.is_some_and(|now| now.uid() == pod.uid()) {
             if began.elapsed() > GONE_WITHIN {
                 // Its node may be lost. Nothing runs there that could do harm.
-                return self.api.delete(&self.path(), &after(0)).await;
+                return self.pods().delete_with(&self.pod, &after(0)).await;
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
@@ -396,6 +444,15 @@ impl Runner {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn throttling_is_read() {
+        let read = read_throttling("usage_usec 9\nnr_periods 40\nnr_throttled 7\nthrottled_usec 3\n");
+        assert_eq!(
+            (read, read_throttling("usage_usec 9")),
+            (Some(Throttling { periods: 40, throttled: 7 }), None)
+        );
+    }
 
     #[test]
     fn the_news_are_read() {

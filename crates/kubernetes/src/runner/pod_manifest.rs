@@ -1,9 +1,13 @@
 //! The runner pod as Kubernetes gets it.
 
-use crate::discover_cluster::Layout;
-use crate::hook::{OURS, Owner};
-use crate::rbac_role::ACCOUNT;
-use serde_json::{Value, json};
+use super::admission::{MIB, Size, Wanted, fit, restrict};
+use super::pod_patch::PodPatch;
+use super::pod_state::ARCH;
+use crate::hook::OURS;
+use crate::installation::Installation;
+use crate::rbac_role::{ACCOUNT, RUNNER};
+use k8s_openapi::api::core::v1::Pod;
+use serde_json::json;
 
 pub const CONTAINER: &str = "runner";
 /// Everything is below this folder. It ends with the pod.
@@ -11,12 +15,21 @@ pub const HOME: &str = "/vaultquake";
 
 /// A stopped run heals the cluster first.
 const GRACE_S: u32 = 300;
+const SIZE: Size = Size {
+    cpu: Wanted { request: 250, limit: 2000 },
+    memory: Wanted { request: 256 * MIB, limit: 2048 * MIB },
+    storage: Wanted { request: 512 * MIB, limit: 8192 * MIB },
+};
 
+#[derive(Clone, Copy)]
 pub struct Placement<'p> {
     /// `None` for the image of the servers.
     pub image: Option<&'p str>,
     /// Nodes that will be lost.
     pub avoid: &'p [String],
+    pub patch: &'p PodPatch,
+    /// The number of pods of the run, which share the quotas.
+    pub pods: u64,
 }
 
 /// Waits for the program, for ten minutes at most. If nobody starts the run by then, the program only removes the pod.
@@ -24,12 +37,22 @@ const WAITS: &str = "i=0; until [ -e /vaultquake/go ]; do i=$((i + 1)); \
                      if [ $i -ge 600 ]; then rm -f /vaultquake/arguments.json; : > /vaultquake/alive; break; fi; \
                      sleep 1; done; exec /vaultquake/vaultquake kube-runner";
 
-/// Further runner pods belong to the `first`, and end with it.
-pub fn manifest(name: &str, first: Option<&Owner>, layout: &Layout, placement: &Placement) -> Value {
-    let servers = layout.pod_spec();
+/// The processor of this program, by the name that Kubernetes has for it.
+fn processor() -> &'static str {
+    match std::env::consts::ARCH {
+        "x86_64" => "amd64",
+        "aarch64" => "arm64",
+        "x86" => "386",
+        "powerpc64" => "ppc64le",
+        same => same,
+    }
+}
+
+/// The error says what is wrong with the patch.
+pub fn manifest(name: &str, servers: &Installation, placement: &Placement) -> Result<Pod, String> {
     let about = |field: &str| json!({ "fieldRef": { "fieldPath": format!("metadata.{field}") } });
     // On a node without a server or another runner, the load takes no processor time from any.
-    let apart = [&layout.set["spec"]["selector"], &json!({ "matchLabels": { OURS: "runner" } })].map(|pods| {
+    let apart = [json!(servers.spec.selector), json!({ "matchLabels": { OURS: "runner" } })].map(|pods| {
         json!({ "weight": 100, "podAffinityTerm": { "topologyKey": "kubernetes.io/hostname", "labelSelector": pods } })
     });
     let mut affinity =
@@ -41,30 +64,27 @@ pub fn manifest(name: &str, first: Option<&Owner>, layout: &Layout, placement: &
             "nodeSelectorTerms": [{ "matchExpressions": [elsewhere] }],
         }});
     }
-    json!({
-        "apiVersion": "v1",
-        "kind": "Pod",
+    let pod = json!({
         "metadata": {
             "name": name,
-            "ownerReferences": Vec::from_iter(first.map(Owner::reference)),
+            "namespace": servers.namespace(),
             "labels": { OURS: "runner" },
             "annotations": { "sidecar.istio.io/inject": "false", "cluster-autoscaler.kubernetes.io/safe-to-evict": "false" },
         },
         "spec": {
             "serviceAccountName": ACCOUNT,
+            "automountServiceAccountToken": true,
             "restartPolicy": "Never",
-            "terminationGracePeriodSeconds": if first.is_some() { 1 } else { GRACE_S },
+            "terminationGracePeriodSeconds": if name == RUNNER { GRACE_S } else { 1 },
+            "nodeSelector": { ARCH: processor(), "kubernetes.io/os": "linux" },
             "affinity": affinity,
-            "tolerations": servers["tolerations"],
-            "imagePullSecrets": servers["imagePullSecrets"],
-            // What the namespace allows the servers, it allows this pod too.
-            "securityContext": servers["securityContext"],
+            "tolerations": servers.pod_spec().tolerations,
+            "imagePullSecrets": servers.pod_spec().image_pull_secrets,
             "containers": [{
                 "name": CONTAINER,
-                "image": placement.image.unwrap_or(layout.image()),
-                "imagePullPolicy": layout.container["imagePullPolicy"],
+                "image": placement.image.unwrap_or(servers.image()),
+                "imagePullPolicy": servers.container.image_pull_policy,
                 "command": ["sh", "-c", WAITS],
-                "securityContext": layout.container["securityContext"],
                 "env": [
                     { "name": "VAULTQUAKE_POD", "valueFrom": about("name") },
                     { "name": "VAULTQUAKE_POD_UID", "valueFrom": about("uid") },
@@ -72,10 +92,46 @@ pub fn manifest(name: &str, first: Option<&Owner>, layout: &Layout, placement: &
                     { "name": "HOME", "value": HOME },
                     { "name": "TMPDIR", "value": HOME },
                 ],
-                "resources": { "requests": { "cpu": "250m", "memory": "256Mi" } },
-                "volumeMounts": [{ "name": "home", "mountPath": HOME }],
+                // The locks of a machine are in /tmp, whatever TMPDIR says.
+                "volumeMounts": [{ "name": "home", "mountPath": HOME }, { "name": "tmp", "mountPath": "/tmp" }],
             }],
-            "volumes": [{ "name": "home", "emptyDir": {} }],
+            "volumes": [{ "name": "home", "emptyDir": {} }, { "name": "tmp", "emptyDir": {} }],
         },
-    })
+    });
+    let mut pod: Pod = serde_json::from_value(pod).expect("this is a pod");
+    restrict(pod.spec.get_or_insert_default(), servers);
+    let mut pod = placement.patch.apply(&pod)?;
+    fit(pod.spec.get_or_insert_default(), &SIZE, servers.resources, placement.pods);
+    Ok(pod)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::resources::Resources;
+
+    #[test]
+    fn the_pod_fits_its_namespace_and_the_patch_has_the_last_word() {
+        let resources = Resources::parse(
+            "kind: StatefulSet\nspec: { template: { spec: { containers: [{ name: vault, image: v }] } } }\n---\n\
+             kind: LimitRange\nspec: { limits: [{ type: Container, max: { cpu: 200m } }] }",
+        )
+        .unwrap();
+        let servers = Installation::find(&resources, None).unwrap();
+        let spec = |patch: &str| {
+            let placement =
+                Placement { image: None, avoid: &[], patch: &PodPatch::parse(patch).unwrap(), pods: 1 };
+            json!(manifest(RUNNER, &servers, &placement).unwrap().spec)
+        };
+        let own = spec("{}");
+        assert_eq!(own["nodeSelector"][ARCH], processor());
+        assert_eq!(own["securityContext"]["runAsNonRoot"], true);
+        assert_eq!(own["containers"][0]["volumeMounts"][1]["mountPath"], "/tmp");
+        assert_eq!(own["containers"][0]["resources"]["limits"]["cpu"], "200m");
+        let patched = spec(
+            "spec: { securityContext: { runAsUser: 7 }, containers: [{ name: runner, resources: { limits: { cpu: 100m } } }] }",
+        );
+        assert_eq!(patched["securityContext"]["runAsUser"], 7);
+        assert_eq!(patched["containers"][0]["resources"]["requests"]["cpu"], "100m");
+    }
 }

@@ -1,10 +1,13 @@
 //! This program as files that run in any container of the same processor: with the libraries that it uses here.
 
+use elf::ElfBytes;
+use elf::abi::DT_SONAME;
+use elf::endian::AnyEndian;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use super::HOME;
+use super::pod_manifest::HOME;
 
 pub struct ProgramBundle {
     /// Names below the home of the pod, with their content.
@@ -19,8 +22,20 @@ impl ProgramBundle {
 
 /// The libraries that this process has loaded. The kernel lists them.
 fn libraries(maps: &str, program: &Path) -> BTreeSet<PathBuf> {
-    let paths = maps.lines().filter_map(|line| line.split_whitespace().nth(5)).map(PathBuf::from);
-    paths.filter(|path| path != program && path.to_string_lossy().contains(".so")).collect()
+    let paths = maps.lines().filter_map(|line| Some(&line[line.find('/')?..]));
+    let paths = paths.map(|path| PathBuf::from(path.trim_end_matches(" (deleted)")));
+    paths.filter(|path| path != program && file_name(path).contains(".so")).collect()
+}
+
+fn file_name(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// The name by which the loader looks for a library. The file often has a longer one, such as `libgcc_s-11-20231218.so.1`.
+fn soname(library: &[u8]) -> Option<&str> {
+    let parts = ElfBytes::<AnyEndian>::minimal_parse(library).ok()?.find_common_data().ok()?;
+    let entry = parts.dynamic?.iter().find(|entry| entry.d_tag == DT_SONAME)?;
+    parts.dynsyms_strs?.get(entry.d_val().try_into().ok()?).ok().filter(|name| !name.contains('/'))
 }
 
 /// The command that starts the program. With its own loader it does not care which libraries the image has.
@@ -34,13 +49,18 @@ fn starter(loader: Option<&str>) -> String {
 
 pub fn own_program() -> io::Result<ProgramBundle> {
     let program = std::env::current_exe()?;
-    let libraries = libraries(&fs::read_to_string("/proc/self/maps")?, &program);
-    let name =
-        |path: &PathBuf| path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-    let loader = libraries.iter().map(name).find(|name| name.starts_with("ld-") || name.starts_with("ld."));
-    let mut files = vec![("program".to_owned(), fs::read(&program)?)];
-    for library in &libraries {
-        files.push((format!("lib/{}", name(library)), fs::read(library)?));
+    bundle(&program, &libraries(&fs::read_to_string("/proc/self/maps")?, &program))
+}
+
+fn bundle(program: &Path, libraries: &BTreeSet<PathBuf>) -> io::Result<ProgramBundle> {
+    let (mut files, mut loader) = (vec![("program".to_owned(), fs::read(program)?)], None);
+    for library in libraries {
+        let content = fs::read(library)?;
+        let name = soname(&content).map_or_else(|| file_name(library), str::to_owned);
+        if ["ld-", "ld.", "ld64."].iter().any(|start| file_name(library).starts_with(start)) {
+            loader = Some(name.clone());
+        }
+        files.push((format!("lib/{name}"), content));
     }
     files.push(("vaultquake".to_owned(), starter(loader.as_deref()).into_bytes()));
     Ok(ProgramBundle { files })
@@ -49,6 +69,22 @@ pub fn own_program() -> io::Result<ProgramBundle> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn libraries_are_copied_under_the_names_that_the_loader_looks_for() {
+        let folder = tempfile::Builder::new().prefix("usr lib64").tempdir().unwrap();
+        let own = libraries(&fs::read_to_string("/proc/self/maps").unwrap(), Path::new(""));
+        let mut maps = String::new();
+        for (start, as_on_rhel) in [("libc", "libc-2.28.so"), ("ld-", "ld-2.28.so")] {
+            let copy = folder.path().join(as_on_rhel);
+            fs::copy(own.iter().find(|path| file_name(path).starts_with(start)).unwrap(), &copy).unwrap();
+            maps += &format!("7f00-7f01 r-xp 00000000 fd:00 42   {}\n", copy.display());
+        }
+        let program = Path::new("/dev/null");
+        let files = bundle(program, &libraries(&maps, program)).unwrap().files;
+        assert!(files[1].0.starts_with("lib/ld-linux") && files[2].0 == "lib/libc.so.6", "{}", files[2].0);
+        assert!(String::from_utf8_lossy(&files[3].1).contains(&format!("exec {HOME}/{} ", files[1].0)));
+    }
 
     #[test]
     fn this_program_is_copied_with_its_loader() {

@@ -1,0 +1,283 @@
+//! Brings the program and its files into the runner pods, checks that the servers can be reached from there, and starts the run.
+
+use super::attach_file::{Files, describe_cluster};
+use super::connect::{KubeFailure, trouble};
+use super::preflight::{Obstacle, Preflight, Verification};
+use super::preflight_plan::{check_tls_files, plan};
+use crate::exit::Exit;
+use crate::frontend::errln;
+use crate::load_scenarios::LoadedScenario;
+use crate::options::{KubeOptions, RunOptions};
+use crate::shell::{shell_quote, verbosity_flag};
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+use vaultquake_kubernetes::api::KubeApi;
+use vaultquake_kubernetes::installation::Installation;
+use vaultquake_kubernetes::rbac_role::further_runners;
+use vaultquake_kubernetes::resources::node_of;
+use vaultquake_kubernetes::runner::{
+    HOME, Placement, PodPatch, ProgramBundle, Runner, Throttling, manifest, network_policy, own_program,
+};
+use vaultquake_model::input::{InputError, read_bytes, read_text, read_token, read_unseal_keys};
+use vaultquake_scenario::as_typed;
+
+const TOKEN: &str = "token";
+const UNSEAL_KEYS: &str = "unseal-keys";
+const CA: &str = "ca.pem";
+const CLIENT_CERT: &str = "client.pem";
+const CLIENT_KEY: &str = "client.key";
+/// With less than one core, even a single thread is stopped.
+const CORE_MILLI: u64 = 1000;
+
+/// The files that the options name. They are read before anything is created, so that an error has the user's path.
+pub struct Inputs {
+    /// By their names in the pod.
+    files: Vec<(&'static str, Vec<u8>)>,
+    pub patch: PodPatch,
+}
+
+impl Inputs {
+    pub fn read(options: &KubeOptions) -> Result<Self, KubeFailure> {
+        type Reader = fn(&Path) -> Result<Vec<u8>, InputError>;
+        let named: [(&str, &str, &Option<PathBuf>, Reader); 5] = [
+            (TOKEN, "--token-file", &options.token_file, |path| Ok(read_token(path)?.into())),
+            (UNSEAL_KEYS, "--unseal-keys-file", &options.unseal_keys_file, |path| {
+                Ok(read_unseal_keys(path)?.join("\n").into())
+            }),
+            (CA, "--ca-cert", &options.ca_cert, read_bytes),
+            (CLIENT_CERT, "--client-cert", &options.client_cert, read_bytes),
+            (CLIENT_KEY, "--client-key", &options.client_key, read_bytes),
+        ];
+        if options.token_file.is_none() {
+            return Err((Exit::Usage, "add the token for the cluster with --token-file FILE".to_owned()));
+        }
+        check_tls_files(options)?;
+        let mut files = Vec::new();
+        for (name, flag, path, read) in named {
+            let Some(path) = path else { continue };
+            files.push((name, read(path).map_err(|error| (Exit::Usage, format!("{flag}: {error}")))?));
+        }
+        let text = options.runner_patch.as_deref().map(read_text).transpose();
+        let text = text.map_err(|error| (Exit::Usage, format!("--runner-patch: {error}")))?;
+        let patch =
+            text.as_deref().map(PodPatch::parse).transpose().map_err(|why| bad_patch(options, &why))?;
+        Ok(Self { files, patch: patch.unwrap_or_default() })
+    }
+
+    fn in_pod(&self, name: &str) -> Option<PathBuf> {
+        self.files.iter().any(|(known, _)| *known == name).then(|| Path::new(HOME).join(name))
+    }
+
+    fn identity(&self) -> Option<(PathBuf, PathBuf)> {
+        self.in_pod(CLIENT_CERT).zip(self.in_pod(CLIENT_KEY))
+    }
+
+    async fn put(&self, runner: &Runner, names: &[&str]) -> Result<(), KubeFailure> {
+        for (name, content) in self.files.iter().filter(|(name, _)| names.contains(name)) {
+            runner.put(name, content, "600").await.map_err(trouble)?;
+        }
+        Ok(())
+    }
+}
+
+pub fn bad_patch(options: &KubeOptions, why: &str) -> KubeFailure {
+    let path = options.runner_patch.clone().unwrap_or_default();
+    (Exit::Usage, format!("--runner-patch: {}: {why}", path.display()))
+}
+
+pub struct Preparation<'p> {
+    pub api: &'p KubeApi,
+    pub servers: &'p Installation<'p>,
+    pub args: &'p RunOptions,
+    pub planned: &'p [LoadedScenario],
+    pub inputs: &'p Inputs,
+    /// That of the first pod.
+    pub placement: Placement<'p>,
+}
+
+/// A run that has begun.
+pub struct Started {
+    pub verification: Verification,
+    /// Where the pod has a CPU limit: what its preparation has added to the count.
+    throttling: Option<Throttling>,
+}
+
+impl Started {
+    /// The sentence for a run that its CPU limit has held back.
+    pub async fn held_back(&self, runner: &Runner) -> Option<String> {
+        let (before, now) = (self.throttling?, runner.throttling().await?);
+        let percent = (100 * now.throttled.checked_sub(before.throttled)?)
+            .checked_div(now.periods.checked_sub(before.periods)?)?;
+        (percent > 0).then(|| {
+            format!(
+                "the CPU limit stopped the runner pod in {percent} % of its scheduling periods, so latencies may be too high; \
+                 raise the limit, or lower the load"
+            )
+        })
+    }
+}
+
+impl Preparation<'_> {
+    pub async fn plan_preflight(&self) -> Result<Preflight, KubeFailure> {
+        plan(
+            self.api,
+            self.servers,
+            &self.args.kube,
+            self.planned,
+            self.inputs.in_pod(CA),
+            self.inputs.identity(),
+        )
+        .await
+    }
+
+    pub async fn start(&self, runner: &Runner, preflight: &Preflight) -> Result<Started, KubeFailure> {
+        let (options, home) = (&self.args.kube, Path::new(HOME));
+        let program = own_program().map_err(trouble)?;
+        self.equip(runner, &program).await?;
+        let verification = self.look_from(runner, preflight).await?;
+        let limit = runner.cpu_limit().await;
+        let mut remarks = verification.remarks.clone();
+        remarks.extend(limit.filter(|limit| *limit < CORE_MILLI).map(|limit| {
+            format!(
+                "the runner pod has a CPU limit of {limit}m, which holds the load back whenever it needs more, and then adds up \
+                 to 100 ms to a latency"
+            )
+        }));
+        verification.summary().iter().chain(&remarks).for_each(|line| errln!("{line}"));
+        let files = Files {
+            addresses: home.join("addresses"),
+            token: home.join(TOKEN),
+            unseal_keys: self.inputs.in_pod(UNSEAL_KEYS),
+            ca_cert: preflight.tls.as_ref().map(|_| home.join(CA)),
+            identity: self.inputs.identity(),
+        };
+        let own_node = runner.node().await.map_err(trouble)?;
+        let cluster =
+            describe_cluster(self.servers, options, None, &files, &verification, &own_node).to_string();
+        let describe = async |pod: &Runner| {
+            if let Some(pem) = verification.ca_pem() {
+                pod.put(CA, pem.as_bytes(), "600").await.map_err(trouble)?;
+            }
+            pod.put("cluster.yaml", cluster.as_bytes(), "600").await.map_err(trouble)
+        };
+        describe(runner).await?;
+        // They get neither the token nor the unseal keys.
+        for further in self.start_further(runner, &own_node).await? {
+            self.equip(&further, &program).await?;
+            describe(&further).await?;
+            further.go().await.map_err(trouble)?;
+            errln!("another runner pod is ready on {}", further.node().await.map_err(trouble)?);
+        }
+        self.inputs.put(runner, &[TOKEN, UNSEAL_KEYS]).await?;
+        let mut paths = Vec::new();
+        for planned in self.planned {
+            paths.push(bring(runner, &planned.path).await?);
+            bring_client_configs(runner, planned).await?;
+        }
+        let arguments = serde_json::to_vec(&arguments(self.args, &paths, &remarks)).map_err(trouble)?;
+        runner.put("arguments.json", &arguments, "600").await.map_err(trouble)?;
+        let throttling = if limit.is_some() { runner.throttling().await } else { None };
+        runner.go().await.map_err(trouble)?;
+        Ok(Started { verification, throttling })
+    }
+
+    /// Waits for a pod, and gives it the program and the user's certificates.
+    async fn equip(&self, pod: &Runner, program: &ProgramBundle) -> Result<(), KubeFailure> {
+        pod.wait_until_it_runs(|line| errln!("{line}")).await.map_err(trouble)?;
+        let began = Instant::now();
+        pod.put_program(program).await.map_err(trouble)?;
+        let (megabytes, seconds) = (program.bytes() / 1_000_000, began.elapsed().as_secs_f64());
+        errln!("this program was copied into the pod: {megabytes} MB in {seconds:.1} s");
+        self.inputs.put(pod, &[CA, CLIENT_CERT, CLIENT_KEY]).await
+    }
+
+    async fn look_from(&self, runner: &Runner, preflight: &Preflight) -> Result<Verification, KubeFailure> {
+        let plan = serde_json::to_vec(preflight).map_err(trouble)?;
+        runner.put("preflight.json", &plan, "600").await.map_err(trouble)?;
+        let printed = runner.run("kube-preflight").await.map_err(trouble)?;
+        match serde_json::from_slice(&printed).map_err(trouble)? {
+            Ok(verification) => Ok(verification),
+            Err(Obstacle::Tls(why)) => Err(trouble(why)),
+            Err(Obstacle::Network { failures, api_server }) => {
+                let context = shell_quote(self.args.kube.place.context.as_deref().unwrap_or_default());
+                let labels = runner.labels().await.map_err(trouble)?;
+                let advice =
+                    network_policy::advice(self.api, &context, self.servers, &labels, api_server).await;
+                Err(trouble(format!("the runner pod cannot reach\n  {}\n{advice}", failures.join("\n  "))))
+            }
+        }
+    }
+
+    /// Creates the runner pods after the first, on nodes that the run cannot end.
+    async fn start_further(&self, first: &Runner, own_node: &str) -> Result<Vec<Runner>, KubeFailure> {
+        let options = &self.args.kube;
+        let may_end = |node: &&str| options.lose_node.is_some() && *node != own_node;
+        let nodes = self.servers.pods().into_iter().filter_map(node_of);
+        let avoid: Vec<String> = nodes.filter(may_end).map(str::to_owned).collect();
+        let placement = Placement { avoid: &avoid, ..self.placement };
+        let mut further = Vec::new();
+        for name in further_runners(options.features.runners()) {
+            let pod = manifest(&name, self.servers, &placement).map_err(|why| bad_patch(options, &why))?;
+            further.push(first.start_further(pod).await.map_err(trouble)?);
+        }
+        Ok(further)
+    }
+}
+
+/// The scenario as the program in the pod finds it. It has the built-in ones itself. Others come with the YAML files next
+/// to them, such as their blueprints.
+async fn bring(runner: &Runner, path: &Path) -> Result<String, KubeFailure> {
+    let typed = as_typed(path);
+    if typed != path {
+        return Ok(typed.to_string_lossy().into_owned());
+    }
+    let folder = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let mut files: Vec<PathBuf> =
+        std::fs::read_dir(folder).map_err(trouble)?.filter_map(|entry| Some(entry.ok()?.path())).collect();
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "yaml" || extension == "yml"));
+    for file in files {
+        let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let content = std::fs::read(&file).map_err(trouble)?;
+        runner.put(&format!("scenarios/{name}"), &content, "600").await.map_err(trouble)?;
+    }
+    Ok(format!("{HOME}/scenarios/{}", path.file_name().unwrap_or_default().to_string_lossy()))
+}
+
+/// The scenario names them relative to its folder.
+async fn bring_client_configs(runner: &Runner, planned: &LoadedScenario) -> Result<(), KubeFailure> {
+    for config in planned.scenario.deployment().client_path.clients.iter().flat_map(|client| &client.config) {
+        let folder =
+            std::path::absolute(&planned.path).and_then(|path| path.with_file_name("").canonicalize());
+        let Ok(name) = config.path.strip_prefix(folder.map_err(trouble)?) else {
+            let why = "the runner pod gets only files from the scenario's folder; copy it there";
+            return Err((Exit::Usage, format!("{}: {why}", config.path.display())));
+        };
+        let name = format!("scenarios/{}", name.display());
+        runner.put(&name, config.text.as_bytes(), "600").await.map_err(trouble)?;
+    }
+    Ok(())
+}
+
+/// The command line in the pod. The options for Kubernetes only serve to name the run in its report.
+fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Vec<String> {
+    let mut words = vec!["run".to_owned()];
+    words.extend(paths.iter().cloned());
+    let mut add = |name: &str, value: Option<String>| {
+        words.extend(value.into_iter().flat_map(|value| [format!("--{name}"), value]))
+    };
+    add("backend", Some("attach".to_owned()));
+    add("cluster", Some(format!("{HOME}/cluster.yaml")));
+    add("out", Some(format!("{HOME}/reports")));
+    add("server", Some(args.server.server.clone()));
+    add("from", args.from.clone());
+    add("to", args.to.clone());
+    add("seed", args.seed.map(|seed| seed.to_string()));
+    add("repeat", Some(args.repeat.to_string()));
+    words.extend(args.kube.words());
+    words.extend(remarks.iter().map(|remark| format!("--runner-remark={remark}")));
+    words.extend(verbosity_flag().map(str::to_owned));
+    if args.deny_skips {
+        words.push("--deny-skips".to_owned());
+    }
+    words
+}

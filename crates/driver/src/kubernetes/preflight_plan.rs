@@ -1,0 +1,75 @@
+//! What the preflight has to try, from the objects of the namespace and the files in the servers' pods.
+
+use super::connect::KubeFailure;
+use super::preflight::{Preflight, TlsCandidates};
+use crate::exit::Exit;
+use crate::load_scenarios::LoadedScenario;
+use crate::options::KubeOptions;
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+use vaultquake_client::TlsMaterial;
+use vaultquake_kubernetes::api::KubeApi;
+use vaultquake_kubernetes::installation::Installation;
+use vaultquake_kubernetes::server_tls::{configured_names, names_of_pod, names_of_service, trust_files};
+use vaultquake_model::Route;
+
+/// Refuses files of certificates that cannot be used, while their paths are still the user's.
+pub fn check_tls_files(options: &KubeOptions) -> Result<(), KubeFailure> {
+    // A pipe can be read only once.
+    let is_pipe = |path: &PathBuf| path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir());
+    if [&options.ca_cert, &options.client_cert, &options.client_key].into_iter().flatten().any(is_pipe) {
+        return Ok(());
+    }
+    let identity = options.client_cert.as_deref().zip(options.client_key.as_deref());
+    let read = match &options.ca_cert {
+        Some(ca) => TlsMaterial::from_files(ca, identity),
+        None => TlsMaterial::unverified(identity),
+    };
+    read.map(drop).map_err(|error| (Exit::Usage, options.in_flags(&error.to_string())))
+}
+
+/// `ca_cert` and `identity` are the user's files, as the program that makes the preflight finds them.
+pub async fn plan(
+    api: &KubeApi,
+    servers: &Installation<'_>,
+    options: &KubeOptions,
+    planned: &[LoadedScenario],
+    ca_cert: Option<PathBuf>,
+    identity: Option<(PathBuf, PathBuf)>,
+) -> Result<Preflight, KubeFailure> {
+    let mut preflight = Preflight::default();
+    for pod in servers.pod_names() {
+        let ip = servers.pod(&pod).and_then(|it| it.status.as_ref()?.pod_ip.as_ref()?.parse::<IpAddr>().ok());
+        let why = || {
+            let describe = format!("kubectl --namespace {} describe pod {pod}", api.namespace);
+            (Exit::Trouble, format!("the server {pod} does not run; `{describe}` says why"))
+        };
+        preflight.servers.insert(pod.clone(), SocketAddr::new(ip.ok_or_else(why)?, servers.port()));
+    }
+    if !servers.is_tls() {
+        return Ok(preflight);
+    }
+    let found = match ca_cert {
+        Some(_) => Vec::new(),
+        None => trust_files(api, servers).await.map_err(|error| {
+            let why =
+                format!("the CA cannot be read in the servers' pods ({error}); name it with --ca-cert FILE");
+            (Exit::Trouble, why)
+        })?,
+    };
+    let named = servers.named_services();
+    let services = [named.active, named.standby, named.all].into_iter().flatten();
+    let mut loads = planned.iter().flat_map(|planned| &planned.scenario.load);
+    preflight.tls = Some(TlsCandidates {
+        ca_cert,
+        trust_files: found.into_iter().map(|file| (file.path, file.pem)).collect(),
+        identity,
+        server_name: options.tls_server_name.clone(),
+        pods: servers.pod_names().iter().map(|pod| (pod.clone(), names_of_pod(servers, pod))).collect(),
+        services: services.map(|name| (name.clone(), names_of_service(servers, &name))).collect(),
+        configured: configured_names(servers),
+        load_uses_services: loads.any(|load| matches!(load.route, Route::Service(_)))
+            || planned.iter().any(|planned| !planned.scenario.deployment().client_path.clients.is_empty()),
+    });
+    Ok(preflight)
+}
