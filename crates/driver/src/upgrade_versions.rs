@@ -14,7 +14,7 @@ pub fn resolve_versions(
 ) -> Result<ServerUnderTest, CommandError> {
     let to = options.to.as_ref().unwrap_or(&options.server.server);
     if options.backend == Backend::Attach {
-        return attached(options, to, progress);
+        return attached(options, progress);
     }
     let server = &options.server.server;
     let from = match &options.from {
@@ -55,11 +55,19 @@ pub fn resolve_versions(
 }
 
 /// Attached nodes report their own version. Their hooks receive the new one.
-fn attached(
-    options: &RunOptions,
-    to: &str,
-    progress: &mut dyn FnMut(&str),
-) -> Result<ServerUnderTest, CommandError> {
+fn attached(options: &RunOptions, progress: &mut dyn FnMut(&str)) -> Result<ServerUnderTest, CommandError> {
+    let to = version_for_hooks(options)?;
+    let mut found = resolve_server(options, progress)?;
+    if let BackendChoice::Attach { upgrade_to, .. } = &mut found.backend {
+        *upgrade_to = Some(to.version.clone());
+    }
+    found.upgraded_to = Some(to);
+    Ok(found)
+}
+
+/// The product and version that an attached cluster is upgraded to.
+pub fn version_for_hooks(options: &RunOptions) -> Result<Server, CommandError> {
+    let to = options.to.as_ref().unwrap_or(&options.server.server);
     if options.from.is_some() {
         return Err(usage("--from is not needed: an attached cluster reports its own version; remove it"));
     }
@@ -67,12 +75,7 @@ fn attached(
     let ServerSpec::Version { product, version } = spec else {
         return Err(usage(format!("--to {to}: hooks need a version, such as --to openbao@2.7.2")));
     };
-    let mut found = resolve_server(options, progress)?;
-    if let BackendChoice::Attach { upgrade_to, .. } = &mut found.backend {
-        *upgrade_to = Some(version.clone());
-    }
-    found.upgraded_to = Some(Server { product: product.to_string(), version });
-    Ok(found)
+    Ok(Server { product: product.to_string(), version })
 }
 
 /// The version to upgrade from, if none was given: the previous known one.

@@ -1,7 +1,14 @@
-//! The rights that faults need, and no more. What reaches beyond the namespace is a role of its own, so that one can leave it
-//! out.
+//! The rights that a run needs, and no more: those of its pod, and those of the operator who starts it. What reaches beyond the
+//! namespace is a role of its own, so that one can leave it out.
 
-use serde_json::{Value, json};
+use crate::api::{KubeApi, KubeError};
+use crate::resources::items;
+use k8s_openapi::Resource;
+use k8s_openapi::api::core::v1::ServiceAccount;
+use k8s_openapi::api::rbac::v1::{
+    ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, RoleRef, Subject,
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use std::collections::BTreeSet;
 
 /// What a run does through the API of Kubernetes.
@@ -29,12 +36,26 @@ pub enum ApiAction {
     LoseVolume,
     /// Mark a node as unschedulable, and evict its pods.
     Drain,
+    /// Run and watch so many pods of applications.
+    RunApplications(u8),
 }
 
 /// The account that runs use in the namespace.
 pub const ACCOUNT: &str = "vaultquake";
 /// The first runner pod. There is one in a namespace, so two runs never disturb each other.
 pub const RUNNER: &str = "vaultquake-runner";
+
+/// The pod that tries the image of an upgrade.
+pub const IMAGE_TRIAL: &str = "vaultquake-image-trial";
+/// The role of whoever starts runs.
+pub const OPERATOR: &str = "vaultquake-operator";
+
+/// The service account of applications, and their Secret.
+pub const APPLICATION: &str = "vaultquake-application";
+
+pub fn application_pod(slot: u8) -> String {
+    format!("{APPLICATION}-{slot}")
+}
 
 /// The names of the runner pods after the first.
 pub fn further_runners(runners: u8) -> Vec<String> {
@@ -65,21 +86,24 @@ pub struct Scope<'s> {
     pub nodes: &'s [String],
 }
 
-type Rules = Vec<Value>;
+type Rules = Vec<PolicyRule>;
 
-fn rule(group: &str, resources: &[&str], verbs: &[&str], names: &[String]) -> Value {
-    let mut rule = json!({ "apiGroups": [group], "resources": resources, "verbs": verbs });
-    if !names.is_empty() {
-        rule["resourceNames"] = names.into();
+fn rule(group: &str, resources: &[&str], verbs: &[&str], names: &[String]) -> PolicyRule {
+    let owned = |words: &[&str]| words.iter().map(|word| word.to_string()).collect();
+    PolicyRule {
+        api_groups: Some(vec![group.to_owned()]),
+        resources: Some(owned(resources)),
+        verbs: owned(verbs),
+        resource_names: (!names.is_empty()).then(|| names.to_vec()),
+        non_resource_urls: None,
     }
-    rule
 }
 
-/// The rules within the namespace, and those for the whole cluster.
-fn rules(scope: &Scope, deeds: &BTreeSet<ApiAction>) -> (Rules, Rules) {
+/// The rules of the pod within the namespace, and those for the whole cluster.
+fn rules(scope: &Scope, actions: &BTreeSet<ApiAction>) -> (Rules, Rules) {
     let (mut inside, mut outside) = (Vec::new(), Vec::new());
     let pods = scope.pods;
-    for kind in deeds {
+    for kind in actions {
         match kind {
             ApiAction::Look => {
                 inside.push(rule("", &["pods"], &["get", "list"], &[]));
@@ -114,6 +138,23 @@ fn rules(scope: &Scope, deeds: &BTreeSet<ApiAction>) -> (Rules, Rules) {
                 inside.push(rule("", &["persistentvolumeclaims"], &["get", "list", "delete"], &[]));
                 inside.push(rule("", &["pods"], &["delete"], pods));
             }
+            ApiAction::RunApplications(0) => {}
+            ApiAction::RunApplications(count) => {
+                let names: Vec<String> = (1..=*count).map(application_pod).collect();
+                inside.push(rule("", &["limitranges", "resourcequotas"], &["list"], &[]));
+                inside.push(rule("", &["pods", "secrets", "serviceaccounts"], &["create"], &[]));
+                inside.push(rule(
+                    "",
+                    &["secrets", "serviceaccounts"],
+                    &["get", "delete"],
+                    &[APPLICATION.to_owned()],
+                ));
+                inside.push(rule("", &["pods"], &["delete"], &names));
+                inside.push(rule("", &["pods/log"], &["get"], &names));
+                inside.push(rule("", &["pods/exec"], &["create", "get"], &names));
+            }
+            // A rule without names would be for all nodes.
+            ApiAction::Drain if scope.nodes.is_empty() => {}
             ApiAction::Drain => {
                 outside.push(rule("", &["nodes"], &["get", "patch"], scope.nodes));
                 outside.push(rule("", &["pods"], &["list"], &[]));
@@ -130,104 +171,145 @@ fn rules(scope: &Scope, deeds: &BTreeSet<ApiAction>) -> (Rules, Rules) {
     (distinct, outside)
 }
 
-/// The objects to create: an account, its role and their binding, and the same for the whole cluster if a deed needs it.
-pub fn objects(scope: &Scope, deeds: &BTreeSet<ApiAction>) -> Vec<Value> {
-    let (inside, outside) = rules(scope, deeds);
-    let (namespace, group) = (scope.namespace, "rbac.authorization.k8s.io");
-    let api = format!("{group}/v1");
-    let about = json!({ "name": ACCOUNT, "namespace": namespace });
-    let subjects = json!([{ "kind": "ServiceAccount", "name": ACCOUNT, "namespace": namespace }]);
-    let mut objects = vec![
-        json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": about }),
-        json!({ "apiVersion": api, "kind": "Role", "metadata": about, "rules": inside }),
-        json!({
-            "apiVersion": api, "kind": "RoleBinding", "metadata": about, "subjects": subjects,
-            "roleRef": { "apiGroup": group, "kind": "Role", "name": ACCOUNT },
-        }),
-    ];
-    if !outside.is_empty() {
-        let name = cluster_role(namespace);
-        objects.push(json!({
-            "apiVersion": api, "kind": "ClusterRole", "metadata": { "name": name }, "rules": outside,
-        }));
-        objects.push(json!({
-            "apiVersion": api, "kind": "ClusterRoleBinding", "metadata": { "name": name }, "subjects": subjects,
-            "roleRef": { "apiGroup": group, "kind": "ClusterRole", "name": name },
-        }));
-    }
-    objects
-}
-
-/// For `kubectl apply -f -`. Cluster-wide rules come last, under a line that says so.
-pub fn manifest(scope: &Scope, deeds: &BTreeSet<ApiAction>) -> String {
-    let mut text = String::new();
-    let mut is_outside = false;
-    for object in objects(scope, deeds) {
-        if object["kind"] == "ClusterRole" && !is_outside {
-            is_outside = true;
-            text += "# Beyond the namespace: without the rest, no node can be drained.\n";
-        }
-        // The order of keys that people know.
-        for key in ["apiVersion", "kind", "metadata", "rules", "subjects", "roleRef"] {
-            match &object[key] {
-                Value::Null => {}
-                Value::Array(items) => {
-                    text += &format!("{key}:\n");
-                    items.iter().for_each(|item| text += &format!("  - {}\n", flow(item)));
-                }
-                value => text += &format!("{key}: {}\n", flow(value)),
+/// The rules of the operator within the namespace, and those for the whole cluster.
+fn operator_rules(scope: &Scope, actions: &BTreeSet<ApiAction>) -> (Rules, Rules) {
+    let mut ours = vec![RUNNER.to_owned()];
+    // The CA and the id of the cluster are read in the servers' pods. If the runner pod dies, they are healed from outside.
+    let mut entered = [scope.pods, &ours].concat();
+    let (mut of_faults, mut outside) = (Vec::new(), Vec::new());
+    for action in actions {
+        match action {
+            ApiAction::Share(runners) => {
+                ours.extend(further_runners(*runners));
+                entered.extend(further_runners(*runners));
             }
+            ApiAction::Upgrade => ours.push(IMAGE_TRIAL.to_owned()),
+            // For `kube clean`.
+            ApiAction::RunApplications(count @ 1..) => {
+                ours.extend((1..=*count).map(application_pod));
+                of_faults.push(rule(
+                    "",
+                    &["secrets", "serviceaccounts"],
+                    &["get", "delete"],
+                    &[APPLICATION.to_owned()],
+                ));
+            }
+            ApiAction::Cut => {
+                let names: Vec<String> = scope.pods.iter().flat_map(|pod| policy_names(pod)).collect();
+                of_faults.push(rule("networking.k8s.io", &["networkpolicies"], &["delete"], &names));
+            }
+            ApiAction::CutByChaosMesh => {
+                let names: Vec<String> = scope.pods.iter().map(|pod| cut_name(pod)).collect();
+                of_faults.push(rule("chaos-mesh.org", &["networkchaos"], &["list"], &[]));
+                of_faults.push(rule("chaos-mesh.org", &["networkchaos"], &["get", "delete"], &names));
+            }
+            ApiAction::Drain if !scope.nodes.is_empty() => {
+                outside.push(rule("", &["nodes"], &["get", "patch"], scope.nodes));
+                outside.push(rule("", &["pods"], &["list"], &[]));
+                outside.push(rule(
+                    Role::GROUP,
+                    &["clusterroles"],
+                    &["get"],
+                    &[cluster_role(scope.namespace)],
+                ));
+            }
+            _ => {}
         }
-        text += "---\n";
     }
-    text.trim_end_matches("---\n").to_owned()
+    let read =
+        ["configmaps", "events", "limitranges", "persistentvolumeclaims", "resourcequotas", "services"];
+    let inside = vec![
+        rule("", &read, &["list"], &[]),
+        rule("", &["namespaces"], &["get"], &[scope.namespace.to_owned()]),
+        rule("", &["serviceaccounts"], &["get", "list"], &[]),
+        rule("apps", &["deployments", "statefulsets"], &["list"], &[]),
+        rule("batch", &["cronjobs"], &["list"], &[]),
+        rule("networking.k8s.io", &["networkpolicies"], &["list"], &[]),
+        rule("policy", &["poddisruptionbudgets"], &["list"], &[]),
+        rule(Role::GROUP, &["rolebindings", "roles"], &["list"], &[]),
+        rule("", &["pods"], &["create", "get", "list"], &[]),
+        rule("", &["pods"], &["delete"], &ours),
+        rule("", &["pods/log"], &["get"], &ours),
+        rule("", &["pods/exec"], &["create", "get"], &entered),
+        rule("", &["pods/portforward"], &["create", "get"], scope.pods),
+    ];
+    ([inside, of_faults].concat(), outside)
 }
 
-/// On one line, as people write it.
-fn flow(value: &Value) -> String {
-    match value {
-        Value::Object(map) => {
-            let pairs: Vec<_> = map.iter().map(|(key, value)| format!("{key}: {}", flow(value))).collect();
-            format!("{{ {} }}", pairs.join(", "))
-        }
-        Value::Array(items) => format!("[{}]", items.iter().map(flow).collect::<Vec<_>>().join(", ")),
-        Value::String(text) if !text.is_empty() => text.clone(),
-        other => other.to_string(),
+/// What the runner pod needs.
+pub struct PodRights {
+    pub account: ServiceAccount,
+    pub role: Role,
+    pub binding: RoleBinding,
+    /// Only for drains.
+    pub cluster_wide: Option<(ClusterRole, ClusterRoleBinding)>,
+}
+
+/// The roles are bound to nobody.
+pub struct OperatorRights {
+    pub role: Role,
+    /// Only for drains.
+    pub cluster_wide: Option<ClusterRole>,
+}
+
+fn named(name: &str, namespace: Option<&str>) -> ObjectMeta {
+    ObjectMeta {
+        name: Some(name.to_owned()),
+        namespace: namespace.map(str::to_owned),
+        ..ObjectMeta::default()
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::objects::Objects;
+fn for_the_cluster(name: &str, rules: Rules) -> Option<ClusterRole> {
+    (!rules.is_empty()).then(|| ClusterRole {
+        metadata: named(name, None),
+        rules: Some(rules),
+        aggregation_rule: None,
+    })
+}
 
-    fn scope<'s>(pods: &'s [String], nodes: &'s [String]) -> Scope<'s> {
-        Scope { namespace: "vault", set: "vault", pods, nodes }
+pub fn pod_rights(scope: &Scope, actions: &BTreeSet<ApiAction>) -> PodRights {
+    let (inside, outside) = rules(scope, actions);
+    let (metadata, wide) = (named(ACCOUNT, Some(scope.namespace)), cluster_role(scope.namespace));
+    let subjects = Some(vec![Subject {
+        kind: ServiceAccount::KIND.to_owned(),
+        name: ACCOUNT.to_owned(),
+        namespace: Some(scope.namespace.to_owned()),
+        api_group: None,
+    }]);
+    let to = |kind: &str, name: &str| RoleRef {
+        api_group: Role::GROUP.into(),
+        kind: kind.into(),
+        name: name.into(),
+    };
+    let wide_binding = ClusterRoleBinding {
+        metadata: named(&wide, None),
+        role_ref: to(ClusterRole::KIND, &wide),
+        subjects: subjects.clone(),
+    };
+    PodRights {
+        account: ServiceAccount { metadata: metadata.clone(), ..ServiceAccount::default() },
+        role: Role { metadata: metadata.clone(), rules: Some(inside) },
+        binding: RoleBinding { metadata, role_ref: to(Role::KIND, ACCOUNT), subjects },
+        cluster_wide: for_the_cluster(&wide, outside).map(|role| (role, wide_binding)),
     }
+}
 
-    #[test]
-    fn the_manifest_can_be_read_and_names_every_pod() {
-        let (pods, nodes) = (["vault-0".to_owned(), "vault-1".to_owned()], ["node-1".to_owned()]);
-        let scope = scope(&pods, &nodes);
-        let text = manifest(&scope, &[ApiAction::Look, ApiAction::Delete, ApiAction::Drain].into());
-        let read = Objects::parse(&text).unwrap();
-        let role = read.find("Role", ACCOUNT).unwrap();
-        let deletes =
-            role["rules"].as_array().unwrap().iter().find(|rule| rule["verbs"] == json!(["delete"]));
-        assert_eq!(deletes.unwrap()["resourceNames"], json!(pods));
-        assert_eq!(
-            read.find("ClusterRole", "vaultquake-vault").unwrap()["rules"][0]["resourceNames"],
-            json!(nodes)
-        );
-        let before = text.split("# Beyond the namespace").next().unwrap();
-        assert!(!before.contains("ClusterRole"), "{text}");
+pub fn operator_rights(scope: &Scope, actions: &BTreeSet<ApiAction>) -> OperatorRights {
+    let (inside, outside) = operator_rules(scope, actions);
+    OperatorRights {
+        role: Role { metadata: named(OPERATOR, Some(scope.namespace)), rules: Some(inside) },
+        cluster_wide: for_the_cluster(&format!("{OPERATOR}.{}", scope.namespace), outside),
     }
+}
 
-    #[test]
-    fn looking_needs_nothing_that_changes_anything() {
-        let text = manifest(&scope(&[], &[]), &[ApiAction::Look, ApiAction::Share(1)].into());
-        for verb in ["create", "delete", "patch", "update", "ClusterRole"] {
-            assert!(!text.contains(verb), "{text}");
-        }
-    }
+/// Whether somebody has created the pod's cluster role, for all these nodes.
+pub async fn pod_may_drain(api: &KubeApi, nodes: &[String]) -> Result<bool, KubeError> {
+    let role = api.cluster_wide::<ClusterRole>().find(&cluster_role(&api.namespace)).await?;
+    let rules = role.and_then(|role| role.rules).unwrap_or_default();
+    let allows = |rule: &PolicyRule, node: &String| {
+        items(&rule.resources).iter().any(|resource| resource == "nodes" || resource == "*")
+            && (items(&rule.resource_names).is_empty() || items(&rule.resource_names).contains(node))
+    };
+    Ok(nodes.iter().all(|node| rules.iter().any(|rule| allows(rule, node))))
 }

@@ -7,7 +7,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
 use vaultquake_kubernetes::api::{KubeApi, KubeError};
-use vaultquake_kubernetes::hook::permit;
+use vaultquake_kubernetes::hook::{node_under, permit};
 use vaultquake_kubernetes::runner::{ANSWERS, ASKS, HOME};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -49,8 +49,7 @@ pub async fn host_hook(
     let memory = folder.join(format!("host-of-{}", options.pod));
     let node = if options.hook == "lose-host" {
         permit(api, cluster_id).await?;
-        let pod = api.get(&api.path("", "pods", &options.pod)).await?;
-        let node = pod["spec"]["nodeName"].as_str().unwrap_or_default().to_owned();
+        let node = node_under(api, &options.pod).await?;
         std::fs::write(&memory, &node)
             .map_err(|error| KubeError::failed("cannot remember the node", error))?;
         node

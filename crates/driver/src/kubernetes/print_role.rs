@@ -8,8 +8,11 @@ use crate::options::{KubeFeatures, KubeLocation};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vaultquake_cluster::backend::Ability;
-use vaultquake_kubernetes::discover_cluster::Layout;
-use vaultquake_kubernetes::rbac_role::{ApiAction, Scope, manifest};
+use vaultquake_kubernetes::installation::Installation;
+use vaultquake_kubernetes::rbac_role::{ApiAction, Scope};
+use vaultquake_kubernetes::resources::Resources;
+use vaultquake_kubernetes::role_manifest::{WITHOUT_DRAINS, manifest};
+use vaultquake_model::PODS_PER_CLIENT;
 use vaultquake_run::fault::of_step;
 use vaultquake_scenario::find_named;
 
@@ -47,7 +50,12 @@ fn text(
     let (set, pods) = servers(place)?;
     let namespace =
         place.namespace.as_deref().ok_or_else(|| usage("name the namespace with --namespace NAME".into()))?;
-    Ok(manifest(&Scope { namespace, set: &set, pods: &pods, nodes }, &actions))
+    let text = manifest(&Scope { namespace, set: &set, pods: &pods, nodes }, &actions).map_err(usage)?;
+    // The text itself usually goes into a pipe.
+    if nodes.is_empty() && actions.contains(&ApiAction::Drain) {
+        errln!("{WITHOUT_DRAINS}");
+    }
+    Ok(text)
 }
 
 /// The StatefulSet and its pods. Without a context nothing is asked, and three pods are assumed.
@@ -56,10 +64,11 @@ fn servers(place: &KubeLocation) -> Result<(String, Vec<String>), KubeFailure> {
         return Ok((set.clone(), (0..3).map(|number| format!("{set}-{number}")).collect()));
     }
     runtime()?.block_on(async {
-        let objects = open(place).await?.read_all().await.map_err(trouble)?;
-        let layout =
-            Layout::find(&objects, place.statefulset.as_deref()).map_err(|why| (Exit::Usage, why))?;
-        Ok((layout.name().to_owned(), layout.pod_names()))
+        let mut resources = Resources::default();
+        resources.stateful_sets = open(place).await?.namespaced().list("").await.map_err(trouble)?;
+        let servers =
+            Installation::find(&resources, place.statefulset.as_deref()).map_err(|why| (Exit::Usage, why))?;
+        Ok((servers.name().to_owned(), servers.pod_names()))
     })
 }
 
@@ -70,15 +79,23 @@ pub fn required_api_actions(planned: &[LoadedScenario], features: &KubeFeatures)
         Ability::Stop | Ability::Start => Some(ApiAction::Delete),
         Ability::Wipe => Some(ApiAction::LoseVolume),
         Ability::Evict => Some(ApiAction::Evict),
+        Ability::Drain => Some(ApiAction::Drain),
         Ability::Isolate if features.chaos_mesh => Some(ApiAction::CutByChaosMesh),
         Ability::Isolate => Some(ApiAction::Cut),
         Ability::Replace => Some(ApiAction::Upgrade),
         _ => None,
     };
     let steps = planned.iter().flat_map(|planned| planned.scenario.possible_steps());
-    let needs = steps.flat_map(|step| of_step(&step).needs());
+    let mut needs: Vec<Ability> = steps.flat_map(|step| of_step(&step).needs()).collect();
+    // Before the load, the eviction of a follower stands in for a drain.
+    if needs.contains(&Ability::Drain) {
+        needs.push(Ability::Evict);
+    }
+    let clients = planned.iter().map(|planned| planned.scenario.deployment().client_path.clients.len() as u8);
     needs
+        .into_iter()
         .filter_map(kind)
+        .chain(clients.max().map(|clients| ApiAction::RunApplications(clients * PODS_PER_CLIENT)))
         .chain([ApiAction::Look, ApiAction::End, ApiAction::Share(features.runners())])
         .collect()
 }

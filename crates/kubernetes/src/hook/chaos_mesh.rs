@@ -4,32 +4,45 @@
 //! Its status only says when to look. The proof of a cut and of its end is what the servers show afterwards.
 
 use super::{Order, STARTED_WITHIN, of_a_fault, peers, pod, watch, watch_for};
-use crate::api::{KubeApi, KubeError};
+use crate::api::{Handle, KubeApi, KubeError};
 use crate::rbac_role::cut_name;
+use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use serde_json::{Value, json};
 
-pub const PLURAL: &str = "networkchaos";
-/// Without the version, [`KubeApi::path`] would take `v1`.
-pub const API: &str = "chaos-mesh.org/v1alpha1";
+fn resource() -> ApiResource {
+    let kind = GroupVersionKind::gvk("chaos-mesh.org", "v1alpha1", "NetworkChaos");
+    ApiResource::from_gvk_with_plural(&kind, "networkchaos")
+}
+
+/// The objects of the namespace that cut pods off.
+pub fn cuts(api: &KubeApi) -> Handle<DynamicObject> {
+    api.dynamic(&resource())
+}
 
 /// Whether the cluster knows its objects. This query needs no permission.
 pub async fn has_chaos_mesh(api: &KubeApi) -> Result<bool, KubeError> {
-    Ok(api.find(&format!("/apis/{API}")).await?.is_some())
+    let (client, version) = (cuts(api).raw().clone().into_client(), resource().api_version);
+    match KubeApi::request(&format!("get the kinds of {version}"), client.list_api_group_resources(&version))
+        .await
+    {
+        Err(error) if error.is_missing() => Ok(false),
+        listed => listed.map(|_| true),
+    }
 }
 
 /// The pods are listed by name, so that no label can make it hit a pod of somebody else.
-fn partition(namespace: &str, order: &Order, peers: &[String]) -> Value {
+fn partition(namespace: &str, order: &Order, peers: &[String]) -> DynamicObject {
     let named = |pods: Value| json!({ "namespaces": [namespace], "pods": { namespace: pods } });
-    json!({
-        "apiVersion": API, "kind": "NetworkChaos",
-        "metadata": of_a_fault(&cut_name(order.pod), order.owner.as_ref()),
+    let data = json!({
         "spec": {
             "action": "partition", "direction": "both",
             "mode": "all", "selector": named(json!([order.pod])),
             "target": { "mode": "all", "selector": named(json!(peers)) },
             "duration": order.undo_after_s.map(|seconds| format!("{seconds}s")),
         },
-    })
+    });
+    let metadata = of_a_fault(&cut_name(order.pod), order.owner.as_ref());
+    DynamicObject { metadata, data, ..DynamicObject::new("", &resource()) }
 }
 
 /// The condition `AllInjected` would not do: it also holds while no pod is selected.
@@ -50,9 +63,10 @@ pub(super) async fn cut(api: &KubeApi, order: &Order<'_>) -> Result<String, Kube
     if peers.is_empty() {
         return Err(KubeError::failed(order.pod, "there is no other server to cut it off from"));
     }
-    api.create(&api.path(API, PLURAL, ""), &partition(&api.namespace, order, &peers)).await?;
-    let path = api.path(API, PLURAL, &cut_name(order.pod));
-    let injected = watch(async || is_injected(&api.get(&path).await.ok()?, peers.len() + 1).then_some(()));
+    let (cuts, name) = (cuts(api), cut_name(order.pod));
+    cuts.create(&partition(&api.namespace, order, &peers)).await?;
+    let injected =
+        watch(async || is_injected(&cuts.get(&name).await.ok()?.data, peers.len() + 1).then_some(()));
     match injected.await {
         Some(()) => {
             Ok(format!("Chaos Mesh drops all packets between {} and {}", order.pod, peers.join(", ")))
@@ -68,9 +82,9 @@ pub(super) async fn heal(api: &KubeApi, pod: &str) -> Result<String, KubeError> 
 
 /// The object stays until its rules are gone. It is never removed by force, because the rules would stay without it.
 pub async fn remove(api: &KubeApi, name: &str) -> Result<(), KubeError> {
-    let path = api.path(API, PLURAL, name);
-    api.delete(&path, &json!({})).await?;
-    let gone = watch_for(STARTED_WITHIN, async || api.find(&path).await.ok()?.is_none().then_some(()));
+    let cuts = cuts(api);
+    cuts.delete(name).await?;
+    let gone = watch_for(STARTED_WITHIN, async || cuts.find(name).await.ok()?.is_none().then_some(()));
     gone.await.ok_or_else(|| KubeError::failed(&format!("Chaos Mesh has not undone {name}"), way_out(api)))
 }
 
@@ -81,7 +95,7 @@ mod tests {
     #[test]
     fn a_cut_names_its_pods_and_ends_by_itself() {
         let order = Order { pod: "bao-1", undo_after_s: Some(120), ..Order::default() };
-        let spec = &partition("vault", &order, &["bao-0".into(), "bao-2".into()])["spec"];
+        let spec = &partition("vault", &order, &["bao-0".into(), "bao-2".into()]).data["spec"];
         assert_eq!(spec["selector"]["pods"], json!({ "vault": ["bao-1"] }));
         assert_eq!(spec["target"]["selector"]["pods"], json!({ "vault": ["bao-0", "bao-2"] }));
         assert_eq!(spec["duration"], "120s");

@@ -6,14 +6,18 @@ pub(crate) mod chaos_mesh;
 mod delete_volume;
 mod drain;
 mod network_policies;
+mod upgrade;
 
 pub use chaos_mesh::has_chaos_mesh;
-pub use drain::{evicted, pods_on, uncordon};
+pub use drain::{DrainConsent, listed, plan_drain, uncordon};
+pub use upgrade::{image_of_upgrade, servers_in, set_of};
 
 use crate::api::{KubeApi, KubeError};
-use crate::discover_cluster::server_of;
-use crate::objects::{label, name};
-use serde_json::{Value, json};
+use crate::installation::server_of;
+use crate::resources::{Object, items, label, name, node_of};
+use k8s_openapi::api::core::v1::{Container, ContainerStatus, Namespace, Pod};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use kube::api::{DeleteParams, EvictParams, Preconditions};
 use std::time::{Duration, Instant};
 
 /// The label of a namespace whose pods may be harmed. Its value is the id of the cluster.
@@ -40,10 +44,14 @@ pub struct Order<'o> {
     pub image: Option<&'o str>,
     /// The nodes that may be drained.
     pub nodes: &'o [String],
+    /// Whether a drain may evict pods of others that have emptyDir volumes.
+    pub deletes_emptydir_data: bool,
     /// Whether Chaos Mesh cuts pods off, instead of network policies.
     pub chaos_mesh: bool,
     /// After so many seconds a fault may end by itself.
     pub undo_after_s: Option<u64>,
+    /// How much of the hook's time is gone already.
+    pub spent: Duration,
     /// The pod that the run is in. What a run creates ends with it.
     pub owner: Option<Owner>,
 }
@@ -56,15 +64,25 @@ pub struct Owner {
 
 impl Owner {
     /// An entry of `ownerReferences`. Kubernetes removes what a pod owns, even if everybody else is dead.
-    pub(crate) fn reference(&self) -> Value {
-        json!({ "apiVersion": "v1", "kind": "Pod", "name": self.pod, "uid": self.uid })
+    pub(crate) fn reference(&self) -> OwnerReference {
+        OwnerReference {
+            api_version: "v1".to_owned(),
+            kind: "Pod".to_owned(),
+            name: self.pod.clone(),
+            uid: self.uid.clone(),
+            ..OwnerReference::default()
+        }
     }
 }
 
 /// The metadata of an object that is a fault.
-fn of_a_fault(name: &str, owner: Option<&Owner>) -> Value {
-    let owners: Vec<Value> = owner.into_iter().map(Owner::reference).collect();
-    json!({ "name": name, "labels": { OURS: "fault" }, "ownerReferences": owners })
+pub(crate) fn of_a_fault(name: &str, owner: Option<&Owner>) -> ObjectMeta {
+    ObjectMeta {
+        name: Some(name.to_owned()),
+        labels: Some([(OURS.to_owned(), "fault".to_owned())].into()),
+        owner_references: owner.map(|owner| vec![owner.reference()]),
+        ..ObjectMeta::default()
+    }
 }
 
 /// Runs a hook by the name that attach files use. Returns the evidence.
@@ -84,7 +102,7 @@ pub async fn run(api: &KubeApi, hook: &str, order: &Order<'_>) -> Result<String,
         "isolate" => network_policies::cut(api, order).await,
         "heal-isolate" if order.chaos_mesh => chaos_mesh::heal(api, order.pod).await,
         "heal-isolate" => network_policies::heal(api, order.pod).await,
-        "upgrade" => upgrade(api, order).await,
+        "upgrade" => upgrade::upgrade(api, order).await,
         "evict" => evict(api, order.pod).await,
         "lose-volume" => delete_volume::lose(api, order.pod).await,
         "drain" => drain::drain(api, order).await,
@@ -95,7 +113,7 @@ pub async fn run(api: &KubeApi, hook: &str, order: &Order<'_>) -> Result<String,
 
 /// Checked again before each fault, because a label can be taken away.
 pub async fn permit(api: &KubeApi, cluster_id: &str) -> Result<(), KubeError> {
-    let namespace = api.get(&format!("/api/v1/namespaces/{}", api.namespace)).await?;
+    let namespace = api.cluster_wide::<Namespace>().get(&api.namespace).await?;
     let is_named = label(&namespace, DISPOSABLE) == Some(cluster_id) && !cluster_id.is_empty();
     let how = format!("kubectl label namespace {} {DISPOSABLE}={cluster_id}", api.namespace);
     match is_named {
@@ -107,33 +125,51 @@ pub async fn permit(api: &KubeApi, cluster_id: &str) -> Result<(), KubeError> {
     }
 }
 
-async fn pod(api: &KubeApi, pod: &str) -> Result<Value, KubeError> {
-    api.get(&api.path("", "pods", pod)).await
+async fn pod(api: &KubeApi, pod: &str) -> Result<Pod, KubeError> {
+    api.namespaced().get(pod).await
+}
+
+/// The node that a pod is on.
+pub async fn node_under(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
+    let pod = pod(api, pod_name).await?;
+    node_of(&pod).map(str::to_owned).ok_or_else(|| KubeError::failed(pod_name, "it is on no node"))
+}
+
+/// The owner that replaces a pod.
+fn controller(pod: &Pod) -> Option<&OwnerReference> {
+    items(&pod.metadata.owner_references).iter().find(|owner| owner.controller == Some(true))
 }
 
 /// The names of the other pods of the same StatefulSet.
-async fn peers(api: &KubeApi, pod: &Value) -> Result<Vec<String>, KubeError> {
-    let list = api.get(&api.path("", "pods", "")).await?;
-    let set = &pod["metadata"]["ownerReferences"][0]["uid"];
-    let all = list["items"].as_array().into_iter().flatten();
-    let same = all.filter(|other| other["metadata"]["ownerReferences"][0]["uid"] == *set).map(name);
-    Ok(same.filter(|other| *other != name(pod)).map(str::to_owned).collect())
+async fn peers(api: &KubeApi, pod: &Pod) -> Result<Vec<String>, KubeError> {
+    let all = api.namespaced::<Pod>().list("").await?;
+    let same = all.iter().filter(|other| controller(other).is_some_and(|set| Some(set) == controller(pod)));
+    Ok(same.map(name).filter(|other| *other != name(pod)).map(str::to_owned).collect())
 }
 
-fn uid(object: &Value) -> &str {
-    object["metadata"]["uid"].as_str().unwrap_or_default()
+fn uid(object: &impl Object) -> &str {
+    object.metadata().uid.as_deref().unwrap_or_default()
 }
 
-fn restarts(pod: &Value, container: &str) -> u64 {
-    let mut all = pod["status"]["containerStatuses"].as_array().into_iter().flatten();
-    all.find(|status| status["name"] == container)
-        .and_then(|status| status["restartCount"].as_u64())
-        .unwrap_or(0)
+/// Deletes only this very pod, never its successor.
+pub(crate) fn only(pod: &Pod) -> DeleteParams {
+    DeleteParams::default()
+        .preconditions(Preconditions { uid: pod.metadata.uid.clone(), resource_version: None })
 }
 
-fn container_of(pod: &Value) -> Result<&str, KubeError> {
-    let found = server_of(&pod["spec"]).and_then(|(container, _)| container["name"].as_str());
+fn container_of(pod: &Pod) -> Result<&Container, KubeError> {
+    let found = pod.spec.as_ref().and_then(server_of).map(|(container, _)| container);
     found.ok_or_else(|| KubeError::failed(name(pod), "no container has an image of Vault or OpenBao"))
+}
+
+/// The status of the container with the server.
+fn status_of(pod: &Pod) -> Option<&ContainerStatus> {
+    let container = container_of(pod).ok()?;
+    items(&pod.status.as_ref()?.container_statuses).iter().find(|status| status.name == container.name)
+}
+
+fn restarts(pod: &Pod) -> i32 {
+    status_of(pod).map_or(0, |status| status.restart_count)
 }
 
 async fn reach(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
@@ -173,7 +209,7 @@ fn to_server(signal: &str) -> String {
 
 async fn signal(api: &KubeApi, pod_name: &str, signal: &str) -> Result<String, KubeError> {
     let pod = pod(api, pod_name).await?;
-    let (container, script) = (container_of(&pod)?, to_server(signal));
+    let (container, script) = (&container_of(&pod)?.name, to_server(signal));
     let ran = api.run_in(pod_name, container, &["sh", "-c", &script], None, COMMAND_WITHIN).await;
     match ran {
         Ok(ran) if ran.failed.is_some() => {
@@ -187,13 +223,12 @@ async fn signal(api: &KubeApi, pod_name: &str, signal: &str) -> Result<String, K
 
 async fn kill(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
     let before = pod(api, pod_name).await?;
-    let container = container_of(&before)?;
-    let count = restarts(&before, container);
+    let count = restarts(&before);
     let began = Instant::now();
     let signalled = signal(api, pod_name, "KILL").await;
     let seen = watch(async || {
         let now = pod(api, pod_name).await.ok()?;
-        (restarts(&now, container) > count).then(|| (restarts(&now, container), uid(&now) == uid(&before)))
+        (restarts(&now) > count).then(|| (restarts(&now), uid(&now) == uid(&before)))
     });
     // The command may only have ended with its time, because nobody reports the end of its container.
     let left = SEEN_WITHIN.saturating_sub(began.elapsed());
@@ -210,9 +245,9 @@ async fn kill(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
 }
 
 /// Waits for the pod that replaces the one with this UID.
-async fn replaced(api: &KubeApi, pod_name: &str, old: &str) -> String {
+async fn replaced(api: &KubeApi, pod_name: &str, old: &str, within: Duration) -> String {
     let began = Instant::now();
-    let next = watch(async || {
+    let next = watch_for(within, async || {
         let now = pod(api, pod_name).await.ok()?;
         (uid(&now) != old).then(|| uid(&now).to_owned())
     });
@@ -226,35 +261,31 @@ async fn replaced(api: &KubeApi, pod_name: &str, old: &str) -> String {
 
 async fn delete(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
     let old = pod(api, pod_name).await?;
-    // Only this very pod, never its successor.
-    let options = json!({ "preconditions": { "uid": uid(&old) } });
-    api.delete(&api.path("", "pods", pod_name), &options).await?;
-    Ok(replaced(api, pod_name, uid(&old)).await)
+    api.namespaced::<Pod>().delete_with(pod_name, &only(&old)).await?;
+    Ok(replaced(api, pod_name, uid(&old), SEEN_WITHIN).await)
 }
 
-async fn request_eviction(api: &KubeApi, pod: &Value) -> Result<(), KubeError> {
-    let (name, namespace) = (name(pod), pod["metadata"]["namespace"].as_str().unwrap_or_default());
-    let eviction = json!({ "metadata": { "name": name, "namespace": namespace } });
-    api.create(&format!("/api/v1/namespaces/{namespace}/pods/{name}/eviction"), &eviction).await.map(drop)
+async fn request_eviction(api: &KubeApi, pod: &Pod) -> Result<(), KubeError> {
+    let namespace = pod.metadata.namespace.as_deref().unwrap_or_default();
+    let (pods, what) =
+        (api.in_namespace::<Pod>(namespace), format!("evict pods/{} in namespace {namespace}", name(pod)));
+    KubeApi::request(&what, pods.raw().evict(name(pod), &EvictParams::default())).await.map(drop)
 }
 
 /// Like a drain: the disruption budget may refuse it.
 async fn evict(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
     let old = pod(api, pod_name).await?;
     request_eviction(api, &old).await?;
-    Ok(format!("the eviction was accepted; {}", replaced(api, pod_name, uid(&old)).await))
+    Ok(format!("the eviction was accepted; {}", replaced(api, pod_name, uid(&old), SEEN_WITHIN).await))
 }
 
 /// A pod returns by itself. Only after several crashes Kubernetes waits for minutes, and a new pod does not.
 async fn start(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
     let seen = watch_for(STARTED_WITHIN, async || {
         let pod = pod(api, pod_name).await.ok()?;
-        let container = container_of(&pod).ok()?;
-        let mut all = pod["status"]["containerStatuses"].as_array()?.iter();
-        let state = &all.find(|status| status["name"] == container)?["state"];
-        let waits = state["waiting"]["reason"] == "CrashLoopBackOff";
-        let is_ending = !pod["metadata"]["deletionTimestamp"].is_null();
-        let runs = !state["running"].is_null() && !is_ending;
+        let state = status_of(&pod)?.state.as_ref()?;
+        let waits = state.waiting.as_ref().is_some_and(|it| it.reason.as_deref() == Some("CrashLoopBackOff"));
+        let runs = state.running.is_some() && pod.metadata.deletion_timestamp.is_none();
         (waits || runs).then(|| (waits, uid(&pod).to_owned()))
     });
     match seen.await {
@@ -262,79 +293,6 @@ async fn start(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
         Some((true, _)) => delete(api, pod_name).await,
         None => {
             Err(KubeError::failed(pod_name, "its container does not run; `kubectl describe pod` says why"))
-        }
-    }
-}
-
-/// The same image with another version. A suffix of the old tag, such as `-ubi`, stays. A tag has `-ent` where
-/// the version has `+ent`.
-fn with_version(image: &str, version: &str) -> String {
-    let image = image.split('@').next().unwrap_or_default();
-    let (repository, tag) = match image.rsplit_once(':') {
-        Some((repository, tag)) if !tag.contains('/') => (repository, tag),
-        _ => (image, ""),
-    };
-    let is_replaced = |part: &str| version.contains('+') && part.starts_with("ent");
-    let suffixes = tag.split('-').skip(1).filter(|part| !is_replaced(part));
-    suffixes.fold(format!("{repository}:{}", version.replace('+', "-")), |image, suffix| image + "-" + suffix)
-}
-
-async fn upgrade(api: &KubeApi, order: &Order<'_>) -> Result<String, KubeError> {
-    let old = pod(api, order.pod).await?;
-    let set_name = old["metadata"]["ownerReferences"][0]["name"].as_str().unwrap_or_default();
-    let path = api.path("apps", "statefulsets", set_name);
-    let set = api.get(&path).await?;
-    if set["spec"]["updateStrategy"]["type"] != "OnDelete" {
-        let why = "its update strategy is not OnDelete, so Kubernetes would replace all pods by itself";
-        return Err(KubeError::failed(&format!("the StatefulSet {set_name} is not changed"), why));
-    }
-    let (container, _) = server_of(&set["spec"]["template"]["spec"])
-        .ok_or_else(|| KubeError::failed(set_name, "no container has an image of Vault or OpenBao"))?;
-    let image = match order.image {
-        Some(image) => image.to_owned(),
-        None => with_version(container["image"].as_str().unwrap_or_default(), order.version),
-    };
-    if container["image"] != image.as_str() {
-        let change = json!({ "name": container["name"], "image": image });
-        let change = json!({ "spec": { "template": { "spec": { "containers": [change] } } } });
-        api.merge_strategically(&path, &change).await?;
-    }
-    let revision = watch(async || {
-        let set = api.get(&path).await.ok()?;
-        let is_seen = set["status"]["observedGeneration"].as_u64() >= set["metadata"]["generation"].as_u64();
-        is_seen.then(|| set["status"]["updateRevision"].as_str().map(str::to_owned)).flatten()
-    });
-    let revision =
-        revision.await.ok_or_else(|| KubeError::failed(set_name, "it does not get a new revision"))?;
-    let replaced = delete(api, order.pod).await?;
-    let now = pod(api, order.pod).await?;
-    match label(&now, "controller-revision-hash") {
-        Some(hash) if hash == revision => Ok(format!("{replaced}; image {image}, revision {revision}")),
-        _ if uid(&now) == uid(&old) => Ok(replaced),
-        hash => {
-            let hash = hash.unwrap_or("none");
-            Err(KubeError::failed(order.pod, format!("the new pod is of revision {hash}, not {revision}")))
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_version_changes_and_nothing_else_of_the_image() {
-        for (image, new) in [
-            ("quay.io/openbao/openbao:2.7.1", "quay.io/openbao/openbao:2.7.2"),
-            ("localhost:5000/vault", "localhost:5000/vault:2.7.2"),
-            ("hashicorp/vault:1.21.0-ubi", "hashicorp/vault:2.7.2-ubi"),
-            ("vault:1.21.0@sha256:00", "vault:2.7.2"),
-        ] {
-            assert_eq!(with_version(image, "2.7.2"), new);
-        }
-        for (tag, new) in [("1.20.4-ent", "1.21.1-ent"), ("1.20.4-ent-ubi", "1.21.1-ent-ubi")] {
-            let image = |tag| format!("hashicorp/vault-enterprise:{tag}");
-            assert_eq!(with_version(&image(tag), "1.21.1+ent"), image(new));
         }
     }
 }

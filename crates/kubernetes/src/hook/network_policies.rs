@@ -1,60 +1,65 @@
 //! Cuts a pod off from the other servers with network policies.
 
-use super::{OURS, Order, Owner, of_a_fault, peers, pod};
+use super::{OURS, Order, Owner, container_of, of_a_fault, peers, pod};
 use crate::api::{KubeApi, KubeError};
-use crate::discover_cluster::server_of;
-use crate::objects::{label, name, selects};
 use crate::rbac_role::policy_names;
-use serde_json::{Value, json};
+use crate::resources::{items, label, labels, name, selects};
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::networking::v1::{
+    NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec,
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 const POD_NAME: &str = "statefulset.kubernetes.io/pod-name";
+const CLUSTER_PORT: i32 = 8201;
+
+fn pods_whose_name_is(operator: &str, names: &[String]) -> LabelSelector {
+    let (key, operator) = (POD_NAME.to_owned(), operator.to_owned());
+    let requirement = LabelSelectorRequirement { key, operator, values: Some(names.to_vec()) };
+    LabelSelector { match_expressions: Some(vec![requirement]), match_labels: None }
+}
+
+fn allow(ports: impl IntoIterator<Item = i32>, from: Option<LabelSelector>) -> NetworkPolicyIngressRule {
+    let port =
+        |port| NetworkPolicyPort { port: Some(IntOrString::Int(port)), ..NetworkPolicyPort::default() };
+    let peer = |pods| vec![NetworkPolicyPeer { pod_selector: Some(pods), ..NetworkPolicyPeer::default() }];
+    NetworkPolicyIngressRule { ports: Some(ports.into_iter().map(port).collect()), from: from.map(peer) }
+}
 
 /// Closes the port between servers, in both directions. Clients use another port, which stays open.
-fn policies(pod: &Value, peers: &[String], owner: Option<&Owner>) -> [Value; 2] {
-    let (pod_name, cluster_port) = (name(pod), 8201);
-    let ports = server_of(&pod["spec"]).and_then(|(container, _)| container["ports"].as_array());
-    let open: Vec<Value> = ports
-        .into_iter()
-        .flatten()
-        .filter(|port| port["containerPort"] != cluster_port)
-        .map(|port| json!({ "port": port["containerPort"], "protocol": "TCP" }))
-        .collect();
-    let policy = |name: &String, pods: Value, ingress: Value| {
-        json!({
-            "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
-            "metadata": of_a_fault(name, owner),
-            "spec": { "podSelector": pods, "policyTypes": ["Ingress"], "ingress": ingress },
-        })
+fn policies(pod: &Pod, peers: &[String], owner: Option<&Owner>) -> Result<[NetworkPolicy; 2], KubeError> {
+    let ports = items(&container_of(pod)?.ports).iter().map(|port| port.container_port);
+    let open = allow(ports.filter(|port| *port != CLUSTER_PORT), None);
+    let policy = |name: &str, pods, ingress| NetworkPolicy {
+        metadata: of_a_fault(name, owner),
+        spec: Some(NetworkPolicySpec {
+            pod_selector: Some(pods),
+            policy_types: Some(vec!["Ingress".to_owned()]),
+            ingress: Some(ingress),
+            egress: None,
+        }),
     };
-    let [own, others] = policy_names(pod_name);
-    let not_from_it =
-        json!({ "matchExpressions": [{ "key": POD_NAME, "operator": "NotIn", "values": [pod_name] }] });
-    [
-        policy(&own, json!({ "matchLabels": { POD_NAME: pod_name } }), json!([{ "ports": open }])),
-        policy(
-            &others,
-            json!({ "matchExpressions": [{ "key": POD_NAME, "operator": "In", "values": peers }] }),
-            json!([
-                { "ports": open },
-                { "from": [{ "podSelector": not_from_it }], "ports": [{ "port": cluster_port, "protocol": "TCP" }] },
-            ]),
-        ),
-    ]
+    let ([own, others], it) = (policy_names(name(pod)), [name(pod).to_owned()]);
+    let not_from_it = allow([CLUSTER_PORT], Some(pods_whose_name_is("NotIn", &it)));
+    Ok([
+        policy(&own, pods_whose_name_is("In", &it), vec![open.clone()]),
+        policy(&others, pods_whose_name_is("In", peers), vec![open, not_from_it]),
+    ])
+}
+
+fn applies_to(policy: &NetworkPolicy, pod: &Pod) -> bool {
+    let selector = policy.spec.as_ref().and_then(|spec| spec.pod_selector.as_ref());
+    selector.is_none_or(|selector| selects(selector, labels(pod)))
 }
 
 pub(super) async fn cut(api: &KubeApi, order: &Order<'_>) -> Result<String, KubeError> {
     let pod = pod(api, order.pod).await?;
     let peers = peers(api, &pod).await?;
-    let plural = api.path("networking.k8s.io", "networkpolicies", "");
+    let all = api.namespaced::<NetworkPolicy>();
     // Policies only ever add what is allowed, so one of others can keep the port open.
-    let others = api.get(&plural).await?;
-    let labels = &pod["metadata"]["labels"];
-    let open = others["items"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .find(|other| label(other, OURS).is_none() && selects(&other["spec"]["podSelector"], labels));
-    if let Some(open) = open {
+    let others = all.list("").await?;
+    if let Some(open) = others.iter().find(|other| label(*other, OURS).is_none() && applies_to(other, &pod)) {
         let why = format!(
             "the network policy {} already decides who reaches it, and policies cannot forbid; \
              install Chaos Mesh and add --chaos-mesh",
@@ -62,18 +67,18 @@ pub(super) async fn cut(api: &KubeApi, order: &Order<'_>) -> Result<String, Kube
         );
         return Err(KubeError::failed(&format!("{} cannot be cut off", order.pod), why));
     }
-    for policy in policies(&pod, &peers, order.owner.as_ref()) {
-        match api.create(&plural, &policy).await {
+    for policy in policies(&pod, &peers, order.owner.as_ref())? {
+        match all.create(&policy).await {
             Err(error) if !error.is_code(409) => return Err(error),
             _ => {}
         }
     }
-    Ok(format!("network policies close port 8201 between {} and {}", order.pod, peers.join(", ")))
+    Ok(format!("network policies close port {CLUSTER_PORT} between {} and {}", order.pod, peers.join(", ")))
 }
 
 pub(super) async fn heal(api: &KubeApi, pod: &str) -> Result<String, KubeError> {
     for name in policy_names(pod) {
-        api.delete(&api.path("networking.k8s.io", "networkpolicies", &name), &json!({})).await?;
+        api.namespaced::<NetworkPolicy>().delete(&name).await?;
     }
     Ok("its network policies are deleted".to_owned())
 }
@@ -81,19 +86,24 @@ pub(super) async fn heal(api: &KubeApi, pod: &str) -> Result<String, KubeError> 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
+
+    fn server(name: &str) -> Pod {
+        let ports = json!([{ "containerPort": 8200 }, { "containerPort": 8201 }]);
+        let container = json!({ "name": "openbao", "image": "openbao:2", "ports": ports });
+        let about = json!({ "name": name, "labels": { POD_NAME: name } });
+        serde_json::from_value(json!({ "metadata": about, "spec": { "containers": [container] } })).unwrap()
+    }
 
     #[test]
     fn a_cut_closes_the_port_between_servers_only() {
-        let ports = json!([{ "containerPort": 8200 }, { "containerPort": 8201 }]);
-        let container = json!({ "name": "openbao", "image": "openbao:2", "ports": ports });
-        let pod = json!({ "metadata": { "name": "bao-1" }, "spec": { "containers": [container] } });
-        let [own, others] = policies(&pod, &["bao-0".into(), "bao-2".into()], None);
-        let labels = |name: &str| json!({ POD_NAME: name });
-        assert!(selects(&own["spec"]["podSelector"], &labels("bao-1")));
-        assert!(!selects(&own["spec"]["podSelector"], &labels("bao-0")));
-        assert_eq!(own["spec"]["ingress"], json!([{ "ports": [{ "port": 8200, "protocol": "TCP" }] }]));
-        assert!(selects(&others["spec"]["podSelector"], &labels("bao-2")));
-        let from = &others["spec"]["ingress"][1]["from"][0]["podSelector"];
-        assert!(selects(from, &labels("bao-0")) && !selects(from, &labels("bao-1")));
+        let (cut_off, peer) = (server("bao-1"), server("bao-0"));
+        let [own, others] = policies(&cut_off, &["bao-0".into(), "bao-2".into()], None).unwrap();
+        assert!(applies_to(&own, &cut_off) && !applies_to(&own, &peer));
+        assert!(applies_to(&others, &peer) && !applies_to(&others, &cut_off));
+        assert_eq!(json!(own.spec.unwrap().ingress), json!([{ "ports": [{ "port": 8200 }] }]));
+        let between_servers = &others.spec.unwrap().ingress.unwrap()[1];
+        let from = items(&between_servers.from)[0].pod_selector.as_ref().unwrap();
+        assert!(selects(from, labels(&peer)) && !selects(from, labels(&cut_off)));
     }
 }

@@ -2,6 +2,10 @@
 //! node is touched until this one is healed. While a node is up, no API call can prove that its unseal keys and its start
 //! hook work.
 //!
+//! Pods, which are the nodes with a hook `evict`, differ in two ways. A drain is tested as an eviction, because it also moves
+//! the pods of others, and the follower's host may be one that must not be drained. And an upgrade that begins with a follower is
+//! its own test, because a pod that is stopped may come back with the new version already.
+//!
 //! A test that fails ends the run. The fault would fail in the same way, and the load would have run for nothing.
 
 use super::RunError;
@@ -11,10 +15,10 @@ use reqwest::Method;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::attach::AttachCluster;
-use vaultquake_cluster::backend::{Ability, Cluster, Credentials, HostFault, Hosts, Signal};
+use vaultquake_cluster::backend::{Ability, Cluster, Credentials, HostFault, Hosts, Node, Signal};
 use vaultquake_cluster::bootstrap::{self, HEALTH_CHECK, wait_until_healthy};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{HookName, NodeId, Scenario};
+use vaultquake_model::{FaultKind, HookName, NodeId, Scenario, Step, Target};
 
 pub(super) struct HookPreflight<'a> {
     pub cluster: &'a AttachCluster,
@@ -108,8 +112,13 @@ impl HookFault {
 }
 
 /// The ways in which the scenario may disturb nodes.
-fn ways(scenario: &Scenario) -> Vec<HookFault> {
-    let needs: Vec<Vec<Ability>> = scenario.possible_steps().map(|step| of_step(&step).needs()).collect();
+fn ways(scenario: &Scenario, are_pods: bool) -> Vec<HookFault> {
+    let needs = |step: Step| match (step.fault, &step.target) {
+        (FaultKind::Upgrade, Target::Each | Target::Follower) if are_pods => Vec::new(),
+        (FaultKind::Drain, _) if are_pods => vec![Ability::Evict],
+        _ => of_step(&step).needs(),
+    };
+    let needs: Vec<Vec<Ability>> = scenario.possible_steps().map(needs).collect();
     HookFault::ALL.into_iter().filter(|way| needs.iter().any(|needs| way.is_used(needs))).collect()
 }
 
@@ -121,7 +130,8 @@ impl HookPreflight<'_> {
         access: &Credentials,
         steps: &dyn bootstrap::Progress,
     ) -> Result<(), RunError> {
-        let mut ways = ways(scenario);
+        let is_pod = |node: &Node| self.cluster.has_hooks(&node.id, HookFault::Evict.hooks());
+        let mut ways = ways(scenario, self.cluster.nodes().iter().all(is_pod));
         // A node that unseals itself is never sealed, because it would stay sealed until its next start.
         ways.retain(|way| *way != HookFault::Seal || !access.opens_itself());
         if ways.is_empty() {
@@ -288,7 +298,7 @@ mod tests {
     use vaultquake_cluster::backend::attach::testing::{CLUSTER_ID, FakeCluster};
     use vaultquake_cluster::backend::attach::{intents_file, open_intents};
     use vaultquake_model::testing::RunBuilder;
-    use vaultquake_model::{AttachNode, FaultKind, Span, Step, Target};
+    use vaultquake_model::{AttachNode, Span};
 
     #[derive(Default)]
     struct Told(Mutex<Vec<String>>);
@@ -352,6 +362,19 @@ mod tests {
         done.unwrap();
         assert!(told[0].starts_with("n2 was killed and healed"), "{told:?}");
         assert!(fake.folder.path().join("started").exists() && !fake.down().exists());
+    }
+
+    #[tokio::test]
+    async fn a_drain_is_tested_without_draining_the_host_of_a_follower() {
+        let mut fake = with_a_follower(HookName::Drain, "touch drained; exit 1");
+        for node in &mut fake.file.nodes {
+            node.hooks.insert(HookName::Evict, "touch down".to_owned());
+            node.hooks.insert(HookName::HealDrain, "true".to_owned());
+        }
+        let (done, told) = tried(&fake, &[FaultKind::Drain, FaultKind::Evict]).await;
+        done.unwrap();
+        assert!(told.len() == 1 && told[0].starts_with("n2 was evicted and healed"), "{told:?}");
+        assert!(!fake.folder.path().join("drained").exists());
     }
 
     #[tokio::test]
@@ -425,7 +448,15 @@ mod tests {
             (&[FaultKind::Isolate, FaultKind::Pause][..], &[HookFault::Pause, HookFault::Isolate][..]),
             (&[FaultKind::CannotHear, FaultKind::Kill][..], &[HookFault::Kill][..]),
         ] {
-            assert_eq!(ways(&scenario(faults)), expected);
+            assert_eq!(ways(&scenario(faults), false), expected);
         }
+    }
+
+    #[test]
+    fn no_pod_is_replaced_before_an_upgrade_that_begins_with_a_follower() {
+        let mut upgrade = scenario(&[FaultKind::Upgrade]);
+        assert_eq!(ways(&upgrade, true), [HookFault::Stop]);
+        upgrade.timeline[0].target = Target::Each;
+        assert_eq!((ways(&upgrade, true), ways(&upgrade, false)), (vec![], vec![HookFault::Stop]));
     }
 }
