@@ -6,6 +6,7 @@ pub mod action;
 pub mod cleanup;
 mod client_path;
 pub mod fault;
+mod journalled_steps;
 pub mod observe;
 pub mod runner;
 mod snapshot;

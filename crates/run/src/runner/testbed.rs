@@ -5,6 +5,7 @@ use super::seal_setup::SealSetup;
 use super::storage_setup::{self, Nodes};
 use super::{Progress, RunError, membership};
 use crate::fault::{disk_needs, link_needs};
+use crate::journalled_steps::JournalledSteps;
 use crate::snapshot_copy::CopiedCluster;
 use crate::watchdog::active_node;
 use futures_util::future::BoxFuture;
@@ -497,16 +498,4 @@ fn open_collector(collector: Option<Collector>, host: Ipv4Addr) -> Result<Option
 
 fn setup_failed(error: impl std::fmt::Display) -> RunError {
     RunError::SetUp(error.to_string())
-}
-
-struct JournalledSteps<'a> {
-    journal: &'a Journal,
-    progress: &'a dyn Progress,
-}
-
-impl bootstrap::Progress for JournalledSteps<'_> {
-    fn step(&self, step: &str, took: std::time::Duration) {
-        self.journal.write(Event::SetUp { step: step.to_owned(), took_ms: took.as_secs_f64() * 1e3 });
-        self.progress.step(step, took);
-    }
 }

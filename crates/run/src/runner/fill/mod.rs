@@ -11,16 +11,17 @@ mod contents;
 use super::sizing::longest;
 use super::under_load::Run;
 use super::{RunError, RunRequest, Testbed};
+use crate::journalled_steps::JournalledSteps;
 use crate::watchdog::active_node;
 use contents::Contents;
 use jiff::Timestamp;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::backend::{Credentials, Signal};
-use vaultquake_cluster::bootstrap::{Quiet, SavedState};
+use vaultquake_cluster::bootstrap::{Progress, Quiet, SavedState};
 use vaultquake_cluster::machine::{FileLock, free_disk_mib, random_run_id};
 use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Event, Fill, ObjectiveId, Scenario, ServerTuning};
+use vaultquake_model::{Fill, ObjectiveId, Scenario, ServerTuning};
 
 const LEADER_WITHIN: Duration = Duration::from_secs(60);
 /// For the start of the cluster, in which the leases of a saved store must not expire either.
@@ -167,7 +168,5 @@ pub(super) async fn complete(run: &Run<'_>, access: &Credentials) -> Result<(), 
 }
 
 fn step(run: &Run<'_>, step: &str, began: Instant) {
-    let took = began.elapsed();
-    run.journal.write(Event::SetUp { step: step.to_owned(), took_ms: took.as_secs_f64() * 1e3 });
-    run.progress.step(step, took);
+    JournalledSteps { journal: run.journal, progress: run.progress.as_ref() }.step(step, began.elapsed());
 }
