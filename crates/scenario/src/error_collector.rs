@@ -56,6 +56,20 @@ impl<'a> ErrorCollector<'a> {
         }
     }
 
+    /// A duration that may be missing, for a program that takes only whole seconds. Outer `None`: an error was found.
+    pub fn whole_seconds(&mut self, text: Option<&Text>, least: Span) -> Option<Option<Span>> {
+        let Some(text) = text else { return Some(None) };
+        let span: Span = self.quantity(text)?;
+        if span < least || span.0.subsec_nanos() > 0 {
+            self.error(
+                text,
+                format!("{span} is not allowed"),
+                format!("use whole seconds, at least {least}"),
+            );
+        }
+        Some(Some(span))
+    }
+
     /// A number that may be missing. Outer `None`: an error was found.
     pub fn optional_number<T>(&mut self, text: Option<&Text>, range: RangeInclusive<T>) -> Option<Option<T>>
     where

@@ -68,8 +68,16 @@ pub(super) fn declared_kind(source: &Source) -> Option<Text> {
 pub(super) fn has_rules(source: &Source) -> bool {
     let lines = || source.text.lines().filter(|line| !line.trim_start().starts_with('#'));
     let has = |key: &str| lines().any(|line| line.replace('"', "").contains(&format!("{key}:")));
+    if !has("groups") || !has("rules") {
+        return false;
+    }
+    if let Ok(file) = parse::<serde_json::Value>(source) {
+        // A `PrometheusRule` of Kubernetes has them in `spec`.
+        let Some(groups) = file.get("groups").or(file.pointer("/spec/groups")) else { return false };
+        return groups.pointer("/0/scenarios").is_none();
+    }
     let has_own = |key: &str| lines().any(|line| line.trim_start().starts_with(&format!("{key}:")));
-    has("groups") && has("rules") && !["expect", "scenarios", "mounts", "api_addr"].into_iter().any(has_own)
+    !["expect", "scenarios", "mounts", "api_addr"].into_iter().any(has_own)
 }
 
 /// The `nodes` of a file if they are a list, as in an attach file. A scenario has their number.
@@ -280,4 +288,22 @@ pub(super) fn shorten(text: &str) -> String {
         short.push('…');
     }
     short
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_of_rules_is_known_by_its_structure_and_a_broken_one_by_its_words() {
+        for (text, expected) in [
+            ("groups: [{ name: a, rules: [{ alert: A, expr: up, labels: { mounts: x } }] }]", true),
+            ("kind: PrometheusRule\nspec: { groups: [{ name: a, rules: [] }] }", true),
+            ("groups:\n- name: a\n  rules: [", true),
+            (r#"{ "mounts": [], "identity": { "groups": [] }, "policies": [{ "rules": "" }] }"#, false),
+            ("groups: [{ name: 'rules: ours', scenarios: [failover] }]", false),
+        ] {
+            assert_eq!(has_rules(&Source::new("file", text)), expected, "{text}");
+        }
+    }
 }

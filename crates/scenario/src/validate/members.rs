@@ -3,7 +3,7 @@
 use crate::error_collector::ErrorCollector;
 use crate::raw::autopilot::RawAutopilot;
 use crate::raw::step::RawStep;
-use crate::yaml::{Text, shorten};
+use crate::yaml::shorten;
 use serde_saphyr::Spanned;
 use vaultquake_model::{Autopilot, FaultKind, NodeId, Span, Step, Target};
 
@@ -108,28 +108,18 @@ pub(crate) fn autopilot(checker: &mut ErrorCollector, raw: Option<&Spanned<RawAu
     }
     Autopilot {
         cleanup_dead_servers: raw.cleanup_dead_servers,
-        dead_server_last_contact_threshold: seconds(
-            checker,
-            &raw.dead_server_last_contact_threshold,
-            DEAD_AFTER_MIN,
-        ),
-        last_contact_threshold: seconds(checker, &raw.last_contact_threshold, second),
+        dead_server_last_contact_threshold: checker
+            .whole_seconds(raw.dead_server_last_contact_threshold.as_ref(), DEAD_AFTER_MIN)
+            .flatten(),
+        last_contact_threshold: checker.whole_seconds(raw.last_contact_threshold.as_ref(), second).flatten(),
         max_trailing_logs: checker
             .optional_number(raw.max_trailing_logs.as_ref(), 1..=1_000_000_000)
             .flatten(),
         min_quorum: checker.optional_number(raw.min_quorum.as_ref(), 3..=u8::MAX).flatten(),
-        server_stabilization_time: seconds(checker, &raw.server_stabilization_time, second),
+        server_stabilization_time: checker
+            .whole_seconds(raw.server_stabilization_time.as_ref(), second)
+            .flatten(),
     }
-}
-
-fn seconds(checker: &mut ErrorCollector, text: &Option<Text>, least: Span) -> Option<Span> {
-    let text = text.as_ref()?;
-    let span: Span = checker.quantity(text)?;
-    if span < least || span.0.subsec_nanos() > 0 {
-        let help = format!("the server takes whole seconds, and at least {least}");
-        checker.error(text, format!("{span} is not possible here"), help);
-    }
-    Some(span)
 }
 
 #[cfg(test)]
