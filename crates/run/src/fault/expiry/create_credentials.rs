@@ -209,8 +209,8 @@ impl Expire {
             _ => (ASK_EVERY, self.ttl.0),
         };
         let at_most = lives + WATCH_AFTER;
-        let over = Arc::default();
-        Watch { fault, subject, question, every, at_least: lives, at_most, over }.start(context)
+        let control = Arc::default();
+        Watch { fault, subject, question, every, at_least: lives, at_most, control }.start(context)
     }
 
     /// Logs in and finds the lease of the login. Also returns when the login was answered.

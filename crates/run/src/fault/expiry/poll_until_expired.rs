@@ -25,8 +25,22 @@ pub struct Watch<'a> {
     pub at_least: Duration,
     /// The watch lasts at most this long, whatever the responses are.
     pub at_most: Duration,
+    pub control: Arc<WatchControl>,
+}
+
+#[derive(Default)]
+pub struct WatchControl {
+    /// While it is set, rejections do not end the watch. A revocation that got an error may have taken effect, but only
+    /// rejections after an acknowledged one are evidence.
+    pub awaits_revocation: AtomicBool,
     /// Ends the watch when it is set.
-    pub over: Arc<AtomicBool>,
+    pub over: AtomicBool,
+}
+
+impl WatchControl {
+    pub fn awaiting_revocation() -> Arc<Self> {
+        Arc::new(Self { awaits_revocation: true.into(), over: false.into() })
+    }
 }
 
 impl Watch<'_> {
@@ -35,7 +49,7 @@ impl Watch<'_> {
             let client = Client::new(&node.endpoint)?;
             let (journal, question, node) = (context.journal.clone(), self.question.clone(), node.id.clone());
             let (fault, subject) = (self.fault.to_owned(), self.subject.to_owned());
-            let over = self.over.clone();
+            let control = self.control.clone();
             let (every, at_least, at_most) = (self.every, self.at_least, self.at_most);
             context.background.lock().unwrap().spawn(async move {
                 let mut ticks = tokio::time::interval(every);
@@ -44,7 +58,7 @@ impl Watch<'_> {
                 let mut dead_since = None;
                 while began.elapsed() < at_most {
                     ticks.tick().await;
-                    if over.load(Ordering::Relaxed) {
+                    if control.over.load(Ordering::Relaxed) {
                         return;
                     }
                     let sent_ms = journal.now_ms();
@@ -52,7 +66,7 @@ impl Watch<'_> {
                     let (fault, subject, node) = (fault.clone(), subject.clone(), node.clone());
                     journal.write(Event::Sighting { fault, subject, node, sent_ms, alive });
                     match alive {
-                        Some(false) => {
+                        Some(false) if !control.awaits_revocation.load(Ordering::Relaxed) => {
                             let since = *dead_since.get_or_insert_with(Instant::now);
                             if began.elapsed() > at_least && since.elapsed() >= DEAD_FOR {
                                 return;
@@ -64,5 +78,34 @@ impl Watch<'_> {
             });
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fault::testing::{context, journal};
+    use serde_json::json;
+    use vaultquake_client::testing::Scripted;
+
+    #[tokio::test]
+    async fn a_rejected_credential_is_watched_until_its_revocation_is_acknowledged() {
+        let server = Scripted::start(|_, _| Some((403, json!({})))).await;
+        let (context, folder) = context(&[&server], None);
+        let watch = Watch {
+            fault: "f1",
+            subject: "f1-child",
+            question: ProbeRequest::token("t"),
+            every: Duration::from_millis(50),
+            at_least: Duration::ZERO,
+            at_most: Duration::from_secs(60),
+            control: WatchControl::awaiting_revocation(),
+        };
+        watch.start(&context).unwrap();
+        tokio::time::sleep(DEAD_FOR + Duration::from_millis(500)).await;
+        let sightings = journal(&folder).len();
+        let is_watched = || async { (journal(&folder).len() > sightings).then_some(()).ok_or(String::new()) };
+        let (within, every) = (Duration::from_secs(10), Duration::from_millis(50));
+        vaultquake_client::wait_until("another sighting", within, every, is_watched).await.unwrap();
     }
 }

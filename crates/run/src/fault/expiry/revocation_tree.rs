@@ -3,13 +3,13 @@
 
 use super::create_credentials::{Issuer, revocation_of_lease};
 use super::operations::CredentialClient;
-use super::poll_until_expired::Watch;
+use super::poll_until_expired::{Watch, WatchControl};
 use super::probe::ProbeRequest;
 use super::{Expire, Revoke};
 use crate::fault::{Applied, FaultContext, FaultError};
 use serde_json::json;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use vaultquake_client::Client;
 use vaultquake_model::{Credential, EndRule, Event, Span};
@@ -66,13 +66,13 @@ impl Revoke {
         let (child, orphan) = (token(&of_parent, false).await?, token(&of_parent, true).await?);
         let parent_name = name("token");
         let with_parent = || EndRule::RevokedWith(parent_name.clone());
-        let over = Arc::new(AtomicBool::new(false));
+        let control = WatchControl::awaiting_revocation();
         for (subject, token, end) in [
             (parent_name.clone(), &parent, with_parent()),
             (name("child"), &child, with_parent()),
             (name("orphan"), &orphan, EndRule::Survives(parent_name.clone())),
         ] {
-            self.watch(context, id, &subject, ProbeRequest::token(&token.value), end, &over)?;
+            self.watch(context, id, &subject, ProbeRequest::token(&token.value), end, &control)?;
         }
         let root = &context.access.root_token;
         let revocation = if self.credential == Credential::Accessor {
@@ -86,8 +86,9 @@ impl Revoke {
         context.background.lock().unwrap().spawn(async move {
             tokio::time::sleep(REVOKE_AFTER).await;
             acts.revoke(index).await;
+            control.awaits_revocation.store(false, Ordering::Relaxed);
             tokio::time::sleep(ORPHAN_FOR).await;
-            over.store(true, Ordering::Relaxed);
+            control.over.store(true, Ordering::Relaxed);
             tokio::time::sleep(ANSWERED_AFTER).await;
             // Removes the orphan. If this fails, its time to live ends it.
             let _ = left.post("auth/token/revoke", json!({ "token": orphan.value })).await;
@@ -107,11 +108,13 @@ impl Revoke {
         let (lease_id, _) = expire.lease(mint, subject).await?;
         let root = &context.access.root_token;
         let end = EndRule::RevokedWith(subject.to_owned());
-        self.watch(context, id, subject, ProbeRequest::lease(&lease_id, root), end, &Arc::default())?;
+        let control = WatchControl::awaiting_revocation();
+        self.watch(context, id, subject, ProbeRequest::lease(&lease_id, root), end, &control)?;
         let acts = CredentialClient::new(context, id, subject, revocation_of_lease(&lease_id, root))?;
         context.background.lock().unwrap().spawn(async move {
             tokio::time::sleep(REVOKE_AFTER).await;
             acts.revoke(index).await;
+            control.awaits_revocation.store(false, Ordering::Relaxed);
         });
         Ok(())
     }
@@ -123,7 +126,7 @@ impl Revoke {
         subject: &str,
         question: ProbeRequest,
         end: EndRule,
-        over: &Arc<AtomicBool>,
+        control: &Arc<WatchControl>,
     ) -> Result<(), FaultError> {
         context.journal.write(Event::Minted {
             fault: fault.to_owned(),
@@ -133,8 +136,8 @@ impl Revoke {
             documented_ttl_ms: None,
             end,
         });
-        let (at_least, at_most, over) = (REVOKE_AFTER, WATCH_AT_MOST, over.clone());
-        Watch { fault, subject, question, every: ASK_EVERY, at_least, at_most, over }.start(context)
+        let (at_least, at_most, control) = (REVOKE_AFTER, WATCH_AT_MOST, control.clone());
+        Watch { fault, subject, question, every: ASK_EVERY, at_least, at_most, control }.start(context)
     }
 }
 
