@@ -82,8 +82,8 @@ objectives:
 # "Alerting on seal status, leader election, high latency": the document gives no expressions and no times.
 alerts:
   - name: SealStatus
-    working: vault_core_unsealed == 0
-    why: the document names `vault_core_unsealed` among its metrics
+    working: 'up{job="vault"} == 1 unless on (instance) vault_core_unsealed == 1'
+    why: the document names `vault_core_unsealed` among its metrics; a sealed Vault soon stops reporting it
     for: 1m
   - name: LeaderElection
     working: max(max_over_time(vault_raft_storage_stats_term[1m])) > min(min_over_time(vault_raft_storage_stats_term[1m]))
