@@ -92,6 +92,13 @@ findings:
     code: database-user-removed-after-late-renewal
     command: vaultquake run scenarios/leases/lease-partition.yaml --backend docker
     always: false
+  - id: vault-renewed-as-it-ran-out
+    server: vault
+    versions: ["2.0.1"]
+    invariant: lease-expiry
+    code: database-user-removed-after-late-renewal
+    command: vaultquake run scenarios/leases/lease-partition.yaml --server vault=/path/to/vault
+    always: false
   # Followers read these three settings only when they start.
   - id: setting-cors-ignored
     server: openbao
