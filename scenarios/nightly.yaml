@@ -31,8 +31,8 @@ groups:
   - name: recovery
     scenarios: [recovery, backup]
     per_night: 1
-  - name: membership
-    scenarios: [membership]
+  - name: membership-and-storage
+    scenarios: [membership, storage/postgresql-leader-kill.yaml]
     per_night: 1
   - name: failover
     scenarios: [failover]
