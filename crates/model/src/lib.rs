@@ -55,6 +55,7 @@ pub use result::violation_code::*;
 pub use result::*;
 pub use spec::action::*;
 pub use spec::alert::*;
+pub use spec::application_pods::*;
 pub use spec::assertion::*;
 pub use spec::attach::*;
 pub use spec::attach_switches::{AttachSwitch, HeaderText, TLS_NOT_VERIFIED};

@@ -183,8 +183,12 @@ fn cells(result: &RunResult) -> Vec<([String; 7], bool, String)> {
         // A deciding row that passes still names the worst of its routes.
         let names_a_part = row.gating && row.parts.iter().any(|part| row.note.starts_with(&part.name));
         let is_told = names_a_part
-            || [ObjectiveId::FailoverTakeover.name(), vaultquake_model::TRAFFIC_ROW]
-                .contains(&row.id.as_str());
+            || [
+                ObjectiveId::FailoverTakeover.name(),
+                ObjectiveId::ClientStartup.name(),
+                vaultquake_model::TRAFFIC_ROW,
+            ]
+            .contains(&row.id.as_str());
         let note = if row.verdict == Verdict::Pass && !is_told { String::new() } else { row.note };
         let line = [
             mark.to_owned(),

@@ -12,6 +12,8 @@
 # ---- Every run ----
 
 path "auth/token/lookup-self" { capabilities = ["read"] }
+# clients: whether the last token of a pod is still valid.
+path "auth/token/lookup" { capabilities = ["create", "update"] }
 
 # cluster: its members and their health.
 path "sys/storage/raft/configuration" { capabilities = ["read"] }

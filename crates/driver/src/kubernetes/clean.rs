@@ -5,7 +5,7 @@ use crate::exit::Exit;
 use crate::frontend::{errln, outln};
 use crate::options::KubeLocation;
 use vaultquake_kubernetes::hook::uncordon;
-use vaultquake_kubernetes::runner;
+use vaultquake_kubernetes::{application, runner};
 
 pub fn clean(place: &KubeLocation, nodes: &[String]) -> Exit {
     match cleaned(place, nodes) {
@@ -26,7 +26,8 @@ pub fn clean(place: &KubeLocation, nodes: &[String]) -> Exit {
 fn cleaned(place: &KubeLocation, nodes: &[String]) -> Result<Vec<String>, KubeFailure> {
     runtime()?.block_on(async {
         let api = open(place).await?;
-        let removed = runner::clean(&api).await.map_err(trouble)?;
+        let mut removed = runner::clean(&api).await.map_err(trouble)?;
+        removed.extend(application::remove_all(&api).await.map_err(trouble)?);
         let mut did: Vec<String> = removed.iter().map(|what| format!("removed {what}")).collect();
         for node in nodes {
             if uncordon(&api, node).await.map_err(trouble)? {

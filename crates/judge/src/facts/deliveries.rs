@@ -1,8 +1,10 @@
 //! What the clients that ran for the whole scenario delivered, against the acknowledged writes of their secrets.
 
+use super::pod_starts::PodStart;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{ClientSeen, Entry, Event};
 
+#[derive(Default)]
 pub struct Deliveries<'a> {
     pub client: &'a str,
     writes: Vec<Written>,
@@ -13,6 +15,9 @@ pub struct Deliveries<'a> {
     pub exit: Option<(&'a Entry, &'a str, &'a str)>,
     /// `None` if the run ended before the last look.
     pub end: Option<LastLook<'a>>,
+    /// Why there was no last look, if the run knows it.
+    pub unwatched: Option<&'a str>,
+    pub pods: Vec<PodStart<'a>>,
 }
 
 struct Written {
@@ -42,8 +47,7 @@ pub fn deliveries(run: &SavedRun) -> Vec<Deliveries<'_>> {
 
 impl<'a> Deliveries<'a> {
     fn of(client: &'a str, journal: &'a [Entry]) -> Self {
-        let mut it =
-            Self { client, writes: Vec::new(), delivered: Vec::new(), tokens: 0, exit: None, end: None };
+        let mut it = Self { client, ..Self::default() };
         for entry in journal {
             let seen = match &entry.event {
                 Event::Client { client: id, seen } if id == client => seen,
@@ -61,6 +65,8 @@ impl<'a> Deliveries<'a> {
                 ClientSeen::Watched { awaited_ms, token_valid, ref errors } => {
                     it.end = Some(LastLook { entry, awaited_ms, token_valid, errors });
                 }
+                ClientSeen::Unwatched { ref reason } => it.unwatched = Some(reason),
+                ClientSeen::Pod { pod, ref step } => PodStart::add(&mut it.pods, pod, step, entry),
             }
         }
         it

@@ -33,6 +33,9 @@ mod members;
 mod network_faults;
 mod outages;
 mod phases;
+mod pod_starts;
+#[cfg(test)]
+pub(crate) mod pod_testing;
 mod quiet_periods;
 mod ramp;
 mod redundancy;
@@ -61,6 +64,7 @@ pub use leadership::Leadership;
 pub use network_faults::NetworkFact;
 pub use outages::{LISTED_OUTAGE_MS, longest_outage_ms};
 pub use phases::PhaseSpan;
+pub use pod_starts::{PodEnd, PodStart};
 pub use quiet_periods::QuietPeriod;
 pub use ramp::{MIN_ACHIEVED_SHARE, STAGE_ERROR_PERCENT_MAX, StageFact, sent_too_late, sent_too_late_at};
 pub use redundancy::Redundancy;

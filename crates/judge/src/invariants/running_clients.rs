@@ -1,8 +1,8 @@
 //! The part of `clients-recover` for clients that run for the whole scenario: each still runs at the end, and delivers a
-//! value that was written after the recovery.
+//! value that was written after the recovery. Every pod that started during a fault gets its secret in the end.
 
 use super::{Checked, line, sentences, violation};
-use crate::facts::{Deliveries, Facts, deliveries};
+use crate::facts::{Deliveries, Facts, PodEnd, deliveries};
 use vaultquake_model::{Verdict, Violation, ViolationCode as Code, counted};
 
 pub(super) fn check(facts: &Facts) -> Checked {
@@ -11,8 +11,18 @@ pub(super) fn check(facts: &Facts) -> Checked {
     for seen in deliveries(facts.run) {
         let id = seen.client;
         checked += seen.count();
+        violations.extend(pod_without_secret(&seen, within_ms));
+        let is_waiting = seen.pods.iter().any(|pod| matches!(pod.end, PodEnd::WithoutSecret { .. }));
         if let Some(found) = exited(&seen).or_else(|| gave_up(&seen, within_ms)) {
             violations.push(found);
+        } else if let Some(why) = seen.unwatched {
+            coverage = Verdict::Inconclusive;
+            notes.push(format!("{id} could not be watched to the end: {why}"));
+        } else if is_waiting {
+            coverage = Verdict::Inconclusive;
+            notes.push(format!(
+                "{id}: a pod that started during a fault still waited for its secret at the end"
+            ));
         } else if seen.is_back() {
             let gap_s = seen.longest_gap_ms() / 1e3;
             notes.push(format!(
@@ -56,6 +66,25 @@ fn gave_up(seen: &Deliveries, within_ms: f64) -> Option<Violation> {
     ))
 }
 
+/// By the same rule: it was awaited for the whole time, and both it and the cluster ran for at least half of it.
+fn pod_without_secret(seen: &Deliveries, within_ms: f64) -> Option<Violation> {
+    let (awaited_ms, (written_ms, _)) = (seen.end.as_ref()?.awaited_ms, seen.last_wait()?);
+    seen.pods.iter().find_map(|pod| {
+        let PodEnd::WithoutSecret { entry, errors } = pod.end else { return None };
+        let (waited_ms, fault) = (pod.waited_ms()?, pod.fault?);
+        if entry.t_ms - awaited_ms < within_ms || waited_ms.min(entry.t_ms - written_ms) < within_ms / 2.0 {
+            return None;
+        }
+        let (id, log) = (seen.client, log_words(seen, errors));
+        let summary = format!(
+            "a pod of {id} that started during {fault} has no secret after {:.0} s{log}-{}",
+            waited_ms / 1e3,
+            pod.number
+        );
+        Some(violation(Code::ClientNotRecovered, summary, vec![line(entry)]))
+    })
+}
+
 fn tokens(seen: &Deliveries) -> String {
     match (seen.tokens, seen.end.as_ref().and_then(|end| end.token_valid)) {
         (_, Some(false)) => ", and its token is no longer valid".to_owned(),
@@ -73,6 +102,7 @@ fn log_words(seen: &Deliveries, errors: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::facts::pod_testing::{Start, with_pods};
     use crate::invariants::testing::verdict;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::{steady_run, with_client};
@@ -115,6 +145,24 @@ mod tests {
         run.journal.push(Entry { t_ms: 39_900.0, event: Event::Client { client: "app".into(), seen } });
         let (verdict, why) = judged(run, 10);
         assert!(verdict == Verdict::Fail && why.starts_with("app ended with exit code 0"), "{why}");
+    }
+
+    #[test]
+    fn a_new_pod_must_get_its_secret_unless_kubernetes_kept_it_from_running() {
+        let (verdict, why) = judged(with_pods(&[Start::Unserved(13.0)]), 10);
+        assert!(verdict == Verdict::Fail && why.contains("during f1 has no secret after 26 s"), "{why}");
+        assert!(why.ends_with("\"Vault is sealed\" and is private/clients/app/log-1"), "{why}");
+        assert_eq!(judged(with_pods(&[Start::Unserved(13.0)]), 60).0, Verdict::Inconclusive);
+        assert_eq!(judged(with_pods(&[Start::Refused, Start::Evicted(13.0)]), 10).0, Verdict::Pass);
+    }
+
+    #[test]
+    fn a_client_whose_pod_was_taken_away_is_not_judged() {
+        let mut run = client_run(|second| second < 10, true);
+        let seen = ClientSeen::Unwatched { reason: "it was evicted".into() };
+        run.journal.last_mut().unwrap().event = Event::Client { client: "app".into(), seen };
+        let (verdict, note) = judged(run, 10);
+        assert!(verdict == Verdict::Inconclusive && note.ends_with("it was evicted"), "{note}");
     }
 
     #[test]

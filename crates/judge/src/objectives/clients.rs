@@ -26,7 +26,7 @@ pub fn lost_tokens(facts: &Facts, bound: Bound) -> Judged {
 /// The value of a client that did not come back is only what was seen until the end, so it cannot pass.
 fn worst(facts: &Facts, bound: &Bound, measure: impl Fn(&Deliveries) -> Measurement) -> Judged {
     let part = |seen: &Deliveries| {
-        let figure = match measure(seen) {
+        let figure = match seen.unwatched.map_or_else(|| measure(seen), Measurement::unknown) {
             figure if figure.verdict == Verdict::Pass && !seen.is_back() => {
                 figure.doubted("it did not deliver at the end".to_owned())
             }

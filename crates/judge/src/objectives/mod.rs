@@ -18,6 +18,7 @@ mod credential_lifetimes;
 mod failover;
 mod latency;
 mod measurement;
+mod pod_startup;
 mod quorum;
 mod service_level;
 mod staleness;
@@ -82,10 +83,11 @@ pub fn promises(facts: &Facts) -> Vec<Promise> {
         let bound = recovery_bound(facts);
         add(ObjectiveId::RecoveryRedundancy.name(), Some(bound), bound.to_string());
     }
-    let takeover = ObjectiveId::FailoverTakeover.name();
-    if expected(takeover) || is_exercised(scenario, facts.run.info.backend_kind(), takeover) {
-        let bound = recovery_bound(facts);
-        add(takeover, Some(bound), bound.to_string());
+    for id in [ObjectiveId::FailoverTakeover, ObjectiveId::ClientStartup].map(ObjectiveId::name) {
+        if expected(id) || is_exercised(scenario, facts.run.info.backend_kind(), id) {
+            let bound = recovery_bound(facts);
+            add(id, Some(bound), bound.to_string());
+        }
     }
     if expected(ObjectiveId::ThroughputKnee.name()) || !facts.stages.is_empty() {
         let bound = Bound { comparison: Comparison::More, value: 0.0, unit: Unit::PerSecond };
@@ -155,6 +157,7 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         ObjectiveId::Alerts => alerts::judge(facts, bound),
         ObjectiveId::ClientStaleness => clients::staleness(facts, bound),
         ObjectiveId::ClientLostTokens => clients::lost_tokens(facts, bound),
+        ObjectiveId::ClientStartup => pod_startup::judge(facts, bound),
         ObjectiveId::Quorum => quorum::judge(facts, bound),
         ObjectiveId::BackupEncrypted => audit::backups(facts, bound),
         // `service_level` judges these.

@@ -314,6 +314,21 @@ criteria! {
         requires: &[RUNNING_CLIENTS],
         depends_on_host_speed: true,
     }
+    ClientStartup {
+        id: "client.startup",
+        title: "Time until a new pod has its secret",
+        meaning: "longest time from the start of a pod's init container during a fault until it had its secret",
+        units: &Unit::TIMES,
+        requires: &[RUNNING_CLIENTS, NODE_FAULT],
+        applies: Applies::When(starts_pods),
+        depends_on_host_speed: true,
+        limit_from_scenario: true,
+    }
+}
+
+fn starts_pods(scenario: &Scenario, _: BackendKind) -> bool {
+    scenario.deployment().client_path.has_pods()
+        && scenario.timeline.iter().any(|step| !step.fault.is_non_disruptive())
 }
 
 /// If the scenario shortens the time to live, `lease-expiry` judges it.

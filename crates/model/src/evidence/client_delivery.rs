@@ -18,4 +18,23 @@ pub enum ClientSeen {
     /// The last look. The client had from `awaited_ms` until now to deliver a value that was written in this time.
     /// `token_valid` is `None` if its token is unknown, or if the cluster gave no clear response.
     Watched { awaited_ms: f64, token_valid: Option<bool>, errors: String },
+    /// The client could not be watched to the end, for example because its pod was evicted.
+    Unwatched { reason: String },
+    /// The start of one of its pods. Pod 0 is the client itself.
+    Pod { pod: u32, step: PodStep },
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PodStep {
+    /// Kubernetes is asked for the pod, during this fault or before all faults.
+    Requested { fault: Option<String> },
+    /// Its init container was seen to run. `started_ms` is when it started, converted from the clock of its node.
+    Started { started_ms: f64 },
+    /// It has its secret, this long after the start of its init container.
+    HasSecret { waited_ms: f64, restarts: u32 },
+    /// It still waits when it is removed. `errors` are the last ones in its log.
+    WithoutSecret { errors: String },
+    /// Kubernetes refused, did not start, or lost it.
+    Lost { reason: String },
 }

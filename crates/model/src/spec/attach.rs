@@ -156,6 +156,8 @@ pub enum HookName {
     LoseVolume,
     /// Reaches the host of the node and changes nothing. Only ready-made hooks have it.
     Reach,
+    /// Runs the pods of clients next to the node, until its input ends. Only the ready-made hooks for Kubernetes have it.
+    RunApplications,
 }
 
 impl HookName {
@@ -178,6 +180,7 @@ impl HookName {
             HookName::HealHost => "heal-host",
             HookName::LoseVolume => "lose-volume",
             HookName::Reach => "reach",
+            HookName::RunApplications => "run-applications",
         }
     }
 

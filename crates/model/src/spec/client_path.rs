@@ -13,13 +13,20 @@ pub struct ClientPath {
 }
 
 impl ClientPath {
+    /// The services that `--backend kubernetes` knows.
+    pub const KUBERNETES_SERVICES: [&str; 3] = ["all", "active", "standby"];
+
+    pub fn has_pods(&self) -> bool {
+        self.clients.iter().any(|client| client.in_pod)
+    }
+
     pub fn is_empty(&self) -> bool {
         self.balancers.is_empty() && self.clients.is_empty()
     }
 
     /// The ids that `service:ID` can name.
     pub fn services(&self) -> impl Iterator<Item = &str> {
-        let listening = self.clients.iter().filter(|client| client.kind.listens());
+        let listening = self.clients.iter().filter(|client| client.kind.listens() && !client.in_pod);
         self.balancers.iter().map(|it| it.id.as_str()).chain(listening.map(|it| it.id.as_str()))
     }
 
@@ -28,12 +35,14 @@ impl ClientPath {
         matches!(route, Route::Service(id) if self.services().any(|service| service == id))
     }
 
+    /// The programs that run on this machine.
     pub fn programs(&self) -> impl Iterator<Item = &Program> {
-        self.balancers.iter().map(|it| &it.program).chain(self.clients.iter().map(|it| &it.program))
+        let of_clients = self.clients.iter().filter(|it| !it.in_pod).map(|it| &it.program);
+        self.balancers.iter().map(|it| &it.program).chain(of_clients)
     }
 
     pub fn programs_mut(&mut self) -> impl Iterator<Item = &mut Program> {
-        let of_clients = self.clients.iter_mut().map(|it| &mut it.program);
+        let of_clients = self.clients.iter_mut().filter(|it| !it.in_pod).map(|it| &mut it.program);
         self.balancers.iter_mut().map(|it| &mut it.program).chain(of_clients)
     }
 }
@@ -88,6 +97,9 @@ pub struct RunningClient {
     /// Replaces the Agent's `static_secret_render_interval`.
     pub render_interval: Option<Span>,
     pub approle: ClientRole,
+    /// It is an Agent in a pod of Kubernetes, which logs in with its service account.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_pod: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,6 +2,7 @@
 
 pub(crate) mod action;
 pub(crate) mod alert;
+pub(crate) mod application_pods;
 pub(crate) mod assertion;
 pub(crate) mod attach;
 pub(crate) mod attach_switches;

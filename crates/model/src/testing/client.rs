@@ -15,6 +15,7 @@ pub fn running_client(id: &str) -> RunningClient {
         config: None,
         render_interval: None,
         approle: ClientRole::default(),
+        in_pod: false,
     }
 }
 

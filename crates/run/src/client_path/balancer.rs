@@ -38,7 +38,7 @@ pub(super) async fn start(
     let at = BalancerAddresses { listen: &listen, stats: &stats.to_string(), nodes: &nodes, nodes_have_tls };
     let config =
         balancer_config(&balancer.kind, &at).map_err(|error| format!("{}; {}", error.why, error.help))?;
-    let folder = setting.folder(&balancer.id, trust, &[(CONFIG, &config.text)])?;
+    let folder = setting.folder(&balancer.id, Some(trust), &[(CONFIG, &config.text)])?;
     let is_nginx = matches!(balancer.kind, BalancerKind::Nginx { .. });
     let mut command = command_of(&balancer.program)?;
     match is_nginx {

@@ -2,18 +2,20 @@
 
 use super::process::{Process, command_of};
 use super::setting::{Setting, Trust};
-use super::watch::{Delivery, Watch};
+use super::watch::{Delivery, Subject, Watch};
 use crate::action::Redactor;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Command;
+use std::sync::Mutex;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::{Credentials, Node, TenantAccess};
 use vaultquake_cluster::bootstrap::{BootstrapError, login, policy_name};
 use vaultquake_cluster::machine::ports;
 use vaultquake_load::ProgramPlan;
 use vaultquake_model::input::client_path::{
-    AgentAddresses, LOGIN_TOKEN_FILE, ROLE_ID_FILE, SECRET_FILE, SECRET_ID_FILE, TOKEN_FILE, agent_config,
+    AgentAddresses, CA_FILE, LOGIN_TOKEN_FILE, ROLE_ID_FILE, SECRET_FILE, SECRET_ID_FILE, TOKEN_FILE,
+    agent_config,
 };
 use vaultquake_model::{ClientKind, Role, Route, RunningClient};
 
@@ -28,25 +30,31 @@ pub(super) async fn start(
 ) -> Result<(Watch, Option<Node>), String> {
     tracing::info!("starting the client {}", client.id);
     let upstream = &upstream(&client.route, setting, services)?.endpoint.url;
-    let name = format!("watched-{}", client.id);
+    let name = secret_name(client);
     let secret_path = setting.keys.path_beside("data", 0, &name);
     let approle_mount = &format!("{}{}", setting.prefix, setting.scenario.blueprint.approle.mount);
     let ports = ports::reserve(1).map_err(|error| error.to_string())?;
     let listen = &ports[0].addr().to_string();
-    let at = AgentAddresses { upstream, listen, approle_mount, secret_path: &secret_path };
+    let connection = &Vec::from_iter(upstream.starts_with("https").then(|| ("ca_cert", json!(CA_FILE))));
+    let at = AgentAddresses {
+        upstream,
+        listen,
+        auth_mount: approle_mount,
+        secret_path: &secret_path,
+        role: "",
+        connection,
+    };
     let config = agent_config(client, &at).map_err(|error| error.why)?;
 
     let is_own = client.kind == ClientKind::Command;
-    let nodes = setting.nodes.iter().map(|node| Client::new(&node.endpoint));
-    let nodes = nodes.map(|client| client.map(|client| client.with_token(&setting.access.root_token)));
-    let nodes: Vec<_> = nodes.collect::<Result<_, _>>().map_err(|error| error.to_string())?;
+    let nodes = nodes_with_token(setting)?;
     let leader = &nodes[setting.view.followed()];
     let own = create_login(client, setting, leader, approle_mount, is_own || config.needs_token).await;
     let own = own.map_err(|error| format!("its login cannot be created: {error}"))?;
     let mut files = vec![(ROLE_ID_FILE, own.role_id.as_str()), (SECRET_ID_FILE, &own.secret_id)];
     files.extend(config.needs_token.then_some((LOGIN_TOKEN_FILE, own.token.as_str())));
     files.extend((!is_own).then_some((CONFIG, config.text.as_str())));
-    let folder = setting.folder(&client.id, trust, &files)?;
+    let folder = setting.folder(&client.id, Some(trust), &files)?;
 
     let mut command = command_of(&client.program)?;
     let plan = ProgramPlan::new(setting.private, Default::default()).map_err(|error| error.to_string())?;
@@ -69,7 +77,8 @@ pub(super) async fn start(
     let secrets =
         Credentials { tenants: [&setting.access.tenants[..], &[own]].concat(), ..setting.access.clone() };
     let process = Process::start(command, &folder, (!is_own).then(|| Redactor::of(&secrets)), ports)?;
-    Ok((Watch::new(&client.id, process, folder, delivery, secret_path, nodes, setting), listener))
+    let subject = Subject::Process { process: Mutex::new(process), folder, delivery };
+    Ok((Watch::new(&client.id, subject, secret_path, nodes, setting), listener))
 }
 
 fn upstream<'a>(route: &Route, setting: &Setting<'a>, services: &'a [Node]) -> Result<&'a Node, String> {
@@ -97,19 +106,22 @@ fn own_program(command: &mut Command, client: &RunningClient, mount: &str, path:
     command.envs(files.map(|(variable, name)| (variable, folder.join(name))));
 }
 
+pub(super) fn secret_name(client: &RunningClient) -> String {
+    format!("watched-{}", client.id)
+}
+
+/// With the operator's token, in the order of the view.
+pub(super) fn nodes_with_token(setting: &Setting) -> Result<Vec<Client>, String> {
+    let nodes = setting.nodes.iter().map(|node| Client::new(&node.endpoint));
+    let nodes = nodes.map(|client| client.map(|client| client.with_token(&setting.access.root_token)));
+    nodes.collect::<Result<_, _>>().map_err(|error| error.to_string())
+}
+
 /// The role has the policies of the first tenant. If load goes through the client, it has those of all tenants, because
-/// the client may replace their tokens with its own. The token comes from another secret id, which leaves all uses to
-/// the client.
-async fn create_login(
-    client: &RunningClient,
-    setting: &Setting<'_>,
-    operator: &Client,
-    mount: &str,
-    with_token: bool,
-) -> Result<TenantAccess, BootstrapError> {
+/// the client may replace their tokens with its own.
+pub(super) fn role_options(client: &RunningClient, setting: &Setting) -> Value {
     let (scenario, prefix) = (setting.scenario, setting.prefix);
-    let (approle, role) =
-        (&scenario.blueprint.approle, format!("auth/{mount}/role/{prefix}client-{}", client.id));
+    let approle = &scenario.blueprint.approle;
     let has_load = scenario.load.iter().any(|load| load.route == Route::Service(client.id.clone()));
     let tenants = setting.access.tenants.iter().take(if has_load { usize::MAX } else { 1 });
     let of_tenant = |tenant: &TenantAccess| -> Vec<String> {
@@ -127,7 +139,19 @@ async fn create_login(
     options.token_max_ttl =
         options.token_max_ttl.or(approle.token_max_ttl.filter(|max| Some(*max) >= options.token_ttl));
     options.options().into_iter().for_each(|(name, value)| body[name] = value.into());
-    operator.post(&role, body).await?;
+    body
+}
+
+/// The token comes from another secret id, which leaves all uses to the client.
+async fn create_login(
+    client: &RunningClient,
+    setting: &Setting<'_>,
+    operator: &Client,
+    mount: &str,
+    with_token: bool,
+) -> Result<TenantAccess, BootstrapError> {
+    let role = format!("auth/{mount}/role/{}client-{}", setting.prefix, client.id);
+    operator.post(&role, role_options(client, setting)).await?;
     let role_id = text(&operator.get(&format!("{role}/role-id")).await?.body["data"]["role_id"]);
     let mut access =
         TenantAccess { role_id, secret_id: secret_id(operator, &role).await?, ..Default::default() };

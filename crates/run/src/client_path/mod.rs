@@ -5,16 +5,27 @@
 //! * **A client gets one address and one secret id, and is never restarted.** It has to come back by itself.
 //! * **Each client has a secret of its own,** which Vaultquake keeps replacing through the leader. These writes are in
 //!   the journal and not in the history, so they count in no latency or availability.
+//! * **On Kubernetes a client is a pod,** and further pods start during each fault. Whatever Kubernetes does to a pod is
+//!   recorded as such, never as the client's or the server's failure.
 //! * **Their files are in `private/clients/ID/`:** configuration, log, secret id, token and rendered secret.
 
 mod balancer;
 mod client;
+mod pod;
+mod pod_client;
+mod pod_hook;
+mod pod_starts;
 mod process;
 mod setting;
 mod watch;
 
+pub use pod_client::{place_clients_in_pods, pod_command};
+pub use pod_starts::PodStarter;
 pub use setting::Setting;
 
+use futures_util::future::join_all;
+use pod_client::PodSetup;
+use pod_hook::PodHook;
 use process::Process;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -32,6 +43,8 @@ pub struct RunningPath {
     pub services: Vec<Node>,
     /// The CA of the nodes and the balancers; `None` if nothing was started.
     pub ca_file: Option<PathBuf>,
+    pub pods: PodStarter,
+    pod_hook: Option<Arc<PodHook>>,
     balancers: Vec<Process>,
     clients: Vec<Arc<Watch>>,
     watching: JoinSet<()>,
@@ -41,6 +54,13 @@ impl RunningPath {
     pub async fn start(setting: &Setting<'_>) -> Result<Self, String> {
         let (wanted, mut path) = (&setting.scenario.deployment().client_path, Self::default());
         if wanted.is_empty() {
+            return Ok(path);
+        }
+        if wanted.has_pods() {
+            if let Err(why) = path.start_pods(setting).await {
+                path.close(setting.journal).await;
+                return Err(why);
+            }
             return Ok(path);
         }
         let trust = setting.trust().map_err(|error| format!("the certificates of the balancers: {error}"))?;
@@ -58,10 +78,7 @@ impl RunningPath {
             let failed = |why| format!("the client {name} did not start: {why}");
             let (watch, service) =
                 client::start(wanted, setting, &trust, &path.services).await.map_err(failed)?;
-            let watch = Arc::new(watch);
-            path.watching.spawn(watch.clone().run());
-            watch.first_delivery().await.map_err(failed)?;
-            path.clients.push(watch);
+            path.watch(watch).await.map_err(failed)?;
             path.services.extend(service);
             setting.step(&format!("client {name} delivers its secret"), began);
         }
@@ -69,12 +86,54 @@ impl RunningPath {
         Ok(path)
     }
 
-    /// Gives the clients up to `within` to deliver a value that is written from now on, unless `stopped` comes first.
+    async fn start_pods(&mut self, setting: &Setting<'_>) -> Result<(), String> {
+        let setup =
+            PodSetup::start(setting).await.map_err(|why| format!("no pod of a client can start: {why}"))?;
+        self.pod_hook = Some(setup.hook.clone());
+        setup.enable_auth(setting).await?;
+        for wanted in &setting.scenario.deployment().client_path.clients {
+            let began = Instant::now();
+            let failed = |why| format!("the pod of the client {} did not start: {why}", wanted.id);
+            let (watch, pods) = setup.start_client(wanted, setting).await.map_err(failed)?;
+            self.watch(watch).await.map_err(failed)?;
+            self.pods.0.push(pods);
+            setting.step(
+                &format!("the pod of client {} delivers its secret through {}", wanted.id, wanted.route),
+                began,
+            );
+        }
+        Ok(())
+    }
+
+    /// Returns once the client has delivered its secret.
+    async fn watch(&mut self, watch: Watch) -> Result<(), String> {
+        let watch = Arc::new(watch);
+        self.watching.spawn(watch.clone().run());
+        watch.first_delivery().await?;
+        self.clients.push(watch);
+        Ok(())
+    }
+
+    /// Ends the programs, and waits until no pod is left.
+    pub async fn close(mut self, journal: &Journal) {
+        self.watching.shutdown().await;
+        let Some(hook) = &self.pod_hook else { return };
+        if let Err(why) = hook.close().await {
+            let reason = format!("pods of clients may be left: {why}; `vaultquake kube clean` removes them");
+            journal.write(Event::HarnessError { reason });
+        }
+    }
+
+    /// Gives the clients up to `within` to deliver a value that is written from now on, and new pods to get their
+    /// secret, unless `stopped` comes first.
     pub async fn finish(&mut self, within: Duration, stopped: impl Future<Output = ()>, journal: &Journal) {
         let (awaited_ms, began) = (journal.now_ms(), Instant::now());
+        let is_awaited = || {
+            self.clients.iter().any(|client| client.is_awaited(awaited_ms))
+                || self.pods.0.iter().any(|pods| pods.are_starting())
+        };
         let delivered = async {
-            while began.elapsed() < within && self.clients.iter().any(|client| client.is_awaited(awaited_ms))
-            {
+            while began.elapsed() < within && is_awaited() {
                 tokio::time::sleep(watch::LOOK_EVERY).await;
             }
         };
@@ -83,7 +142,10 @@ impl RunningPath {
             () = stopped => {}
         }
         self.watching.shutdown().await;
-        futures_util::future::join_all(self.clients.iter().map(|client| client.last_look(awaited_ms))).await;
+        tokio::join!(
+            join_all(self.clients.iter().map(|client| client.last_look(awaited_ms))),
+            join_all(self.pods.0.iter().map(|pods| pods.end_starts())),
+        );
         for balancer in &mut self.balancers {
             if let Some(why) = balancer.why_ended() {
                 journal.write(Event::HarnessError { reason: format!("a load balancer failed: {why}") });

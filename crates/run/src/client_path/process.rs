@@ -85,7 +85,7 @@ impl Drop for Process {
 }
 
 /// The last two different errors, in the order of the log. The server's reasons are lines that begin with `* `.
-fn last_errors(log: &str) -> String {
+pub(super) fn last_errors(log: &str) -> String {
     const MARKS: [&str; 4] = ["[ERROR]", "[ALERT]", "[emerg]", "Error "];
     let mut errors = Vec::new();
     for line in log.lines().rev().map(|line| line.trim_start_matches([' ', '\t', '|'])) {

@@ -1,5 +1,6 @@
 //! What balancers and clients need from the run.
 
+use crate::journalled_steps::JournalledSteps;
 use std::fs;
 use std::io;
 use std::net::Ipv4Addr;
@@ -9,15 +10,21 @@ use std::time::Instant;
 use vaultquake_client::certificates::RunCa;
 use vaultquake_client::{Endpoint, TlsMaterial};
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
-use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_cluster::bootstrap::{CreatedResource, Progress};
 use vaultquake_load::Keyspace;
 use vaultquake_model::input::client_path::{CA_FILE, CERTIFICATE_FILE};
-use vaultquake_model::record::{Journal, put_whole};
-use vaultquake_model::{Event, NodeId, Scenario};
+use vaultquake_model::record::{Journal, RecordError, put_whole};
+use vaultquake_model::{AttachFile, NodeId, Scenario};
 
 pub struct Setting<'a> {
     pub scenario: &'a Scenario,
     pub nodes: &'a [Node],
+    /// The services of an attached cluster.
+    pub services: &'a [Node],
+    /// The attach file, and this program.
+    pub attached: Option<(&'a AttachFile, &'a Path)>,
+    /// Lists what has to be removed from an attached cluster.
+    pub about_to_make: &'a (dyn Fn(&CreatedResource) -> Result<(), RecordError> + Sync),
     pub ca_file: Option<&'a Path>,
     pub view: &'a Arc<ClusterView>,
     pub access: &'a Credentials,
@@ -65,12 +72,19 @@ impl Setting<'_> {
     }
 
     /// Creates the folder of one program, with the certificates and these files.
-    pub(super) fn folder(&self, id: &str, trust: &Trust, files: &[(&str, &str)]) -> Result<PathBuf, String> {
+    pub(super) fn folder(
+        &self,
+        id: &str,
+        trust: Option<&Trust>,
+        files: &[(&str, &str)],
+    ) -> Result<PathBuf, String> {
         let folder = self.private.join("clients").join(id);
         let write = || {
-            fs::create_dir(&folder)?;
-            fs::copy(&trust.ca_file, folder.join(CA_FILE))?;
-            put_whole(&folder.join(CERTIFICATE_FILE), &trust.identity, 0o600)?;
+            fs::create_dir_all(&folder)?;
+            if let Some(trust) = trust {
+                fs::copy(&trust.ca_file, folder.join(CA_FILE))?;
+                put_whole(&folder.join(CERTIFICATE_FILE), &trust.identity, 0o600)?;
+            }
             files.iter().try_for_each(|(name, text)| put_whole(&folder.join(name), text.as_bytes(), 0o600))
         };
         write().map_err(|error| format!("cannot write in {}: {error}", folder.display()))?;
@@ -78,8 +92,6 @@ impl Setting<'_> {
     }
 
     pub(super) fn step(&self, step: &str, began: Instant) {
-        let took = began.elapsed();
-        self.journal.write(Event::SetUp { step: step.to_owned(), took_ms: took.as_secs_f64() * 1e3 });
-        self.progress.step(step, took);
+        JournalledSteps { journal: self.journal, progress: self.progress }.step(step, began.elapsed());
     }
 }

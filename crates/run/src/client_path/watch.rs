@@ -1,9 +1,10 @@
 //! Keeps replacing the secret of one client, and records which value it delivers, its tokens and its exit.
 
+use super::pod_starts::ClientPods;
 use super::process::Process;
 use super::setting::Setting;
 use serde_json::json;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
@@ -31,11 +32,15 @@ pub(super) enum Delivery {
     },
 }
 
+/// Where the client runs.
+pub(super) enum Subject {
+    Process { process: Mutex<Process>, folder: PathBuf, delivery: Delivery },
+    Pod(Arc<ClientPods>),
+}
+
 pub(super) struct Watch {
     id: String,
-    process: Mutex<Process>,
-    folder: PathBuf,
-    delivery: Delivery,
+    subject: Subject,
     secret_path: String,
     /// With the operator's token, in the order of the view.
     nodes: Vec<Client>,
@@ -59,16 +64,13 @@ struct Seen {
 impl Watch {
     pub fn new(
         id: &str,
-        process: Process,
-        folder: PathBuf,
-        delivery: Delivery,
+        subject: Subject,
         secret_path: String,
         nodes: Vec<Client>,
         setting: &Setting,
     ) -> Self {
         let (view, keys, journal) = (setting.view.clone(), setting.keys.clone(), setting.journal.clone());
-        let (id, process, seen) = (id.to_owned(), Mutex::new(process), Mutex::default());
-        Self { id, process, folder, delivery, secret_path, nodes, view, keys, journal, seen }
+        Self { id: id.to_owned(), subject, secret_path, nodes, view, keys, journal, seen: Mutex::default() }
     }
 
     /// Never ends.
@@ -77,29 +79,53 @@ impl Watch {
     }
 
     pub async fn first_delivery(&self) -> Result<(), String> {
+        if let Subject::Pod(pods) = &self.subject {
+            pods.first_secret(DELIVERS_WITHIN).await?;
+        }
         let began = Instant::now();
-        while self.seen.lock().unwrap().delivered.is_none() {
-            if let Some(why) = self.process.lock().unwrap().why_ended() {
-                return Err(why);
-            }
-            if began.elapsed() >= DELIVERS_WITHIN {
-                let what = format!("it did not deliver its secret within {} s", DELIVERS_WITHIN.as_secs());
-                return Err(self.process.lock().unwrap().explain(&what));
-            }
-            sleep(LOOK_EVERY).await;
+        while !self.has_begun() {
+            let what = match (self.exit(), self.why_unwatched()) {
+                (_, Some(why)) => return Err(why),
+                (Some(how), _) => format!("it ended with {how}"),
+                _ if began.elapsed() >= DELIVERS_WITHIN => {
+                    format!("it did not deliver its secret within {} s", DELIVERS_WITHIN.as_secs())
+                }
+                _ => {
+                    sleep(LOOK_EVERY).await;
+                    continue;
+                }
+            };
+            return Err(match &self.subject {
+                Subject::Process { process, .. } => process.lock().unwrap().explain(&what),
+                Subject::Pod(pods) => pods.explain(&what).await,
+            });
         }
         Ok(())
     }
 
+    /// A pod has its first value from the init container, so only a token shows that the sidecar works.
+    fn has_begun(&self) -> bool {
+        let seen = self.seen.lock().unwrap();
+        seen.delivered.is_some() && (seen.token.is_some() || matches!(self.subject, Subject::Process { .. }))
+    }
+
     /// Whether it runs, but has not yet delivered a value that was written from `from_ms` on.
     pub fn is_awaited(&self, from_ms: f64) -> bool {
+        let is_watched = self.why_unwatched().is_none();
         let seen = self.seen.lock().unwrap();
         let first = seen.acknowledged.iter().find(|(_, sent_ms)| *sent_ms >= from_ms);
-        !seen.has_exited && first.is_none_or(|(value, _)| seen.delivered < Some(*value))
+        is_watched && !seen.has_exited && first.is_none_or(|(value, _)| seen.delivered < Some(*value))
     }
 
     pub async fn last_look(&self, awaited_ms: f64) {
-        self.look_at_process();
+        self.look_at_client();
+        let ended_ms = self.journal.now_ms();
+        let is_silent = match &self.subject {
+            Subject::Process { .. } => false,
+            Subject::Pod(pods) => {
+                pods.own.state().files.as_ref().is_none_or(|it| it.arrived.elapsed() > REQUEST_WITHIN)
+            }
+        };
         let token = self.seen.lock().unwrap().token.clone();
         let mut token_valid = None;
         if let (Some(token), Some(leader)) = (token, self.view.leader()) {
@@ -110,8 +136,15 @@ impl Watch {
                 _ => None,
             };
         }
-        let errors = self.process.lock().unwrap().errors();
-        self.record(ClientSeen::Watched { awaited_ms, token_valid, errors });
+        if let Subject::Pod(pods) = &self.subject {
+            pods.remove(&pods.own).await;
+        }
+        let silence = is_silent.then(|| "the files in its pod could no longer be read".to_owned());
+        let seen = match self.why_unwatched().or(silence) {
+            Some(reason) => ClientSeen::Unwatched { reason },
+            None => ClientSeen::Watched { awaited_ms, token_valid, errors: self.errors() },
+        };
+        self.journal.write_at(ended_ms, Event::Client { client: self.id.clone(), seen });
     }
 
     async fn keep_writing(&self) {
@@ -141,8 +174,15 @@ impl Watch {
         let (mut previous_ms, mut previous) = (self.journal.now_ms(), None);
         loop {
             let began_ms = self.journal.now_ms();
-            self.look_at_process();
-            let text = self.delivered_text().await;
+            self.look_at_client();
+            let text = match &self.subject {
+                Subject::Process { folder, delivery, .. } => self.delivered_text(folder, delivery).await,
+                Subject::Pod(pods) => match pods.own.next_files(REQUEST_WITHIN).await {
+                    Some(files) => Some(files.secret),
+                    // Nothing is known about this time, so it widens the interval of the next delivery.
+                    None => continue,
+                },
+            };
             if let Some(text) = text.as_ref().filter(|_| text != previous) {
                 let mut seen = self.seen.lock().unwrap();
                 let value =
@@ -153,39 +193,64 @@ impl Watch {
                 }
             }
             (previous_ms, previous) = (began_ms, text);
-            sleep(LOOK_EVERY).await;
+            // A pod sets the pace itself.
+            if let Subject::Process { .. } = self.subject {
+                sleep(LOOK_EVERY).await;
+            }
         }
     }
 
-    fn look_at_process(&self) {
+    fn look_at_client(&self) {
+        let token = match &self.subject {
+            Subject::Process { folder, .. } => file(folder, TOKEN_FILE),
+            Subject::Pod(pods) => pods.own.state().files.as_ref().map(|files| files.token.clone()),
+        };
         // A file that is being written may hold only the beginning of a token.
-        let token = self.file(TOKEN_FILE).map(|text| text.trim().to_owned()).filter(|text| is_token(text));
+        let token = token.map(|text| text.trim().to_owned()).filter(|text| is_token(text));
         let mut seen = self.seen.lock().unwrap();
         if token.is_some() && token != seen.token {
             self.record(ClientSeen::NewToken);
             seen.token = token;
         }
-        let mut process = self.process.lock().unwrap();
-        if let Some(how) = process.ended().filter(|_| !seen.has_exited) {
-            self.record(ClientSeen::Exited { how, errors: process.errors() });
+        if let Some(how) = self.exit().filter(|_| !seen.has_exited) {
+            self.record(ClientSeen::Exited { how, errors: self.errors() });
             seen.has_exited = true;
         }
     }
 
-    async fn delivered_text(&self) -> Option<String> {
-        let Delivery::Listener { proxy, adds_token } = &self.delivery else { return self.file(SECRET_FILE) };
+    fn exit(&self) -> Option<String> {
+        match &self.subject {
+            Subject::Process { process, .. } => process.lock().unwrap().ended(),
+            Subject::Pod(pods) => pods.own.state().exited.clone(),
+        }
+    }
+
+    fn errors(&self) -> String {
+        match &self.subject {
+            Subject::Process { process, .. } => process.lock().unwrap().errors(),
+            Subject::Pod(pods) => pods.errors(&pods.own),
+        }
+    }
+
+    fn why_unwatched(&self) -> Option<String> {
+        let Subject::Pod(pods) = &self.subject else { return None };
+        pods.own.state().lost.clone()
+    }
+
+    async fn delivered_text(&self, folder: &Path, delivery: &Delivery) -> Option<String> {
+        let Delivery::Listener { proxy, adds_token } = delivery else { return file(folder, SECRET_FILE) };
         let token = self.seen.lock().unwrap().token.clone();
         let proxy = if *adds_token { proxy.without_token() } else { proxy.with_token(&token?) };
         let response = timeout(REQUEST_WITHIN, proxy.get(&self.secret_path)).await.ok()?.ok()?;
         Some(response.body["data"].to_string())
     }
 
-    fn file(&self, name: &str) -> Option<String> {
-        let path = Some(self.folder.join(name)).filter(|path| path.is_file())?;
-        read_bytes(&path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
-    }
-
     fn record(&self, seen: ClientSeen) {
         self.journal.write(Event::Client { client: self.id.clone(), seen });
     }
+}
+
+fn file(folder: &Path, name: &str) -> Option<String> {
+    let path = Some(folder.join(name)).filter(|path| path.is_file())?;
+    read_bytes(&path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
 }

@@ -47,6 +47,12 @@ pub(super) async fn choose_logins(
 
 /// Logins by other auth methods share no entity with earlier runs.
 fn announce_other_logins(scenario: &Scenario, steps: &dyn Progress) {
+    if scenario.deployment().client_path.has_pods() {
+        steps.step(
+            "the pods of `clients` add 1 to Vault's count of clients for the month, in every run",
+            Duration::ZERO,
+        );
+    }
     let workloads: BTreeSet<Workload> = scenario.load.iter().map(|load| load.workload).collect();
     for workload in workloads.into_iter().filter(|it| it.is_login() && *it != Workload::ApproleLogin) {
         let clients = if workload.is_preset() { "1" } else { "1 for each user or role that logs in" };

@@ -18,7 +18,9 @@ pub(super) async fn check_services(
 ) -> Result<(), RunError> {
     for service in cluster.services() {
         let (began, route) = (Instant::now(), Route::Service(service.id.to_string()));
-        let is_used = scenario.load.iter().any(|load| load.route == route);
+        let of_clients = scenario.deployment().client_path.clients.iter().map(|client| &client.route);
+        let is_used =
+            scenario.load.iter().map(|load| &load.route).chain(of_clients).any(|used| *used == route);
         let patience = if is_used { HEALTHY_WITHIN } else { Duration::ZERO };
         let step = match (check_service(service, cluster.cluster_id(), patience).await, is_used) {
             (Ok(()), true) => format!("{route} leads to this cluster"),

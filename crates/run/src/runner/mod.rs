@@ -56,6 +56,7 @@ mod token_renewal;
 mod under_load;
 mod upgrade_advice;
 
+pub use crate::client_path::{place_clients_in_pods, pod_command};
 pub use before_after_nodes::{SidesPlan, compare_sides};
 pub use copy_inspection::inventory_of_snapshot;
 pub use membership::refusal_if_attached;

@@ -9,6 +9,7 @@ use super::under_load::Run;
 use super::{
     Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan, fill, upgrade_advice,
 };
+use crate::client_path::pod_command;
 use crate::fault::of_step;
 use crate::observe::RunFiles;
 use std::sync::Arc;
@@ -220,14 +221,21 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
 }
 
 fn check_client_path(scenario: &Scenario, backend: &BackendChoice) -> Result<(), RunError> {
+    let path = &scenario.deployment().client_path;
     let backend = match backend {
-        _ if scenario.deployment().client_path.is_empty() => return Ok(()),
+        _ if path.is_empty() => return Ok(()),
+        BackendChoice::Attach { file, .. } if path.has_pods() && pod_command(file).is_some() => return Ok(()),
         BackendChoice::Docker { .. } => "docker",
         BackendChoice::Attach { .. } => "attach",
+        _ if path.has_pods() => "process",
         _ => return Ok(()),
     };
-    let what = "`balancers` and `clients` need `--backend process`; a balancer that already runs belongs in \
-                `services` of an attach file";
+    let what = if path.has_pods() {
+        "a client that uses a service of Kubernetes is a pod, which needs `--backend kubernetes`"
+    } else {
+        "`balancers` and `clients` need `--backend process`; a balancer that already runs belongs in \
+         `services` of an attach file"
+    };
     Err(RunError::Unsupported { backend, what: what.to_owned() })
 }
 

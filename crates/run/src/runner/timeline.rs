@@ -2,6 +2,7 @@
 
 use super::membership::{DeadVoters, wait_until_whole};
 use super::{Progress, Stop};
+use crate::client_path::PodStarter;
 use crate::fault::{Applied, Fault, FaultContext, Injected, TargetError, of_step, resolve};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -19,6 +20,7 @@ pub struct Timeline {
     pub engine: Arc<LoadEngine>,
     pub stop: Stop,
     pub progress: Arc<dyn Progress>,
+    pub pods: PodStarter,
     /// The maximum time for the cluster to recover before the next node of an `each`, or before a step that
     /// waits for it.
     pub settle_within: Duration,
@@ -166,6 +168,7 @@ impl Timeline {
     async fn one(self: &Arc<Self>, id: &str, step: &Step, nodes: Vec<NodeId>) -> bool {
         let fault = of_step(step);
         self.request(id, step, nodes.clone());
+        let _starting_pods = (!step.fault.is_non_disruptive()).then(|| self.pods.during(id));
         let leader_before = self.faults.view.leader().map(|index| self.faults.view.id(index).clone());
         let requested = Instant::now();
         // The probe starts before the fault. After a clean stop the leader hands over long before the
@@ -337,7 +340,14 @@ mod tests {
         let history = std::sync::mpsc::channel().0;
         let engine = LoadEngine::new(faults.view.clone(), keys, faults.journal.clone(), Vec::new(), history);
         let settle_within = Duration::from_millis(200);
-        Arc::new(Timeline { faults, engine, stop: Stop::default(), progress: Arc::new(Quiet), settle_within })
+        Arc::new(Timeline {
+            faults,
+            engine,
+            stop: Stop::default(),
+            progress: Arc::new(Quiet),
+            pods: PodStarter::default(),
+            settle_within,
+        })
     }
 
     #[tokio::test]

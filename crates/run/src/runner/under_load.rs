@@ -13,10 +13,11 @@ use super::sizing::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, stead
 use super::timeline::Timeline;
 use super::token_renewal::keep_alive;
 use super::{
-    Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, alerts, logged_traffic, membership,
+    BackendChoice, Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, alerts,
+    logged_traffic, membership,
 };
 use crate::action::ActionContext;
-use crate::client_path::{RunningPath, Setting};
+use crate::client_path::{PodStarter, RunningPath, Setting};
 use crate::fault::{BACK_WITHIN, FaultContext, KeepKeys};
 use crate::observe::{self, Configuration, Observers};
 use rand::RngExt;
@@ -88,7 +89,7 @@ impl Run<'_> {
         let acting = actions::acting(scenario, ground, faults.clone(), plan.programs.clone(), folder);
 
         self.warm_up_and_steady(&mut load).await;
-        self.inject_faults(&faults, &engine, &acting).await;
+        self.inject_faults(&faults, &engine, &acting, &path.pods).await;
         let snapshot = self.recover(&faults, &engine, &acting).await;
         path.finish(scenario.recovery.within.0, stop.asked(), journal).await;
 
@@ -115,7 +116,7 @@ impl Run<'_> {
             stop,
         };
         collecting.collect().await;
-        drop(path);
+        path.close(journal).await;
         renewal.abort();
         engine.close();
         observers.stop().await;
@@ -258,6 +259,12 @@ impl Run<'_> {
         let setting = Setting {
             scenario: &request.scenario,
             nodes: ground.cluster.nodes(),
+            services: ground.cluster.services(),
+            attached: match &request.backend {
+                BackendChoice::Attach { file, exe, .. } => Some((file, exe)),
+                _ => None,
+            },
+            about_to_make: &|made| ground.about_to_make(made),
             ca_file: ground.cluster.ca_file(),
             view,
             access,
@@ -337,6 +344,7 @@ impl Run<'_> {
         faults: &Arc<FaultContext>,
         engine: &Arc<LoadEngine>,
         acting: &ActionContext,
+        pods: &PodStarter,
     ) {
         let Self { request, folder, progress, stop, .. } = *self;
         let scenario = &request.scenario;
@@ -352,6 +360,7 @@ impl Run<'_> {
                 engine: engine.clone(),
                 stop: stop.clone(),
                 progress: progress.clone(),
+                pods: pods.clone(),
                 settle_within: scenario.recovery.within.0,
             });
             tokio::join!(

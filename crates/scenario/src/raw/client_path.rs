@@ -86,7 +86,7 @@ pub(crate) struct RawClient {
     #[schemars(with = "Option<Vec<String>>", length(min = 1))]
     pub command: Option<Spanned<Vec<Text>>>,
     /// The one address that it gets at its start: `leader`, `standby`, a node id, or `service:ID` of a balancer or of a
-    /// client above it.
+    /// client above it. With `service:all`, `service:active` or `service:standby`, an Agent is a pod of Kubernetes.
     #[schemars(with = "RouteText")]
     pub route: Text,
     /// With `program`: your configuration, relative to this file. Its addresses, login and templates are replaced.
@@ -97,7 +97,7 @@ pub(crate) struct RawClient {
     #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub render_interval: Option<Text>,
-    /// Options of its AppRole role.
+    /// Options of its AppRole role. The TTLs of the token also apply to the role of a pod.
     #[serde(default)]
     pub approle: Option<RawClientRole>,
 }

@@ -18,6 +18,7 @@ use vaultquake_model::{
 
 /// Each is a process with tens of MB.
 const PROGRAMS_MAX: usize = 16;
+const SECOND: Span = Span::from_secs(1);
 const CHECK_INTERVALS: [Span; 2] = [Span::from_ms(100), Span::from_secs(60)];
 
 /// `within` is the time that clients get to recover.
@@ -42,14 +43,21 @@ pub(crate) fn check(
     let mut clients = Vec::new();
     for raw in &raw.clients {
         let route = route(checker, &raw.route, &services, blueprint);
+        let in_pod = matches!(route, Some((_, true)));
         clients.push(client(checker, raw, route, within));
-        services.extend(raw.program.as_ref().map(|_| raw.id.value.as_str()));
+        services.extend(raw.program.as_ref().filter(|_| !in_pod).map(|_| raw.id.value.as_str()));
     }
+    // On Kubernetes, an Agent with the route of a node is a pod too.
+    let are_agents = clients.iter().flatten().all(|client| client.kind == ClientKind::Agent);
+    let fits_kubernetes = are_agents && raw.balancers.is_empty();
+    let is_known = |id: &str| {
+        services.contains(&id) || (fits_kubernetes && ClientPath::KUBERNETES_SERVICES.contains(&id))
+    };
     if let Some(first) = raw.clients.first().filter(|_| blueprint.is_some_and(|it| it.kv().is_none())) {
         checker.error(&first.id, "a client needs a secret to deliver", "use a blueprint with a KV mount");
     }
     for text in raw.load.value.iter().map(|load| &load.value.route).filter(|_| ids().next().is_some()) {
-        if matches!(Route::named(&text.value), Some(Route::Service(id)) if !services.contains(&id.as_str())) {
+        if matches!(Route::named(&text.value), Some(Route::Service(id)) if !is_known(&id)) {
             checker.error(
                 text,
                 format!("unknown route `{}`", shorten(&text.value)),
@@ -109,7 +117,8 @@ fn nginx(checker: &mut ErrorCollector, raw: &RawBalancer) -> Option<BalancerKind
     refuse(checker, raw.check.as_ref(), "nginx does not support `check`", help);
     refuse(checker, raw.config.as_ref().or(raw.section.as_ref()), "only a haproxy.cfg can be read", help);
     let max_fails = checker.optional_number(raw.max_fails.as_ref(), 0..=u8::MAX);
-    let fail_timeout = seconds(checker, raw.fail_timeout.as_ref())?.unwrap_or(Span::from_secs(10));
+    let fail_timeout =
+        checker.whole_seconds(raw.fail_timeout.as_ref(), SECOND)?.unwrap_or(Span::from_secs(10));
     Some(BalancerKind::Nginx { max_fails: max_fails?.unwrap_or(1), fail_timeout })
 }
 
@@ -166,7 +175,7 @@ fn health_check(checker: &mut ErrorCollector, raw: &RawHealthCheck) -> Option<He
 fn client(
     checker: &mut ErrorCollector,
     raw: &RawClient,
-    route: Option<Route>,
+    route: Option<(Route, bool)>,
     within: Option<Span>,
 ) -> Option<RunningClient> {
     let id = checker.kebab_case(&raw.id, "id");
@@ -174,13 +183,21 @@ fn client(
     let (kind, program) = kind_and_program(checker, raw)?;
     let of_agents = raw.render_interval.as_ref().filter(|_| kind != ClientKind::Agent);
     refuse(checker, of_agents, "only an Agent has a `render_interval`", "remove it");
-    let render_interval = seconds(checker, raw.render_interval.as_ref())?;
+    let render_interval = checker.whole_seconds(raw.render_interval.as_ref(), SECOND)?;
     let config = match &raw.config {
         Some(path) => Some(read(checker, path)?),
         None => None,
     };
-    let client =
-        RunningClient { id: id?, kind, program, route: route?, config, render_interval, approle: approle? };
+    let (id, (route, in_pod), approle) = (id?, route?, approle?);
+    let is_no_agent = in_pod && kind != ClientKind::Agent;
+    let help = "only `program: agent` runs in a pod of Kubernetes; other clients need a node or a balancer";
+    refuse(
+        checker,
+        is_no_agent.then_some(&raw.route),
+        &format!("`{route}` is no route for this client"),
+        help,
+    );
+    let client = RunningClient { id, kind, program, route, config, render_interval, approle, in_pod };
     match (agent_config(&client, &AgentAddresses::default()), within) {
         (Err(error), _) => report(checker, client.config.as_ref()?, error),
         (Ok(config), Some(within)) if config.render_interval.0 * 2 > within.0 => {
@@ -238,12 +255,13 @@ fn running(command: Vec<String>) -> Program {
     Program { command, folder, timeout, failed, requires: None, found: None, server: None }
 }
 
+/// Also returns whether it is a service of Kubernetes, which makes the client a pod.
 fn route(
     checker: &mut ErrorCollector,
     text: &Text,
     services: &[&str],
     blueprint: Option<&Blueprint>,
-) -> Option<Route> {
+) -> Option<(Route, bool)> {
     let nodes = node_ids(blueprint?.nodes);
     let mut direct = vec!["leader"];
     direct.extend((nodes.len() > 1).then_some("standby"));
@@ -252,7 +270,10 @@ fn route(
     if direct.contains(&text.value.as_str())
         || matches!(&route, Route::Service(id) if services.contains(&id.as_str()))
     {
-        return Some(route);
+        return Some((route, false));
+    }
+    if matches!(&route, Route::Service(id) if ClientPath::KUBERNETES_SERVICES.contains(&id.as_str())) {
+        return Some((route, true));
     }
     let help = format!(
         "a client keeps one address; to follow healthy nodes, add `balancers`; {}",
@@ -271,8 +292,8 @@ fn possible(direct: &[&str], services: &[&str]) -> String {
 }
 
 fn role(checker: &mut ErrorCollector, raw: &RawClientRole) -> Option<ClientRole> {
-    let [token_ttl, token_max_ttl, secret_id_ttl] =
-        [&raw.token_ttl, &raw.token_max_ttl, &raw.secret_id_ttl].map(|text| seconds(checker, text.as_ref()));
+    let [token_ttl, token_max_ttl, secret_id_ttl] = [&raw.token_ttl, &raw.token_max_ttl, &raw.secret_id_ttl]
+        .map(|text| checker.whole_seconds(text.as_ref(), SECOND));
     let secret_id_num_uses = checker.optional_number(raw.secret_id_num_uses.as_ref(), 0..=1_000_000)?;
     let (token_ttl, token_max_ttl) = (token_ttl?, token_max_ttl?);
     let too_short = raw.token_max_ttl.as_ref().filter(|_| token_max_ttl < token_ttl);
@@ -283,20 +304,6 @@ fn role(checker: &mut ErrorCollector, raw: &RawClientRole) -> Option<ClientRole>
         "the server refuses such a role",
     );
     Some(ClientRole { token_ttl, token_max_ttl, secret_id_ttl: secret_id_ttl?, secret_id_num_uses })
-}
-
-/// Outer `None`: an error was found.
-fn seconds(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Option<Span>> {
-    let Some(text) = text else { return Some(None) };
-    let span = checker.quantity::<Span>(text)?;
-    let is_broken = span.0.is_zero() || span.0.subsec_nanos() > 0;
-    refuse(
-        checker,
-        is_broken.then_some(text),
-        &format!("{span} is not allowed"),
-        "use whole seconds, at least 1s",
-    );
-    Some(Some(span))
 }
 
 fn refuse<T>(checker: &mut ErrorCollector, given: Option<&Spanned<T>>, message: &str, help: &str) {

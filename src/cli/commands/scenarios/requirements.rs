@@ -11,7 +11,10 @@ pub fn requirements(scenario: &Scenario) -> (SuiteBackend, Vec<String>) {
     let needs: Vec<Ability> = steps.iter().flat_map(|step| of_step(step).needs()).collect();
     let in_pods = [Ability::Evict, Ability::Drain].iter().any(|ability| needs.contains(ability));
     let path = &scenario.deployment().client_path;
-    if in_pods || scenario.load.iter().any(|load| load.route.is_service() && !path.provides(&load.route)) {
+    if in_pods
+        || path.has_pods()
+        || scenario.load.iter().any(|load| load.route.is_service() && !path.provides(&load.route))
+    {
         return (SuiteBackend::Process, vec!["--backend kubernetes".to_owned()]);
     }
     let cannot = |ability: &Ability| matches!(capabilities::of_process(*ability), Capability::No(_));

@@ -1,7 +1,7 @@
 //! The configuration of an Agent or Proxy: the user's retries, back-off, cache and intervals, with the address, login
 //! and template of the run. The user's templates name secrets that do not exist here, and their commands must not run.
 
-use super::rewritten::{CA_FILE, ConfigError, left_out};
+use super::rewritten::{ConfigError, left_out};
 use crate::input::hcl::Hcl;
 use crate::{ClientKind, RunningClient, Span};
 use serde_json::{Value, json};
@@ -20,6 +20,9 @@ const INTERVAL: &str = "static_secret_render_interval";
 const INTERVAL_DEFAULT: Span = Span::from_secs(5 * 60);
 const WITHOUT_A_FILE: &str =
     "api_proxy { use_auto_auth_token = true }\ntemplate_config { static_secret_render_interval = \"1s\" }";
+/// The injector lets the Agent end when a template fails for good.
+const IN_A_POD: &str = "api_proxy { use_auto_auth_token = true }\n\
+                        template_config { static_secret_render_interval = \"1s\" exit_on_retry_failure = true }";
 
 /// For each block: the keys that are kept, and those that the run sets or that have a row of their own.
 const TOP: Keys = (
@@ -66,8 +69,12 @@ pub struct AgentAddresses<'a> {
     /// As `host:port`.
     pub listen: &'a str,
     /// Below `auth/`.
-    pub approle_mount: &'a str,
+    pub auth_mount: &'a str,
     pub secret_path: &'a str,
+    /// The role of a client in a pod.
+    pub role: &'a str,
+    /// The options of the block `vault` that the connection needs, such as `ca_cert`.
+    pub connection: &'a [(&'a str, Value)],
 }
 
 #[derive(Debug)]
@@ -83,16 +90,16 @@ pub struct AgentConfig {
 }
 
 pub fn agent_config(client: &RunningClient, at: &AgentAddresses) -> Result<AgentConfig, ConfigError> {
-    let file = parse(client.config.as_ref().map_or(WITHOUT_A_FILE, |config| &config.text))?;
+    let default = if client.in_pod { IN_A_POD } else { WITHOUT_A_FILE };
+    let file = parse(client.config.as_ref().map_or(default, |config| &config.text))?;
     let mut out = Rewriting { changes: Vec::new(), left_out: Vec::new() };
     out.changes.push("the address, the listener, the sink and the templates are those of the run".to_owned());
     let mut text = out.kept("", &[&file], TOP);
     let retry = out.kept("vault.", &file.all("vault"), VAULT);
-    let ca =
-        if at.upstream.starts_with("https") { format!("ca_cert = {CA_FILE:?}\n") } else { String::new() };
-    text += &format!("vault {{\naddress = {}\n{ca}{retry}}}\n", json!(at.upstream));
+    let connection: String = at.connection.iter().map(|(key, value)| format!("{key} = {value}\n")).collect();
+    text += &format!("vault {{\naddress = {}\n{connection}{retry}}}\n", json!(at.upstream));
     text += &format!("listener \"tcp\" {{\naddress = {}\ntls_disable = true\n}}\n", json!(at.listen));
-    let (auto_auth, needs_token) = out.auto_auth(&file.all("auto_auth"), at);
+    let (auto_auth, needs_token) = out.auto_auth(&file.all("auto_auth"), at, client.in_pod);
     text += &auto_auth;
     let mut adds_token = false;
     for (name, keys) in [("api_proxy", API_PROXY), ("cache", CACHE)] {
@@ -147,17 +154,25 @@ impl Rewriting {
     }
 
     /// The block, and whether its method needs a token.
-    fn auto_auth(&mut self, blocks: &[&Hcl], at: &AgentAddresses) -> (String, bool) {
+    fn auto_auth(&mut self, blocks: &[&Hcl], at: &AgentAddresses, in_pod: bool) -> (String, bool) {
         let method = blocks.iter().flat_map(|block| block.all("method")).next().map(typed);
         let (kind, method) = method.map_or(("none", Vec::new()), |(kind, block)| (kind, vec![block]));
         let settings: Vec<_> = method.iter().flat_map(|method| method.all("config")).collect();
-        let needs_token = kind == "token_file";
-        let mount = json!(format!("auth/{}", at.approle_mount));
+        let needs_token = kind == "token_file" && !in_pod;
+        let mount = json!(format!("auth/{}", at.auth_mount));
         let approle = format!(
             "type = \"approle\"\nmount_path = {mount}\nconfig = {{\nrole_id_file_path = {ROLE_ID_FILE:?}\n\
              secret_id_file_path = {SECRET_ID_FILE:?}\n"
         );
         let login = match kind {
+            _ if in_pod => {
+                let change = format!("it logs in with its service account; the file's method is {kind}");
+                self.changes.extend((kind != "kubernetes").then_some(change));
+                format!(
+                    "type = \"kubernetes\"\nmount_path = {mount}\nconfig = {{\nrole = {}\n",
+                    json!(at.role)
+                )
+            }
             "token_file" => {
                 format!("type = \"token_file\"\nconfig = {{\ntoken_file_path = {LOGIN_TOKEN_FILE:?}\n")
             }
@@ -248,8 +263,7 @@ mod tests {
 
     fn rewritten(text: &str) -> Result<AgentConfig, ConfigError> {
         let config = Some(ConfigFile { path: "agent.hcl".into(), text: text.to_owned() });
-        let at =
-            AgentAddresses { upstream: "https://n:1", listen: "l:1", approle_mount: "a", secret_path: "s" };
+        let at = AgentAddresses { upstream: "https://n:1", ..AgentAddresses::default() };
         agent_config(&RunningClient { config, ..running_client("app") }, &at)
     }
 
@@ -290,6 +304,17 @@ mod tests {
         let config = rewritten("auto_auth { method { type = \"token_file\" } }").unwrap();
         assert!(config.needs_token && !config.text.contains("approle"), "{}", config.text);
         assert_eq!(config.render_interval, INTERVAL_DEFAULT);
+    }
+
+    #[test]
+    fn a_pod_logs_in_with_its_service_account() {
+        let connection = &[("tls_server_name", json!("a\"b"))];
+        let at = AgentAddresses { auth_mount: "m", role: "r", connection, ..AgentAddresses::default() };
+        let text = agent_config(&RunningClient { in_pod: true, ..running_client("app") }, &at).unwrap().text;
+        for part in ["type = \"kubernetes\"", "role = \"r\"", r#"name = "a\"b""#, "exit_on_retry_failure"] {
+            assert!(text.contains(part) && !text.contains("approle"), "{part}: {text}");
+        }
+        Hcl::parse(&text).unwrap();
     }
 
     #[test]

@@ -1,0 +1,20 @@
+//! `vaultquake kube-applications`: the hook `run-applications`. A run starts it, and talks to it on its standard streams.
+
+use crate::exit::Exit;
+use crate::remote_runner::on_standard_streams;
+use vaultquake_kubernetes::api::KubeApi;
+use vaultquake_kubernetes::application::serve;
+
+/// `server` is one of the servers' pods.
+pub fn applications(context: Option<&str>, namespace: &str, server: &str) -> Exit {
+    let runner = std::env::var("VAULTQUAKE_POD").ok();
+    on_standard_streams(async |input, output| {
+        let served = async {
+            serve(&KubeApi::open(context, namespace).await?, server, runner.as_deref(), input, output).await
+        };
+        served.await.map_err(|error| match error.is_code(403) {
+            true => format!("{error}; `vaultquake kube role SCENARIO` prints the rights that are needed"),
+            false => error.to_string(),
+        })
+    })
+}

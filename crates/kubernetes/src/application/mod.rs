@@ -1,0 +1,144 @@
+//! Pods of applications that get their secret from an Agent. A run orders them through the hook `run-applications`, and
+//! this module creates, watches and removes them. It knows nothing of faults or verdicts.
+//!
+//! * **They belong to the runner pod,** if there is one, so Kubernetes removes them with it.
+//! * **Their names are numbered,** so a role can limit commands, logs and deletions to them.
+//! * **Their service account has no rights.** Its token is only for the login.
+
+mod manifest;
+mod pod_watch;
+mod progress;
+mod removal;
+
+pub use removal::remove_all;
+
+use crate::api::{KubeApi, KubeError};
+use crate::installation::Installation;
+use crate::rbac_role::APPLICATION;
+use crate::resources::{Resources, items};
+use k8s_openapi::api::core::v1::{Pod, Secret, Service, ServiceAccount};
+use pod_watch::PodWatch;
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinSet;
+use vaultquake_model::{PodCommand, PodReport};
+
+/// Carries out the commands in `input` until it ends, and then removes everything. `server` is one of the servers' pods, and
+/// `runner` the pod that this program is in.
+pub async fn serve(
+    api: &KubeApi,
+    server: &str,
+    runner: Option<&str>,
+    input: impl AsyncRead + Unpin,
+    mut output: impl AsyncWrite + Unpin,
+) -> Result<(), KubeError> {
+    let (reports, mut queued) = mpsc::unbounded_channel();
+    let writing = async {
+        while let Some(report) = queued.recv().await {
+            let line = serde_json::to_string(&report).expect("model types serialise") + "\n";
+            // If the run is dead, the pods still have to go.
+            let _ = output.write_all(line.as_bytes()).await.and(output.flush().await);
+        }
+    };
+    let (served, ()) = tokio::join!(carry_out(api, server, runner, input, reports), writing);
+    let removed = remove_all(api).await;
+    served.and(removed.map(drop))
+}
+
+async fn carry_out(
+    api: &KubeApi,
+    server: &str,
+    runner: Option<&str>,
+    input: impl AsyncRead + Unpin,
+    reports: mpsc::UnboundedSender<PodReport>,
+) -> Result<(), KubeError> {
+    let (mut lines, mut template) = (BufReader::new(input).lines(), None);
+    let (mut watches, mut removals) = (JoinSet::new(), BTreeMap::new());
+    while let Ok(Some(line)) = lines.next_line().await {
+        match (serde_json::from_str(&line), &template) {
+            (Ok(PodCommand::Prepare { files }), None) => {
+                template = Some(prepare(api, server, runner, files).await?);
+                let (namespace, account) = (api.namespace.clone(), APPLICATION.to_owned());
+                let _ = reports.send(PodReport::Prepared {
+                    namespace,
+                    account,
+                    api_url: api_url(api, runner).await,
+                });
+            }
+            (Ok(PodCommand::Start { slot, config, keeps_running }), Some(template)) => {
+                let (remove, removed) = oneshot::channel();
+                removals.insert(slot, remove);
+                let watch = PodWatch::new(api, slot, keeps_running, reports.clone());
+                watches.spawn(watch.run(manifest::numbered(template, slot, &config), removed));
+            }
+            (Ok(PodCommand::Remove { slot }), _) => {
+                let _ = removals.remove(&slot).map(|remove| remove.send(()));
+            }
+            _ => return Err(KubeError::failed("unknown input", "only a run starts this command")),
+        }
+    }
+    drop(removals);
+    watches.join_all().await;
+    Ok(())
+}
+
+/// Creates the service account and the Secret for TLS. Returns the pod that all are made from.
+async fn prepare(
+    api: &KubeApi,
+    server: &str,
+    runner: Option<&str>,
+    files: Vec<(String, String)>,
+) -> Result<Pod, KubeError> {
+    let pods = api.namespaced::<Pod>();
+    let owners = pods.get(server).await?.metadata.owner_references;
+    let set =
+        items(&owners).first().ok_or_else(|| KubeError::failed(server, "it belongs to no StatefulSet"))?;
+    let namespace = Resources {
+        stateful_sets: vec![api.namespaced().get(&set.name).await?],
+        pods: pods.list("").await?,
+        // If they may not be read, Kubernetes says what a pod lacks.
+        quotas: api.namespaced().list("").await.unwrap_or_default(),
+        limit_ranges: api.namespaced().list("").await.unwrap_or_default(),
+        ..Resources::default()
+    };
+    let servers =
+        Installation::find(&namespace, Some(&set.name)).map_err(|why| KubeError::failed(server, why))?;
+    let runner = runner.and_then(|name| servers.pod(name));
+
+    remove_all(api).await?;
+    let metadata = manifest::metadata(APPLICATION, runner);
+    match api.namespaced().create(&ServiceAccount { metadata: metadata.clone(), ..Default::default() }).await
+    {
+        // It is the user's.
+        Err(error) if error.is_code(409) => {}
+        created => drop(created?),
+    }
+    let has_tls = !files.is_empty();
+    if has_tls {
+        let string_data = Some(files.into_iter().collect());
+        api.namespaced().create(&Secret { metadata, string_data, ..Secret::default() }).await?;
+    }
+    Ok(manifest::template(&servers, runner, has_tls))
+}
+
+/// Where pods reach the API. An address needs no name server.
+async fn api_url(api: &KubeApi, runner: Option<&str>) -> String {
+    let ip = match runner {
+        Some(_) => std::env::var("KUBERNETES_SERVICE_HOST").ok(),
+        None => api
+            .in_namespace::<Service>("default")
+            .get("kubernetes")
+            .await
+            .ok()
+            .and_then(|it| it.spec?.cluster_ip),
+    };
+    let port =
+        runner.and_then(|_| std::env::var("KUBERNETES_SERVICE_PORT").ok()?.parse().ok()).unwrap_or(443);
+    match ip.map(|ip| ip.parse::<IpAddr>().map_err(|_| ip)) {
+        Some(Ok(ip)) => format!("https://{}", SocketAddr::new(ip, port)),
+        Some(Err(host)) => format!("https://{host}:{port}"),
+        None => "https://kubernetes.default.svc".to_owned(),
+    }
+}

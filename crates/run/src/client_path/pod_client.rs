@@ -1,0 +1,169 @@
+//! Agents as pods of Kubernetes: which clients can be pods, their auth mount and role, and their way to the servers.
+
+use super::client::{nodes_with_token, role_options, secret_name};
+use super::pod_hook::{Account, PodHook};
+use super::pod_starts::ClientPods;
+use super::setting::Setting;
+use super::watch::{Subject, Watch};
+use crate::action::Redactor;
+use serde_json::{Value, json};
+use std::sync::Arc;
+use vaultquake_client::ClientError;
+use vaultquake_cluster::bootstrap::CreatedResource;
+use vaultquake_model::input::client_path::{AgentAddresses, CA_FILE, agent_config};
+use vaultquake_model::input::read_text;
+use vaultquake_model::{AttachFile, AttachSwitch, ClientKind, HookName, Route, RunningClient, Scenario};
+
+/// Only the containers of the pod reach it.
+const LISTENER: &str = "127.0.0.1:8100";
+
+/// The command that runs pods next to the cluster, if it is in Kubernetes.
+pub fn pod_command(file: &AttachFile) -> Option<&str> {
+    file.nodes.first()?.hooks.get(&HookName::RunApplications).map(String::as_str)
+}
+
+/// Makes every client a pod that uses a service. The error says what cannot be one.
+pub fn place_clients_in_pods(scenario: &mut Scenario) -> Result<(), String> {
+    let path = &scenario.deployment().client_path;
+    if !path.balancers.is_empty() {
+        return Err(
+            "`balancers` need `--backend process`; on Kubernetes, use the route `service:active`".to_owned()
+        );
+    }
+    if let Some(load) = scenario.load.iter().find(|load| path.provides(&load.route)) {
+        return Err(format!(
+            "no load can have the route `{}`: only its own pod reaches a sidecar",
+            load.route
+        ));
+    }
+    for client in &mut scenario.deployment_mut().client_path.clients {
+        let refused = |why: &str| Err(format!("on Kubernetes the client {} is a pod, {why}", client.id));
+        if client.kind != ClientKind::Agent {
+            return refused("which needs `program: agent`");
+        }
+        if client.approle.secret_id_ttl.is_some() || client.approle.secret_id_num_uses.is_some() {
+            return refused("which logs in with its service account; remove the options of its secret id");
+        }
+        client.route = match &client.route {
+            Route::Leader => Route::Service("active".to_owned()),
+            Route::Standby => Route::Service("standby".to_owned()),
+            service if client.in_pod => service.clone(),
+            _ => {
+                return refused("which needs the route `service:all`, `service:active` or `service:standby`");
+            }
+        };
+        client.in_pod = true;
+    }
+    Ok(())
+}
+
+/// What the pods of all clients share.
+pub(super) struct PodSetup {
+    pub hook: Arc<PodHook>,
+    account: Account,
+    mount: String,
+    /// The options of the Agent's block `vault`.
+    connection: Vec<(&'static str, Value)>,
+}
+
+impl PodSetup {
+    pub async fn start(setting: &Setting<'_>) -> Result<Self, String> {
+        let (file, program) = setting.attached.ok_or("the cluster is not in Kubernetes")?;
+        let command = pod_command(file).ok_or("the cluster is not in Kubernetes")?;
+        let (mut files, mut connection) = (Vec::new(), Vec::new());
+        let of_tls = [
+            ("ca_cert", CA_FILE, &file.ca_cert),
+            ("client_cert", "client.pem", &file.client_cert),
+            ("client_key", "client.key", &file.client_key),
+        ];
+        for (option, name, path) in of_tls {
+            let Some(path) = path else { continue };
+            files.push((name.to_owned(), read_text(path).map_err(|error| error.to_string())?));
+            connection.push((option, json!(format!("../tls/{name}"))));
+        }
+        connection
+            .extend(file.is_on(AttachSwitch::TlsSkipVerify).then_some(("tls_skip_verify", json!(true))));
+        connection.extend(file.namespace.as_ref().map(|name| ("namespace", json!(name))));
+        let log = setting.private.join("applications.log");
+        let (hook, account) = PodHook::start(command, program, log, files).await?;
+        Ok(Self { hook: Arc::new(hook), account, mount: format!("{}pods", setting.prefix), connection })
+    }
+
+    /// The servers review tokens with their own service account, as the charts intend.
+    pub async fn enable_auth(&self, setting: &Setting<'_>) -> Result<(), String> {
+        let (mount, operator) = (&self.mount, &nodes_with_token(setting)?[setting.view.followed()]);
+        (setting.about_to_make)(&CreatedResource::Auth { path: mount.clone() })
+            .map_err(|error| error.to_string())?;
+        let enabled = async {
+            operator.post(&format!("sys/auth/{mount}"), json!({ "type": "kubernetes" })).await?;
+            operator
+                .post(&format!("auth/{mount}/config"), json!({ "kubernetes_host": self.account.api_url }))
+                .await
+        };
+        let failed = |error: ClientError| format!("the auth method kubernetes cannot be set up: {error}");
+        enabled.await.map(drop).map_err(failed)
+    }
+
+    pub async fn start_client(
+        &self,
+        client: &RunningClient,
+        setting: &Setting<'_>,
+    ) -> Result<(Watch, Arc<ClientPods>), String> {
+        tracing::info!("starting the pod of the client {}", client.id);
+        let is_its = |id: &str| matches!(&client.route, Route::Service(wanted) if wanted == id);
+        let service = setting.services.iter().find(|service| is_its(service.id.as_str()));
+        let endpoint = &service.ok_or_else(|| format!("the cluster has no `{}`", client.route))?.endpoint;
+        // The address and the name that the load uses, which the run has checked.
+        let scheme = if endpoint.url.starts_with("https") { "https" } else { "http" };
+        let name =
+            setting.attached.and_then(|(file, _)| file.tls_server_name.as_ref()).unwrap_or(&endpoint.host);
+        let mut connection = self.connection.clone();
+        connection.extend((scheme == "https").then(|| ("tls_server_name", json!(name))));
+
+        let nodes = nodes_with_token(setting)?;
+        let mut role = role_options(client, setting);
+        role["bound_service_account_names"] = json!([self.account.name]);
+        role["bound_service_account_namespaces"] = json!([self.account.namespace]);
+        let path = format!("auth/{}/role/{}", self.mount, client.id);
+        let created = nodes[setting.view.followed()].post(&path, role).await;
+        created.map_err(|error| format!("its role cannot be created: {error}"))?;
+
+        let secret_path = setting.keys.path_beside("data", 0, &secret_name(client));
+        let at = AgentAddresses {
+            upstream: &format!("{scheme}://{}", endpoint.address),
+            listen: LISTENER,
+            auth_mount: &self.mount,
+            secret_path: &secret_path,
+            role: &client.id,
+            connection: &connection,
+        };
+        let config = agent_config(client, &at).map_err(|error| error.why)?.text;
+        let folder = setting.folder(&client.id, None, &[("client.hcl", &config)])?;
+        let (redactor, journal) = (Redactor::of(setting.access), setting.journal.clone());
+        let pods =
+            Arc::new(ClientPods::start(&client.id, config, folder, self.hook.clone(), redactor, journal));
+        Ok((Watch::new(&client.id, Subject::Pod(pods.clone()), secret_path, nodes, setting), pods))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::testing::{running_client, steady_run};
+
+    fn placed(change: impl FnOnce(&mut RunningClient)) -> Result<RunningClient, String> {
+        let (mut scenario, mut client) = (steady_run().build().info.scenario, running_client("app"));
+        change(&mut client);
+        scenario.deployment_mut().client_path.clients.push(client);
+        place_clients_in_pods(&mut scenario).map(|()| scenario.deployment().client_path.clients[0].clone())
+    }
+
+    #[test]
+    fn an_agent_becomes_a_pod_behind_a_service_and_nothing_is_dropped_in_silence() {
+        let client = placed(|_| {}).unwrap();
+        assert!(client.in_pod && client.route == Route::Service("active".into()));
+        assert!(placed(|it| it.kind = ClientKind::Proxy).unwrap_err().contains("`program: agent`"));
+        assert!(placed(|it| it.route = Route::from("n1")).unwrap_err().contains("`service:all`"));
+        assert!(placed(|it| it.approle.secret_id_num_uses = Some(1)).unwrap_err().contains("secret id"));
+    }
+}
