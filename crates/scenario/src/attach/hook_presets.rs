@@ -57,7 +57,8 @@ pub(crate) fn in_docker(container: &str) -> Commands {
 pub(crate) fn in_kubernetes(details: &Details, namespace: &str) -> Commands {
     let Details { context, drain, image, deletes_volumes, chaos_mesh, .. } = details;
     let context = context.map(|context| format!("--context {context} ")).unwrap_or_default();
-    let nodes = drain.map(|nodes| format!(" --nodes {nodes}")).unwrap_or_default();
+    let data = if details.deletes_emptydir_data { " --delete-emptydir-data" } else { "" };
+    let nodes = drain.map(|nodes| format!(" --nodes {nodes}{data}")).unwrap_or_default();
     let image = image.map(|image| format!(" --image {image}")).unwrap_or_default();
     let cuts = if *chaos_mesh { " --chaos-mesh" } else { "" };
     let drains = drain.map(|_| [HookName::Drain, HookName::HealDrain]).into_iter().flatten();
@@ -71,7 +72,10 @@ pub(crate) fn in_kubernetes(details: &Details, namespace: &str) -> Commands {
             ),
         )
     };
-    IN_KUBERNETES.into_iter().chain(drains).chain(loses).map(command).collect()
+    let applications =
+        format!("exec \"$VQ_PROGRAM\" kube-applications {context}--namespace {namespace} --pod {ID}");
+    let of_faults = IN_KUBERNETES.into_iter().chain(drains).chain(loses).map(command);
+    of_faults.chain([(HookName::RunApplications, applications)]).collect()
 }
 
 const IN_KUBERNETES: [HookName; 10] = [
@@ -193,6 +197,7 @@ pub(crate) struct Details<'t> {
     pub namespace: Option<&'t str>,
     pub drain: Option<&'t str>,
     pub image: Option<&'t str>,
+    pub deletes_emptydir_data: bool,
     pub deletes_volumes: bool,
     pub chaos_mesh: bool,
 }

@@ -90,6 +90,7 @@ fn commands(checker: &mut ErrorCollector, hooks: &Spanned<RawSharedHooks>) -> Co
         namespace: written.namespace.as_ref().and_then(|text| part(checker, text, "namespace", "")),
         drain: written.drain.as_ref().and_then(|text| part(checker, text, "drain", ",")),
         image: written.image.as_ref().and_then(|text| part(checker, text, "image", "@/")),
+        deletes_emptydir_data: written.delete_emptydir_data,
         deletes_volumes: written.delete_volumes,
         chaos_mesh: written.chaos_mesh,
     };

@@ -285,6 +285,9 @@ with_hooks! {
         #[serde(default)]
         #[schemars(with = "Option<String>")]
         pub drain: Option<Text>,
+        /// For `kubernetes`: whether a drain may evict pods that have emptyDir volumes, whose data is then lost.
+        #[serde(default)]
+        pub delete_emptydir_data: bool,
         /// For `kubernetes`: the image that an upgrade installs. Defaults to the same image with the new version as its tag.
         #[serde(default)]
         #[schemars(with = "Option<String>")]
