@@ -8,6 +8,7 @@ use super::watch::{Subject, Watch};
 use crate::action::Redactor;
 use serde_json::{Value, json};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 use vaultquake_client::ClientError;
 use vaultquake_cluster::bootstrap::CreatedResource;
 use vaultquake_model::input::client_path::{AgentAddresses, CA_FILE, agent_config};
@@ -16,6 +17,9 @@ use vaultquake_model::{AttachFile, AttachSwitch, ClientKind, HookName, Route, Ru
 
 /// Only the containers of the pod reach it.
 const LISTENER: &str = "127.0.0.1:8100";
+/// A standby that serves requests may create the mount before its configuration is stored. It loads the CA of Kubernetes
+/// only every 30 s, and refuses logins until then. That would count against the fault.
+const STANDBYS_KNOW_AFTER: Duration = Duration::from_secs(32);
 
 /// The command that runs pods next to the cluster, if it is in Kubernetes.
 pub fn pod_command(file: &AttachFile) -> Option<&str> {
@@ -94,6 +98,7 @@ impl PodSetup {
         let (mount, operator) = (&self.mount, &nodes_with_token(setting)?[setting.view.followed()]);
         (setting.about_to_make)(&CreatedResource::Auth { path: mount.clone() })
             .map_err(|error| error.to_string())?;
+        let began = Instant::now();
         let enabled = async {
             operator.post(&format!("sys/auth/{mount}"), json!({ "type": "kubernetes" })).await?;
             operator
@@ -101,7 +106,15 @@ impl PodSetup {
                 .await
         };
         let failed = |error: ClientError| format!("the auth method kubernetes cannot be set up: {error}");
-        enabled.await.map(drop).map_err(failed)
+        enabled.await.map_err(failed)?;
+        let mut clients = setting.scenario.deployment().client_path.clients.iter();
+        if clients.any(|client| client.route != Route::Service("active".to_owned())) {
+            let seconds = STANDBYS_KNOW_AFTER.as_secs();
+            setting
+                .step(&format!("auth {mount}/; standbys get {seconds} s to load its configuration"), began);
+            tokio::time::sleep(STANDBYS_KNOW_AFTER).await;
+        }
+        Ok(())
     }
 
     pub async fn start_client(
