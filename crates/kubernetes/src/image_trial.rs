@@ -14,7 +14,7 @@ use kube::ResourceExt;
 use kube::api::LogParams;
 use std::time::{Duration, Instant};
 
-const CONTAINER: &str = "version";
+const CONTAINER: &str = "trial";
 /// A pod that no node takes is given up after this time.
 const BLOCKED_FOR: Duration = Duration::from_secs(30);
 const LOOK_EVERY: Duration = Duration::from_millis(300);

@@ -7,7 +7,7 @@
 //! * **A leader that is given notice** serves until it stops, as during the `preStop` hook of a pod. That time is no outage,
 //!   as far as the route's own writes show it.
 
-use super::{Part, due_within, is_served};
+use super::{Part, due_within, is_served, longest_outage_ms};
 use vaultquake_model::{Operation, Outage, Route};
 
 /// A shorter run of failures between acknowledged writes counts as errors, not as an outage.
@@ -74,11 +74,15 @@ impl Aftermath<'_> {
         }
     }
 
-    /// The time between consecutive writes that were both acknowledged before another node led, outside every outage.
+    /// The time between consecutive writes that were both acknowledged before another node led. A stall among them does
+    /// not count if it is long, or the longest, so that the figure is never below the route's longest outage.
     fn served_ms(&self, part: &Part) -> f64 {
         let route = part.route.to_string();
         let is_its = |outage: &&Outage| outage.operation == part.operation() && outage.route == route;
-        let outages: Vec<&Outage> = self.outages.iter().filter(is_its).collect();
+        let is_in_time = |outage: &&Outage| self.applied_ms < outage.end_ms && outage.start_ms < self.led_ms;
+        let mut outages: Vec<&Outage> = self.outages.iter().filter(is_its).filter(is_in_time).collect();
+        let least_ms = longest_outage_ms(outages.iter().copied()).min(RELAPSE_MS);
+        outages.retain(|outage| outage.end_ms - outage.start_ms >= least_ms);
         let is_acknowledged = |op: &&Operation| op.is_ok() && op.done_ms() <= self.led_ms;
         let pairs = due_within(&part.ops, self.applied_ms, self.led_ms).windows(2);
         pairs

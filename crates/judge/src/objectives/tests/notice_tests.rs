@@ -38,6 +38,16 @@ fn the_time_in_which_the_old_leader_serves_is_no_outage() {
 }
 
 #[test]
+fn slow_writes_of_the_old_leader_are_no_outage() {
+    // Twice a second, it acknowledges nothing for 300 ms.
+    let slow = |t_ms: f64| match t_ms < 40e3 && t_ms % 500.0 < 300.0 {
+        true => Response::ok(300.0 - t_ms % 500.0),
+        false => failing(in_the_election)(t_ms),
+    };
+    check(evicted(slow), MTTR, Pass, Some(2.452), "still acknowledged");
+}
+
+#[test]
 fn a_stop_is_a_notice_only_where_a_supervisor_does_it() {
     for (backend, seconds) in [("attach", 2.452), ("process", 32.402)] {
         let mut run = given_notice(FaultKind::Stop, 20.0, failing(in_the_election)).build();
