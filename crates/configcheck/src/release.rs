@@ -60,6 +60,10 @@ impl Release {
         self.is_vault && self.version >= [major, minor, 0]
     }
 
+    pub fn is_openbao_since(&self, version: [u32; 3]) -> bool {
+        !self.is_vault && self.version >= version
+    }
+
     /// Whether it may have options and types that are in none of our lists.
     pub(crate) fn may_have_more(&self) -> bool {
         self.is_enterprise || self.version > Self::newest(self.is_vault).version

@@ -37,8 +37,7 @@ pub fn log(entries: &[Entry], remarks: &[(Level, String)]) -> Value {
         if let Some(object) = &entry.object {
             location["logicalLocations"] = json!([{ "fullyQualifiedName": object, "kind": "resource" }]);
         }
-        let suppression =
-            |reason| json!({ "kind": "external", "status": "accepted", "justification": reason });
+        let suppression = |reason| json!({ "kind": "external", "justification": reason });
         json!({
             "ruleId": entry.code,
             "ruleIndex": codes.iter().position(|code| *code == entry.code),

@@ -3,12 +3,14 @@
 
 pub mod environment;
 pub mod mounts;
+mod sed;
 pub mod shell;
 
 use crate::installation::{Installation, Product};
 use crate::resources::items;
 use environment::{Environment, TEXT_MAX, is_hidden};
 use mounts::{Content, File, absolute};
+use sed::Sed;
 use shell::{Command, file_name};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -141,8 +143,8 @@ impl<'r> Process<'r> {
                 _ => Some(true),
             };
             if runs == Some(false) {
-                self.unset_placeholders
-                    .extend(substitution(&words).map(|(placeholder, ..)| placeholder.to_owned()));
+                let skipped = Sed::of(&words).into_iter().flat_map(|sed| sed.substitutions);
+                self.unset_placeholders.extend(skipped.map(|(placeholder, ..)| placeholder.to_owned()));
                 continue;
             }
             let is_certain = depth == 0 && runs.is_some();
@@ -173,15 +175,9 @@ impl<'r> Process<'r> {
             self.script(&file.text);
         } else if let ("cp" | "mv", [from, to], true) = (program, &paths[..], is_certain) {
             self.write(to, self.content(from));
-        } else if let (Some((from, to, times)), [_, path], true) =
-            (substitution(words), &paths[..], is_certain)
-        {
-            if let Content::File(mut file) = self.content(path) {
-                let lines = file.text.split_inclusive('\n').map(|line| line.replacen(from, to, times));
-                if file.text.matches(from).count().saturating_mul(to.len()) < TEXT_MAX {
-                    file.text = lines.collect();
-                }
-                self.write(path, Content::File(file));
+        } else if let Some(sed) = Sed::of(words).filter(|_| is_certain) {
+            if sed.is_in_place {
+                self.write(sed.path, self.edited(&sed));
             }
         } else if !ONLY_READ.contains(&program)
             && !matches!(program, "exit" | "set" | "sleep")
@@ -198,6 +194,14 @@ impl<'r> Process<'r> {
         }
     }
 
+    fn edited(&self, sed: &Sed) -> Content {
+        let mut content = self.content(sed.path);
+        if let Content::File(file) = &mut content {
+            sed.apply(&mut file.text);
+        }
+        content
+    }
+
     fn write_output(&mut self, command: &Command, words: &[String], is_certain: bool) {
         let path = command.output.as_ref().map(|word| self.environment.text_of(word));
         let Some(path) = path.filter(|path| !path.starts_with("/dev/") && !self.is_started) else { return };
@@ -212,7 +216,8 @@ impl<'r> Process<'r> {
             Some((program, [text])) if program == "echo" && !is_hidden(text) => {
                 vec![of_script(format!("\n{text}"))]
             }
-            _ => vec![Content::InImage],
+            Some(_) => vec![Sed::of(words).map_or(Content::InImage, |sed| self.edited(&sed))],
+            None => vec![Content::InImage],
         };
         let mut parts = command.appends.then(|| self.content(&path)).into_iter().chain(added);
         let joined = parts.next().and_then(|first| {
@@ -297,24 +302,5 @@ impl<'r> Process<'r> {
         {
             self.files.push(file);
         }
-    }
-}
-
-/// What `sed -i s|FROM|TO|g FILE` replaces, by what, and how often in a line. `None` if it is no plain word.
-fn substitution(words: &[String]) -> Option<(&str, &str, usize)> {
-    let (program, arguments) = words.split_first()?;
-    let is_in_place = arguments.iter().any(|word| word.starts_with('-') && word.contains('i'));
-    let script =
-        arguments.iter().find(|word| !word.starts_with('-')).filter(|_| program == "sed" && is_in_place)?;
-    let mut rest = script.strip_prefix('s')?.chars();
-    let delimiter = rest.next()?;
-    let is_plain = |from: &str| {
-        !from.is_empty() && from.chars().all(|it| it.is_ascii_alphanumeric() || "_-@%".contains(it))
-    };
-    match rest.as_str().split(delimiter).collect::<Vec<_>>()[..] {
-        [from, to, flags @ ("" | "g")] if is_plain(from) => {
-            Some((from, to, if flags == "g" { usize::MAX } else { 1 }))
-        }
-        _ => None,
     }
 }

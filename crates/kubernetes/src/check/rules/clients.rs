@@ -5,6 +5,7 @@ use crate::check::mend::{Edit, Mend};
 use crate::check::server::{Election, Server};
 use crate::installation::{active_selector, is_headless, selector_of};
 use crate::resources::{items, name};
+use k8s_openapi::api::batch::v1::CronJob;
 use k8s_openapi::api::core::v1::Service;
 use serde_json::json;
 use vaultquake_configcheck::Address;
@@ -12,6 +13,9 @@ use vaultquake_configcheck::Address;
 /// The servers label their own pods, so the pod of a lost node keeps the label of the leader.
 pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
     let mut published = server.services();
+    if server.has_read::<Service>("what clients of the services get", checked) && published.is_empty() {
+        checked.unknown.push("how clients reach the servers, because no service selects them".to_owned());
+    }
     // Servers find each other through the headless service, before they are ready. A client of one pod has no other.
     published.retain(|service| {
         service.spec.as_ref().is_some_and(|spec| spec.publish_not_ready_addresses == Some(true))
@@ -89,7 +93,10 @@ pub fn listeners(server: &Server, checked: &mut Checked) {
 }
 
 pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {
-    if server.election() != Election::Raft || !server.has_standbys() {
+    if server.election() != Election::Raft
+        || !server.has_standbys()
+        || !server.has_read::<CronJob>("whether snapshot jobs reach the leader", checked)
+    {
         return;
     }
     for client in server.clients().into_iter().filter(|client| client.object.kind == "CronJob") {
@@ -109,14 +116,22 @@ pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {
             "point {} of the job at the service {active}; OpenBao's chart 0.29.2 does so itself",
             client.variable
         );
+        // With TLS, a redirect leads to the address of a pod, which certificates seldom have.
+        let is_served = server.parsed.release.is_openbao_since([2, 7, 2])
+            && !server.parsed.is_release_guessed
+            && !server.is_tls();
+        let (severity, effect, why) = match is_served {
+            true => (
+                Severity::Note,
+                "may fail",
+                "the standbys of older releases give no snapshot; with 2.7.2 as server and client it works",
+            ),
+            false => (Severity::Risk, "fails", "only the leader gives a snapshot"),
+        };
+        let what = format!("The job {} {effect} whenever it reaches a standby", client.object.name);
         checked
-            .add(
-                Severity::Risk,
-                Code::SnapshotFromStandby,
-                client.object.clone(),
-                format!("The job {} fails whenever it reaches a standby", client.object.name),
-            )
-            .why("only the leader gives a snapshot")
+            .add(severity, Code::SnapshotFromStandby, client.object.clone(), what)
+            .why(why)
             .seen(format!(
                 "its {} is the service {}, which leads to standbys too",
                 client.variable,

@@ -5,6 +5,7 @@ use crate::check::mend::{Edit, Mend};
 use crate::check::process::environment::is_hidden;
 use crate::check::process::mounts::{Mounted, absolute, is_claimed, mounted};
 use crate::check::server::Server;
+use crate::installation::Product;
 use crate::resources::items;
 use vaultquake_configcheck::Stanza;
 
@@ -69,11 +70,11 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
     let Some(volume) = place.volume else {
         let is_prepared = server.has_sidecars() || server.process.does_more;
         let is_below = absolute(server, &place.mount.mount_path).as_os_str() != path;
-        if storage.is("raft") && is_below && !is_prepared {
+        if server.product == Product::Vault && storage.is("raft") && is_below && !is_prepared {
             let text = format!("for a new cluster, set `path` to {}", place.mount.mount_path);
             checked
                 .add(Severity::Outage, Code::StoreFolderMissing, server.holder_of(storage.at.path), "A server with a new volume does not start")
-                .why("Raft does not make the folder of its store")
+                .why("Vault does not make the folder of its store")
                 .seen(format!("the store is at {path}, and the volume at {}", place.mount.mount_path))
                 .mend(server.configure(storage.at.path, Edit::Described { line: Some(storage.at.line), text }).advise(
                     "with data, keep the path, and make the folder in one of server.extraInitContainers",

@@ -5,6 +5,7 @@ use crate::check::mend::Mend;
 use crate::check::process::environment::is_hidden;
 use crate::check::server::Server;
 use crate::resources::items;
+use k8s_openapi::api::apps::v1::Deployment;
 use vaultquake_configcheck::Address;
 
 pub fn schemes(server: &Server, checked: &mut Checked) {
@@ -23,6 +24,7 @@ pub fn schemes(server: &Server, checked: &mut Checked) {
             severity = Severity::Outage;
         }
     }
+    server.has_read::<Deployment>("whether the injector and other clients agree on TLS", checked);
     for client in server.clients() {
         let ports = client.service.spec.iter().flat_map(|spec| items(&spec.ports));
         let port = ports.into_iter().find(|port| Some(port.port) == client.address.port.map(i32::from));

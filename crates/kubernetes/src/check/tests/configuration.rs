@@ -53,6 +53,24 @@ fn the_start_command_and_the_environment_count() {
         (&[(SEAL, ""), ("docker-entrypoint.sh", "echo 'seal \"transit\" {}' >> /tmp/server.hcl; exec")], ""),
         (&[(SEAL, ""), ("docker-entrypoint.sh", "export BAO_SEAL_TYPE=transit; exec")], ""),
         (&[(SEAL, "seal \"transit\" {")], "outage syntax"),
+        (
+            &[
+                id("node_id = \"ID\""),
+                ("docker-entrypoint.sh", "sed -i \"s/X/Y/g; s|ID|$POD_IP|\" /tmp/server.hcl;"),
+            ],
+            "",
+        ),
+        (
+            &[("docker-entrypoint.sh", "sed -i -e s/X/Y/ -e s/transit/shamir/ /tmp/server.hcl;")],
+            "risk unsealed-by-hand",
+        ),
+        (
+            &[
+                ("=/tmp/server.hcl", "=/tmp/b"),
+                ("docker-entrypoint.sh", "sed s/transit/shamir/ /tmp/server.hcl > /tmp/b;"),
+            ],
+            "risk unsealed-by-hand",
+        ),
         (&[placeholder], "outage placeholder-left"),
         (&[placeholder, (ENV, &transit)], ""),
         (&[id("node_id = \"one\"")], "outage same-identity"),
@@ -119,8 +137,7 @@ fn the_store_must_lie_on_a_volume_of_its_own() {
         ),
         (&[path("path = \"/openbao/database\"")], "outage no-volume"),
         (&[path("path = \"./openbao/data/\"")], ""),
-        (&[path("path = \"/openbao/data/raft\"")], "outage store-folder-missing"),
-        (&[path("path = \"/openbao/data/raft\""), ("cp ", "mkdir /openbao/data/raft; cp ")], ""),
+        (&[path("path = \"/openbao/data/raft\"")], ""),
         (&[(ENV, by_variable)], "outage no-volume"),
         (&[unclaimed, ("volumes: [", &volume("emptyDir: {}"))], "outage no-volume"),
         (&[unclaimed, ("volumes: [", &volume("hostPath: { path: /a }"))], "risk volume-cannot-follow"),
@@ -129,6 +146,10 @@ fn the_store_must_lie_on_a_volume_of_its_own() {
             "outage shared-volume",
         ),
     ]);
+    let below = |start| {
+        problems(&checked_text(&as_vault(&[path("path = \"/openbao/data/raft\""), ("cp ", start)], "2.0.1")))
+    };
+    assert_eq!([below("cp "), below("mkdir /vault/data/raft; cp ")], ["outage store-folder-missing", ""]);
     assert!(
         mend(&checked(&[path("path = \"/data\"")]))
             .starts_with("server: { dataStorage: { mountPath: /data } }")

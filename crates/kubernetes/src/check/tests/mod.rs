@@ -66,7 +66,8 @@ fn problems(checked: &Checked) -> String {
 #[track_caller]
 fn expect(cases: &[(&[Edit], &str)]) {
     let wrong = cases.iter().filter_map(|(edits, wanted)| {
-        let found = problems(&checked(edits));
+        let checked = checked(edits);
+        let found = problems(&checked) + &checked.not_checked.concat();
         (found != *wanted).then(|| format!("{edits:?}\n  gives `{found}`, not `{wanted}`\n"))
     });
     let wrong: String = wrong.collect();
@@ -99,11 +100,13 @@ fn what_was_withheld_or_unreadable_makes_the_check_incomplete_and_is_not_missing
         "{found:?}"
     );
 
-    (resources.is_live, resources.unread) = (true, vec!["ConfigMap", "PodDisruptionBudget"]);
+    (resources.is_live, resources.unread) = (true, vec!["ConfigMap", "PodDisruptionBudget", "Service"]);
     resources.config_maps.clear();
     let found = check(&Installation::find(&resources, None).unwrap());
     assert_eq!(problems(&found), "outage not-ready");
-    assert!(found.not_checked.iter().any(|it| it.contains("the kind ConfigMap")), "{found:?}");
+    for kind in &resources.unread {
+        assert!(found.not_checked.iter().any(|it| it.ends_with(kind)), "{kind}: {found:?}");
+    }
 
     for edit in [("kind: ConfigMap", "kind: Other"), ("docker-entrypoint.sh bao server", "/start")] {
         let found = checked(&[edit]);

@@ -158,16 +158,15 @@ fn a_snapshot_job_must_reach_the_leader() {
              [{{ name: a, image: openbao-snapshot-agent, envFrom: [{{ configMapRef: {{ name: job }} }}] }}] }} }} }} }} }}"
         )
     };
+    let (old, own) = (
+        (":2.7.2", ":2.4.4"),
+        ("image: openbao-snapshot-agent", "args: [bao operator raft snapshot save a]"),
+    );
     expect(&[
-        (&[(END, &job("openbao"))], "risk snapshot-from-standby"),
-        (&[(END, &job("openbao-active"))], ""),
-        (
-            &[
-                (END, &job("openbao")),
-                ("image: openbao-snapshot-agent", "args: [bao operator raft snapshot save a]"),
-            ],
-            "risk snapshot-from-standby",
-        ),
-        (&[(END, &job("openbao")), ("openbao-snapshot-agent", "other")], ""),
+        (&[old, (END, &job("openbao"))], "risk snapshot-from-standby"),
+        (&[old, (END, &job("openbao")), own], "risk snapshot-from-standby"),
+        (&[old, (END, &job("openbao-active"))], ""),
+        (&[old, (END, &job("openbao")), ("openbao-snapshot-agent", "other")], ""),
+        (&[(END, &job("openbao"))], ""),
     ]);
 }
