@@ -42,7 +42,7 @@ impl NamedProxy {
 
     /// The sentence for an API server that was not reached.
     pub fn explain(&self, why: &str) -> String {
-        format!("{why}. {} names a proxy; to connect directly, {}", self.setting, self.way_around)
+        format!("{why}. To connect without {}, {}", self.setting, self.way_around)
     }
 
     pub fn client(&self, mut config: kube::Config) -> Result<kube::Client, String> {

@@ -5,7 +5,7 @@ use super::address_watcher::AddressWatcher;
 use super::connect::{KubeFailure, open, runtime, trouble};
 use super::fault_preflight::check_faults;
 use super::preflight::{Obstacle, Verification};
-use super::preflight_plan::{check_tls_files, plan};
+use super::preflight_plan::{check_connection_options, plan};
 use crate::exit::Exit;
 use crate::frontend::errln;
 use crate::load_scenarios::load_scenarios;
@@ -158,10 +158,7 @@ pub fn describe_cluster(
 /// Runs the scenarios on this machine. Its load has to reach the pods directly.
 pub fn run_here(args: &RunOptions) -> Result<Exit, KubeFailure> {
     let options = &args.kube;
-    if options.token_file.is_none() {
-        return Err((Exit::Usage, "add the token for the cluster with --token-file FILE".to_owned()));
-    }
-    check_tls_files(options)?;
+    check_connection_options(options)?;
     let planned = load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors))?;
     check_out(&args.out).map_err(|why| (Exit::Trouble, why))?;
     let folder = absolute(args.out.join("kubernetes")).map_err(trouble)?;

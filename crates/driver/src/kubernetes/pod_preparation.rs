@@ -2,15 +2,14 @@
 
 use super::attach_file::{Files, describe_cluster};
 use super::connect::{KubeFailure, trouble};
-use super::preflight::{Obstacle, Preflight, Verification};
-use super::preflight_plan::{check_tls_files, plan};
+use super::preflight::{API_SERVER, Obstacle, Preflight, Verification};
+use super::preflight_plan::{check_connection_options, plan};
 use crate::exit::Exit;
 use crate::frontend::errln;
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{KubeOptions, RunOptions};
 use crate::shell::{shell_quote, verbosity_flag};
 use std::path::{Path, PathBuf};
-use std::time::Instant;
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::rbac_role::further_runners;
@@ -48,10 +47,7 @@ impl Inputs {
             (CLIENT_CERT, "--client-cert", &options.client_cert, read_bytes),
             (CLIENT_KEY, "--client-key", &options.client_key, read_bytes),
         ];
-        if options.token_file.is_none() {
-            return Err((Exit::Usage, "add the token for the cluster with --token-file FILE".to_owned()));
-        }
-        check_tls_files(options)?;
+        check_connection_options(options)?;
         let mut files = Vec::new();
         for (name, flag, path, read) in named {
             let Some(path) = path else { continue };
@@ -184,10 +180,8 @@ impl Preparation<'_> {
     /// Waits for a pod, and gives it the program and the user's certificates.
     async fn equip(&self, pod: &Runner, program: &ProgramBundle) -> Result<(), KubeFailure> {
         pod.wait_until_it_runs(|line| errln!("{line}")).await.map_err(trouble)?;
-        let began = Instant::now();
+        errln!("this program is copied into the pod ({} MB)", program.bytes() / 1_000_000);
         pod.put_program(program).await.map_err(trouble)?;
-        let (megabytes, seconds) = (program.bytes() / 1_000_000, began.elapsed().as_secs_f64());
-        errln!("this program was copied into the pod: {megabytes} MB in {seconds:.1} s");
         self.inputs.put(pod, &[CA, CLIENT_CERT, CLIENT_KEY]).await
     }
 
@@ -198,6 +192,17 @@ impl Preparation<'_> {
         match serde_json::from_slice(&printed).map_err(trouble)? {
             Ok(verification) => Ok(verification),
             Err(Obstacle::Tls(why)) => Err(trouble(why)),
+            // A network policy treats all servers alike.
+            Err(Obstacle::Network { failures, .. })
+                if failures.len() < preflight.servers.len()
+                    && !failures.iter().any(|it| it.starts_with(API_SERVER)) =>
+            {
+                Err(trouble(format!(
+                    "the runner pod reaches other servers, but not {}; `kubectl --namespace {} describe pod` shows their state",
+                    failures.join(", "),
+                    self.api.namespace
+                )))
+            }
             Err(Obstacle::Network { failures, api_server }) => {
                 let context = shell_quote(self.args.kube.place.context.as_deref().unwrap_or_default());
                 let labels = runner.labels().await.map_err(trouble)?;

@@ -14,6 +14,8 @@ use vaultquake_client::{
 
 /// Enough for two lost packets, while a network plugin learns of a new pod.
 const CONNECTED_WITHIN: Duration = Duration::from_secs(4);
+/// Its name in [`Obstacle::Network`].
+pub const API_SERVER: &str = "the API server";
 /// No certificate is for this name, so the refusal lists those that it is for.
 const NO_NAME: &str = "no-name.vaultquake.invalid";
 
@@ -94,7 +96,7 @@ impl Verification {
 impl Preflight {
     /// `api_server` has to be reached too.
     pub async fn run(&self, api_server: Option<SocketAddr>) -> Result<Verification, Obstacle> {
-        let api = api_server.map(|address| ("the API server".to_owned(), address));
+        let api = api_server.map(|address| (API_SERVER.to_owned(), address));
         let tries: Vec<_> =
             self.servers.clone().into_iter().chain(api).map(|it| tokio::spawn(connect(it))).collect();
         let mut failures = Vec::new();
@@ -195,7 +197,7 @@ impl TlsCandidates {
                 let each = servers.keys().zip(&certificates).map(|(pod, names)| format!("{pod} for {}", names.join(", ")));
                 return Err(format!(
                     "the load goes through services, which may lead to any pod, but the certificates share no name of this \
-                     cluster: {}. Add the names of the services {unnamed} to them, or take `route` out of the scenario",
+                     cluster: {}. Add the names of the services {unnamed} to them, or give the loads other routes",
                     Vec::from_iter(each).join("; ")
                 ));
             }

@@ -5,16 +5,39 @@ use super::preflight::{Preflight, TlsCandidates};
 use crate::exit::Exit;
 use crate::load_scenarios::LoadedScenario;
 use crate::options::KubeOptions;
+use serde_json::json;
 use std::net::{IpAddr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use vaultquake_client::TlsMaterial;
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::server_tls::{configured_names, names_of_pod, names_of_service, trust_files};
 use vaultquake_model::Route;
+use vaultquake_scenario::attach_file_from_text;
 
-/// Refuses files of certificates that cannot be used, while their paths are still the user's.
-pub fn check_tls_files(options: &KubeOptions) -> Result<(), KubeFailure> {
+/// Refuses by its flag what the reader of the attach file would refuse by its key.
+pub fn check_connection_options(options: &KubeOptions) -> Result<(), KubeFailure> {
+    if options.token_file.is_none() {
+        return Err((Exit::Usage, "add the token for the cluster with --token-file FILE".to_owned()));
+    }
+    for (key, value, why) in [
+        (
+            "disposable",
+            &options.disposable,
+            "--disposable is not a cluster id; leave it out, and a run with faults prints the id",
+        ),
+        (
+            "tls_server_name",
+            &options.tls_server_name,
+            "--tls-server-name must be a host name without `*`, or an IP address",
+        ),
+    ] {
+        let Some(value) = value else { continue };
+        let file =
+            json!({ "nodes": [{ "id": "n", "api_addr": "http://n:1" }], "token_file": "t", key: value });
+        attach_file_from_text(Path::new("cluster.yaml"), &file.to_string())
+            .map_err(|_| (Exit::Usage, why.to_owned()))?;
+    }
     // A pipe can be read only once.
     let is_pipe = |path: &PathBuf| path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir());
     if [&options.ca_cert, &options.client_cert, &options.client_key].into_iter().flatten().any(is_pipe) {

@@ -2,7 +2,7 @@
 //! file was made from.
 
 /// The first of each pair becomes the second, in this order.
-const PHRASES: [(&str, &str); 24] = [
+const PHRASES: [(&str, &str); 25] = [
     ("on the attach backend", "on the kubernetes backend"),
     ("the attach file marks no cluster as disposable", "--disposable is missing"),
     ("the attach file says `disposable: ", "the run has `--disposable "),
@@ -12,8 +12,9 @@ const PHRASES: [(&str, &str); 24] = [
     ("unseal_keys_file:", "--unseal-keys-file:"),
     ("token_file:", "--token-file:"),
     ("ca_cert:", "--ca-cert:"),
-    ("client_cert", "--client-cert"),
-    ("client_key", "--client-key"),
+    ("client_cert:", "--client-cert:"),
+    ("client_key:", "--client-key:"),
+    ("match client_cert", "match --client-cert"),
     ("write `allow_move: true` into the attach file", "name the new image with --to-image"),
     ("only pods in Kubernetes can have it, with", "add"),
     ("only pods in Kubernetes can have them, with", "add"),

@@ -42,7 +42,7 @@ const RUNS_WITHIN: Duration = Duration::from_secs(180);
 /// A cluster autoscaler looks for pods without a node every ten seconds.
 const BLOCKED_AT_MOST: Duration = Duration::from_secs(12);
 /// A pod that starts sooner needs no word about its progress.
-const SILENT_START: Duration = Duration::from_secs(3);
+const SILENT_START: Duration = Duration::from_secs(8);
 /// The status of a pod lags behind its container.
 const STATUS_WITHIN: Duration = Duration::from_secs(3);
 const LOG_LINES: i64 = 20;
