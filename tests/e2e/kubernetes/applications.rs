@@ -1,0 +1,72 @@
+//! Clients as pods with an Agent sidecar, and the pods that start during a fault.
+
+use super::fixture::{Ground, Layout};
+use crate::harness::{RUN_WITHIN, Running, find_runs, place, result, wait_for};
+use std::fs;
+use std::path::Path;
+use vaultquake_model::{ObjectiveRow, Verdict};
+
+fn run(testbed: &Ground, place: &Path, limit: &str, step: &str) -> Running {
+    let text = format!(
+        "name: pods\nsummary: Pods start during a fault.\nblueprint: alphapulse\n\
+         objectives: [{{ id: client.startup, target: \"{limit}\" }}]\n\
+         clients: [{{ id: app, program: agent, route: service:all, config: agent.hcl, render_interval: 1s }}]\n\
+         load: [{{ workload: kv2.write, route: leader, rate: 10/s }}]\nsteady: 10s\ntimeline: [{step}]\n\
+         recovery: {{ within: 60s, hold: 5s }}\nexpect: [client.startup]\n"
+    );
+    let scenario = place.join("scenario.yaml");
+    fs::write(&scenario, text).unwrap();
+    fs::write(place.join("agent.hcl"), "auto_auth { method \"kubernetes\" { max_backoff = \"4s\" } }")
+        .unwrap();
+    Running::start(place, &mut testbed.run(&scenario, &place.join("out")))
+}
+
+fn startup(place: &Path) -> ObjectiveRow {
+    let rows = result(&find_runs(place).pop().expect("a run folder")).objectives;
+    rows.into_iter().find(|row| row.id == "client.startup").expect("the row")
+}
+
+pub fn pods_wait_as_long_as_the_outage(testbed: &mut Ground) {
+    testbed.install(Layout::Chart);
+    let before = testbed.before();
+    let short = place("pods-leader-kill");
+    run(testbed, &short, "< 45 s", "{ at: 0s, kill: leader, heal_after: 15s }")
+        .end(RUN_WITHIN)
+        .expect_code(0);
+    let row = startup(&short);
+    assert!(row.verdict == Verdict::Pass && row.samples >= 2, "{row:?}");
+    testbed.wait_until_as(&before);
+
+    let long = place("pods-outage");
+    run(testbed, &long, "< 15 s", "{ at: 0s, kill: all, heal_after: 30s }").end(RUN_WITHIN).expect_code(1);
+    let row = startup(&long);
+    assert!(row.verdict == Verdict::Fail && row.measured > Some(20.0), "{row:?}");
+    testbed.wait_until_as(&before);
+}
+
+pub fn a_full_quota_is_inconclusive(testbed: &mut Ground) {
+    testbed.install(Layout::Chart);
+    let before = testbed.before();
+    // The servers, two runners and the client's own pod.
+    testbed.shell("k create quota pods --hard pods=6");
+    let place = place("pods-quota");
+    let ended = run(testbed, &place, "< 45 s", "{ at: 0s, kill: leader, heal_after: 15s }").end(RUN_WITHIN);
+    testbed.shell("k delete quota pods");
+    ended.expect_code(2);
+    let row = startup(&place);
+    assert!(row.verdict == Verdict::Inconclusive && row.note.contains("exceeded quota"), "{row:?}");
+    testbed.wait_until_as(&before);
+}
+
+pub fn a_lost_runner_leaves_no_pods(testbed: &mut Ground) {
+    testbed.install(Layout::Chart);
+    let before = testbed.before();
+    let run =
+        run(testbed, &place("pods-runner-lost"), "< 45 s", "{ at: 0s, kill: leader, heal_after: 120s }");
+    wait_for("a second pod", RUN_WITHIN, || {
+        testbed.shell("k get pods --output name").contains("vaultquake-application-2").then_some(())
+    });
+    testbed.kill_pod("vaultquake-runner");
+    run.end(RUN_WITHIN).expect_code(3);
+    testbed.wait_until_as(&before);
+}
