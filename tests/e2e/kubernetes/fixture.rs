@@ -6,6 +6,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 const NAMESPACE: &str = "openbao";
+const LOCATION: [&str; 4] = ["--context", "vaultquake-test", "--namespace", NAMESPACE];
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kubernetes/cluster");
 /// Kinds of objects that Vaultquake could create, in the namespace and outside.
 const KINDS: [&str; 2] = [
@@ -72,8 +73,15 @@ impl Ground {
 
     /// `vaultquake run SCENARIO` on this cluster, with the consent to harm it.
     pub fn run(&self, scenario: &Path, out: &Path) -> Command {
-        let mut command =
-            self.vaultquake(&["run", "--backend", "kubernetes", "--runners", "2", "--delete-volumes"]);
+        self.run_as(None, scenario, out)
+    }
+
+    /// The same with another kubeconfig than the administrator's.
+    pub fn run_as(&self, kubeconfig: Option<&Path>, scenario: &Path, out: &Path) -> Command {
+        let mut command = in_cluster("env");
+        command.args(kubeconfig.map(|path| format!("KUBECONFIG={}", path.display())));
+        command.arg(env!("CARGO_BIN_EXE_vaultquake")).args(["run", "--backend", "kubernetes"]).args(LOCATION);
+        command.args(["--runners", "2", "--delete-volumes"]);
         command.args(has_chaos_mesh().then_some("--chaos-mesh"));
         command.arg("--disposable").arg(self.disposable()).arg("--out").arg(out).arg(scenario);
         command.arg("--token-file").arg(self.file("token"));
@@ -85,8 +93,23 @@ impl Ground {
 
     pub fn vaultquake(&self, arguments: &[&str]) -> Command {
         let mut command = in_cluster(env!("CARGO_BIN_EXE_vaultquake"));
-        command.args(arguments).args(["--context", "vaultquake-test", "--namespace", NAMESPACE]);
+        command.args(arguments).args(LOCATION);
         command
+    }
+
+    /// Runs a script in which `k` is `kubectl` in the namespace and `vaultquake` is this program. Returns what it prints.
+    pub fn shell(&self, script: &str) -> String {
+        let functions =
+            format!("k() {{ kubectl --namespace {NAMESPACE} \"$@\"; }}; vaultquake() {{ \"$0\" \"$@\"; }}");
+        let mut bash = in_cluster("bash");
+        bash.args([
+            "-eo",
+            "pipefail",
+            "-c",
+            &format!("{functions}\n{script}"),
+            env!("CARGO_BIN_EXE_vaultquake"),
+        ]);
+        succeed(&mut bash).trim().to_owned()
     }
 
     /// Ends a pod as if its node were lost.

@@ -4,13 +4,16 @@
 //!
 //! Debian has no Chaos Mesh. If you have installed it on the cluster, VAULTQUAKE_CHAOS_MESH=1 lets it make the cuts.
 
+mod applications;
+pub mod chart_mends;
 mod fixture;
+mod no_harm;
 
 use crate::group::Group;
 use crate::harness::{RUN_WITHIN, Running, fast, find_runs, place, result, signal, wait_for};
 use fixture::{Ground, Layout};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use vaultquake_model::Verdict;
 use vaultquake_model::record::read_run;
@@ -26,18 +29,27 @@ pub fn run_all(group: &mut Group) {
         Ok("short") => 2,
         Ok(_) => usize::MAX,
     };
-    let tests: [(&str, Test); 8] = [
+    let tests: &[(&str, Test)] = &[
         ("check_names_what_is_wrong_with_the_chart", the_chart_is_checked),
         ("a_leader_kill_under_two_runner_pods_ends_in_a_report", leader_kill),
         ("a_killed_harness_leaves_nothing", killed_harness),
         ("a_killed_runner_pod_leaves_nothing", killed_runner),
         ("a_lost_further_runner_pod_is_no_failure_of_the_servers", lost_further_runner),
+        ("a_drain_refuses_what_kubectl_refuses", no_harm::refused_drains),
+        ("a_wrong_image_changes_no_statefulset", no_harm::refused_images),
+        ("the_printed_roles_suffice_to_drain_only_the_leaders_node", no_harm::drain_by_an_operator),
+        (
+            "new_pods_wait_for_their_secret_as_long_as_the_outage",
+            applications::pods_wait_as_long_as_the_outage,
+        ),
+        ("pods_that_a_quota_refuses_are_no_pass", applications::a_full_quota_is_inconclusive),
+        ("a_killed_runner_pod_leaves_no_application", applications::a_lost_runner_leaves_no_pods),
         ("a_server_without_its_volume_is_joined_again", |testbed| lost_volume(testbed, Layout::NodeIds)),
         ("a_server_without_its_volume_joins_by_itself", |testbed| lost_volume(testbed, Layout::Mended)),
         ("check_is_quiet_once_its_advice_is_followed", the_mended_chart_is_checked),
     ];
     let shared: Arc<Mutex<Option<Ground>>> = Arc::default();
-    let trials = tests.into_iter().enumerate().map(|(number, (name, test))| {
+    let trials = tests.iter().enumerate().map(|(number, &(name, test))| {
         let shared = shared.clone();
         group
             .trial(name, default_server, move |server| {
@@ -134,12 +146,16 @@ fn lost_volume(testbed: &mut Ground, layout: Layout) {
 }
 
 fn run(testbed: &Ground, place: &Path, timeline: &str) -> Running {
+    Running::start(place, &mut testbed.run(&scenario(place, timeline), &place.join("out")))
+}
+
+fn scenario(place: &Path, timeline: &str) -> PathBuf {
     // Nobody can change the timing of servers that already run, and at their own they need longer.
     let text = fast(timeline).replace("server: { performance_multiplier: 1 }\n", "");
     let text = text.replace("within: 30s", "within: 60s");
     let scenario = place.join("scenario.yaml");
     fs::write(&scenario, text).unwrap();
-    Running::start(place, &mut testbed.run(&scenario, &place.join("out")))
+    scenario
 }
 
 /// Cuts the leader off for so many seconds.
