@@ -104,8 +104,10 @@ pub enum LoadFromArg {
 }
 
 #[derive(Args)]
-#[command(after_help = "Exit codes: 0 no problem · 1 an outage or a risk · 2 not everything could be read · \
-                        3 no access to the cluster · 64 invalid arguments")]
+#[command(
+    after_help = "Exit codes: 0 no problem · 1 an outage or a risk · 2 not everything could be read · \
+                        3 no access to the cluster · 64 invalid arguments"
+)]
 pub struct KubeCheckArgs {
     #[command(flatten)]
     pub place: KubeLocationArgs,

@@ -37,9 +37,10 @@ pub fn run(options: &RunOptions) -> Exit {
         LoadFrom::Here if options.kube.features.runners() > 1 => {
             Err((Exit::Usage, "--runners counts pods; remove it, or remove --load-from here".to_owned()))
         }
-        LoadFrom::Here if options.kube.runner_patch.is_some() => {
-            Err((Exit::Usage, "--runner-patch changes a pod; remove it, or remove --load-from here".to_owned()))
-        }
+        LoadFrom::Here if options.kube.runner_patch.is_some() => Err((
+            Exit::Usage,
+            "--runner-patch changes a pod; remove it, or remove --load-from here".to_owned(),
+        )),
         LoadFrom::Here => attach_file::run_here(options),
         LoadFrom::Pod => pod_launcher::in_pod(options),
     };
