@@ -18,6 +18,9 @@ const REFUSES_WITHIN: Duration = Duration::from_secs(10);
 const ENDS_WITHIN: Duration = Duration::from_secs(5);
 /// Each look at a container costs processor time, which the nodes need.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
+/// Half of the largest request that servers accept by default.
+const LARGE_REQUEST_BYTES: usize = 16 << 20;
+const LARGE_REQUEST_EVERY: Duration = Duration::from_millis(500);
 
 impl NodeFault for LimitResource {
     fn needs(&self) -> &'static [Ability] {
@@ -54,7 +57,7 @@ impl NodeFault for LimitResource {
                         applied.evidence
                     ))
                 };
-                let ended = ends(context, node).await.ok_or_else(lives)?;
+                let ended = runs_out_of_memory(context, node).await?.ok_or_else(lives)?;
                 applied.evidence += &format!("; {ended}");
             }
             ResourceFault::SlowDisk { .. }
@@ -88,6 +91,23 @@ async fn refuses(context: &FaultContext, node: &NodeId) -> Result<String, FaultE
         }
     });
     Ok(format!("a request that must be audited is rejected with status {}", refused.await?))
+}
+
+/// A node under steady load may never need more memory than it has. So it gets large requests, which change nothing, until it
+/// ends.
+async fn runs_out_of_memory(context: &FaultContext, node: &NodeId) -> Result<Option<String>, FaultError> {
+    let client = context.client(node)?.with_token(&context.access.root_token);
+    let large_requests = async {
+        loop {
+            tokio::time::sleep(LARGE_REQUEST_EVERY).await;
+            // Neither a response nor an error says whether the node has ended.
+            let _ = client.post_bytes("sys/tools/hash", vec![b' '; LARGE_REQUEST_BYTES]).await;
+        }
+    };
+    tokio::select! {
+        ended = ends(context, node) => Ok(ended),
+        never = large_requests => never,
+    }
 }
 
 /// How the node's process ended, if it did.
