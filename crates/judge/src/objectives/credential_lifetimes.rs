@@ -6,7 +6,7 @@ use crate::facts::Facts;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::collections::BTreeMap;
-use vaultquake_model::{Bound, Certificate, Comparison, Event, Verdict, Workload};
+use vaultquake_model::{Bound, Certificate, Comparison, Event, Operation, Verdict, Workload};
 
 /// The server counts in whole seconds.
 const WHOLE_SECOND_MS: f64 = 1_000.0;
@@ -56,7 +56,15 @@ pub fn credentials_ttl(facts: &Facts, bound: Bound) -> Judged {
         return Measurement::unknown(why).into();
     }
     let given = facts.operations(|kind| kind == Workload::DatabaseCreds).into_iter().filter(|op| op.is_ok());
-    let ttls: Vec<f64> = given.filter_map(|op| ms_in(bound.unit, op.ttl_s? as f64 * 1e3)).collect();
+    let granted = |op: &Operation| {
+        // The time to live counts down while a slow request is still being answered.
+        let left_ms = op.ttl_s? as f64 * 1e3;
+        let left = ms_in(bound.unit, left_ms)?;
+        let at_most = ms_in(bound.unit, left_ms + op.done_ms() - op.sent_ms())?;
+        let is_as_promised = bound.comparison == Comparison::Equal && (left..=at_most).contains(&bound.value);
+        Some(if is_as_promised { bound.value } else { left })
+    };
+    let ttls: Vec<f64> = given.filter_map(granted).collect();
     let off = |ttl: &&f64| (*ttl - bound.value).abs();
     let Some(worst) = ttls.iter().max_by(|a, b| off(a).total_cmp(&off(b))) else {
         return Measurement::unknown("no credentials were issued").into();
@@ -125,6 +133,10 @@ mod tests {
         assert_eq!(judged(&run).verdict, Verdict::Inconclusive, "no answer names a time");
         run.history.iter_mut().for_each(|op| op.ttl_s = Some(3_600));
         assert_eq!((judged(&run).samples, judged(&run).verdict), (3, Verdict::Pass));
+        run.history[1].ttl_s = Some(3_598);
+        assert_eq!(judged(&run).verdict, Verdict::Fail, "a quick response explains no two seconds");
+        run.history[1].done_us += 2_500_000;
+        assert_eq!(judged(&run).verdict, Verdict::Pass, "a slow one does");
         run.history[1].ttl_s = Some(1_800);
         assert_eq!((judged(&run).measured, judged(&run).verdict), (Some(0.5), Verdict::Fail));
         let roles = vec![DatabaseRole { name: "app".into(), grants: None }];
