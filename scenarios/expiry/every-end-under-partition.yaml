@@ -11,7 +11,8 @@ load:
 steady: 5s
 timeline:
   - { at: 0s, expire: token, ttl: 12s }
-  - { at: 0s, expire: renewed-token, ttl: 12s }
+  # It must outlast the election, which takes Vault 13 s here.
+  - { at: 0s, expire: renewed-token, ttl: 24s }
   - { at: 2s, expire: limited-token, ttl: 20s }
   - { at: 3s, expire: secret-id, ttl: 10s }
   # Created one after the other, and revoked while the old leader is cut off; the last ones are revoked through it
