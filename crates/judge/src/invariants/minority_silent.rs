@@ -14,12 +14,17 @@ const WORDS: Labels = Labels {
     nobody: "no node was cut off from the majority",
 };
 
+/// A hook can return before its cut is in force: Kubernetes accepts a network policy, and the nodes apply it later. A leader
+/// that is cut off leads for longer than this at the default timing, so a wrong acknowledgement still shows.
+const HOOK_TAKES_EFFECT_MS: f64 = 1_000.0;
+
 pub fn has_data(facts: &Facts) -> bool {
     !silenced(facts).is_empty()
 }
 
 /// The nodes that a network fault cut off from the majority.
 fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
+    let delay_ms = if facts.run.info.backend_kind().owns_nodes() { 0.0 } else { HOOK_TAKES_EFFECT_MS };
     let of = |fault: &'f FaultFact| {
         let network = fault.network.as_ref().filter(|_| fault.applied.is_some());
         let nodes =
@@ -27,7 +32,9 @@ fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
         nodes.map(move |(network, node)| Silenced {
             node,
             because: format!("{} had cut it off", fault.id),
-            times: network.cut_off_ms(node, facts.end_ms),
+            times: (network.cut_off_ms(node, facts.end_ms).into_iter())
+                .map(|(from_ms, until_ms)| (from_ms + delay_ms, until_ms))
+                .collect(),
         })
     };
     facts.faults.iter().flat_map(of).filter(|silenced| !silenced.times.is_empty()).collect()
@@ -73,6 +80,19 @@ mod tests {
         // Sent before the cut, and acknowledged after the heal was requested.
         for (sent_ms, done_ms) in [(11_940.0, 12_100.0), (22_900.0, 39_995.0)] {
             assert_eq!(verdict(check, &acknowledged(sent_ms, done_ms)).0, Verdict::Pass);
+        }
+    }
+
+    #[test]
+    fn the_cut_of_a_hook_has_a_second_to_take_effect() {
+        for (backend, sent_ms, expected) in [
+            ("process", 12_100.0, Verdict::Fail),
+            ("attach", 12_100.0, Verdict::Pass),
+            ("attach", 13_100.0, Verdict::Fail),
+        ] {
+            let mut run = acknowledged(sent_ms, sent_ms + 100.0);
+            run.info.backend = backend.to_owned();
+            assert_eq!(verdict(check, &run).0, expected, "{backend} at {sent_ms}");
         }
     }
 
