@@ -3,7 +3,7 @@
 use super::leadership_from_logs::{LogMark, Mark, marks};
 use super::route_recovery::{Aftermath, RouteRecovery};
 use super::{Facts, FaultFact, is_served};
-use vaultquake_model::{BackendKind, Failover, FailoverPhases, FaultKind, NodeId, Operation, Role, Route};
+use vaultquake_model::{Failover, FailoverPhases, FaultKind, NodeId, Operation, Role, Route};
 
 /// A server's log has timestamps in whole milliseconds, so an event can seem this much too early.
 const LOG_SLACK_MS: f64 = 5.0;
@@ -36,9 +36,7 @@ fn is_notice(facts: &Facts, fault: &FaultFact) -> bool {
     use FaultKind::{Downgrade, Drain, Evict, Restart, Stop, Upgrade};
     match fault.kind {
         Evict | Drain => true,
-        Stop | Restart | Upgrade | Downgrade => {
-            BackendKind::from_name(&facts.run.info.backend) == BackendKind::Attach
-        }
+        Stop | Restart | Upgrade | Downgrade => !facts.run.info.backend_kind().owns_nodes(),
         _ => false,
     }
 }
