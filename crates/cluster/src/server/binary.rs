@@ -42,6 +42,7 @@ pub enum Origin {
     ExplicitPath,
     /// Found in the folders of PATH.
     Path,
+    /// In the cache, or installed with a release of Vaultquake.
     Cache,
     /// Downloaded just now.
     Installed,

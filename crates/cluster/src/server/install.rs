@@ -3,7 +3,8 @@
 use super::cache::{Slot, remove_leftovers, sha256_of};
 use super::find_in_path::is_program;
 use super::unpack::PART_PREFIX;
-use super::{Origin, Product, ProvisionOptions, ServerBinary, ServerError, platform, release, wheel};
+use super::{Origin, Product, ProvisionOptions, ServerBinary, ServerError};
+use super::{bundled, platform, release, wheel};
 use crate::machine::FileLock;
 use std::fs::{self, Permissions};
 use std::io;
@@ -63,6 +64,12 @@ pub(super) fn from_cache(
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerBinary, ServerError> {
     let expected = Expected::of(product, version, on_path_version, options)?;
+    if let Expected::Pinned(pin) = expected
+        && let Some(path) = bundled::verified(product, version, pin, progress)
+    {
+        let (version, sha256) = (version.to_owned(), pin.to_owned());
+        return Ok(ServerBinary { product, version, path, sha256, origin: Origin::Cache });
+    }
     let slot = Slot::new(&options.cache, product, version);
     let folder = slot.folder();
     fs::create_dir_all(&folder)

@@ -1,7 +1,7 @@
 //! Lists the known versions, and those that are in the cache. Verifies nothing.
 
 use super::cache::{Slot, product_folder};
-use super::{Pin, Product, platform};
+use super::{Pin, Product, bundled, platform};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ pub struct Listed {
     pub version: String,
     /// Whether the hash of this version is known for this platform.
     pub pinned: bool,
-    /// The path in the cache, if the version is there.
+    /// The path in the release or in the cache, if the version is there.
     pub cached: Option<PathBuf>,
 }
 
@@ -39,7 +39,8 @@ pub fn list(cache: &Path, pins: &[Pin]) -> Vec<Listed> {
     let listed = all.into_iter().map(|(product, _, version)| {
         let path = Slot::new(cache, product, &version).binary();
         let pinned = pinned.iter().any(|pin| pin.product == product && pin.version == version);
-        Listed { product, version, pinned, cached: path.is_file().then_some(path) }
+        let bundled = bundled::find(product, &version).filter(|_| pinned);
+        Listed { product, version, pinned, cached: bundled.or(path.is_file().then_some(path)) }
     });
     listed.collect()
 }

@@ -3,6 +3,7 @@
 //! Nothing that was downloaded is executed before its SHA-256 was checked. Starting nodes is the backend's job.
 
 mod binary;
+mod bundled;
 mod cache;
 mod error;
 mod find_in_path;

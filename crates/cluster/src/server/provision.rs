@@ -1,5 +1,5 @@
-//! Finds or downloads the requested server binary. It looks at an explicit path, on PATH and in the cache, in this
-//! order, and downloads the binary otherwise.
+//! Finds or downloads the requested server binary. It looks at an explicit path, on PATH, among the servers of the
+//! release and in the cache, in this order, and downloads the binary otherwise.
 
 use super::binary::{Origin, ServerBinary};
 use super::cache::sha256_of;
