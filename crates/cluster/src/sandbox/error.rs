@@ -14,14 +14,17 @@ pub enum SandboxError {
     SetUp { doing: &'static str, source: io::Error },
 }
 
-const AS_ROOT: &str = "in a container, start it with --privileged or use a virtual machine";
+const IN_CONTAINER: &str = "in a container, add to `docker run`: --security-opt seccomp=unconfined \
+                            --security-opt systempaths=unconfined --security-opt apparmor=unconfined";
 const AS_USER: &str = "run the command as root, or allow user namespaces \
                        (sysctl kernel.unprivileged_userns_clone=1 user.max_user_namespaces=10000; on Ubuntu also \
                        kernel.apparmor_restrict_unprivileged_userns=0)";
 
 impl SandboxError {
     pub(super) fn refused(doing: &'static str, source: impl Into<io::Error>) -> Self {
-        let way_out = if rustix::process::geteuid().is_root() { AS_ROOT } else { AS_USER };
+        let is_container = ["/.dockerenv", "/run/.containerenv"].iter().any(|mark| Path::new(mark).exists());
+        let way_out =
+            if is_container || rustix::process::geteuid().is_root() { IN_CONTAINER } else { AS_USER };
         Self::Refused { doing, source: source.into(), way_out }
     }
 

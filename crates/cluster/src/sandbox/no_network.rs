@@ -1,7 +1,8 @@
 //! One child process in a network namespace of its own, and the kernel's count of its attempts to connect.
 
 use super::loopback;
-use rustix::thread::{UnshareFlags, unshare_unsafe};
+use super::unshare::leave;
+use rustix::thread::UnshareFlags;
 use std::fs::File;
 use std::io::{self, Read, Seek};
 use std::os::unix::process::CommandExt;
@@ -9,16 +10,12 @@ use std::process::Command;
 
 /// Leaves the child nothing but its own `lo`. If the kernel does not allow that, the child does not start.
 pub(crate) fn without_network(command: &mut Command) {
-    let mut apart = UnshareFlags::NEWNET;
-    if !rustix::process::geteuid().is_root() {
-        apart |= UnshareFlags::NEWUSER;
-    }
     // The C library could pass a name to a daemon of the machine, through a socket that namespaces do not hide.
     command.env("GODEBUG", "netdns=go");
     // SAFETY: after the fork there is one thread. The closure makes only system calls and allocates nothing.
     unsafe {
-        command.pre_exec(move || {
-            unshare_unsafe(apart)?;
+        command.pre_exec(|| {
+            leave(UnshareFlags::NEWNET)?;
             loopback::switch_on()
         });
     }

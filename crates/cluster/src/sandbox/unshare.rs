@@ -7,22 +7,34 @@ use std::fs;
 use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitStatus};
 
+/// Moves this process into new namespaces, and returns whether that took a user namespace. An ordinary user needs one, and so
+/// does root in a container without CAP_SYS_ADMIN. Makes only system calls.
+///
+/// # Safety
+///
+/// The process must have one thread, and share no file descriptors with another process.
+pub(super) unsafe fn leave(apart: UnshareFlags) -> rustix::io::Result<bool> {
+    // SAFETY: the caller's promise.
+    if geteuid().is_root() && unsafe { unshare_unsafe(apart) }.is_ok() {
+        return Ok(false);
+    }
+    // SAFETY: as above.
+    unsafe { unshare_unsafe(apart | UnshareFlags::NEWUSER) }.map(|()| true)
+}
+
 /// Moves this process into new namespaces, starts `inside` as their first process, and waits for its end. To be called
 /// by a process with a single thread, whose only purpose this is.
 pub fn enter(mut inside: Command) -> Result<ExitStatus, SandboxError> {
     let (user, group) = (geteuid(), getegid());
-    let mut apart = UnshareFlags::NEWNS
+    let apart = UnshareFlags::NEWNS
         | UnshareFlags::NEWNET
         | UnshareFlags::NEWPID
         | UnshareFlags::NEWIPC
         | UnshareFlags::NEWUTS;
-    if !user.is_root() {
-        apart |= UnshareFlags::NEWUSER;
-    }
     // SAFETY: this process has one thread, and it shares no file descriptors with another process.
-    unsafe { unshare_unsafe(apart) }
+    let has_user_namespace = unsafe { leave(apart) }
         .map_err(|error| SandboxError::refused("the kernel allows no new namespaces", error))?;
-    if !user.is_root() {
+    if has_user_namespace {
         // Root inside is this user outside. The kernel demands that groups are given up first.
         let maps = [
             ("/proc/self/setgroups", "deny".to_owned()),
