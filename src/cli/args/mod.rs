@@ -128,9 +128,6 @@ pub enum Command {
     /// Starts a remote runner in another runner pod
     #[command(hide = true)]
     KubeRelay { pod: String },
-    /// Runs the pods of clients for the run that has started it
-    #[command(hide = true)]
-    KubeApplications(kube::KubeApplicationsArgs),
     /// Sends a share of the reads for the run that has started it
     #[command(hide = true)]
     RemoteRunner {
@@ -167,6 +164,11 @@ pub enum Command {
     Completions {
         #[arg(value_parser = PossibleValuesParser::new(["bash", "zsh", "fish"]).try_map(|name| name.parse::<Shell>()))]
         shell: Shell,
+    },
+    /// Write the manual pages into a folder, such as ~/.local/share/man/man1
+    Manual {
+        #[arg(value_parser = path_parser())]
+        folder: PathBuf,
     },
 }
 

@@ -21,9 +21,6 @@ pub fn kube(command: Command) -> Exit {
         Command::KubeRunner => kubernetes::runner(),
         Command::KubePreflight => kubernetes::preflight(),
         Command::KubeRelay { pod } => kubernetes::relay(&pod),
-        Command::KubeApplications(args) => {
-            kubernetes::applications(args.context.as_deref(), &args.namespace, &args.pod)
-        }
         Command::KubePack { folder } => kubernetes::pack(&folder),
         _ => unreachable!("not a command for Kubernetes"),
     }
@@ -41,6 +38,7 @@ pub fn run(_: &vaultquake_driver::options::RunOptions) -> Exit {
 
 #[cfg(not(feature = "kubernetes"))]
 fn missing() -> Exit {
-    let why = "this program was built without Kubernetes; install it with `cargo install --path . --features kubernetes`";
+    let why = "this program was built without Kubernetes; use the program or the image of a release (docs/install.md), \
+               or build it in a checkout with `cargo install --path . --features kubernetes`";
     vaultquake_driver::error::usage(why).report()
 }

@@ -7,6 +7,7 @@ mod completions;
 mod compose;
 mod doctor;
 mod kube;
+mod manual;
 mod recheck;
 mod run;
 mod scenarios;
@@ -32,6 +33,8 @@ pub fn dispatch(command: Command) -> Exit {
     | Command::Up(_) = command
     {
         machine::open_files::raise_limit();
+        // The locks are in /tmp, which an empty container lacks.
+        let _ = std::fs::create_dir("/tmp");
     }
     match command {
         Command::Run(args) => run::run(*args),
@@ -62,7 +65,6 @@ pub fn dispatch(command: Command) -> Exit {
         | Command::KubeRunner
         | Command::KubePreflight
         | Command::KubeRelay { .. }
-        | Command::KubeApplications(_)
         | Command::KubePack { .. } => kube::kube(command),
         Command::RemoteRunner { cluster } => remote_runner::remote_runner(&cluster),
         Command::Watchdog { run } => exit_of(vaultquake_run::watchdog::main(&run)),
@@ -70,6 +72,7 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Server { command } => server::server(&command).unwrap_or_else(CommandError::report),
         Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
         Command::Completions { shell } => print(&completions::completions(shell)),
+        Command::Manual { folder } => manual::manual(&folder).unwrap_or_else(CommandError::report),
         Command::Schema => print(&format!("{:#}", scenario::schema())),
     }
 }

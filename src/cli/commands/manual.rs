@@ -1,0 +1,18 @@
+//! `vaultquake manual`.
+
+use crate::cli::args::Cli;
+use clap::CommandFactory;
+use std::path::Path;
+use vaultquake_driver::error::CommandError;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::outln;
+
+/// Writes one page for the program, and one for each command that is not hidden.
+pub fn manual(folder: &Path) -> Result<Exit, CommandError> {
+    let shown = folder.display();
+    std::fs::create_dir_all(folder)
+        .and_then(|()| clap_mangen::generate_to(Cli::command(), folder))
+        .map_err(|error| CommandError::setup(format!("cannot write manual pages into {shown}: {error}")))?;
+    outln!("manual pages: {shown}");
+    Ok(Exit::Pass)
+}
