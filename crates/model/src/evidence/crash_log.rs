@@ -48,6 +48,15 @@ pub struct Defect {
     pub lines: Vec<String>,
 }
 
+/// The messages from which the steps of a failover are timed: the node won the election, begins to take over, serves, and
+/// has loaded its leases. A log that a long run shortens keeps them.
+pub const LEADERSHIP_MESSAGES: [&str; 4] = [
+    "storage.raft: entering leader state",
+    "core: acquired lock, enabling active operation",
+    "core: post-unseal setup complete",
+    "expiration: lease restore complete",
+];
+
 /// Enough to show the function.
 const LINES_MAX: usize = 12;
 const LINE_CHARS_MAX: usize = 300;

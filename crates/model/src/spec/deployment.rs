@@ -4,7 +4,7 @@
 //! build `ServerTuning` from its default, so it carries this struct. It is stored in `run.json` and must hold no secret.
 //! A field that serde skips must be added to `driver::rehearse::whole_scenario`, or it would not reach the sandbox.
 
-use crate::{ClientPath, Fill, LoadOptions, Membership, RuleExtras, ServerConfig, Storage};
+use crate::{ClientPath, Fill, LoadOptions, Membership, RuleExtras, ServerConfig, Span, Storage};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
@@ -36,6 +36,9 @@ pub struct Deployment {
     pub membership: Membership,
     #[serde(skip_serializing_if = "RuleExtras::is_empty")]
     pub rules: RuleExtras,
+    /// The length of a long run (`--for`). The steady phase or the random faults are already stretched to it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stretched_to: Option<Span>,
 }
 
 impl Deployment {

@@ -65,6 +65,11 @@ impl Scenario {
         &mut self.server.deployment
     }
 
+    /// The length of a long run; `None` for any other.
+    pub fn stretched_to(&self) -> Option<Span> {
+        self.deployment().stretched_to
+    }
+
     /// The blueprint with its own number of nodes and its own objectives.
     pub fn documented_blueprint(&self) -> Blueprint {
         let documented = |objective: &Objective| match self.replaced.objectives.get(&objective.id) {
