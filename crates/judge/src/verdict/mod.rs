@@ -41,8 +41,8 @@ use rayon::prelude::*;
 use run_validity::Reason;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
-    ChartData, Control, CpuSeconds, Event, InvariantId, InvariantRow, ObjectiveRow, PhaseRow, Rehearsal,
-    RunResult, Verdict, is_exercised, is_invalidated_by_restore,
+    ChartData, Control, CpuSeconds, Event, InvariantId, InvariantRow, ObjectiveRow, Phase, PhaseRow,
+    Rehearsal, RunResult, ServiceLevel, Verdict, is_exercised, is_invalidated_by_restore,
 };
 
 const RESULT_VERSION: u32 = 1;
@@ -69,6 +69,7 @@ fn result(facts: &Facts) -> RunResult {
         let why = "missed, but Vaultquake itself had a problem";
         objectives.iter_mut().for_each(|row| excuse_the_server(row, why));
     }
+    excuse_for_missing_fault(facts, &mut objectives);
     noisy_host::excuse_for_busy_machine(facts, &mut objectives, &mut invariants);
     noisy_host::excuse_for_small_machine(facts, &mut objectives);
     limited_load::excuse_for_connection_limit(facts, &mut objectives);
@@ -187,6 +188,17 @@ pub fn harness_failed(run: &SavedRun) -> Option<String> {
         Event::HarnessError { reason } => Some(reason.clone()),
         _ => None,
     })
+}
+
+/// If no fault took effect, the phases of the fault and of the recovery show neither.
+fn excuse_for_missing_fault(facts: &Facts, rows: &mut [ObjectiveRow]) {
+    if facts.faults.is_empty() || facts.faults.iter().any(|fault| fault.not_applied.is_none()) {
+        return;
+    }
+    let is_about_a_fault = |level: ServiceLevel| matches!(level.phase, Some(Phase::Fault | Phase::Recovery));
+    for row in rows.iter_mut().filter(|row| ServiceLevel::of(&row.id).is_some_and(is_about_a_fault)) {
+        excuse_the_server(row, "missed, but no fault took effect, so something else was the cause");
+    }
 }
 
 /// A problem of the harness or the machine is never reported as a failure of the server.

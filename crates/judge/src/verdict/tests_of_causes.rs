@@ -103,3 +103,17 @@ fn a_busy_machine_excuses_no_redirect_and_no_refusal() {
         assert_eq!(served.verdict, verdict, "{code}: {served:?}");
     }
 }
+
+#[test]
+fn errors_are_not_those_of_a_fault_that_had_no_effect() {
+    let mut run = kill_run().promise("write.fault.errors", "< 5 %").promise("write.errors", "< 5 %").build();
+    assert_eq!(row(&run, "write.fault.errors").verdict, Verdict::Fail);
+    for entry in &mut run.journal {
+        if let Event::FaultApplied { fault, .. } = &entry.event {
+            entry.event = Event::FaultNotApplied { fault: fault.clone(), reason: "no node leads".into() };
+        }
+    }
+    let missed = row(&run, "write.fault.errors");
+    assert!(missed.verdict == Verdict::Inconclusive && missed.note.contains("no fault took effect"));
+    assert_eq!(row(&run, "write.errors").verdict, Verdict::Fail);
+}
