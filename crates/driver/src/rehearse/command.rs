@@ -52,6 +52,7 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
         command: command(options, seed),
         hide_paths: options.hide_paths,
         keeps_copy: options.keep,
+        out: options.out.clone(),
     }));
     opened.run_in_sandbox(&options.out, from, scenario, task).map(|(exit, _)| exit)
 }

@@ -82,6 +82,8 @@ pub struct Rehearsal {
     pub hide_paths: bool,
     /// The stores of the copy stay on disk at the end.
     pub keeps_copy: bool,
+    /// `--out` as the user gave it, for messages only. An absolute path in a container means nothing outside.
+    pub out: PathBuf,
 }
 
 impl Rehearsal {

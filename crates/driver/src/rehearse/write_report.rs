@@ -68,11 +68,12 @@ pub fn write_upgrade_report(
         .and_then(|_| folder.write_whole(MARKDOWN, report::upgrade_report_markdown(&report).as_bytes()))
         .and_then(|_| folder.write_whole(HTML, report::upgrade_report_html(&report).as_bytes()));
     outln!("{}", report::upgrade_report_terminal(&report, wants_colour()));
-    let path = written.map_err(|error| error.to_string())?;
-    outln!("sheet: {}", path.display());
+    written.map_err(|error| error.to_string())?;
+    let shown = rehearsal.out.join(folder.root().file_name().unwrap_or_default());
+    outln!("sheet: {}", shown.join(HTML).display());
     if let Some(text) = accepted_differences::proposal(&report) {
-        let path = folder.write_whole(ACCEPT, text.as_bytes()).map_err(|error| error.to_string())?;
-        outln!("entries for --accept: {}", path.display());
+        folder.write_whole(ACCEPT, text.as_bytes()).map_err(|error| error.to_string())?;
+        outln!("entries for --accept: {}", shown.join(ACCEPT).display());
     }
     Ok(match (interrupted, &facts.broken_off) {
         (Some(_), _) => Exit::Interrupted,
