@@ -1,8 +1,8 @@
 //! Reads a file with one JSON object per line. It is read in blocks, so that the text of a long run is never in memory
 //! as a whole, and all cores parse.
 
+use super::open_text;
 use std::collections::VecDeque;
-use std::fs::File;
 use std::io::{self, BufRead, Read};
 use std::path::Path;
 use std::thread::{self, ScopedJoinHandle};
@@ -23,7 +23,7 @@ pub fn read_lines<T: Send>(
     path: &Path,
     parse: fn(&[u8]) -> Result<T, serde_json::Error>,
 ) -> io::Result<Lines<T>> {
-    let mut blocks = Blocks { file: File::open(path)?, rest: Vec::new() };
+    let mut blocks = Blocks { file: open_text(path)?, rest: Vec::new() };
     let mut lines = Lines { values: Vec::new(), broken: Vec::new(), cut_off: false };
     let mut before = 0;
     let mut add = |worker: ScopedJoinHandle<Block<T>>| {
@@ -49,7 +49,7 @@ pub fn read_lines<T: Send>(
 }
 
 struct Blocks {
-    file: File,
+    file: Box<dyn Read + Send>,
     /// The beginning of the next line. At the end of the file: a line that was cut off.
     rest: Vec<u8>,
 }
@@ -61,7 +61,7 @@ impl Blocks {
         loop {
             let known = text.len();
             text.reserve(BLOCK_BYTES);
-            let read = (&self.file).take(BLOCK_BYTES as u64).read_to_end(&mut text)?;
+            let read = (&mut self.file).take(BLOCK_BYTES as u64).read_to_end(&mut text)?;
             if let Some(last) = text[known..].iter().rposition(|byte| *byte == b'\n') {
                 self.rest = text.split_off(known + last + 1);
                 return Ok(Some(text));

@@ -4,6 +4,7 @@
 //! cut off the newest lines, but never one in the middle. A write that fails, for example on a full disk, is
 //! remembered and reported.
 
+use super::compression::{FrameEncoder, is_compressed};
 use crate::{Entry, Event, Operation};
 use serde::Serialize;
 use std::fs::{File, OpenOptions};
@@ -103,6 +104,7 @@ impl Journal {
 }
 
 /// Collects finished operations from all threads. A thread of its own appends them about five times a second.
+/// If the name of the file ends in `.zst`, they are compressed.
 pub struct HistoryWriter {
     sender: Option<mpsc::Sender<Operation>>,
     thread: Option<JoinHandle<Option<String>>>,
@@ -114,7 +116,7 @@ impl HistoryWriter {
     // So that the loop is compiled with the optimisation of the caller.
     #[inline]
     pub fn create(path: &Path) -> Result<Self, RecordError> {
-        let mut file = append(path)?;
+        let mut file = HistoryFile::create(path)?;
         let path = path.to_owned();
         let (sender, receiver) = mpsc::channel::<Operation>();
         let thread = std::thread::Builder::new()
@@ -131,8 +133,7 @@ impl HistoryWriter {
                             Err(error) => break error == TryRecvError::Disconnected,
                         }
                     };
-                    if let Err(error) = file.write_all(&pending) {
-                        let _ = file.write_all(b"\n");
+                    if let Err(error) = file.append(&pending) {
                         trouble.get_or_insert_with(|| format!("cannot write {}: {error}", path.display()));
                     }
                     pending.clear();
@@ -163,9 +164,52 @@ impl HistoryWriter {
     }
 }
 
+struct HistoryFile {
+    file: File,
+    encoder: Option<FrameEncoder>,
+}
+
+impl HistoryFile {
+    fn create(path: &Path) -> Result<Self, RecordError> {
+        let encoder = is_compressed(path).then(FrameEncoder::new).transpose();
+        let encoder = encoder.map_err(|source| RecordError { path: path.to_owned(), source })?;
+        Ok(Self { file: append(path)?, encoder })
+    }
+
+    /// After a write that failed, the lines of later writes can still be read.
+    fn append(&mut self, lines: &[u8]) -> io::Result<()> {
+        match &mut self.encoder {
+            _ if lines.is_empty() => Ok(()),
+            None => self.file.write_all(lines).inspect_err(|_| drop(self.file.write_all(b"\n"))),
+            Some(encoder) => {
+                let whole = self.file.metadata()?.len();
+                self.file.write_all(&encoder.frame(lines)?).inspect_err(|_| drop(self.file.set_len(whole)))
+            }
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::record::{RunFolder, read_run};
+    use crate::testing::kill_run;
+
+    #[test]
+    fn a_compressed_history_can_be_read_while_it_is_written() {
+        let place = tempfile::tempdir().unwrap();
+        let (folder, run) = (RunFolder::at(place.path()), kill_run().build());
+        folder.write_whole("run.json", &serde_json::to_vec(&run.info).unwrap()).unwrap();
+        let writer = HistoryWriter::create(&folder.compressed_history()).unwrap();
+        let (early, late) = run.history.split_at(10);
+        early.iter().for_each(|operation| writer.sender().send(operation.clone()).unwrap());
+        while read_run(&folder).unwrap().history != early {
+            std::thread::sleep(FLUSH_EVERY / 10);
+        }
+        late.iter().for_each(|operation| writer.sender().send(operation.clone()).unwrap());
+        assert_eq!(writer.finish(), None);
+        assert_eq!(read_run(&folder).unwrap().history, run.history);
+    }
 
     #[test]
     fn a_failed_writer_is_reported() {

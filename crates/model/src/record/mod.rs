@@ -3,8 +3,9 @@
 //!
 //! Its files are append-only, so they survive a crash at any moment. The journal and the history are JSON
 //! lines, and each line reaches the kernel whole. A SIGKILL can therefore cut off the newest lines, but never
-//! damage a line in the middle.
+//! damage a line in the middle. The history of a long run is compressed.
 
+mod compression;
 mod fsync_log;
 mod history_line_parser;
 mod jsonl_reader;
@@ -13,6 +14,7 @@ mod previous_runs;
 mod read_run;
 mod run_folder;
 
+pub use compression::{FrameEncoder, open_text};
 pub use fsync_log::DurableLines;
 pub use jsonl_writer::{HistoryWriter, Journal, RecordError};
 pub use previous_runs::{SUITE_JSON, find_past_runs, read_suite};

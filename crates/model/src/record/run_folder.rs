@@ -61,8 +61,16 @@ impl RunFolder {
         self.root.join("journal.jsonl")
     }
 
+    /// The compressed history if the folder has one, and otherwise the plain one. [`super::open_text`] reads both.
     pub fn history(&self) -> PathBuf {
-        self.root.join("history.jsonl")
+        Some(self.compressed_history())
+            .filter(|path| path.exists())
+            .unwrap_or(self.root.join("history.jsonl"))
+    }
+
+    /// Where a long run writes its history.
+    pub fn compressed_history(&self) -> PathBuf {
+        self.root.join("history.jsonl.zst")
     }
 
     pub fn result_json(&self) -> PathBuf {

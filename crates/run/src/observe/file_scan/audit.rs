@@ -12,9 +12,9 @@ use serde::Deserialize;
 use std::borrow::Cow;
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
+use vaultquake_model::record::open_text;
 use vaultquake_model::{AuditFileRead, AuditRead, LackingField, Operation, Unaudited, Unread, Workload};
 
 /// The maximum number of missing operations in the journal.
@@ -141,7 +141,7 @@ pub fn read(history: &Path, remains: &RunFiles, is_cancelled: &dyn Fn() -> bool)
 /// Calls `f` for each line, without its line feed. Only one line is in memory at a time. The last line may
 /// lack its line feed.
 fn for_each_line(path: &Path, is_cancelled: &dyn Fn() -> bool, mut f: impl FnMut(&[u8])) -> io::Result<()> {
-    let mut reader = BufReader::with_capacity(BUFFER_BYTES, File::open(path)?);
+    let mut reader = BufReader::with_capacity(BUFFER_BYTES, open_text(path)?);
     let mut line = Vec::new();
     loop {
         line.clear();

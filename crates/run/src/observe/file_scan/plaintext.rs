@@ -7,7 +7,7 @@ use flate2::read::GzDecoder;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use vaultquake_model::record::RunFolder;
+use vaultquake_model::record::{RunFolder, open_text};
 use vaultquake_model::secret_scan::{RunSecrets, Search};
 use vaultquake_model::{NodeId, PlaceKind, PlaintextHit, PlaintextSearch, SearchedPlace, Unread};
 
@@ -101,12 +101,12 @@ impl Searching<'_> {
     }
 
     fn file(&mut self, path: &Path, place: &mut SearchedPlace) -> io::Result<()> {
-        let file = File::open(path)?;
         let content: Box<dyn Read> = match place.kind {
             // A snapshot is an archive, so its unpacked content is searched.
-            PlaceKind::Snapshot => Box::new(GzDecoder::new(file)),
+            PlaceKind::Snapshot => Box::new(GzDecoder::new(File::open(path)?)),
+            PlaceKind::RunFolder => open_text(path)?,
             _ if is_compressed(path) => return Err(io::Error::other("it is compressed")),
-            _ => Box::new(file),
+            _ => Box::new(File::open(path)?),
         };
         let found = self.search.run(content, self.is_cancelled)?;
         place.bytes += found.bytes;
