@@ -10,6 +10,7 @@ mod fuzz_parser;
 #[cfg(feature = "kubernetes")]
 mod kube_check_command;
 mod messages;
+mod packaging;
 mod program;
 mod released;
 mod report;
