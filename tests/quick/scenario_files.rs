@@ -110,19 +110,22 @@ fn commands(value: &Value, found: &mut Vec<String>) {
 
 #[test]
 fn the_workflows_of_ci_services_are_yaml_whose_commands_a_shell_understands() {
-    for (path, schedule) in [
-        ("examples/ci/.github/workflows/nightly.yml", "/on/schedule/0/cron"),
-        ("examples/ci/.gitlab-ci.yml", "/nightly/rules/0/if"),
+    for (path, pointer, expected) in [
+        ("examples/ci/.github/workflows/nightly.yml", "/jobs/suite/steps/1/with/arguments", "run nightly"),
+        ("examples/ci/.gitlab-ci.yml", "/nightly/variables/VAULTQUAKE_ARGUMENTS", "run nightly"),
+        ("action.yml", "/runs/using", "composite"),
+        ("packaging/vaultquake.gitlab-ci.yml", "/.vaultquake/artifacts/when", "always"),
+        (".github/workflows/release.yml", "/jobs/publish/needs", "build"),
     ] {
-        let text = fs::read_to_string(path).unwrap();
+        let text = fs::read_to_string(path).unwrap().replace("!reference ", "");
         let workflow: Value = serde_saphyr::from_str(&text).unwrap_or_else(|error| panic!("{path}: {error}"));
-        assert!(workflow.pointer(schedule).is_some_and(Value::is_string), "{path} has no schedule");
+        assert_eq!(workflow.pointer(pointer).and_then(Value::as_str), Some(expected), "{path}");
         let mut found = Vec::new();
         commands(&workflow, &mut found);
-        let suite = found.iter().filter(|command| command.contains("run scenarios/nightly.yaml")).count();
-        assert_eq!(suite, 1, "{path}");
-        assert!(found.iter().any(|command| command.contains("summary.md")), "{path}");
+        assert!(!found.is_empty(), "{path}");
         for command in found {
+            // The service would paste the value into the script, where it would be code.
+            assert!(!command.contains("${{") && !command.contains("$[["), "{path}: {command}");
             let checked = Command::new("bash").args(["-n", "-c", &command]).output().unwrap();
             assert!(
                 checked.status.success(),

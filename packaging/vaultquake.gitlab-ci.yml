@@ -1,0 +1,70 @@
+# A job that extends `.vaultquake` runs a release of Vaultquake and publishes the report. docs/ci.md describes its variables.
+.vaultquake:
+  image: debian:stable-slim
+  variables:
+    # Only the servers are cached: the rest of this folder can contain keys.
+    VAULTQUAKE_CACHE: $CI_PROJECT_DIR/.vaultquake/cache
+    # Without this, some runners report every failure as exit code 1.
+    FF_USE_NEW_BASH_EVAL_STRATEGY: "true"
+  cache:
+    key: vaultquake-servers
+    paths: [.vaultquake/cache/servers]
+    when: always
+  script:
+    - |
+      fail() { echo "vaultquake: $1" >&2; exit "${2:-3}"; }
+      [ -n "${VAULTQUAKE_RELEASE:-}" ] || fail 'set VAULTQUAKE_RELEASE to the URL of the folder with the files of a release' 64
+      if ! command -v curl > /dev/null; then
+        apt-get update -qq
+        apt-get install -qq --no-install-recommends ca-certificates curl python3-pip > /dev/null
+      fi
+      folder=$CI_PROJECT_DIR/.vaultquake/job-$CI_JOB_ID
+      archive=vaultquake-$(uname -m)-unknown-linux-musl.tar.gz
+      mkdir -p "$folder"
+      get() {
+        curl --fail --silent --show-error --location --globoff --retry 3 --output "$folder/$1" --url "${VAULTQUAKE_RELEASE%/}/$1" ||
+          fail "cannot download $1; VAULTQUAKE_RELEASE must be the URL of the folder that contains it"
+      }
+      expected=${VAULTQUAKE_SHA256:-}
+      if [ -z "$expected" ]; then
+        get SHA256SUMS
+        expected=$(awk -v name="$archive" '$2 == name { print $1 }' "$folder/SHA256SUMS")
+      fi
+      get "$archive"
+      got=$(sha256sum < "$folder/$archive" | cut -d ' ' -f 1)
+      [ "$got" = "${expected,,}" ] || fail "$archive has the SHA-256 $got, which is not the expected one; it was not unpacked"
+      tar -xzf "$folder/$archive" -C "$folder"
+      export PATH=$folder/vaultquake/bin:$PATH
+    - |
+      # Quotes group words; nothing is expanded.
+      printf '%s' "${VAULTQUAKE_ARGUMENTS:-run leader-kill}" | xargs --no-run-if-empty printf '%s\0' > "$folder/arguments" ||
+        fail 'VAULTQUAKE_ARGUMENTS has a quote that is not closed' 64
+      mapfile -d '' words < "$folder/arguments"
+      for word in "${words[@]}"; do
+        case $word in
+          -v* | --verbose) continue ;;
+          run | rehearse | conform) words+=(--out "$folder/runs") ;;
+        esac
+        break
+      done
+      vaultquake "${words[@]}" || exit $?
+  after_script:
+    - |
+      folder=$CI_PROJECT_DIR/.vaultquake/job-$CI_JOB_ID reports=$CI_PROJECT_DIR/vaultquake-reports
+      rm -rf "$reports"
+      mkdir "$reports"
+      if [ -d "$folder/runs" ]; then
+        # Undoes what a killed run has left behind.
+        "$folder/vaultquake/bin/vaultquake" clean "$folder/runs" || echo 'vaultquake: not everything could be cleaned up' >&2
+        wanted=(-name '*.html' -o -name '*.md' -o -name junit.xml -o -name result.json -o -name copy.json -o -name to-accept.yaml)
+        [ "${VAULTQUAKE_EVIDENCE:-}" != true ] || wanted=(-true)
+        (cd "$folder/runs" && find . -name private -prune -o -type f \( "${wanted[@]}" \) -exec cp --parents -t "$reports" {} +)
+      fi
+  artifacts:
+    when: always
+    expire_in: 30 days
+    expose_as: vaultquake
+    # Without the last slash, the merge request shows no link.
+    paths: [vaultquake-reports/]
+    reports:
+      junit: vaultquake-reports/*/junit.xml
