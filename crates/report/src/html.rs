@@ -1,7 +1,8 @@
 //! The report as one HTML file. It needs no script and no network, and is readable without its style sheet. Templates
 //! contain the layout, and the template engine escapes all text from outside.
 
-use crate::{chart, sanitize, view};
+use crate::view::{self, Detail};
+use crate::{chart, sanitize};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Serde;
 use minijinja::{Environment, Value, context};
@@ -22,10 +23,17 @@ const TEMPLATES: [(&str, &str); 11] = [
 ];
 const STYLE: &str = include_str!("templates/style.css");
 
-/// The whole report as one HTML page.
+const BYTES_MAX: usize = 1_000_000;
+
+/// The whole report as one HTML page. If it would exceed a megabyte, its lists are shorter.
 pub fn html(result: &RunResult, picture: &ChartData) -> String {
+    let full = page(result, picture, Detail::FULL);
+    if full.len() < BYTES_MAX { full } else { page(result, picture, Detail::BRIEF) }
+}
+
+fn page(result: &RunResult, picture: &ChartData, detail: Detail) -> String {
     let style = format!("{}{STYLE}", chart::style_sheet());
-    let view = view::view(result, picture);
+    let view = view::view(result, picture, detail);
     let page = render(&context! { style => Value::from_safe_string(style), ..Value::from(Serde(view)) })
         // Templates are compiled in, and tests render them. If one fails all the same, the page says so.
         .unwrap_or_else(|problem| fallback(result, &problem.to_string()));

@@ -12,6 +12,7 @@ mod junit;
 mod labels;
 mod markdown;
 mod network;
+mod notable;
 mod number_format;
 mod result_rows;
 mod sanitize;

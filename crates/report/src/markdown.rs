@@ -3,7 +3,8 @@
 
 use crate::violations::{headline, kinds};
 use crate::{
-    actions, alerts, labels, network, number_format, result_rows, sanitize, summary_sentence, upgrade_steps,
+    actions, alerts, labels, network, notable, number_format, result_rows, sanitize, summary_sentence,
+    upgrade_steps,
 };
 use std::fmt::Write;
 use vaultquake_model::{Failover, RunResult, Verdict};
@@ -156,7 +157,7 @@ fn outages(text: &mut String, result: &RunResult) {
     }
     push(text, format_args!("\n**Outages**\n\n| Request | Route | From | To | Lasted | Fault |"));
     push(text, format_args!("|---|---|---|---|---|---|"));
-    for outage in result.outages.iter().take(ROWS_MAX) {
+    for outage in notable::outages(result, ROWS_MAX) {
         push(
             text,
             format_args!(
@@ -170,7 +171,7 @@ fn outages(text: &mut String, result: &RunResult) {
             ),
         );
     }
-    push_more(text, result.outages.len(), ROWS_MAX, "outages");
+    push_more(text, result.outages.len(), ROWS_MAX, "outages, none of them longer,");
 }
 
 fn failovers(text: &mut String, result: &RunResult) {
@@ -185,8 +186,11 @@ fn failovers(text: &mut String, result: &RunResult) {
         ),
     );
     push(text, format_args!("|---|---|---|---|---|---|---|---|"));
-    for failover in result.failovers.iter().take(ROWS_MAX) {
+    for failover in notable::failovers(result, ROWS_MAX) {
         push(text, format_args!("{}", failover_row(failover)));
+    }
+    if let Some(all) = notable::all_failovers(result, ROWS_MAX) {
+        push(text, format_args!("\n{all}"));
     }
     push_more(text, result.failovers.len(), ROWS_MAX, "failovers");
 }
@@ -225,11 +229,13 @@ fn network_rows(text: &mut String, result: &RunResult) {
         for sentence in sentences.iter().take(ROWS_MAX) {
             push(text, format_args!("- {}", escape(sentence)));
         }
+        push_more(text, sentences.len(), ROWS_MAX, "network faults");
         table(text, &network::LINK_HEADINGS, &network::links(result));
     }
     if !result.stale_reads.is_empty() {
         push(text, format_args!("\n**Reads from nodes that were cut off**"));
-        table(text, &network::STALE_HEADINGS, &network::stale_reads(result));
+        table(text, &network::STALE_HEADINGS, &network::stale_reads(result, ROWS_MAX));
+        push_more(text, result.stale_reads.len(), ROWS_MAX, "rows");
     }
 }
 

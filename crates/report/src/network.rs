@@ -1,7 +1,7 @@
 //! Network faults and reads from nodes that were cut off, in words for every medium. Compares the requested
 //! disturbance with what probe packets showed. No markup here.
 
-use crate::number_format;
+use crate::{notable, number_format};
 use vaultquake_model::{FaultRow, LinkRow, NetworkRow, ProbeRow, RunResult, StaleReads};
 
 pub const LINK_HEADINGS: [&str; 6] = ["Fault", "Direction", "Requested", "Before", "During", "After"];
@@ -53,9 +53,9 @@ fn probe(seen: Option<&ProbeRow>) -> String {
     format!("{arrived} of {sent}{delay}")
 }
 
-/// One row for each node that was cut off, and one for all other reads.
-pub fn stale_reads(result: &RunResult) -> Vec<Vec<String>> {
-    result.stale_reads.iter().map(stale_row).collect()
+/// One row for each node that was cut off, and one for all other reads. Of more than `most`, the stalest.
+pub fn stale_reads(result: &RunResult, most: usize) -> Vec<Vec<String>> {
+    notable::highest(&result.stale_reads, most, |row| row.behind_max_ms).into_iter().map(stale_row).collect()
 }
 
 fn stale_row(row: &StaleReads) -> Vec<String> {

@@ -33,9 +33,20 @@ pub fn latency(us: u64) -> String {
     duration(us as f64 / 1e3)
 }
 
+/// From here on, seconds are hard to read.
+pub const LONG_MS: f64 = 20.0 * 60e3;
+
 /// A time on the run's clock, in seconds with two decimals: `12.00 s`.
+/// A late one is `1:02:03.4`.
 pub fn moment(ms: f64) -> String {
-    if ms.is_finite() { format!("{:.2} s", ms / 1e3) } else { "unknown".to_owned() }
+    match ms {
+        _ if !ms.is_finite() => "unknown".to_owned(),
+        ..LONG_MS => format!("{:.2} s", ms / 1e3),
+        _ => {
+            let tenths = (ms / 100.0).round() as u64;
+            format!("{}:{:02}:{:02}.{}", tenths / 36_000, tenths / 600 % 60, tenths / 10 % 60, tenths % 10)
+        }
+    }
 }
 
 /// A time since a fault, in milliseconds below a second and in seconds above: `96 ms`, `11.31 s`.

@@ -3,7 +3,7 @@
 
 use crate::sanitize::visible as clean;
 use crate::violations::{counted, kinds};
-use crate::{alerts, labels, number_format, result_rows, summary_sentence, upgrade_steps};
+use crate::{alerts, labels, notable, number_format, result_rows, summary_sentence, upgrade_steps};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 use vaultquake_model::{Failover, ObjectiveId, RunResult, Verdict};
 
@@ -12,6 +12,7 @@ const SCENARIO_COLUMNS: usize = 40;
 const KINDS_MAX: usize = 5;
 const EVIDENCE_LINES_MAX: usize = 3;
 const LINES_MAX: usize = 20;
+const FAILOVERS_MAX: usize = 8;
 
 /// One run: verdict, summary, reasons, table, violations and failovers. Ends with a line break.
 pub fn terminal(result: &RunResult, colour: bool) -> String {
@@ -51,10 +52,12 @@ pub fn terminal(result: &RunResult, colour: bool) -> String {
         out.wrapped(finding, "  ", "    ", |text| ink.bold(text));
     }
     out.more(of_alerts.len(), LINES_MAX, "alerts");
-    for failover in result.failovers.iter().take(LINES_MAX) {
+    for failover in notable::failovers(result, FAILOVERS_MAX) {
         out.wrapped(&failover_line(failover), "  ", "    ", |text| text.to_owned());
     }
-    out.more(result.failovers.len(), LINES_MAX, "failovers");
+    if let Some(all) = notable::all_failovers(result, FAILOVERS_MAX) {
+        out.wrapped(&all, "  ", "  ", str::to_owned);
+    }
     out.text
 }
 

@@ -6,7 +6,7 @@ use super::buckets::{Bucket, buckets};
 use super::latency_limit::{operation_and_route, promised_p99_us};
 use super::legend::Entry;
 use super::palette::ColourRole;
-use super::scale::{Linear, Log, apart, ticks};
+use super::scale::{Linear, Log, apart, joined, ticks};
 use super::svg::{Anchor, Label, Path, Style, Svg, bold_width, fitting_bold};
 use crate::{number_format, summary_sentence};
 use vaultquake_model::{ChartData, Outage, RunResult, Second, Series};
@@ -48,11 +48,16 @@ pub fn draw(
     let latency_area = Area { top, bottom: top + LATENCY, ..area };
     latency(svg, latency_area, x, &points, promised_p99_us(result, &load.name));
     let hatch = svg.hatch(ColourRole::Muted);
-    for (start_ms, end_ms) in &picture.contaminated_ms {
-        let (start, end) = (x.clamped(*start_ms), x.clamped(*end_ms));
-        let look = Style::pattern(hatch.clone()).opacity(0.35);
-        svg.rect(start, latency_area.top, end - start, LATENCY, &look);
+    let disturbed = picture.contaminated_ms.iter().map(|(from, to)| (x.clamped(*from), x.clamped(*to)));
+    let mut marked = Path::default();
+    for (start, end) in joined(disturbed) {
+        marked.move_to(start, latency_area.top);
+        for (x, y) in [(end, latency_area.top), (end, latency_area.bottom), (start, latency_area.bottom)] {
+            marked.line_to(x, y);
+        }
+        marked.close();
     }
+    svg.path(&marked, &Style::pattern(hatch).opacity(0.35));
     svg.text(
         area.right,
         latency_area.top - 3.0,

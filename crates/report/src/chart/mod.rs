@@ -23,7 +23,7 @@ pub use failover_phases::anatomy;
 pub use palette::style_sheet;
 pub use percentiles::percentiles;
 pub use ramp::{knee, ramp};
-pub use timeline::{seconds_per_point, timeline};
+pub use timeline::{is_crowded, seconds_per_point, timeline};
 pub use trend::trend_line;
 pub use violation_history::operations;
 

@@ -7,8 +7,11 @@ use super::{axis::Area, legend::Entry};
 use vaultquake_model::{ChartData, Lane, Role};
 
 pub const LANE: f64 = 22.0;
+const ROLES: [Role; 5] = [Role::Active, Role::Standby, Role::Sealed, Role::Confused, Role::Unreachable];
 const BAR: f64 = 17.0;
 const TERMS: f64 = 18.0;
+/// The width of a column in a lane with more changes than columns.
+const COLUMN: f64 = 4.0;
 
 pub fn height(picture: &ChartData) -> f64 {
     let terms = if term_changes(picture).is_empty() { 0.0 } else { TERMS };
@@ -79,7 +82,7 @@ fn look(svg: &mut Svg, role: Role) -> Style {
 
 /// The roles that occur, in the order of the enum.
 pub fn legend(svg: &mut Svg, picture: &ChartData) -> Vec<Entry> {
-    [Role::Active, Role::Standby, Role::Sealed, Role::Confused, Role::Unreachable]
+    ROLES
         .into_iter()
         .filter(|role| picture.lanes.iter().any(|lane| lane.segments.iter().any(|(_, seen)| seen == role)))
         .map(|role| Entry { look: look(svg, role).round(2.0), words: word(role) })
@@ -100,7 +103,28 @@ fn segments(lane: &Lane, x: &Linear) -> Vec<(f64, f64, Role)> {
             _ => segments.push((start, end, *role)),
         }
     }
-    segments
+    if segments.len() as f64 > (x.end_px - x.start_px) / COLUMN { in_columns(&segments) } else { segments }
+}
+
+/// Each column gets the role that lasts longest in it.
+fn in_columns(segments: &[(f64, f64, Role)]) -> Vec<(f64, f64, Role)> {
+    let mut columns: Vec<(f64, f64, Role)> = vec![];
+    let (mut start, last) = (segments[0].0, segments[segments.len() - 1].1);
+    while start < last {
+        let end = (start + COLUMN).min(last);
+        let inside = &segments
+            [segments.partition_point(|it| it.1 <= start)..segments.partition_point(|it| it.0 < end)];
+        let width = |role: &Role| -> f64 {
+            inside.iter().filter(|it| it.2 == *role).map(|it| it.1.min(end) - it.0.max(start)).sum()
+        };
+        let role = ROLES.into_iter().max_by(|a, b| width(a).total_cmp(&width(b))).unwrap_or(Role::Confused);
+        match columns.last_mut() {
+            Some(before) if before.2 == role => before.1 = end,
+            _ => columns.push((start, end, role)),
+        }
+        start = end;
+    }
+    columns
 }
 
 fn term_changes(picture: &ChartData) -> Vec<(f64, u64)> {

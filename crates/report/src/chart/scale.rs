@@ -109,6 +109,18 @@ fn multiples(from: f64, to: f64, step: f64) -> Vec<f64> {
     (first..=last).map(|i| i as f64 * step).collect()
 }
 
+/// Joins spans of pixels, sorted by their start, between which no gap could be seen.
+pub fn joined(spans: impl Iterator<Item = (f64, f64)>) -> Vec<(f64, f64)> {
+    let mut joined: Vec<(f64, f64)> = vec![];
+    for (start, end) in spans {
+        match joined.last_mut() {
+            Some(last) if start < last.1 + 1.0 => last.1 = last.1.max(end),
+            _ => joined.push((start, end)),
+        }
+    }
+    joined
+}
+
 /// Moves positions apart that are closer than `gap`. They stay within `low..=high` and keep their order.
 pub fn apart(wanted: &[f64], gap: f64, low: f64, high: f64) -> Vec<f64> {
     let mut order: Vec<usize> = (0..wanted.len()).collect();

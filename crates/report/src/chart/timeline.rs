@@ -3,16 +3,23 @@
 
 use super::axis::{Area, grid};
 use super::palette::ColourRole;
-use super::scale::{Linear, time_ticks_s};
+use super::scale::{Linear, joined, time_ticks_s};
 use super::svg::{Anchor, Label, Style, Svg, bold_width, fitting, text_width};
 use super::{Size, legend, load_panels, node_roles};
-use crate::{labels, number_format};
+use crate::{labels, notable, number_format};
 use vaultquake_model::{ChartData, FaultRow, RunResult};
 
 const PHASES: f64 = 20.0;
 const FAULT_LABEL: f64 = 15.0;
 const FAULT_ROWS_MAX: usize = 4;
 const AXIS: f64 = 36.0;
+/// The labels and lines of more faults would hide the chart.
+const LABELLED_FAULTS_MAX: usize = 24;
+
+/// Whether the faults are only marked in one row.
+pub fn is_crowded(result: &RunResult) -> bool {
+    result.faults.len() > LABELLED_FAULTS_MAX
+}
 
 /// `None` if there is nothing to draw: no node, no load, or no time.
 pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<String> {
@@ -23,8 +30,9 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
     let width = size.width();
     let (left, right) = (size.pick(62.0, 46.0), width - size.pick(32.0, 28.0));
     let x = Linear { from: from_ms, to: to_ms, start_px: left, end_px: right };
-    let placed = place_labels(&result.faults, &x, right);
-    let rows = placed.iter().flatten().map(|(row, _)| row + 1).max().unwrap_or(0);
+    let labelled = if is_crowded(result) { &[] } else { &result.faults[..] };
+    let placed = place_labels(labelled, &x, right);
+    let rows = placed.iter().flatten().map(|(row, _)| row + 1).max().unwrap_or(is_crowded(result).into());
     let head = PHASES + rows as f64 * FAULT_LABEL + 8.0;
     let lanes_height = node_roles::height(picture) + 12.0;
     let plots_bottom = head + lanes_height + picture.series.len() as f64 * load_panels::HEIGHT;
@@ -41,16 +49,24 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
     let mut svg = Svg::new(&id, width, height, "Timeline of the run", &description(result, picture));
 
     phases(&mut svg, result, &x, plots_bottom);
+    let (unit, unit_s) = match to_ms {
+        ..number_format::LONG_MS => ("seconds", 1.0),
+        ..21_600e3 => ("minutes", 60.0),
+        _ => ("hours", 3_600.0),
+    };
     for tick in time_ticks_s(from_ms / 1e3, to_ms / 1e3, size.pick(12, 6)) {
         let at = x.at(tick * 1e3);
         svg.line((at, head), (at, plots_bottom), &grid());
-        let text = number_format::three_digits(tick);
+        let text = number_format::three_digits(tick / unit_s);
         svg.text(at, plots_bottom + 14.0, Label::new(Anchor::Middle, ColourRole::Muted), &text);
     }
     let middle = (left + right) / 2.0;
     let axis_label = Label::new(Anchor::Middle, ColourRole::Muted);
-    svg.text(middle, plots_bottom + 28.0, axis_label, "seconds since the run began");
-    for fault in &result.faults {
+    svg.text(middle, plots_bottom + 28.0, axis_label, &format!("{unit} since the run began"));
+    if is_crowded(result) {
+        fault_row(&mut svg, &result.faults, &x, head - 4.0);
+    }
+    for fault in labelled {
         band(&mut svg, fault, &x, head - 4.0, plots_bottom);
     }
     let area = Area { left, right, top: head, bottom: head + lanes_height };
@@ -61,7 +77,7 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
         load_panels::draw(&mut svg, area, &x, size, load, result, picture);
         top += load_panels::HEIGHT;
     }
-    for (fault, place) in result.faults.iter().zip(&placed) {
+    for (fault, place) in labelled.iter().zip(&placed) {
         marks(&mut svg, fault, place.as_ref(), &x, plots_bottom);
     }
     let entries = entries(&mut svg);
@@ -132,6 +148,20 @@ fn place_labels(faults: &[FaultRow], x: &Linear, right: f64) -> Vec<Option<(usiz
 fn label(fault: &FaultRow) -> String {
     let what = fitting(&labels::fault_label(fault), 200.0);
     if fault.applied_ms.is_some() { what } else { format!("{what}: no effect") }
+}
+
+fn fault_row(svg: &mut Svg, faults: &[FaultRow], x: &Linear, bottom: f64) {
+    svg.text(x.start_px - 6.0, bottom - 1.0, Label::new(Anchor::End, ColourRole::Muted), "faults");
+    for (went_wrong, ink, height) in [(false, ColourRole::Fault, 8.0), (true, ColourRole::Failed, 18.0)] {
+        let of_kind = faults.iter().filter(|fault| notable::went_wrong(fault) == went_wrong);
+        let spans = of_kind.map(|fault| {
+            let at = x.clamped(fault.requested_ms);
+            (at, x.clamped(fault.healed_ms.unwrap_or(0.0)).max(at + if went_wrong { 2.0 } else { 1.0 }))
+        });
+        for (start, end) in joined(spans) {
+            svg.rect(start, bottom - height, end - start, height, &Style::fill(ink));
+        }
+    }
 }
 
 /// From its effect to its heal. A fault without a heal reaches to the end.

@@ -6,7 +6,7 @@ mod charts;
 use crate::chart::{self, Size};
 use crate::result_rows::{self, Row};
 use crate::violations::{headline, kinds};
-use crate::{actions, alerts, labels, network, number_format, summary_sentence, upgrade_steps};
+use crate::{actions, alerts, labels, network, notable, number_format, summary_sentence, upgrade_steps};
 use charts::{BudgetView, Chart, FailoverView, Ramp, Titled};
 use serde::Serialize;
 use vaultquake_model::{
@@ -15,9 +15,32 @@ use vaultquake_model::{
 
 /// Longer lists are cut. `result.json` has all rows.
 const ROWS_MAX: usize = 200;
-const EVIDENCE_LINES_MAX: usize = 60;
-/// How many kinds of violations of one invariant get a chart.
-const DRAWN_KINDS_MAX: usize = 5;
+
+/// How much is shown of the lists that grow with the length of a run.
+#[derive(Clone, Copy)]
+pub struct Detail {
+    rows: usize,
+    failovers: usize,
+    /// The kinds of violations of one invariant, and how many of them get a chart.
+    kinds: usize,
+    drawn_kinds: usize,
+    evidence_lines: usize,
+    drawn_loads: usize,
+}
+
+impl Detail {
+    pub const FULL: Self = Self {
+        rows: 50,
+        failovers: 8,
+        kinds: 50,
+        drawn_kinds: 5,
+        evidence_lines: 60,
+        drawn_loads: usize::MAX,
+    };
+    /// For a page that would be too large otherwise.
+    pub const BRIEF: Self =
+        Self { rows: 20, failovers: 2, kinds: 5, drawn_kinds: 1, evidence_lines: 10, drawn_loads: 6 };
+}
 
 #[derive(Serialize)]
 pub struct View {
@@ -30,7 +53,7 @@ pub struct View {
     sentence: String,
     facts: Vec<(&'static str, String)>,
     nothing_judged: bool,
-    objectives: Vec<Row>,
+    objectives: Vec<Objective>,
     unexercised: Vec<(String, String)>,
     sources: Vec<String>,
     invariants: Vec<Invariant>,
@@ -43,6 +66,7 @@ pub struct View {
     action_headings: [&'static str; 5],
     actions: Table,
     failovers: Vec<FailoverView>,
+    all_failovers: Option<String>,
     outages: Table,
     network: Vec<String>,
     link_headings: [&'static str; 6],
@@ -65,6 +89,13 @@ pub struct View {
 struct Table {
     rows: Vec<Vec<String>>,
     more: usize,
+}
+
+#[derive(Serialize)]
+struct Objective {
+    #[serde(flatten)]
+    row: Row,
+    more_parts: usize,
 }
 
 #[derive(Serialize)]
@@ -111,30 +142,32 @@ struct ViolationView {
     more: usize,
 }
 
-pub fn view(result: &RunResult, picture: &ChartData) -> View {
+pub fn view(result: &RunResult, picture: &ChartData, detail: Detail) -> View {
     let joins = result.faults.iter().filter(|fault| fault.kind == FaultKind::Join).count();
     let nodes = (!picture.lanes.is_empty()).then_some(picture.lanes.len().saturating_sub(joins));
     let mut sources: Vec<String> = result.objectives.iter().map(|row| row.source.clone()).collect();
     sources.sort();
     sources.dedup();
+    let drawn = &ChartData {
+        series: picture.series.iter().take(detail.drawn_loads).cloned().collect(),
+        ..picture.clone()
+    };
     View {
         scenario: result.scenario.clone(),
         about: result.summary.clone(),
         verdict: result.verdict.name(),
         word: labels::verdict_word(result.verdict),
         verdict_meaning: labels::verdict_meaning(result.verdict),
-        reasons: result_rows::reasons(result),
+        reasons: limited(result_rows::reasons(result), detail.rows, "reasons"),
         sentence: summary_sentence::sentence(result, nodes),
         facts: facts(result),
         nothing_judged: result_rows::nothing_was_judged(result),
-        objectives: result_rows::objectives(result),
+        objectives: result_rows::objectives(result).into_iter().map(|row| objective(row, detail)).collect(),
         unexercised: result_rows::unexercised(result),
         sources,
-        invariants: result_rows::invariants(result).into_iter().map(invariant).collect(),
-        timeline: charts::both(|size| chart::timeline(result, picture, size)),
-        timeline_note: chart::seconds_per_point(result, picture, Size::Wide).map(|seconds| {
-            format!("Each point joins {seconds} seconds; latencies are those of the worst second in it.")
-        }),
+        invariants: result_rows::invariants(result).into_iter().map(|row| invariant(row, detail)).collect(),
+        timeline: charts::both(|size| chart::timeline(result, drawn, size)),
+        timeline_note: timeline_note(result, picture, drawn),
         percentiles: charts::percentiles(result, picture),
         rehearsal: result.rehearsal.as_ref().map(|upgrade| RehearsalView {
             word: upgrade_steps::word(upgrade),
@@ -146,17 +179,14 @@ pub fn view(result: &RunResult, picture: &ChartData) -> View {
             changes: upgrade_steps::changes(upgrade),
         }),
         alerts: AlertsView { headings: alerts::HEADINGS, rows: alerts::rows(result) },
-        faults: table(&result.faults, fault_row),
+        faults: table_of(notable::faults(result, detail.rows), result.faults.len(), fault_row),
         action_headings: actions::HEADINGS,
         actions: table(&actions::rows(result), Vec::clone),
-        failovers: result
-            .failovers
-            .iter()
-            .take(ROWS_MAX)
-            .enumerate()
-            .map(|(i, f)| charts::failover(result, f, i))
+        failovers: (notable::failovers(result, detail.failovers).into_iter().enumerate())
+            .map(|(index, failover)| charts::failover(result, failover, index))
             .collect(),
-        outages: table(&result.outages, |outage| {
+        all_failovers: notable::all_failovers(result, detail.failovers),
+        outages: table_of(notable::outages(result, detail.rows), result.outages.len(), |outage| {
             vec![
                 outage.operation.clone(),
                 outage.route.clone(),
@@ -166,11 +196,11 @@ pub fn view(result: &RunResult, picture: &ChartData) -> View {
                 outage.fault.clone().unwrap_or_else(|| "none".to_owned()),
             ]
         }),
-        network: network::sentences(result),
+        network: limited(network::sentences(result), detail.rows, "network faults"),
         link_headings: network::LINK_HEADINGS,
         links: table(&network::links(result), Vec::clone),
         stale_headings: network::STALE_HEADINGS,
-        stale_reads: table(&network::stale_reads(result), Vec::clone),
+        stale_reads: table_of(network::stale_reads(result, detail.rows), result.stale_reads.len(), |row| row),
         errors: table(&picture.errors, error_row),
         load: table(&result.load, load_row),
         ramps: charts::ramps(result, picture),
@@ -212,10 +242,37 @@ fn error_row(error: &ErrorCount) -> Vec<String> {
 }
 
 fn table<T>(items: &[T], cells: impl Fn(&T) -> Vec<String>) -> Table {
-    Table {
-        rows: items.iter().take(ROWS_MAX).map(cells).collect(),
-        more: items.len().saturating_sub(ROWS_MAX),
-    }
+    table_of(items.iter().take(ROWS_MAX).collect(), items.len(), cells)
+}
+
+fn table_of<T>(shown: Vec<T>, total: usize, cells: impl Fn(T) -> Vec<String>) -> Table {
+    Table { more: total - shown.len(), rows: shown.into_iter().map(cells).collect() }
+}
+
+fn limited(mut sentences: Vec<String>, most: usize, what: &str) -> Vec<String> {
+    let more = sentences.drain(most.min(sentences.len())..).count();
+    sentences.extend((more > 0).then(|| format!("… {more} more {what} in result.json")));
+    sentences
+}
+
+fn objective(row: Row, detail: Detail) -> Objective {
+    let parts: Vec<_> = notable::parts(&row.parts, detail.rows).into_iter().cloned().collect();
+    Objective { more_parts: row.parts.len() - parts.len(), row: Row { parts, ..row } }
+}
+
+fn timeline_note(result: &RunResult, picture: &ChartData, drawn: &ChartData) -> Option<String> {
+    let joined = chart::seconds_per_point(result, drawn, Size::Wide).map(|seconds| {
+        format!("Each point joins {seconds} seconds; latencies are those of the worst second in it.")
+    });
+    let crowded = chart::is_crowded(result).then(|| {
+        "Faults are marks above the nodes, and tall if they had no effect or were not healed. Of roles that change too \
+         quickly to be drawn, the longest is shown."
+            .to_owned()
+    });
+    let (shown, loads) = (drawn.series.len(), picture.series.len());
+    let left_out = (shown < loads).then(|| format!("Only the first {shown} of {loads} loads are drawn."));
+    let sentences: Vec<_> = joined.into_iter().chain(crowded).chain(left_out).collect();
+    (!sentences.is_empty()).then(|| sentences.join(" "))
 }
 
 fn facts(result: &RunResult) -> Vec<(&'static str, String)> {
@@ -228,18 +285,18 @@ fn facts(result: &RunResult) -> Vec<(&'static str, String)> {
     ]
 }
 
-fn invariant(row: &InvariantRow) -> Invariant {
+fn invariant(row: &InvariantRow, detail: Detail) -> Invariant {
     let kinds = kinds(row);
-    let more = kinds.len().saturating_sub(ROWS_MAX);
-    let violations = kinds.into_iter().take(ROWS_MAX).enumerate().map(|(i, kind)| ViolationView {
+    let more = kinds.len().saturating_sub(detail.kinds);
+    let violations = kinds.into_iter().take(detail.kinds).enumerate().map(|(i, kind)| ViolationView {
         summary: if kind.is_headline { String::new() } else { kind.sentence },
         code: kind.example.code().map(str::to_owned),
         known: kind.example.known.clone(),
-        chart: (i < DRAWN_KINDS_MAX)
+        chart: (i < detail.drawn_kinds)
             .then(|| charts::violation(kind.example, &format!("{}-{i}", row.id)))
             .flatten(),
-        evidence: kind.example.evidence_lines().iter().take(EVIDENCE_LINES_MAX).cloned().collect(),
-        more: kind.example.evidence_lines().len().saturating_sub(EVIDENCE_LINES_MAX),
+        evidence: kind.example.evidence_lines().iter().take(detail.evidence_lines).cloned().collect(),
+        more: kind.example.evidence_lines().len().saturating_sub(detail.evidence_lines),
     });
     Invariant {
         id: row.id.clone(),

@@ -1,0 +1,75 @@
+//! Which rows of a long list a report shows: the worst ones, in their own order. `result.json` has all rows.
+
+use crate::result_rows::Part;
+use crate::{number_format, summary_sentence};
+use std::collections::HashMap;
+use vaultquake_model::{Failover, FaultRow, Outage, RunResult, Verdict};
+
+/// At most `most` items, those with the highest rank. Of equal ones the earliest.
+pub fn highest<T>(items: &[T], most: usize, rank: impl Fn(&T) -> f64) -> Vec<&T> {
+    let mut ranked: Vec<(usize, f64)> = items.iter().map(rank).enumerate().collect();
+    ranked.sort_by(|(_, a), (_, b)| b.total_cmp(a));
+    ranked.truncate(most);
+    ranked.sort_by_key(|(index, _)| *index);
+    ranked.into_iter().map(|(index, _)| &items[index]).collect()
+}
+
+/// Whether a fault had no effect, or was not healed.
+pub fn went_wrong(fault: &FaultRow) -> bool {
+    fault.applied_ms.is_none() || (fault.healed_ms.is_none() && !fault.kind.is_one_shot())
+}
+
+/// Those that went wrong, then those with the longest outages.
+pub fn faults(result: &RunResult, most: usize) -> Vec<&FaultRow> {
+    let mut longest_ms: HashMap<Option<&str>, f64> = HashMap::new();
+    for outage in &result.outages {
+        let longest = longest_ms.entry(outage.fault.as_deref()).or_default();
+        *longest = longest.max(summary_sentence::length_ms(outage));
+    }
+    highest(&result.faults, most, |fault| match went_wrong(fault) {
+        true => f64::INFINITY,
+        false => longest_ms.get(&Some(fault.id.as_str())).copied().unwrap_or(0.0),
+    })
+}
+
+pub fn outages(result: &RunResult, most: usize) -> Vec<&Outage> {
+    highest(&result.outages, most, summary_sentence::length_ms)
+}
+
+/// Those without a write, then the slowest.
+pub fn failovers(result: &RunResult, most: usize) -> Vec<&Failover> {
+    highest(&result.failovers, most, |failover| failover.phases_ms.first_write.unwrap_or(f64::INFINITY))
+}
+
+/// Those that fail, then the undecided ones.
+pub fn parts(parts: &[Part], most: usize) -> Vec<&Part> {
+    highest(parts, most, |part| match part.verdict {
+        Verdict::Fail => 2.0,
+        Verdict::Inconclusive => 1.0,
+        Verdict::Pass => 0.0,
+    })
+}
+
+/// All failovers in one sentence, if only `shown` of them are listed.
+pub fn all_failovers(result: &RunResult, shown: usize) -> Option<String> {
+    let total = result.failovers.len();
+    if total <= shown {
+        return None;
+    }
+    let mut times_ms: Vec<f64> = result.failovers.iter().filter_map(|it| it.phases_ms.first_write).collect();
+    times_ms.sort_by(f64::total_cmp);
+    let mut text =
+        format!("The slowest {shown} of {} are shown.", number_format::counted(total as u64, "failover"));
+    if let Some((fastest, slowest)) = times_ms.first().zip(times_ms.last()) {
+        let [fastest, median, slowest] =
+            [*fastest, times_ms[times_ms.len() / 2], *slowest].map(number_format::elapsed);
+        text += &format!(" The first write came after {fastest} to {slowest}, with a median of {median}.");
+    }
+    if times_ms.len() < total {
+        text += &format!(
+            " After {} of them no write was seen.",
+            number_format::count((total - times_ms.len()) as u64)
+        );
+    }
+    Some(text)
+}
