@@ -83,6 +83,15 @@ impl PhaseBar for Bar {
         self.bar.set_length(estimate.unwrap_or_default().as_millis() as u64);
         self.bar.set_message(phase);
     }
+
+    fn show_status(&self, text: String, done: Duration, planned: Duration) {
+        if let Ok(style) = ProgressStyle::with_template("{prefix}{bar:12} {wide_msg}") {
+            self.bar.set_style(style);
+        }
+        self.bar.set_length(planned.as_secs());
+        self.bar.set_position(done.as_secs());
+        self.bar.set_message(text);
+    }
 }
 
 impl Drop for Bar {

@@ -68,6 +68,11 @@ pub fn execute_run(
     };
     terminal.line(&format!("{scenario}: {} (seed {seed})", planned.scenario.summary));
     describe_config(&planned.scenario).iter().for_each(|line| lines.line(line));
+    if !planned.stretched.is_empty() {
+        planned.stretched.iter().for_each(|line| lines.line(line));
+        let shown = shell_quote(&folder.root().to_string_lossy());
+        lines.line(&format!("for a report meanwhile: vaultquake report {shown}"));
+    }
     let mut request = request(options, job, target, siblings);
     if let BackendChoice::Attach { file, .. } = &target.backend
         && let Some(added) = load_the_balancer(&mut request.scenario, file)
@@ -150,7 +155,7 @@ fn request(options: &RunOptions, job: &Job, target: &ServerUnderTest, siblings: 
         drawn.keep_documented_nodes();
     }
     RunRequest {
-        overrides: overrides(&drawn).into_iter().chain(target.overrides.clone()).collect(),
+        overrides: [overrides(&drawn), planned.stretched.clone(), target.overrides.clone()].concat(),
         scenario: drawn,
         seed,
         backend: target.backend.clone(),
@@ -169,6 +174,9 @@ fn request(options: &RunOptions, job: &Job, target: &ServerUnderTest, siblings: 
 fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
     let scenario = as_typed(path);
     let mut command = format!("vaultquake run {} --seed {seed}", shell_quote(&scenario.to_string_lossy()));
+    if let Some(length) = options.length {
+        command += &format!(" --for {length}");
+    }
     if options.server.server != crate::options::DEFAULT_SERVER {
         command += &format!(" --server {}", shell_quote(&options.server.server));
     }

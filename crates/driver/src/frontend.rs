@@ -26,6 +26,9 @@ pub trait Frontend: Send + Sync {
 
 pub trait PhaseBar: Send {
     fn begin(&self, phase: &'static str, estimate: Option<Duration>);
+
+    /// Shows this text instead of the phase, with the share of the whole run that is done.
+    fn show_status(&self, text: String, done: Duration, planned: Duration);
 }
 
 static FRONTEND: OnceLock<Box<dyn Frontend>> = OnceLock::new();

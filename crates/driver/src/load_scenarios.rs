@@ -1,11 +1,12 @@
 //! Reads and checks the scenario files of a command line before anything is started.
 
 use crate::error::{CommandError, usage};
+use crate::options::RunOptions;
 use std::path::PathBuf;
 use vaultquake_model::{KnownFinding, Scenario, ServerConfig};
 use vaultquake_scenario::{
     RuleSet, find_known_findings, find_scenarios, load_known_findings, load_rules, load_scenario_given,
-    read_config,
+    read_config, stretch,
 };
 
 #[derive(Clone)]
@@ -15,6 +16,8 @@ pub struct LoadedScenario {
     pub known_findings: Vec<KnownFinding>,
     /// The rules of `--rules`, with which it was read.
     pub rules: Option<RuleSet>,
+    /// What `--for` has changed.
+    pub stretched: Vec<String>,
 }
 
 impl LoadedScenario {
@@ -33,6 +36,21 @@ impl LoadedScenario {
             })?;
         Ok(())
     }
+}
+
+/// Applies `--for`.
+pub fn stretch_all(options: &RunOptions, planned: &mut [LoadedScenario]) -> Result<(), CommandError> {
+    let Some(length) = options.length else { return Ok(()) };
+    if options.copy.snapshot.is_some() {
+        let why = "the files in its sandbox are not rotated";
+        return Err(usage(format!(
+            "--for does not work with --snapshot: {why}; use `vaultquake blueprint from-snapshot`"
+        )));
+    }
+    for LoadedScenario { scenario, stretched, .. } in planned {
+        *stretched = stretch(scenario, length).map_err(|why| usage(format!("{}: {why}", scenario.name)))?;
+    }
+    Ok(())
 }
 
 /// Reads the files of `--config`; `None` if there are none.
@@ -68,9 +86,13 @@ pub fn load_scenarios_with(
                     .map(|findings| (scenario, findings.unwrap_or_default()))
             });
         match read {
-            Ok((scenario, known_findings)) => {
-                planned.push(LoadedScenario { path, scenario, known_findings, rules: rules.clone() })
-            }
+            Ok((scenario, known_findings)) => planned.push(LoadedScenario {
+                path,
+                scenario,
+                known_findings,
+                rules: rules.clone(),
+                stretched: Vec::new(),
+            }),
             Err(error) => errors.push(error),
         }
     }

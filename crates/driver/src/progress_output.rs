@@ -2,11 +2,12 @@
 
 use crate::error::CommandError;
 use crate::frontend::{self, PhaseBar, errln};
+use crate::long_run_status::{describe, in_seconds, line_every};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::machine::lock::{self, MachineLock};
 use vaultquake_model::Phase;
-use vaultquake_run::runner::Progress;
+use vaultquake_run::runner::{Progress, RunStatus};
 
 /// Shared by everything that a command prints while it runs.
 pub struct Console {
@@ -40,7 +41,13 @@ impl Console {
     pub fn part(self: &Arc<Self>, name: Option<String>) -> TaskConsole {
         let prefix = name.as_ref().map(|name| format!("{name}  ")).unwrap_or_default();
         let bar = Mutex::new(frontend::installed().and_then(|frontend| frontend.progress_bar(prefix)));
-        TaskConsole { terminal: self.clone(), name, bar, phase: Mutex::new(Phase::Setup) }
+        TaskConsole {
+            terminal: self.clone(),
+            name,
+            bar,
+            phase: Mutex::new(Phase::Setup),
+            status_shown: Mutex::default(),
+        }
     }
 }
 
@@ -50,6 +57,8 @@ pub struct TaskConsole {
     name: Option<String>,
     bar: Mutex<Option<Box<dyn PhaseBar>>>,
     phase: Mutex<Phase>,
+    /// The time of the last permanent line about a long run.
+    status_shown: Mutex<Duration>,
 }
 
 impl TaskConsole {
@@ -85,6 +94,9 @@ impl Progress for TaskConsole {
             bar.begin(phase.name(), about);
         }
         match about {
+            Some(about) if about.as_secs() >= 600 => {
+                self.line(&format!("phase {}, about {}", phase.name(), in_seconds(about)));
+            }
             Some(about) if !about.is_zero() => {
                 self.line(&format!("phase {}, about {:.0} s", phase.name(), about.as_secs_f64()));
             }
@@ -94,5 +106,16 @@ impl Progress for TaskConsole {
 
     fn note(&self, text: &str) {
         self.line(text);
+    }
+
+    fn status(&self, status: &RunStatus) {
+        let mut shown = self.status_shown.lock().unwrap();
+        if status.elapsed >= *shown + line_every(status) {
+            *shown = status.elapsed;
+            self.line(&describe(status));
+        }
+        if let Some(bar) = self.bar.lock().unwrap().as_ref() {
+            bar.show_status(describe(status), status.elapsed, status.planned);
+        }
     }
 }

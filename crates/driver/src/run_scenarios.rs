@@ -6,7 +6,7 @@ use crate::execute_run::{RunOutcome, execute_run};
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
 use crate::interrupts::Interrupts;
-use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios, load_scenarios_with};
+use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios, load_scenarios_with, stretch_all};
 use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::{Round, jobs, rounds};
 use crate::progress_output::Console;
@@ -51,6 +51,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     if options.seed.is_some() {
         planned.iter_mut().for_each(|planned| planned.scenario.seed = None);
     }
+    stretch_all(options, &mut planned)?;
     check_options(options, &planned)?;
     let terminal = Console::new();
     for planned in &mut planned {

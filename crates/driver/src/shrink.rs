@@ -92,7 +92,13 @@ fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), Command
         return Err(usage(format!("{shown}: a run on the copy of a snapshot cannot be shrunk; {way}")));
     }
     if !folder.root().join(shrink::SCHEDULE).is_file() {
-        let why = "it has no schedule.yaml: only runs with random faults (`random`) can be shrunk";
+        let why = match past.info.scenario.stretched_to().and(past.info.scenario.random) {
+            Some(_) => {
+                "a run of more than 100 faults or one hour cannot be shrunk; repeat it with the same --seed and a shorter \
+                 --for, which begins with the same faults"
+            }
+            None => "it has no schedule.yaml: only runs with random faults (`random`) can be shrunk",
+        };
         return Err(usage(format!("{shown}: {why}")));
     }
     Ok((past, rows))

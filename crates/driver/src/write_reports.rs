@@ -45,7 +45,7 @@ impl JudgedRun {
     }
 
     /// A secret in one of these files is a failure of the harness, whatever the verdict.
-    fn without_secrets(self, folder: &RunFolder) -> Result<Self, ReportError> {
+    pub(crate) fn without_secrets(self, folder: &RunFolder) -> Result<Self, ReportError> {
         let leak = leak(folder)?;
         Ok(Self { harness_failed: self.harness_failed.or(leak), ..self })
     }
@@ -58,12 +58,25 @@ impl JudgedRun {
 /// Judges the folder and writes `result.json` and every report.
 pub fn judge_and_report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     tracing::info!("judging {}", folder.root().display());
+    let _lock = lock_reports(folder);
     let run = read_run(folder)?;
     let (result, picture) = judge_and_picture(&run);
     folder.write_whole("result.json", &json_of(&result))?;
     shrink::save_schedule(folder, &run)?;
     write_reports(folder, &picture, &result)?;
     JudgedRun::of(&run, result).without_secrets(folder)
+}
+
+/// Judges the folder and writes nothing.
+pub(crate) fn judge_only(folder: &RunFolder) -> Result<(JudgedRun, ChartData), ReportError> {
+    let run = read_run(folder)?;
+    let (result, picture) = judge_and_picture(&run);
+    Ok((JudgedRun::of(&run, result), picture))
+}
+
+/// Keeps a report of a run in progress from replacing the final one. Not every file system has locks.
+pub(crate) fn lock_reports(folder: &RunFolder) -> Option<std::fs::File> {
+    std::fs::File::open(folder.root()).ok().filter(|folder| folder.lock().is_ok())
 }
 
 /// Renders the reports of a judged run again from its saved result.
@@ -109,7 +122,11 @@ fn leak(folder: &RunFolder) -> io::Result<Option<String>> {
     Ok(None)
 }
 
-fn write_reports(folder: &RunFolder, picture: &ChartData, result: &RunResult) -> Result<(), RecordError> {
+pub(crate) fn write_reports(
+    folder: &RunFolder,
+    picture: &ChartData,
+    result: &RunResult,
+) -> Result<(), RecordError> {
     folder.write_whole("report.html", report::html(result, picture).as_bytes())?;
     folder.write_whole("junit.xml", report::junit(result).as_bytes())?;
     folder.write_whole("summary.md", report::markdown(result).as_bytes())?;

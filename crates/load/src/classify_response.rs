@@ -21,6 +21,8 @@ pub struct OperationResult {
     pub subject: Option<Box<str>>,
     pub request: Option<Box<str>>,
     pub ttl_s: Option<u64>,
+    /// What a login returned. It is never recorded.
+    pub token: Option<String>,
 }
 
 impl OperationResult {
@@ -37,6 +39,7 @@ impl OperationResult {
             subject: None,
             request: None,
             ttl_s: None,
+            token: None,
         }
     }
 

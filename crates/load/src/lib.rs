@@ -17,8 +17,8 @@
 //!
 //! **Secrets.** The history holds the number of a key, its version and a keyed digest of the value. Values
 //! come from the operating system's generator and never from the seed, which is public. All values of a run
-//! begin with one canary, so a leak can be searched for. Ciphertexts, lease ids and passwords stay in memory,
-//! and the private keys of certificates are dropped with the response that brings them.
+//! begin with one canary, so a leak can be searched for. Lease ids and passwords stay in memory, ciphertexts
+//! too or in the private folder, and the private keys of certificates are dropped with the response that brings them.
 //!
 //! **Number of keys.** A KV v2 mount keeps ten versions. The number of keys follows from the planned writes,
 //! so that no key gets more than about seven and every acknowledged write can be read back.

@@ -30,7 +30,7 @@ const HOLD_DEFAULT: Span = Span::from_secs(5);
 const KEYS_MAX: u32 = 20_000;
 /// How long nodes retain metrics, as documented.
 const RETENTION: Span = Span::from_secs(30);
-/// A longer run is more likely a typing mistake. Judging also reads the whole history into memory.
+/// A longer run is more likely a typing mistake, and needs the housekeeping of `--for`.
 const RUN_LENGTH_MAX: Span = Span::from_secs(2 * 3600);
 const REQUESTS_MAX: f64 = 20e6;
 
@@ -369,7 +369,7 @@ fn check_size(checker: &mut ErrorCollector, raw: &RawScenario, scenario: &Scenar
     if length > RUN_LENGTH_MAX {
         let help = format!(
             "at most {RUN_LENGTH_MAX} is allowed for warm_up, steady, timeline and recovery together; use \
-             `vaultquake run --repeat` for more"
+             `vaultquake run --for` or `--repeat` for more"
         );
         checker.error(&raw.name, format!("this run would take up to {length}"), help);
         return;

@@ -41,7 +41,7 @@ macro_rules! convert_enum {
 }
 
 convert!(RunArgs => RunOptions: paths, backend, cluster, config, kube, server, copy, storage, from, to, seed, date, out, tag,
-    repeat, jobs, reuse, rules, deny_skips);
+    length, repeat, jobs, reuse, rules, deny_skips);
 convert!(ServerArgs => ServerChoice: server, allow_unpinned);
 convert_enum!(BackendArg => Backend: Process, Docker, Attach, Kubernetes);
 convert!(AttachInitArgs => AttachInitOptions: addr, ca_cert, token_file, unseal_keys_file, ssh_user, ssh_key,

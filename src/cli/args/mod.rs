@@ -60,7 +60,7 @@ pub enum Command {
         #[arg(value_parser = path_parser())]
         run: PathBuf,
     },
-    /// Render the reports of a saved run again
+    /// Render the reports of a saved run again, or of one that is still going on or was killed
     Report {
         /// A run folder
         #[arg(value_parser = path_parser())]
@@ -213,6 +213,9 @@ pub struct RunArgs {
     /// Run only scenarios with this tag
     #[arg(long)]
     pub tag: Option<String>,
+    /// Stretch a steady or random scenario to this time, such as 90m or 8h; at most 3d
+    #[arg(long = "for", value_name = "TIME")]
+    pub length: Option<Span>,
     /// Run each scenario this many times; each run increases the seed by one
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub repeat: u16,

@@ -49,7 +49,7 @@ pub fn dispatch(command: Command) -> Exit {
             vaultquake_driver::traffic::print_mix(&args.logs, args.speed).unwrap_or_else(CommandError::report)
         }
         Command::Recheck { run } => recheck::print_verdict(&run, write_reports::recheck),
-        Command::Report { run } => recheck::print_verdict(&run, write_reports::render_again),
+        Command::Report { run } => recheck::print_verdict(&run, vaultquake_driver::unfinished_run::report),
         Command::Trend { folder } => trend::trend(&folder),
         Command::Compare(args) => compare::compare_runs(&args),
         Command::Up(args) => up::up(&args),

@@ -123,7 +123,7 @@ impl Kubernetes {
     /// # Errors
     /// The random number generator failed.
     pub fn reviewer_token(&self) -> Result<String, String> {
-        self.token(REVIEWER.0, REVIEWER.1, 24 * 3600)
+        self.token(REVIEWER.0, REVIEWER.1, 7 * 24 * 3600)
     }
 }
 

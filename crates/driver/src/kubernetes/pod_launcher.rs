@@ -9,7 +9,7 @@ use super::pod_preparation::{Inputs, Preparation, bad_patch};
 use super::print_role::required_api_actions;
 use crate::exit::Exit;
 use crate::frontend::{self, errln};
-use crate::load_scenarios::{LoadedScenario, load_scenarios};
+use crate::load_scenarios::{LoadedScenario, load_scenarios, stretch_all};
 use crate::options::{KubeOptions, RunOptions};
 use crate::writable_folders::check_out;
 use std::collections::BTreeSet;
@@ -33,7 +33,9 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
     let usage = |why: &str| (Exit::Usage, why.to_owned());
     let options = &args.kube;
     let inputs = Inputs::read(options)?;
-    let planned = load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors))?;
+    let mut planned =
+        load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors))?;
+    stretch_all(args, &mut planned).map_err(|error| (error.exit, error.why))?;
     if planned.is_empty() {
         return Err((Exit::Inconclusive, "no scenario was found".to_owned()));
     }

@@ -277,6 +277,7 @@ fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Vec<Str
     add("from", args.from.clone());
     add("to", args.to.clone());
     add("seed", args.seed.map(|seed| seed.to_string()));
+    add("for", args.length.map(|length| length.to_string()));
     add("repeat", Some(args.repeat.to_string()));
     words.extend(args.kube.words());
     words.extend(remarks.iter().map(|remark| format!("--runner-remark={remark}")));

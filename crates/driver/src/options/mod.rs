@@ -33,6 +33,8 @@ pub struct RunOptions {
     pub date: Option<jiff::civil::Date>,
     pub out: PathBuf,
     pub tag: Option<String>,
+    /// `--for`
+    pub length: Option<Span>,
     pub repeat: u16,
     pub jobs: u16,
     pub reuse: bool,
@@ -57,6 +59,7 @@ impl Default for RunOptions {
             date: None,
             out: "reports".into(),
             tag: None,
+            length: None,
             repeat: 1,
             jobs: 1,
             reuse: false,

@@ -81,6 +81,10 @@ fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
             "the suite file selects the versions for upgrades: remove --from and --to",
         ),
         (options.tag.is_some(), "the suite file selects the scenarios: remove --tag"),
+        (
+            options.length.is_some(),
+            "a suite has its own time limit: remove --for, or name a steady or random scenario instead",
+        ),
         (options.repeat != 1, "the suite file says how often each scenario runs: remove --repeat"),
         (
             options.jobs != 1,

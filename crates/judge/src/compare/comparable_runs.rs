@@ -5,10 +5,11 @@ use vaultquake_model::{PastRun, Replaced, RunInfo};
 
 const SCENARIO: &str = "the scenario";
 
-/// One line that is the same for all runs on the same machine and backend.
+/// One line that is the same for all runs of the same length on the same machine and backend.
 pub fn line(info: &RunInfo) -> String {
     let machine = &info.machine;
-    format!("{}, {} cores of {}", info.backend, machine.cores, machine.cpu)
+    let length = info.scenario.stretched_to().map(|length| format!(", for {length}")).unwrap_or_default();
+    format!("{}, {} cores of {}{length}", info.backend, machine.cores, machine.cpu)
 }
 
 /// What differs between the two sets, or within one of them. One sentence each.

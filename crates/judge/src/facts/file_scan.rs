@@ -69,15 +69,16 @@ impl<'a> Facts<'a> {
         search_doubts(&search)
     }
 
+    /// The last one, because a long run also writes what it has found so far. The same holds for the search.
     pub fn audit_read(&self) -> Option<&'a AuditRead> {
-        self.events().find_map(|(_, event)| match event {
+        self.run.journal.iter().rev().find_map(|entry| match &entry.event {
             Event::AuditRead(read) => Some(&**read),
             _ => None,
         })
     }
 
     pub fn plaintext_search(&self) -> Option<&'a PlaintextSearch> {
-        self.events().find_map(|(_, event)| match event {
+        self.run.journal.iter().rev().find_map(|entry| match &entry.event {
             Event::PlaintextSearched(search) => Some(&**search),
             _ => None,
         })

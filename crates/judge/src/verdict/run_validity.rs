@@ -104,6 +104,10 @@ fn stops(facts: &Facts) -> Vec<String> {
 
 fn faults(facts: &Facts) -> Vec<String> {
     let mut reasons: Vec<String> = facts.faults.iter().filter_map(why_invalid).collect();
+    // A long run begins no fault after its time is over. Every other cause of a missing fault is a reason of its own.
+    if facts.run.info.scenario.stretched_to().is_some() && !facts.faults.is_empty() {
+        return reasons;
+    }
     let mut begun: BTreeMap<(FaultKind, String), usize> = BTreeMap::new();
     for fault in &facts.faults {
         *begun.entry((fault.kind, fault.target.to_string())).or_default() += 1;

@@ -24,8 +24,10 @@ use super::workload::{kv1_write, kv2_write, program};
 use crate::dedicated_runtime::DedicatedRuntime;
 use remote::Shares;
 use std::collections::{BTreeMap, VecDeque};
+use std::io;
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, mpsc};
+use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::time::{Duration, Instant};
 use ticker::Ticker;
 use tokio::sync::{oneshot, watch};
@@ -42,6 +44,9 @@ const CLIENTS: u64 = 8;
 
 /// The requests per second for which another thread is started. One thread can send twice as many.
 const PER_THREAD: f64 = 2_000.0;
+
+/// In a long run the failover probes use this many keys in turn, so that the store does not grow with the faults.
+const LONG_RUN_PROBE_KEYS: u32 = 1024;
 
 /// The part that the loads and the failover probe share.
 pub struct LoadEngine {
@@ -60,6 +65,8 @@ pub struct LoadEngine {
     requests: Mutex<BTreeMap<usize, Arc<dyn WorkloadDriver>>>,
     rhythms: Mutex<BTreeMap<usize, Rhythm>>,
     history: Mutex<Option<mpsc::Sender<Operation>>>,
+    /// In a long run: gets a copy of each operation of the history.
+    long_run: OnceLock<mpsc::Sender<Operation>>,
     next_id: AtomicU64,
     /// Counts over all failover probes of a run, so that each write has a key of its own.
     probe_attempts: AtomicU32,
@@ -145,6 +152,7 @@ impl LoadEngine {
             requests: Mutex::default(),
             rhythms: Mutex::default(),
             history: Mutex::new(Some(history)),
+            long_run: OnceLock::new(),
             next_id: AtomicU64::new(0),
             probe_attempts: AtomicU32::new(0),
             in_flight: AtomicUsize::new(0),
@@ -155,6 +163,17 @@ impl LoadEngine {
             counted_from_us: AtomicU64::new(0),
             successes: Default::default(),
         })
+    }
+
+    /// Keeps the load from piling up anything in memory or on the server. `private` is a folder for secrets. Returns a copy
+    /// of each operation that is recorded from now on.
+    #[doc(hidden)]
+    pub fn begin_long_run(&self, private: &Path) -> io::Result<mpsc::Receiver<Operation>> {
+        self.ciphertexts.keep_older_ones_in(private.join("ciphertexts.jsonl"))?;
+        self.certificates.write_older_ones_to(self.journal.clone());
+        let (sender, operations) = mpsc::channel();
+        let _ = self.long_run.set(sender);
+        Ok(operations)
     }
 
     /// Says what a load of the workload `request`, or of a preset, sends. Must come before the start.
@@ -318,7 +337,8 @@ impl LoadEngine {
     }
 
     pub(super) fn next_probe_key(&self) -> u32 {
-        self.keys.probe(self.probe_attempts.fetch_add(1, Ordering::Relaxed))
+        let attempt = self.probe_attempts.fetch_add(1, Ordering::Relaxed);
+        self.keys.probe(if self.long_run.get().is_some() { attempt % LONG_RUN_PROBE_KEYS } else { attempt })
     }
 
     /// Closes the history. Operations that finish later are not recorded.
@@ -345,10 +365,11 @@ impl LoadEngine {
             Some((service, wire)) => (Some(service), Some(wire)),
             None => (picked.map(|index| self.view.id(index)), picked.map(|index| &wires[index])),
         };
-        let done = match wire {
+        let mut done = match wire {
             Some(wire) => lane.send(picked.unwrap_or(0), wire, draw, due_at).await,
             None => Some(OperationResult::new(Outcome::Failed, Some(ErrorKind::NoNode))),
         };
+        let issued = done.as_mut().and_then(|done| done.token.take());
         if let Some(done) = done {
             // The upper half of the draw does not influence the choice of the key.
             let client = ((draw >> 32) % CLIENTS) as u16;
@@ -364,6 +385,10 @@ impl LoadEngine {
             self.journal.write(Event::HarnessError { reason });
         }
         self.in_flight.fetch_sub(1, Ordering::Relaxed);
+        if let Some((token, wire)) = issued.zip(wire).filter(|_| self.long_run.get().is_some()) {
+            // A token that cannot be revoked expires. Boxed, so that the task of every other request stays small.
+            let _ = Box::pin(wire.post("auth/token/revoke-self", Some(&token), "{}", DEADLINE)).await;
+        }
     }
 
     /// An operation that has just ended, and belongs to no load.
@@ -433,6 +458,9 @@ impl LoadEngine {
             self.journal.write(Event::HarnessError { reason });
         }
         if let Some(history) = &*self.history.lock().unwrap() {
+            if let Some(copies) = self.long_run.get() {
+                let _ = copies.send(operation.clone());
+            }
             // The history's thread ends only after every sender is dropped.
             let _ = history.send(operation);
         }

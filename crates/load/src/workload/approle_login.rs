@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
-use vaultquake_client::LoadClient;
+use vaultquake_client::{LoadClient, RawResponse};
 
 pub struct ApproleLogin {
     pub keys: Arc<Keyspace>,
@@ -19,25 +19,28 @@ pub struct ApproleLogin {
 #[async_trait]
 impl WorkloadDriver for ApproleLogin {
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
-        #[derive(Deserialize)]
-        struct Body {
-            auth: Auth,
-        }
-        #[derive(Deserialize)]
-        struct Auth {
-            client_token: String,
-        }
         let tenant = self.keys.any_tenant(draw);
         let body = json!({ "role_id": tenant.role_id, "secret_id": tenant.secret_id });
         let path = format!("auth/{}/login", self.mount);
         let sent = client.post(&path, None, &body.to_string(), deadline).await;
-        let done = concluded_with(sent, |response, done| {
-            match (done.error, serde_json::from_slice::<Body>(&response.body)) {
-                (None, Ok(body)) if !body.auth.client_token.is_empty() => done,
-                (None, _) => malformed(done),
-                _ => done,
-            }
+        let done = concluded_with(sent, |response, done| match (done.error, token_of(response)) {
+            (None, None) => malformed(done),
+            (_, token) => OperationResult { token, ..done },
         });
         Some(done)
     }
+}
+
+/// The token in the response to a login.
+pub(super) fn token_of(response: &RawResponse) -> Option<String> {
+    #[derive(Deserialize)]
+    struct Body {
+        auth: Auth,
+    }
+    #[derive(Deserialize)]
+    struct Auth {
+        client_token: String,
+    }
+    let Body { auth } = serde_json::from_slice(&response.body).ok()?;
+    Some(auth.client_token).filter(|token| !token.is_empty())
 }

@@ -34,10 +34,7 @@ pub async fn note_certificates(
     certificates: &Certificates,
     journal: &Journal,
 ) {
-    for certificate in certificates.all() {
-        let (serial, der) = (certificate.serial.to_string(), STANDARD.encode(&certificate.der));
-        journal.write(Event::Certificate { serial, der });
-    }
+    certificates.all().iter().for_each(|certificate| journal.write(certificate.event()));
     let revoked = certificates.revoked();
     let lists = nodes.iter().zip(wires).map(|(node, client)| {
         let (revoked, path) = (&revoked, format!("{}/crl", mount.path));

@@ -30,11 +30,9 @@ pub async fn decrypt_everywhere(
     token: &str,
     journal: &Journal,
 ) {
-    let ciphertexts = engine.ciphertexts.all();
     let of_node = nodes.iter().zip(wires).map(|(node, wire)| {
         let asking = Asking { node: &node.id, wire, mount, engine, token, journal };
-        let ciphertexts = ciphertexts.clone();
-        async move { asking.decrypt(ciphertexts).await }
+        async move { asking.decrypt_all().await }
     });
     futures_util::future::join_all(of_node).await;
 }
@@ -78,7 +76,17 @@ struct Refused {
 }
 
 impl Asking<'_> {
-    async fn decrypt(&self, mut left: Vec<Arc<Ciphertext>>) {
+    async fn decrypt_all(&self) {
+        let mut unanswered = 0;
+        for part in self.engine.ciphertexts.in_parts() {
+            unanswered += self.decrypt(part).await;
+        }
+        let key_version = self.key_version().await;
+        self.journal.write(Event::DecryptionDone { node: self.node.clone(), unanswered, key_version });
+    }
+
+    /// Returns the number of ciphertexts without a clear response.
+    async fn decrypt(&self, mut left: Vec<Arc<Ciphertext>>) -> u32 {
         let node = self.node;
         let mut refused = BTreeMap::new();
         for attempt in 0..=AGAIN {
@@ -107,8 +115,7 @@ impl Asking<'_> {
             let refused = refused.into_iter().collect();
             self.journal.write(Event::DecryptionRefused { node: node.clone(), refused });
         }
-        let key_version = self.key_version().await;
-        self.journal.write(Event::DecryptionDone { node: node.clone(), unanswered, key_version });
+        unanswered
     }
 
     /// `None` without a clear response.

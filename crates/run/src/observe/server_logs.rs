@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use vaultquake_cluster::machine::blocking;
 use vaultquake_model::record::Journal;
-use vaultquake_model::{Defect, DefectSearch, Event, LogsRead, ServerDefect, Unread};
+use vaultquake_model::{Defect, DefectSearch, Event, LogsRead, NodeId, ServerDefect, Unread};
 
 /// Writes every defect to the journal. Returns whether one of them ended a server. Lines from before
 /// `started_at` are ignored, because an attached cluster may have run for long.
@@ -27,20 +27,36 @@ pub async fn look_through_logs(
                 }
             };
             read.nodes.push(node.id.clone());
-            for Defect { kind, after, times, lines } in found {
-                let after_ms = after.map(|after| after.duration_since(started_at).as_secs_f64() * 1e3);
-                if after_ms.is_some_and(|after_ms| after_ms < 0.0) {
-                    continue;
-                }
-                broke_down |= kind.ends_the_process();
-                let node = node.id.clone();
-                journal.write(Event::ServerDefect(ServerDefect { node, kind, after_ms, times, lines }));
-            }
+            broke_down |= note_defects(&node.id, found, started_at, &journal);
         }
         journal.write(Event::LogsRead(read));
         Ok(broke_down)
     })
     .await
+}
+
+/// Returns whether one of them ended the server.
+pub(super) fn note_defects(
+    node: &NodeId,
+    found: Vec<Defect>,
+    started_at: jiff::Timestamp,
+    journal: &Journal,
+) -> bool {
+    let mut broke_down = false;
+    for Defect { kind, after, times, lines } in found {
+        let after_ms = after.map(|after| after.duration_since(started_at).as_secs_f64() * 1e3);
+        if after_ms.is_none_or(|after_ms| after_ms >= 0.0) {
+            broke_down |= kind.ends_the_process();
+            journal.write(Event::ServerDefect(ServerDefect {
+                node: node.clone(),
+                kind,
+                after_ms,
+                times,
+                lines,
+            }));
+        }
+    }
+    broke_down
 }
 
 fn defects_of(node: &NodeRemains) -> Result<Vec<Defect>, String> {
@@ -60,7 +76,7 @@ mod tests {
     use super::*;
     use std::time::Instant;
     use vaultquake_cluster::backend::NodeFiles;
-    use vaultquake_model::{Entry, NodeId};
+    use vaultquake_model::Entry;
 
     #[tokio::test]
     async fn only_panics_during_this_run_are_reported() {

@@ -4,7 +4,7 @@ use super::{Stop, StopReason, Testbed};
 use crate::observe::{self, NodeRemains, RequiredScans, RunFiles};
 use std::io;
 use vaultquake_model::record::{Journal, RunFolder};
-use vaultquake_model::{InvariantId, ObjectiveId, Scenario};
+use vaultquake_model::{InvariantId, ObjectiveId, PlaintextSearch, Scenario};
 
 /// The objectives and invariants that need the audit files, and those that need the search for secrets.
 const OF_AUDIT: [&str; 3] =
@@ -24,20 +24,24 @@ pub(super) fn remains(testbed: &Testbed, scenario: &Scenario) -> RunFiles {
     RunFiles { nodes: nodes.collect(), kv_mount: testbed.kv_mount(&scenario.blueprint), stored }
 }
 
-/// Skips the checks when a person has interrupted the run, or when the disk is full.
+/// Skips the checks when the disk is full, or when a person has interrupted a run that is quickly repeated. `removed` is
+/// the search of the files that a long run has removed.
 pub(super) async fn look(
     scenario: &Scenario,
     folder: &RunFolder,
     remains: RunFiles,
+    removed: Option<PlaintextSearch>,
     journal: &Journal,
     stop: &Stop,
 ) -> io::Result<()> {
-    if matches!(stop.reason(), Some(StopReason::Interrupted(_) | StopReason::Trouble(_))) {
-        return Ok(());
+    match stop.reason() {
+        Some(StopReason::Trouble(_)) => return Ok(()),
+        Some(StopReason::Interrupted(_)) if removed.is_none() => return Ok(()),
+        _ => {}
     }
     let expects = |ids: &[&str]| ids.iter().any(|id| scenario.expects(id));
     let asked = RequiredScans { audit: expects(&OF_AUDIT), secrecy: expects(&OF_SECRECY) };
     let (was_asked, stop) = (stop.is_asked(), stop.clone());
     let is_cancelled = move || stop.is_asked() && !was_asked;
-    observe::look_at_rest(folder, remains, asked, journal, is_cancelled).await
+    observe::look_at_what_is_left(folder, remains, asked, removed, journal, is_cancelled).await
 }

@@ -12,13 +12,15 @@ use super::{
 use crate::client_path::pod_command;
 use crate::fault::of_step;
 use crate::observe::RunFiles;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::machine::{self, FileLock, random_run_id};
 use vaultquake_load::history_writer;
 use vaultquake_model::record::{HistoryWriter, Journal, RunFolder};
-use vaultquake_model::{ActionKind, Event, NodeInfo, ObjectiveId, Phase, Route, RunInfo, Scenario, Span};
+use vaultquake_model::{
+    ActionKind, Event, NodeInfo, ObjectiveId, Phase, PlaintextSearch, Route, RunInfo, Scenario, Span,
+};
 
 /// How a run ended. Its results are judged from the folder.
 pub struct RunEnd {
@@ -48,7 +50,8 @@ pub async fn run(
         RunError::SetUp(format!("{} belongs to a run that is alive", folder.root().display()))
     })?;
     let journal = Journal::create(&folder.journal(), zero)?;
-    let history = history_writer(&folder.history())?;
+    let is_long = request.scenario.stretched_to().is_some();
+    let history = history_writer(&if is_long { folder.compressed_history() } else { folder.history() })?;
     let ended = set_up_and_run(&request, &folder, started_at, &journal, &history, progress, &stop).await;
     if let Err(error) = &ended {
         journal.write(Event::HarnessError { reason: error.to_string() });
@@ -56,9 +59,10 @@ pub async fn run(
     if let Some(trouble) = history.finish() {
         journal.write(Event::HarnessError { reason: trouble });
     }
-    if let Ok(remains) = &ended
+    if let Ok((remains, removed)) = &ended
         && let Err(error) =
-            file_scan::look(&request.scenario, &folder, remains.clone(), &journal, &stop).await
+            file_scan::look(&request.scenario, &folder, remains.clone(), removed.clone(), &journal, &stop)
+                .await
     {
         journal.write(Event::HarnessError { reason: format!("the server files are unreadable: {error}") });
     }
@@ -79,6 +83,7 @@ pub async fn run(
     ended.map(|_| RunEnd { folder, stopped: stop.reason() })
 }
 
+/// Returns the files of the nodes, and for a long run the search of those that it has removed.
 async fn set_up_and_run(
     request: &RunRequest,
     folder: &RunFolder,
@@ -87,7 +92,7 @@ async fn set_up_and_run(
     history: &HistoryWriter,
     progress: Arc<dyn Progress>,
     stop: &Stop,
-) -> Result<RunFiles, RunError> {
+) -> Result<(RunFiles, Option<PlaintextSearch>), RunError> {
     let scenario = &request.scenario;
     journal.write(Event::Phase { phase: Phase::Setup });
     progress.phase(Phase::Setup, None);
@@ -109,13 +114,24 @@ async fn set_up_and_run(
     }
     request.siblings.join(&ground.cluster);
     let nodes = &ground.cluster.nodes().to_vec();
-    let run = Run { request, folder, journal, history, ground: &ground, progress: &progress, stop };
-    let result = noting_quotas(progress.as_ref(), nodes, run_on_testbed(&run, run_id, started_at)).await;
+    let removed = OnceLock::new();
+    let run = Run {
+        request,
+        folder,
+        journal,
+        history,
+        ground: &ground,
+        progress: &progress,
+        stop,
+        started_at,
+        removed: &removed,
+    };
+    let result = noting_quotas(progress.as_ref(), nodes, run_on_testbed(&run, run_id)).await;
     let looked = inspect_copy_after_run(request, folder, &ground, progress.as_ref(), stop).await;
     let remains = file_scan::remains(&ground, scenario);
     let torn_down = looked.and(noting_quotas(progress.as_ref(), nodes, ground.tear_down()).await);
     let result = aborted_if_a_server_broke_down(result, &remains, started_at, journal).await;
-    with_cleanup_error(result, torn_down).map(|()| remains)
+    with_cleanup_error(result, torn_down).map(|()| (remains, removed.into_inner()))
 }
 
 /// The error that the run ends with. What was left behind comes last, because somebody must act on it.
@@ -127,8 +143,8 @@ fn with_cleanup_error(result: Result<(), RunError>, torn_down: Result<(), RunErr
     }
 }
 
-async fn run_on_testbed(run: &Run<'_>, run_id: String, started_at: jiff::Timestamp) -> Result<(), RunError> {
-    let Run { request, folder, journal, ground, progress, stop, .. } = *run;
+async fn run_on_testbed(run: &Run<'_>, run_id: String) -> Result<(), RunError> {
+    let Run { request, folder, journal, ground, progress, stop, started_at, .. } = *run;
     let scenario = &request.scenario;
     check_abilities(scenario, ground.cluster.as_ref())?;
     check_tokens(scenario)?;

@@ -4,6 +4,9 @@ use std::time::Duration;
 use vaultquake_load::{KeyspacePlan, longest_ramp};
 use vaultquake_model::{Load, RatePlan, Scenario, Step, Target, Workload};
 
+/// A long run gets the keys of a run of this length, so that the store soon stops growing.
+const LONG_RUN_KEYS_FOR: Duration = Duration::from_secs(120);
+
 pub(super) fn is_ramp(load: &Load) -> bool {
     matches!(load.rate, RatePlan::Ramp { .. })
 }
@@ -33,6 +36,9 @@ pub(super) fn longest(scenario: &Scenario) -> Duration {
 
 /// The minimum time of the timeline; `None` without faults and actions.
 pub(super) fn faults_for(scenario: &Scenario) -> Option<Duration> {
+    if let Some(length) = scenario.stretched_to() {
+        return Some(length.0);
+    }
     let over = |step: &Step| {
         let turn = step.heal_after.unwrap_or_default().0 + step.rest.unwrap_or_default().0;
         let turns = if step.target == Target::Each { u32::from(scenario.blueprint.nodes) } else { 1 };
@@ -47,7 +53,7 @@ pub(super) fn keyspace_plan(scenario: &Scenario) -> KeyspacePlan {
         return KeyspacePlan { shared, cas: 0 };
     }
     // Unnecessary keys cost only their first write.
-    let lasts = longest(scenario);
+    let lasts = if scenario.stretched_to().is_some() { LONG_RUN_KEYS_FOR } else { longest(scenario) };
     let rate_of = |workload| -> f64 {
         let of_workload = scenario.load.iter().filter(|load| load.workload == workload);
         of_workload.map(|load| load.rate.highest()).sum()

@@ -1,5 +1,6 @@
 //! Injects the faults of a scenario at their times and heals each of them, even if the run is stopped.
 
+use super::housekeeping::LongRun;
 use super::membership::{DeadVoters, wait_until_whole};
 use super::{Progress, Stop};
 use crate::client_path::PodStarter;
@@ -13,7 +14,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::Presence;
 use vaultquake_cluster::machine::poll_for;
 use vaultquake_load::{FailoverProbe, LoadEngine};
-use vaultquake_model::{Event, FaultKind, LinkFault, NodeId, Step, Target, When};
+use vaultquake_model::{Event, FaultKind, LinkFault, NodeId, Span, Step, Target, When};
 
 pub struct Timeline {
     pub faults: Arc<FaultContext>,
@@ -24,6 +25,8 @@ pub struct Timeline {
     /// The maximum time for the cluster to recover before the next node of an `each`, or before a step that
     /// waits for it.
     pub settle_within: Duration,
+    /// With the time during which faults begin.
+    pub long_run: Option<(Arc<LongRun>, Span)>,
 }
 
 /// One planned injection: a step and its repetition.
@@ -54,6 +57,9 @@ fn occurrences(steps: &[Step], seed: u64) -> Vec<Occurrence> {
 impl Timeline {
     /// Runs the timeline. Returns when every fault is healed, except those whose nodes stay down.
     pub async fn run(self: &Arc<Self>, steps: &[Step], seed: u64) {
+        if let Some((long_run, length)) = &self.long_run {
+            return self.run_long(occurrences(steps, seed), long_run, length.0).await;
+        }
         let began = tokio::time::Instant::now();
         let mut running = Vec::new();
         for occurrence in occurrences(steps, seed) {
@@ -79,6 +85,61 @@ impl Timeline {
             }));
         }
         self.join(&mut running).await;
+    }
+
+    /// Random faults, one after the other. A long run keeps to its length, and outlasts a cluster that recovers late.
+    async fn run_long(self: &Arc<Self>, all: Vec<Occurrence>, long_run: &LongRun, length: Duration) {
+        let began = Instant::now();
+        let goes_on = || began.elapsed() < length && !self.stop.is_asked();
+        let mut resumed = Duration::ZERO;
+        for occurrence in all {
+            if occurrence.at < resumed {
+                continue;
+            }
+            self.stop.wait(occurrence.at.saturating_sub(began.elapsed())).await;
+            if !goes_on() {
+                break;
+            }
+            let when = occurrence.step.when;
+            match self.ready(when).await {
+                _ if self.stop.is_asked() => break,
+                Ok(()) => {
+                    let _turn = long_run.begin_fault().await;
+                    tokio::select! {
+                        biased;
+                        () = self.keep_observers_alert() => {}
+                        () = self.perform(occurrence) => {}
+                    }
+                }
+                Err(why) => {
+                    self.request(&occurrence.id, &occurrence.step, Vec::new());
+                    self.not_applied(&occurrence.id, why);
+                    self.progress.note("the load goes on, and faults resume when the cluster has recovered");
+                    while goes_on() && self.ready(when).await.is_err() {
+                        self.stop.wait(Duration::from_secs(1)).await;
+                    }
+                    resumed = began.elapsed();
+                }
+            }
+        }
+        self.stop.wait(length.saturating_sub(began.elapsed())).await;
+        self.faults.view.expect_faults();
+    }
+
+    /// Never ends. Between the faults of a long run the observers poll slowly, which keeps the journal small.
+    async fn keep_observers_alert(&self) {
+        loop {
+            self.faults.view.notify_activity();
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    }
+
+    /// A long run shows only the notes about what went wrong, and these with `-v`.
+    fn note_routine(&self, text: &str) {
+        match self.long_run {
+            Some(_) => tracing::info!("{text}"),
+            None => self.progress.note(text),
+        }
     }
 
     async fn join(&self, running: &mut Vec<JoinHandle<()>>) {
@@ -219,7 +280,7 @@ impl Timeline {
         let Injected { hit, applied } = injected;
         match applied {
             Ok(Applied { at_ms, evidence }) => {
-                self.progress.note(&format!("{id} took effect: {evidence}"));
+                self.note_routine(&format!("{id} took effect: {evidence}"));
                 self.faults.journal.write_at(at_ms, Event::FaultApplied { fault: id.to_owned(), evidence });
             }
             Err(why) => self.not_applied(id, why),
@@ -236,7 +297,7 @@ impl Timeline {
         let whole = healed.is_ok();
         match healed {
             Ok(evidence) => {
-                self.progress.note(&format!("{id} healed"));
+                self.note_routine(&format!("{id} healed"));
                 self.faults.journal.write(Event::Healed { fault, evidence });
             }
             Err(error) => {
@@ -300,7 +361,7 @@ impl Timeline {
     fn request(&self, id: &str, step: &Step, nodes: Vec<NodeId>) {
         let names: Vec<_> = nodes.iter().map(NodeId::as_str).collect();
         tracing::info!("injecting {id}: {}", step.fault);
-        self.progress.note(&format!("{id}: {} {} {}", step.fault, step.target, names.join(" ")));
+        self.note_routine(&format!("{id}: {} {} {}", step.fault, step.target, names.join(" ")));
         self.faults.journal.write(Event::FaultRequested {
             fault: id.to_owned(),
             kind: step.fault,
@@ -332,7 +393,7 @@ mod tests {
     use vaultquake_client::testing::Scripted;
     use vaultquake_cluster::bootstrap::Quiet;
     use vaultquake_load::{Keyspace, KeyspacePlan};
-    use vaultquake_model::{Role, Span};
+    use vaultquake_model::Role;
 
     fn timeline(faults: Arc<FaultContext>) -> Arc<Timeline> {
         let plan = KeyspacePlan { shared: 1, cas: 0 };
@@ -347,6 +408,7 @@ mod tests {
             progress: Arc::new(Quiet),
             pods: PodStarter::default(),
             settle_within,
+            long_run: None,
         })
     }
 

@@ -1,15 +1,53 @@
 //! Keeps the tenants' tokens alive during a run that is longer than their time to live. Each token renews
 //! itself through the leader, as its owner would do it.
 
+use super::RunError;
+use super::sizing::longest;
+use reqwest::Method;
 use serde_json::json;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::{Cluster, ClusterView, TenantAccess};
-use vaultquake_model::Event;
 use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, Scenario, Span};
 
 const TRY_EVERY: Duration = Duration::from_secs(1);
+
+/// For the read-back and the cleanup.
+const SPARE_LIFE: Duration = Duration::from_secs(5 * 60);
+
+/// Refuses a long run that a token would not survive. The server's own maximum limits renewals without an error.
+pub async fn check_token_lives(
+    scenario: &Scenario,
+    operator: &Client,
+    tenant: &Client,
+) -> Result<(), RunError> {
+    if scenario.stretched_to().is_none() {
+        return Ok(());
+    }
+    let needed = (longest(scenario) + SPARE_LIFE).as_secs();
+    let refuse = |whose: &str, left: u64, way: &str| {
+        let (left, needed) = (Span::from_secs(left), Span::from_secs(needed));
+        Err(RunError::SetUp(format!(
+            "{whose} {left}, but this run may take {needed}: {way}, or shorten --for"
+        )))
+    };
+    let own = operator.call(Method::GET, "auth/token/lookup-self", None).await?;
+    // A token that never expires has 0.
+    if let Some(left) = own.body["data"]["ttl"].as_u64().filter(|left| (1..needed).contains(left)) {
+        return refuse("your token expires in", left, "use one with a longer TTL");
+    }
+    let renewed = tenant.post("auth/token/renew-self", json!({ "increment": needed })).await?;
+    tenant.post("auth/token/renew-self", json!({})).await?;
+    match renewed.body["auth"]["lease_duration"].as_u64() {
+        // The server rounds.
+        Some(most) if most + 1 < needed => {
+            refuse("the server ends the tenants' tokens in", most, "raise its `max_lease_ttl`")
+        }
+        _ => Ok(()),
+    }
+}
 
 /// Renews each token after half of `ttl`. A token that cannot be renewed within the other half has expired.
 /// That is reported as a harness error, and the renewals end.

@@ -2,6 +2,7 @@
 
 use super::abort_monitor::watch_for_abort;
 use super::collect_evidence::{Collecting, read_configuration, with_hang_limits};
+use super::housekeeping::{Housekeeping, LongRun};
 use super::load_plan::{database_plan, program_plan, service_wires};
 use super::pre_upgrade_snapshot::snapshot_first;
 use super::recovery::{hold, join_watchers, record_redundancy};
@@ -11,7 +12,7 @@ use super::restore::{Restoring, take_snapshot};
 use super::seal_setup::{in_memory_key_store, keep_in};
 use super::sizing::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};
 use super::timeline::Timeline;
-use super::token_renewal::keep_alive;
+use super::token_renewal::{check_token_lives, keep_alive};
 use super::{
     BackendChoice, Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, alerts,
     logged_traffic, membership,
@@ -21,14 +22,14 @@ use crate::client_path::{PodStarter, RunningPath, Setting};
 use crate::fault::{BACK_WITHIN, FaultContext, KeepKeys};
 use crate::observe::{self, Configuration, Observers};
 use rand::RngExt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use vaultquake_client::{Client, LoadClient};
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::services::Database;
 use vaultquake_load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
 use vaultquake_model::record::{HistoryWriter, Journal, RunFolder};
-use vaultquake_model::{Event, FaultKind, InvariantId, Phase, Scenario, Versions};
+use vaultquake_model::{Event, FaultKind, InvariantId, Phase, PlaintextSearch, Scenario, Versions};
 use vaultquake_replay::Playlist;
 
 /// How long a cluster may be without a leader before the load.
@@ -44,6 +45,9 @@ pub(super) struct Run<'r> {
     pub ground: &'r Testbed,
     pub progress: &'r Arc<dyn Progress>,
     pub stop: &'r Stop,
+    pub started_at: jiff::Timestamp,
+    /// The search of the files that a long run has removed.
+    pub removed: &'r OnceLock<PlaintextSearch>,
 }
 
 /// A load that is ready to start.
@@ -53,6 +57,7 @@ struct Prepared {
     /// The configuration before an upgrade.
     configured: Option<Configuration>,
     path: RunningPath,
+    housekeeping: Option<Housekeeping>,
     /// The servers trust their credentials for as long as they live.
     logins: (Presets, Option<Playlist>),
 }
@@ -75,11 +80,13 @@ impl Run<'_> {
         let Some(prepared) = self.prepare_load(&view, &access, database.clone(), canary).await? else {
             return Ok(());
         };
-        let Prepared { engine, plan, configured, mut path, logins: _logins } = prepared;
+        let Prepared { engine, plan, configured, mut path, housekeeping, logins: _logins } = prepared;
         let (nodes, wires) = with_hang_limits(cluster.nodes())?;
         let alerts = alerts::watch(request, ground, &view, folder, &access.root_token, journal).await?;
         let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
         let mut load = engine.start_with(&plan, remote);
+        let long_run = housekeeping.as_ref().map(|housekeeping| housekeeping.shared.clone());
+        long_run.iter().for_each(|long_run| long_run.begin_load());
         let watching =
             watch_for_abort(scenario.clone(), cluster.clone(), engine.clone(), journal.clone(), stop.clone());
         let guard = tokio::spawn(watching);
@@ -89,7 +96,7 @@ impl Run<'_> {
         let acting = actions::acting(scenario, ground, faults.clone(), plan.programs.clone(), folder);
 
         self.warm_up_and_steady(&mut load).await;
-        self.inject_faults(&faults, &engine, &acting, &path.pods).await;
+        self.inject_faults(&faults, &engine, &acting, &path.pods, long_run).await;
         let snapshot = self.recover(&faults, &engine, &acting).await;
         path.finish(scenario.recovery.within.0, stop.asked(), journal).await;
 
@@ -120,6 +127,9 @@ impl Run<'_> {
         renewal.abort();
         engine.close();
         observers.stop().await;
+        if let Some(housekeeping) = housekeeping {
+            let _ = self.removed.set(housekeeping.finish(journal).await);
+        }
         match snapshot {
             Some(snapshot) => self.restore(snapshot, &faults, &engine).await,
             None => Ok(()),
@@ -168,6 +178,7 @@ impl Run<'_> {
         if let Some(tenant) = access.tenants.first() {
             let client = Client::new(&cluster.nodes()[leader].endpoint)?;
             observe::look_up_token(&client, &tenant.token, journal).await?;
+            check_token_lives(&self.request.scenario, &operator, &client.with_token(&tenant.token)).await?;
         }
         if !mounts.pki.path.is_empty() {
             let noted =
@@ -198,6 +209,7 @@ impl Run<'_> {
         let keys = keyspace.with_value_size(scenario.secret_size().map_or(0, |size| size.0 as usize));
         let keys = Arc::new(keys.with_operator(&access.root_token));
         let engine = LoadEngine::new(view.clone(), keys, journal.clone(), wires, history.sender());
+        let housekeeping = Housekeeping::start(self, &engine)?;
         let unwritten = tokio::select! {
             unwritten = engine.seed_keys(LED_WITHIN) => unwritten,
             () = stop.asked() => return Ok(None),
@@ -244,7 +256,7 @@ impl Run<'_> {
             },
             false => None,
         };
-        Ok(Some(Prepared { engine, plan, configured, path, logins }))
+        Ok(Some(Prepared { engine, plan, configured, path, housekeeping, logins }))
     }
 
     async fn start_client_path(
@@ -345,6 +357,7 @@ impl Run<'_> {
         engine: &Arc<LoadEngine>,
         acting: &ActionContext,
         pods: &PodStarter,
+        long_run: Option<Arc<LongRun>>,
     ) {
         let Self { request, folder, progress, stop, .. } = *self;
         let scenario = &request.scenario;
@@ -353,7 +366,9 @@ impl Run<'_> {
         }
         let has_timeline = !scenario.timeline.is_empty() || !scenario.actions.is_empty();
         if !stop.is_asked() && has_timeline {
-            faults.view.expect_faults();
+            if long_run.is_none() {
+                faults.view.expect_faults();
+            }
             self.phase(Phase::Fault, faults_for(scenario));
             let timeline = Arc::new(Timeline {
                 faults: faults.clone(),
@@ -362,6 +377,7 @@ impl Run<'_> {
                 progress: progress.clone(),
                 pods: pods.clone(),
                 settle_within: scenario.recovery.within.0,
+                long_run: long_run.zip(scenario.stretched_to()),
             });
             tokio::join!(
                 timeline.run(&scenario.timeline, request.seed),

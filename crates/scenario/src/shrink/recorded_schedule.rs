@@ -1,6 +1,7 @@
 //! Reads the schedule of a run, as it happened, from its journal.
 
 use crate::Notes;
+use crate::validate::timeline::STEPS_MAX;
 use std::time::Duration;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Event, NodeId, Phase, Scenario, Span, Step, Target};
@@ -11,12 +12,13 @@ pub struct Schedule {
     pub notes: Notes,
 }
 
-/// All faults that took effect, with their actual times. `None` for a run with fixed times, which its own file repeats.
+/// All faults that took effect, with their actual times. `None` for a run with fixed times, which its own file repeats,
+/// and for a long run that no file can describe.
 pub fn happened(run: &SavedRun) -> Option<Schedule> {
     let planned = &run.info.scenario.timeline;
     // Then each step is one fault, and both have the same number.
     let is_gated = |step: &Step| !step.when.is_due() && step.times == 1 && step.target != Target::Each;
-    if planned.is_empty() || !planned.iter().all(is_gated) {
+    if planned.is_empty() || !fits_a_file(&run.info.scenario) || !planned.iter().all(is_gated) {
         return None;
     }
     let began_ms = run.journal.iter().find_map(|entry| match entry.event {
@@ -50,7 +52,7 @@ pub fn happened(run: &SavedRun) -> Option<Schedule> {
         head.push(format!("Left out: {left_out} that did not start or did not take effect."));
     }
     let name = named(&run.info.scenario.name, &format!("seed-{}", run.info.seed));
-    let scenario = Scenario {
+    let mut scenario = Scenario {
         name,
         seed: Some(run.info.seed),
         timeline,
@@ -58,7 +60,14 @@ pub fn happened(run: &SavedRun) -> Option<Schedule> {
         tags: Vec::new(),
         ..run.info.scenario.clone()
     };
+    scenario.deployment_mut().stretched_to = None;
     Some(Schedule { scenario, notes: Notes { head, steps } })
+}
+
+/// A timeline has a limited number of steps, and a scenario a limited length.
+fn fits_a_file(scenario: &Scenario) -> bool {
+    scenario.timeline.len() <= STEPS_MAX
+        && scenario.stretched_to().is_none_or(|length| length <= Span::from_secs(3600))
 }
 
 /// Maximum length of a scenario name.

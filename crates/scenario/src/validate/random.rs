@@ -125,7 +125,9 @@ fn not_too_many(checker: &mut ErrorCollector, raw: &RawRandom, random: &RandomFa
     if most < STEPS_MAX as f64 {
         return true;
     }
-    let help = format!("at most {STEPS_MAX} are possible in one run; use `vaultquake run --repeat` for more");
+    let help = format!(
+        "at most {STEPS_MAX} are possible in a file; use `vaultquake run --for` or `--repeat` for more"
+    );
     checker.error(&raw.every, format!("up to {:.0} faults in {}", most + 1.0, random.lasting), help);
     false
 }

@@ -1,12 +1,12 @@
 //! Copies the output of a container into the node's log, across restarts of the container.
 
+use crate::backend::log_file::append;
 use crate::docker::Engine;
 use futures_util::StreamExt;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::fs::OpenOptions;
-use tokio::io::AsyncWriteExt;
 use tokio::task::JoinHandle;
 
 /// Copies the output of one container into one file.
@@ -14,8 +14,8 @@ pub struct LogCopy {
     engine: Engine,
     container: String,
     file: PathBuf,
-    /// The length of the output of earlier containers in the file, in bytes.
-    earlier: Mutex<usize>,
+    /// How many bytes of the container's output were copied. The file may have been shortened since.
+    copied: Arc<AtomicUsize>,
     task: Mutex<Option<JoinHandle<()>>>,
 }
 
@@ -25,18 +25,18 @@ const AGAIN_AFTER: Duration = Duration::from_millis(200);
 
 impl LogCopy {
     pub fn new(engine: Engine, container: String, file: PathBuf) -> Self {
-        Self { engine, container, file, earlier: Mutex::default(), task: Mutex::default() }
+        Self { engine, container, file, copied: Arc::default(), task: Mutex::default() }
     }
 
     /// Must be called after each start of the container.
     pub async fn follow(&self) {
         self.finish().await;
         let (engine, container, file) = (self.engine.clone(), self.container.clone(), self.file.clone());
-        let earlier = *self.earlier.lock().unwrap();
+        let copied = self.copied.clone();
         let task = tokio::spawn(async move {
             // The engine may close the connection while the container runs. It keeps all output, so nothing is lost.
             loop {
-                match copy(&engine, &container, &file, earlier).await {
+                match copy(&engine, &container, &file, &copied).await {
                     Err(Broken::File) => return,
                     Ok(()) if !is_running(&engine, &container).await => return,
                     Ok(()) | Err(Broken::Engine) => tokio::time::sleep(AGAIN_AFTER).await,
@@ -49,8 +49,7 @@ impl LogCopy {
     /// Must be called after a container has ended and before another is created under the same name.
     pub async fn begin_anew(&self) {
         self.finish().await;
-        let len = std::fs::metadata(&self.file).map_or(0, |file| file.len());
-        *self.earlier.lock().unwrap() = len as usize;
+        self.copied.store(0, Ordering::Relaxed);
     }
 
     /// Waits until the last output of an ended container is in the file.
@@ -80,18 +79,18 @@ enum Broken {
 
 /// Appends the output that the file does not contain yet. The engine always sends everything since the container was
 /// created.
-async fn copy(engine: &Engine, container: &str, file: &Path, earlier: usize) -> Result<(), Broken> {
-    let to = OpenOptions::new().create(true).append(true).open(file).await;
-    let mut to = to.map_err(|_| Broken::File)?;
-    let mut had = to.metadata().await.map_err(|_| Broken::File)?.len() as usize;
-    had = had.saturating_sub(earlier);
+async fn copy(engine: &Engine, container: &str, file: &Path, copied: &AtomicUsize) -> Result<(), Broken> {
+    append(file, b"").map_err(|_| Broken::File)?;
+    let mut had = copied.load(Ordering::Relaxed);
     let mut output = engine.output(container, true);
     while let Some(chunk) = output.next().await {
         let chunk = chunk.map_err(|_| Broken::Engine)?;
         let new = &chunk[had.min(chunk.len())..];
         had -= chunk.len() - new.len();
-        to.write_all(new).await.map_err(|_| Broken::File)?;
-        to.flush().await.map_err(|_| Broken::File)?;
+        if !new.is_empty() {
+            append(file, new).map_err(|_| Broken::File)?;
+            copied.fetch_add(new.len(), Ordering::Relaxed);
+        }
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! How a server is started as a child process.
 
 use crate::backend::licence::{Licence, licence};
+use crate::backend::log_file::PipedLog;
 use crate::machine::ChildProcess;
 use crate::sandbox::without_network;
 use crate::server::NO_CALLS_OUT;
@@ -13,6 +14,18 @@ use std::process::Command;
 /// Starts `binary server -config=…` in the configuration's folder, its output appended to `log`.
 pub fn spawn_server(binary: &Path, config: &Path, log: &Path) -> io::Result<ChildProcess> {
     ChildProcess::spawn(as_server(Command::new(binary), config, log)?, Signal::KILL)
+}
+
+/// The same for a log that is replaced while the server runs.
+pub(super) fn spawn_server_piped(
+    binary: &Path,
+    config: &Path,
+    log: &Path,
+) -> io::Result<(ChildProcess, PipedLog)> {
+    let (piped, out) = PipedLog::start(log)?;
+    let mut command = as_server(Command::new(binary), config, log)?;
+    command.stdout(out.try_clone()?).stderr(out);
+    Ok((ChildProcess::spawn(command, Signal::KILL)?, piped))
 }
 
 /// Starts a server in a network namespace of its own. It reaches nothing, and nothing reaches it.

@@ -1,7 +1,8 @@
 //! The cluster of child processes: creates their folders, reserves ports, sends signals and collects evidence.
 
-use super::child::spawn_server;
+use super::child::{spawn_server, spawn_server_piped};
 use super::link_proxies::{FrontPorts, NodeLinks};
+use crate::backend::log_file::PipedLog;
 use crate::backend::node_config::NodeAddresses;
 use crate::backend::node_folders::{self, NodeFolder, NodeServices, PreparedNodes};
 use crate::backend::{
@@ -52,6 +53,7 @@ pub type StartGuard = Box<dyn Fn(&NodeId) -> Result<(), String> + Send + Sync>;
 pub struct ProcessCluster {
     nodes: Vec<Node>,
     spare_nodes: usize,
+    pipes_logs: bool,
     slots: Arc<Vec<Slot>>,
     links: Option<NodeLinks>,
     ca_file: Option<PathBuf>,
@@ -70,6 +72,7 @@ struct Slot {
     folder: NodeFolder,
     /// The program that the next start runs.
     binary: Mutex<PathBuf>,
+    piped_log: Mutex<Option<PipedLog>>,
 }
 
 /// The server normally listens after 0.4 s, but may take long on a loaded machine.
@@ -109,6 +112,7 @@ impl ProcessCluster {
             process: Mutex::new(None),
             told_to_end: AtomicBool::new(false),
             binary: Mutex::new(options.binary.clone()),
+            piped_log: Mutex::new(None),
         });
         let slots: Arc<Vec<_>> = Arc::new(slots.collect());
         let ids: Vec<_> = nodes.iter().map(|node| node.id.clone()).collect();
@@ -118,10 +122,12 @@ impl ProcessCluster {
         let pids = Arc::new(move || ids.iter().zip(held.iter()).filter_map(running).collect());
         let links = NodeLinks::start(fronts, &own_ports, pids)?;
         let spare_nodes = options.tuning.deployment.membership.spare_nodes;
+        let pipes_logs = options.tuning.deployment.stretched_to.is_some();
         let ProcessOptions { binary, upgrade_to, .. } = options;
         Ok(Self {
             nodes,
             spare_nodes,
+            pipes_logs,
             slots,
             links,
             ca_file,
@@ -210,6 +216,12 @@ impl Slot {
         Some(UnexpectedExit::of_code(how, code))
     }
 
+    /// Waits until the last words of a process that has ended are in its log.
+    async fn complete_log(&self) {
+        poll_until(KILL_WITHIN, || self.piped_log.lock().unwrap().as_ref().is_none_or(PipedLog::is_complete))
+            .await;
+    }
+
     fn state(&self) -> Option<char> {
         self.process.lock().unwrap().as_ref().and_then(ChildProcess::state)
     }
@@ -286,7 +298,10 @@ impl Cluster for ProcessCluster {
     }
 
     async fn ended_by_itself(&self, id: &NodeId) -> Option<UnexpectedExit> {
-        self.slot(id).ok()?.1.ended_by_itself()
+        let (_, slot) = self.slot(id).ok()?;
+        let exit = slot.ended_by_itself()?;
+        slot.complete_log().await;
+        Some(exit)
     }
 
     async fn strain(&self, id: &NodeId, strain: &ResourceFault) -> Result<FaultEvidence, ClusterError> {
@@ -405,7 +420,14 @@ impl Cluster for ProcessCluster {
                 links.open(id)?;
             }
             let binary = slot.binary.lock().unwrap().clone();
-            let spawned = spawn_server(&binary, &slot.folder.config(), &slot.folder.log);
+            let (config, log) = (slot.folder.config(), &slot.folder.log);
+            let spawned = match self.pipes_logs {
+                true => spawn_server_piped(&binary, &config, log).map(|(process, piped)| {
+                    *slot.piped_log.lock().unwrap() = Some(piped);
+                    process
+                }),
+                false => spawn_server(&binary, &config, log),
+            };
             let process = spawned.map_err(|error| {
                 ClusterError::Failed(format!("cannot start {}: {error}", binary.display()))
             })?;
@@ -418,6 +440,7 @@ impl Cluster for ProcessCluster {
         let (what, within) = (format!("{id} answers"), self.patience(LISTEN_WITHIN));
         let listening = wait_until(&what, within, Duration::from_millis(10), || async {
             if let Some(how) = slot.ended() {
+                slot.complete_log().await;
                 return Ok(Err(ClusterError::Ended {
                     node: id.clone(),
                     how,
@@ -442,6 +465,7 @@ impl Cluster for ProcessCluster {
         for slot in self.slots.iter() {
             // A process that is stopped (SIGSTOP) also ends on SIGKILL. Dropping it reaps it.
             slot.process.lock().unwrap().take();
+            slot.complete_log().await;
             // `clean` finds the disks that could not be unmounted.
             let _ = slot.folder.close_disks();
         }

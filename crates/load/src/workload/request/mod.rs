@@ -9,6 +9,7 @@ mod template;
 pub use presets::Preset;
 pub use recorded::RecordedWork;
 
+use super::approle_login::token_of;
 use super::driver_trait::WorkloadDriver;
 use crate::classify_response::{OperationResult, concluded_with, malformed};
 use crate::keyspace::Keyspace;
@@ -96,6 +97,10 @@ impl RequestWork {
                 if self.statuses.is_empty() { is_2xx } else { self.statuses.contains(&response.status) };
             match (is_expected, is_2xx) {
                 (true, _) if !self.has_field(response) => malformed(done),
+                // Without a token of its own, a request can only get a new one.
+                (true, true) if self.bearer == Bearer::Anonymous => {
+                    OperationResult { token: token_of(response), ..done }
+                }
                 (true, true) => done,
                 // Its audit entry is that of an error, so it is not searched for.
                 (true, false) => OperationResult { outcome: Outcome::Ok, error: None, request: None, ..done },

@@ -11,7 +11,7 @@ use vaultquake_model::{Bearer, Method, RequestSpec, SetupWrite, Span, Workload};
 /// The name of every user, role and account.
 const NAME: &str = "load";
 /// Longer than any run.
-const VALID_S: i64 = 24 * 3600;
+const VALID_S: i64 = 7 * 24 * 3600;
 
 pub struct Preset {
     /// `{prefix}` is not yet replaced.

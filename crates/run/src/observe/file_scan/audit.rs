@@ -21,11 +21,12 @@ use vaultquake_model::{AuditFileRead, AuditRead, LackingField, Operation, Unaudi
 const MISSING_MAX: usize = 50;
 const OPERATIONS_MAX: usize = 5;
 /// No entry is as long as this. The limit keeps such a line from filling the memory.
-const LINE_MAX: u64 = 16 << 20;
+pub(super) const LINE_MAX: u64 = 16 << 20;
 const BUFFER_BYTES: usize = 1 << 18;
 
 struct ByRequest {
     operation: u64,
+    done_us: u64,
     is_login: bool,
     /// A request of the user or of a preset may have another sender.
     is_of_tenant: bool,
@@ -38,12 +39,17 @@ struct ByRequest {
 struct ByPath {
     operations: Vec<u64>,
     acknowledged: u64,
-    requests: BTreeSet<Box<str>>,
-    answers: BTreeSet<Box<str>>,
+    /// By request id: when it was first seen, and whether it has a request and a response.
+    unsettled: BTreeMap<Box<str>, (u64, bool, bool)>,
+    requests: u64,
+    answers: u64,
+    whole: u64,
 }
 
 #[derive(Default)]
-struct Join {
+pub(super) struct Join {
+    /// The time by which the entries that are now taken had been written.
+    pub now_us: u64,
     by_request: HashMap<Box<str>, ByRequest>,
     by_path: BTreeMap<AuditMatchKey, ByPath>,
     /// Whether the load wrote to a mount of KV version 1, whose paths have another form.
@@ -135,7 +141,8 @@ pub fn read(history: &Path, remains: &RunFiles, is_cancelled: &dyn Fn() -> bool)
             join.read.files.push(counted);
         }
     }
-    Ok(join.finish())
+    join.settle_all();
+    Ok(join.so_far())
 }
 
 /// Calls `f` for each line, without its line feed. Only one line is in memory at a time. The last line may
@@ -157,9 +164,14 @@ fn for_each_line(path: &Path, is_cancelled: &dyn Fn() -> bool, mut f: impl FnMut
 }
 
 impl Join {
-    fn acknowledge(&mut self, operation: &Operation) {
-        // Only the program itself knows how many requests it sent, and of which kind.
-        if !operation.is_ok() || operation.op == Workload::Program {
+    /// Counts an operation whose entries cannot be searched for.
+    pub fn give_up(&mut self, operation: &Operation) {
+        self.read.acknowledged += u64::from(needs_entries(operation));
+        self.read.unjoinable += u64::from(needs_entries(operation));
+    }
+
+    pub fn acknowledge(&mut self, operation: &Operation) {
+        if !needs_entries(operation) {
             return;
         }
         self.read.acknowledged += 1;
@@ -168,8 +180,8 @@ impl Join {
         if let Some(request) = &operation.request {
             let is_login = operation.op == Workload::ApproleLogin;
             let is_of_tenant = !operation.op.is_user_defined() && !operation.op.is_preset();
-            let known =
-                ByRequest { operation: id, is_login, is_of_tenant, has_request: false, has_answer: false };
+            let (done_us, has_request, has_answer) = (operation.done_us, false, false);
+            let known = ByRequest { operation: id, done_us, is_login, is_of_tenant, has_request, has_answer };
             match self.by_request.entry(request.clone()) {
                 Entry::Vacant(free) => drop(free.insert(known)),
                 // One pair of entries proves only one request. The judging half reports that two requests had
@@ -189,7 +201,7 @@ impl Join {
         }
     }
 
-    fn take(&mut self, line: &[u8], mount: &str, counted: &mut AuditFileRead) {
+    pub fn take(&mut self, line: &[u8], mount: &str, counted: &mut AuditFileRead) {
         if line.is_empty() {
             return;
         }
@@ -224,12 +236,10 @@ impl Join {
         }) else {
             return;
         };
-        let id = Box::from(&*entry.request.id);
-        if is_request {
-            of_path.requests.insert(id);
-        } else if is_answer {
-            of_path.answers.insert(id);
-        }
+        let (_, has_request, has_answer) =
+            of_path.unsettled.entry(Box::from(&*entry.request.id)).or_insert((self.now_us, false, false));
+        *has_request |= is_request;
+        *has_answer |= is_answer;
         if asked.is_of_tenants() {
             self.look_at_fields(&entry, false);
         }
@@ -255,41 +265,69 @@ impl Join {
         self.read.complete_entries += u64::from(is_complete);
     }
 
-    fn finish(self) -> AuditRead {
-        let Self { by_request, by_path, mut read, lacking, .. } = self;
-        let mut missing = Vec::new();
-        for known in by_request.into_values() {
-            let whole = known.has_request && known.has_answer;
-            read.audited += u64::from(whole);
-            if !whole {
-                missing.push(Unaudited {
-                    operations: vec![known.operation],
-                    acknowledged: 1,
-                    requests: known.has_request.into(),
-                    answers: known.has_answer.into(),
-                    whole: 0,
-                });
+    /// Decides on the operations that had ended by this time, and forgets them. Their entries must have been taken.
+    pub fn settle(&mut self, until_us: u64) {
+        let read = &mut self.read;
+        for (_, known) in self.by_request.extract_if(|_, known| known.done_us <= until_us) {
+            if known.has_request && known.has_answer {
+                read.audited += 1;
+                continue;
             }
+            read.missing_total += 1;
+            read.missing.push(Unaudited {
+                operations: vec![known.operation],
+                acknowledged: 1,
+                requests: known.has_request.into(),
+                answers: known.has_answer.into(),
+                whole: 0,
+            });
         }
-        read.missing_total = missing.len() as u64;
-        for of_path in by_path.into_values() {
-            let ByPath { operations, acknowledged, requests, answers } = of_path;
-            let whole = requests.intersection(&answers).count() as u64;
-            read.audited += whole.min(acknowledged);
-            if whole < acknowledged {
-                read.missing_total += acknowledged - whole;
-                let (requests, answers) = (requests.len() as u64, answers.len() as u64);
-                missing.push(Unaudited { operations, acknowledged, requests, answers, whole });
-            }
+        for ByPath { unsettled, requests, answers, whole, .. } in self.by_path.values_mut() {
+            unsettled.retain(|_, &mut (seen_us, has_request, has_answer)| {
+                if seen_us <= until_us {
+                    *requests += u64::from(has_request);
+                    *answers += u64::from(has_answer);
+                    *whole += u64::from(has_request && has_answer);
+                }
+                seen_us > until_us
+            });
         }
-        missing.sort_by(|a, b| a.operations.cmp(&b.operations));
-        missing.truncate(MISSING_MAX);
-        read.missing = missing;
-        let lacking = lacking.into_iter();
-        read.lacking =
-            lacking.map(|(field, entries)| LackingField { field: field.into(), entries }).collect();
-        read
+        self.limit_missing();
     }
+
+    /// After the last operation and the last entry.
+    pub fn settle_all(&mut self) {
+        self.settle(u64::MAX);
+        for of_path in std::mem::take(&mut self.by_path).into_values() {
+            let ByPath { operations, acknowledged, requests, answers, whole, .. } = of_path;
+            self.read.audited += whole.min(acknowledged);
+            if whole < acknowledged {
+                self.read.missing_total += acknowledged - whole;
+                self.read.missing.push(Unaudited { operations, acknowledged, requests, answers, whole });
+            }
+        }
+        self.limit_missing();
+    }
+
+    fn limit_missing(&mut self) {
+        self.read.missing.sort_by(|a, b| a.operations.cmp(&b.operations));
+        self.read.missing.truncate(MISSING_MAX);
+    }
+
+    pub fn listed_missing(&self) -> usize {
+        self.read.missing.len()
+    }
+
+    pub fn so_far(&self) -> AuditRead {
+        let lacking =
+            self.lacking.iter().map(|(field, &entries)| LackingField { field: (*field).into(), entries });
+        AuditRead { lacking: lacking.collect(), ..self.read.clone() }
+    }
+}
+
+/// Only a program itself knows how many requests it sent, and of which kind.
+fn needs_entries(operation: &Operation) -> bool {
+    operation.is_ok() && operation.op != Workload::Program
 }
 
 /// The last entry on a line that begins with an incomplete one.

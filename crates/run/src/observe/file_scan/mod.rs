@@ -13,18 +13,26 @@
 //! * **An attached cluster goes on running.** Its files are read where the attach file names them.
 //! * **Small files are always checked.** What a scenario does not ask for is done where all files together
 //!   are at most 256 MiB.
+//! * **A long run checks its files while it goes on** (`digest`), and only what is left afterwards.
 
 mod audit;
+mod digest;
+#[cfg(test)]
+mod digest_tests;
 mod find_files;
+mod follow_audit;
 mod match_without_id;
 mod plaintext;
+mod shorten_log;
+
+pub use digest::Digest;
 
 use std::io;
 use vaultquake_cluster::backend::NodeFiles;
 use vaultquake_cluster::machine::blocking;
 use vaultquake_model::record::{Journal, RunFolder};
 use vaultquake_model::secret_scan::RunSecrets;
-use vaultquake_model::{Event, NodeId, PlaceKind};
+use vaultquake_model::{Event, NodeId, PlaceKind, PlaintextSearch};
 
 /// The files that a run's cluster has left.
 #[derive(Clone)]
@@ -63,18 +71,31 @@ pub async fn look_at_rest(
     journal: &Journal,
     is_cancelled: impl Fn() -> bool + Send + Sync + 'static,
 ) -> io::Result<()> {
+    look_at_what_is_left(folder, remains, asked, None, journal, is_cancelled).await
+}
+
+/// The same after a long run, which has joined its audit files already. `removed` is its search of the files that are gone.
+pub async fn look_at_what_is_left(
+    folder: &RunFolder,
+    remains: RunFiles,
+    asked: RequiredScans,
+    removed: Option<PlaintextSearch>,
+    journal: &Journal,
+    is_cancelled: impl Fn() -> bool + Send + Sync + 'static,
+) -> io::Result<()> {
     let (folder, journal) = (folder.clone(), journal.clone());
     blocking(move || {
         let Some(secrets) = RunSecrets::read(&folder.private())? else { return Ok(()) };
         let is_cheap = find_files::total_bytes(&remains) <= CHEAP_BYTES;
-        if asked.audit || is_cheap {
+        if removed.is_none() && (asked.audit || is_cheap) {
             let read = audit::read(&folder.history(), &remains, &is_cancelled)?;
             if !is_cancelled() {
                 journal.write(Event::AuditRead(Box::new(read)));
             }
         }
-        if asked.secrecy || is_cheap {
-            let found = plaintext::search(&folder, &remains, &secrets, &is_cancelled)?;
+        let removed = removed.unwrap_or_default();
+        if asked.secrecy || is_cheap || !removed.places.is_empty() {
+            let found = plaintext::search(&folder, &remains, &secrets, removed, &is_cancelled)?;
             if is_cancelled() {
                 return Ok(());
             }

@@ -14,26 +14,25 @@ use vaultquake_model::{NodeId, PlaceKind, PlaintextHit, PlaintextSearch, Searche
 /// The maximum number of hits in the journal.
 const HITS_MAX: usize = 50;
 
-struct Searching<'a> {
+pub(super) struct Searching<'a> {
     search: Search,
     /// The control words for each kind of file, which must be found there.
     controls: Vec<(PlaceKind, String)>,
-    is_cancelled: &'a dyn Fn() -> bool,
-    found: PlaintextSearch,
+    is_cancelled: &'a (dyn Fn() -> bool + Sync),
+    pub found: PlaintextSearch,
 }
 
+/// `removed` is the search of the files that a long run has removed.
 pub fn search(
     folder: &RunFolder,
     remains: &RunFiles,
     secrets: &RunSecrets,
-    is_cancelled: &dyn Fn() -> bool,
+    removed: PlaintextSearch,
+    is_cancelled: &(dyn Fn() -> bool + Sync),
 ) -> io::Result<PlaintextSearch> {
-    let controls = controls(remains, &secrets.tenants);
-    let words: Vec<String> = controls.iter().map(|(_, word)| word.clone()).collect();
-    let search = Search::new(&secrets.secrets, &words)?;
-    let (secrets, forms) = (secrets.secrets.len() as u64, search.forms());
-    let found = PlaintextSearch { secrets, forms, ..PlaintextSearch::default() };
-    let mut searching = Searching { search, controls, is_cancelled, found };
+    let mut searching = Searching::new(remains, secrets, is_cancelled)?;
+    let PlaintextSearch { secrets, forms, .. } = searching.found;
+    searching.found = PlaintextSearch { secrets, forms, ..removed };
     // The run folder comes first, because a leak there must be reported whatever the servers wrote.
     searching.place(PlaceKind::RunFolder, None, vec![folder.run_json(), folder.journal(), folder.history()]);
     for node in &remains.nodes {
@@ -59,7 +58,20 @@ fn controls(remains: &RunFiles, tenants: &[String]) -> Vec<(PlaceKind, String)> 
     audited.chain(stored).chain(addresses).chain([mount]).chain(ours).collect()
 }
 
-impl Searching<'_> {
+impl<'a> Searching<'a> {
+    pub fn new(
+        remains: &RunFiles,
+        secrets: &RunSecrets,
+        is_cancelled: &'a (dyn Fn() -> bool + Sync),
+    ) -> io::Result<Self> {
+        let controls = controls(remains, &secrets.tenants);
+        let words: Vec<String> = controls.iter().map(|(_, word)| word.clone()).collect();
+        let search = Search::new(&secrets.secrets, &words)?;
+        let (secrets, forms) = (secrets.secrets.len() as u64, search.forms());
+        let found = PlaintextSearch { secrets, forms, ..PlaintextSearch::default() };
+        Ok(Self { search, controls, is_cancelled, found })
+    }
+
     fn of_node(&mut self, node: &NodeRemains, kind: PlaceKind) {
         let files = &node.files;
         let found: Vec<io::Result<Vec<PathBuf>>> = match kind {
@@ -90,25 +102,53 @@ impl Searching<'_> {
     }
 
     fn place(&mut self, kind: PlaceKind, node: Option<&NodeId>, paths: Vec<PathBuf>) {
-        let mut place = SearchedPlace { kind, node: node.cloned(), files: 0, bytes: 0, control_found: false };
+        self.index_of(kind, node);
         for path in paths {
-            match self.file(&path, &mut place) {
-                Ok(()) => place.files += 1,
-                Err(error) => self.unread(node, format!("{}: {error}", name(&path)), false),
+            if let Err(error) = self.file(kind, node, &path) {
+                self.unread(node, format!("{}: {error}", name(&path)), false);
             }
         }
-        self.found.places.push(place);
     }
 
-    fn file(&mut self, path: &Path, place: &mut SearchedPlace) -> io::Result<()> {
-        let content: Box<dyn Read> = match place.kind {
+    /// The index of a place, which is added if it is new.
+    fn index_of(&mut self, kind: PlaceKind, node: Option<&NodeId>) -> usize {
+        let places = &mut self.found.places;
+        places.iter().position(|place| place.kind == kind && place.node.as_ref() == node).unwrap_or_else(
+            || {
+                places.push(SearchedPlace {
+                    kind,
+                    node: node.cloned(),
+                    files: 0,
+                    bytes: 0,
+                    control_found: false,
+                });
+                places.len() - 1
+            },
+        )
+    }
+
+    fn file(&mut self, kind: PlaceKind, node: Option<&NodeId>, path: &Path) -> io::Result<()> {
+        let content: Box<dyn Read> = match kind {
             // A snapshot is an archive, so its unpacked content is searched.
             PlaceKind::Snapshot => Box::new(GzDecoder::new(File::open(path)?)),
             PlaceKind::RunFolder => open_text(path)?,
             _ if is_compressed(path) => return Err(io::Error::other("it is compressed")),
             _ => Box::new(File::open(path)?),
         };
-        let found = self.search.run(content, self.is_cancelled)?;
+        self.text(kind, node, &name(path), content)
+    }
+
+    pub fn text(
+        &mut self,
+        kind: PlaceKind,
+        node: Option<&NodeId>,
+        file: &str,
+        text: impl Read,
+    ) -> io::Result<()> {
+        let found = self.search.run(text, self.is_cancelled)?;
+        let index = self.index_of(kind, node);
+        let place = &mut self.found.places[index];
+        place.files += 1;
         place.bytes += found.bytes;
         let mut of_kind = self.controls.iter().enumerate().filter(|(_, (kind, _))| *kind == place.kind);
         place.control_found |= of_kind.any(|(number, _)| found.has_control(number));
@@ -118,7 +158,7 @@ impl Searching<'_> {
                 self.found.hits.push(PlaintextHit {
                     kind: place.kind,
                     node: place.node.clone(),
-                    file: name(path),
+                    file: file.to_owned(),
                     offset: hit.offset,
                     times: hit.times,
                     secret: hit.secret,
@@ -175,7 +215,7 @@ mod tests {
         let remains = RunFiles { nodes: vec![node], kv_mount, stored };
         let canary = Secret { name: "canary".into(), bytes: b"vqc0123456789ab".to_vec() };
         let secrets = RunSecrets { secrets: vec![canary], tenants: vec!["t1".into()] };
-        search(&folder, &remains, &secrets, &|| false).unwrap()
+        search(&folder, &remains, &secrets, PlaintextSearch::default(), &|| false).unwrap()
     }
 
     #[test]
