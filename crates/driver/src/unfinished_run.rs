@@ -9,9 +9,10 @@ use vaultquake_model::{RunResult, Span, Verdict};
 
 /// The beginning of the reason that the judge gives.
 const UNFINISHED: &str = "the run did not finish";
-const NOT_JUDGED: &str = "not judged, because it is checked at the end: the read-back of the writes, the recovery, and the \
-                          audit files, logs and stored data that are still on disk. A row that passes covers only the \
-                          requests so far";
+/// What the judge adds to a missed objective of such a run.
+const EXCUSED: &str = "missed, but Vaultquake itself had a problem";
+const NOT_JUDGED: &str = "not judged, because it is checked at the end: the read-back of the writes, and the audit files, \
+                          logs and stored data that are still on disk. A row that passes covers only the time so far";
 
 /// Renders the reports again from the saved result. Without one, judges what was recorded so far.
 pub fn report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
@@ -22,7 +23,7 @@ pub fn report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
             let _ = rustix::process::setpriority_process(None, 19);
         }
         let (mut judged, picture) = judge_only(folder)?;
-        explain(&mut judged.result, was_alive);
+        explain(&mut judged.result, was_alive, judged.harness_failed.is_some());
         let _lock = lock_reports(folder);
         // The run may have ended meanwhile.
         if !folder.result_json().exists() {
@@ -40,7 +41,7 @@ fn is_alive(folder: &RunFolder) -> bool {
 }
 
 /// The judge cannot know whether a run without an end is alive.
-fn explain(result: &mut RunResult, is_alive: bool) {
+fn explain(result: &mut RunResult, is_alive: bool, has_failed: bool) {
     let Some(index) = result.reasons.iter().position(|reason| reason.starts_with(UNFINISHED)) else { return };
     result.reasons.remove(index);
     let so_far = Span::from_secs((result.duration_ms / 1e3) as u64);
@@ -53,6 +54,10 @@ fn explain(result: &mut RunResult, is_alive: bool) {
     if is_alive {
         // The line that is just being written.
         result.reasons.retain(|reason| !reason.ends_with("the last line is cut off"));
+    }
+    let notes = result.objectives.iter_mut().map(|row| &mut row.note);
+    for text in notes.chain(&mut result.reasons).filter(|_| !has_failed) {
+        *text = text.replace(EXCUSED, "missed so far");
     }
     result.reasons.splice(0..0, [state, NOT_JUDGED.to_owned()]);
     result.verdict = result.verdict.max(Verdict::Inconclusive);
