@@ -1,7 +1,8 @@
+# Made to be stretched: vaultquake run long-haul --for 8h
 name: long-haul
 summary: >-
   A cluster serves reads and writes while a node fails now and then. Nothing is lost, every request is audited, and no
-  secret is written in plaintext. Made to be stretched with `--for 8h`.
+  secret is written in plaintext.
 blueprint: alphapulse
 server: { performance_multiplier: 1 }
 load:

@@ -23,6 +23,7 @@ pub struct ClusterView {
     stirred: Notify,
     is_patient: AtomicBool,
     has_quota: AtomicBool,
+    is_long_run: AtomicBool,
 }
 
 /// Whatever happens to a node is over or noticed again within this time.
@@ -63,6 +64,7 @@ impl ClusterView {
             stirred: Notify::new(),
             is_patient: AtomicBool::new(false),
             has_quota: AtomicBool::new(false),
+            is_long_run: AtomicBool::new(false),
             ids,
         }
     }
@@ -222,6 +224,17 @@ impl ClusterView {
 
     pub fn has_quota(&self) -> bool {
         self.has_quota.load(Ordering::Relaxed)
+    }
+
+    /// From now on observers record less of what is as usual, to keep the journal small.
+    #[doc(hidden)]
+    pub fn begin_long_run(&self) {
+        self.is_long_run.store(true, Ordering::Relaxed);
+    }
+
+    #[doc(hidden)]
+    pub fn is_long_run(&self) -> bool {
+        self.is_long_run.load(Ordering::Relaxed)
     }
 
     fn now_ms(&self) -> u64 {

@@ -13,6 +13,8 @@ use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, NodeId};
 
 const EVERY: Duration = Duration::from_millis(250);
+/// A long run has enough samples, so it asks less often while nothing happens.
+const LONG_RUN_EVERY: Duration = Duration::from_secs(1);
 const DEADLINE: Duration = Duration::from_secs(3);
 /// The usual settings of the Helm chart: one probe every 5 s; a node is removed after the second failure and
 /// added again after one success.
@@ -37,6 +39,10 @@ pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<Clu
         if is_due(&mut readiness_due, READINESS_EVERY, Instant::now()) {
             failures = if status == 200 { 0 } else { failures + 1 };
             view.set_ready(index, failures < FAILURES_MAX);
+        }
+        let stirred = view.activity_notified();
+        if view.is_long_run() && view.is_idle() && status == 200 {
+            let _ = tokio::time::timeout(LONG_RUN_EVERY, stirred).await;
         }
     }
 }

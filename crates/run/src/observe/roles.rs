@@ -85,6 +85,7 @@ pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<Clu
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut last: Option<(Role, f64)> = None;
     let mut samples = Vec::new();
+    let mut sampled_ms = 0.0;
     let mut batch_began = Instant::now();
     let deadline = if view.is_patient() { PATIENT_DEADLINE } else { DEADLINE };
     let mut poller = Poller { client, deadline, leader_due: Instant::now(), is_health_limited: false };
@@ -105,7 +106,11 @@ pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<Clu
             journal.write_at(seen_ms, Event::Role { node: node.clone(), role, previous_ms });
         }
         last = Some((role, asked_ms));
-        if let Some((applied, committed)) = indices {
+        // A long run records the polls at the pace of a calm cluster. Changes of the role keep their resolution.
+        let is_recorded =
+            !view.is_long_run() || seen_ms - sampled_ms >= (CALM_EVERY - EVERY).as_secs_f64() * 1e3;
+        if let Some((applied, committed)) = indices.filter(|_| is_recorded) {
+            sampled_ms = seen_ms;
             samples.push((seen_ms, applied, committed));
         }
         if batch_began.elapsed() >= BATCH_EVERY && !samples.is_empty() {

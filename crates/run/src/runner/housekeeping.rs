@@ -70,6 +70,7 @@ impl Housekeeping {
         let secrets = secrets.ok_or_else(|| failed(io::Error::other("its secrets are not known")))?;
         let files = file_scan::remains(ground, &request.scenario);
         let digest = Digest::new(&files, &secrets, started_at, journal.clone()).map_err(failed)?;
+        engine.view.begin_long_run();
         let shared = Arc::new(LongRun::default());
         let keeper = Keeper {
             rotate_at: Some(rotate_at()?).filter(|_| !ground.is_attached()),
