@@ -4,6 +4,7 @@
 
 pub mod compare;
 pub mod facts;
+mod growth;
 pub mod invariants;
 pub mod objectives;
 pub mod upgrade_check;

@@ -8,7 +8,7 @@ use minijinja::value::Serde;
 use minijinja::{Environment, Value, context};
 use vaultquake_model::{ChartData, RunResult};
 
-const TEMPLATES: [(&str, &str); 11] = [
+const TEMPLATES: [(&str, &str); 12] = [
     ("macros.html", include_str!("templates/macros.html")),
     ("report.html", include_str!("templates/report.html")),
     ("verdict.html", include_str!("templates/verdict.html")),
@@ -16,6 +16,7 @@ const TEMPLATES: [(&str, &str); 11] = [
     ("rehearsal.html", include_str!("templates/rehearsal.html")),
     ("promises.html", include_str!("templates/promises.html")),
     ("pictures.html", include_str!("templates/pictures.html")),
+    ("growth.html", include_str!("templates/growth.html")),
     ("failover.html", include_str!("templates/failover.html")),
     ("network.html", include_str!("templates/network.html")),
     ("tables.html", include_str!("templates/tables.html")),

@@ -206,6 +206,9 @@ fn rehearsal_rows(text: &mut String, result: &RunResult) {
     for sentence in upgrade_steps::errors(upgrade).iter().take(ROWS_MAX) {
         push(text, format_args!("\n{}", escape(sentence)));
     }
+    if let Some(usage) = upgrade_steps::usage(result) {
+        push(text, format_args!("\n{}", escape(usage)));
+    }
     if let Some((heading, lines)) = upgrade_steps::changes(upgrade) {
         push(text, format_args!("\n{heading}\n"));
         for line in lines {

@@ -5,7 +5,7 @@ use crate::sanitize::visible as clean;
 use crate::violations::{counted, kinds};
 use crate::{alerts, labels, notable, number_format, result_rows, summary_sentence, upgrade_steps};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
-use vaultquake_model::{Failover, ObjectiveId, RunResult, Verdict};
+use vaultquake_model::{Failover, InvariantId, ObjectiveId, RunResult, Verdict};
 
 const COLUMNS: usize = 100;
 const SCENARIO_COLUMNS: usize = 40;
@@ -77,6 +77,9 @@ fn steps(out: &mut Lines, result: &RunResult, ink: Colours) {
              {outage}; served after that: {served}"
         );
         out.wrapped(&line, "  ", "    ", |text| text.to_owned());
+    }
+    if let Some(usage) = upgrade_steps::usage(result) {
+        out.wrapped(usage, "  ", "    ", str::to_owned);
     }
 }
 
@@ -208,7 +211,9 @@ fn cells(result: &RunResult) -> Vec<([String; 7], bool, String)> {
         let mark = if row.gating { "*" } else { "" };
         let nothing = row.checked == 0 && row.violations.is_empty();
         let measured = if nothing { "no data".to_owned() } else { counted(row) };
-        let note = if row.verdict == Verdict::Pass { String::new() } else { row.note.clone() };
+        // The note of `no-leak` says what was not measured.
+        let is_told = row.verdict != Verdict::Pass || row.id == InvariantId::NoLeak.name();
+        let note = if is_told { row.note.clone() } else { String::new() };
         let line = [
             mark.to_owned(),
             row.id.clone(),

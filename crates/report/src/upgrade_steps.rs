@@ -1,7 +1,7 @@
 //! The rehearsal of an upgrade, for the person who decides about the real one. For every medium, without markup.
 
 use crate::number_format;
-use vaultquake_model::{ConfigurationChange, Rehearsal, SnapshotFirst, UpgradeStep};
+use vaultquake_model::{ConfigurationChange, Rehearsal, RunResult, SnapshotFirst, UpgradeStep};
 
 pub const HEADINGS: [&str; 7] = [
     "Step",
@@ -12,6 +12,11 @@ pub const HEADINGS: [&str; 7] = [
     "Longest outage",
     "Served in the pause after",
 ];
+
+/// Whether the new version needs more than the old one.
+pub fn usage(result: &RunResult) -> Option<&str> {
+    Some(&result.growth()?.versions.as_ref()?.summary)
+}
 
 pub fn word(rehearsal: &Rehearsal) -> &'static str {
     if rehearsal.go { "GO" } else { "NO-GO" }

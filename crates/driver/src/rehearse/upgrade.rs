@@ -46,6 +46,7 @@ pub fn upgrade(
     lines.finish();
     seen.config_changes = job.scenario.deployment().config.as_ref().map(|config| config.changes_by_reason());
     seen.kms_opening = copied.kms_opening();
+    seen.usage = result.as_ref().and_then(|result| result.growth()?.versions.clone());
     copied.with_facts(|facts| facts.took_ms = began.elapsed().as_secs_f64() * 1e3);
     let exit = write_upgrade_report(rehearsal, folder, copied, (&seen, result), zero, stop)?;
     without_keys(copied, folder).map(|()| exit)

@@ -6,10 +6,13 @@ use super::metrics::{self, Metric, sample};
 use statrs::stats_tests::Alternative;
 use statrs::stats_tests::mannwhitneyu::{MannWhitneyUMethod, mannwhitneyu};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{Change, Direction, FigureComparison, PastRun, RunComparison, ScenarioComparison};
+use vaultquake_model::{
+    Change, Direction, FigureComparison, Gauge, PastRun, RunComparison, ScenarioComparison,
+};
 
 /// The accepted share of false differences: 1 in 20.
 const CHANCE_MAX: f64 = 0.05;
+const USAGE_CHANGE_MIN: f64 = 0.1;
 /// With fewer runs in each set, no result would be significant.
 pub const RUNS_MIN: usize = 4;
 
@@ -30,6 +33,16 @@ pub fn compare(a: &[PastRun], b: &[PastRun]) -> RunComparison {
         })
         .collect();
     correct(&mut scenarios);
+    // Corrected among themselves, so that they take no power from the objectives.
+    let of_usage = |of_scenario: &ScenarioComparison| ScenarioComparison {
+        figures: usage(&of(a, &of_scenario.scenario), &of(b, &of_scenario.scenario)),
+        ..of_scenario.clone()
+    };
+    let mut usages: Vec<_> = scenarios.iter().map(of_usage).collect();
+    correct(&mut usages);
+    for (scenario, usage) in scenarios.iter_mut().zip(usages) {
+        scenario.figures.extend(usage.figures.into_iter().map(only_if_large));
+    }
     let unpaired = in_a.symmetric_difference(&in_b).cloned().collect();
     RunComparison { differing: differences, unpaired, scenarios }
 }
@@ -51,6 +64,30 @@ fn scenario(name: &str, a: &[PastRun], b: &[PastRun]) -> ScenarioComparison {
         verdicts: [a, b].map(|runs| runs.iter().map(|run| run.result.verdict).collect()),
         figures: figures.collect(),
     }
+}
+
+/// What the active node used. The load decides the number of leases, and timing the size of Raft's log.
+fn usage(a: &[PastRun], b: &[PastRun]) -> Vec<FigureComparison> {
+    const MIB: f64 = 1_048_576.0;
+    let gauges = [
+        (Gauge::Memory, "server.memory", "MiB", MIB),
+        (Gauge::Goroutines, "server.goroutines", "", 1.0),
+        (Gauge::OpenFiles, "server.open-files", "", 1.0),
+        (Gauge::Store, "server.store", "MiB", MIB),
+    ];
+    let compared = |(gauge, id, unit, per_unit): (Gauge, &str, &str, f64)| {
+        let level = |run: &PastRun| Some(*run.result.growth()?.levels.get(&gauge)? as f64 / per_unit);
+        let [a, b] = [a, b].map(|runs| runs.iter().filter_map(level).collect::<Vec<_>>());
+        (!a.is_empty() && !b.is_empty()).then(|| figure(id, unit, Direction::Lower, &a, &b))
+    };
+    gauges.into_iter().filter_map(compared).collect()
+}
+
+/// What a server uses varies so little between runs that any two builds differ significantly.
+fn only_if_large(figure: FigureComparison) -> FigureComparison {
+    let is_small = (figure.b.median - figure.a.median).abs() < USAGE_CHANGE_MIN * figure.a.median;
+    let change = if is_small && figure.p.is_some() { Change::NoneShown } else { figure.change };
+    FigureComparison { change, ..figure }
 }
 
 struct Values<'r> {

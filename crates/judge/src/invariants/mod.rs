@@ -29,6 +29,7 @@ mod linearizable;
 mod lost_only_newest;
 mod minority_silent;
 mod no_ack_window;
+mod no_leak;
 mod no_lost_writes;
 mod no_plaintext;
 mod node_agreement;
@@ -118,6 +119,7 @@ checkers! {
     ExpiredRefused => expired_refused,
     SettingsKept => settings_kept,
     SealedUnhealthy => sealed_unhealthy,
+    NoLeak => no_leak,
 }
 
 /// A violation of this invariant fails every run, whatever the scenario tests.
@@ -168,6 +170,8 @@ pub(crate) fn add_metrics(id: InvariantId, facts: &Facts, row: &mut InvariantRow
         metrics.unlisted_violations += audit_complete::unlisted(facts) as u64;
     } else if id == InvariantId::SnapshotEqual {
         metrics.restore_ms = snapshot_equal::restore_ms(facts);
+    } else if id == InvariantId::NoLeak {
+        no_leak::complete(facts, row);
     }
 }
 

@@ -12,6 +12,7 @@ mod inventory_rows;
 mod new_log_messages;
 mod plugins;
 mod redact;
+mod resource_usage;
 mod rollback;
 mod untested;
 mod user_scripts;
@@ -64,6 +65,7 @@ pub fn judge_rehearsal(
     }
     user_scripts::judge(&facts, seen, &report.copy, &names, &mut found);
     accepted.report(&names, &mut found);
+    seen.usage.iter().for_each(|usage| resource_usage::judge(usage, &mut report.copy));
     // Whom it concerns comes before why.
     report.copy.findings.splice(..0, found.0);
     decide(&mut report);

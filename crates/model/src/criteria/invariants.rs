@@ -198,4 +198,11 @@ criteria! {
         meaning: "a sealed node never passes the health check by which load balancers choose nodes",
         requires: &[SEAL],
     }
+    NoLeak {
+        id: "no-leak",
+        title: "No server leaks",
+        meaning: "memory, goroutines, open files, the store and the leases do not grow steadily towards a \
+                  limit that they reach within 30 days",
+        applies: Applies::IfExpected,
+    }
 }

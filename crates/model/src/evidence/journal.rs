@@ -559,4 +559,6 @@ pub enum Event {
         unhealthy: Vec<NodeId>,
         failure_tolerance: u8,
     },
+    /// What one server uses. Written every few seconds, and less often in a long run.
+    Usage(Box<crate::NodeUsage>),
 }

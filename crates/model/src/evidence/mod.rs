@@ -14,3 +14,4 @@ pub(crate) mod run_info;
 pub(crate) mod settings_change;
 pub(crate) mod traffic;
 pub(crate) mod upgrade;
+pub(crate) mod usage;

@@ -3,6 +3,7 @@
 pub(crate) mod chart_data;
 pub(crate) mod comparison;
 pub(crate) mod conformance;
+pub(crate) mod growth;
 pub(crate) mod upgrade_steps;
 pub(crate) mod violation_code;
 
@@ -121,6 +122,9 @@ pub struct InvariantMetrics {
     /// The known findings of an older version that occurred again, or are fixed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub inherited: Vec<crate::InheritedFinding>,
+    /// For `no-leak`: what each node used over time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub growth: Option<Box<crate::Growth>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -255,6 +255,18 @@ violation_codes! {
         /// A setting did not reach the other nodes.
         SettingNotReplicated = "setting-not-replicated",
     }
+    InvariantId::NoLeak.name() => {
+        /// A server's memory grows steadily towards a limit.
+        MemoryLeak = "memory-leak",
+        /// The number of a server's goroutines grows steadily.
+        GoroutineLeak = "goroutine-leak",
+        /// The number of a server's open files grows steadily towards its limit.
+        OpenFileLeak = "open-file-leak",
+        /// The store or Raft's log fills the disk, although the load adds no data.
+        DiskLeak = "disk-leak",
+        /// The number of leases grows steadily towards a limit, and reaches it before they expire.
+        LeaseLeak = "lease-leak",
+    }
     ACTIONS_ROW => {
         /// An action got another status than the scenario expects.
         ActionWrongStatus = "action-wrong-status",
@@ -333,7 +345,7 @@ mod tests {
         expired-certificate-accepted valid-certificate-refused other-node-not-serving setting-lost
         setting-not-removed setting-not-kept setting-not-replicated action-wrong-status action-failed
         expectation-not-met expectation-no-longer-met
-        healthy-while-sealed";
+        healthy-while-sealed memory-leak goroutine-leak open-file-leak disk-leak lease-leak";
 
     #[test]
     fn the_codes_are_the_released_ones_and_none_is_used_twice() {

@@ -20,6 +20,8 @@ pub struct RehearsalFacts {
     pub kms_opening: Option<KmsOpening>,
     /// How the nodes' configuration differs from the user's; `None` if they did not start with it.
     pub config_changes: Option<Vec<crate::ConfigChange>>,
+    /// What both versions used under the load; `None` if no node was upgraded under it.
+    pub usage: Option<crate::VersionUsage>,
 }
 
 /// What lies between before and after.

@@ -5,6 +5,7 @@ mod axis;
 mod buckets;
 mod error_budget;
 mod failover_phases;
+mod growth;
 mod latency_limit;
 mod legend;
 mod load_panels;
@@ -20,6 +21,7 @@ mod violation_history;
 
 pub use error_budget::budget;
 pub use failover_phases::anatomy;
+pub use growth::growth;
 pub use palette::style_sheet;
 pub use percentiles::percentiles;
 pub use ramp::{knee, ramp};

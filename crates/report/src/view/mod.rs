@@ -2,6 +2,7 @@
 //! code escapes. The template engine escapes everything else.
 
 mod charts;
+mod growth;
 
 use crate::chart::{self, Size};
 use crate::result_rows::{self, Row};
@@ -62,6 +63,7 @@ pub struct View {
     percentiles: Vec<Titled>,
     rehearsal: Option<RehearsalView>,
     alerts: AlertsView,
+    growth: Option<growth::GrowthView>,
     faults: Table,
     action_headings: [&'static str; 5],
     actions: Table,
@@ -109,6 +111,7 @@ struct RehearsalView {
     word: &'static str,
     meaning: &'static str,
     snapshot: Option<String>,
+    usage: Option<String>,
     headings: [&'static str; 7],
     rows: Vec<Vec<String>>,
     errors: Vec<String>,
@@ -173,12 +176,14 @@ pub fn view(result: &RunResult, picture: &ChartData, detail: Detail) -> View {
             word: upgrade_steps::word(upgrade),
             meaning: upgrade_steps::meaning(upgrade),
             snapshot: upgrade_steps::snapshot(upgrade),
+            usage: upgrade_steps::usage(result).map(str::to_owned),
             headings: upgrade_steps::HEADINGS,
             rows: upgrade_steps::rows(upgrade),
             errors: upgrade_steps::errors(upgrade),
             changes: upgrade_steps::changes(upgrade),
         }),
         alerts: AlertsView { headings: alerts::HEADINGS, rows: alerts::rows(result) },
+        growth: growth::growth(result),
         faults: table_of(notable::faults(result, detail.rows), result.faults.len(), fault_row),
         action_headings: actions::HEADINGS,
         actions: table(&actions::rows(result), Vec::clone),

@@ -37,6 +37,7 @@ mod roles;
 mod server_logs;
 mod term;
 mod tls_versions;
+mod usage;
 
 pub use agreement::{Configuration, Listed, compare_nodes};
 pub use alerts::AlertObserver;
@@ -60,8 +61,8 @@ use vaultquake_cluster::backend::{Cluster, ClusterView, HealthSource, ParallelRu
 use vaultquake_cluster::bootstrap::NodeHealth;
 use vaultquake_cluster::services::Database;
 use vaultquake_load::DedicatedRuntime;
-use vaultquake_model::Event;
 use vaultquake_model::record::Journal;
+use vaultquake_model::{Event, Scenario};
 
 /// All observers that run during the load. Dropping this stops them.
 pub struct Observers {
@@ -115,6 +116,23 @@ impl Observers {
         tasks.spawn(cpu::watch(cluster, siblings, journal.clone()));
         let control = control_probe::ControlProbe::start(journal.clone());
         Ok(Self { tasks, control, journal, _asking: asking })
+    }
+
+    /// Also samples what each server uses.
+    pub(crate) fn with_usage(
+        mut self,
+        scenario: &Scenario,
+        cluster: &Arc<dyn Cluster>,
+        view: &Arc<ClusterView>,
+        token: &str,
+    ) -> Result<Self, rustls::Error> {
+        for (index, node) in cluster.nodes().iter().enumerate() {
+            let (cluster, view, journal) = (cluster.clone(), view.clone(), self.journal.clone());
+            let (wire, token) = (LoadClient::taking_ended(&node.endpoint)?, token.to_owned());
+            let sampler = usage::Sampler { index, cluster, view, wire, token, journal };
+            self.tasks.spawn(sampler.watch(usage::period(scenario)));
+        }
+        Ok(self)
     }
 
     pub async fn stop(mut self) {

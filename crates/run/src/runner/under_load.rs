@@ -155,6 +155,9 @@ impl Run<'_> {
         let (siblings, token) = (request.siblings.clone(), Some(access.root_token.as_str()));
         let observers =
             Observers::start(cluster.clone(), siblings, view.clone(), journal.clone(), token, database)
+                .and_then(|observers| {
+                    observers.with_usage(&request.scenario, cluster, &view, &access.root_token)
+                })
                 .map_err(|error| RunError::SetUp(format!("TLS of the observers: {error}")))?;
         Ok((view, observers))
     }

@@ -501,6 +501,10 @@ impl Cluster for DockerCluster {
         self.links.as_ref().map(|links| &links.controller as &dyn Links)
     }
 
+    fn pid(&self, id: &NodeId) -> Option<u32> {
+        *self.slot(id).ok()?.1.pid.lock().unwrap()
+    }
+
     fn pids(&self) -> Vec<u32> {
         self.slots.iter().filter_map(|slot| *slot.pid.lock().unwrap()).collect()
     }

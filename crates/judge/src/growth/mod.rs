@@ -1,0 +1,198 @@
+//! Judges how the servers' use of memory, goroutines, open files, disk and leases develops. It reads only the journal and
+//! the run's settings.
+//!
+//! * **A leak** grows steadily, by more than the load explains, and reaches a limit within 30 days.
+//! * **What still grows at the end is never level.** If it may be a cache, it is undecided.
+//! * **Each node is judged by its longest process in each role,** on the version with which it ends. A short process
+//!   shows only its warm-up.
+
+mod from_load;
+mod samples;
+mod shape;
+#[cfg(test)]
+mod shape_tests;
+#[cfg(test)]
+mod tests;
+mod trend;
+mod versions;
+mod words;
+
+use samples::{Sample, Samples, Stretch, belongs};
+use shape::{POINTS_MIN, quantile};
+use std::collections::{BTreeMap, BTreeSet};
+use trend::{Judge, Judged};
+use vaultquake_model::{Entry, Gauge, Growth, GrowthSeries, GrowthTrend as Trend, NodeId, Role, RunInfo};
+use words::{HOUR_MS, span};
+
+/// The points of a series in the result, however long the run is.
+const STEPS: usize = 60;
+
+pub struct Assessment {
+    pub growth: Growth,
+    /// Why the absence of a leak is not shown; empty if it is.
+    pub gaps: Vec<String>,
+}
+
+pub fn assess(info: &RunInfo, journal: &[Entry]) -> Assessment {
+    let samples = Samples::of(info, journal);
+    let step_ms = (samples.all.last().map_or(0.0, |last| last.t_ms) / STEPS as f64).floor() + 1.0;
+    let judge = Judge { info, samples: &samples };
+    let (mut series, mut active_judged) = (Vec::new(), BTreeSet::new());
+    for gauge in Gauge::ALL {
+        let nodes = info.nodes.iter().map(|node| Some(&node.id));
+        for node in if gauge == Gauge::Leases { vec![None] } else { nodes.collect() } {
+            let own: Vec<&Sample> =
+                samples.all.iter().filter(|sample| belongs(sample, gauge, node)).collect();
+            let Some(last) = own.last() else { continue };
+            let stretches = longest(samples.stretches(gauge, node), last);
+            let mut judged = Vec::new();
+            for (stretch, found) in stretches.iter().filter_map(|it| Some((it, judge.judge(it)?))) {
+                active_judged.extend((stretch.first().usage.role == Role::Active).then_some(gauge));
+                judged.push(found);
+            }
+            let unjudged = unjudged(gauge, node, &own, &stretches, step_ms);
+            series.push(match judged.into_iter().max_by_key(|it| it.trend) {
+                Some(worst) => with_trend(unjudged, worst),
+                None => unjudged,
+            });
+        }
+    }
+    let growth = Growth {
+        step_ms,
+        not_measured: not_measured(info, &samples, &series),
+        levels: levels(&samples),
+        versions: versions::compare(info, &samples),
+        series,
+    };
+    Assessment { gaps: gaps(info, &growth, &active_judged), growth }
+}
+
+/// The longest stretch in each role, of the version that the node runs in its `last` sample.
+fn longest<'r>(mut stretches: Vec<Stretch<'r>>, last: &Sample) -> Vec<Stretch<'r>> {
+    let outlives_processes = |stretch: &Stretch| matches!(stretch.gauge, Gauge::Store | Gauge::Leases);
+    stretches
+        .retain(|stretch| outlives_processes(stretch) || stretch.first().is_upgraded == last.is_upgraded);
+    stretches.sort_by_cached_key(|stretch| stretch.watched_ms() as u64);
+    let by_role = stretches.into_iter().map(|stretch| (stretch.first().usage.role == Role::Active, stretch));
+    by_role.collect::<BTreeMap<_, _>>().into_values().collect()
+}
+
+fn unjudged(
+    gauge: Gauge,
+    node: Option<&NodeId>,
+    own: &[&Sample],
+    stretches: &[Stretch],
+    step_ms: f64,
+) -> GrowthSeries {
+    let mut steps: Vec<Vec<f64>> = vec![Vec::new(); STEPS];
+    for sample in own {
+        steps[((sample.t_ms / step_ms) as usize).min(STEPS - 1)].extend(sample.of(gauge));
+    }
+    let values = || own.iter().filter_map(|sample| sample.usage.used.get(&gauge).copied());
+    let watched = span(stretches.iter().map(Stretch::watched_ms).fold(0.0, f64::max));
+    let needed = span(trend::span_min_ms(gauge));
+    GrowthSeries {
+        gauge,
+        node: node.cloned(),
+        trend: Trend::TooShort,
+        note: format!("watched for {watched}; {needed} and {POINTS_MIN} samples are needed"),
+        last: values().next_back().unwrap_or(0),
+        max: values().max().unwrap_or(0),
+        judged_ms: None,
+        per_hour: None,
+        limit: None,
+        reaches_limit_at: None,
+        points: steps
+            .into_iter()
+            .map(|step| (!step.is_empty()).then(|| quantile(step, 0.5) as u64))
+            .collect(),
+    }
+}
+
+fn with_trend(series: GrowthSeries, judged: Judged) -> GrowthSeries {
+    let Judged { trend, note, shape, limit, reaches_limit_at } = judged;
+    GrowthSeries {
+        trend,
+        note,
+        judged_ms: Some([shape.from_ms, shape.until_ms]),
+        per_hour: Some((shape.slope * HOUR_MS * 10.0).round() / 10.0),
+        limit: Some(limit),
+        reaches_limit_at,
+        ..series
+    }
+}
+
+/// `the memory on n1`, or `the number of leases`.
+pub fn subject(series: &GrowthSeries) -> String {
+    let count = if series.gauge.is_in_bytes() { "" } else { "number of " };
+    let on = series.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
+    format!("the {count}{}{on}", series.gauge.words())
+}
+
+fn is_measured(series: &[GrowthSeries], gauge: Gauge, node: &NodeId) -> bool {
+    series.iter().any(|series| series.gauge == gauge && series.node.as_ref().is_none_or(|own| own == node))
+}
+
+/// One sentence for each reason, with the gauges and nodes that it concerns.
+fn not_measured(info: &RunInfo, samples: &Samples, series: &[GrowthSeries]) -> Vec<String> {
+    let mut found: BTreeMap<(&str, Vec<&str>), Vec<&str>> = BTreeMap::new();
+    for node in info.nodes.iter().map(|node| &node.id) {
+        let own = || samples.all.iter().map(|sample| sample.usage).filter(|usage| usage.node == *node);
+        let no_metrics = own().rev().find_map(|usage| usage.no_metrics.as_deref());
+        let mut missing: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for gauge in Gauge::ALL.into_iter().filter(|gauge| !is_measured(series, *gauge, node)) {
+            let why = match gauge {
+                _ if own().next().is_none() => "there is no sample",
+                Gauge::Leases if !own().any(|usage| usage.role == Role::Active) => continue,
+                Gauge::Store | Gauge::RaftLog => "no Raft storage is visible on this machine",
+                _ => no_metrics.unwrap_or("sys/metrics has no such metric"),
+            };
+            missing.entry(why).or_default().push(gauge.words());
+        }
+        for what in missing {
+            found.entry(what).or_default().push(node.as_str());
+        }
+    }
+    let sentences = found.into_iter();
+    sentences
+        .map(|((why, gauges), nodes)| format!("{} of {}: {why}", gauges.join(", "), nodes.join(", ")))
+        .collect()
+}
+
+fn gaps(info: &RunInfo, growth: &Growth, active_judged: &BTreeSet<Gauge>) -> Vec<String> {
+    let series = &growth.series;
+    if series.iter().all(|series| series.judged_ms.is_none()) && !series.is_empty() {
+        let needed = span(trend::span_min_ms(Gauge::Memory));
+        return vec![format!("too short to tell: a process must keep its role for {needed} under load")];
+    }
+    let mut gaps = Vec::new();
+    for gauge in Gauge::ALL {
+        // Stored data is expected to grow. Memory and leases have to be seen to level off.
+        let is_open = |series: &&GrowthSeries| match series.trend {
+            Trend::FromLoad => !matches!(gauge, Gauge::Store | Gauge::RaftLog),
+            trend => matches!(trend, Trend::TooShort | Trend::Undecided),
+        };
+        let own = series.iter().filter(|series| series.gauge == gauge);
+        match own.clone().filter(is_open).max_by_key(|series| series.trend) {
+            Some(open) if open.trend == Trend::TooShort => {
+                gaps.push(format!("{}: {}", subject(open), open.note))
+            }
+            Some(open) => gaps.push(format!("{} {}", subject(open), open.note)),
+            None if matches!(gauge, Gauge::Store | Gauge::RaftLog) || active_judged.contains(&gauge) => {}
+            None => gaps.push(format!("no active node's {} could be judged", gauge.words())),
+        }
+    }
+    let unseen = info.nodes.iter().filter(|node| !is_measured(series, Gauge::Memory, &node.id));
+    gaps.extend(unseen.map(|node| format!("{} was not measured", node.id)));
+    gaps
+}
+
+fn levels(samples: &Samples) -> BTreeMap<Gauge, u64> {
+    let middle_ms = f64::midpoint(samples.load_from_ms, samples.load_until_ms);
+    let late = samples.calm.iter().filter(|sample| {
+        sample.t_ms >= middle_ms && sample.usage.role == Role::Active && sample.usage.started_ms >= 0.0
+    });
+    let median = |gauge| (gauge, quantile(late.clone().filter_map(|sample| sample.of(gauge)), 0.5));
+    let medians = Gauge::ALL.into_iter().map(median).filter(|(_, value)| value.is_finite());
+    medians.map(|(gauge, value)| (gauge, value as u64)).collect()
+}

@@ -1,0 +1,55 @@
+//! `no-leak`: nothing that a server uses grows steadily towards a limit. The module `growth` judges the trends.
+
+use super::{Checked, line, sentences, violation};
+use crate::facts::Facts;
+use crate::growth::{Assessment, assess, subject};
+use vaultquake_model::{
+    Entry, Event, Gauge, GrowthSeries, GrowthTrend, InvariantRow, Verdict, Violation, ViolationCode as Code,
+};
+
+const DECIDES_AFTER_MS: f64 = 600e3;
+
+pub fn has_data(facts: &Facts) -> bool {
+    samples(facts).next().is_some()
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let Assessment { growth, mut gaps } = assess(&facts.run.info, &facts.run.journal);
+    if !has_data(facts) {
+        gaps = vec!["the run has no samples of what the servers use".to_owned()];
+    }
+    let leaks = growth.series.iter().filter(|series| series.trend == GrowthTrend::Leak);
+    let violations = leaks.map(|series| leak(facts, series)).collect();
+    let coverage = if gaps.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
+    let unmeasured = growth.not_measured.iter().filter(|_| has_data(facts));
+    let note = sentences(gaps.into_iter().chain(unmeasured.map(|what| format!("not measured: {what}"))));
+    Checked { checked: samples(facts).count() as u64, coverage, note, violations }
+}
+
+/// Adds the series to the row. A leak that went on for long decides the verdict, whatever the scenario expects.
+pub fn complete(facts: &Facts, row: &mut InvariantRow) {
+    let growth = assess(&facts.run.info, &facts.run.journal).growth;
+    let mut leaks = growth.series.iter().filter(|series| series.trend == GrowthTrend::Leak);
+    let is_long = |series: &GrowthSeries| {
+        series.judged_ms.is_some_and(|[from, until]| until - from >= DECIDES_AFTER_MS)
+    };
+    row.gating |= row.verdict == Verdict::Fail && leaks.any(is_long);
+    row.metrics.get_or_insert_default().growth = has_data(facts).then(|| Box::new(growth));
+}
+
+fn samples<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f Entry> {
+    facts.run.journal.iter().filter(|entry| matches!(entry.event, Event::Usage(_)))
+}
+
+/// The evidence is the first and the last sample of the rise.
+fn leak(facts: &Facts, series: &GrowthSeries) -> Violation {
+    let code = match series.gauge {
+        Gauge::Memory => Code::MemoryLeak,
+        Gauge::Goroutines => Code::GoroutineLeak,
+        Gauge::OpenFiles => Code::OpenFileLeak,
+        Gauge::Store | Gauge::RaftLog => Code::DiskLeak,
+        Gauge::Leases => Code::LeaseLeak,
+    };
+    let ends = samples(facts).filter(|entry| series.judged_ms.is_some_and(|ends| ends.contains(&entry.t_ms)));
+    violation(code, format!("{} {}", subject(series), series.note), ends.map(line).collect())
+}
