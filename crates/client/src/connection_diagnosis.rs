@@ -11,6 +11,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio_rustls::TlsConnector;
+use vaultquake_model::AttachSource;
 
 const WITHIN: Duration = Duration::from_secs(3);
 
@@ -38,11 +39,41 @@ pub enum ConnectProblem {
     Stranger,
 }
 
+/// Where the user sets how servers are verified.
+#[derive(Clone, Copy)]
+pub enum TlsSettings<'s> {
+    Of(AttachSource),
+    /// The variables of Vault's client, and the setting that names the CA.
+    Variables {
+        ca: &'s str,
+    },
+}
+
+impl<'s> TlsSettings<'s> {
+    /// By the setting that names the trusted CA, which is `ca_cert` in an attach file.
+    fn by_ca(ca: &'s str) -> Self {
+        if ca == "ca_cert" { Self::Of(AttachSource::File) } else { Self::Variables { ca } }
+    }
+
+    fn pick<T>(self, of_file: T, of_flags: T, of_variables: impl FnOnce(&'s str) -> T) -> T {
+        match self {
+            Self::Of(source) => source.pick(of_file, of_flags),
+            Self::Variables { ca } => of_variables(ca),
+        }
+    }
+}
+
 impl ConnectProblem {
     /// The message for the user. `node` is the node's name, and `ca` the setting that names the trusted CA: `ca_cert` in
     /// an attach file. Commands without such a file read the other TLS settings from variables.
     pub fn of(&self, node: &str, url: &str, ca: &str) -> String {
-        let proxy = match ca == "ca_cert" && !crate::ProxySettings::of_this_process().variables().is_empty() {
+        self.in_words(node, url, TlsSettings::by_ca(ca))
+    }
+
+    #[doc(hidden)]
+    pub fn in_words(&self, node: &str, url: &str, settings: TlsSettings) -> String {
+        let has_file = matches!(settings, TlsSettings::Of(AttachSource::File));
+        let proxy = match has_file && !crate::ProxySettings::of_this_process().variables().is_empty() {
             true => " An attach file uses the proxy of the environment only with `use_proxy: true`",
             false => "",
         };
@@ -55,17 +86,21 @@ impl ConnectProblem {
             ),
             ConnectProblem::SpeaksHttps => format!("{node} speaks https, but its address {url} says http"),
             ConnectProblem::SpeaksHttp => format!("{node} speaks http, but its address {url} says https"),
-            ConnectProblem::OfAnotherCa => format!("{node}'s certificate is not signed by {ca}"),
+            ConnectProblem::OfAnotherCa => {
+                let ca = settings.pick("ca_cert", "the CA of this run", |ca| ca);
+                format!("{node}'s certificate is not signed by {ca}")
+            }
             ConnectProblem::OtherName { asked, names } if names.is_empty() => {
                 format!("{node}'s certificate has no subjectAltName, so it is not valid for {asked}")
             }
             ConnectProblem::OtherName { asked, names } => {
                 let example = names[0].replacen('*', "vault", 1);
                 let names = names.join(", ");
-                let setting = match ca {
-                    "ca_cert" => format!("`tls_server_name: {example}` in the attach file"),
-                    _ => format!("VAULT_TLS_SERVER_NAME={example}"),
-                };
+                let setting = settings.pick(
+                    format!("`tls_server_name: {example}` in the attach file"),
+                    format!("--tls-server-name {example}"),
+                    |_| format!("VAULT_TLS_SERVER_NAME={example}"),
+                );
                 format!("{node}'s certificate is for {names}, not for {asked}; to accept it, set {setting}")
             }
             ConnectProblem::Expired => format!("{node}'s certificate has expired"),
@@ -73,10 +108,11 @@ impl ConnectProblem {
                 format!("{node}'s certificate is not valid yet: is the clock of this machine right?")
             }
             ConnectProblem::WantsCertificate => {
-                let settings = match ca {
-                    "ca_cert" => "`client_cert` and `client_key` in the attach file",
-                    _ => "VAULT_CLIENT_CERT and VAULT_CLIENT_KEY",
-                };
+                let settings = settings.pick(
+                    "`client_cert` and `client_key` in the attach file",
+                    "--client-cert and --client-key",
+                    |_| "VAULT_CLIENT_CERT and VAULT_CLIENT_KEY",
+                );
                 format!("{node} requires a client certificate: set {settings}")
             }
             ConnectProblem::OfTls(why) => format!(
@@ -118,6 +154,14 @@ pub async fn diagnose(endpoint: &Endpoint) -> Option<ConnectProblem> {
 
 /// Like [`diagnose`], as a message for the user. `node` and `ca` are those of [`ConnectProblem::of`].
 pub async fn explain_unreachable(endpoint: &Endpoint, node: &str, ca: &str) -> Option<String> {
+    explain_unreachable_with(endpoint, node, TlsSettings::by_ca(ca)).await
+}
+
+pub async fn explain_unreachable_with(
+    endpoint: &Endpoint,
+    node: &str,
+    settings: TlsSettings<'_>,
+) -> Option<String> {
     let url = &endpoint.url;
     let of_proxy = |why: String| {
         let way_around = endpoint.proxy().map_or("", |proxy| &proxy.way_around);
@@ -127,14 +171,15 @@ pub async fn explain_unreachable(endpoint: &Endpoint, node: &str, ca: &str) -> O
         (Cause::Common(ConnectProblem::Silent), Some(proxy)) => {
             of_proxy(format!("nothing responds through {proxy}"))
         }
-        (Cause::Common(problem), _) => problem.of(node, url, ca),
+        (Cause::Common(problem), _) => problem.in_words(node, url, settings),
         (Cause::Proxy(why), _) => of_proxy(why),
         (Cause::Certificate(why), _) => {
-            let setting = match ca {
-                "ca_cert" => "`tls_skip_verify: true` in the attach file",
-                _ => "VAULT_SKIP_VERIFY=true",
-            };
-            format!("{node}'s certificate {why}. Issue another one, or accept any server with {setting}")
+            let or_accept = |setting| format!(", or accept any server with {setting}");
+            let other_way =
+                settings.pick(or_accept("`tls_skip_verify: true` in the attach file"), String::new(), |_| {
+                    or_accept("VAULT_SKIP_VERIFY=true")
+                });
+            format!("{node}'s certificate {why}. Issue another one{other_way}")
         }
     })
 }

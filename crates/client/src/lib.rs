@@ -41,7 +41,9 @@ pub mod url_path;
 
 pub use client::{Body, Client, ClientError, Exchange, Response, wait_until};
 pub use client_certificate::ClientCertificate;
-pub use connection_diagnosis::{ConnectProblem, diagnose, explain_unreachable};
+pub use connection_diagnosis::{
+    ConnectProblem, TlsSettings, diagnose, explain_unreachable, explain_unreachable_with,
+};
 pub use default_headers::DefaultHeaders;
 pub use endpoint::Endpoint;
 pub use endpoint_config_error::EndpointError;

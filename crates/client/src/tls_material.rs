@@ -132,7 +132,7 @@ impl TlsMaterial {
         };
         let material = Self { trusted: trusted.map(Arc::new), identity };
         if let (Some((_, key)), Err(_)) = (client, material.client_config(TlsVersions::All)) {
-            return Err(bad("client_key")(InputError::new(key, "it does not match client_cert")));
+            return Err(bad("client_key")(InputError::new(key, "it does not match the client certificate")));
         }
         Ok(material)
     }

@@ -1,6 +1,7 @@
 //! One run of one scenario, from its folder to its printed verdict.
 
 use crate::attach::load_the_balancer;
+use crate::cpu_throttling::Throttling;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
 use crate::options::{Backend, RunOptions};
@@ -57,7 +58,6 @@ pub fn execute_run(
     };
     let lines = Arc::new(terminal.part(name));
     let trouble = |text: String| {
-        let text = options.kube.in_flags(&text);
         lines.last(|| errln!("vaultquake: {scenario}: {text}"));
         RunOutcome::HarnessError(text)
     };
@@ -80,6 +80,7 @@ pub fn execute_run(
         terminal.line(&added);
         request.overrides.push(added);
     }
+    let throttling = Throttling::of_runner_pod();
     let ended = match snapshot {
         Some(snapshot) => {
             // The sandbox has a progress bar of its own.
@@ -92,8 +93,8 @@ pub fn execute_run(
         Ok(()) => None,
         Err(RunError::Unsupported { backend, what }) => {
             let _ = std::fs::remove_dir_all(folder.root());
-            let why = format!("unsupported on the {backend} backend: {what}");
-            return RunOutcome::Unsupported(options.kube.in_flags(&why));
+            let backend = if options.kube.is_named() { "kubernetes" } else { backend };
+            return RunOutcome::Unsupported(format!("unsupported on the {backend} backend: {what}"));
         }
         Err(RunError::Bootstrap(BootstrapError::WrongKeys(why))) => {
             let _ = std::fs::remove_dir_all(folder.root());
@@ -103,6 +104,9 @@ pub fn execute_run(
         }
         Err(error) => Some(error),
     };
+    if let Some((before, now)) = throttling.zip(Throttling::of_runner_pod()) {
+        before.record_until(now, &folder).inspect(|remark| lines.line(remark));
+    }
     let judged = judge_and_report(&folder);
     if let Some(error) = setup_error {
         if !error.last_lines().is_empty() {

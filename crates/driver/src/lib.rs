@@ -7,6 +7,7 @@ pub mod attach;
 pub mod check_config;
 mod client_programs;
 pub mod conform;
+mod cpu_throttling;
 pub mod doctor;
 pub mod error;
 mod execute_run;

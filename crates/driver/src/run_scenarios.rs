@@ -85,8 +85,7 @@ fn use_config(options: &RunOptions, planned: &mut Vec<LoadedScenario>) -> Result
     let config = load_config(&options.config)?;
     planned.retain_mut(|planned| {
         let used = planned.use_config(config.as_ref());
-        used.inspect_err(|why| errln!("skipped {}: {}", planned.scenario.name, options.kube.in_flags(why)))
-            .is_ok()
+        used.inspect_err(|why| errln!("skipped {}: {why}", planned.scenario.name)).is_ok()
     });
     match planned.is_empty() {
         true => Err(usage("no scenario is left: name another one, or remove --config")),

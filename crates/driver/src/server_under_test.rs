@@ -11,7 +11,7 @@ use vaultquake_cluster::backend::attach::{connection_remarks, nodes_of, services
 use vaultquake_cluster::machine::own_program;
 use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
 use vaultquake_cluster::services::{self, Installation, PostgresError};
-use vaultquake_model::Server;
+use vaultquake_model::{AttachSwitch, Server};
 use vaultquake_run::runner::BackendChoice;
 use vaultquake_scenario::load_attach_file;
 
@@ -65,6 +65,7 @@ pub fn resolve_server(
                 Some(path) => load_attach_file(path).map_err(usage)?,
                 None => from_environment(progress)?,
             };
+            let file = file.with(AttachSwitch::FromFlags, args.kube.is_named());
             let exe = own_program().map_err(|error| {
                 CommandError::setup(format!("cannot find this program for the watchdog: {error}"))
             })?;
@@ -106,8 +107,10 @@ impl ServerUnderTest {
     /// Finds or downloads the database that some scenarios use. On an error, they are skipped or the command exits.
     pub fn find_postgres(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), CommandError> {
         if let BackendChoice::Attach { file, .. } = &self.backend {
-            let why =
-                "the attach file has no `postgres`: add it with `url`, `server_url` and `password_file`";
+            let why = file.source().pick(
+                "the attach file has no `postgres`: add it with `url`, `server_url` and `password_file`",
+                "it needs a database, which --backend kubernetes does not provide",
+            );
             let missing = || CommandError { exit: Exit::Trouble, why: why.to_owned(), missing: true };
             return file.postgres.as_ref().map(drop).ok_or_else(missing);
         }

@@ -114,32 +114,13 @@ impl<K: Resource + Clone + Debug + Serialize + DeserializeOwned> Handle<K> {
     }
 
     pub async fn create(&self, object: &K) -> Result<K, KubeError> {
-        self.post(object, false).await
-    }
-
-    /// The object as admission would leave it, or the refusal. Nothing is stored.
-    pub async fn create_dry(&self, object: &K) -> Result<K, KubeError> {
-        self.post(object, true).await
-    }
-
-    async fn post(&self, object: &K, dry_run: bool) -> Result<K, KubeError> {
         let what = self.what("create", object.meta().name.as_deref());
-        let params = PostParams { dry_run, ..PostParams::default() };
-        KubeApi::request(&what, self.api.create(&params, object)).await
+        KubeApi::request(&what, self.api.create(&PostParams::default(), object)).await
     }
 
     /// A JSON merge patch (RFC 7396).
     pub async fn merge(&self, name: &str, change: &Value) -> Result<K, KubeError> {
-        self.patch(name, Patch::Merge(change)).await
-    }
-
-    /// Merges lists of containers by their names, which a plain merge would replace.
-    pub async fn merge_strategically(&self, name: &str, change: &Value) -> Result<K, KubeError> {
-        self.patch(name, Patch::Strategic(change)).await
-    }
-
-    async fn patch(&self, name: &str, patch: Patch<&Value>) -> Result<K, KubeError> {
-        let params = PatchParams::default();
+        let (params, patch) = (PatchParams::default(), Patch::Merge(change));
         KubeApi::request(&self.what("patch", Some(name)), self.api.patch(name, &params, &patch)).await
     }
 

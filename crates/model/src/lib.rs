@@ -60,7 +60,7 @@ pub use spec::alert::*;
 pub use spec::application_pods::*;
 pub use spec::assertion::*;
 pub use spec::attach::*;
-pub use spec::attach_switches::{AttachSwitch, HeaderText, TLS_NOT_VERIFIED};
+pub use spec::attach_switches::{AttachSource, AttachSwitch, HeaderText, TLS_NOT_VERIFIED};
 pub use spec::blueprint::*;
 pub use spec::blueprint_overrides::*;
 pub use spec::client_path::*;

@@ -171,15 +171,3 @@ pub struct KubeHookArgs {
     #[arg(long)]
     pub chaos_mesh: bool,
 }
-
-/// The hook `run-applications`.
-#[derive(Args)]
-pub struct KubeApplicationsArgs {
-    #[arg(long)]
-    pub context: Option<String>,
-    #[arg(long)]
-    pub namespace: String,
-    /// One of the servers' pods
-    #[arg(long)]
-    pub pod: String,
-}

@@ -1,4 +1,4 @@
-//! `vaultquake kube-applications`: the hook `run-applications`. A run starts it, and talks to it on its standard streams.
+//! The hook `run-applications`. A run starts it, and talks to it on its standard streams.
 
 use crate::exit::Exit;
 use crate::remote_runner::on_standard_streams;

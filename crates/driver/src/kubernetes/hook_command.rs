@@ -1,5 +1,6 @@
 //! `vaultquake kube-hook`: the ready-made hooks for pods. Attach files start it.
 
+use super::application_hook::applications;
 use super::connect::runtime;
 use super::node_hooks::host_hook;
 use crate::exit::Exit;
@@ -12,11 +13,15 @@ use vaultquake_kubernetes::api::{KubeApi, KubeError};
 use vaultquake_kubernetes::hook::{Order, Owner, image_of_upgrade, permit, run, servers_in, set_of};
 use vaultquake_kubernetes::image_trial::{self, TrialFailure, Wanted};
 use vaultquake_kubernetes::pod_hosts_file::refresh;
+use vaultquake_model::HookName;
 
 /// The rest of the hook's time is for the pod that ends.
 const IMAGE_TRIED_WITHIN: Duration = Duration::from_secs(12);
 
 pub fn hook(options: &KubeHookOptions) -> Exit {
+    if options.hook == HookName::RunApplications.name() {
+        return applications(options.context.as_deref(), &options.namespace, &options.pod);
+    }
     let runtime = match runtime() {
         Ok(runtime) => runtime,
         Err((exit, why)) => {

@@ -17,7 +17,6 @@ mod preflight;
 mod preflight_plan;
 mod print_role;
 
-pub use application_hook::applications;
 pub use clean::clean;
 pub use hook_command::hook;
 pub(crate) use lint_deployment::accepted_findings;

@@ -81,8 +81,8 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
             began = preparation.start(&runner, &preflight) => began,
             _ = interrupted.recv() => Err((Exit::Interrupted, "interrupted before the run began".to_owned())),
         };
-        let started = match began {
-            Ok(started) => started,
+        let verification = match began {
+            Ok(verification) => verification,
             Err(refusal) => {
                 if let Err(error) = runner.remove().await {
                     errln!("vaultquake: the runner pod is left: {error}");
@@ -92,7 +92,6 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
         };
         match follow(&runner, args).await {
             Ok(exit) => {
-                started.held_back(&runner).await.inspect(|sentence| errln!("{sentence}"));
                 let packed = runner.fetch().await.map_err(trouble)?;
                 unpack(&packed, &args.out).map_err(trouble)?;
                 runner.remove().await.map_err(trouble)?;
@@ -101,7 +100,7 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
             Err(why) => {
                 errln!("vaultquake: {why}; the cluster is healed from here");
                 let _ = runner.remove().await;
-                let left = recover(&api, &layout, options, &started.verification).await;
+                let left = recover(&api, &layout, options, &verification).await;
                 let left = if left.is_empty() { "nothing is left".to_owned() } else { left.join("; ") };
                 Err((Exit::Trouble, format!("the run was lost with its pod; {left}")))
             }

@@ -9,13 +9,14 @@ use crate::frontend::errln;
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{KubeOptions, RunOptions};
 use crate::shell::{shell_quote, verbosity_flag};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::rbac_role::further_runners;
 use vaultquake_kubernetes::resources::node_of;
 use vaultquake_kubernetes::runner::{
-    HOME, Placement, PodPatch, ProgramBundle, Runner, Throttling, manifest, network_policy, own_program,
+    HOME, Placement, PodPatch, ProgramBundle, Runner, manifest, network_policy, own_program,
 };
 use vaultquake_model::input::{InputError, read_bytes, read_text, read_token, read_unseal_keys};
 use vaultquake_scenario::as_typed;
@@ -91,28 +92,6 @@ pub struct Preparation<'p> {
     pub placement: Placement<'p>,
 }
 
-/// A run that has begun.
-pub struct Started {
-    pub verification: Verification,
-    /// Where the pod has a CPU limit: what its preparation has added to the count.
-    throttling: Option<Throttling>,
-}
-
-impl Started {
-    /// The sentence for a run that its CPU limit has held back.
-    pub async fn held_back(&self, runner: &Runner) -> Option<String> {
-        let (before, now) = (self.throttling?, runner.throttling().await?);
-        let percent = (100 * now.throttled.checked_sub(before.throttled)?)
-            .checked_div(now.periods.checked_sub(before.periods)?)?;
-        (percent > 0).then(|| {
-            format!(
-                "the CPU limit stopped the runner pod in {percent} % of its scheduling periods, so latencies may be too high; \
-                 raise the limit, or lower the load"
-            )
-        })
-    }
-}
-
 impl Preparation<'_> {
     pub async fn plan_preflight(&self) -> Result<Preflight, KubeFailure> {
         plan(
@@ -126,10 +105,18 @@ impl Preparation<'_> {
         .await
     }
 
-    pub async fn start(&self, runner: &Runner, preflight: &Preflight) -> Result<Started, KubeFailure> {
+    pub async fn start(&self, runner: &Runner, preflight: &Preflight) -> Result<Verification, KubeFailure> {
         let (options, home) = (&self.args.kube, Path::new(HOME));
         let program = own_program().map_err(trouble)?;
-        self.equip(runner, &program).await?;
+        runner.wait_until_it_runs(|line| errln!("{line}")).await.map_err(trouble)?;
+        let servers: Vec<_> = preflight.servers.values().copied().collect();
+        tokio::select! {
+            equipped = self.equip(runner, &program) => equipped?,
+            Some(cut_off) = runner.is_cut_off_from(&servers) => {
+                let failures = preflight.servers.iter().map(|(pod, address)| format!("{pod} at {address}"));
+                return Err(self.blocked(runner, &Vec::from_iter(failures), cut_off.api_server).await);
+            }
+        }
         let verification = self.look_from(runner, preflight).await?;
         let limit = runner.cpu_limit().await;
         let mut remarks = verification.remarks.clone();
@@ -159,6 +146,7 @@ impl Preparation<'_> {
         describe(runner).await?;
         // They get neither the token nor the unseal keys.
         for further in self.start_further(runner, &own_node).await? {
+            further.wait_until_it_runs(|line| errln!("{line}")).await.map_err(trouble)?;
             self.equip(&further, &program).await?;
             describe(&further).await?;
             further.go().await.map_err(trouble)?;
@@ -172,14 +160,12 @@ impl Preparation<'_> {
         }
         let arguments = serde_json::to_vec(&arguments(self.args, &paths, &remarks)).map_err(trouble)?;
         runner.put("arguments.json", &arguments, "600").await.map_err(trouble)?;
-        let throttling = if limit.is_some() { runner.throttling().await } else { None };
         runner.go().await.map_err(trouble)?;
-        Ok(Started { verification, throttling })
+        Ok(verification)
     }
 
-    /// Waits for a pod, and gives it the program and the user's certificates.
+    /// Gives a pod the program and the user's certificates.
     async fn equip(&self, pod: &Runner, program: &ProgramBundle) -> Result<(), KubeFailure> {
-        pod.wait_until_it_runs(|line| errln!("{line}")).await.map_err(trouble)?;
         errln!("this program is copied into the pod ({} MB)", program.bytes() / 1_000_000);
         pod.put_program(program).await.map_err(trouble)?;
         self.inputs.put(pod, &[CA, CLIENT_CERT, CLIENT_KEY]).await
@@ -204,13 +190,24 @@ impl Preparation<'_> {
                 )))
             }
             Err(Obstacle::Network { failures, api_server }) => {
-                let context = shell_quote(self.args.kube.place.context.as_deref().unwrap_or_default());
-                let labels = runner.labels().await.map_err(trouble)?;
-                let advice =
-                    network_policy::advice(self.api, &context, self.servers, &labels, api_server).await;
-                Err(trouble(format!("the runner pod cannot reach\n  {}\n{advice}", failures.join("\n  "))))
+                Err(self.blocked(runner, &failures, api_server).await)
             }
         }
+    }
+
+    /// Names what the pod cannot reach, and the policies that let it through.
+    async fn blocked(
+        &self,
+        runner: &Runner,
+        failures: &[String],
+        api_server: Option<SocketAddr>,
+    ) -> KubeFailure {
+        let context = shell_quote(self.args.kube.place.context.as_deref().unwrap_or_default());
+        let advice = match runner.labels().await {
+            Ok(labels) => network_policy::advice(self.api, &context, self.servers, &labels, api_server).await,
+            Err(error) => error.to_string(),
+        };
+        trouble(format!("the runner pod cannot reach\n  {}\n{advice}", failures.join("\n  ")))
     }
 
     /// Creates the runner pods after the first, on nodes that the run cannot end.

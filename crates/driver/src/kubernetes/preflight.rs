@@ -9,8 +9,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::net::TcpStream;
 use vaultquake_client::{
-    ConnectProblem, Endpoint, HandshakeOutcome, TlsMaterial, TlsVersions, diagnose, tls_handshake,
+    ConnectProblem, Endpoint, HandshakeOutcome, TlsMaterial, TlsSettings, TlsVersions, diagnose,
+    tls_handshake,
 };
+use vaultquake_model::AttachSource;
 
 /// Enough for two lost packets, while a network plugin learns of a new pod.
 const CONNECTED_WITHIN: Duration = Duration::from_secs(4);
@@ -218,7 +220,9 @@ impl TlsCandidates {
             match diagnose(&endpoint).await {
                 Some(ConnectProblem::OtherName { names, .. }) => return Ok((at, names)),
                 Some(ConnectProblem::OfAnotherCa) | None => {}
-                Some(problem) => return Err(problem.of(pod, &endpoint.url, "--ca-cert")),
+                Some(problem) => {
+                    return Err(problem.in_words(pod, &endpoint.url, TlsSettings::Of(AttachSource::Flags)));
+                }
             }
         }
         let paths = Vec::from_iter(self.trust_files.iter().map(|(path, _)| path.as_str())).join(", ");

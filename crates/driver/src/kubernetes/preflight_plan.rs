@@ -8,7 +8,7 @@ use crate::options::KubeOptions;
 use serde_json::json;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
-use vaultquake_client::TlsMaterial;
+use vaultquake_client::{EndpointError, TlsMaterial};
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::server_tls::{configured_names, names_of_pod, names_of_service, trust_files};
@@ -48,7 +48,10 @@ pub fn check_connection_options(options: &KubeOptions) -> Result<(), KubeFailure
         Some(ca) => TlsMaterial::from_files(ca, identity),
         None => TlsMaterial::unverified(identity),
     };
-    read.map(drop).map_err(|error| (Exit::Usage, options.in_flags(&error.to_string())))
+    read.map(drop).map_err(|error| match error {
+        EndpointError::BadFile { what, why } => (Exit::Usage, format!("--{}: {why}", what.replace('_', "-"))),
+        other => (Exit::Usage, other.to_string()),
+    })
 }
 
 /// `ca_cert` and `identity` are the user's files, as the program that makes the preflight finds them.

@@ -1,6 +1,5 @@
 //! The options for clusters in Kubernetes.
 
-use super::flag_wording::in_flags;
 use crate::shell::shell_quote;
 use std::path::PathBuf;
 
@@ -75,11 +74,6 @@ impl KubeOptions {
     /// Whether the run was started with `--backend kubernetes`.
     pub fn is_named(&self) -> bool {
         self.place.context.is_some()
-    }
-
-    /// A message of the backend `attach`, worded for the user who has started this run.
-    pub fn in_flags(&self, message: &str) -> String {
-        if self.is_named() { in_flags(message) } else { message.to_owned() }
     }
 
     /// The options that repeat the run.

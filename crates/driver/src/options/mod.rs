@@ -2,7 +2,6 @@
 
 mod check;
 mod conform;
-mod flag_wording;
 mod kubernetes;
 mod rehearse;
 

@@ -16,6 +16,7 @@ mod pod_manifest;
 mod pod_patch;
 pub mod pod_state;
 mod program_bundle;
+mod reach;
 mod results_archive;
 
 pub use clean::{clean, remove_cuts};
@@ -60,18 +61,6 @@ const COMMANDS: &str = "for a in gzip head tail; do command -v $a >/dev/null || 
 pub struct Runner {
     api: KubeApi,
     pod: String,
-}
-
-/// How often the CPU limit has stopped the pod, counted in the kernel's periods of 100 ms.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Throttling {
-    pub periods: u64,
-    pub throttled: u64,
-}
-
-fn read_throttling(stat: &str) -> Option<Throttling> {
-    let count = |key: &str| stat.lines().find_map(|line| line.strip_prefix(key)?.trim().parse().ok());
-    Some(Throttling { periods: count("nr_periods ")?, throttled: count("nr_throttled ")? })
 }
 
 fn phase(pod: &Pod) -> &str {
@@ -379,12 +368,6 @@ impl Runner {
         admission::amount(&containers.into_iter().find(|it| it.name == CONTAINER)?.resources?.limits, "cpu")
     }
 
-    /// Since the pod's start. `None` if it cannot be read.
-    pub async fn throttling(&self) -> Option<Throttling> {
-        let script = "cat /sys/fs/cgroup/cpu.stat || cat /sys/fs/cgroup/cpu/cpu.stat";
-        read_throttling(&String::from_utf8_lossy(&self.shell(script, None, SAYS_WITHIN).await.ok()?.stdout))
-    }
-
     /// Asks the run to stop gracefully.
     pub async fn stop(&self) -> Result<(), KubeError> {
         self.shell(&format!(": > {HOME}/stop"), None, SAYS_WITHIN).await.map(drop)
@@ -444,15 +427,6 @@ impl Runner {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn throttling_is_read() {
-        let read = read_throttling("usage_usec 9\nnr_periods 40\nnr_throttled 7\nthrottled_usec 3\n");
-        assert_eq!(
-            (read, read_throttling("usage_usec 9")),
-            (Some(Throttling { periods: 40, throttled: 7 }), None)
-        );
-    }
 
     #[test]
     fn the_news_are_read() {

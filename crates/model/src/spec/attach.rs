@@ -1,6 +1,6 @@
 //! A cluster that already runs: where it is, how to reach it, and what Vaultquake may do to it.
 
-use super::attach_switches::{AttachSwitch, HeaderText};
+use super::attach_switches::{AttachSource, AttachSwitch, HeaderText};
 use crate::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -68,6 +68,10 @@ impl AttachFile {
     pub fn with(mut self, switch: AttachSwitch, on: bool) -> Self {
         switch.set(&mut self.headers, on);
         self
+    }
+
+    pub fn source(&self) -> AttachSource {
+        if self.is_on(AttachSwitch::FromFlags) { AttachSource::Flags } else { AttachSource::File }
     }
 
     /// The headers to send.

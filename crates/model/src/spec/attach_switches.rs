@@ -30,15 +30,35 @@ pub enum AttachSwitch {
     TlsSkipVerify,
     /// Connect through the proxies that the environment names.
     UseProxy,
+    /// See [`AttachSource::Flags`]. Only the records of a run have this key.
+    FromFlags,
+}
+
+/// What the user has described the cluster with. A way out in a message has to name that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AttachSource {
+    File,
+    /// The options of `--backend kubernetes`, from which a file is made that the user never sees.
+    Flags,
+}
+
+impl AttachSource {
+    pub fn pick<T>(self, of_file: T, of_flags: T) -> T {
+        match self {
+            Self::File => of_file,
+            Self::Flags => of_flags,
+        }
+    }
 }
 
 impl AttachSwitch {
-    pub(super) const ALL: [Self; 2] = [Self::TlsSkipVerify, Self::UseProxy];
+    pub(super) const ALL: [Self; 3] = [Self::TlsSkipVerify, Self::UseProxy, Self::FromFlags];
 
     pub(super) fn entry(self) -> &'static str {
         match self {
             Self::TlsSkipVerify => ":tls_skip_verify",
             Self::UseProxy => ":use_proxy",
+            Self::FromFlags => ":from_flags",
         }
     }
 
@@ -59,18 +79,21 @@ struct Keys {
     tls_skip_verify: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     use_proxy: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    from_flags: bool,
 }
 
 pub(super) fn serialize<S: Serializer>(headers: &Headers, serializer: S) -> Result<S::Ok, S::Error> {
     let mut headers = headers.clone();
-    let [tls_skip_verify, use_proxy] =
+    let [tls_skip_verify, use_proxy, from_flags] =
         AttachSwitch::ALL.map(|switch| headers.remove(switch.entry()).is_some());
-    Keys { headers, tls_skip_verify, use_proxy }.serialize(serializer)
+    Keys { headers, tls_skip_verify, use_proxy, from_flags }.serialize(serializer)
 }
 
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Headers, D::Error> {
-    let Keys { mut headers, tls_skip_verify, use_proxy } = Keys::deserialize(deserializer)?;
+    let Keys { mut headers, tls_skip_verify, use_proxy, from_flags } = Keys::deserialize(deserializer)?;
     AttachSwitch::TlsSkipVerify.set(&mut headers, tls_skip_verify);
     AttachSwitch::UseProxy.set(&mut headers, use_proxy);
+    AttachSwitch::FromFlags.set(&mut headers, from_flags);
     Ok(headers)
 }

@@ -6,7 +6,7 @@ use crate::watchdog::active_node;
 use std::time::Duration;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
-use vaultquake_cluster::backend::attach::{AttachCluster, Consent, unready};
+use vaultquake_cluster::backend::attach::{AttachCluster, Consent, unready_of};
 use vaultquake_cluster::bootstrap::{CreatedResource, find_ours, remove, remove_identities};
 use vaultquake_model::AttachFile;
 
@@ -66,9 +66,9 @@ async fn remove_runs(cluster: &AttachCluster) -> Result<Cleaned, CleanError> {
             return Err(CleanError::Refused(why.clone()));
         }
         Consent::Silent => {
-            let trouble = unready(cluster.nodes()).await;
+            let trouble = unready_of(cluster.source(), cluster.nodes()).await;
             return Err(CleanError::Failed(match trouble.is_empty() {
-                true => "no node in the attach file reports its cluster id".to_owned(),
+                true => "no node reports its cluster id".to_owned(),
                 false => trouble.join("; "),
             }));
         }

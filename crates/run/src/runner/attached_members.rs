@@ -4,7 +4,7 @@ use reqwest::Method;
 use serde_json::Value;
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::HealthSource;
-use vaultquake_model::{Scenario, Target};
+use vaultquake_model::{AttachSource, Scenario, Target};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Members {
@@ -58,19 +58,20 @@ impl Members {
 
     /// A scenario that disturbs nodes must know every node that may lead, and `minority` and `majority` must count
     /// voters only.
-    pub fn check(self, named: usize, scenario: &Scenario) -> Result<(), String> {
+    pub fn check(self, named: usize, scenario: &Scenario, source: AttachSource) -> Result<(), String> {
+        let (list, names) = source.pick(("the file", "names"), ("the StatefulSet", "has"));
         let of = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
         let (kind, nodes) = (self.kind, of(named, "node"));
         if named < self.voters {
             return Err(format!(
-                "the cluster has {} and the file names {nodes}: a scenario that disturbs nodes needs every {kind} in the file",
+                "the cluster has {} and {list} {names} {nodes}: a scenario that disturbs nodes needs every {kind} in {list}",
                 of(self.voters, kind),
             ));
         }
         if named < self.voters + self.spare {
             return Err(format!(
-                "the cluster has {} and, in redundancy zones, {} that may be promoted and lead, but the file names {nodes}: \
-                 a scenario that disturbs nodes needs all of them in the file",
+                "the cluster has {} and, in redundancy zones, {} that may be promoted and lead, but {list} {names} {nodes}: \
+                 a scenario that disturbs nodes needs all of them in {list}",
                 of(self.voters, kind),
                 of(self.spare, "non-voter"),
             ));
@@ -78,14 +79,15 @@ impl Members {
         if named > self.all {
             let all = of(self.all, "member");
             return Err(format!(
-                "the cluster has {all} and the file names {nodes}: is one of them named twice?"
+                "the cluster has {all} and {list} {names} {nodes}: {}",
+                source.pick("is one of them named twice?", "has every pod joined?")
             ));
         }
         let counts =
             scenario.timeline.iter().find(|step| matches!(step.target, Target::Minority | Target::Majority));
         match counts.filter(|_| named > self.voters) {
             Some(step) => Err(format!(
-                "`{}` would count the non-voters in the file as voters: name the nodes in the scenario instead",
+                "`{}` would count the non-voters in {list} as voters: name the nodes in the scenario instead",
                 step.target
             )),
             None => Ok(()),
@@ -116,14 +118,22 @@ mod tests {
         let mut scenario = RunBuilder::new().build().info.scenario;
         let members = with_a_non_voter(&json!({ "status": "non-voter" }));
         assert!(members.may_grow);
-        assert!(members.check(3, &scenario).is_ok() && members.check(4, &scenario).is_ok());
-        let why = members.check(1, &scenario).unwrap_err();
+        assert!(
+            members.check(3, &scenario, AttachSource::File).is_ok()
+                && members.check(4, &scenario, AttachSource::File).is_ok()
+        );
+        let why = members.check(1, &scenario, AttachSource::File).unwrap_err();
         assert!(why.starts_with("the cluster has 3 voters and the file names 1 node:"), "{why}");
-        let why = members.check(5, &scenario).unwrap_err();
+        let why = members.check(5, &scenario, AttachSource::File).unwrap_err();
         assert!(why.starts_with("the cluster has 4 members and the file names 5 nodes:"), "{why}");
         scenario.timeline = vec![Step::plain(Span::default(), FaultKind::Kill, Target::Minority, None)];
-        assert!(members.check(3, &scenario).is_ok());
-        assert!(members.check(4, &scenario).unwrap_err().contains("would count the non-voters"));
+        assert!(members.check(3, &scenario, AttachSource::File).is_ok());
+        assert!(
+            members
+                .check(4, &scenario, AttachSource::File)
+                .unwrap_err()
+                .contains("would count the non-voters")
+        );
     }
 
     #[test]
@@ -134,7 +144,15 @@ mod tests {
         };
         let (spare, replica) = (of_type("zone-standby"), of_type("read-replica"));
         assert!(!spare.may_grow && !replica.may_grow);
-        assert!(spare.check(3, &scenario).unwrap_err().contains("1 non-voter that may be promoted"));
-        assert!(spare.check(4, &scenario).is_ok() && replica.check(3, &scenario).is_ok());
+        assert!(
+            spare
+                .check(3, &scenario, AttachSource::File)
+                .unwrap_err()
+                .contains("1 non-voter that may be promoted")
+        );
+        assert!(
+            spare.check(4, &scenario, AttachSource::File).is_ok()
+                && replica.check(3, &scenario, AttachSource::File).is_ok()
+        );
     }
 }

@@ -22,12 +22,13 @@ pub(super) async fn check_services(
         let is_used =
             scenario.load.iter().map(|load| &load.route).chain(of_clients).any(|used| *used == route);
         let patience = if is_used { HEALTHY_WITHIN } else { Duration::ZERO };
-        let step = match (check_service(service, cluster.cluster_id(), patience).await, is_used) {
-            (Ok(()), true) => format!("{route} leads to this cluster"),
-            (Err(why), true) => return Err(RunError::SetUp(why)),
-            (Ok(()), false) => format!("{route} is not measured: no load has this route"),
-            (Err(why), false) => format!("{route} is not measured, and {why}"),
-        };
+        let step =
+            match (check_service(service, cluster.cluster_id(), patience, cluster.source()).await, is_used) {
+                (Ok(()), true) => format!("{route} leads to this cluster"),
+                (Err(why), true) => return Err(RunError::SetUp(why)),
+                (Ok(()), false) => format!("{route} is not measured: no load has this route"),
+                (Err(why), false) => format!("{route} is not measured, and {why}"),
+            };
         steps.step(&step, began.elapsed());
     }
     Ok(())

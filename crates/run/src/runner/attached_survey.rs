@@ -9,7 +9,8 @@ use vaultquake_client::{Client, Response, wait_until};
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::backend::{Cluster, HealthSource};
 use vaultquake_model::{
-    FaultKind, InvariantId, NodeId, Scenario, Server, Span, enterprise_edition, identify_product,
+    AttachSource, FaultKind, InvariantId, NodeId, Scenario, Server, Span, enterprise_edition,
+    identify_product,
 };
 
 const DECIDED_WITHIN: Duration = Duration::from_secs(15);
@@ -26,6 +27,7 @@ pub(super) struct Survey {
     /// `None` for Raft.
     storage: Option<String>,
     pub source: HealthSource,
+    described_by: AttachSource,
     /// Whether Enterprise's automated upgrade migration is off; `None` if that could not be read.
     migration_disabled: Option<bool>,
     /// The time after which autopilot is known to remove a node that is away.
@@ -53,7 +55,14 @@ impl Survey {
         let configuration = read(&active, AUTOPILOT_CONFIGURATION).await?;
         let migration_disabled = configuration["disable_upgrade_migration"].as_bool();
         let removes_after = removes_after(&configuration, health.len());
-        Ok(Self { health, storage, source, migration_disabled, removes_after })
+        Ok(Self {
+            health,
+            storage,
+            source,
+            described_by: cluster.source(),
+            migration_disabled,
+            removes_after,
+        })
     }
 
     /// What the report must say about how health was judged.
@@ -67,7 +76,7 @@ impl Survey {
             true => format!("{why}: health is taken from sys/health and sys/ha-status"),
             false => format!(
                 "{why}: health is taken from sys/health and a request through each node; without sys/ha-status it is \
-                 not known whether the attach file names every node"
+                 not known whether the run knows every node"
             ),
         })
     }
@@ -99,7 +108,9 @@ impl Survey {
             ));
         }
         let Some(to) = to.filter(|_| upgrades) else { return Ok(()) };
-        self.health.iter().try_for_each(|(id, health)| check_upgrade(id, health, to, may_move))?;
+        self.health
+            .iter()
+            .try_for_each(|(id, health)| check_upgrade(id, health, to, may_move, self.described_by))?;
         if !self.health.iter().any(|(_, body)| is_enterprise(body)) {
             return Ok(());
         }
@@ -130,7 +141,13 @@ fn is_enterprise(health: &Value) -> bool {
 }
 
 /// A node changes its product only if its owner allows it, because there is no way back once the new one has led.
-fn check_upgrade(id: &NodeId, health: &Value, to: &Server, may_move: bool) -> Result<(), String> {
+fn check_upgrade(
+    id: &NodeId,
+    health: &Value,
+    to: &Server,
+    may_move: bool,
+    source: AttachSource,
+) -> Result<(), String> {
     let version = health["version"].as_str().unwrap_or_default();
     let Some(now) = identify_product(health).filter(|_| !version.is_empty()) else {
         return Err(format!(
@@ -147,8 +164,10 @@ fn check_upgrade(id: &NodeId, health: &Value, to: &Server, may_move: bool) -> Re
     if now != to.product && !may_move {
         return Err(format!(
             "the nodes are {now} and would become {}, which only a snapshot can undo: rehearse it on a cluster that Vaultquake \
-             starts, or write `allow_move: true` into the attach file",
-            to.product
+             starts, or {}",
+            to.product,
+            source
+                .pick("write `allow_move: true` into the attach file", "name the new image with --to-image")
         ));
     }
     match enterprise_edition(version) {
@@ -192,6 +211,7 @@ mod tests {
             health,
             storage: None,
             source: HealthSource::Autopilot,
+            described_by: AttachSource::File,
             migration_disabled: Some(true),
             removes_after: None,
         }

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ProxySettings};
-use vaultquake_cluster::backend::attach::{AttachCluster, Consent, proxies_of, unready};
+use vaultquake_cluster::backend::attach::{AttachCluster, Consent, proxies_of, unready_of};
 use vaultquake_cluster::backend::{Cluster, Credentials, HealthSource, Node};
 use vaultquake_cluster::bootstrap::{
     self, BootstrapError, CreatedResource, ResourceLog, find_ours, made_file, wait_until_healthy,
@@ -68,7 +68,7 @@ impl Attached {
         if let Consent::Mismatch(why) = cluster.standing() {
             return Err(RunError::SetUp(why.clone()));
         }
-        let trouble = unready(cluster.nodes()).await;
+        let trouble = unready_of(file.source(), cluster.nodes()).await;
         if !trouble.is_empty() {
             return Err(RunError::SetUp(trouble.join("; ")));
         }
@@ -207,7 +207,7 @@ impl Attached {
             tokio::time::sleep(LOOK_EVERY).await;
         };
         if disturbs_nodes(scenario) {
-            members.check(named, scenario).map_err(RunError::SetUp)?;
+            members.check(named, scenario, self.file.source()).map_err(RunError::SetUp)?;
         }
         let (count, what) = match source {
             HealthSource::Autopilot => (members.voters, "voters"),
@@ -264,7 +264,9 @@ impl Attached {
         }
         active_node(nodes, LEADER_WITHIN).await.map_err(|error| match elsewhere {
             Some(address) => RunError::SetUp(format!(
-                "no node in the attach file is the leader, which is at {address}: add it to the file"
+                "no {} is the leader, which is at {address}{}",
+                self.file.source().pick("node in the attach file", "pod of the StatefulSet"),
+                self.file.source().pick(": add it to the file", "")
             )),
             None => error.into(),
         })

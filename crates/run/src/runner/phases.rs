@@ -19,7 +19,8 @@ use vaultquake_cluster::machine::{self, FileLock, random_run_id};
 use vaultquake_load::history_writer;
 use vaultquake_model::record::{HistoryWriter, Journal, RunFolder};
 use vaultquake_model::{
-    ActionKind, Event, NodeInfo, ObjectiveId, Phase, PlaintextSearch, Route, RunInfo, Scenario, Span,
+    ActionKind, AttachSource, Event, NodeInfo, ObjectiveId, Phase, PlaintextSearch, Route, RunInfo, Scenario,
+    Span,
 };
 
 /// How a run ended. Its results are judged from the folder.
@@ -238,6 +239,8 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
 
 fn check_client_path(scenario: &Scenario, backend: &BackendChoice) -> Result<(), RunError> {
     let path = &scenario.deployment().client_path;
+    let has_flags =
+        matches!(backend, BackendChoice::Attach { file, .. } if file.source() == AttachSource::Flags);
     let backend = match backend {
         _ if path.is_empty() => return Ok(()),
         BackendChoice::Attach { file, .. } if path.has_pods() && pod_command(file).is_some() => return Ok(()),
@@ -248,6 +251,8 @@ fn check_client_path(scenario: &Scenario, backend: &BackendChoice) -> Result<(),
     };
     let what = if path.has_pods() {
         "a client that uses a service of Kubernetes is a pod, which needs `--backend kubernetes`"
+    } else if has_flags {
+        "`balancers`, and `clients` that are no pods, need `--backend process`"
     } else {
         "`balancers` and `clients` need `--backend process`; a balancer that already runs belongs in \
          `services` of an attach file"

@@ -248,7 +248,7 @@ async fn heal(
         let needed = needed as usize;
         if access.unseal_keys.len() < needed {
             let given = access.unseal_keys.len();
-            return Err(format!("{needed} unseal keys are needed, but the attach file provides {given}"));
+            return Err(format!("{needed} unseal keys are needed, but the run was given {given}"));
         }
         let access = Credentials { threshold: needed, ..access.clone() };
         unseal(&client, &access, UNSEAL_WITHIN).await.map_err(|error| error.to_string())?;

@@ -72,8 +72,9 @@ pub(crate) fn in_kubernetes(details: &Details, namespace: &str) -> Commands {
             ),
         )
     };
-    let applications =
-        format!("exec \"$VQ_PROGRAM\" kube-applications {context}--namespace {namespace} --pod {ID}");
+    let applications = format!(
+        "exec \"$VQ_PROGRAM\" kube-hook run-applications {context}--namespace {namespace} --pod {ID}"
+    );
     let of_faults = IN_KUBERNETES.into_iter().chain(drains).chain(loses).map(command);
     of_faults.chain([(HookName::RunApplications, applications)]).collect()
 }

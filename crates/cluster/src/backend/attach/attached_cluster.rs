@@ -1,7 +1,7 @@
 //! An attached cluster: what its attach file says, what its nodes report, and which abilities follow from both.
 
 use super::connection_settings::{nodes_of, services_of};
-use super::disposable_check::{Consent, health, judge, product_of, read_cluster_ids};
+use super::disposable_check::{Consent, health, judge_of, product_of, read_cluster_ids};
 use super::intent_log::{IntentLog, OpenFault, intents_file};
 use super::run_hook::{HookRunner, output_folder};
 use crate::backend::{
@@ -14,7 +14,9 @@ use std::sync::OnceLock;
 use vaultquake_client::Client;
 use vaultquake_model::input::{read_token, read_unseal_keys};
 use vaultquake_model::record::RecordError;
-use vaultquake_model::{AttachFile, AttachNode, HookName, NodeId, UpgradeSide};
+use vaultquake_model::{AttachFile, AttachNode, AttachSource, HookName, NodeId, UpgradeSide};
+
+const NOT_FOR_PODS: &str = "this cannot be done to pods";
 
 pub struct AttachCluster {
     pub(super) file: AttachFile,
@@ -74,8 +76,12 @@ impl AttachCluster {
             && let Some((other, other_id)) = ids.find(|(_, other)| other != &id)
         {
             return Err(ClusterError::Failed(format!(
-                "the nodes in the attach file belong to different clusters: {node} to {id}, {other} to {other_id}; \
-                 list the nodes of one cluster only"
+                "the {} belong to different clusters: {node} to {id}, {other} to {other_id}; {}",
+                file.source().pick("nodes in the attach file", "pods"),
+                file.source().pick(
+                    "list the nodes of one cluster only",
+                    "initialise only one, and let the others join it"
+                )
             )));
         }
         let cluster_id = first.map(|(_, id)| id.clone()).or(recorded);
@@ -94,7 +100,7 @@ impl AttachCluster {
             }
         }
         Ok(Self {
-            standing: judge(file.disposable.as_deref(), &said),
+            standing: judge_of(file.source(), file.disposable.as_deref(), &said),
             file: file.clone(),
             nodes,
             services,
@@ -126,6 +132,11 @@ impl AttachCluster {
         self
     }
 
+    #[doc(hidden)]
+    pub fn source(&self) -> AttachSource {
+        self.file.source()
+    }
+
     pub fn standing(&self) -> &Consent {
         &self.standing
     }
@@ -152,8 +163,9 @@ impl AttachCluster {
     pub(super) fn token(&self) -> Result<String, ClusterError> {
         match &self.file.token {
             Some(token) => Ok(token.0.clone()),
-            None => read_token(&self.file.token_file)
-                .map_err(|why| ClusterError::Failed(format!("token_file: {why}"))),
+            None => read_token(&self.file.token_file).map_err(|why| {
+                ClusterError::Failed(format!("{}: {why}", self.source().pick("token_file", "--token-file")))
+            }),
         }
     }
 
@@ -164,7 +176,8 @@ impl AttachCluster {
         let Some(path) = &self.file.unseal_keys_file else {
             return Ok(Credentials { threshold, ..Credentials::default() });
         };
-        let failed = |why: &dyn std::fmt::Display| ClusterError::Failed(format!("unseal_keys_file: {why}"));
+        let setting = self.source().pick("unseal_keys_file", "--unseal-keys-file");
+        let failed = |why: &dyn std::fmt::Display| ClusterError::Failed(format!("{setting}: {why}"));
         let unseal_keys = read_unseal_keys(path).map_err(|why| failed(&why))?;
         if unseal_keys.len() < threshold {
             let (path, given) = (path.display(), unseal_keys.len());
@@ -219,8 +232,22 @@ impl AttachCluster {
         let has_all = |node: &AttachNode| hooks.iter().all(|hook| node.hooks.contains_key(hook));
         let names: Vec<_> = hooks.iter().map(|hook| format!("`{}`", hook.name())).collect();
         let what = if names.len() == 1 { "the hook" } else { "the hooks" };
+        let of_file = format!("no node has {what} {} in the attach file", names.join(" and "));
+        let (hint, of_flags) = match hooks {
+            [HookName::Evict] => ("; only Kubernetes evicts pods", NOT_FOR_PODS),
+            [HookName::LoseVolume] => {
+                ("; only pods in Kubernetes can have it, with --delete-volumes", "add --delete-volumes")
+            }
+            [HookName::Drain, ..] => {
+                ("; only pods in Kubernetes can have them, with --drain NODE", "add --drain NODE")
+            }
+            [HookName::LoseHost, ..] => {
+                ("; in Kubernetes, add --lose-node and --restore-node", "add --lose-node and --restore-node")
+            }
+            _ => ("", NOT_FOR_PODS),
+        };
         (!self.file.nodes.iter().any(has_all))
-            .then(|| format!("no node has {what} {} in the attach file", names.join(" and ")))
+            .then(|| self.source().pick(of_file + hint, of_flags.to_owned()))
     }
 }
 
@@ -256,7 +283,7 @@ impl Cluster for AttachCluster {
     fn lacks(&self, ability: Ability) -> Option<String> {
         match &self.standing {
             Consent::NotDisposable(why) | Consent::Mismatch(why) => return Some(why.clone()),
-            Consent::Silent => return Some("no node in the attach file reports its cluster id".into()),
+            Consent::Silent => return Some("no node reports its cluster id".into()),
             Consent::Disposable => {}
         }
         if let (Some(storage), Ability::Isolate | Ability::Wipe) = (&self.shared_storage, ability) {
@@ -272,26 +299,24 @@ impl Cluster for AttachCluster {
             Ability::Start => self.lacks_hooks(&[HookName::Start]),
             Ability::Isolate => self.lacks_hooks(&[HookName::Isolate, HookName::HealIsolate]),
             Ability::ShiftClock => self.lacks_hooks(&[HookName::ShiftClock, HookName::HealClock]),
-            Ability::Evict => {
-                self.lacks_hooks(&[HookName::Evict]).map(|why| why + "; only Kubernetes evicts pods")
-            }
-            Ability::Wipe => self
-                .lacks_hooks(&[HookName::LoseVolume])
-                .map(|why| why + "; only pods in Kubernetes can have it, with --delete-volumes"),
-            Ability::Drain => self
-                .lacks_hooks(&[HookName::Drain, HookName::HealDrain])
-                .map(|why| why + "; only pods in Kubernetes can have them, with --drain NODE"),
-            Ability::LoseHost => self
-                .lacks_hooks(&[HookName::LoseHost, HookName::HealHost])
-                .map(|why| why + "; in Kubernetes, add --lose-node and --restore-node"),
+            Ability::Evict => self.lacks_hooks(&[HookName::Evict]),
+            Ability::Wipe => self.lacks_hooks(&[HookName::LoseVolume]),
+            Ability::Drain => self.lacks_hooks(&[HookName::Drain, HookName::HealDrain]),
+            Ability::LoseHost => self.lacks_hooks(&[HookName::LoseHost, HookName::HealHost]),
             Ability::Unseal if self.unseals_itself || self.file.unseal_keys_file.is_some() => None,
-            Ability::Unseal => Some("the attach file has no `unseal_keys_file`".into()),
+            Ability::Unseal => Some(
+                self.source()
+                    .pick("the attach file has no `unseal_keys_file`", "add --unseal-keys-file FILE")
+                    .into(),
+            ),
             Ability::Operate => None,
             Ability::Replace if self.upgrade_to.is_none() => {
                 Some("the version to upgrade to is missing: add --to".into())
             }
             Ability::Replace => self.lacks_hooks(&[HookName::Upgrade]),
-            _ => capabilities::of_attach(ability).lacks(),
+            _ => capabilities::of_attach(ability)
+                .lacks()
+                .map(|why| self.source().pick(why, NOT_FOR_PODS.to_owned())),
         }
     }
 
@@ -363,8 +388,36 @@ pub(super) fn unrecorded(error: RecordError) -> ClusterError {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::FakeCluster;
+    use super::super::testing::{CLUSTER_ID, FakeCluster};
     use super::*;
+    use vaultquake_model::AttachSwitch;
+
+    #[tokio::test]
+    async fn what_a_cluster_from_flags_lacks_is_named_by_its_flag() {
+        let fake = FakeCluster::start();
+        let mut file =
+            AttachFile { unseal_keys_file: None, ..fake.file.clone() }.with(AttachSwitch::FromFlags, true);
+        file.nodes.iter_mut().for_each(|node| node.hooks.clear());
+        // The watchdog reads it from the run's records.
+        file = serde_json::from_value(serde_json::json!(file)).unwrap();
+        let with_id = format!("use `--disposable {CLUSTER_ID}`");
+        for (disposable, ability, ending) in [
+            (None, Ability::Kill, with_id.as_str()),
+            (Some("other"), Ability::Kill, with_id.as_str()),
+            (Some(CLUSTER_ID), Ability::Unseal, "add --unseal-keys-file FILE"),
+            (Some(CLUSTER_ID), Ability::Drain, "add --drain NODE"),
+            (Some(CLUSTER_ID), Ability::Wipe, "add --delete-volumes"),
+            (Some(CLUSTER_ID), Ability::LoseHost, "add --lose-node and --restore-node"),
+            (Some(CLUSTER_ID), Ability::ShiftClock, NOT_FOR_PODS),
+            (Some(CLUSTER_ID), Ability::StopDatabase, NOT_FOR_PODS),
+        ] {
+            file.disposable = disposable.map(str::to_owned);
+            let folder = fake.folder.path();
+            let why =
+                AttachCluster::attach(&file, folder, folder, None).await.unwrap().lacks(ability).unwrap();
+            assert!(why.ends_with(ending) && !why.contains("attach") && !why.contains("hook"), "{why}");
+        }
+    }
 
     #[tokio::test]
     async fn the_error_for_too_few_unseal_keys_names_the_file() {

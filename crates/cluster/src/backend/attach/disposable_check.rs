@@ -5,7 +5,7 @@ use crate::backend::Node;
 use reqwest::Method;
 use std::time::Duration;
 use vaultquake_client::Client;
-use vaultquake_model::{NodeId, identify_product};
+use vaultquake_model::{AttachSource, NodeId, identify_product};
 
 /// Whether the cluster may be disturbed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,22 +46,34 @@ pub fn product_of(health: &serde_json::Value) -> &'static str {
 
 /// The ids must be identical: an id that differs in one character belongs to another cluster.
 pub fn judge(disposable: Option<&str>, said: &[(NodeId, Option<String>)]) -> Consent {
+    judge_of(AttachSource::File, disposable, said)
+}
+
+pub(super) fn judge_of(
+    source: AttachSource,
+    disposable: Option<&str>,
+    said: &[(NodeId, Option<String>)],
+) -> Consent {
+    let setting = |id: &str| format!("`{} {id}`", source.pick("disposable:", "--disposable"));
+    let mend = |id: &str| format!("{} {}", source.pick("write", "use"), setting(id));
     let mut ids = said.iter().filter_map(|(node, id)| Some((node, id.as_deref()?)));
     let Some(disposable) = disposable else {
-        let line = ids.next().map_or("disposable: <cluster_id of sys/health>".to_owned(), |(_, id)| {
-            format!("disposable: {id}")
-        });
         return Consent::NotDisposable(format!(
-            "the attach file marks no cluster as disposable, so no node is disturbed; \
-             if this cluster may be harmed, write `{line}`"
+            "{}, so no node is disturbed; if this cluster may be harmed, {}",
+            source.pick("the attach file marks no cluster as disposable", "--disposable is missing"),
+            mend(ids.next().map_or("<cluster_id of sys/health>", |(_, id)| id))
         ));
     };
     let mut seen = false;
     for (node, id) in ids {
         if id != disposable {
             return Consent::Mismatch(format!(
-                "the attach file says `disposable: {disposable}`, but {node} belongs to cluster {id}, so nothing \
-                 is done; attach to the right cluster, or, if this one may be harmed, write `disposable: {id}`"
+                "{} {}, but {node} belongs to cluster {id}, so nothing is done; {} the right cluster, or, if this one may be \
+                 harmed, {}",
+                source.pick("the attach file says", "the run has"),
+                setting(disposable),
+                source.pick("attach to", "name"),
+                mend(id)
             ));
         }
         seen = true;

@@ -4,7 +4,7 @@
 //! The exit status of a hook is never evidence. Only what the node shows afterwards is.
 
 use super::attached_cluster::{AttachCluster, unrecorded};
-use super::disposable_check::{Consent, health, judge, read_cluster_ids};
+use super::disposable_check::{Consent, health, judge_of, read_cluster_ids};
 use super::intent_log::{HookProcess, OpenFault};
 use super::node_probe::{POLL_EVERY, Reaction, react, react_until};
 use super::run_hook::{HOOK_WITHIN, HookRunner};
@@ -13,7 +13,7 @@ use std::pin::pin;
 use std::time::{Duration, Instant};
 use vaultquake_client::wait_until;
 use vaultquake_model::record::RecordError;
-use vaultquake_model::{AttachNode, HookName, NodeId};
+use vaultquake_model::{AttachNode, AttachSource, HookName, NodeId};
 
 /// A node must respond within this time, both before it is disturbed and after it is healed.
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
@@ -28,8 +28,8 @@ impl AttachCluster {
     /// Queries the nodes for their cluster id again, right before one of them is disturbed or healed. If the whole
     /// cluster is down, a heal may rely on the recorded id, because it undoes what was done to that very cluster.
     pub(super) async fn permit(&self, heals: bool) -> Result<&str, ClusterError> {
-        match (judge(self.file.disposable.as_deref(), &read_cluster_ids(&self.nodes).await), &self.cluster_id)
-        {
+        let said = read_cluster_ids(&self.nodes).await;
+        match (judge_of(self.file.source(), self.file.disposable.as_deref(), &said), &self.cluster_id) {
             (Consent::Disposable, Some(id)) => Ok(id),
             (Consent::Silent, Some(id)) if heals && self.file.disposable.as_ref() == Some(id) => Ok(id),
             (Consent::Disposable | Consent::Silent, _) => Err(ClusterError::Failed(
@@ -47,7 +47,10 @@ impl AttachCluster {
         spec: &AttachNode,
         began: impl FnOnce(HookProcess) -> Result<(), RecordError>,
     ) -> Result<Duration, ClusterError> {
-        let command = spec.hooks.get(&hook).ok_or_else(|| ClusterError::Failed(no_hook(spec, hook)))?;
+        let command = spec
+            .hooks
+            .get(&hook)
+            .ok_or_else(|| ClusterError::Failed(no_hook(spec, hook, self.file.source())))?;
         let peers: Vec<_> =
             self.nodes.iter().map(|node| node.id.clone()).filter(|id| *id != spec.id).collect();
         hooks.run(hook, command, &spec.id, &peers, began).await.map_err(ClusterError::Failed)
@@ -112,7 +115,7 @@ impl AttachCluster {
         // If any of the hooks is missing, nothing is started, because nobody could bring the node back.
         let missing = [Some(hook), harm.heal_hook()].into_iter().flatten();
         if let Some(missing) = missing.into_iter().find(|hook| !spec.hooks.contains_key(hook)) {
-            return Err(ClusterError::NotApplicable(no_hook(spec, missing)));
+            return Err(ClusterError::NotApplicable(no_hook(spec, missing, self.file.source())));
         }
         let before = react(node, ANSWER_WITHIN).await;
         if before != Reaction::Answers {
@@ -267,8 +270,12 @@ async fn old_version_gone(node: &Node, version: &str) -> Result<String, String> 
     }
 }
 
-fn no_hook(spec: &AttachNode, hook: HookName) -> String {
-    format!("{} has no `{}` hook in the attach file", spec.id, hook.name())
+fn no_hook(spec: &AttachNode, hook: HookName, source: AttachSource) -> String {
+    let (id, hook) = (&spec.id, hook.name());
+    source.pick(
+        format!("{id} has no `{hook}` hook in the attach file"),
+        format!("`{hook}` cannot be done to {id} in this run"),
+    )
 }
 
 #[cfg(test)]

@@ -3,16 +3,22 @@
 use super::disposable_check::health;
 use crate::backend::Node;
 use std::time::Duration;
-use vaultquake_client::{Client, explain_unreachable};
+use vaultquake_client::{Client, TlsSettings, explain_unreachable_with};
+use vaultquake_model::AttachSource;
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 
 /// A sentence for each node that is not ready; empty if all are.
 pub async fn unready(nodes: &[Node]) -> Vec<String> {
-    futures_util::future::join_all(nodes.iter().map(trouble)).await.into_iter().flatten().collect()
+    unready_of(AttachSource::File, nodes).await
 }
 
-async fn trouble(node: &Node) -> Option<String> {
+pub async fn unready_of(source: AttachSource, nodes: &[Node]) -> Vec<String> {
+    let each = nodes.iter().map(|node| trouble(node, source));
+    futures_util::future::join_all(each).await.into_iter().flatten().collect()
+}
+
+async fn trouble(node: &Node, source: AttachSource) -> Option<String> {
     let (id, endpoint) = (&node.id, &node.endpoint);
     let status = async { Client::new(endpoint).ok()?.get("sys/seal-status").await.ok() };
     let status = tokio::time::timeout(ANSWER_WITHIN, status).await.ok().flatten();
@@ -22,7 +28,7 @@ async fn trouble(node: &Node) -> Option<String> {
         Some((_, Some(false))) => {
             Some(format!("{id} at {} {}", endpoint.url, unusable(&health(node).await?)?))
         }
-        _ => explain_unreachable(endpoint, id.as_str(), "ca_cert").await,
+        _ => explain_unreachable_with(endpoint, id.as_str(), TlsSettings::Of(source)).await,
     }
 }
 

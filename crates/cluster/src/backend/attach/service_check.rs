@@ -2,7 +2,8 @@
 
 use crate::backend::Node;
 use std::time::{Duration, Instant};
-use vaultquake_client::{Client, explain_unreachable};
+use vaultquake_client::{Client, TlsSettings, explain_unreachable_with};
+use vaultquake_model::AttachSource;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(3);
 const AGAIN_AFTER: Duration = Duration::from_millis(500);
@@ -17,6 +18,7 @@ pub async fn check_service(
     service: &Node,
     cluster_id: Option<&str>,
     patience: Duration,
+    source: AttachSource,
 ) -> Result<(), String> {
     let (name, url) = (format!("the service `{}`", service.id), &service.endpoint.url);
     let (began, mut agreed) = (Instant::now(), 0);
@@ -24,14 +26,15 @@ pub async fn check_service(
         match (cluster_behind(service).await, cluster_id) {
             (Some(id), Some(expected)) if id != expected => {
                 return Err(format!(
-                    "{name} at {url} leads to cluster {id}, but the nodes belong to cluster {expected}: correct its \
-                     `api_addr` in the attach file, or the servers behind it"
+                    "{name} at {url} leads to cluster {id}, but the nodes belong to cluster {expected}: correct its {}",
+                    source.pick("`api_addr` in the attach file, or the servers behind it", "selector")
                 ));
             }
             (Some(_), _) => agreed += 1,
             (None, _) if began.elapsed() < patience => tokio::time::sleep(AGAIN_AFTER).await,
             (None, _) => {
-                let problem = explain_unreachable(&service.endpoint, &name, "ca_cert").await;
+                let problem =
+                    explain_unreachable_with(&service.endpoint, &name, TlsSettings::Of(source)).await;
                 let why = problem.unwrap_or_else(|| {
                     format!("{name} at {url} reports no cluster id: is every server behind it unsealed?")
                 });
@@ -72,7 +75,7 @@ mod tests {
         })
         .await;
         let service = Node { id: NodeId::new("haproxy"), endpoint: server.endpoint.clone() };
-        check_service(&service, Some("ours"), patience).await
+        check_service(&service, Some("ours"), patience, AttachSource::File).await
     }
 
     #[tokio::test]
