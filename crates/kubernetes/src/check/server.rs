@@ -3,10 +3,13 @@
 use super::finding::{Checked, Subject};
 use super::mend::{Change, Edit, Mend};
 use super::process::Process;
+use super::process::environment::is_hidden;
 use super::process::mounts::{File, is_claimed};
 use crate::installation::{Installation, Product, active_selector};
 use crate::resources::items;
 use k8s_openapi::Resource;
+use k8s_openapi::api::core::v1::{ConfigMap, Service};
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::{Address, Config, Release, Stanza, Surroundings};
@@ -137,7 +140,7 @@ impl<'s> Server<'s> {
     pub fn unseals_itself(&self) -> Option<bool> {
         let is_automatic = |seal: &Stanza| !seal.is("shamir") && seal.is_on("disabled") != Some(true);
         let has_seal = self.config.all("seal").any(is_automatic)
-            || self.process.variable("SEAL_TYPE").is_some_and(|kind| kind != "shamir");
+            || self.process.variable("SEAL_TYPE").is_some_and(|kind| kind != "shamir" && !is_hidden(kind));
         (has_seal || self.is_config_complete() && self.lacks_variable("SEAL_TYPE")).then_some(has_seal)
     }
 
@@ -198,13 +201,14 @@ impl<'s> Server<'s> {
         Mend::default().and(Change::Configure { key: key.to_owned(), edit })
     }
 
-    /// Whether all objects of a kind were read. If not, `what` is noted as not checked.
+    /// Whether all objects of a kind were read. If not, `what` is noted as unknown. Without the kinds that every chart makes and
+    /// most findings depend on, the check is incomplete.
     pub fn has_read<K: Resource>(&self, what: &str, checked: &mut Checked) -> bool {
         let is_known = self.resources.knows::<K>();
         if !is_known && self.resources.is_live {
-            checked
-                .not_checked
-                .push(format!("{what}, which needs the right to read objects of the kind {}", K::KIND));
+            let is_essential = [ConfigMap::KIND, Service::KIND, PodDisruptionBudget::KIND].contains(&K::KIND);
+            let list = if is_essential { &mut checked.not_checked } else { &mut checked.unknown };
+            list.push(format!("{what}, which needs the right to read objects of the kind {}", K::KIND));
         }
         is_known
     }

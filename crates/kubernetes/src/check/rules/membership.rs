@@ -6,8 +6,9 @@ use crate::check::process::Process;
 use crate::check::process::environment::is_hidden;
 use crate::check::server::{Election, Parsed, Server};
 use crate::resources::{items, name, selects};
+use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyPort};
-use vaultquake_configcheck::{Address, Config, Setting};
+use vaultquake_configcheck::{Address, Config, Setting, Stanza};
 
 const NEW_STORE: &str =
     "another storage begins empty: move the data with `operator migrate`, and keep your seal";
@@ -104,25 +105,47 @@ pub fn identity(server: &Server, checked: &mut Checked) {
     }
 }
 
-/// Addresses that were copied from a release of another name.
+/// Whether an address names a pod or a service of the charts that does not exist. `None` for one in another namespace.
+fn is_stray(server: &Server, address: &Address) -> Option<bool> {
+    let labels: Vec<&str> = address.host.split('.').collect();
+    let is_of_chart = |name: &str| name == server.headless_service() || name.ends_with("-internal");
+    let (pod, service, rest) = match labels[..] {
+        [pod, service, ref rest @ ..] if is_of_chart(service) => (Some(pod), service, rest),
+        [service, ref rest @ ..] if is_of_chart(service) || service.ends_with("-active") => {
+            (None, service, rest)
+        }
+        _ => return Some(false),
+    };
+    let is_own = service == server.headless_service();
+    match rest {
+        [] => {}
+        [namespace, ..] if *namespace == server.namespace() => {}
+        // `helm template` writes `default` unless it is told another.
+        [_, "svc", ..] => {
+            return (is_own && (server.resources.is_live || server.namespace() != "default")).then_some(true);
+        }
+        _ => return Some(false),
+    }
+    Some(match is_own {
+        true => pod.is_some_and(|pod| !server.pod_names().iter().any(|it| it == pod)),
+        false => server.resources.knows::<Service>() && server.service(service).is_none(),
+    })
+}
+
+/// Addresses that were copied from a release with another name or namespace.
 pub fn joins(server: &Server, checked: &mut Checked) {
     let joins: Vec<_> = server.config.all("retry_join").collect();
-    let is_stray = |address: Address| {
-        let mut parts = address.host.split('.');
-        let (pod, service, namespace) =
-            (parts.next().unwrap_or_default(), parts.next().unwrap_or_default(), parts.next());
-        let is_here = namespace.is_none_or(|namespace| namespace == server.namespace());
-        let is_own = service == server.headless_service();
-        is_here
-            && if is_own {
-                !server.pod_names().iter().any(|it| it == pod)
-            } else {
-                service.ends_with("-internal") && server.service(service).is_none()
-            }
+    let addresses = joins.iter().map(|join| join.get("leader_api_addr").and_then(Address::of));
+    let stray: Vec<_> = addresses.map(|it| it.map_or(Some(false), |it| is_stray(server, &it))).collect();
+    let (Some(first), false, 2..) = (joins.first(), stray.contains(&Some(false)), server.replicas()) else {
+        return;
     };
-    let all_stray =
-        joins.iter().all(|join| join.get("leader_api_addr").and_then(Address::of).is_some_and(is_stray));
-    let (Some(first), true, 2..) = (joins.first(), all_stray, server.replicas()) else { return };
+    if stray.contains(&None) {
+        let namespace = server.namespace();
+        return checked.unknown.push(format!(
+            "whether a new pod joins: no `retry_join` names a server in the namespace {namespace}"
+        ));
+    }
     let own = format!("{}.{}", server.pod_names()[0], server.headless_service());
     let text = format!("name the pods of this release in each `leader_api_addr`, such as {own}");
     checked
@@ -132,9 +155,51 @@ pub fn joins(server: &Server, checked: &mut Checked) {
             server.holder_of(first.at.path),
             "A new pod, or one that has lost its volume, never joins",
         )
-        .why("no `retry_join` names a pod that exists; their names depend on the name of the release")
-        .seen(format!("{}, and the first pod is {own}", first.at))
+        .why("no `retry_join` names one of these pods; their names depend on the name and the namespace of the release")
+        .seen(format!("{}, and the first pod is {own} in the namespace {}", first.at, server.namespace()))
         .mend(server.configure(first.at.path, Edit::Described { line: Some(first.at.line), text }));
+}
+
+/// Whether a listener is at the address that each server tells the others. Any other host than its pod may map ports.
+pub fn cluster_listener(server: &Server, checked: &mut Checked) {
+    let is_own_pod = |it: &Address| {
+        server.process.environment.get("POD_IP") == Some(&it.host)
+            || it.host.split('.').nth(1) == Some(server.headless_service())
+    };
+    let advertised = server.process.variable("CLUSTER_ADDR").and_then(Address::parse).filter(is_own_pod);
+    // A server that no client reaches has a finding of its own.
+    let serves = server
+        .listeners_on(server.port())
+        .into_iter()
+        .filter_map(Address::of_listener)
+        .any(|it| !it.is_loopback());
+    let is_decided = serves && server.is_config_complete() && server.pod_spec().containers.len() == 1;
+    let (Some(port), true, 2.., Election::Raft) =
+        (advertised.and_then(|it| it.port), is_decided, server.replicas(), server.election())
+    else {
+        return;
+    };
+    // Without `cluster_address`, it is the port after that of the API.
+    let may_be_open = |listener: &Stanza| {
+        let (address, wanted) = match listener.get("cluster_address") {
+            Some(setting) => (Address::of(setting), port),
+            None => (Address::of_listener(listener), port.saturating_sub(1)),
+        };
+        address.is_none_or(|it| it.port == Some(wanted) && !it.is_loopback())
+    };
+    let listeners: Vec<_> = server.config.all("listener").filter(|it| it.is("tcp")).collect();
+    let (Some(last), false) = (listeners.last(), listeners.iter().any(|it| may_be_open(it))) else { return };
+    let text = format!("let a listener have `cluster_address = \"[::]:{port}\"`");
+    checked
+        .add(
+            Severity::Outage,
+            Code::NoListener,
+            server.holder_of(last.at.path),
+            "The servers cannot form a cluster",
+        )
+        .why("no listener is on the port of Raft, or only on loopback")
+        .seen(format!("{}, and the servers tell each other port {port}", last.at))
+        .mend(server.configure(last.at.path, Edit::Described { line: Some(last.at.line), text }));
 }
 
 /// Only the ports of network policies are judged, not their peers.

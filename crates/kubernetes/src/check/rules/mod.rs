@@ -16,7 +16,7 @@ use super::finding::{Checked, Code, Severity};
 use super::mend::Mend;
 use super::server::Server;
 
-const ALL: [fn(&Server, &mut Checked); 31] = [
+const ALL: [fn(&Server, &mut Checked); 33] = [
     configuration::files,
     configuration::rules_of_check,
     configuration::placeholders,
@@ -24,6 +24,7 @@ const ALL: [fn(&Server, &mut Checked); 31] = [
     configuration::licence,
     configuration::seal,
     store::location,
+    store::default_consul,
     labels::registration,
     labels::selectors,
     clients::not_ready_addresses,
@@ -36,6 +37,7 @@ const ALL: [fn(&Server, &mut Checked); 31] = [
     membership::replicas,
     membership::identity,
     membership::joins,
+    membership::cluster_listener,
     membership::cluster_port,
     disruption::budget,
     disruption::pods,

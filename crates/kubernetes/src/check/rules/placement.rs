@@ -28,11 +28,19 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
     };
     let by_rule = required.iter().any(|rule| is_of_servers(&rule.label_selector));
     let mut spread = items(&spec.topology_spread_constraints).iter();
-    let by_spread =
-        spread.any(|rule| rule.when_unsatisfiable != "ScheduleAnyway" && is_of_servers(&rule.label_selector));
+    let most_on_a_node = match server.election() {
+        Election::Raft => ((server.replicas() - 1) / 2).max(1),
+        _ => server.replicas() - 1,
+    };
+    let by_spread = spread.any(|rule| {
+        rule.when_unsatisfiable != "ScheduleAnyway"
+            && is_of_servers(&rule.label_selector)
+            && u64::try_from(rule.max_skew).is_ok_and(|skew| skew <= most_on_a_node)
+    });
     let nodes: Vec<&str> = server.pods().into_iter().filter_map(node_of).collect();
-    let shared = nodes.iter().find(|node| nodes.iter().filter(|other| other == node).count() > 1);
-    if !by_rule && !by_spread {
+    let shared =
+        nodes.iter().find(|node| nodes.iter().filter(|other| other == node).count() as u64 > most_on_a_node);
+    if !by_rule && (!by_spread || shared.is_some()) {
         let label_selector = Some(server.spec.selector.clone());
         required.push(PodAffinityTerm {
             topology_key: HOSTNAME.to_owned(),

@@ -7,7 +7,7 @@ use crate::check::process::mounts::{Mounted, absolute, is_claimed, mounted};
 use crate::check::server::Server;
 use crate::installation::Product;
 use crate::resources::items;
-use vaultquake_configcheck::Stanza;
+use vaultquake_configcheck::{Address, Stanza};
 
 const SAVE_FIRST: &str = "servers that run lose their data with their pods, so save a snapshot first";
 
@@ -43,6 +43,20 @@ pub fn location(server: &Server, checked: &mut Checked) {
         .why("it stores its data itself, and not on a volume that it can write and that outlives the pod")
         .seen(seen)
         .mend(give_volume(server, &path));
+}
+
+/// The charts use it whenever `ha` is on and `raft` is not, whatever `server.ha.raft.config` says.
+pub fn default_consul(server: &Server, checked: &mut Checked) {
+    let address = server
+        .config
+        .last("storage")
+        .filter(|it| it.is("consul"))
+        .and_then(|it| Address::of(it.get("address")?));
+    if address.is_some_and(|it| server.process.environment.get("HOST_IP") == Some(&it.host)) {
+        let what = "whether every node has the agent of Consul that the storage needs; for Raft, set server.ha.raft.enabled \
+                    before the first start";
+        checked.unknown.push(what.to_owned());
+    }
 }
 
 fn give_volume(server: &Server, path: &str) -> Mend {

@@ -86,7 +86,35 @@ fn the_start_command_and_the_environment_count() {
         (&[("-config=/tmp/server.hcl", "-config=/openbao/config"), (JOIN, "")], "risk no-retry-join"),
         (&[("//openbao-0.openbao-internal", "//vault-0.vault-internal")], "risk join-names-no-pod"),
         (&[("//openbao-0.openbao-internal", "//vault-0.vault-internal.other.svc")], ""),
+        (&[("-internal:8200", "-internal.other.svc.cluster.local:8200")], "risk join-names-no-pod"),
+        (
+            &[
+                ("-internal:8200", "-internal.other.svc:8200"),
+                ("name: openbao, namespace: prod }\nspec", "name: openbao }\nspec"),
+            ],
+            "",
+        ),
+        (&[("-internal:8200", "-internal.prod.svc:8200")], ""),
+        (&[("//openbao-0.openbao-internal", "//vault-active")], "risk join-names-no-pod"),
+        (&[("//openbao-0.openbao-internal", "//openbao-active")], ""),
+        (&[("//openbao-0.openbao-internal", "//vault-active.example.com")], ""),
     ]);
+    let sealed_by = format!(
+        "{ENV}            - {{ name: BAO_SEAL_TYPE, valueFrom: {{ secretKeyRef: {{ name: a, key: b }} }} }}\n"
+    );
+    expect_unknown(&checked(&[(SEAL, ""), (ENV, &sealed_by)]), "whether the servers unseal themselves");
+    let on_node = format!(
+        "{ENV}            - {{ name: HOST_IP, valueFrom: {{ fieldRef: {{ fieldPath: status.hostIP }} }} }}\n"
+    );
+    let agent = [
+        ("\"consul\" {", "\"consul\" {\n      address = \"HOSTNAME:8500\""),
+        ("${HOSTNAME?}", "${HOST_IP}"),
+        (ENV, &on_node),
+    ];
+    expect_unknown(
+        &checked_text(&as_vault(&[&CONSUL[..], &agent].concat(), "1.21.4")),
+        "the agent of Consul",
+    );
     let mlock = |edits: &[Edit]| problems(&checked_text(&as_vault(edits, "2.0.1")));
     assert_eq!(mlock(&[("disable_mlock = true", "ui = true")]), "outage mlock-unset");
     assert_eq!(

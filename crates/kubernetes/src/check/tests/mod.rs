@@ -108,6 +108,25 @@ fn what_was_withheld_or_unreadable_makes_the_check_incomplete_and_is_not_missing
         assert!(found.not_checked.iter().any(|it| it.ends_with(kind)), "{kind}: {found:?}");
     }
 
+    let mut resources = Resources::parse(SOUND).unwrap();
+    let further = [
+        "CronJob",
+        "Deployment",
+        "LimitRange",
+        "Namespace",
+        "NetworkPolicy",
+        "PersistentVolume",
+        "ResourceQuota",
+        "Role",
+    ];
+    (resources.is_live, resources.unread) = (true, further.into());
+    resources.roles.clear();
+    let found = check(&Installation::find(&resources, None).unwrap());
+    assert_eq!((problems(&found).as_str(), found.not_checked.len()), ("outage not-ready", 0));
+    for kind in further {
+        assert!(found.unknown.iter().any(|it| it.ends_with(kind)), "{kind}: {found:?}");
+    }
+
     for edit in [("kind: ConfigMap", "kind: Other"), ("docker-entrypoint.sh bao server", "/start")] {
         let found = checked(&[edit]);
         assert!(found.findings.is_empty() && found.not_checked.len() == 1, "{found:?}");
@@ -131,6 +150,24 @@ fn drains_and_updates_are_judged() {
     ]);
     let own = checked(&[("podAntiAffinity:", "podAffinity:")]).findings[0].mend.values().unwrap();
     assert_eq!(own["server"]["affinity"].as_object().unwrap().len(), 2, "the user's own rules are kept");
+}
+
+#[test]
+fn a_spread_counts_if_it_keeps_a_majority_off_each_node() {
+    let spread = |skew: u8| {
+        format!(
+            "topologySpreadConstraints: [{{ maxSkew: {skew}, topologyKey: kubernetes.io/hostname, \
+             whenUnsatisfiable: DoNotSchedule, labelSelector: {{}} }}]\n      affinity:"
+        )
+    };
+    let pod = |n: u8| format!("kind: Pod\nmetadata: {{ name: openbao-{n} }}\nspec: {{ nodeName: a }}");
+    let (free, five) = (("podAntiAffinity:", "podAffinity:"), ("replicas: 3", "replicas: 5"));
+    expect(&[
+        (&[free, ("affinity:", &spread(1))], ""),
+        (&[free, ("affinity:", &spread(2))], "risk no-anti-affinity"),
+        (&[free, ("affinity:", &spread(1)), (END, &pod(0)), (END, &pod(1))], "outage no-anti-affinity"),
+        (&[free, five, ("affinity:", &spread(1)), (END, &pod(0)), (END, &pod(1))], ""),
+    ]);
 }
 
 #[test]
