@@ -4,10 +4,10 @@ use std::time::Duration;
 use vaultquake_model::{Span, thousands};
 use vaultquake_run::runner::{ErrorBudget, RunStatus};
 
-/// The time between two permanent lines. A log of CI gets about a hundred, and one at least every five minutes, because
-/// some systems end a job that is silent for ten.
-pub fn line_every(status: &RunStatus) -> Duration {
-    (status.planned / 100).clamp(Duration::from_secs(10), Duration::from_secs(300))
+/// When the next permanent line is due, if the last one was at `shown`. A log of CI gets about a hundred, the first ones
+/// early, and one at least every five minutes, because some systems end a job that is silent for ten.
+pub fn next_line_at(shown: Duration, planned: Duration) -> Duration {
+    shown + shown.min(planned / 100).clamp(Duration::from_secs(10), Duration::from_secs(300))
 }
 
 pub fn describe(status: &RunStatus) -> String {
@@ -55,7 +55,8 @@ mod tests {
         };
         let expected = "25 %, 6h left · 10.0 % of the month's error budget used (26s of 4m20s) · 3 of 720 requests \
                         failed · fault 240";
-        assert_eq!((describe(&status).as_str(), line_every(&status)), (expected, secs(288)));
+        assert_eq!(describe(&status), expected);
+        assert_eq!([0, 40, 7200].map(|at| next_line_at(secs(at), status.planned)), [10, 80, 7488].map(secs));
         let over = RunStatus { elapsed: secs(28_801), faults: 0, budget: None, ..status };
         assert_eq!(describe(&over), "finishing · 3 of 720 requests failed");
     }

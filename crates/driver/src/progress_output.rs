@@ -2,7 +2,7 @@
 
 use crate::error::CommandError;
 use crate::frontend::{self, PhaseBar, errln};
-use crate::long_run_status::{describe, in_seconds, line_every};
+use crate::long_run_status::{describe, in_seconds, next_line_at};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::machine::lock::{self, MachineLock};
@@ -110,7 +110,7 @@ impl Progress for TaskConsole {
 
     fn status(&self, status: &RunStatus) {
         let mut shown = self.status_shown.lock().unwrap();
-        if status.elapsed >= *shown + line_every(status) {
+        if status.elapsed >= next_line_at(*shown, status.planned) {
             *shown = status.elapsed;
             self.line(&describe(status));
         }
