@@ -9,7 +9,6 @@ use vaultquake_driver::local::up::{UpCluster, UpFolder, UpState};
 use vaultquake_model::record::{SavedRun, find_run_folders, read_run};
 use vaultquake_model::{Event, Phase, RunResult};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_vaultquake");
 const BLUEPRINT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/benches/run_cost/light.yaml");
 /// In a mount of KV version 1 it is `kv1.read`.
 pub const READ: &str = "kv2.read";
@@ -17,6 +16,12 @@ const NAME: &str = "run-cost";
 const TENANT: &str = "00000000-0000-0000-0000-000000000001";
 /// The path and the login are like those of a run. With simpler ones the server would need less time for a peer.
 pub const SECRET: &str = "secret/tenants/00000000-0000-0000-0000-000000000001/exchanges/vq-0";
+
+/// The program under test: the one after `--program`, or that of this build.
+fn program() -> Command {
+    let named = std::env::args().skip_while(|argument| argument != "--program").nth(1);
+    Command::new(named.as_deref().unwrap_or(env!("CARGO_BIN_EXE_vaultquake")))
+}
 
 /// A cluster that `vaultquake up` keeps. It ends with this program, even after a panic.
 pub struct Up {
@@ -28,7 +33,7 @@ pub struct Up {
 
 impl Up {
     pub fn start(state: &Path) -> Option<Self> {
-        let up = Command::new(PROGRAM)
+        let up = program()
             .args(["up", "--detach", "--name", NAME, "--blueprint", BLUEPRINT])
             .env("XDG_STATE_HOME", state)
             .stdout(Stdio::null())
@@ -99,7 +104,7 @@ impl Up {
         std::fs::write(&scenario, text).unwrap();
         let out = folder.path().join("runs");
         // Whether the latency was kept does not matter here.
-        let mut run = Command::new(PROGRAM);
+        let mut run = program();
         run.arg("run").arg(&scenario).args(["--backend", "attach", "--cluster"]);
         run.arg(&self.cluster.attach_file).arg("--out").arg(&out).stdout(Stdio::null()).status().ok()?;
         let folder = find_run_folders(&out).pop()?;
@@ -141,11 +146,8 @@ impl Up {
 
 impl Drop for Up {
     fn drop(&mut self) {
-        let _ = Command::new(PROGRAM)
-            .args(["down", NAME])
-            .env("XDG_STATE_HOME", &self.state)
-            .stdout(Stdio::null())
-            .status();
+        let _ =
+            program().args(["down", NAME]).env("XDG_STATE_HOME", &self.state).stdout(Stdio::null()).status();
     }
 }
 

@@ -5,6 +5,7 @@
 //!   server's own figure. It also prints the CPU time of a run that sends almost nothing.
 //! * `cargo bench --bench run_cost -- knee` runs a ramp twice, and lets the peers find the knee too.
 //! * `cargo bench --bench run_cost -- request 500` compares the CPU time of `workload: request` with that of `kv2.read`.
+//! * `--program PATH` measures another build of Vaultquake, such as a release.
 
 mod cluster;
 #[path = "../peers/ended.rs"]

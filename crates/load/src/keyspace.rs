@@ -11,6 +11,7 @@ use rand::RngExt;
 use ring::digest::{Context, SHA256};
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::OnceLock;
 use vaultquake_cluster::backend::TenantAccess;
 use vaultquake_model::Writer;
 
@@ -37,6 +38,8 @@ pub struct Keyspace {
     salt: [u8; 16],
     /// The size of the values of the loads' keys, if it is more than they need to be unique.
     value_bytes: usize,
+    /// The data paths of the shared keys. To build one takes as many allocations as the rest of a read.
+    shared_paths: Vec<OnceLock<String>>,
 }
 
 /// The reverse: the part and the key of a path below `mount`, if it belongs to a key.
@@ -81,7 +84,16 @@ impl KeyspacePlan {
 impl Keyspace {
     pub fn new(plan: KeyspacePlan, mount: KvMount, tenants: Vec<TenantAccess>, canary: String) -> Self {
         let operator_token = String::new();
-        Self { plan, mount, tenants, operator_token, canary, salt: rand::rng().random(), value_bytes: 0 }
+        Self {
+            plan,
+            mount,
+            tenants,
+            operator_token,
+            canary,
+            salt: rand::rng().random(),
+            value_bytes: 0,
+            shared_paths: vec![OnceLock::new(); plan.shared as usize],
+        }
     }
 
     /// Uses `token` for writes if the mount says that operators write.
@@ -159,6 +171,11 @@ impl Keyspace {
 
     pub fn data_path(&self, key: u32) -> String {
         self.path_in("data", key)
+    }
+
+    /// The same for one of the shared keys.
+    pub(crate) fn shared_path(&self, key: u32) -> &str {
+        self.shared_paths[key as usize].get_or_init(|| self.data_path(key))
     }
 
     pub fn metadata_path(&self, key: u32) -> String {
@@ -244,6 +261,7 @@ mod tests {
         assert_eq!(keys.cas(), 100..124);
         assert!(keys.probe(0) >= keys.cas().end);
         assert_eq!(keys.data_path(3), "secret/data/tenants/t2/exchanges/vq-3");
+        assert!(keys.shared().all(|key| keys.shared_path(key) == keys.data_path(key)));
         assert_eq!(key_of_path("secret", &keys.destroy_path(3)), Some(("destroy", 3)));
         let lists = keys.lists(&[1, 2, 3]);
         let of_t2 = vec![("vq-1".to_owned(), 1), ("vq-3".to_owned(), 3)];

@@ -33,7 +33,7 @@ impl WorkloadDriver for Kv1Read {
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult> {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let token = &self.keys.tenant(key).token;
-        let sent = client.get(&self.keys.data_path(key), Some(token), deadline).await;
+        let sent = client.get(self.keys.shared_path(key), Some(token), deadline).await;
         let done = concluded_with(sent, |response, done| {
             match (response.status, read_value(&self.keys, response)) {
                 (200, Some(digest)) => OperationResult { digest: Some(digest), ..done },

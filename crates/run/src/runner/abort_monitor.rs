@@ -18,8 +18,10 @@ pub(super) async fn watch_for_abort(
 ) {
     let writes = scenario.load.iter().any(|load| load.workload.stores_a_version());
     let began_ms = journal.now_ms();
+    // Each look wakes two threads, and only an abort condition needs precision.
+    let every = Duration::from_millis(if scenario.abort_when.is_some() { 100 } else { 500 });
     loop {
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        tokio::time::sleep(every).await;
         if let Some(error) = journal.trouble().or_else(|| cluster.trouble()) {
             stop.ask(StopReason::Trouble(error));
             return;
