@@ -100,7 +100,7 @@ fn result(facts: &Facts) -> RunResult {
         budget: objectives::budget(facts),
         control: control(facts),
         phases: facts.phases.iter().map(|span| span.row()).collect::<Vec<PhaseRow>>(),
-        overrides: info.overrides.clone(),
+        overrides: info.overrides.iter().cloned().chain(run_validity::faults_left_out(facts)).collect(),
         command: info.command.clone(),
         failovers: facts.failovers.clone(),
         outages: facts.outages.clone(),

@@ -131,6 +131,14 @@ fn faults(facts: &Facts) -> Vec<String> {
     reasons
 }
 
+/// Says how many of its faults a long run has left out.
+pub fn faults_left_out(facts: &Facts) -> Option<String> {
+    let scenario = &facts.run.info.scenario;
+    let (begun, drawn) = (facts.faults.len(), scenario.timeline.len());
+    (scenario.stretched_to().is_some() && facts.run.ended() && begun < drawn)
+        .then(|| format!("only {begun} of {drawn} drawn faults had begun when the run ended"))
+}
+
 fn why_invalid(fault: &FaultFact) -> Option<String> {
     let FaultFact { id, kind, target, .. } = fault;
     if let Some(reason) = &fault.not_applied {

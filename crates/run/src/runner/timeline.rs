@@ -90,20 +90,24 @@ impl Timeline {
     /// Random faults, one after the other. A long run keeps to its length, and outlasts a cluster that recovers late.
     async fn run_long(self: &Arc<Self>, all: Vec<Occurrence>, long_run: &LongRun, length: Duration) {
         let began = Instant::now();
-        let goes_on = || began.elapsed() < length && !self.stop.is_asked();
+        // `None` once the time is over, or the run is stopped.
+        let ready = |when| async move {
+            tokio::select! {
+                biased;
+                _ = self.stop.wait(length.saturating_sub(began.elapsed())) => None,
+                ready = self.ready(when), if began.elapsed() < length => Some(ready),
+            }
+        };
         let mut resumed = Duration::ZERO;
         for occurrence in all {
             if occurrence.at < resumed {
                 continue;
             }
             self.stop.wait(occurrence.at.saturating_sub(began.elapsed())).await;
-            if !goes_on() {
-                break;
-            }
             let when = occurrence.step.when;
-            match self.ready(when).await {
-                _ if self.stop.is_asked() => break,
-                Ok(()) => {
+            match ready(when).await {
+                None => break,
+                Some(Ok(())) => {
                     let _turn = long_run.begin_fault().await;
                     tokio::select! {
                         biased;
@@ -111,11 +115,11 @@ impl Timeline {
                         () = self.perform(occurrence) => {}
                     }
                 }
-                Err(why) => {
+                Some(Err(why)) => {
                     self.request(&occurrence.id, &occurrence.step, Vec::new());
                     self.not_applied(&occurrence.id, why);
                     self.progress.note("the load goes on, and faults resume when the cluster has recovered");
-                    while goes_on() && self.ready(when).await.is_err() {
+                    while let Some(Err(_)) = ready(when).await {
                         self.stop.wait(Duration::from_secs(1)).await;
                     }
                     resumed = began.elapsed();
@@ -447,6 +451,24 @@ mod tests {
         assert_eq!(events.iter().filter_map(requested).collect::<Vec<_>>(), ["f1", "f2"], "{events:?}");
         let Some(Event::FaultNotApplied { fault, reason }) = events.last() else { panic!("{events:?}") };
         assert!(fault == "f2" && reason.contains("had not recovered"), "{reason}");
+    }
+
+    #[tokio::test]
+    async fn a_long_run_keeps_its_length_and_reports_a_cluster_that_stays_broken_once() {
+        let node = Scripted::start(|_, _| None).await;
+        let (faults, folder) = context(&[&node, &node, &node], None);
+        let step = |at| Step {
+            when: When::Whole,
+            ..Step::plain(Span::from_ms(at), FaultKind::StepDown, Target::Leader, None)
+        };
+        let (length, began) = (Duration::from_millis(600), Instant::now());
+        timeline(faults).run_long(occurrences(&[0, 10, 20].map(step), 1), &LongRun::default(), length).await;
+        assert!(began.elapsed() >= length);
+        let events: Vec<_> = journal(&folder).into_iter().map(|entry| entry.event).collect();
+        assert!(
+            matches!(events[..], [Event::FaultRequested { .. }, Event::FaultNotApplied { .. }]),
+            "{events:?}"
+        );
     }
 
     #[tokio::test]

@@ -109,6 +109,26 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_long_run_that_a_token_would_not_survive_is_refused() {
+        let mut scenario = vaultquake_model::testing::steady_run().build().info.scenario;
+        scenario.steady = Span::from_secs(8 * 3600);
+        scenario.deployment_mut().stretched_to = Some(scenario.steady);
+        for (own_s, most_s, why) in [
+            (0, 90_000, ""),
+            (90_000, 90_000, ""),
+            (3600, 90_000, "expires in 1h"),
+            (0, 7200, "`max_lease_ttl`"),
+        ] {
+            let body = json!({ "data": { "ttl": own_s }, "auth": { "lease_duration": most_s } });
+            let server = Scripted::start(move |_, _| Some((200, body.clone()))).await;
+            let client = Client::new(&server.endpoint).unwrap();
+            let refusal = check_token_lives(&scenario, &client, &client).await.err();
+            let refusal = refusal.map(|error| error.to_string()).unwrap_or_default();
+            assert!(refusal.contains(why) && refusal.is_empty() == why.is_empty(), "{refusal}");
+        }
+    }
+
+    #[tokio::test]
     async fn tokens_are_renewed_repeatedly_and_an_expired_one_is_reported() {
         let (times, events) = renewed(200).await;
         assert!(times >= 2 && events.is_empty(), "{times} times, {events:?}");
