@@ -7,6 +7,7 @@ mod copied_clients;
 mod copied_seal;
 mod disk;
 mod limits;
+mod long_run;
 mod measurement_accuracy;
 mod members;
 mod messages;
@@ -47,6 +48,7 @@ pub fn run_all(group: &mut Group) {
         ("limits::a_quota_below_the_load", limits::a_quota_below_the_load_passes_and_is_named),
         ("limits::a_quota_that_refuses_everything", limits::a_quota_that_refuses_everything_does_not_pass),
         ("limits::a_node_that_stays_stopped", limits::a_node_that_stays_stopped_is_given_up),
+        ("long_run::rotates_and_reports", long_run::rotates_its_files_and_reports_meanwhile),
         ("audit::values_written_down_as_they_are", audit::values_written_down_as_they_are),
         ("audit::entries_that_were_taken_away", audit::entries_that_were_taken_away),
         ("copied::reaches_nothing_and_leaves_nothing", copied::reaches_nothing_and_leaves_nothing),

@@ -223,8 +223,44 @@ fn a_long_run_stays_small() {
     result.load = vec![row; 3_000];
     let page = report::html(&result, &picture);
     assert!(page.len() < 1_000_000, "{} bytes", page.len());
-    assert!(page.contains("2800 more outages"));
+    assert!(page.contains("2950 more outages"));
     assert!(page.contains("Each point joins"), "the joining of seconds is stated");
+}
+
+#[test]
+fn of_thousands_of_faults_the_worst_are_shown() {
+    let (mut result, mut picture) = fixtures::leader_kill();
+    let (fault, failover, outage) =
+        (result.faults.remove(0), result.failovers.remove(0), result.outages.remove(0));
+    let roles = picture.lanes[0].segments.clone();
+    result.phases[4].end_ms = 86_400e3;
+    for number in 1..=5_000 {
+        let (id, at_ms) = (format!("f{number}"), f64::from(number) * 17e3);
+        let (mut fault, mut failover, mut outage) = (fault.clone(), failover.clone(), outage.clone());
+        (fault.requested_ms, fault.applied_ms) = (at_ms, Some(at_ms));
+        fault.healed_ms = (number != 4_001).then_some(at_ms + 5e3);
+        (outage.start_ms, outage.end_ms) = (at_ms, at_ms + if number == 4_002 { 16e3 } else { 1e3 });
+        failover.phases_ms.first_write = Some(if number == 4_003 { 77e3 } else { 1e3 });
+        (fault.id, failover.fault, outage.fault) = (id.clone(), id.clone(), Some(id));
+        result.reasons.push(format!("fault f{number} (kill leader) did not take effect"));
+        result.faults.push(fault);
+        result.failovers.push(failover);
+        result.outages.push(outage);
+        picture.lanes[0].segments.extend(roles.iter().map(|(ms, role)| (at_ms + 60e3 + ms / 10.0, *role)));
+        picture.contaminated_ms.push((at_ms + 60e3, at_ms + 61e3));
+    }
+    result.reasons.push("single-leader fail: the last reason".into());
+    let page = report::html(&result, &picture);
+    assert!(page.len() < 400_000, "{} bytes", page.len());
+    for shown in ["<code>f4001</code>", "<code>f4002</code>", "Failover after f4003", "the last reason"] {
+        assert!(page.contains(shown), "{shown}");
+    }
+    for named in ["4950 more faults", "The slowest 8 of 5,000 failovers", "hours since the run began"] {
+        assert!(page.contains(named), "{named}");
+    }
+    for text in [report::terminal(&result, false), report::markdown(&result)] {
+        assert!(text.len() < 30_000 && text.contains("f4003") && text.contains("the last reason"), "{text}");
+    }
 }
 
 #[test]
