@@ -3,6 +3,7 @@
 
 use super::comparable_runs::differing;
 use super::metrics::{self, Metric, sample};
+use crate::growth::material;
 use statrs::stats_tests::Alternative;
 use statrs::stats_tests::mannwhitneyu::{MannWhitneyUMethod, mannwhitneyu};
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,6 +13,13 @@ use vaultquake_model::{
 
 /// The accepted share of false differences: 1 in 20.
 const CHANCE_MAX: f64 = 0.05;
+/// The load decides the number of leases, and timing the size of Raft's log.
+const USAGE: [(&str, Gauge); 4] = [
+    ("server.memory", Gauge::Memory),
+    ("server.goroutines", Gauge::Goroutines),
+    ("server.open-files", Gauge::OpenFiles),
+    ("server.store", Gauge::Store),
+];
 const USAGE_CHANGE_MIN: f64 = 0.1;
 /// With fewer runs in each set, no result would be significant.
 pub const RUNS_MIN: usize = 4;
@@ -66,26 +74,26 @@ fn scenario(name: &str, a: &[PastRun], b: &[PastRun]) -> ScenarioComparison {
     }
 }
 
-/// What the active node used. The load decides the number of leases, and timing the size of Raft's log.
+/// What the active node used.
 fn usage(a: &[PastRun], b: &[PastRun]) -> Vec<FigureComparison> {
-    const MIB: f64 = 1_048_576.0;
-    let gauges = [
-        (Gauge::Memory, "server.memory", "MiB", MIB),
-        (Gauge::Goroutines, "server.goroutines", "", 1.0),
-        (Gauge::OpenFiles, "server.open-files", "", 1.0),
-        (Gauge::Store, "server.store", "MiB", MIB),
-    ];
-    let compared = |(gauge, id, unit, per_unit): (Gauge, &str, &str, f64)| {
+    let compared = |(id, gauge): (&str, Gauge)| {
+        let (unit, per_unit) = unit_of(gauge);
         let level = |run: &PastRun| Some(*run.result.growth()?.levels.get(&gauge)? as f64 / per_unit);
         let [a, b] = [a, b].map(|runs| runs.iter().filter_map(level).collect::<Vec<_>>());
         (!a.is_empty() && !b.is_empty()).then(|| figure(id, unit, Direction::Lower, &a, &b))
     };
-    gauges.into_iter().filter_map(compared).collect()
+    USAGE.into_iter().filter_map(compared).collect()
+}
+
+fn unit_of(gauge: Gauge) -> (&'static str, f64) {
+    if gauge.is_in_bytes() { ("MiB", f64::from(1 << 20)) } else { ("", 1.0) }
 }
 
 /// What a server uses varies so little between runs that any two builds differ significantly.
 fn only_if_large(figure: FigureComparison) -> FigureComparison {
-    let is_small = (figure.b.median - figure.a.median).abs() < USAGE_CHANGE_MIN * figure.a.median;
+    let gauge = USAGE.into_iter().find(|(id, _)| *id == figure.id).map(|(_, gauge)| gauge);
+    let least = gauge.map_or(0.0, |gauge| material(gauge, 0.0) / unit_of(gauge).1);
+    let is_small = (figure.b.median - figure.a.median).abs() < least.max(USAGE_CHANGE_MIN * figure.a.median);
     let change = if is_small && figure.p.is_some() { Change::NoneShown } else { figure.change };
     FigureComparison { change, ..figure }
 }

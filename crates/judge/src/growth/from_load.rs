@@ -18,11 +18,16 @@ const LEASES_RISE_MIN: f64 = 0.02;
 /// Ten versions of a secret are kept, and with keys drawn at random it takes some more writes until all have them.
 const WRITES_PER_KEY: f64 = 30.0;
 const READS_PER_KEY: f64 = 5.0;
-const KEYS_WITHOUT_WRITES: u32 = 1_000;
+const KEYS_WITHOUT_WRITES: f64 = 1_000.0;
+/// A long run without `keys` has a secret for every seven writes of two minutes. Other runs have room for every write.
+const LONG_RUN_MS_PER_KEY: f64 = 120e3 / 7.0;
+const LONG_RUN_KEYS_MIN: f64 = 64.0;
 /// The defaults of `trailing_logs` and `snapshot_threshold`, and the longest time between two looks at that threshold.
 const TRAILING_LOGS: u32 = 10_240;
 const SNAPSHOT_THRESHOLD: f64 = 8_192.0;
 const SNAPSHOT_WITHIN_MS: f64 = 240e3;
+/// How long requests pile up during a failover.
+const WAITS_MS: f64 = 10e3;
 /// The upper ends of the server's classes of TTL, in seconds.
 const TTL_CLASSES: [u64; 9] = [60, 600, 1_200, 3_600, 7_200, 86_400, 172_800, 604_800, 2_592_000];
 
@@ -58,10 +63,13 @@ pub fn has_ramp(info: &RunInfo) -> bool {
 
 /// How many requests of a load add something new; infinite if all do.
 fn new_requests(info: &RunInfo, load: &Load) -> f64 {
-    let keys = info.scenario.keys;
+    let scenario = &info.scenario;
+    let writes: f64 = scenario.load.iter().filter(|load| leaves(load) == Leaves::Version).map(per_ms).sum();
+    let of_long_run = scenario.stretched_to().map(|_| (writes * LONG_RUN_MS_PER_KEY).max(LONG_RUN_KEYS_MIN));
+    let keys = scenario.keys.map(f64::from).or(of_long_run);
     match leaves(load) {
-        Leaves::Nothing => f64::from(keys.unwrap_or(KEYS_WITHOUT_WRITES)) * READS_PER_KEY,
-        Leaves::Version => keys.map_or(f64::INFINITY, |keys| f64::from(keys) * WRITES_PER_KEY),
+        Leaves::Nothing => keys.unwrap_or(KEYS_WITHOUT_WRITES) * READS_PER_KEY,
+        Leaves::Version => keys.map_or(f64::INFINITY, |keys| keys * WRITES_PER_KEY),
         Leaves::Lease | Leaves::Anything => f64::INFINITY,
     }
 }
@@ -88,6 +96,12 @@ pub fn adds_data(info: &RunInfo, after_ms: f64) -> bool {
             && per_ms(load) * after_ms < new_requests(info, load)
     };
     info.scenario.load.iter().any(adds)
+}
+
+/// How many connections the load may have opened, and kept, for the requests that waited during faults.
+pub fn connections(info: &RunInfo) -> f64 {
+    let requests_per_ms: f64 = info.scenario.load.iter().map(per_ms).sum();
+    if info.scenario.timeline.is_empty() { 0.0 } else { requests_per_ms * WAITS_MS }
 }
 
 /// How long a process may take to cut Raft's log twice. Only then does the file have room for all new entries.

@@ -17,6 +17,8 @@ mod trend;
 mod versions;
 mod words;
 
+pub use trend::material;
+
 use samples::{Sample, Samples, Stretch, belongs};
 use shape::{POINTS_MIN, quantile};
 use std::collections::{BTreeMap, BTreeSet};
@@ -89,13 +91,13 @@ fn unjudged(
         steps[((sample.t_ms / step_ms) as usize).min(STEPS - 1)].extend(sample.of(gauge));
     }
     let values = || own.iter().filter_map(|sample| sample.usage.used.get(&gauge).copied());
-    let watched = span(stretches.iter().map(Stretch::watched_ms).fold(0.0, f64::max));
+    let watched_s = stretches.iter().map(Stretch::watched_ms).fold(0.0, f64::max) / 1e3;
     let needed = span(trend::span_min_ms(gauge));
     GrowthSeries {
         gauge,
         node: node.cloned(),
         trend: Trend::TooShort,
-        note: format!("watched for {watched}; {needed} and {POINTS_MIN} samples are needed"),
+        note: format!("watched for {watched_s:.0} s; {needed} and {POINTS_MIN} samples are needed"),
         last: values().next_back().unwrap_or(0),
         max: values().max().unwrap_or(0),
         judged_ms: None,

@@ -14,7 +14,7 @@ pub const POINTS_MIN: usize = 18;
 const WINDOW: f64 = 0.75;
 /// The second half of a steady rise has at least this share of the first half's slope.
 const STEADY: f64 = 0.8;
-/// A logarithm has 0.54 of it. The share must be significantly above this one.
+/// A logarithm has 0.54 of it. The share must be above this one by more than its error.
 const SLOWING: f64 = 0.6;
 /// A rise that began later than this share before the end may be a passing event.
 const LATE_MIN: f64 = 0.125;
@@ -84,7 +84,7 @@ fn fit(window: &[Point], material: f64) -> Shape {
     let is_steady = rises(&late, 3.0)
         && rises(&early, 3.0)
         && late.slope >= STEADY * early.slope
-        && late.slope - SLOWING * early.slope >= 3.0 * late.error.hypot(SLOWING * early.error)
+        && late.slope - SLOWING * early.slope >= 1.5 * late.error.hypot(SLOWING * early.error)
         // Two teeth of a saw have the same slope too.
         && whole.slope >= SLOWING * early.slope;
     let (kind, slope_max) = match () {

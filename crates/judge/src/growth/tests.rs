@@ -81,6 +81,31 @@ fn a_leak_has_a_date_and_decides_the_verdict_once_it_has_lasted() {
 }
 
 #[test]
+fn open_files_that_have_reached_their_limit_are_not_level() {
+    let run = run(reads(), 15, |t_s, usage| add(usage, "n2", Gauge::OpenFiles, (t_s * 200.0).min(19_970.0)));
+    assert_eq!(series(&row(&run), Gauge::OpenFiles).note, "has reached the limit of open files (20,000)");
+}
+
+#[test]
+fn connections_that_faults_make_the_load_open_are_no_leak() {
+    let trend = |per_s: f64| {
+        let mut run = run(reads(), 15, |t_s, usage| add(usage, "n2", Gauge::OpenFiles, t_s * per_s));
+        let step = Step::plain(Span::default(), FaultKind::StepDown, Target::Leader, None);
+        run.info.scenario.timeline.push(step);
+        series(&row(&run), Gauge::OpenFiles).trend
+    };
+    assert_eq!([trend(0.5), trend(5.0)], [Trend::FromLoad, Trend::Leak]);
+}
+
+#[test]
+fn a_long_run_adds_no_data_even_without_keys() {
+    let writes = reads().load("kv2.write", "leader", 20.0);
+    let mut run = run(writes, 60, |t_s, usage| add(usage, "n1", Gauge::Store, t_s * 20e3));
+    run.info.scenario.deployment_mut().stretched_to = Some(Span::from_secs(3_600));
+    assert_eq!(series(&row(&run), Gauge::Store).trend, Trend::Leak);
+}
+
+#[test]
 fn the_limit_decides_whether_growth_is_a_leak() {
     let trend = |limit: Option<GaugeLimit>| {
         let run = run(reads(), 60, |t_s, usage| {
@@ -181,7 +206,7 @@ fn a_node_that_cannot_be_seen_is_not_passed() {
     assert!(row.note.contains(said), "{}", row.note);
 }
 
-/// n2 is upgraded after half the run. Each process gains 1 MiB a second in its first minute.
+/// n2 is upgraded after half the run, and then has more connections. Each process gains 1 MiB a second in its first minute.
 fn upgraded(minutes: u32, old_started_ms: f64, extra: fn(bool, f64) -> f64) -> SavedRun {
     let at_s = f64::from(minutes) * 30.0;
     let builder = reads().requested(at_s * 1e3 - 2e3, "f1", FaultKind::Upgrade, "follower", &["n2"]);
@@ -190,6 +215,9 @@ fn upgraded(minutes: u32, old_started_ms: f64, extra: fn(bool, f64) -> f64) -> S
         usage.started_ms = if is_new { at_s * 1e3 - 1e3 } else { old_started_ms };
         let (name, age_s) = (usage.node.to_string(), t_s - usage.started_ms / 1e3);
         add(usage, &name, Gauge::Memory, (age_s.min(60.0) + extra(is_new, age_s)) * MIB);
+        for gauge in [Gauge::OpenFiles, Gauge::Goroutines] {
+            add(usage, &name, gauge, if is_new { 150.0 } else { 0.0 });
+        }
     });
     run.info.upgraded_to = Some(Server { product: "openbao".into(), version: "9.0.0".into() });
     run

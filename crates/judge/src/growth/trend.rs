@@ -13,6 +13,7 @@ const EXCLUDED_MIN_MS: f64 = DAY_MS;
 const DATED_MAX_MS: f64 = 365.0 * DAY_MS;
 /// `maxLeaseThreshold` in the server's source.
 const LEASE_WARNING: u64 = 256_000;
+const FULL: f64 = 0.98;
 const MIB: f64 = 1_048_576.0;
 
 /// The shortest stretch that is judged. Go collects garbage at least every two minutes.
@@ -29,7 +30,8 @@ pub fn material(gauge: Gauge, value: f64) -> f64 {
         Gauge::OpenFiles => 8.0,
         Gauge::Leases => 20.0,
     };
-    f64::max(least, value * 0.03)
+    let share = if matches!(gauge, Gauge::Goroutines | Gauge::OpenFiles) { 0.01 } else { 0.03 };
+    f64::max(least, value * share)
 }
 
 pub struct Judged {
@@ -63,6 +65,11 @@ impl Judge<'_> {
         let (limit_words, grows) = (limit.words(gauge), format!("grows by {}", rate(gauge, shape.slope)));
         let (left_ms, left_min_ms) = (room / shape.slope, room / shape.slope_max);
 
+        // What has run into its limit is level too.
+        let last = shape::quantile(points[points.len() - 3..].iter().map(|point| point.1), 0.5);
+        if gauge == Gauge::OpenFiles && last >= limit.value() as f64 * FULL {
+            return judged(Trend::Leak, format!("has reached {limit_words}"), Some(0.0));
+        }
         if shape.kind == Kind::Level {
             let hidden = rate(gauge, shape.slope_max);
             return match left_min_ms < EXCLUDED_MIN_MS && !matches!(limit, GaugeLimit::Tenfold(_)) {
@@ -155,6 +162,11 @@ impl Judge<'_> {
             }
             Gauge::Store if lease_slope > 0.0 || from_load::adds_data(info, after_ms) => {
                 Some("because the load adds data".to_owned())
+            }
+            Gauge::Goroutines | Gauge::OpenFiles
+                if shape.slope * (shape.until_ms - shape.from_ms) <= from_load::connections(info) =>
+            {
+                Some("while faults make the load open connections, which can hide a leak".to_owned())
             }
             Gauge::RaftLog if after_ms < from_load::raft_log_fills_for_ms(info) => {
                 Some("until Raft has cut its log".to_owned())

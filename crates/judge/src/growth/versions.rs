@@ -11,6 +11,8 @@ use vaultquake_model::{Gauge, Role, RunInfo, VersionUsage, VersionUsageRow};
 
 const SAMPLES_MIN: usize = 3;
 const MORE: f64 = 1.2;
+const CONNECTION_BYTES: f64 = 131_072.0;
+const CONNECTION_GOROUTINES: f64 = 2.0;
 /// Processes of this age have warmed up. Of younger ones, neither may be twice as old as the other.
 const WARM_MS: f64 = 300e3;
 
@@ -20,7 +22,7 @@ pub fn compare(info: &RunInfo, samples: &Samples) -> Option<VersionUsage> {
     let roles =
         [Role::Active, Role::Standby].into_iter().skip(usize::from(info.scenario.deployment().from_snapshot));
     let mut rows = Vec::new();
-    for gauge in [Gauge::Memory, Gauge::Goroutines, Gauge::OpenFiles] {
+    for gauge in [Gauge::Memory, Gauge::Goroutines] {
         let stretches = samples.stretches(gauge, None);
         rows.extend(roles.clone().filter_map(|role| row(&stretches, gauge, role)));
     }
@@ -52,9 +54,14 @@ fn row(stretches: &[Stretch], gauge: Gauge, role: Role) -> Option<VersionUsageRo
     }
     let of = |side: &[&Sample], gauge, share| quantile(side.iter().filter_map(|it| it.of(gauge)), share);
     let (old_value, new_value) = (of(&old, gauge, 0.5), of(&new, gauge, 0.5));
-    // The new version comes later, and so may hold more leases.
-    let more_leases = (of(&new, Gauge::Leases, 0.5) - of(&old, Gauge::Leases, 0.5)).max(0.0);
-    let expected = old_value + if gauge == Gauge::Memory { more_leases * LEASE_BYTES } else { 0.0 };
+    // The new version comes later. By then the load holds more leases, and each outage has made it open connections.
+    let more = |gauge| (of(&new, gauge, 0.5) - of(&old, gauge, 0.5)).max(0.0);
+    let expected = match gauge {
+        Gauge::Memory => {
+            old_value + more(Gauge::Leases) * LEASE_BYTES + more(Gauge::OpenFiles) * CONNECTION_BYTES
+        }
+        _ => old_value + more(Gauge::OpenFiles) * CONNECTION_GOROUTINES,
+    };
     let needs_more = new_value >= (expected * MORE).max(expected + 4.0 * material(gauge, 0.0))
         && of(&new, gauge, 0.25) > of(&old, gauge, 0.75);
     Some(VersionUsageRow { gauge, role, after_ms, old: old_value as u64, new: new_value as u64, needs_more })

@@ -4,7 +4,8 @@ use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
 use crate::growth::{Assessment, assess, subject};
 use vaultquake_model::{
-    Entry, Event, Gauge, GrowthSeries, GrowthTrend, InvariantRow, Verdict, Violation, ViolationCode as Code,
+    Entry, Event, Gauge, GrowthSeries, GrowthTrend, InvariantRow, NodeUsage, Verdict, Violation,
+    ViolationCode as Code,
 };
 
 const DECIDES_AFTER_MS: f64 = 600e3;
@@ -50,6 +51,10 @@ fn leak(facts: &Facts, series: &GrowthSeries) -> Violation {
         Gauge::Store | Gauge::RaftLog => Code::DiskLeak,
         Gauge::Leases => Code::LeaseLeak,
     };
-    let ends = samples(facts).filter(|entry| series.judged_ms.is_some_and(|ends| ends.contains(&entry.t_ms)));
+    let ends = samples(facts).filter(|entry| {
+        let is_of = |usage: &NodeUsage| series.node.as_ref().is_none_or(|node| *node == usage.node);
+        series.judged_ms.is_some_and(|ends| ends.contains(&entry.t_ms))
+            && matches!(&entry.event, Event::Usage(usage) if is_of(usage))
+    });
     violation(code, format!("{} {}", subject(series), series.note), ends.map(line).collect())
 }
