@@ -52,6 +52,8 @@ struct Seen {
     kept: HashMap<String, RawResponse>,
     /// The last value that was written.
     last_value: Option<String>,
+    /// Each keeps a connection to a node open.
+    held: Vec<LoadClient>,
     /// By path: the value of a rejected write, and the version that it expected.
     refused: HashMap<String, (Value, u64)>,
 }
@@ -175,6 +177,14 @@ impl Lab {
 
     pub async fn forward(&self, asked: &Asked) -> Answer {
         self.forward_to(asked.node, asked).await
+    }
+
+    /// Opens one more connection to the node, and keeps it until the run ends.
+    pub async fn hold_a_connection(&self, node: usize) {
+        let wire = self.wires[node].apart();
+        if wire.get("sys/health", None, WITHIN).await.is_ok() {
+            self.seen.lock().unwrap().held.push(wire);
+        }
     }
 
     /// Forwards the request to the real node and returns its answer.

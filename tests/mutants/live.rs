@@ -51,9 +51,10 @@ pub fn takes_its_own(mutant: &Mutant) -> Result<bool, String> {
     let changes_settings =
         scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Settings(_)));
     // The shared cluster must not be upgraded.
-    let is_alone = ["snapshot-equal", "storm-over", "server-sound"].iter().any(|id| scenario.expects(id))
-        || scenario.replaces_versions()
-        || changes_settings;
+    let is_alone =
+        ["snapshot-equal", "storm-over", "server-sound", "no-leak"].iter().any(|id| scenario.expects(id))
+            || scenario.replaces_versions()
+            || changes_settings;
     Ok(is_alone || needs.into_iter().any(is_beyond))
 }
 

@@ -58,9 +58,11 @@ pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
     // Many saved runs are older than the evidence for these.
     let is_too_new =
         |id: &str| matches!(InvariantId::from_name(id), Some(ServerSound | AuditComplete | NoPlaintext));
-    // Timing decides whether a read may have missed the leader, and how long a restarted node is sealed.
-    let is_chance =
-        |id: &str| matches!(InvariantId::from_name(id), Some(Session | SealedSilent | SealedUnhealthy));
+    // Timing decides whether a read may have missed the leader, how long a restarted node is sealed, and whether a
+    // short run has a sample of what the servers use.
+    let is_chance = |id: &str| {
+        matches!(InvariantId::from_name(id), Some(Session | SealedSilent | SealedUnhealthy | NoLeak))
+    };
     let unjudged = planned
         .iter()
         .filter(|id| !judged.contains(id) && !is_too_new(id))

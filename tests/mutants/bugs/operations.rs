@@ -39,3 +39,11 @@ pub async fn server_aborts(request: Asked, ctx: Arc<Lab>) -> Answer {
     }
     ctx.forward(&request).await
 }
+
+/// Each read leaves a connection open.
+pub async fn connections_kept(request: Asked, ctx: Arc<Lab>) -> Answer {
+    if request.kind == Kind::Read {
+        ctx.hold_a_connection(request.node).await;
+    }
+    ctx.forward(&request).await
+}

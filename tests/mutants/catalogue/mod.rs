@@ -114,4 +114,5 @@ const STORM: &str = "storm-over";
 const SETTINGS: &str = "settings-kept";
 const CLIENTS: &str = "clients-recover";
 const SOUND: &str = "server-sound";
+const LEAK: &str = "no-leak";
 const ACTIONS: &str = ACTIONS_ROW;

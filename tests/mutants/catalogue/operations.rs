@@ -1,6 +1,6 @@
 //! Mutants of revocations, settings, and servers and clients after a fault. Each has its own cluster.
 
-use super::{CLIENTS, Mutant, RETIRED, SETTINGS, SOUND, STORM};
+use super::{CLIENTS, LEAK, Mutant, RETIRED, SETTINGS, SOUND, STORM};
 use crate::bugs::{legal, operations};
 
 pub const MUTANTS: &[Mutant] = &[
@@ -46,6 +46,14 @@ pub const MUTANTS: &[Mutant] = &[
         operations::server_aborts,
         "A server aborts some seconds after a fault.",
         [SOUND],
+        []
+    ),
+    mutant!(
+        "connections-kept",
+        "lasting",
+        operations::connections_kept,
+        "Each read leaves a connection open.",
+        [LEAK],
         []
     ),
 ];
