@@ -174,7 +174,9 @@ fn judging(judged: &Judged) -> Vec<Trial> {
     let saved = mutants().map(|mutant| {
         let judged = judged.clone();
         Trial::test(format!("saved::{}", mutant.name), move || {
-            let (verdicts, result) = matrix::verdicts(&saved::read(mutant.name)?);
+            let run = saved::read(mutant.name)?;
+            let (verdicts, result) = matrix::verdicts(&run);
+            saved::check_in_tiny_pieces(&run, &result)?;
             let wrong = matrix::wrong(mutant, &verdicts, &result);
             judged.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).insert(mutant.name, verdicts);
             wording::check_summaries(mutant.name, &result)?;

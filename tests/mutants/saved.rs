@@ -3,8 +3,11 @@
 use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
-use vaultquake_model::record::{RunFolder, SavedRun, read_run};
-use vaultquake_model::{Machine, Operation, RunInfo};
+use vaultquake_judge::facts::Sizes;
+use vaultquake_judge::verdict::FolderJudge;
+use vaultquake_model::record::{RunFolder, RunSource, SavedRun, read_run};
+use vaultquake_model::testing::{save, without_choice_of_proof};
+use vaultquake_model::{Machine, Operation, RunInfo, RunResult};
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
 
@@ -65,4 +68,15 @@ pub fn read(name: &str) -> Result<SavedRun, String> {
         format!("{}: {error}; `VQ_MUTANTS=save cargo test --test mutants` makes it", path.display())
     })?;
     read_run(&RunFolder::at(folder.path())).map_err(|error| error.to_string())
+}
+
+/// Judges the run as if it were very long: from a folder, and with its history in many blocks and chunks.
+pub fn check_in_tiny_pieces(run: &SavedRun, whole: &RunResult) -> Result<(), String> {
+    let place = tempfile::tempdir().map_err(|error| error.to_string())?;
+    let folder = RunFolder::make(place.path()).map_err(|error| error.to_string())?;
+    save(run, &folder);
+    let source = RunSource::open(&folder).map_err(|error| error.to_string())?;
+    let found = FolderJudge::read(source, Sizes { block: 13, chunk: 4, memory_bytes: 0 }, &|_| {}).result();
+    let [found, whole] = [found, whole.clone()].map(without_choice_of_proof);
+    if found == whole { Ok(()) } else { Err(format!("in tiny pieces: {found:#?}\nin one piece: {whole:#?}")) }
 }

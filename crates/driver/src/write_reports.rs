@@ -1,9 +1,13 @@
 //! Judges a run folder and writes its reports. New runs, `recheck` and `report` use the same code.
 
 use crate::exit::Exit;
+use crate::frontend::errln;
 use std::io;
-use vaultquake_judge::verdict::{harness_failed, judge, judge_and_picture, picture};
-use vaultquake_model::record::{ReadError, RecordError, RunFolder, SavedRun, read_run};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
+use vaultquake_judge::facts::Sizes;
+use vaultquake_judge::verdict::{FolderJudge, harness_failed};
+use vaultquake_model::record::{ReadError, RecordError, RunFolder, RunSource, SavedRun};
 use vaultquake_model::secret_scan::{RunSecrets, Search};
 use vaultquake_model::{ChartData, RunResult};
 use vaultquake_report as report;
@@ -22,6 +26,27 @@ pub enum ReportError {
 /// Files that are made from a run. Users may share them like the rest of the folder.
 const RENDERED: [&str; 6] =
     ["result.json", "recheck.json", "report.html", "junit.xml", "summary.md", shrink::SCHEDULE];
+
+/// Judging is silent for so many seconds, and then says this often how far it is.
+const PROGRESS_EVERY_S: u64 = 5;
+
+fn read(folder: &RunFolder) -> Result<FolderJudge, ReadError> {
+    let (began, shown) = (Instant::now(), AtomicU64::new(0));
+    let progress = |share: f64| {
+        let period = began.elapsed().as_secs() / PROGRESS_EVERY_S;
+        if shown.fetch_max(period, Ordering::Relaxed) < period {
+            errln!("judging: {:.0} % of the history read", share * 100.0);
+        }
+    };
+    let judge = FolderJudge::read(RunSource::open(folder)?, Sizes::default(), &progress);
+    if shown.into_inner() > 0 {
+        errln!(
+            "judging: the history took {} s to read; checking it takes about as long",
+            began.elapsed().as_secs()
+        );
+    }
+    Ok(judge)
+}
 
 fn json_of(result: &RunResult) -> Vec<u8> {
     let mut json = serde_json::to_vec_pretty(result).expect("model types serialise");
@@ -59,19 +84,19 @@ impl JudgedRun {
 pub fn judge_and_report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     tracing::info!("judging {}", folder.root().display());
     let _lock = lock_reports(folder);
-    let run = read_run(folder)?;
-    let (result, picture) = judge_and_picture(&run);
+    let judge = read(folder)?;
+    let (run, (result, picture)) = (judge.run(), judge.result_and_picture());
     folder.write_whole("result.json", &json_of(&result))?;
-    shrink::save_schedule(folder, &run)?;
+    shrink::save_schedule(folder, run)?;
     write_reports(folder, &picture, &result)?;
-    JudgedRun::of(&run, result).without_secrets(folder)
+    JudgedRun::of(run, result).without_secrets(folder)
 }
 
 /// Judges the folder and writes nothing.
 pub(crate) fn judge_only(folder: &RunFolder) -> Result<(JudgedRun, ChartData), ReportError> {
-    let run = read_run(folder)?;
-    let (result, picture) = judge_and_picture(&run);
-    Ok((JudgedRun::of(&run, result), picture))
+    let judge = read(folder)?;
+    let (result, picture) = judge.result_and_picture();
+    Ok((JudgedRun::of(judge.run(), result), picture))
 }
 
 /// Keeps a report of a run in progress from replacing the final one. Not every file system has locks.
@@ -81,20 +106,19 @@ pub(crate) fn lock_reports(folder: &RunFolder) -> Option<std::fs::File> {
 
 /// Renders the reports of a judged run again from its saved result.
 pub fn render_again(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
-    let run = read_run(folder)?;
+    let judge = read(folder)?;
     let path = folder.result_json();
     let saved = std::fs::read(&path).map_err(|source| ReadError::Io { path: path.clone(), source })?;
     let result: RunResult =
         serde_json::from_slice(&saved).map_err(|source| ReadError::NotARun { path: path.clone(), source })?;
-    write_reports(folder, &picture(&run), &result)?;
-    JudgedRun::of(&run, result).without_secrets(folder)
+    write_reports(folder, &judge.picture(), &result)?;
+    JudgedRun::of(judge.run(), result).without_secrets(folder)
 }
 
 /// Judges the folder again and writes `recheck.json`, never `result.json`. In a read-only folder it only judges.
 pub fn recheck(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
-    let run = read_run(folder)?;
-    let result = judge(&run);
-    let judged = JudgedRun::of(&run, result);
+    let judge = read(folder)?;
+    let judged = JudgedRun::of(judge.run(), judge.result());
     match folder.write_whole("recheck.json", &json_of(&judged.result)) {
         Ok(_) => judged.without_secrets(folder),
         Err(error) => Ok(JudgedRun { unsaved: Some(error.to_string()), ..judged }),
@@ -136,6 +160,7 @@ pub(crate) fn write_reports(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use vaultquake_judge::verdict::judge;
     use vaultquake_model::testing::kill_run;
     use vaultquake_model::{Event, Verdict};
 

@@ -5,6 +5,7 @@
 pub mod compare;
 pub mod facts;
 mod growth;
+mod history;
 pub mod invariants;
 pub mod objectives;
 pub mod upgrade_check;

@@ -7,7 +7,7 @@ use crate::frontend::{outln, wants_colour};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_judge::upgrade_check::judge_rehearsal;
-use vaultquake_model::record::{RunFolder, SavedRun, read_run};
+use vaultquake_model::record::{RunFolder, RunSource, SavedRun};
 use vaultquake_model::{
     Aborted, Cause, CopyLoad, CopyStage, CopyStep, Event, InvariantId, NodeId, RehearsalFacts, Role,
     RunResult, ServerDefect, UpgradeStep, Verdict,
@@ -37,7 +37,7 @@ pub fn write_upgrade_report(
     if let Some(why) = &interrupted {
         copied.broke_off(CopyStage::Upgrade, Cause::Other, why.clone());
     }
-    let saved = read_run(folder).ok();
+    let saved = without_history(folder);
     let upgrades = result.as_ref().and_then(|result| result.rehearsal.as_ref());
     let steps: Vec<CopyStep> = upgrades
         .into_iter()
@@ -82,6 +82,12 @@ pub fn write_upgrade_report(
         _ if seen.not_compared.is_some() && report.copy.verdict != Verdict::Fail => Exit::Trouble,
         _ => report.copy.verdict.into(),
     })
+}
+
+fn without_history(folder: &RunFolder) -> Option<SavedRun> {
+    let (source, mut journal) = (RunSource::open(folder).ok()?, Vec::new());
+    let damage = source.journal(|entry| journal.push(entry));
+    Some(SavedRun { info: source.info, journal, history: Vec::new(), damage, logs: Vec::new() })
 }
 
 fn kept(folder: &RunFolder) -> String {

@@ -2,19 +2,23 @@
 
 use super::leadership_from_logs::{LogMark, Mark, marks};
 use super::route_recovery::{Aftermath, RouteRecovery};
-use super::{Facts, FaultFact, is_served};
-use vaultquake_model::{Failover, FailoverPhases, FaultKind, NodeId, Operation, Role, Route};
+use super::{Facts, FaultFact};
+use crate::history::{Request, Requests, Shape};
+use rayon::prelude::*;
+use vaultquake_model::{Failover, FailoverPhases, FaultKind, NodeId, Outage, Role, Route};
 
 /// A server's log has timestamps in whole milliseconds, so an event can seem this much too early.
 const LOG_SLACK_MS: f64 = 5.0;
 
-pub(super) fn failovers(facts: &Facts) -> (Vec<Failover>, Vec<RouteRecovery>) {
+pub(super) fn failovers(facts: &Facts, outages: &[Outage]) -> (Vec<Failover>, Vec<RouteRecovery>) {
     let marks = marks(facts.run);
     let (failovers, routes): (Vec<_>, Vec<_>) = facts
         .faults
-        .iter()
+        .par_iter()
         .filter(|fault| hit_the_active_node(facts, fault) || facts.lost_quorum(fault).is_some())
-        .filter_map(|fault| fault.applied_ms().map(|applied_ms| failover(facts, &marks, fault, applied_ms)))
+        .filter_map(|fault| {
+            fault.applied_ms().map(|applied_ms| failover(facts, outages, &marks, fault, applied_ms))
+        })
         .unzip();
     (failovers, routes.into_iter().flatten().collect())
 }
@@ -54,13 +58,14 @@ impl Survivors<'_> {
     }
 
     /// A service may still have queried the old leader.
-    fn served(&self, op: &Operation) -> bool {
+    fn served(&self, op: &Shape) -> bool {
         !op.route.is_service() && op.node.as_ref().is_some_and(|node| self.has(node))
     }
 }
 
 fn failover(
     facts: &Facts,
+    outages: &[Outage],
     marks: &[LogMark],
     fault: &FaultFact,
     applied_ms: f64,
@@ -82,13 +87,16 @@ fn failover(
         .roles
         .iter()
         .filter(|track| survivors.has(&track.node))
-        .flat_map(|track| track.segments.iter().map(move |segment| (segment, &track.node)))
-        .filter(|(segment, _)| segment.role == Role::Active && segment.start_ms >= fault.requested_ms)
-        .filter(|(segment, _)| segment.start_ms < until_ms)
+        .flat_map(|track| {
+            track.begun_within(fault.requested_ms, until_ms).map(move |segment| (segment, &track.node))
+        })
+        .filter(|(segment, _)| segment.role == Role::Active)
         .min_by(|(a, _), (b, _)| a.start_ms.total_cmp(&b.start_ms));
     let in_logs = || {
         let since_ms = fault.requested_ms - LOG_SLACK_MS;
-        marks.iter().filter(move |mark| mark.t_ms >= since_ms && mark.t_ms < until_ms)
+        marks[marks.partition_point(|mark| mark.t_ms < since_ms)..]
+            .iter()
+            .take_while(|mark| mark.t_ms < until_ms)
     };
     let elected = in_logs().find(|mark| mark.mark == Mark::Elected && survivors.has(&mark.node));
     // A write that was sent while the old leader could still respond says nothing about the new one. A follower may
@@ -96,25 +104,24 @@ fn failover(
     let gone_ms = lost_ms.or(first_error_ms).map_or(applied_ms, |t_ms| t_ms.max(applied_ms));
     let since_ms = [elected.map(|mark| mark.t_ms), active.map(|(segment, _)| segment.start_ms)];
     let led_ms = since_ms.into_iter().flatten().reduce(f64::min).map_or(gone_ms, |t_ms| t_ms.max(gone_ms));
-    let needs_the_leader = |op: &Operation| !op.op.reads_a_secret() || op.route == Route::Leader;
-    let after = |op: &&&Operation| {
-        let from_ms = if needs_the_leader(op) { led_ms } else { gone_ms };
-        op.is_ok() && op.runner.is_none() && op.sent_ms() >= from_ms && survivors.served(op)
-    };
-    let reads = facts.loads.iter().filter(|load| !load.load.workload.stores_a_version());
-    let first_read = reads.flat_map(|load| &load.ops).filter(after).min_by_key(|op| (op.done_us, op.id));
-    let first_write = facts.writes.iter().filter(after).min_by_key(|op| (op.done_us, op.id));
+    let needs_the_leader = |op: &Shape| !op.op.reads_a_secret() || op.route == Route::Leader;
+    let counts = |op: &Shape| op.is_ok() && !op.is_remote && survivors.served(op);
+    let after =
+        |op: &Request| counts(op) && op.sent_ms() >= if needs_the_leader(op) { led_ms } else { gone_ms };
+    let first_read =
+        first_of(&facts.of_loads(|load| !load.workload.stores_a_version()), gone_ms, counts, after);
+    let first_write = first_of(&facts.history().writes(), led_ms, counts, after);
 
     let new_leader = active.map(|(_, node)| node).or(elected.map(|mark| &mark.node)).cloned();
     let log_ready = new_leader.as_ref().and_then(|leader| ready(in_logs(), leader));
     let redundant_ms = fault.over_ms().and_then(|over_ms| facts.redundancy.full_from(over_ms, until_ms));
 
     let back_ms = first_write.map(|op| op.done_ms());
-    let (is_notice, outages) = (is_notice(facts, fault), &facts.outages);
+    let is_notice = is_notice(facts, fault);
     let aftermath = Aftermath { fault: &fault.id, applied_ms, led_ms, back_ms, until_ms, is_notice, outages };
     let failover = Failover {
         fault: fault.id.clone(),
-        resolution_ms: resolution_ms(facts, &survivors, applied_ms, first_write.copied()),
+        resolution_ms: resolution_ms(facts, &survivors, applied_ms, first_write),
         phases_ms: FailoverPhases {
             first_error: first_error_ms.map(from_applied),
             elected: elected.map(|mark| from_applied(mark.t_ms)),
@@ -126,7 +133,19 @@ fn failover(
         log_ready_ms: log_ready.map(|mark| from_applied(mark.t_ms)),
         new_leader,
     };
-    (failover, aftermath.routes(&facts.parts, |op| survivors.served(op)))
+    (failover, aftermath.routes(facts, |op| survivors.served(op)))
+}
+
+/// The wanted request that was answered first. `counts` says which shapes it can have.
+fn first_of<'h>(
+    requests: &Requests<'h>,
+    from_ms: f64,
+    counts: impl Fn(&Shape) -> bool,
+    is_wanted: impl Fn(&Request) -> bool,
+) -> Option<Request<'h>> {
+    // Otherwise the rest of the run would be searched after each fault.
+    requests.last_ms(counts, |total| total.last_sent_us).filter(|last_ms| *last_ms >= from_ms)?;
+    requests.first_done(from_ms, is_wanted, |op| op.id)
 }
 
 /// The line with which a new leader says that it serves.
@@ -138,14 +157,7 @@ fn ready<'m>(marks: impl Iterator<Item = &'m LogMark>, leader: &NodeId) -> Optio
 
 /// The earliest planned send time of a request that failed after the fault and before the next one.
 fn first_error_ms(facts: &Facts, applied_ms: f64, until_ms: f64) -> Option<f64> {
-    facts
-        .loads
-        .iter()
-        .filter_map(|load| {
-            super::due_within(&load.ops, applied_ms, until_ms).iter().find(|op| !is_served(op))
-        })
-        .map(|op| op.due_ms())
-        .min_by(f64::total_cmp)
+    facts.of_loads(|_| true).within(applied_ms, until_ms).find(|op| !op.is_served).map(|op| op.due_ms())
 }
 
 /// The first poll after the request in which a leader that the fault hit no longer led.
@@ -162,7 +174,7 @@ fn lost_ms(facts: &Facts, fault: &FaultFact) -> Option<f64> {
         .filter(|track| gone.contains(&track.node))
         .filter(|track| track.at(fault.requested_ms) == Some(Role::Active))
         .filter_map(|track| {
-            let later = track.segments.iter().find(|segment| segment.start_ms > fault.requested_ms);
+            let later = track.begun_within(fault.requested_ms.next_up(), f64::INFINITY).next();
             later.map(|segment| segment.start_ms)
         })
         .min_by(f64::total_cmp)
@@ -170,15 +182,10 @@ fn lost_ms(facts: &Facts, fault: &FaultFact) -> Option<f64> {
 
 /// The time between the first acknowledged write and the attempt before it. 0 if there was no such write, because the
 /// spacing is then unknown.
-fn resolution_ms(
-    facts: &Facts,
-    survivors: &Survivors,
-    applied_ms: f64,
-    first_write: Option<&Operation>,
-) -> f64 {
+fn resolution_ms(facts: &Facts, survivors: &Survivors, applied_ms: f64, first_write: Option<Request>) -> f64 {
     let Some(first) = first_write else { return 0.0 };
-    let before = facts.writes.partition_point(|op| op.sent_us < first.sent_us);
-    let previous = facts.writes[..before].iter().rev().find(|op| survivors.served(op));
-    let previous_ms = previous.map_or(applied_ms, |op| op.sent_ms().max(applied_ms));
+    let previous =
+        facts.history().writes().within(applied_ms, first.sent_ms()).filter(|op| survivors.served(op)).last();
+    let previous_ms = previous.map_or(applied_ms, |op| op.sent_ms());
     first.sent_ms() - previous_ms
 }

@@ -118,8 +118,10 @@ impl FaultFact {
 /// The nodes that have joined by `t_ms` and are not down for good. A node that waits for its heal is one of them.
 pub(super) fn running_at<'r>(run: &'r SavedRun, faults: &[FaultFact], t_ms: f64) -> Vec<&'r NodeId> {
     let founders = run.info.nodes.len().saturating_sub(run.info.scenario.joining_nodes());
+    let changes_members = |fault: &&FaultFact| fault.kind == FaultKind::Join || fault.stays_down();
+    let changes: Vec<&FaultFact> = faults.iter().filter(changes_members).collect();
     let happened = |node: &NodeId, is_it: fn(&FaultFact) -> bool| {
-        let mut of_node = faults.iter().filter(|fault| is_it(fault) && fault.nodes.contains(node));
+        let mut of_node = changes.iter().filter(|fault| is_it(fault) && fault.nodes.contains(node));
         of_node.any(|fault| fault.applied_ms().is_some_and(|applied_ms| applied_ms <= t_ms))
     };
     let nodes = run.info.nodes.iter().map(|node| &node.id).enumerate();

@@ -13,8 +13,7 @@ pub fn audit_doubts(facts: &Facts, read: &AuditRead) -> Vec<String> {
         doubts.extend(not_read(read.unread.iter().filter(|unread| !facts.need_not_be(unread))));
     }
     // It is not known how many requests client programs sent.
-    let joined = facts.run.history.iter().filter(|op| op.is_ok() && op.op != Workload::Program);
-    let acknowledged = joined.count() as u64;
+    let acknowledged = facts.history().count(|op| op.is_ok() && op.op != Workload::Program);
     if acknowledged != read.acknowledged {
         let known = read.acknowledged;
         doubts.push(format!(

@@ -1,15 +1,16 @@
 //! The history by load, and by operation and route. The harness's own failover probe belongs to no load.
 
 use super::Timing;
-use super::sort_by_time::sort_by_time;
-use std::collections::BTreeMap;
+use crate::history::History;
+use std::collections::BTreeSet;
 use std::sync::Arc;
+use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Load, Operation, Route, TrafficSource, Workload};
 
 pub struct LoadOps<'a> {
     pub load: &'a Load,
     pub name: String,
-    /// Sorted by planned send time.
+    /// Sorted by planned send time. Only [`super::Facts::of`] fills it.
     pub ops: Vec<&'a Operation>,
     /// One for each operation, in the same order.
     pub timings: Arc<Vec<Timing>>,
@@ -20,7 +21,7 @@ pub struct Part<'a> {
     pub op: Workload,
     pub route: Route,
     pub name: String,
-    /// Sorted by planned send time.
+    /// Sorted by planned send time. Only [`super::Facts::of`] fills it.
     pub ops: Vec<&'a Operation>,
     /// One for each operation, in the same order.
     pub timings: Arc<Vec<Timing>>,
@@ -42,26 +43,28 @@ fn within<T>(ops: &[T], due_us: impl Fn(&T) -> u64, start_ms: f64, end_ms: f64) 
     &ops[start..before(end_ms).max(start)]
 }
 
-/// Operations with their timings, in any order.
-pub(super) type Timed<'a> = (Vec<&'a Operation>, Vec<Timing>);
-
-fn sorted((mut ops, mut timings): Timed<'_>) -> (Vec<&Operation>, Arc<Vec<Timing>>) {
-    sort_by_time(&mut ops, &mut timings, |timing| timing.due_us);
-    (ops, Arc::new(timings))
+pub(super) fn loads(run: &SavedRun) -> Vec<LoadOps<'_>> {
+    let scenario = &run.info.scenario;
+    let of = |(index, load)| LoadOps {
+        load,
+        name: scenario.load_name(index),
+        ops: Vec::new(),
+        timings: Arc::default(),
+    };
+    scenario.load.iter().enumerate().map(of).collect()
 }
 
-impl<'a> LoadOps<'a> {
-    pub(super) fn of(load: &'a Load, name: String, timed: Timed<'a>) -> Self {
-        let (ops, timings) = sorted(timed);
-        Self { load, name, ops, timings }
-    }
-
+impl LoadOps<'_> {
     pub(crate) fn operation(&self) -> &str {
         operation_in(&self.name)
     }
 }
 
 impl Part<'_> {
+    pub(super) fn has(&self, load: &LoadOps) -> bool {
+        (self.op, &self.route, &self.name) == (load.load.workload, &load.load.route, &load.name)
+    }
+
     pub(crate) fn operation(&self) -> &str {
         operation_in(&self.name)
     }
@@ -77,21 +80,19 @@ fn operation_in(name: &str) -> &str {
     name.rsplit_once(" via ").map_or(name, |(operation, _)| operation)
 }
 
-pub(super) fn parts<'a>(loads: &[LoadOps<'a>]) -> Vec<Part<'a>> {
-    let mut alike: BTreeMap<(Workload, &Route, &str), Vec<&LoadOps<'a>>> = BTreeMap::new();
+pub(super) fn parts<'a>(loads: &[LoadOps], history: &History) -> Vec<Part<'a>> {
     // A run may end before the first login of an audit log is due.
-    for load in loads.iter().filter(|load| !(load.ops.is_empty() && is_logged(&load.name))) {
-        alike.entry((load.load.workload, &load.load.route, &load.name)).or_default().push(load);
-    }
-    let parts = alike.into_iter().map(|((op, route, _), loads)| {
-        let (ops, timings) = match loads[..] {
-            [load] => (load.ops.clone(), load.timings.clone()),
-            _ => sorted((
-                loads.iter().flat_map(|load| &load.ops).copied().collect(),
-                loads.iter().flat_map(|load| &*load.timings).copied().collect(),
-            )),
-        };
-        Part { op, route: route.clone(), name: loads[0].name.clone(), ops, timings }
-    });
-    parts.collect()
+    let counts = |(index, load): &(usize, &LoadOps)| {
+        !is_logged(&load.name) || history.of_loads([*index]).has(|_| true)
+    };
+    let loads = loads.iter().enumerate().filter(counts).map(|(_, load)| load);
+    let alike: BTreeSet<_> = loads.map(|load| (load.load.workload, &load.load.route, &load.name)).collect();
+    let part = |(op, route, name): (Workload, &Route, &String)| Part {
+        op,
+        route: route.clone(),
+        name: name.clone(),
+        ops: Vec::new(),
+        timings: Arc::default(),
+    };
+    alike.into_iter().map(part).collect()
 }

@@ -21,21 +21,43 @@ impl Default for Latencies {
     }
 }
 
+/// Most values of a long list are small and occur often. Counting them is several times as fast as recording them.
+#[derive(Default)]
+pub struct Recorder {
+    latencies: Latencies,
+    /// Empty while the list is short.
+    counts: Vec<u32>,
+}
+
+impl Recorder {
+    #[inline]
+    pub fn record(&mut self, value_us: u64) {
+        match self.counts.get_mut(value_us as usize) {
+            Some(count) => *count += 1,
+            None => self.record_directly(value_us),
+        }
+    }
+
+    fn record_directly(&mut self, value_us: u64) {
+        self.latencies.record(value_us);
+        if self.latencies.count() == COUNTED as u64 {
+            self.counts.resize(COUNTED, 0);
+        }
+    }
+
+    pub fn finish(mut self) -> Latencies {
+        for (value_us, count) in (0..).zip(self.counts).filter(|(_, count)| *count > 0) {
+            self.latencies.histogram.record_n(value_us, count.into()).expect("the histogram grows");
+        }
+        self.latencies
+    }
+}
+
 impl Latencies {
     pub fn of(values_us: impl IntoIterator<Item = u64>) -> Self {
-        let mut latencies = Self::default();
-        let mut values_us = values_us.into_iter().fuse().peekable();
-        values_us.by_ref().take(COUNTED).for_each(|value_us| latencies.record(value_us));
-        // Most values of a long list are small and occur often. Counting them is several times as fast as recording them.
-        let mut counts = vec![0; values_us.peek().map_or(0, |_| COUNTED)];
-        values_us.for_each(|value_us| match counts.get_mut(value_us as usize) {
-            Some(count) => *count += 1,
-            None => latencies.record(value_us),
-        });
-        for (value_us, count) in (0..).zip(counts).filter(|(_, count)| *count > 0) {
-            latencies.histogram.record_n(value_us, count).expect("the histogram grows");
-        }
-        latencies
+        let mut recorder = Recorder::default();
+        values_us.into_iter().for_each(|value_us| recorder.record(value_us));
+        recorder.finish()
     }
 
     pub fn record(&mut self, value_us: u64) {

@@ -1,7 +1,8 @@
 //! When each node certainly led, and therefore which responses came from the leader.
 
-use super::{Facts, RoleTrack};
-use vaultquake_model::{NodeId, Operation, Role};
+use super::{Facts, RoleTrack, Spans};
+use crate::history::Terms;
+use vaultquake_model::{Operation, Role};
 
 /// For each node, the times in which it certainly led.
 ///
@@ -10,8 +11,7 @@ use vaultquake_model::{NodeId, Operation, Role};
 /// another role, and this time counts for nobody. A node that does not respond claims nothing. Meanwhile, a node that
 /// still claims to lead is judged as the leader.
 pub struct Leadership {
-    /// By node. The times do not overlap, are sorted, and are in milliseconds.
-    led: Vec<(NodeId, Vec<(f64, f64)>)>,
+    pub(crate) terms: Terms,
 }
 
 impl Leadership {
@@ -21,26 +21,24 @@ impl Leadership {
 
     pub(super) fn of_roles(roles: &[RoleTrack]) -> Self {
         let led = roles.iter().enumerate().map(|(index, track)| {
-            let active = track.segments.iter().filter(|segment| segment.role == Role::Active);
-            let mut led: Vec<(f64, f64)> =
-                active.map(|segment| (segment.start_ms, segment.last_ms)).collect();
             let others = roles.iter().enumerate().filter(|(other, _)| *other != index);
-            for (from_ms, to_ms) in others.flat_map(|(_, other)| other.may_be_active()) {
-                led = led.iter().flat_map(|&span| without(span, from_ms, to_ms)).collect();
-            }
-            (track.node.clone(), led)
+            let claims = others.flat_map(|(_, other)| other.may_be_active());
+            let claims: Spans<(f64, f64)> = claims.map(|claim| (claim.0, claim.1, claim)).collect();
+            let active = track.segments.iter().filter(|segment| segment.role == Role::Active);
+            let led = active.flat_map(|segment| {
+                let rivals = claims.touching(segment.start_ms, segment.last_ms);
+                rivals.fold(vec![(segment.start_ms, segment.last_ms)], |led, &(from_ms, to_ms)| {
+                    led.into_iter().flat_map(|span| without(span, from_ms, to_ms)).collect()
+                })
+            });
+            (track.node.clone(), led.collect())
         });
-        Self { led: led.collect() }
+        Self { terms: Terms(led.collect()) }
     }
 
     /// Whether the node of this request led from before it was sent until after its response.
     pub fn answered(&self, op: &Operation) -> bool {
-        let Some(node) = &op.node else { return false };
-        let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
-        self.led.iter().filter(|(id, _)| id == node).any(|(_, led)| {
-            let after = led.partition_point(|(from_ms, _)| *from_ms <= sent_ms);
-            after.checked_sub(1).is_some_and(|i| done_ms <= led[i].1)
-        })
+        Terms::cover(self.terms.of(op.node.as_ref()), op.sent_us, op.done_us)
     }
 }
 

@@ -1,7 +1,7 @@
 //! What the logs of the servers say about leadership, on the run's clock.
 
-use vaultquake_model::NodeId;
 use vaultquake_model::record::SavedRun;
+use vaultquake_model::{LEADERSHIP_MESSAGES, NodeId};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mark {
@@ -15,12 +15,8 @@ pub enum Mark {
     LeasesRestored,
 }
 
-const LINES: [(&str, Mark); 4] = [
-    ("storage.raft: entering leader state", Mark::Elected),
-    ("core: acquired lock, enabling active operation", Mark::TakingOver),
-    ("core: post-unseal setup complete", Mark::Ready),
-    ("expiration: lease restore complete", Mark::LeasesRestored),
-];
+/// In the order of [`LEADERSHIP_MESSAGES`].
+const MARKS: [Mark; 4] = [Mark::Elected, Mark::TakingOver, Mark::Ready, Mark::LeasesRestored];
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct LogMark {
@@ -35,7 +31,8 @@ pub fn marks(run: &SavedRun) -> Vec<LogMark> {
     let mut marks = Vec::new();
     for (node, log) in &run.logs {
         for line in log.lines() {
-            let Some(&(_, mark)) = LINES.iter().find(|(text, _)| line.contains(text)) else { continue };
+            let mut kinds = LEADERSHIP_MESSAGES.into_iter().zip(MARKS);
+            let Some((_, mark)) = kinds.find(|(text, _)| line.contains(text)) else { continue };
             // A line without a timestamp continues the line before it, so it has no time of its own.
             let time = line.split_whitespace().next().and_then(|word| word.parse::<jiff::Timestamp>().ok());
             if let Some(time) = time {

@@ -33,7 +33,7 @@ impl<'a> Facts<'a> {
 
     /// Autopilot is polled, so a `join` or `remove-peer` can be newer than its last response.
     fn voters_at(&self, t_ms: f64) -> Option<Vec<&NodeId>> {
-        let said = Voters::at(self.run, t_ms)?;
+        let said = Voters::at(&self.voters, t_ms)?;
         let mut voters: Vec<_> = said.all().collect();
         let is_newer = |it: &&FaultFact| it.applied_ms().is_some_and(|ms| (said.t_ms..=t_ms).contains(&ms));
         for change in self.faults.iter().filter(|it| it.kind.is_of_members()).filter(is_newer) {
@@ -68,11 +68,10 @@ impl<'a> Facts<'a> {
         let heals = self.faults.iter().filter_map(|other| other.heal_requested_ms);
         let until_ms = heals.filter(|t_ms| *t_ms > applied_ms).fold(f64::INFINITY, f64::min);
         // A killed node may still acknowledge what reaches it in the next moment.
-        let writes =
-            || self.writes.iter().filter(|op| (applied_ms + ENDED_MS..until_ms).contains(&op.sent_ms()));
+        let writes = || self.history().writes().within(applied_ms + ENDED_MS, until_ms);
         let have_stopped =
-            writes().next().is_some() && !writes().any(|op| op.is_ok() && op.done_ms() < until_ms);
-        (had_it && are_few_away && have_stopped).then(|| {
+            || writes().next().is_some() && !writes().any(|op| op.is_ok() && op.done_ms() < until_ms);
+        (had_it && are_few_away && have_stopped()).then(|| {
             let why = are_dead(&dead).map(|dead| format!(" ({dead})")).unwrap_or_default();
             format!("{} {} cost the quorum: {left} of {all} voters were left{why}", fault.kind, fault.target)
         })
@@ -80,7 +79,7 @@ impl<'a> Facts<'a> {
 
     /// The voters at the end, if the scenario has changed them.
     pub(crate) fn describe_voters(&self) -> Option<String> {
-        let voters = Voters::at(self.run, self.watched_until_ms())?;
+        let voters = Voters::at(&self.voters, self.watched_until_ms())?;
         let dead: Vec<_> = voters.all().filter(|node| self.is_dead(node, self.end_ms)).collect();
         let (all, healthy) = (voters.all().count(), voters.healthy.len());
         let counted = format!(

@@ -12,7 +12,6 @@
 //!   are measured and are no violation: a standby may respond with the data that it has.
 
 mod alerts;
-mod compact_operation;
 pub mod confidence_interval;
 mod control_probe;
 mod cpu_contention;
@@ -23,9 +22,8 @@ mod failovers;
 mod faults;
 mod file_scan;
 mod forwarding;
-mod history_by_key;
 mod history_by_load;
-mod history_index;
+mod indexed_run;
 mod latency;
 mod leadership;
 pub mod leadership_from_logs;
@@ -36,6 +34,7 @@ mod phases;
 mod pod_starts;
 #[cfg(test)]
 pub(crate) mod pod_testing;
+mod polls;
 mod quiet_periods;
 mod ramp;
 mod redundancy;
@@ -43,43 +42,52 @@ mod removed_members;
 mod request_timing;
 mod roles;
 mod route_recovery;
-mod sort_by_time;
+mod secrets;
+mod spans;
 mod stale_reads;
 mod stale_sessions;
 mod upgrade_steps;
 mod version_order;
 mod voters;
+mod whole_history;
 
+pub use crate::history::{KeyOp, Sizes};
 pub use alerts::AlertsSeen;
-pub use compact_operation::KeyOp;
 pub use control_probe::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
 pub use deliveries::{Deliveries, deliveries};
 pub use faults::FaultFact;
 pub use file_scan::{audit_doubts, not_read, search_doubts};
 pub use forwarding::AppliedIndex;
-pub use history_by_key::{Duplicate, Secret};
 pub use history_by_load::{LoadOps, Part, due_within, timings_within};
+pub use indexed_run::IndexedRun;
 pub use latency::Latencies;
+pub(crate) use latency::Recorder;
 pub use leadership::Leadership;
 pub use network_faults::NetworkFact;
 pub use outages::{LISTED_OUTAGE_MS, longest_outage_ms};
 pub use phases::PhaseSpan;
 pub use pod_starts::{PodEnd, PodStart};
+pub(crate) use polls::{HealthCheck, POLL_GAP_MIN_MS};
 pub use quiet_periods::QuietPeriod;
+pub(crate) use ramp::harness_delay;
 pub use ramp::{MIN_ACHIEVED_SHARE, STAGE_ERROR_PERCENT_MAX, StageFact, sent_too_late, sent_too_late_at};
 pub use redundancy::Redundancy;
-pub(crate) use request_timing::needs_no_slowness;
 pub use request_timing::{Timing, is_served};
 pub use roles::{RoleSegment, RoleTrack};
 pub use route_recovery::RouteRecovery;
+pub(crate) use spans::Spans;
 pub use stale_reads::stale_reads;
-pub use stale_sessions::{Sessions, StaleRead};
-pub use version_order::{Age, Value, Values};
+pub use version_order::Age;
+pub use whole_history::{Duplicate, Secret, Sessions, StaleRead, Value, Values};
 
-use history_index::Contents;
-use std::sync::OnceLock;
+use crate::history::{History, Requests};
+use indexed_run::Index;
+use std::borrow::Cow;
+use std::sync::Arc;
 use vaultquake_model::record::SavedRun;
-use vaultquake_model::{Entry, Event, Failover, FaultKind, NodeId, Operation, Outage, Phase, Route};
+use vaultquake_model::{
+    Entry, Event, Failover, FaultKind, Load, NodeId, Operation, Outage, Phase, Route, Workload,
+};
 
 pub struct Facts<'a> {
     pub run: &'a SavedRun,
@@ -98,7 +106,8 @@ pub struct Facts<'a> {
     pub loads: Vec<LoadOps<'a>>,
     /// One for each operation and route.
     pub parts: Vec<Part<'a>>,
-    /// All writes and check-and-sets of the loads and the failover probe, by the time at which they were sent.
+    /// All writes and check-and-sets of the loads and the failover probe, by the time at which they were sent. Only
+    /// [`Self::of`] fills it.
     pub writes: Vec<&'a Operation>,
     /// Sorted by start. Only outages of at least [`LISTED_OUTAGE_MS`].
     pub outages: Vec<Outage>,
@@ -111,58 +120,113 @@ pub struct Facts<'a> {
     pub end_ms: f64,
     /// When the last operation of a load was answered or given up.
     pub load_end_ms: f64,
-    pub(crate) contents: Contents,
-    secrets: history_by_key::Secrets<'a>,
+    index: Arc<Index>,
     leadership: Leadership,
-    sessions: OnceLock<Sessions<'a>>,
-    values: OnceLock<Values<'a>>,
+    voters: Vec<voters::Voters<'a>>,
+    pub(crate) reused_versions: secrets::ReusedVersions,
+    pub(crate) staleness: stale_sessions::Staleness,
+    lacking: stale_reads::Lacking,
+    lists: whole_history::Lists<'a>,
 }
 
 impl<'a> Facts<'a> {
     pub fn of(run: &'a SavedRun) -> Self {
-        let end_ms = end_ms(run);
-        let phases = phases::phases(run, end_ms);
+        Self::in_memory(run, Sizes::default()).with_lists()
+    }
+
+    /// Without the lists of operations, like the facts of a folder.
+    pub(crate) fn in_memory(run: &'a SavedRun, sizes: Sizes) -> Self {
+        Self::new(run, Index::of(run, sizes))
+    }
+
+    fn new(run: &'a SavedRun, index: Arc<Index>) -> Self {
+        let end_ms = end_ms(run, &index);
         let faults = faults::faults(run);
         let roles = roles::tracks(run);
-        let (redundancy, settled) = Redundancy::with_and_without_dead(run, &faults);
-        let leadership = Leadership::of_roles(&roles);
-        let by_load = || {
-            let (loads, writes, contents) = history_index::index_history(run);
-            let parts = history_by_load::parts(&loads);
-            let within_ms = run.info.scenario.recovery.within.as_ms();
-            let outages = outages::outages(&parts, &faults, within_ms);
-            (loads, writes, contents, parts, outages)
-        };
-        let by_secret = || history_by_key::Secrets::of(&run.history, &leadership);
-        let ((loads, writes, contents, parts, outages), secrets) = rayon::join(by_load, by_secret);
-        let control = control_probe::windows(run);
-        let stages = ramp::stages(run, &loads, &phases, &control, end_ms);
+        let voters = voters::Voters::of(run);
+        let (redundancy, settled) = Redundancy::with_and_without_dead(run, &faults, &voters);
+        let loads = history_by_load::loads(run);
+        let load_end_ms =
+            index.history.of_loads(0..loads.len()).last_ms(|_| true, |total| total.last_done_us);
         let mut facts = Self {
             run,
-            phases,
+            phases: phases::phases(run, end_ms),
             faults,
+            leadership: Leadership::of_roles(&roles),
             roles,
             redundancy,
             settled,
             forwarding: forwarding::of(run),
-            control,
+            control: control_probe::windows(run),
+            parts: history_by_load::parts(&loads, &index.history),
             loads,
-            parts,
-            writes,
-            outages,
+            writes: Vec::new(),
+            outages: Vec::new(),
             failovers: Vec::new(),
             route_recoveries: Vec::new(),
-            stages,
+            stages: Vec::new(),
             end_ms,
-            load_end_ms: contents.load_end_us as f64 / 1e3,
-            contents,
-            secrets,
-            leadership,
-            sessions: OnceLock::new(),
-            values: OnceLock::new(),
+            load_end_ms: load_end_ms.unwrap_or(0.0),
+            index,
+            voters,
+            reused_versions: Default::default(),
+            staleness: Default::default(),
+            lacking: Default::default(),
+            lists: Default::default(),
         };
-        (facts.failovers, facts.route_recoveries) = failovers::failovers(&facts);
+        let by_time = || {
+            let outages = outages::outages(&facts);
+            (failovers::failovers(&facts, &outages), outages, ramp::stages(&facts))
+        };
+        (
+            ((facts.failovers, facts.route_recoveries), facts.outages, facts.stages),
+            (facts.reused_versions, facts.staleness, facts.lacking),
+        ) = rayon::join(by_time, || secrets::survey(&facts));
         facts
+    }
+
+    pub(crate) fn history(&self) -> &History {
+        &self.index.history
+    }
+
+    pub(crate) fn health_checks(&self, node: &NodeId) -> &[HealthCheck] {
+        self.index.health.of_node(node)
+    }
+
+    /// The requests of the wanted loads. The harness's own failover probe belongs to no load.
+    pub(crate) fn of_loads(&self, is_wanted: impl Fn(&Load) -> bool) -> Requests<'_> {
+        self.history().of_loads((0..self.loads.len()).filter(|index| is_wanted(self.loads[*index].load)))
+    }
+
+    pub(crate) fn of_load(&self, load: &LoadOps) -> Requests<'_> {
+        self.of_loads(|other| std::ptr::eq(other, load.load))
+    }
+
+    pub(crate) fn of_part(&self, part: &Part) -> Requests<'_> {
+        self.history().of_loads((0..self.loads.len()).filter(|index| part.has(&self.loads[*index])))
+    }
+
+    /// The operation at a place of the history. It may have to be read from the disk, so this is for evidence.
+    pub(crate) fn operation(&self, at: u32) -> Cow<'a, Operation> {
+        self.history()
+            .stored_operation(at)
+            .map_or_else(|| Cow::Borrowed(&self.run.history[at as usize]), Cow::Owned)
+    }
+
+    /// The probes, or the requests to the database or for certificates, in the order of the history.
+    pub(crate) fn read_operations(
+        &self,
+        is_wanted: impl Fn(Workload) -> bool,
+    ) -> impl Iterator<Item = Cow<'a, Operation>> {
+        self.history().places(is_wanted).map(|at| self.operation(at))
+    }
+
+    pub fn has_operation(&self, is_wanted: impl Fn(Workload) -> bool) -> bool {
+        self.history().totals().any(|(shape, _)| is_wanted(shape.op))
+    }
+
+    pub(crate) fn acknowledged_writes(&self) -> u64 {
+        self.history().writes().count(|shape| shape.is_ok())
     }
 
     /// The parts of one route, or all of them.
@@ -172,16 +236,6 @@ impl<'a> Facts<'a> {
 
     pub fn leadership(&self) -> &Leadership {
         &self.leadership
-    }
-
-    /// Computed on first use, because only consistency checks need it.
-    pub fn sessions(&self) -> &Sessions<'a> {
-        self.sessions.get_or_init(|| Sessions::of(self))
-    }
-
-    /// Computed on first use, too.
-    pub fn values(&self) -> &Values<'a> {
-        self.values.get_or_init(|| Values::of(&self.operations(|kind| kind.kv_version() == Some(1))))
     }
 
     pub fn events(&self) -> impl Iterator<Item = (f64, &'a Event)> {
@@ -254,11 +308,11 @@ impl<'a> Facts<'a> {
     }
 }
 
-fn end_ms(run: &SavedRun) -> f64 {
+fn end_ms(run: &SavedRun, index: &Index) -> f64 {
     let ended = run.journal.iter().find(|entry| matches!(entry.event, Event::Ended)).map(|entry| entry.t_ms);
     ended.unwrap_or_else(|| {
         let journal = run.journal.iter().map(|entry| entry.t_ms).fold(0.0, f64::max);
-        let history = run.history.iter().map(|op| op.done_ms()).fold(0.0, f64::max);
-        journal.max(history)
+        let history = index.history.all().last_ms(|_| true, |total| total.last_done_us);
+        journal.max(index.health.last_ms()).max(history.unwrap_or(0.0))
     })
 }

@@ -10,34 +10,39 @@
 //! long as a latency. Only longer ones are listed.
 
 use super::history_by_load::is_logged;
-use super::{FaultFact, Part, Timing, due_within, is_served};
-use foldhash::HashMap;
+use super::{Facts, FaultFact, Part, Spans};
+use crate::history::{Request, Requests};
+use rayon::prelude::*;
+use std::collections::VecDeque;
 use vaultquake_model::{Outage, Workload};
 
 /// Shorter time spans count as latency. This is also the resolution for "no downtime".
 pub const LISTED_OUTAGE_MS: f64 = 100.0;
+const LISTED_OUTAGE_US: u64 = (LISTED_OUTAGE_MS * 1e3) as u64;
 /// The same limit for client programs that were all served.
 const LISTED_OUTAGE_OF_PROGRAMS_MS: f64 = 1_000.0;
 
-pub(super) fn outages(parts: &[Part], faults: &[FaultFact], within_ms: f64) -> Vec<Outage> {
-    let mut outages: Vec<Outage> = parts
-        .iter()
-        .flat_map(|part| {
-            windows(&part.timings)
-                .map(|(start_us, end_us)| (start_us as f64 / 1e3, end_us as f64 / 1e3))
-                .map(|window| if is_logged(&part.name) { until_last_failure(part, window) } else { window })
-                .filter(|(start_ms, end_ms)| end_ms - start_ms >= LISTED_OUTAGE_MS)
-                .filter(|window| !is_our_delay(part, *window))
-                .filter(|window| part.op != Workload::Program || is_outage_of_a_program(part, *window))
-                .map(|(start_ms, end_ms)| Outage {
-                    operation: part.operation().into(),
-                    route: part.route.to_string(),
-                    start_ms,
-                    end_ms,
-                    fault: cause(faults, within_ms, start_ms, end_ms),
-                })
-        })
-        .collect();
+pub(super) fn outages(facts: &Facts) -> Vec<Outage> {
+    let causes = causes(facts);
+    let of_part = |part: &Part| -> Vec<Outage> {
+        let (ops, is_logged) = (&facts.of_part(part), is_logged(&part.name));
+        windows(ops)
+            .map(|(start_us, end_us)| (start_us as f64 / 1e3, end_us as f64 / 1e3))
+            .filter(|(start_ms, end_ms)| end_ms - start_ms >= LISTED_OUTAGE_MS)
+            .map(|window| if is_logged { until_last_failure(ops, window) } else { window })
+            .filter(|(start_ms, end_ms)| end_ms - start_ms >= LISTED_OUTAGE_MS)
+            .filter(|window| !is_our_delay(ops, *window))
+            .filter(|window| part.op != Workload::Program || is_outage_of_a_program(ops, *window))
+            .map(|(start_ms, end_ms)| Outage {
+                operation: part.operation().into(),
+                route: part.route.to_string(),
+                start_ms,
+                end_ms,
+                fault: cause(&causes, start_ms, end_ms),
+            })
+            .collect()
+    };
+    let mut outages: Vec<Outage> = facts.parts.par_iter().flat_map_iter(of_part).collect();
     outages.sort_by(|a, b| {
         a.start_ms
             .total_cmp(&b.start_ms)
@@ -47,24 +52,24 @@ pub(super) fn outages(parts: &[Part], faults: &[FaultFact], within_ms: f64) -> V
 }
 
 /// The requests of a log can be minutes apart, and the silence after a failed one is no outage.
-fn until_last_failure(part: &Part, (start_ms, end_ms): (f64, f64)) -> (f64, f64) {
-    let due = due_within(&part.ops, start_ms, end_ms).iter();
-    let waiting = due.filter(|op| !is_served(op) || op.done_ms() - op.due_ms() >= LISTED_OUTAGE_MS);
+fn until_last_failure(ops: &Requests, (start_ms, end_ms): (f64, f64)) -> (f64, f64) {
+    let due = ops.within(start_ms, end_ms);
+    let waiting = due.filter(|op| !op.is_served || op.done_ms() - op.due_ms() >= LISTED_OUTAGE_MS);
     (start_ms, waiting.map(|op| op.done_ms()).reduce(f64::max).map_or(end_ms, |last_ms| last_ms.min(end_ms)))
 }
 
 /// Starting a program takes longer than the limit for requests. So it is an outage if one run of the program failed,
 /// or if none completed for a long time.
-fn is_outage_of_a_program(part: &Part, (start_ms, end_ms): (f64, f64)) -> bool {
-    let in_vain = due_within(&part.ops, start_ms, end_ms).iter().any(|op| !is_served(op));
+fn is_outage_of_a_program(ops: &Requests, (start_ms, end_ms): (f64, f64)) -> bool {
+    let in_vain = ops.within(start_ms, end_ms).any(|op| !op.is_served);
     in_vain || end_ms - start_ms >= LISTED_OUTAGE_OF_PROGRAMS_MS
 }
 
 /// Whether the harness caused the outage: it sent late, and everything that it sent was served at once.
-fn is_our_delay(part: &Part, (start_ms, end_ms): (f64, f64)) -> bool {
-    let due = due_within(&part.ops, start_ms, end_ms);
-    due.iter().any(|op| op.sent_ms() - op.due_ms() >= LISTED_OUTAGE_MS)
-        && due.iter().all(|op| is_served(op) && op.done_ms() - op.sent_ms() < LISTED_OUTAGE_MS)
+fn is_our_delay(ops: &Requests, (start_ms, end_ms): (f64, f64)) -> bool {
+    let due = || ops.within(start_ms, end_ms);
+    due().all(|op| op.is_served && op.done_ms() - op.sent_ms() < LISTED_OUTAGE_MS)
+        && due().any(|op| op.sent_ms() - op.due_ms() >= LISTED_OUTAGE_MS)
 }
 
 /// The longest outage of one operation and route, or 0 if none was long enough to be listed.
@@ -72,37 +77,45 @@ pub fn longest_outage_ms<'o>(outages: impl IntoIterator<Item = &'o Outage>) -> f
     outages.into_iter().map(|outage| outage.end_ms - outage.start_ms).fold(0.0, f64::max)
 }
 
-/// The disturbing fault that overlaps the outage, until the cluster had to recover from it. Of several, the nearest
-/// one.
-fn cause(faults: &[FaultFact], within_ms: f64, start_ms: f64, end_ms: f64) -> Option<String> {
-    faults
-        .iter()
-        .filter(|fault| fault.disturbs())
-        .filter_map(|fault| fault.applied_ms().map(|applied_ms| (fault, applied_ms)))
-        .filter(|(fault, _)| {
-            let over_ms = fault.over_ms().unwrap_or(f64::INFINITY);
-            fault.requested_ms <= end_ms && start_ms <= over_ms + within_ms
-        })
-        .min_by(|(_, a), (_, b)| (a - start_ms).abs().total_cmp(&(b - start_ms).abs()))
-        .map(|(fault, _)| fault.id.clone())
+/// The disturbing faults until the cluster had to recover from them, each with its place.
+fn causes<'f>(facts: &'f Facts) -> Spans<(usize, &'f FaultFact)> {
+    let within_ms = facts.run.info.scenario.recovery.within.as_ms();
+    let span = |(place, fault): (usize, &'f FaultFact)| {
+        (fault.requested_ms, fault.over_ms().unwrap_or(f64::INFINITY) + within_ms, (place, fault))
+    };
+    facts.disturbing_faults().enumerate().map(span).collect()
 }
 
-/// The time spans of one operation and route that may be long enough, in µs. `timings` must be sorted by planned send time.
-fn windows(timings: &[Timing]) -> impl Iterator<Item = (u64, u64)> {
-    let mut next = 0;
-    let mut s0_done_us = timings.first().map_or(0, |first| first.due_us);
-    let mut served_due_us = None;
-    let load_end = timings.iter().max_by_key(|timing| timing.done_us).map(Served::of);
-    served(timings).into_iter().chain(load_end).filter_map(move |s1| {
-        while timings.get(next).is_some_and(|timing| {
-            // Before the first served request, everything is waiting.
-            served_due_us.is_some_and(|served| timing.due_us <= served || timing.done_us <= s0_done_us)
-        }) {
-            next += 1;
+/// The fault that overlaps the outage. Of several, the nearest one.
+fn cause(causes: &Spans<(usize, &FaultFact)>, start_ms: f64, end_ms: f64) -> Option<String> {
+    let distance_ms = |fault: &FaultFact| (fault.applied_ms().unwrap_or(f64::INFINITY) - start_ms).abs();
+    let overlapping = causes.touching(start_ms, end_ms);
+    let nearest =
+        overlapping.min_by(|a, b| distance_ms(a.1).total_cmp(&distance_ms(b.1)).then(a.0.cmp(&b.0)));
+    nearest.map(|(_, fault)| fault.id.clone())
+}
+
+/// The time spans of one operation and route that may be long enough, in µs.
+fn windows(ops: &Requests) -> impl Iterator<Item = (u64, u64)> {
+    let mut s0_done_us = ops.iter().next().map_or(0, |first| first.due_us);
+    let mut served_due_us: Option<u64> = None;
+    let load_end_us = ops.totals().map(|(_, total)| total.last_done_us).max();
+    let load_end = load_end_us.map(|us| Served { first_done_us: us, last_done_us: us, last_due_us: 0 });
+    let mut waiting = ops.iter();
+    let mut first_waiting: Option<Request> = None;
+    served(ops).chain(load_end).filter_map(move |s1| {
+        let (from_us, served_us) = (s0_done_us, served_due_us);
+        (s0_done_us, served_due_us) = (s1.last_done_us, served_due_us.max(Some(s1.last_due_us)));
+        if s1.first_done_us.saturating_sub(from_us) < LISTED_OUTAGE_US {
+            return None;
         }
-        let start_us = timings.get(next)?.due_us.max(s0_done_us);
-        s0_done_us = s1.last_done_us;
-        served_due_us = served_due_us.max(Some(s1.last_due_us));
+        // Before the first served request, everything is waiting.
+        let is_waiting = |op: &Request| served_us.is_none_or(|us| op.due_us > us && op.done_us > from_us);
+        if !first_waiting.as_ref().is_some_and(is_waiting) {
+            waiting.skip_to(served_us.unwrap_or(0));
+            first_waiting = waiting.find(is_waiting);
+        }
+        let start_us = first_waiting?.due_us.max(from_us);
         (start_us < s1.first_done_us).then_some((start_us, s1.first_done_us))
     })
 }
@@ -114,25 +127,32 @@ struct Served {
     last_due_us: u64,
 }
 
-impl Served {
-    fn of(timing: &Timing) -> Self {
-        Self { first_done_us: timing.done_us, last_done_us: timing.done_us, last_due_us: timing.due_us }
-    }
-}
-
 /// In the order of completion.
-fn served(timings: &[Timing]) -> Vec<Served> {
-    let mut groups = HashMap::default();
-    for timing in timings.iter().filter(|timing| timing.is_served) {
-        let group =
-            groups.entry(timing.done_us / (LISTED_OUTAGE_MS * 1e3) as u64).or_insert(Served::of(timing));
-        group.first_done_us = group.first_done_us.min(timing.done_us);
-        group.last_done_us = group.last_done_us.max(timing.done_us);
-        group.last_due_us = timing.due_us;
-    }
-    let mut groups: Vec<Served> = groups.into_values().collect();
-    groups.sort_unstable_by_key(|group| group.first_done_us);
-    groups
+fn served(ops: &Requests) -> impl Iterator<Item = Served> {
+    let (early_us, mut ops) = (ops.early_us(), ops.iter().filter(|op| op.is_served));
+    // Those to which a request that is due later may still belong.
+    let mut groups: VecDeque<(u64, Served)> = VecDeque::new();
+    std::iter::from_fn(move || {
+        for Request { due_us, done_us, .. } in ops.by_ref() {
+            let number = done_us / LISTED_OUTAGE_US;
+            let place = groups.iter().rposition(|(other, _)| *other <= number);
+            match place.map(|place| &mut groups[place]).filter(|(other, _)| *other == number) {
+                Some((_, group)) => {
+                    group.first_done_us = group.first_done_us.min(done_us);
+                    group.last_done_us = group.last_done_us.max(done_us);
+                    group.last_due_us = due_us;
+                }
+                None => {
+                    let group = Served { first_done_us: done_us, last_done_us: done_us, last_due_us: due_us };
+                    groups.insert(place.map_or(0, |place| place + 1), (number, group));
+                }
+            }
+            if groups[0].0 < due_us.saturating_sub(early_us) / LISTED_OUTAGE_US {
+                break;
+            }
+        }
+        groups.pop_front().map(|(_, group)| group)
+    })
 }
 
 #[cfg(test)]

@@ -2,13 +2,9 @@
 
 use super::confidence_interval::quantile_ranks;
 use super::cpu_contention::{OTHERS_CORES_MAX, others_cores, shared_cores, stolen_share};
-use super::{
-    CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, Latencies, LoadOps, PhaseSpan, Timing, due_within,
-    timings_within,
-};
+use super::{CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, Timing};
 use std::collections::BTreeSet;
-use vaultquake_model::record::SavedRun;
-use vaultquake_model::{Bound, Event, Operation, Outcome, Phase};
+use vaultquake_model::{Bound, Event, Operation, Phase};
 
 /// A stage with a higher share of errors fails.
 pub const STAGE_ERROR_PERCENT_MAX: f64 = 1.0;
@@ -30,13 +26,22 @@ pub fn sent_too_late(ops: &[&Operation], bound_us: f64, kept: bool) -> Option<St
 
 /// The same for another percentile.
 pub fn sent_too_late_at(percent: f64, ops: &[Timing], bound_us: f64, kept: bool) -> Option<String> {
+    harness_delay(percent, || ops.iter().map(|op| (op.latency_us(), op.lag_us())), bound_us, kept)
+}
+
+/// `ops` gives the latency of each request, and how much later than planned it was sent.
+pub(crate) fn harness_delay<I: Iterator<Item = (u64, u64)>>(
+    percent: f64,
+    ops: impl Fn() -> I,
+    bound_us: f64,
+    kept: bool,
+) -> Option<String> {
     if kept {
         return None;
     }
-    let at_percent_us =
-        |from: fn(&Timing) -> u64| Latencies::of(ops.iter().map(from)).quantile_us(percent / 100.0);
-    let lag_us = at_percent_us(Timing::lag_us);
-    let served_us = || at_percent_us(|op| op.latency_us().saturating_sub(op.lag_us()));
+    let lag_us = Latencies::of(ops().map(|(_, lag_us)| lag_us)).quantile_us(percent / 100.0);
+    let served_us =
+        || Latencies::of(ops().map(|(us, lag_us)| us.saturating_sub(lag_us))).quantile_us(percent / 100.0);
     let allowed_us = (bound_us * 0.2).max(1_000.0);
     let is_ours = lag_us as f64 > allowed_us && served_us() as f64 <= bound_us;
     is_ours.then(|| {
@@ -68,17 +73,10 @@ pub struct StageFact {
     pub doubt: Option<&'static str>,
 }
 
-pub(super) fn stages(
-    run: &SavedRun,
-    loads: &[LoadOps],
-    phases: &[PhaseSpan],
-    control: &[ControlWindow],
-    end_ms: f64,
-) -> Vec<StageFact> {
-    let steady = phases.iter().find(|span| span.phase == Phase::Steady);
-    let ramp_end_ms = steady.map_or(end_ms, |span| span.end_ms);
-    let mut stages = Vec::new();
-    for (index, load) in loads.iter().enumerate() {
+pub(super) fn stages(facts: &Facts) -> Vec<StageFact> {
+    let ramp_end_ms = facts.phase(Phase::Steady).map_or(facts.end_ms, |span| span.end_ms);
+    let (run, mut stages) = (facts.run, Vec::new());
+    for index in 0..facts.loads.len() {
         // Start and rate. The end of the ramp is a start without a rate.
         let mut bounds: Vec<(f64, Option<f64>)> = run
             .journal
@@ -93,36 +91,28 @@ pub(super) fn stages(
         bounds.sort_by(|a, b| a.0.total_cmp(&b.0));
         for pair in bounds.windows(2) {
             if let ((start_ms, Some(rate)), (stop_ms, _)) = (pair[0], pair[1]) {
-                stages.extend(stage(run, load, control, index, rate, start_ms, stop_ms));
+                stages.extend(stage(facts, index, rate, start_ms, stop_ms));
             }
         }
     }
     stages
 }
 
-fn stage(
-    run: &SavedRun,
-    load: &LoadOps,
-    control: &[ControlWindow],
-    index: usize,
-    rate: f64,
-    start_ms: f64,
-    end_ms: f64,
-) -> Option<StageFact> {
-    let ops = timings_within(&load.timings, start_ms, end_ms);
-    if ops.is_empty() || end_ms <= start_ms {
+fn stage(facts: &Facts, index: usize, rate: f64, start_ms: f64, end_ms: f64) -> Option<StageFact> {
+    let (run, load, control) = (facts.run, &facts.loads[index], &facts.control);
+    let requests = facts.of_load(load);
+    let (ops, counts) = (|| requests.within(start_ms, end_ms), requests.counts_within(start_ms, end_ms));
+    if counts.all == 0 {
         return None;
     }
-    let in_time =
-        ops.iter().filter(|op| op.outcome == Outcome::Ok && op.done_us as f64 / 1e3 <= end_ms).count();
+    let in_time = ops().filter(|op| op.is_ok() && op.done_ms() <= end_ms).count();
     let achieved = in_time as f64 / ((end_ms - start_ms) / 1e3);
-    let errors = ops.iter().filter(|op| !op.is_served).count();
-    let error_percent = errors as f64 * 100.0 / ops.len() as f64;
-    let latencies = Latencies::of(ops.iter().map(|op| op.latency_us()));
+    let error_percent = counts.unserved as f64 * 100.0 / counts.all as f64;
+    let latencies = Latencies::of(ops().map(|op| op.latency_us()));
     let p99_us = latencies.quantile_us(0.99);
-    let send_lag_p99_us = Latencies::of(ops.iter().map(Timing::lag_us)).quantile_us(0.99);
-    let nodes = due_within(&load.ops, start_ms, end_ms).iter().filter_map(|op| op.node.as_ref());
-    let nodes = nodes.collect::<BTreeSet<_>>().len();
+    let send_lag_p99_us = Latencies::of(ops().map(|op| op.lag_us())).quantile_us(0.99);
+    let mut nodes = BTreeSet::new();
+    nodes.extend(ops().filter_map(|op| op.shape.node.as_ref()));
 
     let bound = run.info.scenario.blueprint.promised_p99_us(load.load.workload);
     let fast = bound.is_none_or(|bound| bound.holds(p99_us as f64));
@@ -132,7 +122,9 @@ fn stage(
         let Contamination { bad_ms, covered_ms } =
             Contamination::of(control, start_ms, end_ms, bound.value / 1e3);
         let was_slow = bad_ms > covered_ms * CONTAMINATED_SHARE_MAX;
-        if sent_too_late_at(99.0, ops, bound.value, holds).is_some() {
+        if harness_delay(99.0, || ops().map(|op| (op.latency_us(), op.lag_us())), bound.value, holds)
+            .is_some()
+        {
             Some(HARNESS_LATE)
         } else if (was_slow || shared_cores(run).is_some())
             && others_cores(run, start_ms, end_ms) > OTHERS_CORES_MAX
@@ -156,8 +148,8 @@ fn stage(
         p99_us,
         error_percent,
         send_lag_p99_us,
-        samples: ops.len() as u64,
-        nodes,
+        samples: counts.all,
+        nodes: nodes.len(),
         holds,
         doubt,
     })

@@ -57,16 +57,20 @@ impl Redundancy {
 
     /// Whether every voter was healthy, and whether every node that should run was a healthy voter. These differ only while a
     /// voter is down for good.
-    pub(super) fn with_and_without_dead(run: &SavedRun, faults: &[FaultFact]) -> (Self, Self) {
+    pub(super) fn with_and_without_dead(
+        run: &SavedRun,
+        faults: &[FaultFact],
+        said: &[Voters],
+    ) -> (Self, Self) {
         let counted = Self::of(run);
         if !run.info.scenario.changes_members() {
             return (counted.clone(), counted);
         }
-        let said_ms = Voters::of(run).map(|voters| voters.t_ms);
+        let said_ms = said.iter().map(|voters| voters.t_ms);
         let mut times_ms: Vec<f64> = said_ms.chain(faults.iter().filter_map(FaultFact::applied_ms)).collect();
         times_ms.sort_by(f64::total_cmp);
         let state = |t_ms: f64| {
-            let (voters, running) = (Voters::at(run, t_ms)?, running_at(run, faults, t_ms));
+            let (voters, running) = (Voters::at(said, t_ms)?, running_at(run, faults, t_ms));
             let is_settled = running.iter().all(|node| voters.healthy.contains(node));
             // Autopilot takes a dead node for healthy at first.
             let is_full = is_settled
@@ -95,10 +99,8 @@ impl Redundancy {
     /// lost.
     pub fn full_from(&self, from_ms: f64, until_ms: f64) -> Option<f64> {
         let until_ms = self.before_a_moment(until_ms);
-        let mut start_ms: Option<f64> = None;
-        for &(t_ms, full) in self.changes.iter().take_while(|change| change.0 < until_ms) {
-            start_ms = if full { start_ms.or(Some(t_ms)) } else { None };
-        }
+        let before = &self.changes[..self.changes.partition_point(|change| change.0 < until_ms)];
+        let start_ms = before.iter().rev().take_while(|change| change.1).last().map(|change| change.0);
         self.first_heard_ms(start_ms?.max(from_ms), until_ms)
     }
 

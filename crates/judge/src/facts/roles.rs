@@ -28,6 +28,12 @@ impl RoleTrack {
         after.checked_sub(1).map(|i| self.segments[i].role)
     }
 
+    /// The segments that begin in `[from_ms, until_ms)`.
+    pub(crate) fn begun_within(&self, from_ms: f64, until_ms: f64) -> impl Iterator<Item = &RoleSegment> {
+        let later = &self.segments[self.segments.partition_point(|segment| segment.start_ms < from_ms)..];
+        later.iter().take_while(move |segment| segment.start_ms < until_ms)
+    }
+
     /// The times in which the node may have been active: from the last poll that saw another role before, to the
     /// first poll that saw another role afterwards.
     pub fn may_be_active(&self) -> impl Iterator<Item = (f64, f64)> {

@@ -7,8 +7,9 @@
 //! * **A leader that is given notice** serves until it stops, as during the `preStop` hook of a pod. That time is no outage,
 //!   as far as the route's own writes show it.
 
-use super::{Part, due_within, is_served, longest_outage_ms};
-use vaultquake_model::{Operation, Outage, Route};
+use super::{Facts, Part, longest_outage_ms};
+use crate::history::{Request, Requests, Shape};
+use vaultquake_model::{Outage, Route};
 
 /// A shorter run of failures between acknowledged writes counts as errors, not as an outage.
 const RELAPSE_MS: f64 = 1_000.0;
@@ -46,48 +47,57 @@ pub(super) struct Aftermath<'f> {
 }
 
 impl Aftermath<'_> {
-    pub fn routes(&self, parts: &[Part], is_to_survivor: impl Fn(&Operation) -> bool) -> Vec<RouteRecovery> {
-        let writing = parts.iter().filter(|part| part.op.stores_a_version());
-        writing.map(|part| self.route(part, &is_to_survivor)).collect()
+    pub fn routes(&self, facts: &Facts, is_to_survivor: impl Fn(&Shape) -> bool) -> Vec<RouteRecovery> {
+        let writing = facts.parts.iter().filter(|part| part.op.stores_a_version());
+        writing.map(|part| self.route(part, &facts.of_part(part), &is_to_survivor)).collect()
     }
 
-    fn route(&self, part: &Part, is_to_survivor: &impl Fn(&Operation) -> bool) -> RouteRecovery {
+    fn route(&self, part: &Part, ops: &Requests, is_to_survivor: &impl Fn(&Shape) -> bool) -> RouteRecovery {
         let is_service = part.route.is_service();
-        let until_next_fault = due_within(&part.ops, self.applied_ms, self.until_ms);
-        let relapse_ms = is_service.then(|| end_of_longest_failure(until_next_fault)).flatten();
+        let relapse_ms =
+            is_service.then(|| end_of_longest_failure(ops.within(self.applied_ms, self.until_ms))).flatten();
         let from_ms = relapse_ms.map_or(self.led_ms, |end_ms| end_ms.max(self.led_ms));
-        let ops = due_within(&part.ops, self.applied_ms, f64::INFINITY);
-        let first = ops.iter().filter(|op| op.is_ok() && op.sent_ms() >= from_ms).min_by_key(|op| op.done_us);
-        let is_before = |op: &Operation| first.is_none_or(|first| op.sent_us < first.sent_us);
-        let failures = || ops.iter().filter(|op| !is_served(op) && is_before(op));
-        let is_late = |op: &Operation| {
-            self.back_ms.is_some_and(|back_ms| (back_ms..self.until_ms).contains(&op.sent_ms()))
+        let is_after = |op: &Request| op.due_ms() >= self.applied_ms;
+        let last_ms = |is_wanted: fn(&Shape) -> bool| ops.last_ms(is_wanted, |total| total.last_sent_us);
+        let first = last_ms(Shape::is_ok)
+            .filter(|last_ms| *last_ms >= from_ms)
+            .and_then(|_| ops.first_done(from_ms, |op| op.is_ok() && is_after(op), |_| ()));
+        let before_ms = first.map_or(f64::INFINITY, |first| first.sent_ms());
+        let failures = |from_ms: f64, until_ms: f64| {
+            ops.sent_within(from_ms, until_ms.min(before_ms).next_down())
+                .filter(|op| !op.is_served && is_after(op))
         };
+        let last_failure_ms =
+            |from_ms| failures(from_ms, f64::INFINITY).map(|op| op.sent_ms()).reduce(f64::max);
+        // If the route never worked again, the rest of the run need not be searched after each fault.
+        let very_last_ms = last_ms(|op| !op.is_served).filter(|_| first.is_none()).and_then(last_failure_ms);
+        let last_failure_ms = very_last_ms.or_else(|| last_failure_ms(self.applied_ms));
+        let fails_late = |back_ms| failures(back_ms, self.until_ms).any(|op| is_to_survivor(&op));
         RouteRecovery {
             fault: self.fault.to_owned(),
             route: part.route.clone(),
             load: part.name.clone(),
-            differs: is_service || failures().any(|op| is_late(op) && is_to_survivor(op)),
-            last_failure_ms: failures().map(|op| op.sent_ms() - self.applied_ms).fold(0.0, f64::max),
+            differs: is_service || self.back_ms.is_some_and(fails_late),
+            last_failure_ms: last_failure_ms.map_or(0.0, |sent_ms| (sent_ms - self.applied_ms).max(0.0)),
             first_write_ms: first.map(|op| op.done_ms() - self.applied_ms),
-            served_ms: if self.is_notice { self.served_ms(part) } else { 0.0 },
+            served_ms: if self.is_notice { self.served_ms(part, ops) } else { 0.0 },
         }
     }
 
     /// The time between consecutive writes that were both acknowledged before another node led. A stall among them does
     /// not count if it is long, or the longest, so that the figure is never below the route's longest outage.
-    fn served_ms(&self, part: &Part) -> f64 {
+    fn served_ms(&self, part: &Part, ops: &Requests) -> f64 {
         let route = part.route.to_string();
         let is_its = |outage: &&Outage| outage.operation == part.operation() && outage.route == route;
         let is_in_time = |outage: &&Outage| self.applied_ms < outage.end_ms && outage.start_ms < self.led_ms;
         let mut outages: Vec<&Outage> = self.outages.iter().filter(is_its).filter(is_in_time).collect();
         let least_ms = longest_outage_ms(outages.iter().copied()).min(RELAPSE_MS);
         outages.retain(|outage| outage.end_ms - outage.start_ms >= least_ms);
-        let is_acknowledged = |op: &&Operation| op.is_ok() && op.done_ms() <= self.led_ms;
-        let pairs = due_within(&part.ops, self.applied_ms, self.led_ms).windows(2);
-        pairs
-            .filter(|pair| pair.iter().all(is_acknowledged))
-            .map(|pair| (pair[0].due_ms(), pair[1].due_ms()))
+        let is_acknowledged = |op: &Request| op.is_ok() && op.done_ms() <= self.led_ms;
+        let ops = || ops.within(self.applied_ms, self.led_ms);
+        (ops().zip(ops().skip(1)))
+            .filter(|(one, next)| is_acknowledged(one) && is_acknowledged(next))
+            .map(|(one, next)| (one.due_ms(), next.due_ms()))
             .filter(|(from_ms, to_ms)| to_ms - from_ms <= UNSEEN_MS)
             .filter(|(from_ms, to_ms)| !outages.iter().any(|it| it.start_ms < *to_ms && *from_ms < it.end_ms))
             .map(|(from_ms, to_ms)| to_ms - from_ms)
@@ -96,9 +106,13 @@ impl Aftermath<'_> {
 }
 
 /// When the last request of the longest run of failures was sent, if that run was long enough.
-fn end_of_longest_failure(ops: &[&Operation]) -> Option<f64> {
-    let runs =
-        ops.split(|op| is_served(op)).filter_map(|run| Some((run.first()?.sent_ms(), run.last()?.sent_ms())));
+fn end_of_longest_failure<'h>(ops: impl Iterator<Item = Request<'h>>) -> Option<f64> {
+    let mut ops = ops.peekable();
+    let runs = std::iter::from_fn(|| {
+        let op = ops.find(|op| !op.is_served)?;
+        let last = std::iter::from_fn(|| ops.next_if(|op| !op.is_served)).last().unwrap_or(op);
+        Some((op.sent_ms(), last.sent_ms()))
+    });
     let longest = runs.max_by(|a, b| (a.1 - a.0).total_cmp(&(b.1 - b.0)));
     longest.filter(|(start_ms, end_ms)| end_ms - start_ms >= RELAPSE_MS).map(|(_, end_ms)| end_ms)
 }

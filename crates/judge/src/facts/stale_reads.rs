@@ -3,147 +3,195 @@
 //! A response is stale if a newer version of its key had been acknowledged before the read was sent. This is no
 //! violation, because a standby may respond with the data that it has. The age of the responses is measured.
 
-use super::Facts;
-use super::stale_sessions::Newer;
-use super::version_order::{Values, VersionedOp};
+use super::spans::Spans;
+use super::stale_sessions::Stale;
+use super::{Facts, FaultFact};
+use crate::history::{Request, Shape};
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use vaultquake_model::{NodeId, Operation, StaleReads};
+use vaultquake_model::{NodeId, StaleReads};
+
+/// A node that a fault had cut off, and when.
+struct Cut<'f> {
+    fault: &'f FaultFact,
+    node: &'f NodeId,
+    /// At least one.
+    times: Vec<(f64, f64)>,
+}
+
+impl Cut<'_> {
+    fn first_ms(&self) -> f64 {
+        self.times[0].0
+    }
+
+    fn healed_ms(&self) -> f64 {
+        self.times[self.times.len() - 1].1
+    }
+
+    /// From the earliest to the latest moment.
+    fn extent_ms(&self) -> (f64, f64) {
+        let join = |a: (f64, f64), b: &(f64, f64)| (a.0.min(b.0).min(b.1), a.1.max(b.1));
+        self.times.iter().fold((f64::INFINITY, f64::NEG_INFINITY), join)
+    }
+
+    /// Sent and answered within one of the times. A read that hangs until the heal was not answered by a node that is cut
+    /// off.
+    fn has(&self, shape: &Shape, sent_ms: f64, done_ms: f64) -> bool {
+        let lies_in = |&(from_ms, until_ms): &(f64, f64)| {
+            (from_ms..=until_ms).contains(&sent_ms) && (!shape.is_ok() || done_ms <= until_ms)
+        };
+        shape.node.as_ref() == Some(self.node) && !shape.is_remote && self.times.iter().any(lies_in)
+    }
+}
+
+pub(super) struct Cuts<'f> {
+    all: Vec<Cut<'f>>,
+    places: Spans<usize>,
+    /// When each node was cut off for the first time.
+    first_ms: BTreeMap<&'f NodeId, f64>,
+}
+
+impl<'f> Cuts<'f> {
+    pub fn of(facts: &'f Facts) -> Self {
+        let (mut all, mut first_ms) = (Vec::new(), BTreeMap::new());
+        for (fault, network) in facts.faults.iter().filter_map(|fault| Some((fault, fault.network.as_ref()?)))
+        {
+            let cuts = network.cut_off.iter().map(|node| Cut {
+                fault,
+                node,
+                times: network.cut_off_ms(node, facts.load_end_ms),
+            });
+            all.extend(cuts.filter(|cut| !cut.times.is_empty()));
+        }
+        for cut in &all {
+            first_ms
+                .entry(cut.node)
+                .and_modify(|t_ms: &mut f64| *t_ms = t_ms.min(cut.first_ms()))
+                .or_insert(cut.first_ms());
+        }
+        let extents = all.iter().map(Cut::extent_ms).zip(0..);
+        Self {
+            places: extents.map(|((from_ms, to_ms), place)| (from_ms, to_ms, place)).collect(),
+            all,
+            first_ms,
+        }
+    }
+
+    /// Whether a request was over before its node was ever cut off.
+    fn is_apart(&self, shape: &Shape, done_ms: f64) -> bool {
+        let from_ms = shape.node.as_ref().filter(|_| !shape.is_remote).map(|node| self.first_ms.get(node));
+        from_ms.is_some_and(|from_ms| from_ms.is_none_or(|from_ms| done_ms < *from_ms))
+    }
+}
+
+/// What the stale responses of one row lacked.
+#[derive(Clone, Copy, Default)]
+struct Behind {
+    stale: u64,
+    versions: u64,
+    /// By how many µs, and its load and id. Of several, the first one counts.
+    oldest: Option<(u64, Reverse<(u16, u64)>)>,
+    /// How long after the heal the node still gave a response without a write that had been acknowledged before the heal.
+    after_heal_ms: Option<f64>,
+}
+
+impl Behind {
+    fn add(&mut self, other: Self) {
+        self.stale += other.stale;
+        self.versions = self.versions.max(other.versions);
+        self.oldest = self.oldest.max(other.oldest);
+        self.after_heal_ms = self.after_heal_ms.into_iter().chain(other.after_heal_ms).reduce(f64::max);
+    }
+}
+
+/// By the place of the cut. `None` for the other reads.
+#[derive(Default)]
+pub(super) struct Lacking(BTreeMap<Option<usize>, Behind>);
+
+impl Lacking {
+    pub fn add(&mut self, facts: &Facts, cuts: &Cuts, stale: &Stale) {
+        let (read, shape) = (&stale.read, facts.history().shape(&stale.read));
+        let is_reading = |load: &u16| {
+            facts.loads.get(usize::from(*load)).is_some_and(|it| it.load.workload.reads_a_secret())
+        };
+        let Some(load) = shape.load.filter(|load| read.is_ok() && !cuts.all.is_empty() && is_reading(load))
+        else {
+            return;
+        };
+        let oldest = Some((stale.by_us(), Reverse((load, read.id))));
+        let behind = Behind { stale: 1, versions: stale.versions, oldest, after_heal_ms: None };
+        let mut add = |place, behind| self.0.entry(place).or_default().add(behind);
+        let (sent_ms, done_ms) = (read.sent_ms(), read.done_ms());
+        let newer_ms = sent_ms - stale.by_us() as f64 / 1e3;
+        for &place in cuts.places.touching(newer_ms, sent_ms) {
+            let (cut, healed_ms) = (&cuts.all[place], cuts.all[place].healed_ms());
+            if cut.has(shape, sent_ms, done_ms) {
+                add(Some(place), behind);
+            }
+            if shape.node.as_ref() == Some(cut.node) && sent_ms >= healed_ms && newer_ms < healed_ms {
+                add(Some(place), Behind { after_heal_ms: Some(sent_ms - healed_ms), ..Behind::default() });
+            }
+        }
+        if cuts.is_apart(shape, done_ms) {
+            add(None, behind);
+        }
+    }
+
+    pub fn merge(mut self, other: Self) -> Self {
+        other.0.into_iter().for_each(|(place, behind)| self.0.entry(place).or_default().add(behind));
+        self
+    }
+}
 
 /// One row for each fault and each node that it cut off. If there were other reads, one more row for them.
 pub fn stale_reads(facts: &Facts) -> Vec<StaleReads> {
-    if facts.faults.iter().all(|fault| fault.network.is_none()) {
-        return Vec::new();
-    }
-    let acknowledged = Acknowledged::of(facts);
+    let (cuts, reads) = (Cuts::of(facts), facts.of_loads(|load| load.workload.reads_a_secret()));
     let mut rows = Vec::new();
-    let mut cut_off_from: BTreeMap<&NodeId, f64> = BTreeMap::new();
-    for fault in &facts.faults {
-        let Some(network) = &fault.network else { continue };
-        for node in &network.cut_off {
-            let times = network.cut_off_ms(node, facts.load_end_ms);
-            let (Some(&(first_ms, _)), Some(&(_, healed_ms))) = (times.first(), times.last()) else {
-                continue;
-            };
-            let within = |op: &Operation| op.node.as_ref() == Some(node) && lies_in(op, &times);
-            let mut row = measure(facts, &acknowledged, within, first_ms);
-            row.fault = Some(fault.id.clone());
-            row.node = Some(node.clone());
-            row.cut_off_ms = Some(times.iter().map(|(from_ms, until_ms)| until_ms - from_ms).sum());
-            row.stale_after_heal_ms = stale_after_heal_ms(facts, &acknowledged, node, healed_ms);
-            rows.push(row);
-            let from_ms = cut_off_from.entry(node).or_insert(first_ms);
-            *from_ms = from_ms.min(first_ms);
-        }
+    for (place, cut) in cuts.all.iter().enumerate() {
+        let (from_ms, to_ms) = cut.extent_ms();
+        let within = reads.sent_within(from_ms, to_ms).filter(|op| cut.has(op, op.sent_ms(), op.done_ms()));
+        rows.push(StaleReads {
+            fault: Some(cut.fault.id.clone()),
+            node: Some(cut.node.clone()),
+            cut_off_ms: Some(cut.times.iter().map(|(from_ms, until_ms)| until_ms - from_ms).sum()),
+            ..measure(facts, Some(place), within, cut.first_ms())
+        });
     }
     if !rows.is_empty() {
-        let apart = |op: &Operation| {
-            let from_ms = op.node.as_ref().map(|node| cut_off_from.get(node));
-            from_ms.is_some_and(|from_ms| from_ms.is_none_or(|from_ms| op.done_ms() < *from_ms))
-        };
-        rows.push(StaleReads { last_answer_ms: None, ..measure(facts, &acknowledged, apart, 0.0) });
+        let spares_a_node = reads.has(|shape| cuts.is_apart(shape, f64::INFINITY));
+        let until_ms =
+            cuts.first_ms.values().copied().fold(0.0, f64::max) + reads.early_us() as f64 / 1e3 + 1.0;
+        let ops = reads.within(0.0, if spares_a_node { f64::INFINITY } else { until_ms });
+        let apart = ops.filter(|op| cuts.is_apart(op, op.done_ms()));
+        rows.push(StaleReads { last_answer_ms: None, ..measure(facts, None, apart, 0.0) });
     }
     rows
 }
 
-/// Sent and answered within one of the times. A read that hangs until the heal was not answered by a node that is cut
-/// off.
-fn lies_in(op: &Operation, times: &[(f64, f64)]) -> bool {
-    times.iter().any(|&(from_ms, until_ms)| {
-        (from_ms..=until_ms).contains(&op.sent_ms()) && (!op.is_ok() || op.done_ms() <= until_ms)
-    })
-}
-
-/// How long after the heal the node still gave a response without a write that had been acknowledged before the heal.
-/// `None` if it never did.
-fn stale_after_heal_ms(
+fn measure<'h>(
     facts: &Facts,
-    acknowledged: &Acknowledged,
-    node: &NodeId,
-    healed_ms: f64,
-) -> Option<f64> {
-    let reads = facts.loads.iter().filter(|load| load.load.workload.reads_a_secret());
-    reads
-        .flat_map(|load| &load.ops)
-        .filter(|op| op.is_ok() && op.node.as_ref() == Some(node) && op.sent_ms() >= healed_ms)
-        .filter(|op| {
-            let behind_ms = acknowledged.lacks(op).map(|(_, behind_ms)| behind_ms);
-            behind_ms.is_some_and(|behind_ms| op.sent_ms() - behind_ms < healed_ms)
-        })
-        .map(|op| op.sent_ms() - healed_ms)
-        .reduce(f64::max)
-}
-
-fn measure(
-    facts: &Facts,
-    acknowledged: &Acknowledged,
-    fits: impl Fn(&Operation) -> bool,
+    place: Option<usize>,
+    reads: impl Iterator<Item = Request<'h>>,
     first_ms: f64,
 ) -> StaleReads {
-    let mut row = StaleReads {
+    let (mut answered, mut unanswered, mut last_us) = (0, 0, None);
+    for op in reads {
+        *(if op.is_ok() { &mut answered } else { &mut unanswered }) += 1;
+        last_us = last_us.max(op.is_ok().then_some(op.done_us));
+    }
+    let behind = facts.lacking.0.get(&place).copied().unwrap_or_default();
+    StaleReads {
         fault: None,
         node: None,
         cut_off_ms: None,
-        answered: 0,
-        unanswered: 0,
-        last_answer_ms: None,
-        stale: 0,
-        versions_behind_max: 0,
-        behind_max_ms: 0.0,
-        oldest: None,
-        stale_after_heal_ms: None,
-    };
-    let reads = facts.loads.iter().filter(|load| load.load.workload.reads_a_secret());
-    for op in reads.flat_map(|load| &load.ops).filter(|op| op.runner.is_none() && fits(op)) {
-        if !op.is_ok() {
-            row.unanswered += 1;
-            continue;
-        }
-        row.answered += 1;
-        let answer_ms = op.done_ms() - first_ms;
-        row.last_answer_ms =
-            Some(row.last_answer_ms.map_or(answer_ms, |last_ms: f64| last_ms.max(answer_ms)));
-        let Some((versions, behind_ms)) = acknowledged.lacks(op) else { continue };
-        row.stale += 1;
-        row.versions_behind_max = row.versions_behind_max.max(versions);
-        if behind_ms > row.behind_max_ms {
-            (row.behind_max_ms, row.oldest) = (behind_ms, Some(op.id));
-        }
-    }
-    row
-}
-
-/// The acknowledged writes of each key.
-struct Acknowledged<'f, 'a> {
-    values: &'f Values<'a>,
-    of_key: BTreeMap<u32, (Newer<'f>, Vec<VersionedOp<'f>>)>,
-}
-
-impl<'f, 'a> Acknowledged<'f, 'a> {
-    fn of(facts: &'f Facts<'a>) -> Self {
-        let values = facts.values();
-        let of_key = facts.secrets().map(|secret| {
-            let aged = |op| Some((values.age_at(secret.key, op)?, op));
-            let writes: Vec<VersionedOp> = secret.acknowledged_writes().filter_map(aged).collect();
-            (secret.key, (Newer::of(writes.iter().copied()), writes))
-        });
-        Self { values, of_key: of_key.collect() }
-    }
-
-    /// How many versions newer than the response had been acknowledged when the read was sent, and how long ago the
-    /// first of them was. `None` if the response was the newest version.
-    fn lacks(&self, read: &Operation) -> Option<(u64, f64)> {
-        let (newer, writes) = self.of_key.get(&read.key?)?;
-        let age = self.values.age(read)?;
-        let first = newer.before(age, read.sent_us)?;
-        let versions = match read.version {
-            Some(version) => newer.newest_before(read)?.from - version,
-            None => {
-                let lacks =
-                    |(other, write): &&VersionedOp| other.is_newer_than(age) && write.done_us < read.sent_us;
-                writes.iter().filter(lacks).count() as u64
-            }
-        };
-        Some((versions, (read.sent_us - first.done_us) as f64 / 1e3))
+        answered,
+        unanswered,
+        last_answer_ms: last_us.map(|us| us as f64 / 1e3 - first_ms),
+        stale: behind.stale,
+        versions_behind_max: behind.versions,
+        behind_max_ms: behind.oldest.map_or(0.0, |(us, _)| us as f64 / 1e3),
+        oldest: behind.oldest.map(|(_, Reverse((_, id)))| id),
+        stale_after_heal_ms: behind.after_heal_ms,
     }
 }
 

@@ -1,166 +1,235 @@
 //! Reads that no leader served: how often their responses were stale, by how much, and whether a client noticed. A
 //! client notices if its own write is missing, or if it read a newer version before.
 //!
-//! A client is one of the logical clients of the load ([`Operation::client`]). It sends each request after the response
+//! A client is one of the logical clients of the load (`Operation::client`). It sends each request after the response
 //! to the one before. The age of a response is the time between the first acknowledgement of a newer version and the
 //! sending of the read. The real age can only be higher, because both times are measured at the clients.
 
-use super::version_order::{Age, VersionedOp};
+use super::version_order::{Age, VersionedOp, with_ages};
 use super::{Facts, KeyOp, Latencies};
-use std::cell::LazyCell;
-use std::collections::HashMap;
-use vaultquake_model::Operation;
-
-pub struct Sessions<'a> {
-    /// The number of reads from nodes that did not certainly lead.
-    pub reads: u64,
-    /// The reads that were stale, in no order.
-    pub stale: Vec<StaleRead<'a>>,
-    /// Two writes of one client to one key, where the later write got the older version.
-    pub backwards: Vec<[&'a Operation; 2]>,
-    /// Whether standbys forwarded the reads, so that the leader served them after all.
-    pub forwarded: bool,
-}
+use crate::history::{First, KeyHistory};
+use foldhash::HashMap;
+use std::cmp::Reverse;
+use vaultquake_model::{Bound, ObjectiveId, Unit, Workload};
 
 /// A read whose response was already stale when the read was sent.
-pub struct StaleRead<'a> {
-    pub read: &'a Operation,
+#[derive(Clone, Copy)]
+pub struct Stale {
+    pub read: KeyOp,
     /// The first acknowledged write of a newer version.
-    pub newer: &'a Operation,
-    pub by_us: u64,
+    pub newer: KeyOp,
     /// What the same client had written or read before and this response does not contain.
-    pub missed: Option<&'a Operation>,
+    pub missed: Option<KeyOp>,
+    /// How many newer versions had been acknowledged.
+    pub versions: u64,
 }
 
-impl<'a> Sessions<'a> {
-    pub fn of(facts: &Facts<'a>) -> Self {
-        let values = facts.values();
-        let forwarded = !facts.forwarding().is_empty();
-        let mut sessions = Self { reads: 0, stale: Vec::new(), backwards: Vec::new(), forwarded };
-        let mut telling: Vec<VersionedOp> = Vec::new();
-        for secret in facts.secrets() {
-            telling.clear();
-            telling.extend(secret.ops.iter().filter_map(|op| Some((values.age_at(secret.key, op)?, op))));
-            sessions.add(&telling, facts);
-        }
-        sessions
+impl Stale {
+    pub fn by_us(&self) -> u64 {
+        self.read.sent_us - self.newer.done_us
     }
+}
 
-    fn add<'k>(&mut self, operations: &[VersionedOp<'k>], facts: &Facts<'a>) {
-        let is_write = |(_, op): &&VersionedOp| op.op.stores_a_version();
-        let writes = Newer::of(operations.iter().filter(is_write).copied());
-        // The writes of each client, and all that it did. Needed only where a response was older than some write.
-        let own = LazyCell::new(|| {
-            let mut own: HashMap<u16, Vec<VersionedOp>> = HashMap::new();
-            for &(age, op) in operations {
-                if let Some(client) = facts.whole(op).client {
-                    own.entry(client).or_default().push((age, op));
+pub(super) enum Anomaly {
+    /// Also if the leader served it.
+    Stale(Stale),
+    /// Two writes of one client, where the later write got the older version.
+    Backwards([KeyOp; 2]),
+}
+
+/// Calls `take` in the order of the history. Returns the number of reads from nodes that did not certainly lead.
+pub(super) fn find(secret: &KeyHistory, mut take: impl FnMut(Anomaly)) -> u64 {
+    // What earlier chunks have shown, if a later response is older.
+    let (mut reads, mut carried) = (0, Vec::<(Age, KeyOp)>::new());
+    secret.chunks(|chunk| {
+        let mut operations: Vec<VersionedOp> = Vec::with_capacity(carried.len() + chunk.ops.len());
+        operations.extend(carried.iter().map(|(age, op)| (*age, op)).chain(with_ages(chunk)));
+        reads += find_among(&operations, carried.len(), &mut take);
+        let needed = operations.into_iter().filter(|(age, _)| age.from > chunk.future.age);
+        carried = needed.map(|(age, op)| (age, *op)).collect();
+    });
+    reads
+}
+
+/// The first `judged` operations are only there to be compared with.
+fn find_among(operations: &[VersionedOp], judged: usize, take: &mut impl FnMut(Anomaly)) -> u64 {
+    let is_write = |(_, op): &VersionedOp| op.op.stores_a_version();
+    let writes = Newer::of(operations.iter().copied().filter(is_write));
+    // All that a client did, and its writes. Needed only where a response was older than some write.
+    let mut own: HashMap<(u16, bool), Newer> = HashMap::default();
+    let mut by_client: Option<HashMap<Option<u16>, Vec<VersionedOp>>> = None;
+    let (mut reads, mut known) = (0, 0);
+    for &(age, op) in &operations[judged..] {
+        let is_read = !op.op.stores_a_version();
+        reads += u64::from(is_read && !op.is_by_leader());
+        if writes.is_up_to_date(age, op.sent_us, &mut known) {
+            continue;
+        }
+        let Some(&newer) = writes.before(age, op.sent_us) else { continue };
+        let missed = op.client().and_then(|client| {
+            let own = own.entry((client, is_read)).or_insert_with(|| {
+                let by_client = by_client.get_or_insert_with(|| group_by_client(operations));
+                Newer::of(by_client[&Some(client)].iter().copied().filter(|it| is_read || is_write(it)))
+            });
+            own.before(age, op.sent_us).copied()
+        });
+        if is_read {
+            take(Anomaly::Stale(Stale { read: *op, newer, missed, versions: writes.lacking(age, op) }));
+        } else if let Some(before) = missed {
+            take(Anomaly::Backwards([before, *op]));
+        }
+    }
+    reads
+}
+
+fn group_by_client<'k>(operations: &[VersionedOp<'k>]) -> HashMap<Option<u16>, Vec<VersionedOp<'k>>> {
+    let mut by_client: HashMap<_, Vec<_>> = HashMap::default();
+    operations.iter().for_each(|it| by_client.entry(it.1.client()).or_default().push(*it));
+    by_client
+}
+
+/// The reads of all secrets that no leader served.
+#[derive(Default)]
+pub struct Staleness {
+    pub reads: u64,
+    /// By how much each stale one was.
+    pub(super) ages: Latencies,
+    /// How many of them a client noticed, and how many lacked its own write.
+    pub noticed: u64,
+    pub(super) own_writes: u64,
+    pub oldest: Option<Stale>,
+    /// Those that a client noticed and that break the promise, the oldest first.
+    pub beyond: First<(Reverse<u64>, u64), Stale>,
+    /// By key, and by the place of the later write.
+    pub backwards: First<(u32, u32), [KeyOp; 2]>,
+}
+
+impl Facts<'_> {
+    /// How stale a document allows a response to be.
+    pub(crate) fn staleness_bound(&self) -> Option<Bound> {
+        self.run.info.scenario.blueprint.objective(ObjectiveId::Staleness).map(|objective| objective.target)
+    }
+}
+
+fn holds(bound: &Bound, us: u64) -> bool {
+    let per_unit = match bound.unit {
+        Unit::S => 1e6,
+        Unit::Minutes => 60e6,
+        _ => 1e3,
+    };
+    bound.holds(us as f64 / per_unit)
+}
+
+fn older(one: Option<Stale>, other: Option<Stale>) -> Option<Stale> {
+    one.into_iter().chain(other).max_by_key(|stale| (stale.by_us(), stale.read.id))
+}
+
+impl Staleness {
+    pub(super) fn add(&mut self, key: u32, anomaly: Anomaly, bound: Option<Bound>) {
+        match anomaly {
+            Anomaly::Backwards(writes) => self.backwards.push((key, writes[1].at), writes),
+            Anomaly::Stale(stale) if stale.read.is_by_leader() => {}
+            Anomaly::Stale(stale) => {
+                self.count(stale.by_us(), stale.missed.map(|op| op.op));
+                self.oldest = older(self.oldest, Some(stale));
+                if stale.missed.is_some() && bound.is_some_and(|bound| !holds(&bound, stale.by_us())) {
+                    self.beyond.push((Reverse(stale.by_us()), stale.read.id), stale);
                 }
             }
-            let of_client = |(client, ops): (u16, Vec<VersionedOp<'k>>)| {
-                let writes = Newer::of(ops.iter().filter(is_write).copied());
-                (client, (writes, Newer::of(ops.into_iter())))
-            };
-            own.into_iter().map(of_client).collect::<HashMap<u16, (Newer, Newer)>>()
-        });
-        let mut known = 0;
-        for &(age, op) in operations {
-            let is_read = !op.op.stores_a_version();
-            if is_read && op.is_by_leader() {
-                continue;
-            }
-            self.reads += u64::from(is_read);
-            if writes.is_up_to_date(age, op.sent_us, &mut known) {
-                continue;
-            }
-            let Some(newer) = writes.before(age, op.sent_us) else { continue };
-            let whole = |op| facts.whole(op);
-            let own = whole(op).client.and_then(|client| own.get(&client));
-            if is_read {
-                let by_us = op.sent_us - newer.done_us;
-                let missed = own.and_then(|(_, all)| all.before(age, op.sent_us));
-                self.stale.push(StaleRead {
-                    read: whole(op),
-                    newer: whole(newer),
-                    by_us,
-                    missed: missed.map(whole),
-                });
-            } else {
-                let before = own.and_then(|(writes, _)| writes.before(age, op.sent_us));
-                self.backwards.extend(before.map(|before| [before, op].map(whole)));
-            }
         }
     }
 
-    /// The stale reads that a client noticed.
-    pub fn noticed(&self) -> impl Iterator<Item = &StaleRead<'a>> {
-        self.stale.iter().filter(|read| read.missed.is_some())
+    pub(super) fn count(&mut self, by_us: u64, missed: Option<Workload>) {
+        self.ages.record(by_us);
+        self.noticed += u64::from(missed.is_some());
+        self.own_writes += u64::from(missed.is_some_and(Workload::stores_a_version));
     }
 
-    pub fn in_words(&self) -> String {
-        let forwarded = match self.forwarded {
+    pub(super) fn merge(mut self, other: Self) -> Self {
+        self.ages.add(&other.ages);
+        Self {
+            reads: self.reads + other.reads,
+            ages: self.ages,
+            noticed: self.noticed + other.noticed,
+            own_writes: self.own_writes + other.own_writes,
+            oldest: older(self.oldest, other.oldest),
+            beyond: self.beyond.merge(other.beyond),
+            backwards: self.backwards.merge(other.backwards),
+        }
+    }
+
+    /// `forwarded` says whether standbys forwarded the reads, so that the leader served them after all.
+    pub fn in_words(&self, forwarded: bool) -> String {
+        let forwarded = match forwarded {
             true => "; followers forwarded them, so the leader answered",
             false => "",
         };
-        if self.stale.is_empty() {
+        let ages = &self.ages;
+        if ages.count() == 0 {
             let reads = self.reads;
             return format!("none of {reads} reads through nodes other than the leader was stale{forwarded}");
         }
-        let ages = Latencies::of(self.stale.iter().map(|read| read.by_us));
         let ms = |us: u64| us as f64 / 1e3;
-        let own_write = self.noticed().filter(|read| read.missed.is_some_and(|op| op.op.stores_a_version()));
         format!(
             "{} of {} reads through nodes other than the leader ({:.2} %) were stale, by {:.1} ms (p50), \
              {:.1} ms (p99), {:.1} ms at most; {} returned an older version than the same client had already \
              written or read, {} of them older than the client's own write{forwarded}",
-            self.stale.len(),
+            ages.count(),
             self.reads,
-            self.stale.len() as f64 / self.reads.max(1) as f64 * 100.0,
+            ages.count() as f64 / self.reads.max(1) as f64 * 100.0,
             ms(ages.quantile_us(0.5)),
             ms(ages.quantile_us(0.99)),
             ms(ages.max_us()),
-            self.noticed().count(),
-            own_write.count(),
+            self.noticed,
+            self.own_writes,
         )
     }
 }
 
 /// Operations by the state that they stored or found, to find the first one that showed a newer state.
-pub(super) struct Newer<'a> {
-    ages: Vec<Age>,
+struct Newer<'a> {
+    operations: Vec<VersionedOp<'a>>,
     /// For each state: the operation that completed first, of this state and all newer ones.
     first: Vec<&'a KeyOp>,
 }
 
 impl<'a> Newer<'a> {
-    pub fn of(operations: impl Iterator<Item = VersionedOp<'a>>) -> Self {
+    fn of(operations: impl Iterator<Item = VersionedOp<'a>>) -> Self {
         let mut operations: Vec<_> = operations.collect();
         operations.sort_by_key(|(age, _)| age.from);
-        let (ages, mut first): (Vec<Age>, Vec<&KeyOp>) = operations.into_iter().unzip();
+        let mut first: Vec<&KeyOp> = operations.iter().map(|(_, op)| *op).collect();
         for i in (1..first.len()).rev() {
             if first[i].done_us < first[i - 1].done_us {
                 first[i - 1] = first[i];
             }
         }
-        Self { ages, first }
+        Self { operations, first }
+    }
+
+    /// The place of the first state that is newer.
+    fn after(&self, age: Age) -> usize {
+        self.operations.partition_point(|(other, _)| !other.is_newer_than(age))
     }
 
     /// The first operation that showed a newer state, if it was over before `sent_us`.
-    pub fn before(&self, age: Age, sent_us: u64) -> Option<&'a KeyOp> {
-        let newer = self.ages.partition_point(|other| !other.is_newer_than(age));
-        self.first.get(newer).copied().filter(|first| first.done_us < sent_us)
+    fn before(&self, age: Age, sent_us: u64) -> Option<&'a KeyOp> {
+        self.first.get(self.after(age)).copied().filter(|first| first.done_us < sent_us)
     }
 
     /// Whether [`Self::before`] certainly finds nothing, without a search. `known` counts the states that were shown before the
     /// latest `sent_us` so far.
     fn is_up_to_date(&self, age: Age, sent_us: u64, known: &mut usize) -> bool {
         *known += self.first[*known..].iter().take_while(|first| first.done_us < sent_us).count();
-        self.ages[..*known].last().is_none_or(|newest| !newest.is_newer_than(age))
+        self.operations[..*known].last().is_none_or(|(newest, _)| !newest.is_newer_than(age))
     }
 
-    /// The newest state that a response had shown before `op` was sent.
-    pub fn newest_before(&self, op: &Operation) -> Option<Age> {
-        let known = self.first.partition_point(|first| first.done_us < op.sent_us);
-        self.ages[..known].last().copied()
+    /// How many states that are newer than its response had been shown when a read was sent.
+    fn lacking(&self, age: Age, read: &KeyOp) -> u64 {
+        let shown = &self.operations[..self.first.partition_point(|first| first.done_us < read.sent_us)];
+        let newer = shown.get(self.after(age)..).unwrap_or_default();
+        match read.version() {
+            Some(version) => newer.last().map_or(0, |(newest, _)| newest.from.saturating_sub(version)),
+            None => newer.iter().filter(|(_, write)| write.done_us < read.sent_us).count() as u64,
+        }
     }
 }

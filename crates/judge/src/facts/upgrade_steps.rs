@@ -1,10 +1,9 @@
 //! What each step of an upgrade cost.
 
-use super::{Facts, FaultFact, QuietPeriod, is_served};
+use super::{Facts, FaultFact, QuietPeriod};
+use crate::history::Request;
 use std::collections::BTreeMap;
-use vaultquake_model::{
-    ErrorKind, Event, FailedRequests, NodeId, Operation, RestRow, Role, UpgradeSide, UpgradeStep,
-};
+use vaultquake_model::{ErrorKind, Event, FailedRequests, NodeId, RestRow, Role, UpgradeSide, UpgradeStep};
 
 impl Facts<'_> {
     /// One step for each upgraded node, sorted by time. Empty if nothing was upgraded.
@@ -65,24 +64,23 @@ impl Facts<'_> {
         })
     }
 
-    fn sent_within(&self, from_ms: f64, until_ms: f64) -> impl Iterator<Item = &Operation> {
-        let all = self.loads.iter().flat_map(|load| load.ops.iter().copied());
-        all.filter(move |op| (from_ms..until_ms).contains(&op.sent_ms()))
+    fn sent_within(&self, from_ms: f64, until_ms: f64) -> impl Iterator<Item = Request<'_>> {
+        self.of_loads(|_| true).sent_within(from_ms, until_ms.next_down())
     }
 
     fn rest_row(&self, rest: &QuietPeriod) -> RestRow {
-        let asked: Vec<_> = self.sent_within(rest.start_ms, rest.end_ms).collect();
+        let asked = || self.sent_within(rest.start_ms, rest.end_ms);
         RestRow {
             lasted_ms: rest.end_ms - rest.start_ms,
-            asked: asked.len() as u64,
-            unserved: asked.iter().filter(|op| !is_served(op)).count() as u64,
+            asked: asked().count() as u64,
+            unserved: asked().filter(|op| !op.is_served).count() as u64,
         }
     }
 }
 
-fn errors<'o>(ops: impl Iterator<Item = &'o Operation>) -> Vec<FailedRequests> {
+fn errors<'h>(ops: impl Iterator<Item = Request<'h>>) -> Vec<FailedRequests> {
     let mut counted: BTreeMap<String, u64> = BTreeMap::new();
-    for op in ops.filter(|op| !is_served(op)) {
+    for op in ops.filter(|op| !op.is_served) {
         let error = match (op.error, op.status) {
             (Some(ErrorKind::Status), Some(status)) => format!("status {status}"),
             (Some(kind), _) => kind.name().to_owned(),

@@ -12,17 +12,18 @@ pub(super) struct Voters<'r> {
 }
 
 impl<'r> Voters<'r> {
-    pub fn of(run: &'r SavedRun) -> impl DoubleEndedIterator<Item = Self> {
-        run.journal.iter().filter_map(|entry| match &entry.event {
+    pub fn of(run: &'r SavedRun) -> Vec<Self> {
+        let said = run.journal.iter().filter_map(|entry| match &entry.event {
             Event::Voters { healthy, unhealthy, failure_tolerance } => {
                 Some(Self { t_ms: entry.t_ms, healthy, unhealthy, failure_tolerance: *failure_tolerance })
             }
             _ => None,
-        })
+        });
+        said.collect()
     }
 
-    pub fn at(run: &'r SavedRun, t_ms: f64) -> Option<Self> {
-        Self::of(run).rfind(|voters| voters.t_ms <= t_ms)
+    pub fn at(said: &[Self], t_ms: f64) -> Option<&Self> {
+        said.iter().rfind(|voters| voters.t_ms <= t_ms)
     }
 
     pub fn all(&self) -> impl Iterator<Item = &'r NodeId> + use<'r> {

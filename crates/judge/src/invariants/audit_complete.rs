@@ -5,10 +5,10 @@
 //! the files of a node could not be read, missing entries prove nothing. If two responses share an id, it cannot show
 //! that both were audited.
 
-use super::{Checked, line, not_listed, sentences, through, violation};
+use super::{Checked, line, listed, not_listed, sentences, through, violation};
 use crate::facts::{Facts, audit_doubts};
-use std::collections::HashMap;
-use vaultquake_model::{AuditRead, Operation, Unaudited, Verdict, Violation, ViolationCode as Code};
+use std::collections::BTreeMap;
+use vaultquake_model::{AuditRead, Unaudited, Verdict, Violation, ViolationCode as Code};
 
 pub fn has_data(facts: &Facts) -> bool {
     facts.audit_read().is_some()
@@ -22,7 +22,10 @@ pub fn check(facts: &Facts) -> Checked {
     let mut doubts = audit_doubts(facts, read);
     let checked = read.acknowledged.saturating_sub(read.unjoinable);
     let missing: Vec<Violation> = match doubts.is_empty() {
-        true => read.missing.iter().map(|missing| describe(facts, missing)).collect(),
+        true => {
+            let places = places(facts, read);
+            read.missing.iter().map(|missing| describe(facts, &places, missing)).collect()
+        }
         false => Vec::new(),
     };
     if read.missing_total > 0 && missing.is_empty() {
@@ -48,10 +51,20 @@ pub fn unlisted(facts: &Facts) -> usize {
     read.map_or(0, |read| (read.missing_total as usize).saturating_sub(read.missing.len()))
 }
 
-fn describe(facts: &Facts, missing: &Unaudited) -> Violation {
+/// The ids of the missing operations, by their places in the history.
+fn places(facts: &Facts, read: &AuditRead) -> BTreeMap<u32, u64> {
+    let ids: foldhash::HashSet<u64> =
+        read.missing.iter().flat_map(|missing| &missing.operations).copied().collect();
+    if ids.is_empty() {
+        return BTreeMap::new();
+    }
+    facts.history().all().iter().filter(|op| ids.contains(&op.id)).map(|op| (op.at, op.id)).collect()
+}
+
+fn describe(facts: &Facts, places: &BTreeMap<u32, u64>, missing: &Unaudited) -> Violation {
     let Unaudited { operations, acknowledged, requests, answers, whole } = missing;
-    let history = facts.run.history.iter();
-    let ops: Vec<_> = history.filter(|op| operations.contains(&op.id)).collect();
+    let places = places.iter().filter(|(_, id)| operations.contains(id));
+    let ops: Vec<_> = places.map(|(at, _)| facts.operation(*at)).collect();
     let what = ops.first().map_or("a request", |op| op.op.name());
     let through = ops.first().map(|op| through(op)).unwrap_or_default();
     let summary = match (acknowledged, requests, answers) {
@@ -64,23 +77,19 @@ fn describe(facts: &Facts, missing: &Unaudited) -> Violation {
             "{acknowledged} {what} on one path were acknowledged, but only {whole} are in the audit files"
         ),
     };
-    violation(Code::AuditEntryMissing, summary, ops.into_iter().map(line).chain([line(missing)]).collect())
+    violation(Code::AuditEntryMissing, summary, ops.iter().map(line).chain([line(missing)]).collect())
 }
 
 /// Two responses with the same request id.
 fn repeated(facts: &Facts) -> Vec<Violation> {
-    let mut first: HashMap<&str, &Operation> = HashMap::new();
-    let mut found = Vec::new();
-    for op in &facts.run.history {
-        let Some(id) = op.request.as_deref() else { continue };
-        let earlier = *first.entry(id).or_insert(op);
-        if earlier.id != op.id {
-            let (one, other) = (earlier.op.name(), op.op.name());
-            let summary = format!("the answers to a {one} and to a {other} have the same request id");
-            found.push(violation(Code::RequestIdReused, summary, vec![line(earlier), line(op)]));
-        }
-    }
-    found
+    listed(facts.history().repeated_request_ids(), |at, earlier_at| {
+        let (earlier, op) = (facts.operation(earlier_at), facts.operation(at));
+        let (one, other) = (earlier.op.name(), op.op.name());
+        let summary = format!("the answers to a {one} and to a {other} have the same request id");
+        // Two ids can have the same hash.
+        (earlier.request == op.request)
+            .then(|| violation(Code::RequestIdReused, summary, vec![line(&earlier), line(&op)]))
+    })
 }
 
 fn broken(read: &AuditRead) -> String {

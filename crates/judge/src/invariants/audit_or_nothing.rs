@@ -4,7 +4,7 @@
 //! full. `fill-audit` counts as applied once the node has rejected a request of the harness.
 
 use super::Checked;
-use super::no_ack_window::{self, Labels, Silenced};
+use super::no_ack_window::{self, Labels, Sent, Silenced};
 use crate::facts::{Facts, FaultFact};
 use vaultquake_model::{Disk, ResourceFault, ViolationCode as Code};
 
@@ -33,7 +33,7 @@ fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    no_ack_window::check(&silenced(facts), no_ack_window::of_loads(facts), &WORDS)
+    no_ack_window::check(facts, &silenced(facts), &Sent::of_loads(facts), &WORDS)
 }
 
 #[cfg(test)]

@@ -4,19 +4,34 @@
 //! of a refused check-and-set must never be read. With an unknown outcome it may be. The check says little unless
 //! several check-and-sets compete, so the note says how often they did.
 
-use super::{Checked, line, sentences, through, violation};
-use crate::facts::{Facts, KeyOp, Secret};
-use foldhash::HashMap;
+use super::{Checked, line, listed, sentences, through, violation};
+use crate::facts::{Facts, KeyOp};
+use crate::history::{Chunk, First, KeyHistory};
+use foldhash::{HashMap, HashSet};
 use vaultquake_model::{ErrorKind, Outcome, Verdict, Violation, ViolationCode as Code, Workload};
 
 pub fn has_data(facts: &Facts) -> bool {
-    facts.has_operation(|kind| kind == Workload::Kv2Cas)
-        && facts.secrets().flat_map(attempts).next().is_some()
+    // The first one almost always has a version.
+    let attempts =
+        facts.has_operation(|kind| kind == Workload::Kv2Cas).then(|| facts.history().writes().iter());
+    let mut attempts = attempts
+        .into_iter()
+        .flatten()
+        .filter(|op| op.op == Workload::Kv2Cas)
+        .map(|op| facts.operation(op.at));
+    attempts.any(|op| op.key.is_some() && op.expected.is_some())
 }
 
-/// The check-and-sets, with the version that they expected.
-fn attempts(secret: Secret<'_>) -> impl Iterator<Item = (&KeyOp, u64)> {
-    secret.ops.iter().filter(|op| op.op == Workload::Kv2Cas).filter_map(|op| Some((op, op.expected()?)))
+fn is_attempt(op: &KeyOp) -> bool {
+    op.op == Workload::Kv2Cas && op.expected().is_some()
+}
+
+enum Wrong {
+    Skipped,
+    /// With the place of the winner before it.
+    SecondWinner(u32),
+    /// With the place of the check-and-set that was refused.
+    RefusedValue(u32),
 }
 
 #[derive(Default)]
@@ -25,68 +40,93 @@ struct Found {
     acknowledged: u64,
     /// The number of versions that more than one check-and-set expected.
     contended: u64,
-    /// Each with the place in the history at which it showed.
-    violations: Vec<(u32, Violation)>,
+    /// By the place in the history at which each showed.
+    wrong: First<u32, Wrong>,
 }
 
 impl Found {
-    fn winners(&mut self, facts: &Facts, key: u32, rivals: &[(&KeyOp, u64)]) {
+    fn add(&mut self, secret: &KeyHistory) {
+        let (mut undecided, mut reported) = (Vec::<KeyOp>::new(), HashSet::default());
+        secret.chunks(|chunk| {
+            let attempts = undecided.iter().chain(chunk.ops).filter(|op| is_attempt(op));
+            let mut attempts: Vec<_> = attempts.map(|op| (op.expected().unwrap_or_default(), op)).collect();
+            attempts.sort_by_key(|(expected, _)| *expected);
+            let decided = attempts
+                .partition_point(|(expected, _)| chunk.is_last || *expected < chunk.future.expected_version);
+            attempts[..decided].chunk_by(|a, b| a.0 == b.0).for_each(|rivals| self.winners(rivals));
+            undecided = attempts[decided..].iter().map(|(_, op)| **op).collect();
+            self.losers(chunk, &mut reported);
+        });
+    }
+
+    fn winners(&mut self, rivals: &[(u64, &KeyOp)]) {
         let competed = |op: &KeyOp| op.outcome != Outcome::Failed || op.error == Some(ErrorKind::CasConflict);
-        self.contended += u64::from(rivals.iter().filter(|(op, _)| competed(op)).count() > 1);
+        self.contended += u64::from(rivals.iter().filter(|(_, op)| competed(op)).count() > 1);
         let mut winner = None;
-        for &(op, expected) in rivals.iter().filter(|(op, _)| op.is_ok()) {
-            let whole = facts.whole(op);
-            if let Some(version) = op.version()
-                && version != expected + 1
-            {
-                let through = through(whole);
-                let summary = format!(
-                    "a check-and-set{through} on version {expected} of key {key} became version {version}"
-                );
-                self.violations.push((op.at, violation(Code::CasSkippedVersion, summary, vec![line(whole)])));
+        for &(expected, op) in rivals.iter().filter(|(_, op)| op.is_ok()) {
+            if op.version().is_some_and(|version| version != expected + 1) {
+                self.wrong.push(op.at, Wrong::Skipped);
             }
-            if let Some(first) = winner.replace(whole) {
-                let summary = format!(
-                    "two check-and-sets on version {expected} of key {key} were acknowledged, the second{}",
-                    through(whole)
-                );
-                self.violations
-                    .push((op.at, violation(Code::CasTwoWinners, summary, vec![line(first), line(whole)])));
+            if let Some(first) = winner.replace(op.at) {
+                self.wrong.push(op.at, Wrong::SecondWinner(first));
             }
         }
         self.acknowledged += u64::from(winner.is_some());
     }
 
-    fn losers(&mut self, facts: &Facts, Secret { key, ops }: Secret, attempts: &[(&KeyOp, u64)]) {
-        let refused = attempts.iter().filter(|(op, _)| op.outcome == Outcome::Failed);
-        let mut refused: HashMap<_, _> =
-            refused.filter_map(|(op, _)| Some((op.value()?, facts.whole(op)))).collect();
-        for read in ops.iter().filter(|op| op.op == Workload::Kv2Read && op.is_ok()) {
-            if let Some(op) = read.value().and_then(|value| refused.remove(&value)) {
-                let summary = format!(
-                    "a check-and-set{} on key {key} was rejected, but its value was read",
-                    through(op)
-                );
-                self.violations.push((
-                    read.at,
-                    violation(Code::RejectedCasRead, summary, vec![line(op), line(facts.whole(read))]),
-                ));
+    fn losers(&mut self, chunk: &Chunk, reported: &mut HashSet<u64>) {
+        let refused = chunk
+            .foreign_writes()
+            .chain(chunk.ops)
+            .filter(|op| op.outcome == Outcome::Failed && is_attempt(op));
+        let refused: HashMap<u64, u32> = refused.filter_map(|op| Some((op.value()?, op.at))).collect();
+        for read in chunk.ops.iter().filter(|op| op.op == Workload::Kv2Read && op.is_ok()) {
+            if let Some((value, at)) = read.value().and_then(|value| refused.get_key_value(&value))
+                && reported.insert(*value)
+            {
+                self.wrong.push(read.at, Wrong::RefusedValue(*at));
             }
+        }
+    }
+
+    fn merge(self, other: Self) -> Self {
+        let (acknowledged, contended) =
+            (self.acknowledged + other.acknowledged, self.contended + other.contended);
+        Self { acknowledged, contended, wrong: self.wrong.merge(other.wrong) }
+    }
+}
+
+fn describe(facts: &Facts, at: u32, wrong: Wrong) -> Violation {
+    let op = facts.operation(at);
+    let (key, expected, via) = (op.key.unwrap_or_default(), op.expected.unwrap_or_default(), through(&op));
+    match wrong {
+        Wrong::Skipped => {
+            let version = op.version.unwrap_or_default();
+            let summary =
+                format!("a check-and-set{via} on version {expected} of key {key} became version {version}");
+            violation(Code::CasSkippedVersion, summary, vec![line(&op)])
+        }
+        Wrong::SecondWinner(first) => {
+            let summary = format!(
+                "two check-and-sets on version {expected} of key {key} were acknowledged, the second{via}"
+            );
+            violation(Code::CasTwoWinners, summary, vec![line(&facts.operation(first)), line(&op)])
+        }
+        Wrong::RefusedValue(refused) => {
+            let refused = facts.operation(refused);
+            let summary = format!(
+                "a check-and-set{} on key {key} was rejected, but its value was read",
+                through(&refused)
+            );
+            violation(Code::RejectedCasRead, summary, vec![line(&refused), line(&op)])
         }
     }
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let mut found = Found::default();
-    for secret in facts.secrets() {
-        let mut attempts: Vec<_> = attempts(secret).collect();
-        attempts.sort_by_key(|(_, expected)| *expected);
-        attempts.chunk_by(|a, b| a.1 == b.1).for_each(|rivals| found.winners(facts, secret.key, rivals));
-        found.losers(facts, secret, &attempts);
-    }
-    let Found { acknowledged, contended, mut violations } = found;
-    violations.sort_by_key(|(at, _)| *at);
-    let violations = violations.into_iter().map(|(_, violation)| violation).collect();
+    let found = facts.history().by_secret(Found::add).into_iter().fold(Found::default(), Found::merge);
+    let Found { acknowledged, contended, wrong } = found;
+    let violations = listed(wrong, |at, wrong| describe(facts, at, wrong));
     let note = sentences([
         if acknowledged == 0 { "no check-and-set was acknowledged".into() } else { String::new() },
         if contended == 0 {

@@ -4,12 +4,12 @@
 //! served in this time, it has not recovered. It may keep using an old address, a broken connection or an invalid
 //! token. `running_clients` checks the clients that run for the whole scenario.
 
-use super::{Checked, line, running_clients, sentences, violation};
-use crate::facts::{Facts, LoadOps, due_within, is_served, longest_outage_ms};
-use vaultquake_model::{Operation, Phase, Verdict, ViolationCode as Code, Workload};
+use super::{Checked, line_at, running_clients, sentences, violation};
+use crate::facts::{Facts, LoadOps, longest_outage_ms};
+use vaultquake_model::{Phase, Verdict, ViolationCode as Code, Workload};
 
 /// A program may fail now and then, so fewer runs of it show nothing.
-const INVOCATIONS_MIN: usize = 3;
+const INVOCATIONS_MIN: u64 = 3;
 const EVIDENCE_MAX: usize = 3;
 
 pub fn has_data(facts: &Facts) -> bool {
@@ -26,10 +26,6 @@ fn has_disturbed_programs(facts: &Facts) -> bool {
 
 fn programs<'f, 'a>(facts: &'f Facts<'a>) -> impl Iterator<Item = &'f LoadOps<'a>> {
     facts.loads.iter().filter(|load| load.load.workload == Workload::Program)
-}
-
-fn served(ops: &[&Operation]) -> usize {
-    ops.iter().filter(|op| is_served(op)).count()
 }
 
 pub fn check(facts: &Facts) -> Checked {
@@ -64,21 +60,25 @@ fn check_programs(facts: &Facts) -> Checked {
     let mut coverage = Verdict::Pass;
     for load in programs(facts) {
         let name = &load.name;
-        let before = due_within(&load.ops, 0.0, first_fault_ms);
-        let after = due_within(&load.ops, over_ms, f64::INFINITY);
-        checked += after.len() as u64;
-        if served(before) < INVOCATIONS_MIN || after.len() < INVOCATIONS_MIN {
+        let ops = facts.of_load(load);
+        let (before, after) =
+            (ops.counts_within(0.0, first_fault_ms), ops.counts_within(over_ms, f64::INFINITY));
+        let (good, later) = (before.all - before.unserved, after.all);
+        checked += later;
+        if good < INVOCATIONS_MIN || later < INVOCATIONS_MIN {
             coverage = Verdict::Inconclusive;
-            let (good, later) = (served(before), after.len());
             notes.push(format!(
                 "{name}: too few calls to judge: {good} succeeded before the faults, {later} were made after them"
             ));
-        } else if served(after) == 0 {
-            let summary = format!("{name} was never served again: {} times after the faults", after.len());
+        } else if after.unserved == later {
+            let summary = format!("{name} was never served again: {later} times after the faults");
             violations.push(violation(
                 Code::ClientNotRecovered,
                 summary,
-                after.iter().take(EVIDENCE_MAX).map(line).collect(),
+                ops.within(over_ms, f64::INFINITY)
+                    .take(EVIDENCE_MAX)
+                    .map(|op| line_at(facts, op.at))
+                    .collect(),
             ));
         } else {
             notes.push(format!("{name}: {}", gone(facts, load)));

@@ -7,13 +7,14 @@
 //! * A client rejects a certificate that has not expired.
 //! * Other nodes stop serving. They need not, because nodes talk to each other with certificates of their own.
 
-use super::no_ack_window::{self, Labels, Silenced};
-use super::unserved_requests::unserved;
-use super::{Checked, line, sentences, violation};
-use crate::facts::{Facts, FaultFact, is_served};
+use super::no_ack_window::{self, Labels, Sent, Silenced};
+use super::unserved_requests::Service;
+use super::{Checked, line_at, sentences, violation};
+use crate::facts::{Facts, FaultFact};
+use crate::history::Request;
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    Connections, ErrorKind, FaultKind, NodeId, Operation, Verdict, Violation, ViolationCode as Code, Workload,
+    Connections, ErrorKind, FaultKind, NodeId, Verdict, Violation, ViolationCode as Code, Workload,
 };
 
 const WORDS: Labels = Labels {
@@ -37,7 +38,7 @@ fn expired<'f>(facts: &'f Facts) -> impl Iterator<Item = (&'f FaultFact, f64)> {
 
 pub fn check(facts: &Facts) -> Checked {
     let mut found =
-        no_ack_window::check(&silenced(facts), no_ack_window::over(facts, Connections::Fresh), &WORDS);
+        no_ack_window::check(facts, &silenced(facts), &Sent::over(facts, Connections::Fresh), &WORDS);
     found.violations.extend(refused_without_cause(facts));
     found.violations.extend(expired(facts).flat_map(|(fault, from_ms)| lost_others(facts, fault, from_ms)));
     let thin: Vec<_> = expired(facts).flat_map(|(fault, _)| not_served_again(facts, fault)).collect();
@@ -65,7 +66,7 @@ fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
 
 /// Rejected handshakes while the node's certificate was valid, one violation for each node.
 fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
-    let has_cause = |op: &Operation, node: &NodeId| {
+    let has_cause = |op: &Request, node: &NodeId| {
         let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
         let ends = facts.faults.iter().filter(|fault| fault.kind == FaultKind::ExpireCertificate);
         let mut of_node = ends.filter(|fault| fault.nodes.contains(node));
@@ -73,22 +74,20 @@ fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
             fault.requested_ms <= done_ms && fault.healed_ms().is_none_or(|healed_ms| sent_ms <= healed_ms)
         })
     };
-    let mut refused: BTreeMap<&NodeId, Vec<&Operation>> = BTreeMap::new();
-    for op in no_ack_window::of_loads(facts).filter(|op| op.error == Some(ErrorKind::Tls)) {
-        if let Some(node) = &op.node
-            && !has_cause(op, node)
+    // How many there were, and the first ones.
+    let mut refused: BTreeMap<&NodeId, (usize, Vec<String>)> = BTreeMap::new();
+    for op in Sent::of_loads(facts).all().filter(|op| op.error == Some(ErrorKind::Tls)) {
+        if let Some(node) = &op.shape.node
+            && !has_cause(&op, node)
         {
-            refused.entry(node).or_default().push(op);
+            let (count, evidence) = refused.entry(node).or_default();
+            *count += 1;
+            evidence.extend((*count <= EVIDENCE_MAX).then(|| line_at(facts, op.at)));
         }
     }
-    let told = |(node, ops): (&NodeId, Vec<&Operation>)| {
-        let summary =
-            format!("{} handshakes with {node} were refused while its certificate was good", ops.len());
-        violation(
-            Code::ValidCertificateRefused,
-            summary,
-            ops.iter().take(EVIDENCE_MAX).map(|op| line(*op)).collect(),
-        )
+    let told = |(node, (count, evidence))| {
+        let summary = format!("{count} handshakes with {node} were refused while its certificate was good");
+        violation(Code::ValidCertificateRefused, summary, evidence)
     };
     refused.into_iter().map(told).collect()
 }
@@ -100,43 +99,42 @@ fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation>
     if facts.others_felt_in(fault, from_ms, until_ms).next().is_some() {
         return Vec::new();
     }
-    let mut asked: BTreeMap<(&NodeId, Workload), Vec<&Operation>> = BTreeMap::new();
-    let (kept, fresh) =
-        (no_ack_window::over(facts, Connections::Kept), no_ack_window::over(facts, Connections::Fresh));
+    let mut asked: BTreeMap<(&NodeId, Workload), Service> = BTreeMap::new();
+    let (kept, fresh) = (Sent::over(facts, Connections::Kept), Sent::over(facts, Connections::Fresh));
     let mut last_served: BTreeMap<_, u64> = BTreeMap::new();
-    for op in kept.clone().filter(|op| is_served(op) && op.sent_ms() <= until_ms) {
-        let last_us = last_served.entry(&op.node).or_default();
+    for op in kept.within(from_ms, until_ms).filter(|op| op.is_served) {
+        let last_us = last_served.entry(&op.shape.node).or_default();
         *last_us = op.sent_us.max(*last_us);
     }
     // A client that opens an additional connection to the expired node is rejected, as it must be. That is no loss if
     // its open connection goes on working.
-    let went_on = |refused: &Operation| {
-        last_served.get(&refused.node).is_some_and(|last_us| *last_us > refused.sent_us)
-    };
-    let kept = kept.filter(|op| op.error != Some(ErrorKind::Tls) || !went_on(op));
-    let fresh = fresh.filter(|op| op.node.as_ref().is_some_and(|node| !fault.nodes.contains(node)));
-    for op in kept.chain(fresh).filter(|op| (from_ms..=until_ms).contains(&op.sent_ms())) {
-        if let Some(node) = &op.node {
-            asked.entry((node, op.op)).or_default().push(op);
+    let went_on =
+        |refused: &Request| last_served.get(&refused.node).is_some_and(|last_us| *last_us > refused.sent_us);
+    let kept = kept.within(from_ms, until_ms).filter(|op| op.error != Some(ErrorKind::Tls) || !went_on(op));
+    let fresh = fresh
+        .within(from_ms, until_ms)
+        .filter(|op| op.node.as_ref().is_some_and(|node| !fault.nodes.contains(node)));
+    for op in kept.chain(fresh) {
+        if let Some(node) = &op.shape.node {
+            asked.entry((node, op.op)).or_default().add(&op);
         }
     }
     let whose: Vec<_> = fault.nodes.iter().map(NodeId::as_str).collect();
     let when = format!("while the certificate of {} had expired", whose.join(", "));
     asked
         .into_iter()
-        .filter_map(|((node, workload), ops)| {
-            unserved(Code::OtherNodeNotServing, node, workload, &ops, &when)
-        })
+        .filter_map(|(kind, ops)| ops.violation(facts, Code::OtherNodeNotServing, kind, &when))
         .collect()
 }
 
 /// What the run does not show about the time after the heal.
 fn not_served_again(facts: &Facts, fault: &FaultFact) -> Vec<String> {
     let Some(healed_ms) = fault.healed_ms() else { return Vec::new() };
+    let fresh = Sent::over(facts, Connections::Fresh);
     let thin = |node: &&NodeId| {
-        let of_node =
-            no_ack_window::over(facts, Connections::Fresh).filter(|op| op.node.as_ref() == Some(*node));
-        let after = of_node.filter(|op| op.sent_ms() >= healed_ms && is_served(op));
+        let after = fresh
+            .within(healed_ms, f64::INFINITY)
+            .filter(|op| op.node.as_ref() == Some(*node) && op.is_served);
         after.take(SERVED_AGAIN_MIN).count() < SERVED_AGAIN_MIN
     };
     let told = |node: &NodeId| format!("too few clients connected to {node} after the heal of {}", fault.id);
@@ -147,6 +145,7 @@ fn not_served_again(facts: &Facts, fault: &FaultFact) -> Vec<String> {
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
+    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
     use vaultquake_model::{Event, Outcome};

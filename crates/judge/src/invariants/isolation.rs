@@ -7,11 +7,14 @@
 //! A tenant must not get 403 for its own secrets if the blueprint allows the request. A request counts as allowed if
 //! it succeeded once in the run, or if no application works without it.
 
-use super::{Checked, line, sentences, violation};
+use super::{Checked, line_at, listed, sentences, violation};
 use crate::facts::{Facts, FaultFact};
+use crate::history::First;
+use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::ops::Range;
 use vaultquake_model::{
-    NodeId, Operation, Outcome, Probe, Requester, Verb, Verdict, Violation, ViolationCode as Code, Workload,
+    NodeId, Operation, Outcome, Probe, Requester, Verb, Verdict, ViolationCode as Code, Workload,
 };
 
 /// If fewer of all combinations were answered before, during or after the faults, the row is inconclusive.
@@ -21,9 +24,13 @@ pub fn has_data(facts: &Facts) -> bool {
     probes(facts).next().is_some()
 }
 
-fn probes<'f>(facts: &Facts<'f>) -> impl Iterator<Item = (&'f Operation, Probe)> {
-    let probing = facts.operations(|kind| kind == Workload::IsolationProbe).into_iter();
-    probing.filter_map(|op| Some((op, op.subject.as_deref()?.parse().ok()?)))
+/// Each with its place in the history.
+fn probes<'f>(facts: &Facts<'f>) -> impl Iterator<Item = (u32, Cow<'f, Operation>, Probe)> {
+    facts.history().places(|kind| kind == Workload::IsolationProbe).filter_map(|at| {
+        let op = facts.operation(at);
+        let probe = op.subject.as_deref()?.parse().ok()?;
+        Some((at, op, probe))
+    })
 }
 
 /// Whether the node decided about the request: it was served, or refused for a reason other than load or lag.
@@ -33,33 +40,41 @@ fn is_answered(op: &Operation) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let own = || probes(facts).filter(|(_, probe)| probe.is_own());
-    let granted: BTreeSet<(u16, Verb)> =
-        own().filter(|(op, _)| op.is_ok()).map(|(_, probe)| (probe.owner, probe.verb)).collect();
-    let mut asked: Vec<_> = probes(facts).collect();
-    // The worst first: access to another tenant's secrets, then hints about them, then refusals of a tenant's own.
-    asked.sort_by_key(|(op, probe)| (probe.is_own(), !op.is_ok()));
-    let violations = asked.into_iter().filter_map(|(op, probe)| {
+    let (mut shares, mut granted, mut checked) = (shares(facts), BTreeSet::<(u16, Verb)>::new(), 0);
+    let mut may_be_broken = false;
+    for (_, op, probe) in probes(facts) {
+        granted.extend((probe.is_own() && op.is_ok()).then_some((probe.owner, probe.verb)));
+        may_be_broken |= broken(&op, probe, true).is_some();
+        if is_answered(&op) {
+            checked += 1;
+            shares.iter_mut().for_each(|share| share.add(&op, probe));
+        }
+    }
+    let mut found = First::default();
+    for (at, op, probe) in may_be_broken.then(|| probes(facts)).into_iter().flatten() {
         let is_granted = probe.verb.is_indispensable() || granted.contains(&(probe.owner, probe.verb));
-        broken(op, probe, is_granted)
-    });
-    let violations: Vec<_> = violations.collect();
-    let shares = shares(facts);
+        if let Some(wrong) = broken(&op, probe, is_granted) {
+            // The worst first: access to another tenant's secrets, then hints about them, then refusals of a tenant's own.
+            found.push((probe.is_own(), !op.is_ok(), at), wrong);
+        }
+    }
+    let violations =
+        listed(found, |(.., at), (code, summary)| violation(code, summary, vec![line_at(facts, at)]));
     let is_enough = !shares.is_empty() && shares.iter().all(Share::is_enough);
-    let never_own = own().all(|(op, _)| !op.is_ok());
+    let never_own = granted.is_empty();
     let note = sentences([
         shares.iter().map(Share::words).collect::<Vec<_>>().join(", "),
         if never_own { "no tenant could ever access its own secrets".into() } else { String::new() },
     ]);
     Checked {
-        checked: probes(facts).filter(|(op, _)| is_answered(op)).count() as u64,
+        checked,
         coverage: if is_enough && !never_own { Verdict::Pass } else { Verdict::Inconclusive },
         note,
         violations,
     }
 }
 
-fn broken(op: &Operation, probe: Probe, is_granted: bool) -> Option<Violation> {
+fn broken(op: &Operation, probe: Probe, is_granted: bool) -> Option<(Code, String)> {
     let node = op.node.as_ref()?;
     let Probe { asker, owner, verb } = probe;
     let asker = match asker {
@@ -84,7 +99,7 @@ fn broken(op: &Operation, probe: Probe, is_granted: bool) -> Option<Violation> {
         ),
         (false, _) => return None,
     };
-    Some(violation(code, summary, vec![line(op)]))
+    Some((code, summary))
 }
 
 /// The verb as it stands before `tenant t1's secret`.
@@ -107,19 +122,26 @@ fn describe_verb(verb: Verb) -> &'static str {
 }
 
 /// How many of the possible combinations were answered in one part of the run.
-struct Share {
+struct Share<'f> {
     when: &'static str,
-    answered: usize,
+    sent_us: Range<f64>,
+    nodes: BTreeSet<&'f NodeId>,
+    answered: BTreeSet<(&'f NodeId, Probe)>,
     of: usize,
 }
 
-impl Share {
+impl Share<'_> {
+    fn add(&mut self, op: &Operation, probe: Probe) {
+        let node = op.node.as_ref().filter(|_| self.sent_us.contains(&(op.sent_us as f64)));
+        self.answered.extend(node.and_then(|node| Some((*self.nodes.get(node)?, probe))));
+    }
+
     fn is_enough(&self) -> bool {
-        self.answered as f64 >= ANSWERED_SHARE_MIN * self.of as f64
+        self.answered.len() as f64 >= ANSWERED_SHARE_MIN * self.of as f64
     }
 
     fn words(&self) -> String {
-        let Self { when, answered, of } = self;
+        let (when, answered, of) = (self.when, self.answered.len(), self.of);
         let enough = if self.is_enough() { "" } else { " (too few)" };
         format!(
             "{when} {answered} of {of} combinations of requester, owner of the secret, request and node were \
@@ -129,17 +151,13 @@ impl Share {
 }
 
 /// The shares before, during and after the faults. Without faults, one share for the whole run.
-fn shares(facts: &Facts) -> Vec<Share> {
+fn shares<'f>(facts: &Facts<'f>) -> Vec<Share<'f>> {
     let combinations = Probe::all(facts.run.info.scenario.blueprint.tenants).count();
     let (first_nodes, last_nodes) = (facts.running_at(0.0), facts.running_at_end());
     let all = || first_nodes.iter().copied().collect::<BTreeSet<_>>();
-    let share = |when, from_ms: f64, to_ms: f64, nodes: BTreeSet<&NodeId>| {
-        let answered: BTreeSet<(&NodeId, Probe)> = probes(facts)
-            .filter(|(op, _)| is_answered(op) && (from_ms * 1e3..to_ms * 1e3).contains(&(op.sent_us as f64)))
-            .filter_map(|(op, probe)| Some((op.node.as_ref()?, probe)))
-            .filter(|(node, _)| nodes.contains(node))
-            .collect();
-        Share { when, answered: answered.len(), of: combinations * nodes.len() }
+    let share = |when, from_ms: f64, to_ms: f64, nodes: BTreeSet<&'f NodeId>| {
+        let (sent_us, of) = (from_ms * 1e3..to_ms * 1e3, combinations * nodes.len());
+        Share { when, sent_us, nodes, answered: BTreeSet::new(), of }
     };
     if !has_data(facts) {
         return Vec::new();

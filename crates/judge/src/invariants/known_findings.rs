@@ -70,6 +70,17 @@ impl<'a> KnownFindings<'a> {
     }
 }
 
+const MORE: &str = " more violations";
+
+/// Stands for violations that were only counted. It has neither code nor evidence.
+pub(super) fn standing_for(count: u64) -> Option<Violation> {
+    (count > 0).then(|| Violation { summary: format!("{count}{MORE}"), known: None, evidence: Vec::new() })
+}
+
+fn stands_for(violation: &Violation) -> Option<usize> {
+    violation.summary.strip_suffix(MORE).filter(|_| violation.evidence.is_empty())?.parse().ok()
+}
+
 /// Makes a row from the result of a checker, and counts the violations that are not known.
 pub fn judged(
     id: &str,
@@ -78,14 +89,24 @@ pub fn judged(
     knowledge: &KnownFindings,
 ) -> (InvariantRow, u64) {
     let findings: Vec<_> = knowledge.findings.iter().filter(|finding| finding.invariant == id).collect();
+    let counted: usize = found.violations.iter().filter_map(stands_for).sum();
+    found.violations.retain(|violation| stands_for(violation).is_none());
     for violation in &mut found.violations {
         let finding = findings.iter().find(|finding| knowledge.excuses(finding, violation));
         violation.known = finding.map(|finding| finding.id.clone());
     }
-    let unknown = found.violations.iter().filter(|violation| violation.known.is_none()).count();
+    let mut unknown = found.violations.iter().filter(|violation| violation.known.is_none()).count();
     let mut verdict = if unknown > 0 { Verdict::Fail } else { found.coverage };
     let mut notes = vec![found.note];
     let known = found.violations.len() - unknown;
+    if counted > 0 && !findings.is_empty() {
+        verdict = verdict.max(Verdict::Inconclusive);
+        notes.push(format!(
+            "{counted} violations were only counted, and not compared with the known findings"
+        ));
+    } else if counted > 0 {
+        (verdict, unknown) = (Verdict::Fail, unknown + counted);
+    }
     if known > 0 {
         let mut excused: BTreeMap<&str, usize> = BTreeMap::new();
         for id in found.violations.iter().filter_map(|violation| violation.known.as_deref()) {
@@ -126,12 +147,13 @@ pub fn judged(
     }
     notes.extend(metrics.inherited.iter().map(ToString::to_string));
 
-    if found.violations.len() > LISTED_VIOLATIONS_MAX {
+    if found.violations.len() + counted > LISTED_VIOLATIONS_MAX {
         found.violations.sort_by_key(|violation| violation.known.is_some());
-        let cut = found.violations.split_off(LISTED_VIOLATIONS_MAX);
+        let cut = found.violations.split_off(LISTED_VIOLATIONS_MAX.min(found.violations.len()));
         let known = cut.iter().filter(|violation| violation.known.is_some()).count();
-        (metrics.unlisted_violations, metrics.unlisted_known) = ((cut.len() - known) as u64, known as u64);
-        notes.extend(super::not_listed("violations", cut.len() - known));
+        let others = cut.len() - known + counted;
+        (metrics.unlisted_violations, metrics.unlisted_known) = (others as u64, known as u64);
+        notes.extend(super::not_listed("violations", others));
         notes.extend(super::not_listed("known findings", known));
     }
     let row = InvariantRow {

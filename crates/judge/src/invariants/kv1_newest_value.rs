@@ -1,8 +1,9 @@
 //! What the value of a key proves in KV version 1, which keeps only the newest one. The load never uses a value twice,
 //! so the value says which write stored it. Nothing else of the key's history is left.
 
-use crate::facts::Values;
-use vaultquake_model::{Operation, Outcome};
+use crate::facts::KeyOp;
+use crate::history::{KeyHistory, SentValue, value_of};
+use vaultquake_model::Outcome;
 
 /// What became of an acknowledged write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,31 +17,43 @@ pub enum WriteStatus {
     Replaced,
 }
 
-/// `held` is the digest of the key's value; `None` if the key does not exist.
-pub fn fate(values: &Values, write: &Operation, held: Option<&str>) -> WriteStatus {
-    let (Some(key), Some(held)) = (write.key, held) else { return WriteStatus::Gone };
-    if write.digest.as_deref() == Some(held) {
-        return WriteStatus::Kept;
+/// The value that a key holds.
+#[derive(Clone, Copy)]
+pub struct HeldValue {
+    value: u64,
+    pub sent: SentValue,
+}
+
+impl HeldValue {
+    pub fn of(secret: &KeyHistory, digest: &str) -> Self {
+        Self { value: value_of(digest), sent: secret.value(value_of(digest)) }
     }
-    match values.get(key, held) {
-        Some(older) if older.age.until < write.sent_us => WriteStatus::Undone,
-        _ => WriteStatus::Replaced,
+}
+
+/// `held` is `None` if the key does not exist.
+pub fn fate(write: &KeyOp, held: Option<&HeldValue>) -> WriteStatus {
+    match held {
+        None => WriteStatus::Gone,
+        Some(held) if write.value() == Some(held.value) => WriteStatus::Kept,
+        Some(held) if held.sent.write.is_some() && held.sent.shown_us < write.sent_us => WriteStatus::Undone,
+        Some(_) => WriteStatus::Replaced,
     }
 }
 
 /// Why the load cannot have stored a value.
 #[derive(Clone, Copy)]
-pub enum Foreign<'v> {
+pub enum Foreign {
     /// No recorded request sent it.
     Unsent,
-    /// The server rejected the write.
-    Rejected(&'v Operation),
+    /// The server rejected the write at this place of the history.
+    Rejected(u32),
 }
 
-pub fn foreign<'v>(values: &Values<'v>, key: u32, held: &str) -> Option<Foreign<'v>> {
-    match values.get(key, held) {
+/// `write` is the request that sent the value.
+pub fn foreign(write: Option<KeyOp>) -> Option<Foreign> {
+    match write {
         None => Some(Foreign::Unsent),
-        Some(value) if value.write.outcome == Outcome::Failed => Some(Foreign::Rejected(value.write)),
+        Some(write) if write.outcome == Outcome::Failed => Some(Foreign::Rejected(write.at)),
         Some(_) => None,
     }
 }

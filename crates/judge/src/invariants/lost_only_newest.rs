@@ -6,9 +6,9 @@
 //! itself was sent after the nodes were lost. The number of lost writes is reported as a metric.
 
 use super::no_lost_writes::{self, Loss};
-use super::{Checked, line, sentences, violation};
-use crate::facts::{Facts, FaultFact};
-use vaultquake_model::{FaultKind, Operation, Verdict, Violation, ViolationCode as Code};
+use super::{Checked, line_at, sentences, violation};
+use crate::facts::{Facts, FaultFact, KeyOp};
+use vaultquake_model::{FaultKind, Verdict, Violation, ViolationCode as Code};
 
 /// The faults that left no majority.
 fn losses_of_quorum<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f FaultFact> {
@@ -26,13 +26,13 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let found = no_lost_writes::find(facts);
+    let found = no_lost_writes::find(facts, true);
     let (mut violations, mut lost) = (Vec::new(), Vec::new());
-    for loss in found.lost {
-        match losses_of_quorum(facts).find(|fault| may_have_been_lost_by(fault, loss.op)) {
-            None => violations.push(loss.violation),
+    for (_, loss) in found.lost.finish().0 {
+        match losses_of_quorum(facts).find(|fault| may_have_been_lost_by(fault, &loss.op)) {
+            None => violations.push(loss.violation(facts)),
             Some(fault) => match newer_and_kept(&loss, &found.kept, fault) {
-                Some(newer) => violations.push(from_the_middle(&loss, newer)),
+                Some(newer) => violations.push(from_the_middle(facts, &loss, newer)),
                 None => lost.push((loss.op, fault)),
             },
         }
@@ -46,37 +46,38 @@ pub fn check(facts: &Facts) -> Checked {
 
 /// Whether the fault can explain the loss. Writes that were sent later were acknowledged by the survivors, who must
 /// still have them.
-fn may_have_been_lost_by(fault: &FaultFact, op: &Operation) -> bool {
+fn may_have_been_lost_by(fault: &FaultFact, op: &KeyOp) -> bool {
     fault.applied_ms().is_some_and(|applied_ms| op.sent_ms() < applied_ms)
         && was_done_before_repair(op, fault)
 }
 
-fn was_done_before_repair(op: &Operation, fault: &FaultFact) -> bool {
+fn was_done_before_repair(op: &KeyOp, fault: &FaultFact) -> bool {
     fault.heal_requested_ms.is_none_or(|repair_ms| op.done_ms() < repair_ms)
 }
 
 /// The newest write that still exists, was sent after the lost one was acknowledged, and was acknowledged before the
 /// repair.
-fn newer_and_kept<'a>(loss: &Loss, kept: &[&'a Operation], fault: &FaultFact) -> Option<&'a Operation> {
-    let newer = |op: &&&Operation| op.sent_us > loss.op.done_us && was_done_before_repair(op, fault);
-    kept.iter().filter(newer).max_by_key(|op| op.sent_us).copied()
+fn newer_and_kept<'a>(loss: &Loss, kept: &'a [KeyOp], fault: &FaultFact) -> Option<&'a KeyOp> {
+    let newer = |op: &&KeyOp| op.sent_us > loss.op.done_us && was_done_before_repair(op, fault);
+    kept.iter().filter(newer).max_by_key(|op| (op.sent_us, op.at))
 }
 
-fn from_the_middle(loss: &Loss, newer: &Operation) -> Violation {
+fn from_the_middle(facts: &Facts, loss: &Loss, newer: &KeyOp) -> Violation {
+    let lost = loss.violation(facts);
     let after_ms = (newer.sent_us - loss.op.done_us) as f64 / 1e3;
     let summary = format!(
         "{}, but a write that was sent {after_ms:.0} ms after its acknowledgement still exists",
-        loss.violation.summary
+        lost.summary
     );
-    let mut evidence = vec![line(newer)];
-    evidence.extend(loss.violation.evidence_lines().iter().cloned());
+    let mut evidence = vec![line_at(facts, newer.at)];
+    evidence.extend(lost.evidence_lines().iter().cloned());
     violation(Code::OlderWriteLost, summary, evidence)
 }
 
-fn describe_losses(lost: &[(&Operation, &FaultFact)]) -> String {
+fn describe_losses(lost: &[(KeyOp, &FaultFact)]) -> String {
     // A write that is missing on several nodes counts once.
     let count = lost.iter().map(|(op, _)| op.id).collect::<std::collections::BTreeSet<_>>().len();
-    let before_ms = |(op, fault): &(&Operation, &FaultFact)| Some(fault.applied_ms()? - op.done_ms());
+    let before_ms = |(op, fault): &(KeyOp, &FaultFact)| Some(fault.applied_ms()? - op.done_ms());
     match lost.iter().filter_map(before_ms).reduce(f64::max) {
         None => "no acknowledged write is lost: the remaining nodes had all of them".to_owned(),
         Some(oldest_ms) => format!(
@@ -91,6 +92,7 @@ fn describe_losses(lost: &[(&Operation, &FaultFact)]) -> String {
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
+    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
     use vaultquake_model::{Event, NodeId};

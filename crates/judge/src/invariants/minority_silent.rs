@@ -3,7 +3,7 @@
 //! Only a majority can store a write durably. A write that a minority acknowledges can be lost.
 
 use super::Checked;
-use super::no_ack_window::{self, Labels, Silenced};
+use super::no_ack_window::{self, Labels, Sent, Silenced};
 use crate::facts::{Facts, FaultFact};
 use vaultquake_model::ViolationCode as Code;
 
@@ -41,7 +41,7 @@ fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    no_ack_window::check(&silenced(facts), facts.writes.iter().copied(), &WORDS)
+    no_ack_window::check(facts, &silenced(facts), &Sent::writes(facts), &WORDS)
 }
 
 #[cfg(test)]

@@ -55,6 +55,7 @@ mod unserved_requests;
 pub use known_findings::{KnownFindings, judged};
 
 use crate::facts::Facts;
+use crate::history::First;
 use vaultquake_model::{
     ACTIONS_ROW, Event, InvariantId, InvariantMetrics, InvariantRow, Operation, Verdict, Violation,
     ViolationCode, is_invalidated_by_restore,
@@ -192,6 +193,21 @@ fn violation(code: ViolationCode, summary: String, evidence: Vec<String>) -> Vio
 /// A line of the journal or history, as in the run folder.
 fn line(value: &impl serde::Serialize) -> String {
     serde_json::to_string(value).unwrap_or_else(|error| format!("(cannot be shown: {error})"))
+}
+
+/// The operation at a place of the history, as a line.
+fn line_at(facts: &Facts, at: u32) -> String {
+    line(&facts.operation(at))
+}
+
+/// The violations of the first findings, and a last one that stands for all others.
+fn listed<K: Ord, T, V: Into<Option<Violation>>>(
+    found: First<K, T>,
+    mut describe: impl FnMut(K, T) -> V,
+) -> Vec<Violation> {
+    let (items, omitted) = found.finish();
+    let violations = items.into_iter().filter_map(|(order, item)| describe(order, item).into());
+    violations.chain(known_findings::standing_for(omitted)).collect()
 }
 
 /// Why requests may be missing from the history. A value that nobody wrote then proves nothing.

@@ -3,10 +3,11 @@
 //! A request proves a violation if it was sent to the node after that time had begun and acknowledged before it
 //! ended. Requests that were under way at either end prove nothing.
 
-use super::{Checked, line, sentences, violation};
-use crate::facts::{Facts, LoadOps};
+use super::{Checked, line_at, listed, sentences, violation};
+use crate::facts::Facts;
+use crate::history::{First, Request, Requests, Shape};
 use vaultquake_model::{
-    Connections, CutOff, ErrorKind, NodeId, Operation, Verdict, ViolationCode as Code, Workload,
+    Connections, CutOff, ErrorKind, Load, NodeId, Verdict, ViolationCode as Code, Workload,
 };
 
 /// Fewer attempts do not show that a node acknowledges nothing.
@@ -31,57 +32,76 @@ pub struct Labels {
     pub nobody: &'static str,
 }
 
-/// All requests of the loads.
-pub fn of_loads<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f Operation> + Clone {
-    requests_by(facts, |_| true)
+/// The requests that say something about the node to which they were sent.
+pub struct Sent<'f> {
+    /// Evidence is listed in the order of these.
+    sources: Vec<Requests<'f>>,
+    counts: fn(&Shape) -> bool,
 }
 
-/// The requests of the loads that use this kind of connection.
-pub fn over<'f>(facts: &'f Facts, connections: Connections) -> impl Iterator<Item = &'f Operation> + Clone {
-    requests_by(facts, move |load| load.load.connections == connections)
+impl<'f> Sent<'f> {
+    pub fn of_loads(facts: &'f Facts) -> Self {
+        Self::by(facts, |_| true)
+    }
+
+    /// Those of the loads that use this kind of connection.
+    pub fn over(facts: &'f Facts, connections: Connections) -> Self {
+        Self::by(facts, |load| load.connections == connections)
+    }
+
+    /// Also those of the failover probe.
+    pub fn writes(facts: &'f Facts) -> Self {
+        Self { sources: vec![facts.history().writes()], counts: |_| true }
+    }
+
+    /// Leaves out client programs, which may have been redirected to another node, requests for which this machine
+    /// had no free socket or connection, those that a quota refused, and those of remote runners, whose clocks are not exact enough.
+    fn by(facts: &'f Facts, is_wanted: impl Fn(&Load) -> bool) -> Self {
+        let loads =
+            facts.loads.iter().filter(|load| load.load.workload != Workload::Program && is_wanted(load.load));
+        let counts = |op: &Shape| {
+            let is_limited = op.error == Some(ErrorKind::Exhausted) || op.cut_off == Some(CutOff::AllInUse);
+            !is_limited && !op.is_refused_by_quota() && !op.is_remote
+        };
+        Self { sources: loads.map(|load| facts.of_load(load)).collect(), counts }
+    }
+
+    /// Those that were sent in `[from_ms, until_ms]`, one load after the other.
+    pub fn within(&self, from_ms: f64, until_ms: f64) -> impl Iterator<Item = Request<'f>> {
+        let ops = self.sources.iter().flat_map(move |source| source.sent_within(from_ms, until_ms));
+        ops.filter(|op| (self.counts)(op))
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = Request<'f>> {
+        self.within(0.0, f64::INFINITY)
+    }
 }
 
-/// Leaves out client programs, which may have been redirected to another node, requests for which this machine
-/// had no free socket or connection, those that a quota refused, and those of remote runners, whose clocks are not exact enough.
-fn requests_by<'f>(
-    facts: &'f Facts,
-    counts: impl Fn(&LoadOps) -> bool + Clone,
-) -> impl Iterator<Item = &'f Operation> + Clone {
-    let asked = facts.loads.iter().filter(|load| load.load.workload != Workload::Program);
-    let ops = asked.filter(move |load| counts(load)).flat_map(|load| load.ops.iter().copied());
-    let is_limited = |op: &Operation| {
-        op.error == Some(ErrorKind::Exhausted)
-            || op.cut_off() == Some(CutOff::AllInUse)
-            || op.is_refused_by_quota()
-    };
-    ops.filter(move |op| !is_limited(op) && op.runner.is_none())
-}
-
-pub fn check<'o>(
-    silenced: &[Silenced],
-    ops: impl Iterator<Item = &'o Operation> + Clone,
-    words: &Labels,
-) -> Checked {
-    let mut violations = Vec::new();
-    let mut attempts = 0;
-    // A node may answer some requests in any state, such as `sys/health`, and the user's own may be among them.
-    let ops = ops.filter(|op| !op.op.is_user_defined());
-    for Silenced { node, because, times } in silenced {
-        for op in ops.clone().filter(|op| op.node.as_ref() == Some(node)) {
-            let within = times.iter().find(|time| was_sent_within(op, **time));
-            let Some((from_ms, until_ms)) = within else { continue };
-            attempts += 1;
-            if op.is_ok() && op.done_ms() <= *until_ms {
-                let after_ms = op.done_ms() - from_ms;
-                let what = words.what;
-                violations.push(violation(
-                    words.code,
-                    format!("{node} acknowledged {what} {after_ms:.0} ms after {because}"),
-                    vec![line(op)],
-                ));
+pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) -> Checked {
+    let (mut acknowledged, mut attempts) = (First::default(), 0);
+    for (place, Silenced { node, times, .. }) in silenced.iter().enumerate() {
+        // A node may answer some requests in any state, such as `sys/health`, and the user's own may be among them.
+        let counts =
+            |op: &Request| op.node.as_ref() == Some(node) && !op.op.is_user_defined() && (sent.counts)(op);
+        for (source, requests) in sent.sources.iter().enumerate() {
+            // The times are in order, and a request belongs to the first one that has it.
+            let mut judged_ms = f64::NEG_INFINITY;
+            for &(from_ms, until_ms) in times.iter().filter(|(from_ms, until_ms)| from_ms <= until_ms) {
+                for op in requests.sent_within(from_ms.max(judged_ms.next_up()), until_ms).filter(counts) {
+                    attempts += 1;
+                    if op.is_ok() && op.done_ms() <= until_ms {
+                        acknowledged.push((place, source, op.order()), (op.at, op.done_ms() - from_ms));
+                    }
+                }
+                judged_ms = judged_ms.max(until_ms);
             }
         }
     }
+    let violations = listed(acknowledged, |(place, ..), (at, after_ms)| {
+        let (Silenced { node, because, .. }, what) = (&silenced[place], words.what);
+        let summary = format!("{node} acknowledged {what} {after_ms:.0} ms after {because}");
+        violation(words.code, summary, vec![line_at(facts, at)])
+    });
     let few = || format!("only {attempts} requests were sent to {}; {ATTEMPTS_MIN} are needed", words.whom);
     let note = sentences([
         if silenced.is_empty() { words.nobody.to_owned() } else { String::new() },
@@ -89,8 +109,4 @@ pub fn check<'o>(
     ]);
     let coverage = if attempts >= ATTEMPTS_MIN { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked: attempts, coverage, note, violations }
-}
-
-fn was_sent_within(op: &Operation, (from_ms, until_ms): (f64, f64)) -> bool {
-    (from_ms..=until_ms).contains(&op.sent_ms())
 }

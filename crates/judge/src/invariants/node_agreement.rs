@@ -8,11 +8,11 @@
 //! Standbys of Vault's community edition forward every request to the leader, so their responses always agree. For them
 //! the applied Raft index is compared: it must reach the index that the leader had committed.
 
-use super::{Checked, line, sentences, violation};
-use crate::facts::{AppliedIndex, Facts};
+use super::{Checked, line, line_at, sentences, violation};
+use crate::facts::{AppliedIndex, Facts, KeyOp};
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    ComparisonDetails, Event, LateAgreement, NodeDifference, Operation, Role, ShortList, Verdict, Violation,
+    ComparisonDetails, Event, LateAgreement, NodeDifference, Role, ShortList, Verdict, Violation,
     ViolationCode as Code,
 };
 
@@ -140,19 +140,22 @@ fn late_difference(facts: &Facts, t_ms: f64, late: &LateAgreement) -> Option<Vio
 
 /// A list without a key that had been acknowledged long before.
 fn short_list(facts: &Facts, list: &ShortList) -> Option<Violation> {
-    let mut first: BTreeMap<u32, &Operation> = BTreeMap::new();
-    for op in facts.writes.iter().filter(|op| op.is_ok()) {
-        if let Some(key) = op.key.filter(|key| list.keys.contains(key)) {
-            first.entry(key).or_insert(op);
-        }
-    }
-    let before_ms = |op: &Operation| list.asked_ms - op.done_ms();
-    let missing = first.into_iter().filter(|(_, op)| before_ms(op) > BEHIND_MAX_MS);
-    let missing: Vec<(u32, &Operation)> = missing.collect();
-    let (_, op) = missing.first()?;
+    let first = facts.history().by_secret(|first: &mut BTreeMap<u32, KeyOp>, secret| {
+        let is_missing = list.keys.contains(&secret.key);
+        secret.each(|op| {
+            if is_missing && op.is_acknowledged_write() {
+                let first = first.entry(secret.key).or_insert(*op);
+                *first = std::cmp::min_by_key(*first, *op, |op| (op.sent_us, op.id));
+            }
+        });
+    });
+    let before_ms = |op: &KeyOp| list.asked_ms - op.done_ms();
+    let missing: BTreeMap<u32, KeyOp> =
+        first.into_iter().flatten().filter(|(_, op)| before_ms(op) > BEHIND_MAX_MS).collect();
+    let (_, op) = missing.first_key_value()?;
     let (node, keys, before_s) = (&list.node, missing.len(), before_ms(op) / 1e3);
     let summary = format!("{node} does not list {keys} keys, the first acknowledged {before_s:.1} s before");
-    Some(violation(Code::KeysNotListed, summary, vec![line(op), line(list)]))
+    Some(violation(Code::KeysNotListed, summary, vec![line_at(facts, op.at), line(list)]))
 }
 
 #[cfg(test)]

@@ -4,9 +4,11 @@
 //! So the node must serve every request that is under way at that moment or comes right after it, over open
 //! connections and over new ones.
 
-use super::{Checked, line, no_ack_window, sentences, violation};
-use crate::facts::{Facts, is_served};
-use vaultquake_model::{Connections, FaultKind, Operation, Verdict, ViolationCode as Code};
+use super::no_ack_window::Sent;
+use super::{Checked, line_at, sentences, violation};
+use crate::facts::Facts;
+use crate::history::Request;
+use vaultquake_model::{Connections, FaultKind, Verdict, ViolationCode as Code};
 
 /// Failures up to this long after the signal are attributed to the renewal.
 const AFTERWARDS_MS: f64 = 2_000.0;
@@ -19,6 +21,7 @@ pub fn has_data(facts: &Facts) -> bool {
 
 pub fn check(facts: &Facts) -> Checked {
     let (mut checked, mut violations, mut thin) = (0, Vec::new(), Vec::new());
+    let (all, fresh) = (Sent::of_loads(facts), Sent::over(facts, Connections::Fresh));
     for (fault, applied_ms) in facts.applied(FaultKind::RenewCertificate) {
         let until_ms = applied_ms + AFTERWARDS_MS;
         if let Some(other) = facts.others_felt_in(fault, fault.requested_ms, until_ms).next() {
@@ -26,21 +29,22 @@ pub fn check(facts: &Facts) -> Checked {
             continue;
         }
         for node in &fault.nodes {
-            let on_its_way = |op: &&Operation| {
-                op.node.as_ref() == Some(node)
-                    && op.sent_ms() <= until_ms
-                    && op.done_ms() >= fault.requested_ms
-            };
-            for op in no_ack_window::of_loads(facts).filter(on_its_way) {
+            let on_its_way =
+                |op: &Request| op.node.as_ref() == Some(node) && op.done_ms() >= fault.requested_ms;
+            for op in all.within(0.0, until_ms).filter(on_its_way) {
                 checked += 1;
-                if !is_served(op) {
+                if !op.is_served {
                     let why = op.error.map_or("no answer", |error| error.name());
                     let summary =
                         format!("{node} did not serve {} while it got another certificate: {why}", op.op);
-                    violations.push(violation(Code::FailedDuringRenewal, summary, vec![line(op)]));
+                    violations.push(violation(
+                        Code::FailedDuringRenewal,
+                        summary,
+                        vec![line_at(facts, op.at)],
+                    ));
                 }
             }
-            let fresh = no_ack_window::over(facts, Connections::Fresh).filter(on_its_way).count();
+            let fresh = fresh.within(0.0, until_ms).filter(on_its_way).count();
             if fresh < FRESH_MIN {
                 thin.push(format!("only {fresh} requests connected to {node} during {}", fault.id));
             }
@@ -57,6 +61,7 @@ pub fn check(facts: &Facts) -> Checked {
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
+    use vaultquake_model::Operation;
     use vaultquake_model::testing::*;
 
     /// n2 gets another certificate at 12 s.

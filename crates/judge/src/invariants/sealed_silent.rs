@@ -4,7 +4,7 @@
 //! to the last poll that saw it sealed, whether a fault or a restart sealed it.
 
 use super::Checked;
-use super::no_ack_window::{self, Labels, Silenced};
+use super::no_ack_window::{self, Labels, Sent, Silenced};
 use crate::facts::Facts;
 use vaultquake_model::{Role, Verdict, ViolationCode as Code};
 
@@ -31,7 +31,7 @@ fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    no_ack_window::check(&silenced(facts), no_ack_window::of_loads(facts), &WORDS)
+    no_ack_window::check(facts, &silenced(facts), &Sent::of_loads(facts), &WORDS)
 }
 
 #[cfg(test)]

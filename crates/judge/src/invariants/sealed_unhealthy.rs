@@ -5,8 +5,8 @@
 //! prove nothing.
 
 use super::{Checked, line, violation};
-use crate::facts::{Facts, RoleTrack};
-use vaultquake_model::{Entry, Event, Role, Verdict, ViolationCode as Code};
+use crate::facts::{Facts, HealthCheck, RoleTrack, Spans};
+use vaultquake_model::{Role, Verdict, ViolationCode as Code};
 
 /// One second of health checks.
 const RESPONSES_MIN: u64 = 4;
@@ -20,11 +20,15 @@ pub fn has_data(facts: &Facts) -> bool {
 pub fn check(facts: &Facts) -> Checked {
     let (mut checked, mut violations) = (0, Vec::new());
     for track in &facts.roles {
-        for (entry, status) in responses_while_sealed(facts, track) {
+        for check in responses_while_sealed(facts, track) {
             checked += 1;
-            if status == 200 {
+            if check.status == 200 {
                 let summary = format!("{} passed its health check while it was sealed", track.node);
-                violations.push(violation(Code::HealthyWhileSealed, summary, vec![line(entry)]));
+                violations.push(violation(
+                    Code::HealthyWhileSealed,
+                    summary,
+                    vec![line(&check.entry(&track.node))],
+                ));
             }
         }
     }
@@ -36,26 +40,20 @@ pub fn check(facts: &Facts) -> Checked {
 }
 
 /// A node's checks are sent one after the other, so each was certainly sent after the one before was recorded.
-fn responses_while_sealed<'f>(facts: &'f Facts, track: &RoleTrack) -> Vec<(&'f Entry, u16)> {
-    let of_node = |entry: &'f Entry| match &entry.event {
-        Event::Health { node, status, .. } if *node == track.node => Some((entry, *status)),
-        _ => None,
-    };
-    let checks: Vec<_> = facts.run.journal.iter().filter_map(of_node).collect();
-    let was_sealed = |from_ms: f64, until_ms: f64| {
-        let mut sealed = track.segments.iter().filter(|segment| segment.role == Role::Sealed);
-        sealed.any(|segment| segment.start_ms <= from_ms && until_ms <= segment.last_ms)
-    };
-    let pairs = checks.iter().zip(checks.iter().skip(1));
-    let sealed =
-        pairs.filter(|((before, _), (entry, status))| *status != 0 && was_sealed(before.t_ms, entry.t_ms));
-    sealed.map(|(_, response)| *response).collect()
+fn responses_while_sealed(facts: &Facts, track: &RoleTrack) -> Vec<HealthCheck> {
+    let sealed = track.segments.iter().filter(|segment| segment.role == Role::Sealed);
+    let sealed: Spans<()> = sealed.map(|segment| (segment.start_ms, segment.last_ms, ())).collect();
+    // A time that begins before the first check and ends after the second.
+    let was_sealed = |pair: &[HealthCheck]| sealed.touching(pair[1].t_ms, pair[0].t_ms).next().is_some();
+    let pairs = facts.health_checks(&track.node).windows(2);
+    pairs.filter(|pair| pair[1].status != 0 && was_sealed(pair)).map(|pair| pair[1]).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
+    use vaultquake_model::Event;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
 

@@ -4,11 +4,12 @@
 //! forwards to it. Standbys still serve what they can serve alone, but forwarded requests fail. So each kind of
 //! request is counted separately, on each node, in each pause between the steps.
 
-use super::unserved_requests::unserved;
-use super::{Checked, no_ack_window, sentences};
-use crate::facts::{Facts, QuietPeriod, due_within};
+use super::no_ack_window::Sent;
+use super::unserved_requests::Service;
+use super::{Checked, sentences};
+use crate::facts::{Facts, QuietPeriod};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{NodeId, Operation, Verdict, ViolationCode as Code, Workload};
+use vaultquake_model::{NodeId, Verdict, ViolationCode as Code, Workload};
 
 /// Fewer requests of one kind say nothing about a node.
 const ASKED_MIN: usize = 3;
@@ -27,15 +28,15 @@ pub fn check(facts: &Facts) -> Checked {
         thin.extend(hidden_by_quota(facts, rest, &asked));
         for info in &facts.run.info.nodes {
             let of_node = asked.iter().filter(|((node, _), _)| *node == &info.id);
-            if !of_node.clone().any(|(_, ops)| ops.len() >= ASKED_MIN) {
+            if !of_node.clone().any(|(_, ops)| ops.requests >= ASKED_MIN) {
                 thin.push(format!("{} received too few requests {}", info.id, rest.when));
             }
-            for ((node, workload), ops) in of_node {
-                if ops.len() < ASKED_MIN {
+            for (kind, ops) in of_node {
+                if ops.requests < ASKED_MIN {
                     continue;
                 }
-                checked += ops.len() as u64;
-                violations.extend(unserved(Code::NodeNotServing, node, *workload, ops, &rest.when));
+                checked += ops.requests as u64;
+                violations.extend(ops.violation(facts, Code::NodeNotServing, *kind, &rest.when));
             }
         }
     }
@@ -51,31 +52,31 @@ pub fn check(facts: &Facts) -> Checked {
 
 /// The kinds of requests of which a quota admitted too few to a node.
 fn hidden_by_quota<'f>(facts: &'f Facts, rest: &QuietPeriod, asked: &Requests<'f>) -> BTreeSet<String> {
-    let ops = facts.loads.iter().flat_map(|load| due_within(&load.ops, rest.start_ms, rest.end_ms));
+    let ops = facts.of_loads(|_| true).within(rest.start_ms, rest.end_ms);
     let refused = ops.filter(|op| op.is_refused_by_quota() && !op.route.is_service());
-    let kinds = refused.filter_map(|op| Some((op.node.as_ref()?, op.op)));
-    let hidden = kinds.filter(|kind| asked.get(kind).is_none_or(|ops| ops.len() < ASKED_MIN));
+    let kinds = refused.filter_map(|op| Some((op.shape.node.as_ref()?, op.op)));
+    let hidden = kinds.filter(|kind| asked.get(kind).is_none_or(|ops| ops.requests < ASKED_MIN));
     hidden
         .map(|(node, workload)| format!("a quota refused {workload} through {node} {}", rest.when))
         .collect()
 }
 
 /// The requests to each node, by kind.
-type Requests<'f> = BTreeMap<(&'f NodeId, Workload), Vec<&'f Operation>>;
+type Requests<'f> = BTreeMap<(&'f NodeId, Workload), Service>;
 
 fn requests_in<'f>(facts: &'f Facts, rest: &QuietPeriod) -> Requests<'f> {
-    let mut asked: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for op in no_ack_window::of_loads(facts) {
+    let mut asked: Requests = BTreeMap::new();
+    for op in Sent::of_loads(facts).within(rest.start_ms, rest.end_ms) {
         let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
         // A request that was under way when the next step began belongs to that step.
         let is_within = rest.start_ms <= sent_ms && done_ms < rest.end_ms;
         // A request that was never answered belongs to the pause in which it was sent.
         let was_begun_within =
             rest.start_ms <= sent_ms && sent_ms < rest.end_ms && op.done_us > op.sent_us + NEVER_ANSWERED_US;
-        if let Some(node) = op.node.as_ref().filter(|_| !op.route.is_service())
+        if let Some(node) = op.shape.node.as_ref().filter(|_| !op.route.is_service())
             && (is_within || was_begun_within)
         {
-            asked.entry((node, op.op)).or_default().push(op);
+            asked.entry((node, op.op)).or_default().add(&op);
         }
     }
     asked

@@ -5,61 +5,55 @@
 //! (objective `staleness`). Without such a limit the row is inconclusive and shows the metrics. If the writes of one
 //! client are stored in the wrong order, that is always a violation. KV version 1 does not show the order of writes.
 
-use super::{Checked, line, sentences, through, violation};
+use super::{Checked, line, line_at, listed, sentences, through, violation};
 use crate::facts::Facts;
-use vaultquake_model::{Bound, ObjectiveId, Operation, Unit, Verdict, ViolationCode as Code};
+use vaultquake_model::{Operation, Verdict, ViolationCode as Code};
 
 pub fn has_data(facts: &Facts) -> bool {
-    facts.writes.iter().any(|op| op.is_ok()) && facts.sessions().reads > 0
+    facts.acknowledged_writes() > 0 && facts.staleness.reads > 0
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let sessions = facts.sessions();
-    let bound = facts.run.info.scenario.blueprint.objective(ObjectiveId::Staleness).map(|o| o.target);
-    let mut violations: Vec<_> = sessions
-        .backwards
-        .iter()
-        .map(|[earlier, later]| {
-            let summary = format!(
-                "a client's write to key {}{} became an older version than its write before",
-                later.key.unwrap_or_default(),
-                through(later)
-            );
-            violation(Code::WritesReordered, summary, vec![line(earlier), line(later)])
-        })
-        .collect();
-    let mut beyond: Vec<_> = sessions
-        .noticed()
-        .filter(|read| bound.is_some_and(|bound| !holds(&bound, read.by_us)))
-        .filter_map(|read| Some((read, read.missed?)))
-        .collect();
-    beyond.sort_by_key(|(read, _)| (std::cmp::Reverse(read.by_us), read.read.id));
-    violations.extend(beyond.into_iter().map(|(stale, missed)| {
+    let (sessions, bound) = (&facts.staleness, facts.staleness_bound());
+    let mut violations = listed(sessions.backwards.clone(), |(key, _), [earlier, later]| {
+        let later = facts.operation(later.at);
+        let summary = format!(
+            "a client's write to key {key}{} became an older version than its write before",
+            through(&later)
+        );
+        violation(Code::WritesReordered, summary, vec![line_at(facts, earlier.at), line(&later)])
+    });
+    violations.extend(listed(sessions.beyond.clone(), |_, stale| {
+        let (read, missed) = (facts.operation(stale.read.at), facts.operation(stale.missed?.at));
         let what = if missed.op.stores_a_version() { "its own write of" } else { "having read" };
         let (older, newer) = match missed.op.kv_version() {
             Some(1) => ("an old value".to_owned(), "a newer one".to_owned()),
             _ => {
                 let version = |op: &Operation| format!("version {}", op.version.unwrap_or(0));
-                (version(stale.read), version(missed))
+                (version(&read), version(&missed))
             }
         };
         let summary = format!(
             "a client read {older} of key {}{} after {what} {newer}, {:.1} ms out of date; promised {}",
-            stale.read.key.unwrap_or_default(),
-            through(stale.read),
-            stale.by_us as f64 / 1e3,
+            read.key.unwrap_or_default(),
+            through(&read),
+            stale.by_us() as f64 / 1e3,
             bound.map(|bound| bound.to_string()).unwrap_or_default(),
         );
-        violation(Code::StaleRead, summary, vec![line(missed), line(stale.newer), line(stale.read)])
+        Some(violation(
+            Code::StaleRead,
+            summary,
+            vec![line(&missed), line_at(facts, stale.newer.at), line(&read)],
+        ))
     }));
 
-    let unbounded = bound.is_none() && sessions.noticed().next().is_some();
+    let unbounded = bound.is_none() && sessions.noticed > 0;
     let coverage = if sessions.reads == 0 || unbounded { Verdict::Inconclusive } else { Verdict::Pass };
     let note = sentences([
         if sessions.reads == 0 {
             "nothing was read through other nodes than the leader".into()
         } else {
-            sessions.in_words()
+            sessions.in_words(!facts.forwarding().is_empty())
         },
         if unbounded {
             "no document limits how stale the reads of a client may be".into()
@@ -68,15 +62,6 @@ pub fn check(facts: &Facts) -> Checked {
         },
     ]);
     Checked { checked: sessions.reads, coverage, note, violations }
-}
-
-fn holds(bound: &Bound, us: u64) -> bool {
-    let per_unit = match bound.unit {
-        Unit::S => 1e6,
-        Unit::Minutes => 60e6,
-        _ => 1e3,
-    };
-    bound.holds(us as f64 / per_unit)
 }
 
 #[cfg(test)]

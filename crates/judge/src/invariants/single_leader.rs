@@ -10,10 +10,11 @@
 //! Two claims that last longer than an election are a violation without any write: the old leader has not noticed its
 //! successor, and clients that use it are not served.
 
-use super::{Checked, line, sentences, violation};
-use crate::facts::{Duplicate, Facts, RoleTrack};
+use super::{Checked, line, line_at, listed, sentences, violation};
+use crate::facts::{Facts, POLL_GAP_MIN_MS, RoleTrack};
+use crate::history::{First, Request};
 use std::collections::BTreeMap;
-use vaultquake_model::{Entry, Event, NodeId, Operation, Role, Verdict, Violation, ViolationCode as Code};
+use vaultquake_model::{Entry, Event, NodeId, Role, Verdict, Violation, ViolationCode as Code};
 
 /// A change of leaders can make two nodes look active for a moment. Above this limit, several polls have seen both of
 /// them active.
@@ -27,19 +28,20 @@ const MULTIPLIER: u8 = 5;
 /// If a running node was not polled for longer than this, it may have led unseen. Polls are recorded about once a
 /// second.
 const UNWATCHED_MAX_MS: f64 = 3_000.0;
+const _: () = assert!(UNWATCHED_MAX_MS >= POLL_GAP_MIN_MS);
 
 pub fn has_data(facts: &Facts) -> bool {
-    facts.roles.iter().any(|track| !track.segments.is_empty()) && facts.writes.iter().any(|op| op.is_ok())
+    facts.roles.iter().any(|track| !track.segments.is_empty()) && facts.acknowledged_writes() > 0
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let acks = facts.contents.acknowledged_writes;
+    let acks = facts.acknowledged_writes();
     let mut violations = doubly_acknowledged(facts);
     let mut claims_only = 0;
     for (i, a) in facts.roles.iter().enumerate() {
         for b in &facts.roles[i + 1..] {
             for (start_ms, end_ms) in overlaps(a, b) {
-                match judge_overlap(&facts.writes, &a.node, &b.node, start_ms, end_ms) {
+                match judge_overlap(facts, &a.node, &b.node, start_ms, end_ms) {
                     Some(found) => violations.push(found),
                     None if end_ms - start_ms > claims_max_ms(facts) => {
                         violations.push(claimed(facts, &a.node, &b.node, start_ms, end_ms));
@@ -115,9 +117,9 @@ fn overlaps(a: &RoleTrack, b: &RoleTrack) -> Vec<(f64, f64)> {
         let segments = track.segments.iter().filter(|segment| segment.role == Role::Active);
         segments.map(|segment| (segment.start_ms, segment.last_ms)).collect()
     };
-    let mut found = Vec::new();
+    let (mut found, of_b) = (Vec::new(), active(b));
     for (a_start, a_end) in active(a) {
-        for (b_start, b_end) in active(b) {
+        for &(b_start, b_end) in &of_b {
             let (start_ms, end_ms) = (a_start.max(b_start), a_end.min(b_end));
             if start_ms < end_ms {
                 found.push((start_ms, end_ms));
@@ -127,21 +129,13 @@ fn overlaps(a: &RoleTrack, b: &RoleTrack) -> Vec<(f64, f64)> {
     found
 }
 
-fn judge_overlap(
-    writes: &[&Operation],
-    a: &NodeId,
-    b: &NodeId,
-    start_ms: f64,
-    end_ms: f64,
-) -> Option<Violation> {
-    let later = &writes[writes.partition_point(|op| op.sent_ms() < start_ms)..];
-    let sent = &later[..later.partition_point(|op| op.sent_ms() <= end_ms)];
-    let within = |op: &Operation| op.is_ok() && op.done_ms() <= end_ms;
-    let by = |node: &NodeId| -> Vec<&Operation> {
-        sent.iter().copied().filter(|op| op.node.as_ref() == Some(node) && within(op)).collect()
+fn judge_overlap(facts: &Facts, a: &NodeId, b: &NodeId, start_ms: f64, end_ms: f64) -> Option<Violation> {
+    let by = |node: &NodeId| -> Vec<Request> {
+        let sent = facts.history().writes().sent_within(start_ms, end_ms);
+        sent.filter(|op| op.node.as_ref() == Some(node) && op.is_ok() && op.done_ms() <= end_ms).collect()
     };
     let (by_a, by_b) = (by(a), by(b));
-    let (Some(&first_a), Some(&first_b)) = (by_a.first(), by_b.first()) else { return None };
+    let (Some(first_a), Some(first_b)) = (by_a.first(), by_b.first()) else { return None };
     let length_ms = end_ms - start_ms;
     let contradiction = contradicting_indices(&by_a, &by_b);
     if contradiction.is_none() && length_ms <= OVERLAP_MAX_MS {
@@ -154,21 +148,21 @@ fn judge_overlap(
     Some(violation(
         Code::TwoLeadersActive,
         format!("{a} and {b} were both active for {length_ms:.0} ms from {start_ms:.0} ms on, {how}"),
-        evidence.map(line).to_vec(),
+        evidence.map(|op| line_at(facts, op.at)).to_vec(),
     ))
 }
 
 /// Two writes that cannot come from one log: they have the same index, or the later one does not have the higher
 /// index.
 fn contradicting_indices<'o>(
-    by_a: &[&'o Operation],
-    by_b: &[&'o Operation],
-) -> Option<(&'o Operation, &'o Operation)> {
-    let mut indexed: Vec<(&Operation, u64, bool)> = Vec::new();
-    indexed.extend(by_a.iter().filter_map(|op| op.index.map(|index| (*op, index, true))));
-    indexed.extend(by_b.iter().filter_map(|op| op.index.map(|index| (*op, index, false))));
+    by_a: &'o [Request<'o>],
+    by_b: &'o [Request<'o>],
+) -> Option<(&'o Request<'o>, &'o Request<'o>)> {
+    let mut indexed: Vec<(&Request, u64, bool)> = Vec::new();
+    indexed.extend(by_a.iter().filter_map(|op| op.number.map(|index| (op, index, true))));
+    indexed.extend(by_b.iter().filter_map(|op| op.number.map(|index| (op, index, false))));
 
-    let mut used: BTreeMap<u64, (&Operation, bool)> = BTreeMap::new();
+    let mut used: BTreeMap<u64, (&Request, bool)> = BTreeMap::new();
     for &(op, index, of_a) in &indexed {
         match used.insert(index, (op, of_a)) {
             Some((other, other_of_a)) if other_of_a != of_a => return Some((other, op)),
@@ -180,7 +174,7 @@ fn contradicting_indices<'o>(
     by_sent.sort_by_key(|(op, ..)| (op.sent_us, op.id));
     let mut by_done = indexed;
     by_done.sort_by_key(|(op, ..)| (op.done_us, op.id));
-    let mut highest: [Option<(u64, &Operation)>; 2] = [None, None];
+    let mut highest: [Option<(u64, &Request)>; 2] = [None, None];
     let mut done = by_done.into_iter().peekable();
     for (op, index, of_a) in by_sent {
         while let Some((earlier, earlier_index, earlier_of_a)) =
@@ -201,27 +195,26 @@ fn contradicting_indices<'o>(
 }
 
 fn doubly_acknowledged(facts: &Facts) -> Vec<Violation> {
-    let mut found = Vec::new();
-    for Duplicate { key, version, writes } in facts.duplicates() {
+    let (mut found, node_of) = (First::default(), |op| facts.history().shape(op).node.as_ref());
+    for ((key, version), writes) in &facts.reused_versions {
         for op in &writes[1..] {
-            if let (Some(one), Some(other)) = (&writes[0].node, &op.node)
-                && one != other
+            if let Some((one, other)) =
+                node_of(&writes[0]).zip(node_of(op)).filter(|(one, other)| one != other)
             {
                 let summary = format!("{one} and {other} both acknowledged version {version} of key {key}");
-                found.push((
-                    (op.sent_us, op.id),
-                    violation(Code::TwoLeadersSameVersion, summary, vec![line(writes[0]), line(op)]),
-                ));
+                found.push((op.sent_us, op.id), (summary, [writes[0].at, op.at]));
             }
         }
     }
-    found.sort_by_key(|(when, _)| *when);
-    found.into_iter().map(|(_, violation)| violation).collect()
+    listed(found, |_, (summary, places)| {
+        violation(Code::TwoLeadersSameVersion, summary, places.map(|at| line_at(facts, at)).to_vec())
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
 

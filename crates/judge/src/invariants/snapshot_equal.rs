@@ -6,12 +6,13 @@
 //! with the value of that request, and must have been sent before the snapshot was complete. KV version 1 keeps only the
 //! newest value of a key, so nothing is said about writes that another one may have replaced.
 
-use super::kv1_newest_value::{Foreign, WriteStatus, fate, foreign};
-use super::no_lost_writes::{RETAINED_VERSIONS, removed};
-use super::{Checked, line, sentences, violation};
-use crate::facts::Facts;
-use std::collections::{BTreeMap, HashMap, HashSet};
-use vaultquake_model::{Entry, Event, Operation, Outcome, Verdict, Violation, ViolationCode as Code};
+use super::kv1_newest_value::{Foreign, HeldValue, WriteStatus, fate, foreign};
+use super::no_lost_writes::{RETAINED_VERSIONS, is_emptied};
+use super::{Checked, line, line_at, listed, sentences, violation};
+use crate::facts::{Facts, KeyOp};
+use crate::history::{First, KeyHistory, value_of};
+use std::collections::BTreeMap;
+use vaultquake_model::{Entry, Event, Outcome, Verdict, Violation, ViolationCode as Code};
 
 struct Taken {
     asked_us: u64,
@@ -80,9 +81,8 @@ pub fn check(facts: &Facts) -> Checked {
 
 /// Says how many acknowledged writes a restore of this snapshot would lose.
 fn lost_with_the_cluster(facts: &Facts, taken: &Taken) -> String {
-    let later = facts.writes.iter().filter(|op| op.is_ok() && op.sent_us > taken.whole_us);
-    let last_us = later.clone().map(|op| op.done_us).max();
-    match (later.count(), last_us) {
+    let later = facts.history().writes().iter().filter(|op| op.is_ok() && op.sent_us > taken.whole_us);
+    match later.fold((0, None), |(count, last_us), op| (count + 1, last_us.max(Some(op.done_us)))) {
         (0, _) | (_, None) => String::new(),
         (count, Some(last_us)) => format!(
             "a restore would lose the {count} writes that were acknowledged in the {:.1} s after the snapshot",
@@ -91,50 +91,90 @@ fn lost_with_the_cluster(facts: &Facts, taken: &Taken) -> String {
     }
 }
 
+/// What the snapshot has of the writes to some keys.
+#[derive(Default)]
+struct Compared {
+    checked: u64,
+    /// The key and the write, by the time at which it was sent.
+    lacking: First<(u64, u64), (u32, KeyOp)>,
+    /// The writes of the values in the snapshot, by key and value.
+    senders: BTreeMap<(u32, u64), KeyOp>,
+}
+
+impl Compared {
+    fn of(facts: &Facts, add: impl Fn(&mut Self, &KeyHistory) + Sync) -> Self {
+        facts.history().by_secret(add).into_iter().fold(Self::default(), |mut all, other| {
+            all.senders.extend(other.senders);
+            Self { checked: all.checked + other.checked, lacking: all.lacking.merge(other.lacking), ..all }
+        })
+    }
+
+    fn count(&mut self, key: u32, op: &KeyOp, is_lacking: bool) {
+        self.checked += 1;
+        if is_lacking {
+            self.lacking.push((op.sent_us, op.id), (key, *op));
+        }
+    }
+}
+
+impl Taken {
+    fn must_have(&self, op: &KeyOp) -> bool {
+        op.is_acknowledged_write() && op.done_us < self.asked_us
+    }
+
+    /// `what` is the beginning of the sentence.
+    fn lacks(&self, facts: &Facts, what: String, op: &KeyOp, entry: &Entry) -> Violation {
+        let before_ms = (self.asked_us - op.done_us) as f64 / 1e3;
+        let summary = format!(
+            "{what} was acknowledged {before_ms:.1} ms before the snapshot was requested, but is not in it"
+        );
+        violation(Code::SnapshotLacksWrite, summary, vec![line_at(facts, op.at), line(entry)])
+    }
+}
+
 fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
     let restored = restored(facts);
-    let removed = removed(facts);
-    let (mut checked, mut violations) = (0, Vec::new());
-    let mut written: HashMap<(u32, &str), &Operation> = HashMap::new();
-    let mut counted: HashSet<(u32, u64)> = HashSet::new();
-    for op in facts.writes.iter().filter(|op| op.outcome != Outcome::Failed) {
-        let (Some(key), Some(digest)) = (op.key, op.digest.as_deref()) else { continue };
-        written.insert((key, digest), op);
-        let Some(version) = op.version.filter(|_| op.is_ok() && op.done_us < taken.asked_us) else {
-            continue;
-        };
-        let Some(held) = restored.get(&key) else { continue };
-        if removed.contains(&key) || !counted.insert((key, version)) {
-            continue;
-        }
-        let is_trimmed = held.newest >= version + RETAINED_VERSIONS;
-        if held.newest < version || !is_trimmed && held.versions.get(&version) != Some(&digest) {
-            violations.push(violation(
-                Code::SnapshotLacksWrite,
-                format!(
-                    "version {version} of key {key} was acknowledged {:.1} ms before the snapshot was requested, but \
-                     is not in it",
-                    (taken.asked_us - op.done_us) as f64 / 1e3
-                ),
-                vec![line(op), line(held.entry)],
-            ));
-        }
-        checked += 1;
-    }
+    let Compared { checked, lacking, senders } = Compared::of(facts, |compared, secret| {
+        let Some((&key, held)) = restored.get_key_value(&secret.key) else { return };
+        let values: BTreeMap<u64, u64> =
+            held.versions.iter().map(|(version, digest)| (*version, value_of(digest))).collect();
+        let is_emptied = is_emptied(facts, secret);
+        secret.each(|op| {
+            let Some(value) = op.sent_value().filter(|_| op.outcome != Outcome::Failed) else { return };
+            if values.values().any(|held| *held == value) {
+                compared.senders.insert((key, value), *op);
+            }
+            let Some(version) = op.version().filter(|_| taken.must_have(op) && !is_emptied) else { return };
+            // A version that was acknowledged twice counts once.
+            let rivals = facts.reused_versions.get(&(key, version)).into_iter().flatten();
+            if rivals.take_while(|rival| rival.at != op.at).all(|rival| !taken.must_have(rival)) {
+                let is_trimmed = held.newest >= version + RETAINED_VERSIONS;
+                compared.count(
+                    key,
+                    op,
+                    held.newest < version || !is_trimmed && values.get(&version) != Some(&value),
+                );
+            }
+        });
+    });
+    let mut violations = listed(lacking, |_, (key, op)| {
+        let what = format!("version {} of key {key}", op.version().unwrap_or_default());
+        taken.lacks(facts, what, &op, restored[&key].entry)
+    });
     for (key, held) in &restored {
         for (version, digest) in &held.versions {
-            match written.get(&(*key, *digest)) {
-                Some(op) if op.version.is_some_and(|wrote| wrote != *version) => violations.push(violation(
+            match senders.get(&(*key, value_of(digest))) {
+                Some(op) if op.version().is_some_and(|wrote| wrote != *version) => violations.push(violation(
                     Code::SnapshotHasWrongValue,
                     format!(
                         "version {version} of key {key} in the snapshot holds the value of another version"
                     ),
-                    vec![line(op), line(held.entry)],
+                    vec![line_at(facts, op.at), line(held.entry)],
                 )),
                 Some(op) if op.sent_us > taken.whole_us => violations.push(violation(
                     Code::SnapshotHasLaterWrite,
                     format!("version {version} of key {key} is in the snapshot and was written after it"),
-                    vec![line(op), line(held.entry)],
+                    vec![line_at(facts, op.at), line(held.entry)],
                 )),
                 Some(_) => {}
                 None => violations.push(violation(
@@ -150,44 +190,37 @@ fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
 
 /// The same for KV version 1.
 fn compare_values(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
-    let values = facts.values();
     let restored = facts.run.journal.iter().filter_map(|entry| match &entry.event {
         Event::ValueRestored { key, digest } => Some((*key, (entry, digest.as_deref()))),
         _ => None,
     });
     let restored: BTreeMap<u32, (&Entry, Option<&str>)> = restored.collect();
-    let (mut checked, mut violations) = (0, Vec::new());
-    for op in facts.writes.iter().filter(|op| op.is_ok() && op.done_us < taken.asked_us) {
-        let Some((entry, held)) = op.key.and_then(|key| restored.get(&key)) else { continue };
-        match fate(values, op, *held) {
-            WriteStatus::Replaced => continue,
-            WriteStatus::Kept => {}
-            WriteStatus::Gone | WriteStatus::Undone => violations.push(violation(
-                Code::SnapshotLacksWrite,
-                format!(
-                    "a write to key {} was acknowledged {:.1} ms before the snapshot was requested, but is not in it",
-                    op.key.unwrap_or_default(),
-                    (taken.asked_us - op.done_us) as f64 / 1e3
-                ),
-                vec![line(op), line(entry)],
-            )),
-        }
-        checked += 1;
-    }
+    let Compared { checked, lacking, senders } = Compared::of(facts, |compared, secret| {
+        let Some((&key, (_, digest))) = restored.get_key_value(&secret.key) else { return };
+        let held = digest.map(|digest| HeldValue::of(secret, digest));
+        let sender = held.and_then(|held| held.sent.write);
+        compared.senders.extend(sender.and_then(|write| Some(((key, write.value()?), write))));
+        secret.each(|op| match fate(op, held.as_ref()) {
+            fate if fate == WriteStatus::Replaced || !taken.must_have(op) => {}
+            fate => compared.count(key, op, fate != WriteStatus::Kept),
+        });
+    });
+    let mut violations = listed(lacking, |_, (key, op)| {
+        taken.lacks(facts, format!("a write to key {key}"), &op, restored[&key].0)
+    });
     for (key, (entry, held)) in &restored {
         let Some(held) = held else { continue };
-        let late = values.get(*key, held).filter(|value| value.write.sent_us > taken.whole_us);
-        let (code, what, write) = match (foreign(values, *key, held), late) {
+        let sender = senders.get(&(*key, value_of(held))).copied();
+        let late = sender.filter(|write| write.sent_us > taken.whole_us);
+        let (code, what, write) = match (foreign(sender), late) {
             (Some(Foreign::Unsent), _) => (Code::SnapshotHasWrongValue, "that nobody wrote", None),
             (Some(Foreign::Rejected(write)), _) => {
                 (Code::SnapshotHasWrongValue, "of a rejected write", Some(write))
             }
-            (None, Some(late)) => {
-                (Code::SnapshotHasLaterWrite, "that was written after it", Some(late.write))
-            }
+            (None, Some(late)) => (Code::SnapshotHasLaterWrite, "that was written after it", Some(late.at)),
             (None, None) => continue,
         };
-        let evidence = write.map(line).into_iter().chain([line(entry)]).collect();
+        let evidence = write.map(|at| line_at(facts, at)).into_iter().chain([line(entry)]).collect();
         violations.push(violation(code, format!("key {key} in the snapshot holds a value {what}"), evidence));
     }
     (checked, violations)
@@ -209,6 +242,7 @@ fn restored<'a>(facts: &Facts<'a>) -> BTreeMap<u32, RestoredKey<'a>> {
 mod tests {
     use super::*;
     use crate::invariants::testing::of_version_1;
+    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
 

@@ -5,12 +5,12 @@
 //! leader, because a standby may not have received the newest version of the key yet. The version of the key must
 //! never go back, neither on a node at the end nor through the leader.
 
-use super::{Checked, line, sentences, violation};
-use crate::facts::Facts;
-use std::collections::BTreeMap;
-use vaultquake_model::{
-    Event, NodeId, Operation, Outcome, Verdict, Violation, ViolationCode as Code, Workload,
-};
+use super::{Checked, line_at, listed, sentences, violation};
+use crate::facts::{Facts, KeyOp};
+use crate::history::{First, KeyHistory, Request, Shape, Terms, value_of};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use vaultquake_model::{Event, NodeId, Outcome, Verdict, ViolationCode as Code, Workload};
 
 /// Fewer ciphertexts say little about the effect of a fault.
 const CIPHERTEXTS_MIN: usize = 20;
@@ -24,59 +24,128 @@ pub fn has_data(facts: &Facts) -> bool {
 /// The responses of one node at the end of the run.
 #[derive(Default)]
 struct FinalResponses<'f> {
-    digests: BTreeMap<u32, &'f str>,
+    /// Sorted by the number of the ciphertext.
+    digests: Vec<&'f (u32, String)>,
     refused: BTreeMap<u32, &'f str>,
     /// Set if the node was queried for every ciphertext: the newest version of the key that it knows.
     done: Option<Option<u64>>,
 }
 
+impl FinalResponses<'_> {
+    /// The last one that the node gave.
+    fn digest(&self, number: u32) -> Option<&str> {
+        let until = self.digests.partition_point(|(other, _)| *other <= number);
+        self.digests[..until].last().filter(|(other, _)| *other == number).map(|(_, digest)| digest.as_str())
+    }
+}
+
+type Responses<'f> = BTreeMap<&'f NodeId, FinalResponses<'f>>;
+
+/// An acknowledged request that named a version of the key.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Named {
+    done_us: u64,
+    at: u32,
+    version: Option<u64>,
+}
+
+impl Named {
+    fn of(op: &Request) -> Self {
+        Self { done_us: op.done_us, at: op.at, version: op.number }
+    }
+}
+
+/// A violation without its evidence.
+struct Wrong {
+    code: Code,
+    summary: String,
+    places: Vec<u32>,
+    last_line: Option<String>,
+}
+
+/// The acknowledged rotations by version, each with the time at which it or a newer one was first requested.
+struct Rotations(Vec<(Option<u64>, u64)>);
+
+impl Rotations {
+    fn of(facts: &Facts) -> Self {
+        let all = facts.history().key_versions().iter().filter(|op| op.op == Workload::TransitRotate);
+        let mut all: Vec<_> = all.map(|op| (op.number, op.sent_us)).collect();
+        all.sort_unstable();
+        for index in (1..all.len()).rev() {
+            all[index - 1].1 = all[index - 1].1.min(all[index].1);
+        }
+        Self(all)
+    }
+
+    /// Marks a version of the key that no acknowledged rotation can have created before the response. A leader can hold a
+    /// version that it never shared with the other nodes.
+    fn doubt(&self, op: Named) -> &'static str {
+        let newer = self.0.get(self.0.partition_point(|(version, _)| *version < op.version));
+        let by_a_rotation =
+            op.version.unwrap_or_default() <= 1 || newer.is_some_and(|(_, sent_us)| *sent_us <= op.done_us);
+        if by_a_rotation { "" } else { ", which no acknowledged rotation had brought" }
+    }
+
+    /// A version that no rotation brought has a code of its own, because it explains every kind of violation.
+    fn wrong(&self, op: Named, otherwise: Code, summary: String, other: Option<u32>) -> Wrong {
+        let code = if self.doubt(op).is_empty() { otherwise } else { Code::UnacknowledgedKeyVersion };
+        Wrong { code, summary, places: [op.at].into_iter().chain(other).collect(), last_line: None }
+    }
+}
+
+/// The order in which violations are listed.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Order {
+    AtTheEnd { ciphertext: u32 },
+    DuringTheLoad { at: u32 },
+    VersionLost,
+    OldVersion,
+}
+
+/// What became of some ciphertexts.
+#[derive(Default)]
+struct Found<'f> {
+    ciphertexts: usize,
+    checked: u64,
+    /// The nodes that did not respond for one of them.
+    unfinished: BTreeSet<&'f NodeId>,
+    wrong: First<Order, Wrong>,
+}
+
 pub fn check(facts: &Facts) -> Checked {
-    let history = &facts.run.history;
-    let of_number: BTreeMap<u32, &Operation> = history
-        .iter()
-        .filter(|op| op.is_ok() && op.op.makes_a_ciphertext())
-        .filter_map(|op| Some((number(op)?, op)))
-        .collect();
-    let nodes = responses_by_node(facts);
-    let mut violations = Vec::new();
-    let mut checked = at_the_end(facts, &of_number, &nodes, &mut violations);
-    checked += during_the_load(facts, &of_number, &mut violations);
-    let by_standbys =
-        facts.run.history.iter().filter(|op| is_refused(op) && !facts.leadership().answered(op));
-    let by_standbys = by_standbys.count();
-    let told = history.iter().filter(|op| op.is_ok() && tells_key_version(op));
-    if let Some(newest) = told.max_by_key(|op| op.version) {
-        let highest = newest.version.unwrap_or_default();
+    let (nodes, rotations) = (responses_by_node(facts), Rotations::of(facts));
+    let found = facts
+        .history()
+        .by_ciphertexts(|found: &mut Found, group| found.add(facts, group, &nodes, &rotations));
+    let Found { ciphertexts, checked, unfinished, mut wrong } =
+        found.into_iter().fold(Found::default(), Found::merge);
+    if let Some(newest) = facts.history().key_versions().iter().max_by_key(|op| (op.number, op.at)) {
+        let (newest, highest) = (Named::of(&newest), newest.number.unwrap_or_default());
         for (node, said) in &nodes {
-            if let Some(Some(known)) = said.done
-                && known < highest
-            {
-                let doubt = doubt(facts, newest);
+            if let Some(known) = said.done.flatten().filter(|known| *known < highest) {
+                let doubt = rotations.doubt(newest);
                 let summary = format!(
                     "{node} knows only version {known} of the key, but version {highest}{doubt} was acknowledged"
                 );
-                violations.push(violation(
-                    code_for(facts, newest, Code::KeyVersionLost),
-                    summary,
-                    vec![line(newest)],
-                ));
+                wrong.push(Order::VersionLost, rotations.wrong(newest, Code::KeyVersionLost, summary, None));
             }
         }
     }
-    versions_through_the_leader(facts, &mut violations);
+    versions_through_the_leader(facts, &rotations, &mut wrong);
+    let violations = listed(wrong, |_, Wrong { code, summary, places, last_line }| {
+        violation(code, summary, places.into_iter().map(|at| line_at(facts, at)).chain(last_line).collect())
+    });
 
-    let unfinished: Vec<&str> = nodes
-        .iter()
-        .filter(|(_, said)| {
-            let answered = |number| said.digests.contains_key(number) || said.refused.contains_key(number);
-            !matches!(said.done, Some(Some(_))) || !of_number.keys().all(answered)
-        })
-        .map(|(node, _)| node.as_str())
-        .collect();
-    let rotations = history.iter().filter(|op| op.is_ok() && op.op == Workload::TransitRotate).count();
-    let is_enough = of_number.len() >= CIPHERTEXTS_MIN && unfinished.is_empty();
+    let refused = facts.history().count(is_refused) > 0;
+    let refused =
+        refused.then(|| facts.history().all().iter()).into_iter().flatten().filter(|op| is_refused(op));
+    let by_standbys = refused.filter(|op| !is_by_leader(facts, op)).count();
+    let unfinished =
+        nodes.iter().filter(|(node, said)| said.done.flatten().is_none() || unfinished.contains(*node));
+    let unfinished: Vec<&str> = unfinished.map(|(node, _)| node.as_str()).collect();
+    let (rotations, is_enough) = (rotations.0.len(), ciphertexts >= CIPHERTEXTS_MIN && unfinished.is_empty());
     let note = sentences([
-        match of_number.len() {
+        match ciphertexts {
             0 => "no encryption was acknowledged".into(),
             few if few < CIPHERTEXTS_MIN => {
                 format!("only {few} ciphertexts were acknowledged; {CIPHERTEXTS_MIN} are needed")
@@ -87,7 +156,7 @@ pub fn check(facts: &Facts) -> Checked {
             [] => String::new(),
             nodes => format!("not every ciphertext could be checked on {}", nodes.join(", ")),
         },
-        format!("{} ciphertexts on {} nodes, {rotations} rotations", of_number.len(), nodes.len()),
+        format!("{ciphertexts} ciphertexts on {} nodes, {rotations} rotations", nodes.len()),
         match by_standbys {
             0 => String::new(),
             some => format!("{some} decryptions of the load were rejected by nodes that did not lead"),
@@ -97,26 +166,21 @@ pub fn check(facts: &Facts) -> Checked {
     Checked { checked, coverage, note, violations }
 }
 
-fn number(op: &Operation) -> Option<u32> {
-    op.subject.as_deref()?.parse().ok()
-}
-
-fn is_refused(op: &Operation) -> bool {
+fn is_refused(op: &Shape) -> bool {
     op.op == Workload::TransitDecrypt && op.outcome == Outcome::Failed && op.status == Some(REFUSED)
 }
 
-fn tells_key_version(op: &Operation) -> bool {
-    op.op.makes_a_ciphertext() || op.op == Workload::TransitRotate
+fn is_by_leader(facts: &Facts, op: &Request) -> bool {
+    Terms::cover(facts.leadership().terms.of(op.node.as_ref()), op.sent_us, op.done_us)
 }
 
-fn responses_by_node<'f>(facts: &'f Facts) -> BTreeMap<&'f NodeId, FinalResponses<'f>> {
+fn responses_by_node<'f>(facts: &'f Facts) -> Responses<'f> {
     let mut nodes: BTreeMap<&NodeId, FinalResponses> =
         facts.running_at_end().into_iter().map(|node| (node, FinalResponses::default())).collect();
     for (_, event) in facts.events() {
         match event {
             Event::Decrypted { node, plaintexts } => {
-                let digests = plaintexts.iter().map(|(number, digest)| (*number, digest.as_str()));
-                nodes.entry(node).or_default().digests.extend(digests);
+                nodes.entry(node).or_default().digests.extend(plaintexts);
             }
             Event::DecryptionRefused { node, refused } => {
                 let refused = refused.iter().map(|(number, why)| (*number, why.as_str()));
@@ -128,140 +192,120 @@ fn responses_by_node<'f>(facts: &'f Facts) -> BTreeMap<&'f NodeId, FinalResponse
             _ => {}
         }
     }
+    nodes.values_mut().for_each(|said| said.digests.sort_by_key(|(number, _)| *number));
     nodes
 }
 
-/// Marks a version of the key that no acknowledged rotation can have created before the response. A leader can hold a
-/// version that it never shared with the other nodes.
-fn doubt(facts: &Facts, op: &Operation) -> &'static str {
-    let brought = |other: &Operation| {
-        other.op == Workload::TransitRotate
-            && other.is_ok()
-            && other.version >= op.version
-            && other.sent_us <= op.done_us
-    };
-    let is_first = op.version.unwrap_or_default() <= 1;
-    let by_a_rotation = is_first || facts.run.history.iter().any(brought);
-    if by_a_rotation { "" } else { ", which no acknowledged rotation had brought" }
+/// A ciphertext that was acknowledged.
+struct Made<'r> {
+    number: u32,
+    op: KeyOp,
+    rotations: &'r Rotations,
 }
 
-/// A version that no rotation brought has a code of its own, because it explains every kind of violation.
-fn code_for(facts: &Facts, op: &Operation, otherwise: Code) -> Code {
-    if doubt(facts, op).is_empty() { otherwise } else { Code::UnacknowledgedKeyVersion }
+impl Made<'_> {
+    /// `summary` gets the name of the ciphertext for people.
+    fn wrong(&self, code: Code, other: Option<u32>, summary: impl FnOnce(String) -> String) -> Wrong {
+        let op = Named { done_us: self.op.done_us, at: self.op.at, version: self.op.version() };
+        let (version, doubt) = (op.version.unwrap_or_default(), self.rotations.doubt(op));
+        let what = format!("ciphertext {} (version {version} of the key{doubt})", self.number);
+        self.rotations.wrong(op, code, summary(what), other)
+    }
 }
 
-/// Names a ciphertext for people.
-fn named(facts: &Facts, number: u32, op: &Operation) -> String {
-    let version = op.version.unwrap_or_default();
-    format!("ciphertext {number} (version {version} of the key{})", doubt(facts, op))
-}
+impl<'f> Found<'f> {
+    fn add(&mut self, facts: &Facts, group: &KeyHistory, nodes: &Responses<'f>, rotations: &Rotations) {
+        let mut all = foldhash::HashMap::default();
+        group.each(|op| {
+            if let Some(number) = op.ciphertext().filter(|_| op.is_ok() && op.op.makes_a_ciphertext()) {
+                all.insert(number, Made { number, op: *op, rotations });
+            }
+        });
+        self.ciphertexts += all.len();
+        all.values().for_each(|made| self.at_the_end(made, nodes));
+        group.each(|op| {
+            if let Some(made) =
+                op.ciphertext().filter(|_| op.op == Workload::TransitDecrypt).and_then(|it| all.get(&it))
+            {
+                self.during_the_load(made, op, facts.history().shape(op));
+            }
+        });
+    }
 
-/// Compares the responses at the end of the run and returns their number.
-fn at_the_end(
-    facts: &Facts,
-    of_number: &BTreeMap<u32, &Operation>,
-    nodes: &BTreeMap<&NodeId, FinalResponses>,
-    violations: &mut Vec<Violation>,
-) -> u64 {
-    let mut compared = 0;
-    for (number, op) in of_number {
+    /// Compares the responses at the end of the run.
+    fn at_the_end(&mut self, made: &Made, nodes: &Responses<'f>) {
+        let order = Order::AtTheEnd { ciphertext: made.number };
         let mut refusing: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (node, said) in nodes {
-            if let Some(digest) = said.digests.get(number) {
-                compared += 1;
-                if op.digest.as_deref() != Some(digest) {
-                    let what = named(facts, *number, op);
-                    let summary = format!("{node} decrypts {what} to another plaintext");
-                    violations.push(violation(
-                        code_for(facts, op, Code::WrongPlaintext),
-                        summary,
-                        vec![line(op), format!("digest {digest}")],
-                    ));
+            if let Some(digest) = said.digest(made.number) {
+                self.checked += 1;
+                if made.op.value() != Some(value_of(digest)) {
+                    let wrong = made.wrong(Code::WrongPlaintext, None, |what| {
+                        format!("{node} decrypts {what} to another plaintext")
+                    });
+                    self.wrong.push(order, Wrong { last_line: Some(format!("digest {digest}")), ..wrong });
                 }
-            } else if let Some(why) = said.refused.get(number) {
-                compared += 1;
+            } else if let Some(why) = said.refused.get(&made.number) {
+                self.checked += 1;
                 refusing.entry(why).or_default().push(node.as_str());
+            } else {
+                self.unfinished.insert(node);
             }
         }
         for (why, nodes) in refusing {
-            let what = named(facts, *number, op);
-            let summary = format!("{what} was acknowledged and is rejected by {}: {why}", nodes.join(", "));
-            violations.push(violation(
-                code_for(facts, op, Code::CiphertextRejected),
-                summary,
-                vec![line(op)],
-            ));
+            let summary =
+                |what| format!("{what} was acknowledged and is rejected by {}: {why}", nodes.join(", "));
+            self.wrong.push(order, made.wrong(Code::CiphertextRejected, None, summary));
         }
     }
-    compared
-}
 
-/// Compares the responses during the load and returns their number.
-fn during_the_load(
-    facts: &Facts,
-    of_number: &BTreeMap<u32, &Operation>,
-    violations: &mut Vec<Violation>,
-) -> u64 {
-    let mut compared = 0;
-    for op in facts.run.history.iter().filter(|op| op.op == Workload::TransitDecrypt) {
-        let Some((number, made)) = number(op).and_then(|number| Some((number, *of_number.get(&number)?)))
-        else {
-            continue;
-        };
-        let node = op.node.as_ref().map_or("no node", |node| node.as_str());
+    /// Compares a response during the load.
+    fn during_the_load(&mut self, made: &Made, op: &KeyOp, shape: &Shape) {
+        let (order, node) =
+            (Order::DuringTheLoad { at: op.at }, shape.node.as_ref().map_or("no node", NodeId::as_str));
         if op.is_ok() {
-            compared += 1;
-            if op.digest != made.digest {
-                let what = named(facts, number, made);
-                let summary = format!("{what} was decrypted to another plaintext by {node}");
-                violations.push(violation(
-                    code_for(facts, made, Code::WrongPlaintext),
-                    summary,
-                    vec![line(made), line(op)],
-                ));
+            self.checked += 1;
+            if op.value() != made.op.value() {
+                let summary = |what| format!("{what} was decrypted to another plaintext by {node}");
+                self.wrong.push(order, made.wrong(Code::WrongPlaintext, Some(op.at), summary));
             }
-        } else if is_refused(op) && facts.leadership().answered(op) {
-            compared += 1;
-            let what = named(facts, number, made);
-            let summary = format!("{node} led and did not decrypt {what}");
-            violations.push(violation(
-                code_for(facts, made, Code::CiphertextRejected),
-                summary,
-                vec![line(made), line(op)],
-            ));
+        } else if is_refused(shape) && op.is_by_leader() {
+            self.checked += 1;
+            let summary = |what| format!("{node} led and did not decrypt {what}");
+            self.wrong.push(order, made.wrong(Code::CiphertextRejected, Some(op.at), summary));
         }
     }
-    compared
+
+    fn merge(mut self, other: Self) -> Self {
+        self.unfinished.extend(other.unfinished);
+        let (ciphertexts, checked) = (self.ciphertexts + other.ciphertexts, self.checked + other.checked);
+        Self { ciphertexts, checked, wrong: self.wrong.merge(other.wrong), ..self }
+    }
 }
 
 /// The leader must not encrypt with an older version than one acknowledged before the request.
-fn versions_through_the_leader(facts: &Facts, violations: &mut Vec<Violation>) {
-    let told = || facts.run.history.iter().filter(|op| op.is_ok() && tells_key_version(op));
-    let mut acknowledged: Vec<(u64, u64, &Operation)> =
-        told().filter_map(|op| Some((op.done_us, op.version?, op))).collect();
-    acknowledged.sort_by_key(|(done_us, ..)| *done_us);
-    let mut asked: Vec<&Operation> = told().filter(|op| facts.leadership().answered(op)).collect();
-    asked.sort_by_key(|op| op.sent_us);
-    let mut acknowledged = acknowledged.into_iter().peekable();
-    let mut newest: Option<(u64, &Operation)> = None;
-    for op in asked {
-        while let Some((_, version, earlier)) = acknowledged.next_if(|(done_us, ..)| *done_us < op.sent_us) {
-            if newest.is_none_or(|(newest, _)| version > newest) {
-                newest = Some((version, earlier));
-            }
-        }
-        if let (Some((newest, earlier)), Some(version)) = (newest, op.version)
-            && version < newest
+fn versions_through_the_leader(facts: &Facts, rotations: &Rotations, wrong: &mut First<Order, Wrong>) {
+    let (mut under_way, mut newest) = (BinaryHeap::<Reverse<Named>>::new(), None::<Named>);
+    for op in facts.history().key_versions().iter() {
+        while let Some(&Reverse(earlier)) = under_way.peek().filter(|earlier| earlier.0.done_us < op.sent_us)
         {
-            let summary = format!(
-                "the leader used version {version} of the key after version {newest}{} was acknowledged",
-                doubt(facts, earlier)
-            );
-            violations.push(violation(
-                code_for(facts, earlier, Code::OldKeyVersionUsed),
-                summary,
-                vec![line(earlier), line(op)],
-            ));
+            under_way.pop();
+            newest = newest.filter(|newest| newest.version >= earlier.version).or(Some(earlier));
+        }
+        let Some(version) = op.number else { continue };
+        match newest.and_then(|earlier| Some((earlier, earlier.version?))) {
+            Some((earlier, newest)) if version < newest && is_by_leader(facts, &op) => {
+                let doubt = rotations.doubt(earlier);
+                let summary = format!(
+                    "the leader used version {version} of the key after version {newest}{doubt} was acknowledged"
+                );
+                wrong.push(
+                    Order::OldVersion,
+                    rotations.wrong(earlier, Code::OldKeyVersionUsed, summary, Some(op.at)),
+                );
+            }
+            Some((_, newest)) if version <= newest => {}
+            _ => under_way.push(Reverse(Named::of(&op))),
         }
     }
 }
@@ -270,6 +314,7 @@ fn versions_through_the_leader(facts: &Facts, violations: &mut Vec<Violation>) {
 mod tests {
     use super::*;
     use crate::invariants::testing::{run_of, sealed, unsealed, verdict, via};
+    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::node;
     use vaultquake_model::{Entry, ErrorKind};
@@ -281,8 +326,14 @@ mod tests {
         let mut run = run_of(operations);
         for name in ["n1", "n2", "n3"] {
             let acknowledged = run.history.iter().filter(|op| op.is_ok() && op.op.makes_a_ciphertext());
-            let plaintexts =
-                acknowledged.map(|op| (number(op).unwrap(), op.digest.clone().unwrap())).collect();
+            let plaintexts = acknowledged
+                .map(|op| {
+                    (
+                        op.subject.as_deref().and_then(|number| number.parse().ok()).unwrap(),
+                        op.digest.clone().unwrap(),
+                    )
+                })
+                .collect();
             let decrypted = Event::Decrypted { node: node(name), plaintexts };
             let done = Event::DecryptionDone { node: node(name), unanswered: 0, key_version: Some(2) };
             run.journal.extend([decrypted, done].map(|event| Entry { t_ms: 5_500.0, event }));

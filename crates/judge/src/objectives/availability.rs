@@ -3,15 +3,16 @@
 use super::measurement::{Judged, Measurement, via};
 use super::{undecided, verdict_of};
 use crate::facts::confidence_interval::{samples_for_ratio, wilson};
-use crate::facts::{Facts, Part, Timing, timings_within};
+use crate::facts::{Facts, Part};
+use crate::history::Counts;
 use vaultquake_model::{
     Bound, Budget, LevelFigure, ObjectiveId, Phase, Route, ServiceLevel, Unit, Verdict, Workload,
 };
 
 const MONTH_MS: f64 = 30.0 * 86.4e6;
 
-/// Whether a request belongs to the share.
-type Counts = fn(&Timing) -> bool;
+/// How many of the requests belong to the share.
+type Counted = fn(&Counts) -> u64;
 
 /// The ratio over the whole run, from the end of the warm-up on. `workload` limits it to one kind of request. The
 /// breakdown also shows the fault phase alone, which does not count for the row.
@@ -24,14 +25,14 @@ pub fn judge(facts: &Facts, bound: Bound, workload: Option<Workload>, route: Opt
         Some(kind) => format!("the scenario has no load of {kind}"),
         None => "the scenario has no load".into(),
     };
-    over_the_run(facts, &bound, parts, is_served, &(none + &via(route)))
+    over_the_run(facts, &bound, parts, served, &(none + &via(route)))
 }
 
 /// The share of correct responses or of errors for a service level: in its phase, or like [`judge`] over the whole run.
 pub fn of_level(facts: &Facts, bound: Bound, level: &ServiceLevel) -> Judged {
-    let counts: Counts = match level.figure {
-        LevelFigure::Errors => is_error,
-        _ => is_served,
+    let counts: Counted = match level.figure {
+        LevelFigure::Errors => errors,
+        _ => served,
     };
     let parts: Vec<&Part> = facts.parts.iter().filter(|part| level.includes(part.op, &part.route)).collect();
     let none = format!("the scenario has no load of {}", level.requests());
@@ -43,25 +44,25 @@ pub fn of_level(facts: &Facts, bound: Bound, level: &ServiceLevel) -> Judged {
         return Measurement::unknown(format!("there was no {} phase", phase.name())).into();
     };
     let within = |part: &&Part| {
-        let ops = timings_within(&part.timings, span.start_ms, span.end_ms);
+        let ops = facts.of_part(part).counts_within(span.start_ms, span.end_ms);
         (part.name.clone(), share(ops, &bound, counts, (span.end_ms - span.start_ms) / 1e3))
     };
     Judged::worst_route(&bound, parts.iter().map(within).collect(), &none)
 }
 
-fn is_served(op: &Timing) -> bool {
-    op.is_served
+fn served(ops: &Counts) -> u64 {
+    ops.all - ops.unserved
 }
 
-fn is_error(op: &Timing) -> bool {
-    !op.is_served
+fn errors(ops: &Counts) -> u64 {
+    ops.unserved
 }
 
 fn not_a_percentage(bound: &Bound) -> Judged {
     Measurement::unknown(format!("the promise `{bound}` is not a percentage")).into()
 }
 
-fn over_the_run(facts: &Facts, bound: &Bound, parts: Vec<&Part>, counts: Counts, none: &str) -> Judged {
+fn over_the_run(facts: &Facts, bound: &Bound, parts: Vec<&Part>, counts: Counted, none: &str) -> Judged {
     if bound.unit != Unit::Percent {
         return not_a_percentage(bound);
     }
@@ -70,15 +71,16 @@ fn over_the_run(facts: &Facts, bound: &Bound, parts: Vec<&Part>, counts: Counts,
         .iter()
         .map(|part| {
             let seconds = (facts.load_end_ms - from_ms) / 1e3;
-            let figure = share(timings_within(&part.timings, from_ms, f64::INFINITY), bound, counts, seconds);
+            let figure =
+                share(facts.of_part(part).counts_within(from_ms, f64::INFINITY), bound, counts, seconds);
             (part.name.clone(), figure)
         })
         .collect();
     let mut judged = Judged::worst_route(bound, figures, none);
     if let Some(fault) = facts.phase(Phase::Fault) {
         for part in parts {
-            let ops = timings_within(&part.timings, fault.start_ms, fault.end_ms);
-            if !ops.is_empty() {
+            let ops = facts.of_part(part).counts_within(fault.start_ms, fault.end_ms);
+            if ops.all > 0 {
                 let figure = share(ops, bound, counts, (fault.end_ms - fault.start_ms) / 1e3);
                 judged.breakdown.push(figure.breakdown(&format!("{}, fault phase", part.name)));
             }
@@ -87,12 +89,12 @@ fn over_the_run(facts: &Facts, bound: &Bound, parts: Vec<&Part>, counts: Counts,
     judged
 }
 
-fn share(ops: &[Timing], bound: &Bound, counts: Counts, seconds: f64) -> Measurement {
-    let samples = ops.len() as u64;
+fn share(ops: Counts, bound: &Bound, counts: Counted, seconds: f64) -> Measurement {
+    let samples = ops.all;
     if samples == 0 {
         return Measurement::unknown("no request was sent");
     }
-    let counted = ops.iter().filter(|op| counts(op)).count() as f64;
+    let counted = counts(&ops) as f64;
     let ratio = counted / samples as f64;
     let percent = |[low, high]: [f64; 2]| [low * 100.0, high * 100.0];
     let interval = percent(wilson(counted, samples as f64));
@@ -145,11 +147,11 @@ fn burned_ms(facts: &Facts, part: &Part) -> f64 {
     starts_ms.sort_by(f64::total_cmp);
     starts_ms.push(facts.watched_until_ms());
     let windows = starts_ms.windows(2).map(|pair| (pair[0], pair[1]));
+    let ops = facts.of_part(part);
     windows
         .map(|(start_ms, end_ms)| {
-            let ops = timings_within(&part.timings, start_ms, end_ms);
-            let failed = ops.iter().filter(|op| !op.is_served).count();
-            failed as f64 / ops.len().max(1) as f64 * (end_ms - start_ms).max(0.0)
+            let Counts { all, unserved, .. } = ops.counts_within(start_ms, end_ms);
+            unserved as f64 / all.max(1) as f64 * (end_ms - start_ms).max(0.0)
         })
         .sum()
 }

@@ -3,8 +3,8 @@
 use super::measurement::{Judged, Measurement, ms_in, not_a_time};
 use super::{undecided, verdict_of};
 use crate::facts::confidence_interval::{quantile_ranks, samples_for_quantile};
-use crate::facts::{Facts, Latencies};
-use vaultquake_model::{Bound, Comparison, Event, NodeId, Verdict};
+use crate::facts::{Facts, FaultFact, Latencies, Spans};
+use vaultquake_model::{Bound, Comparison, Event, FaultKind, NodeId, Verdict};
 
 /// How often the harness polls the voters while the cluster starts.
 const VOTERS_POLL_MS: f64 = 50.0;
@@ -71,18 +71,22 @@ pub fn health(facts: &Facts, bound: Bound) -> Judged {
 
 /// Status and latency in ms of the checks outside of the node's faults.
 fn polls_while_up(facts: &Facts, id: &NodeId, from_ms: f64, until_ms: f64) -> Vec<(u16, f64)> {
-    facts
-        .events()
-        .filter(|(t_ms, _)| (from_ms..until_ms).contains(t_ms))
-        .filter_map(|(t_ms, event)| match event {
-            Event::Health { node, status, latency_ms } if node == id => Some((t_ms, *status, *latency_ms)),
-            _ => None,
+    let faults = facts.faults.iter().filter(|fault| fault.has_down(id, f64::NEG_INFINITY, f64::INFINITY));
+    // A node that joins is down from the start.
+    let since_ms = |fault: &FaultFact| {
+        if fault.kind == FaultKind::Join { f64::NEG_INFINITY } else { fault.requested_ms }
+    };
+    let until = |fault: &FaultFact| {
+        fault.healed_ms().filter(|_| fault.kind != FaultKind::Join).unwrap_or(f64::INFINITY)
+    };
+    let faults: Spans<&FaultFact> = faults.map(|fault| (since_ms(fault), until(fault), fault)).collect();
+    (facts.health_checks(id).iter())
+        .filter(|check| (from_ms..until_ms).contains(&check.t_ms))
+        .filter(|check| {
+            let (sent_ms, answered_ms) = (check.t_ms - check.latency_ms, check.t_ms + check.latency_ms);
+            !faults.touching(sent_ms, answered_ms).any(|fault| fault.has_down(id, sent_ms, answered_ms))
         })
-        .filter(|(t_ms, _, latency_ms)| {
-            let (sent_ms, answered_ms) = (t_ms - latency_ms, t_ms + latency_ms);
-            !facts.faults.iter().any(|fault| fault.has_down(id, sent_ms, answered_ms))
-        })
-        .map(|(_, status, latency_ms)| (status, latency_ms))
+        .map(|check| (check.status, check.latency_ms))
         .collect()
 }
 

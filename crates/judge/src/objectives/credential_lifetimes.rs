@@ -25,7 +25,7 @@ pub fn certificate_ttl(facts: &Facts, bound: Bound) -> Judged {
         })
         .collect();
     let began_ms = facts.run.info.started_at.as_millisecond() as f64;
-    let issued = facts.operations(|kind| kind == Workload::PkiIssue).into_iter().filter(|op| op.is_ok());
+    let issued = facts.read_operations(|kind| kind == Workload::PkiIssue).filter(|op| op.is_ok());
     let lives = issued.filter_map(|op| {
         let end_ms = ends_ms.get(op.subject.as_deref()?)? - began_ms;
         let (shortest, longest) = (end_ms - op.done_ms(), end_ms - op.sent_ms());
@@ -55,7 +55,7 @@ pub fn credentials_ttl(facts: &Facts, bound: Bound) -> Judged {
         let why = format!("documented TTL {}, tested with {tested}: see lease-expiry", engine.default_ttl);
         return Measurement::unknown(why).into();
     }
-    let given = facts.operations(|kind| kind == Workload::DatabaseCreds).into_iter().filter(|op| op.is_ok());
+    let given = facts.read_operations(|kind| kind == Workload::DatabaseCreds).filter(|op| op.is_ok());
     let granted = |op: &Operation| {
         // The time to live counts down while a slow request is still being answered.
         let left_ms = op.ttl_s? as f64 * 1e3;
@@ -64,7 +64,7 @@ pub fn credentials_ttl(facts: &Facts, bound: Bound) -> Judged {
         let is_as_promised = bound.comparison == Comparison::Equal && (left..=at_most).contains(&bound.value);
         Some(if is_as_promised { bound.value } else { left })
     };
-    let ttls: Vec<f64> = given.filter_map(granted).collect();
+    let ttls: Vec<f64> = given.filter_map(|op| granted(&op)).collect();
     let off = |ttl: &&f64| (*ttl - bound.value).abs();
     let Some(worst) = ttls.iter().max_by(|a, b| off(a).total_cmp(&off(b))) else {
         return Measurement::unknown("no credentials were issued").into();
@@ -75,8 +75,8 @@ pub fn credentials_ttl(facts: &Facts, bound: Bound) -> Judged {
 /// The longest time between two acknowledged rotations. A promise about months is tested with seconds.
 pub fn rotation(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
-    let rotations = facts.operations(|kind| kind == Workload::TransitRotate).into_iter();
-    let mut at_ms: Vec<f64> = rotations.filter(|op| op.is_ok()).map(|op| op.done_ms()).collect();
+    let rotations = facts.history().key_versions().iter().filter(|op| op.op == Workload::TransitRotate);
+    let mut at_ms: Vec<f64> = rotations.map(|op| op.done_ms()).collect();
     at_ms.sort_by(f64::total_cmp);
     let longest_ms = at_ms.windows(2).map(|pair| pair[1] - pair[0]).reduce(f64::max);
     let Some(longest_ms) = longest_ms else {

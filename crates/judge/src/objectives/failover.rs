@@ -2,7 +2,9 @@
 
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
 use super::verdict_of;
-use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, Part, Redundancy, is_served, longest_outage_ms};
+use crate::facts::{Facts, FaultFact, LISTED_OUTAGE_MS, Part, Redundancy, longest_outage_ms};
+use crate::history::Counts;
+use std::collections::BTreeSet;
 use vaultquake_model::{Bound, FaultKind, InvariantRow, NodeId, Outage, Route, Unit, Verdict};
 
 /// How often autopilot is queried.
@@ -49,7 +51,8 @@ fn longest_outage(
     let Some(applied_ms) = faults.iter().filter_map(|fault| fault.applied_ms()).reduce(f64::min) else {
         return Measurement::unknown(without).into();
     };
-    let is_explained = |outage: &Outage| faults.iter().any(|fault| Some(&fault.id) == outage.fault.as_ref());
+    let ids: BTreeSet<&String> = faults.iter().map(|fault| &fault.id).collect();
+    let is_explained = |outage: &Outage| outage.fault.as_ref().is_some_and(|fault| ids.contains(fault));
     let of_part = |part: &Part| {
         let (operation, route) = (part.operation(), part.route.to_string());
         let is_its =
@@ -57,9 +60,10 @@ fn longest_outage(
         let outages: Vec<&Outage> = facts.outages.iter().filter(is_its).collect();
         let figure =
             outage_of(facts, &bound, part, longest_outage_ms(outages.iter().copied()), applied_ms, unit);
+        let served_until_ms = facts.of_part(part).last_ms(|op| op.is_served, |total| total.last_done_us);
         let is_open = |outage: &&Outage| {
             outage.end_ms - outage.start_ms >= OPEN_OUTAGE_MS
-                && !part.ops.iter().rev().any(|op| is_served(op) && op.done_ms() >= outage.end_ms)
+                && served_until_ms.is_none_or(|until_ms| until_ms < outage.end_ms)
         };
         match figure.verdict == Verdict::Pass && outages.last().is_some_and(is_open) {
             true => figure
@@ -81,16 +85,13 @@ fn outage_of(
     unit: f64,
 ) -> Measurement {
     let seconds = (facts.load_end_ms - applied_ms).max(0.0) / 1e3;
-    let after = part.ops.partition_point(|op| op.due_ms() < applied_ms);
-    let samples = (part.ops.len() - after) as u64;
-    let failed = part.ops[after..].iter().filter(|op| !is_served(op)).count();
+    // Nothing is seen while the harness sends nothing.
+    let Counts { all: samples, unserved: failed, lag_max_ms: unseen_ms } =
+        facts.of_part(part).counts_within(applied_ms, f64::INFINITY);
     let spacing_ms = seconds * 1e3 / samples.max(1) as f64;
     // The start of an outage is not seen before the first failed request, and an outage that is too short to
     // be listed is not seen at all.
     let blind_ms = if longest_ms == 0.0 { LISTED_OUTAGE_MS } else { spacing_ms };
-    // Nothing is seen while the harness sends nothing.
-    let late_ms = part.ops[after..].iter().map(|op| op.sent_ms() - op.due_ms());
-    let unseen_ms = late_ms.fold(0.0, f64::max);
     let interval = [longest_ms, (longest_ms + blind_ms).max(unseen_ms)].map(|ms| ms * unit);
     let mut figure = Measurement {
         samples,

@@ -8,14 +8,11 @@
 use super::measurement::{Judged, Measurement, ms_in, not_a_time};
 use super::{undecided, verdict_of};
 use crate::facts::confidence_interval::{quantile_ranks, samples_for_quantile};
-use crate::facts::{
-    CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, PhaseSpan, Timing, sent_too_late_at,
-    timings_within,
-};
+use crate::facts::{CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, PhaseSpan, harness_delay};
 use vaultquake_model::{Bound, Event, Phase, RatePlan, ServiceLevel, Verdict};
 
 /// Fewer requests say nothing about a percentile.
-const OPERATIONS_MIN: usize = 100;
+const OPERATIONS_MIN: u64 = 100;
 /// If the control probe recorded less of the time, the influence of the machine is not known.
 const COVERED_SHARE_MIN: f64 = 0.9;
 
@@ -40,16 +37,16 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
             ramps += 1;
             continue;
         }
-        let mut ops = timings_within(&part.timings, span.start_ms, span.end_ms);
-        let answered: Vec<Timing>;
-        let counts = |op: &Timing| op.has_latency(bound.value * unit_ms * 1e3);
-        if !ops.iter().all(counts) {
-            answered = ops.iter().copied().filter(counts).collect();
-            ops = &answered;
-        }
-        let mut figure = percentile(ops, &bound, percent / 100.0, span);
+        let (requests, bound_us) = (facts.of_part(part), bound.value * unit_ms * 1e3);
+        let ops = || requests.within(span.start_ms, span.end_ms).filter(|op| op.has_latency(bound_us));
+        let mut figure = percentile(|| ops().map(|op| op.latency_us()), &bound, percent / 100.0, span);
         let kept = figure.verdict == Verdict::Pass;
-        let late = sent_too_late_at(percent.max(99.0), ops, bound.value * unit_ms * 1e3, kept);
+        let late = harness_delay(
+            percent.max(99.0),
+            || ops().map(|op| (op.latency_us(), op.lag_us())),
+            bound_us,
+            kept,
+        );
         if let Some(doubt) = late.as_ref().or(doubt.as_ref()) {
             figure = figure.doubted(doubt.clone());
         } else if figure.verdict == Verdict::Fail && facts.others_can_delay(span.start_ms, span.end_ms) {
@@ -65,15 +62,20 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
     Judged::worst_route(&bound, parts, &none)
 }
 
-fn percentile(ops: &[Timing], bound: &Bound, quantile: f64, span: &PhaseSpan) -> Measurement {
-    let samples = ops.len() as u64;
-    if ops.len() < OPERATIONS_MIN {
+fn percentile<I: Iterator<Item = u64>>(
+    latencies_us: impl Fn() -> I,
+    bound: &Bound,
+    quantile: f64,
+    span: &PhaseSpan,
+) -> Measurement {
+    let latencies = Latencies::of(latencies_us());
+    let samples = latencies.count();
+    if samples < OPERATIONS_MIN {
         let phase = span.phase.name();
         let why = format!("{samples} requests in the {phase} phase; at least {OPERATIONS_MIN} are needed");
         return Measurement { samples, ..Measurement::unknown(why) };
     }
     let in_unit = |us: u64| ms_in(bound.unit, us as f64 / 1e3).unwrap_or(f64::NAN);
-    let latencies = Latencies::of(ops.iter().map(|op| op.latency_us()));
     let measured = Some(in_unit(latencies.quantile_us(quantile)));
     let ranks = quantile_ranks(quantile, samples);
     let [low, high] = ranks.map(|rank| rank.map(|rank| in_unit(latencies.at_rank_us(rank))));
@@ -82,7 +84,7 @@ fn percentile(ops: &[Timing], bound: &Bound, quantile: f64, span: &PhaseSpan) ->
     let verdict = verdict_of(bound, [low.unwrap_or(0.0), high.unwrap_or(f64::INFINITY)]);
     let mut note = String::new();
     if verdict == Verdict::Inconclusive {
-        let keep = ops.iter().filter(|op| bound.holds(in_unit(op.latency_us()))).count();
+        let keep = latencies_us().filter(|us| bound.holds(in_unit(*us))).count();
         let needed = samples_for_quantile(quantile, keep as f64 / samples as f64);
         note = undecided(samples, needed, (span.end_ms - span.start_ms) / 1e3);
     }

@@ -2,10 +2,18 @@
 
 use super::measurement::{Judged, Measurement};
 use crate::facts::{Facts, FaultFact};
-use vaultquake_model::{Bound, Operation};
+use crate::history::Request;
+use vaultquake_model::Bound;
 
 /// Fewer attempts do not show that a group acknowledges nothing.
-const ATTEMPTS_MIN: usize = 10;
+const ATTEMPTS_MIN: u64 = 10;
+
+/// The writes to the nodes on one side of a partition.
+#[derive(Default)]
+struct Group {
+    attempts: u64,
+    acknowledges: bool,
+}
 
 /// The size of the smallest partition that acknowledged a write, over all partitions of the run.
 pub fn judge(facts: &Facts, bound: Bound) -> Judged {
@@ -19,30 +27,36 @@ fn figure(facts: &Facts, cut: &FaultFact, bound: &Bound) -> Option<Measurement> 
     let network = cut.network.as_ref().filter(|network| !network.without_quorum.is_empty())?;
     let all = facts.nodes();
     let times = network.cut_off_ms(&network.without_quorum[0], facts.end_ms);
-    let during = |op: &&&Operation| {
-        let fits = |(from_ms, until_ms): &(f64, f64)| op.sent_ms() >= *from_ms && op.done_ms() <= *until_ms;
-        op.node.is_some() && times.iter().any(fits)
+    let fits = |op: &Request, (from_ms, until_ms): &(f64, f64)| {
+        op.sent_ms() >= *from_ms && op.done_ms() <= *until_ms
     };
-    let is_cut_off = |op: &&Operation| op.node.iter().any(|node| network.without_quorum.contains(node));
-    let (few, many): (Vec<&Operation>, Vec<&Operation>) =
-        facts.writes.iter().filter(during).copied().partition(is_cut_off);
-    let acknowledges = |ops: &[&Operation]| ops.iter().any(|op| op.is_ok());
-    let figure = if acknowledges(&few) {
+    let from_ms = times.iter().map(|time| time.0).fold(f64::INFINITY, f64::min);
+    let until_ms = times.iter().map(|time| time.1).fold(0.0, f64::max);
+    let during = facts.history().writes().sent_within(from_ms, until_ms);
+    let (mut few, mut many) = (Group::default(), Group::default());
+    for op in during.filter(|op| times.iter().any(|time| fits(op, time))) {
+        let Some(node) = &op.node else { continue };
+        let group = if network.without_quorum.contains(node) { &mut few } else { &mut many };
+        group.attempts += 1;
+        group.acknowledges |= op.is_ok();
+    }
+    let figure = if few.acknowledges {
         // A node without a majority is in a group of at most this size.
         Measurement::exact(bound, ((all - 1) / 2) as f64)
-    } else if few.len() < ATTEMPTS_MIN {
-        Measurement::unknown(format!("only {} writes were sent to nodes that were cut off", few.len()))
-    } else if acknowledges(&many) {
+    } else if few.attempts < ATTEMPTS_MIN {
+        Measurement::unknown(format!("only {} writes were sent to nodes that were cut off", few.attempts))
+    } else if many.acknowledges {
         Measurement::exact(bound, (all - network.without_quorum.len()) as f64)
     } else {
         Measurement::unknown("no node acknowledged a write during that time")
     };
-    Some(Measurement { samples: (few.len() + many.len()) as u64, ..figure })
+    Some(Measurement { samples: few.attempts + many.attempts, ..figure })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
     use vaultquake_model::{Outcome, Verdict};

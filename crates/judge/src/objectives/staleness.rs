@@ -8,18 +8,18 @@ use vaultquake_model::Bound;
 /// so a broken promise is certainly broken.
 pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
-    let sessions = facts.sessions();
+    let sessions = &facts.staleness;
     if sessions.reads == 0 {
         return Measurement::unknown("nothing was read through a follower").into();
     }
-    let oldest = sessions.stale.iter().max_by_key(|stale| (stale.by_us, stale.read.id));
-    let oldest_us = oldest.map_or(0, |stale| stale.by_us);
+    let (oldest, words) = (sessions.oldest, sessions.in_words(!facts.forwarding().is_empty()));
+    let oldest_us = oldest.map_or(0, |stale| stale.by_us());
     let has_several_routes = facts.parts.iter().filter(|part| part.op.reads_a_secret()).count() > 1;
-    let route =
-        oldest.filter(|_| has_several_routes).map(|stale| format!("; the oldest via {}", stale.read.route));
+    let route = oldest
+        .filter(|_| has_several_routes)
+        .map(|stale| format!("; the oldest via {}", facts.history().shape(&stale.read).route));
     let figure = Measurement::exact(&bound, oldest_us as f64 / 1e3 * unit);
-    Measurement { samples: sessions.reads, note: sessions.in_words() + &route.unwrap_or_default(), ..figure }
-        .into()
+    Measurement { samples: sessions.reads, note: words + &route.unwrap_or_default(), ..figure }.into()
 }
 
 #[cfg(test)]

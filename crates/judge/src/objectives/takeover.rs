@@ -37,9 +37,8 @@ impl<'f> Takeover<'f> {
         let fault = facts.faults.iter().rev().find(|fault| fault.id == failover.fault)?;
         let (leader, applied_ms) = (failover.new_leader.as_ref()?, fault.applied_ms()?);
         let is_its = |mark: &LogMark, kind| mark.node == *leader && mark.mark == kind;
-        let first = marks
-            .iter()
-            .position(|mark| mark.t_ms >= fault.requested_ms && is_its(mark, Mark::TakingOver))?;
+        let later = marks.partition_point(|mark| mark.t_ms < fault.requested_ms);
+        let first = later + marks[later..].iter().position(|mark| is_its(mark, Mark::TakingOver))?;
         // Only Raft has elections. On other storage a node gets a lock.
         let mut before = marks[..first].iter().rev().take_while(|mark| mark.t_ms >= fault.requested_ms);
         let elected = before.find(|mark| is_its(mark, Mark::Elected));

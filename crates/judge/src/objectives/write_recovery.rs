@@ -5,24 +5,30 @@
 use super::measurement::{Judged, Measurement, ms_in, not_a_time, via};
 use super::verdict_of;
 use crate::facts::{Facts, LISTED_OUTAGE_MS, RouteRecovery};
+use std::collections::BTreeMap;
 use vaultquake_model::{Bound, Failover, Route, Verdict};
 
 /// The worst failover and route count. With `route`, only the requests of that route do.
 pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
     let (mut parts, mut has_routes) = (Vec::new(), false);
+    let mut by_fault: BTreeMap<&str, Vec<&RouteRecovery>> = BTreeMap::new();
+    facts.route_recoveries.iter().for_each(|it| by_fault.entry(&it.fault).or_default().push(it));
     for failover in &facts.failovers {
         if let Some(figure) = without_failover(facts, failover) {
             parts.push((failover.fault.clone(), figure));
             continue;
         }
-        let of_routes = facts.route_recoveries.iter().filter(|it| it.fault == failover.fault);
+        let routes = by_fault.get(failover.fault.as_str()).map_or(&[][..], Vec::as_slice);
         let of_routes: Vec<_> =
-            of_routes.filter(|it| route.map_or(it.differs, |route| *route == it.route)).collect();
+            routes.iter().filter(|it| route.map_or(it.differs, |route| *route == it.route)).collect();
         has_routes |= !of_routes.is_empty();
         if route.is_none() {
             let through = if of_routes.is_empty() { "" } else { ", via a surviving node" };
-            parts.push((format!("{}{through}", failover.fault), of_cluster(facts, &bound, failover, unit)));
+            parts.push((
+                format!("{}{through}", failover.fault),
+                of_cluster(facts, &bound, failover, routes, unit),
+            ));
         }
         parts.extend(
             of_routes.iter().map(|it| (format!("{}, {}", it.fault, it.load), of_route(&bound, it, unit))),
@@ -56,8 +62,14 @@ pub fn had_no_failover(facts: &Facts) -> bool {
 }
 
 /// The first acknowledged write through any surviving node, which the failover probe finds.
-fn of_cluster(facts: &Facts, bound: &Bound, failover: &Failover, unit: f64) -> Measurement {
-    let served_ms = served_by_the_old_leader_ms(facts, failover);
+fn of_cluster(
+    facts: &Facts,
+    bound: &Bound,
+    failover: &Failover,
+    routes: &[&RouteRecovery],
+    unit: f64,
+) -> Measurement {
+    let served_ms = served_by_the_old_leader_ms(routes);
     let Some(first_ms) = failover.phases_ms.first_write.map(|ms| ms - served_ms) else {
         return never_again(facts, bound, &failover.fault, served_ms, unit);
     };
@@ -68,10 +80,9 @@ fn of_cluster(facts: &Facts, bound: &Bound, failover: &Failover, unit: f64) -> M
 
 /// The cluster's figure stands for every route to nodes, so the least of theirs counts. Without one, any service shows
 /// that the leader served.
-fn served_by_the_old_leader_ms(facts: &Facts, failover: &Failover) -> f64 {
-    let routes = || facts.route_recoveries.iter().filter(|it| it.fault == failover.fault);
-    let to_nodes = routes().filter(|it| !it.route.is_service()).map(|it| it.served_ms).reduce(f64::min);
-    to_nodes.unwrap_or_else(|| routes().map(|it| it.served_ms).fold(0.0, f64::max))
+fn served_by_the_old_leader_ms(routes: &[&RouteRecovery]) -> f64 {
+    let to_nodes = routes.iter().filter(|it| !it.route.is_service()).map(|it| it.served_ms).reduce(f64::min);
+    to_nodes.unwrap_or_else(|| routes.iter().map(|it| it.served_ms).fold(0.0, f64::max))
 }
 
 /// Says what the figure leaves out.
@@ -112,7 +123,7 @@ fn never_again(facts: &Facts, bound: &Bound, fault: &str, served_ms: f64, unit: 
     let applied_ms = fault.and_then(|fault| fault.applied_ms()).unwrap_or(facts.load_end_ms);
     let waited_ms = (facts.load_end_ms - applied_ms - served_ms).max(0.0);
     let why = format!("no survivor acknowledged a write in the {:.1} s that followed", waited_ms / 1e3);
-    let writes = facts.writes.iter().any(|op| op.sent_ms() > applied_ms);
+    let writes = facts.history().writes().within(applied_ms.next_up(), f64::INFINITY).next().is_some();
     let verdict =
         if writes && !bound.holds(waited_ms * unit) { Verdict::Fail } else { Verdict::Inconclusive };
     Measurement { samples: 1, verdict, ..Measurement::unknown(why) }

@@ -1,11 +1,12 @@
 //! The data for the charts of a report.
 
-use crate::facts::{Facts, LISTED_OUTAGE_MS, Latencies, LoadOps, Timing, timings_within};
+use crate::facts::{Facts, LISTED_OUTAGE_MS, Latencies, LoadOps, Sizes};
+use crate::history::{Request, Shape};
+use rayon::prelude::*;
 use std::collections::BTreeMap;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
-    ChartData, ErrorCount, ErrorKind, Event, Lane, Operation, Outcome, PercentileCurve, Phase, RampStage,
-    Second, Series,
+    ChartData, ErrorCount, ErrorKind, Event, Lane, Outcome, PercentileCurve, Phase, RampStage, Second, Series,
 };
 
 /// The percentiles at which the curves have points.
@@ -13,7 +14,7 @@ const PERCENTILES: [f64; 16] =
     [0.0, 10.0, 25.0, 50.0, 60.0, 70.0, 80.0, 90.0, 95.0, 97.5, 99.0, 99.5, 99.9, 99.95, 99.99, 100.0];
 
 pub fn picture(run: &SavedRun) -> ChartData {
-    of(&Facts::of(run))
+    of(&Facts::in_memory(run, Sizes::default()))
 }
 
 pub(super) fn of(facts: &Facts) -> ChartData {
@@ -39,10 +40,10 @@ pub(super) fn of(facts: &Facts) -> ChartData {
     let contaminated = facts.control.iter().filter(|window| window.contaminates(objective_ms));
     ChartData {
         end_ms: facts.end_ms,
-        series: facts.loads.iter().map(series).collect(),
+        series: facts.loads.par_iter().map(|load| series(facts, load)).collect(),
         lanes: lanes.collect(),
-        percentile_curves: facts.loads.iter().flat_map(|load| curves(facts, load)).collect(),
-        errors: facts.loads.iter().flat_map(errors).collect(),
+        percentile_curves: facts.loads.par_iter().flat_map_iter(|load| curves(facts, load)).collect(),
+        errors: facts.loads.iter().flat_map(|load| errors(facts, load)).collect(),
         contaminated_ms: contaminated.map(|window| (window.start_ms, window.end_ms)).collect(),
         terms: terms.collect(),
         ramp: ramp.collect(),
@@ -52,31 +53,31 @@ pub(super) fn of(facts: &Facts) -> ChartData {
 }
 
 /// Without requests that were refused at once, which would make an outage look fast.
-fn latencies(ops: &[Timing]) -> Latencies {
-    Latencies::of(ops.iter().filter(|op| op.has_latency(LISTED_OUTAGE_MS * 1e3)).map(Timing::latency_us))
+fn latency_us(op: Request) -> Option<u64> {
+    op.has_latency(LISTED_OUTAGE_MS * 1e3).then(|| op.latency_us())
 }
 
-fn series(load: &LoadOps) -> Series {
-    let seconds = load
-        .timings
-        .chunk_by(|a, b| a.due_us / 1_000_000 == b.due_us / 1_000_000)
-        .map(|ops| {
-            let latencies = latencies(ops);
-            let served = ops.iter().filter(|op| op.is_served).count() as u64;
-            let unserved = |outcome: Outcome| {
-                ops.iter().filter(|op| !op.is_served && op.outcome == outcome).count() as u64
-            };
-            Second {
-                start_ms: (ops[0].due_us / 1_000_000) as f64 * 1e3,
-                served,
-                failed: unserved(Outcome::Failed),
-                unknown: unserved(Outcome::Unknown),
-                p50_us: latencies.quantile_us(0.5),
-                p99_us: latencies.quantile_us(0.99),
-                max_us: latencies.max_us(),
-            }
-        })
-        .collect();
+fn series(facts: &Facts, load: &LoadOps) -> Series {
+    let (mut ops, mut seconds) = (facts.of_load(load).iter().peekable(), Vec::new());
+    while let Some(number) = ops.peek().map(|op| op.due_us / 1_000_000) {
+        let (mut served, mut failed, mut unknown) = (0, 0, 0);
+        let of_second = std::iter::from_fn(|| ops.next_if(|op| op.due_us / 1_000_000 == number));
+        let counted = of_second.inspect(|op| match op.outcome {
+            _ if op.is_served => served += 1,
+            Outcome::Failed => failed += 1,
+            _ => unknown += 1,
+        });
+        let latencies = Latencies::of(counted.filter_map(latency_us));
+        seconds.push(Second {
+            start_ms: number as f64 * 1e3,
+            served,
+            failed,
+            unknown,
+            p50_us: latencies.quantile_us(0.5),
+            p99_us: latencies.quantile_us(0.99),
+            max_us: latencies.max_us(),
+        });
+    }
     Series { name: load.name.clone(), seconds }
 }
 
@@ -84,8 +85,8 @@ fn curves(facts: &Facts, load: &LoadOps) -> Vec<PercentileCurve> {
     let spans = facts.phases.iter().filter(|span| (Phase::Steady..=Phase::Recovery).contains(&span.phase));
     spans
         .filter_map(|span| {
-            let ops = timings_within(&load.timings, span.start_ms, span.end_ms);
-            let latencies = latencies(ops);
+            let ops = facts.of_load(load).within(span.start_ms, span.end_ms);
+            let latencies = Latencies::of(ops.filter_map(latency_us));
             let points =
                 PERCENTILES.map(|percentile| (percentile, latencies.quantile_us(percentile / 100.0)));
             let (name, phase) = (load.name.clone(), span.phase.name().into());
@@ -94,12 +95,12 @@ fn curves(facts: &Facts, load: &LoadOps) -> Vec<PercentileCurve> {
         .collect()
 }
 
-fn errors(load: &LoadOps) -> Vec<ErrorCount> {
+fn errors(facts: &Facts, load: &LoadOps) -> Vec<ErrorCount> {
     let mut counts: BTreeMap<(String, String, &str), ErrorCount> = BTreeMap::new();
-    for (op, _) in load.ops.iter().zip(&*load.timings).filter(|(_, timing)| !timing.is_served) {
+    for (op, total) in facts.of_load(load).totals().filter(|(op, _)| !op.is_served) {
         let node = op.node.as_ref().map_or("none".into(), |node| node.to_string());
         let (error, outcome) = (error_text(op), op.outcome);
-        let (first_ms, last_ms) = (op.due_ms(), op.due_ms());
+        let (first_ms, last_ms) = (total.first_due_us as f64 / 1e3, total.last_due_us as f64 / 1e3);
         let kind = if outcome == Outcome::Failed { "failed" } else { "unknown" };
         let count = counts.entry((node.clone(), error.clone(), kind)).or_insert_with(|| ErrorCount {
             load: load.name.clone(),
@@ -110,14 +111,15 @@ fn errors(load: &LoadOps) -> Vec<ErrorCount> {
             first_ms,
             last_ms,
         });
-        count.count += 1;
+        count.count += total.count;
+        count.first_ms = count.first_ms.min(first_ms);
         count.last_ms = count.last_ms.max(last_ms);
     }
     counts.into_values().collect()
 }
 
-fn error_text(op: &Operation) -> String {
-    if let Some(cut_off) = op.cut_off() {
+fn error_text(op: &Shape) -> String {
+    if let Some(cut_off) = op.cut_off {
         return format!("not sent ({})", cut_off.name());
     }
     match (op.error, op.status) {

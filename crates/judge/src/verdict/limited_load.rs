@@ -4,26 +4,19 @@
 use super::excuse_the_server;
 use super::missed_shares::is_missed_without;
 use crate::facts::Facts;
+use crate::history::Request;
 use crate::objectives::{ms_in, promises};
 use std::time::Duration;
-use vaultquake_model::{
-    CONNECTION_LIMIT_ROW, CutOff, ObjectiveId, ObjectiveRow, Operation, QUOTA_ROW, Verdict,
-};
+use vaultquake_model::{CONNECTION_LIMIT_ROW, CutOff, ObjectiveId, ObjectiveRow, QUOTA_ROW, Verdict};
 
 /// A quota has shut a load out if it refused this many requests and admitted fewer than that many afterwards.
-const REFUSED_MIN: usize = 10;
+const REFUSED_MIN: u64 = 10;
 const ADMITTED_MIN: usize = 3;
 
-fn requests<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f Operation> {
-    facts.loads.iter().flat_map(|load| {
-        // Only failed requests matter here, and timings are quicker to scan.
-        load.ops.iter().zip(&*load.timings).filter(|(_, timing)| !timing.is_served).map(|(op, _)| *op)
-    })
-}
-
 pub(super) fn rows(facts: &Facts) -> Vec<ObjectiveRow> {
-    let refused = requests(facts).filter(|op| op.is_refused_by_quota()).count();
-    let cut_off = |why| requests(facts).filter(|op| op.cut_off() == Some(why)).count();
+    let requests = facts.of_loads(|_| true);
+    let refused = requests.count(|op| op.is_refused_by_quota() && !op.is_served);
+    let cut_off = |why| requests.count(|op| op.cut_off == Some(why) && !op.is_served);
     let (silent, in_use) = (cut_off(CutOff::NodeSilent), cut_off(CutOff::AllInUse));
     let causes = [(silent, "their node responded to nothing"), (in_use, "every connection was in use")];
     let causes =
@@ -40,7 +33,7 @@ pub(super) fn rows(facts: &Facts) -> Vec<ObjectiveRow> {
         ),
         (CONNECTION_LIMIT_ROW, silent + in_use, waited),
     ];
-    let row = |(id, count, note): (&str, usize, String)| ObjectiveRow {
+    let row = |(id, count, note): (&str, u64, String)| ObjectiveRow {
         id: id.into(),
         gating: false,
         source: "scenario".into(),
@@ -48,7 +41,7 @@ pub(super) fn rows(facts: &Facts) -> Vec<ObjectiveRow> {
         measured: Some(count as f64),
         unit: String::new(),
         interval: None,
-        samples: facts.loads.iter().map(|load| load.ops.len() as u64).sum(),
+        samples: requests.count(|_| true),
         verdict: Verdict::Inconclusive,
         note,
         breakdown: Vec::new(),
@@ -60,14 +53,17 @@ pub(super) fn rows(facts: &Facts) -> Vec<ObjectiveRow> {
 /// A load that a quota shuts out tests nothing from then on.
 pub(super) fn shut_out(facts: &Facts) -> Vec<String> {
     let reasons = facts.loads.iter().filter_map(|load| {
-        let later = &load.ops[load.ops.iter().position(|op| op.is_refused_by_quota())?..];
-        let refused = later.iter().filter(|op| op.is_refused_by_quota()).count();
-        let admitted = later.iter().filter(|op| op.status.is_some() || op.is_ok()).count() - refused;
-        (refused >= REFUSED_MIN && admitted < ADMITTED_MIN).then(|| {
+        let requests = facts.of_load(load);
+        let refused = Some(requests.count(|op| op.is_refused_by_quota())).filter(|count| *count >= REFUSED_MIN)?;
+        let mut later = requests.iter().skip_while(|op| !op.is_refused_by_quota());
+        let first = later.next()?;
+        let admitted = later.filter(|op| (op.status.is_some() || op.is_ok()) && !op.is_refused_by_quota());
+        let admitted = admitted.take(ADMITTED_MIN).count();
+        (admitted < ADMITTED_MIN).then(|| {
             format!(
                 "from {:.1} s on, a quota refused {refused} requests of {} and admitted {admitted}: raise the quota, \
                  or lower the rate of the load",
-                later[0].due_ms() / 1e3,
+                first.due_ms() / 1e3,
                 load.name
             )
         })
@@ -78,11 +74,12 @@ pub(super) fn shut_out(facts: &Facts) -> Vec<String> {
 /// A miss that the limit of connections can explain is no failure of the server. A silent node would not have served the
 /// requests that were cut off, but its return may be noticed late.
 pub(super) fn excuse_for_connection_limit(facts: &Facts, rows: &mut [ObjectiveRow]) {
-    if !requests(facts).any(|op| op.cut_off().is_some()) {
+    let requests = facts.of_loads(|_| true);
+    if !requests.has(|op| op.cut_off.is_some() && !op.is_served) {
         return;
     }
-    let is_ours = |op: &Operation| op.cut_off() == Some(CutOff::AllInUse);
-    let has_ours = requests(facts).any(is_ours);
+    let is_ours = |op: &Request| op.cut_off == Some(CutOff::AllInUse);
+    let has_ours = requests.has(|op| op.cut_off == Some(CutOff::AllInUse) && !op.is_served);
     let outages = [ObjectiveId::FailoverRto, ObjectiveId::UpgradeRolling].map(Some);
     for promise in promises(facts) {
         let Some(bound) = promise.target else { continue };

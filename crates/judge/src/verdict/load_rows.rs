@@ -1,29 +1,31 @@
 //! A row for each load and phase, and one for the whole run, including the warm-up.
 
-use crate::facts::{Facts, Latencies, LoadOps, PhaseSpan, Timing, timings_within};
+use crate::facts::{Facts, Latencies, LoadOps, PhaseSpan, Recorder};
+use crate::history::Request;
+use rayon::prelude::*;
 use vaultquake_model::{ErrorKind, LoadRow, Outcome, Phase, RatePlan};
 
 pub fn load_rows(facts: &Facts) -> Vec<LoadRow> {
-    let mut rows = Vec::new();
-    for (index, load) in facts.loads.iter().enumerate() {
-        let within = |start_ms, end_ms| timings_within(&load.timings, start_ms, end_ms);
-        let (mut total, mut all, mut counted_ms) = (0.0, Tally::default(), 0.0);
-        for span in facts.phases.iter().filter(|span| (Phase::WarmUp..=Phase::Recovery).contains(&span.phase))
-        {
-            let timings = within(span.start_ms, span.end_ms);
-            let planned = planned(facts, index, span).unwrap_or(timings.len() as f64);
-            total += planned;
-            let tally = Tally::of(timings);
-            if !timings.is_empty() || planned >= 1.0 {
-                rows.push(tally.row(load, span.phase.name(), planned));
-            }
-            all.add(&Tally::of(within(counted_ms, span.start_ms)));
-            all.add(&tally);
-            counted_ms = span.end_ms.max(span.start_ms);
+    (0..facts.loads.len()).into_par_iter().flat_map_iter(|index| rows_of(facts, index)).collect()
+}
+
+fn rows_of(facts: &Facts, index: usize) -> Vec<LoadRow> {
+    let (load, mut rows) = (&facts.loads[index], Vec::new());
+    let within = |start_ms, end_ms| Tally::of(facts.of_load(load).within(start_ms, end_ms));
+    let (mut total, mut all, mut counted_ms) = (0.0, Tally::default(), 0.0);
+    for span in facts.phases.iter().filter(|span| (Phase::WarmUp..=Phase::Recovery).contains(&span.phase)) {
+        let tally = within(span.start_ms, span.end_ms);
+        let planned = planned(facts, index, span).unwrap_or(tally.latencies.count() as f64);
+        total += planned;
+        if tally.latencies.count() > 0 || planned >= 1.0 {
+            rows.push(tally.row(load, span.phase.name(), planned));
         }
-        all.add(&Tally::of(within(counted_ms, f64::INFINITY)));
-        rows.push(all.row(load, "all", total));
+        all.add(&within(counted_ms, span.start_ms));
+        all.add(&tally);
+        counted_ms = span.end_ms.max(span.start_ms);
     }
+    all.add(&within(counted_ms, f64::INFINITY));
+    rows.push(all.row(load, "all", total));
     rows
 }
 
@@ -52,18 +54,19 @@ struct Tally {
 }
 
 impl Tally {
-    fn of(timings: &[Timing]) -> Self {
-        let mut tally = Self {
-            send_lags: Latencies::of(timings.iter().filter(|timing| timing.was_sent).map(Timing::lag_us)),
-            latencies: Latencies::of(timings.iter().map(Timing::latency_us)),
-            ..Self::default()
-        };
-        for timing in timings {
-            tally.ok += u64::from(timing.outcome == Outcome::Ok);
-            tally.failed += u64::from(timing.outcome == Outcome::Failed);
-            tally.conflicts += u64::from(timing.error == Some(ErrorKind::CasConflict));
+    fn of<'h>(ops: impl Iterator<Item = Request<'h>>) -> Self {
+        let (mut tally, mut send_lags, mut latencies) = <(Self, Recorder, Recorder)>::default();
+        for op in ops {
+            // An operation without a node for its route was due but never sent.
+            if op.node.is_some() {
+                send_lags.record(op.lag_us());
+            }
+            latencies.record(op.latency_us());
+            tally.ok += u64::from(op.outcome == Outcome::Ok);
+            tally.failed += u64::from(op.outcome == Outcome::Failed);
+            tally.conflicts += u64::from(op.error == Some(ErrorKind::CasConflict));
         }
-        tally
+        Self { send_lags: send_lags.finish(), latencies: latencies.finish(), ..tally }
     }
 
     fn add(&mut self, other: &Self) {

@@ -17,9 +17,8 @@ fn share<'f>(facts: &'f Facts) -> Option<&'f TrafficShare> {
 }
 
 fn sent(facts: &Facts) -> u64 {
-    let loads = facts.loads.iter().enumerate();
-    let logged = loads.filter(|(index, _)| facts.run.info.scenario.is_from_audit_log(*index));
-    logged.map(|(_, load)| load.ops.len() as u64).sum()
+    let logged = (0..facts.loads.len()).filter(|index| facts.run.info.scenario.is_from_audit_log(*index));
+    facts.history().of_loads(logged).count(|_| true)
 }
 
 /// Why the run says nothing about the traffic of its log.

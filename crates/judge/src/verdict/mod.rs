@@ -28,10 +28,12 @@ mod tests;
 mod tests_of_causes;
 #[cfg(test)]
 mod tests_of_members;
+#[cfg(test)]
+pub(crate) mod tests_of_sizes;
 
 pub use chart_data::picture;
 
-use crate::facts::{Facts, stale_reads};
+use crate::facts::{Facts, IndexedRun, Sizes, stale_reads};
 use crate::invariants::{
     Checker, KnownFindings, SERVER_SOUND, add_metrics, judged, of_the_scenario, unjudged,
 };
@@ -39,7 +41,7 @@ use crate::objectives::{self, LostWrites};
 use catch_panic::guarded;
 use rayon::prelude::*;
 use run_validity::Reason;
-use vaultquake_model::record::SavedRun;
+use vaultquake_model::record::{RunSource, SavedRun};
 use vaultquake_model::{
     ChartData, Control, CpuSeconds, Event, InvariantId, InvariantRow, ObjectiveRow, Phase, PhaseRow,
     Rehearsal, RunResult, ServiceLevel, Verdict, is_exercised, is_invalidated_by_restore,
@@ -50,13 +52,55 @@ const AFTER_A_RESTORE: &str = "not judged: a restore takes back what was acknowl
 
 /// Judges a saved run. If something cannot be judged, its row is inconclusive and says why.
 pub fn judge(run: &SavedRun) -> RunResult {
-    result(&Facts::of(run))
+    let result = result(&Facts::in_memory(run, Sizes::default()));
+    #[cfg(test)]
+    tests_of_sizes::assert_same_in_tiny_pieces(run, &result);
+    result
 }
 
 /// The same, with the data for the charts. This takes less time than making them one after the other.
 pub fn judge_and_picture(run: &SavedRun) -> (RunResult, ChartData) {
-    let facts = Facts::of(run);
+    let facts = Facts::in_memory(run, Sizes::default());
     rayon::join(|| result(&facts), || chart_data::of(&facts))
+}
+
+/// Each thread needs some tens of megabytes, and reading the history keeps no more of them busy.
+const THREADS_MAX: usize = 4;
+
+/// Judges a folder as [`judge`] does, without its history in memory.
+pub struct FolderJudge {
+    indexed: IndexedRun,
+    threads: rayon::ThreadPool,
+}
+
+impl FolderJudge {
+    /// `progress` gets the share of the history that has been read.
+    pub fn read(source: RunSource, sizes: Sizes, progress: &(dyn Fn(f64) + Sync)) -> Self {
+        let threads =
+            rayon::ThreadPoolBuilder::new().num_threads(rayon::current_num_threads().min(THREADS_MAX));
+        let threads = threads.build().expect("a thread can be started");
+        Self { indexed: threads.install(|| IndexedRun::read(source, sizes, progress)), threads }
+    }
+
+    /// It has no history, and its journal lacks most polls.
+    pub fn run(&self) -> &SavedRun {
+        &self.indexed.run
+    }
+
+    pub fn result(&self) -> RunResult {
+        self.threads.install(|| result(&self.indexed.facts()))
+    }
+
+    pub fn picture(&self) -> ChartData {
+        self.threads.install(|| chart_data::of(&self.indexed.facts()))
+    }
+
+    pub fn result_and_picture(&self) -> (RunResult, ChartData) {
+        self.threads.install(|| {
+            let facts = self.indexed.facts();
+            rayon::join(|| result(&facts), || chart_data::of(&facts))
+        })
+    }
 }
 
 fn result(facts: &Facts) -> RunResult {

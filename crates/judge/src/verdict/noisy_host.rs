@@ -2,11 +2,13 @@
 
 use super::missed_shares::is_missed_without;
 use super::{excuse, excuse_the_server};
-use crate::facts::{Facts, needs_no_slowness};
+use crate::facts::{Facts, FaultFact, Spans};
+use crate::history::{Request, Shape};
 use crate::objectives::{had_no_failover, promises};
 use vaultquake_model::{
-    Assertion, Criterion, Entry, ErrorKind, Event, InvariantRow, ObjectiveId, ObjectiveRow, Operation, Role,
-    ServiceLevel, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
+    Assertion, Criterion, Entry, ErrorKind, Event, FaultKind, InvariantRow, ObjectiveId, ObjectiveRow,
+    Operation, Role, ServiceLevel, Verdict, Violation, ViolationCode as Code, WrongSetting,
+    needs_the_whole_machine,
 };
 
 /// An election and the start of a node can go on for this long after a fault.
@@ -26,13 +28,16 @@ pub(super) fn excuse_for_busy_machine(
     invariants: &mut [InvariantRow],
 ) {
     let Some(why) = facts.host_overload().map(|why| format!("missed, but {why}")) else { return };
-    let promises = promises(facts);
+    let (promises, faults) = (promises(facts), felt_faults(facts));
     let is_certain_miss =
         |id: &str| ObjectiveId::of(id) == Some(ObjectiveId::FailoverMttr) && had_no_failover(facts);
-    for row in objectives.iter_mut().filter(|row| depends_on_host_speed(&row.id) && !is_certain_miss(&row.id))
-    {
+    let is_missed = |row: &ObjectiveRow| {
+        row.verdict == Verdict::Fail || row.breakdown.iter().any(|it| it.verdict == Verdict::Fail)
+    };
+    let missed = objectives.iter_mut().filter(|row| is_missed(row));
+    for row in missed.filter(|row| depends_on_host_speed(&row.id) && !is_certain_miss(&row.id)) {
         let promise = promises.iter().find(|promise| promise.id == row.id);
-        if promise.and_then(|promise| is_missed_without(facts, promise, |op| is_excused(facts, op)))
+        if promise.and_then(|promise| is_missed_without(facts, promise, |op| is_excused(&faults, op)))
             != Some(true)
         {
             excuse_the_server(row, &why);
@@ -48,11 +53,19 @@ pub(super) fn excuse_for_busy_machine(
     }
 }
 
+fn felt_faults<'f>(facts: &'f Facts) -> Spans<&'f FaultFact> {
+    let over_ms = |fault: &FaultFact| {
+        fault.over_ms().filter(|_| fault.kind != FaultKind::Storm).unwrap_or(f64::INFINITY)
+    };
+    facts.faults.iter().map(|fault| (fault.requested_ms, over_ms(fault), fault)).collect()
+}
+
 /// A busy machine causes no redirect and no refused connection, but it prolongs those that a fault causes.
-fn is_excused(facts: &Facts, op: &Operation) -> bool {
+fn is_excused(faults: &Spans<&FaultFact>, op: &Request) -> bool {
+    let (from_ms, to_ms) = (op.sent_ms() - FELT_FOR_MS, op.done_ms());
     let of_a_fault = matches!(op.error, Some(ErrorKind::Redirect | ErrorKind::ConnectRefused))
-        && facts.faults.iter().any(|fault| fault.is_felt_in(op.sent_ms() - FELT_FOR_MS, op.done_ms()));
-    of_a_fault || !needs_no_slowness(op)
+        && faults.touching(from_ms, to_ms).any(|fault| fault.is_felt_in(from_ms, to_ms));
+    of_a_fault || !op.needs_no_slowness()
 }
 
 /// Whether the evidence shows something that slowness cannot cause.
@@ -60,7 +73,7 @@ fn is_certain(facts: &Facts, violation: &Violation) -> bool {
     let is = |code: Code| violation.code() == Some(code.name());
     let shows_it = |line: &String| {
         if let Ok(op) = serde_json::from_str::<Operation>(line) {
-            return needs_no_slowness(&op);
+            return Shape::of(&op).needs_no_slowness();
         }
         if let Ok(WrongSetting { node, t_ms, .. }) = serde_json::from_str(line) {
             // A leader is never behind.

@@ -1,7 +1,7 @@
 //! Whether the user's own requests were a load at all. A request that is always refused costs the server nothing, and
 //! tests nothing.
 
-use crate::facts::{Facts, timings_within};
+use crate::facts::Facts;
 use vaultquake_model::Phase;
 
 /// The loads of which most requests were rejected while nothing disturbed the cluster.
@@ -12,8 +12,8 @@ pub(super) fn rejected(facts: &Facts) -> Vec<String> {
     // A ramp goes on until requests fail.
     let loads = loads.filter(|it| it.load.rate.ramp_length().is_none());
     let reasons = loads.filter_map(|load| {
-        let timings = timings_within(&load.timings, steady.start_ms, steady.end_ms);
-        let (served, all) = (timings.iter().filter(|timing| timing.is_served).count(), timings.len());
+        let counts = facts.of_load(load).counts_within(steady.start_ms, steady.end_ms);
+        let (served, all) = (counts.all - counts.unserved, counts.all);
         (served * 2 < all).then(|| {
             format!("only {served} of {all} requests of {} succeeded in the steady phase", load.name)
         })

@@ -3,15 +3,14 @@
 
 use super::limited_load::shut_out;
 use super::load_rows::planned;
-use crate::facts::{Facts, FaultFact, due_within};
+use crate::facts::{Facts, FaultFact};
+use crate::history::Total;
 use crate::objectives;
 use std::collections::BTreeMap;
-use vaultquake_model::{Arrivals, Event, FaultKind, Phase, SUCCESSES_MIN, Target, Verdict};
+use vaultquake_model::{Arrivals, Event, FaultKind, Load, Phase, SUCCESSES_MIN, Target, Verdict};
 
 /// If a smaller share of a load was recorded, it did not run as planned.
 const RECORDED_SHARE_MIN: f64 = 0.95;
-/// An operation that is sent later than this counts as late.
-const SEND_LAG_MAX_US: u64 = 100_000;
 /// If more operations were late, the harness did not keep its schedule. A single stall of the machine stays below
 /// this. It would falsify latencies, so those are checked where they are judged.
 const LATE_SHARE_MAX: f64 = 0.1;
@@ -50,12 +49,13 @@ fn harness(facts: &Facts) -> Vec<String> {
         }
     }
     reasons.extend(unrecorded(facts));
-    let (mut sent, mut late) = (0usize, 0usize);
-    for timing in facts.loads.iter().flat_map(|load| &*load.timings).filter(|timing| timing.was_sent) {
-        sent += 1;
-        late += usize::from(timing.lag_us() > SEND_LAG_MAX_US);
+    let (mut sent, mut late) = (0, 0);
+    for (_, total) in facts.of_loads(|_| true).totals().filter(|(op, _)| op.node.is_some()) {
+        sent += total.count;
+        late += total.late;
     }
-    let foreign = facts.contents.of_unknown_loads;
+    let foreign =
+        facts.history().count(|op| op.load.is_some_and(|load| usize::from(load) >= facts.loads.len()));
     if foreign > 0 {
         reasons.push(format!("{foreign} requests belong to a load that the scenario does not have"));
     }
@@ -64,7 +64,7 @@ fn harness(facts: &Facts) -> Vec<String> {
         reasons.push(format!(
             "Vaultquake did not keep its schedule: {:.0} % of the requests were sent more than {} ms late",
             late_share * 1e2,
-            SEND_LAG_MAX_US / 1_000
+            Total::LATE_US / 1_000
         ));
     }
     reasons
@@ -75,7 +75,7 @@ fn unrecorded(facts: &Facts) -> Vec<String> {
     let Some(steady) = facts.phase(Phase::Steady) else { return Vec::new() };
     let mut reasons = Vec::new();
     for (index, load) in facts.loads.iter().enumerate() {
-        let recorded = due_within(&load.ops, steady.start_ms, steady.end_ms).len() as f64;
+        let recorded = facts.of_load(load).counts_within(steady.start_ms, steady.end_ms).all as f64;
         let planned = planned(facts, index, steady).unwrap_or(0.0);
         // What chance can explain: single operations at the edges, and the spread of a Poisson process.
         let chance = match load.load.arrivals {
@@ -186,12 +186,13 @@ fn surroundings(facts: &Facts) -> Vec<String> {
         reasons.push(removed);
     }
     for (kind, writes) in [("reads or logins", false), ("writes", true)] {
-        let loads = || facts.loads.iter().filter(|load| load.load.workload.stores_a_version() == writes);
-        if loads().next().is_none() {
+        let is_of_kind = |load: &Load| load.workload.stores_a_version() == writes;
+        if !facts.loads.iter().any(|load| is_of_kind(load.load)) {
             continue;
         }
         // More than enough need not be counted.
-        let succeeded = loads().flat_map(|load| &load.ops).filter(|op| op.is_ok());
+        let ops = facts.of_loads(is_of_kind);
+        let succeeded = ops.sent_within(0.0, first_ms).filter(|op| op.is_ok());
         let before = succeeded.filter(|op| op.done_ms() < first_ms).take(SUCCESSES_MIN).count();
         if before < SUCCESSES_MIN {
             reasons.push(format!(
@@ -199,7 +200,7 @@ fn surroundings(facts: &Facts) -> Vec<String> {
             ));
         }
         if let Some(over_ms) = facts.last_fault_over_ms() {
-            let later = loads().flat_map(|load| due_within(&load.ops, over_ms, f64::INFINITY));
+            let later = ops.within(over_ms, f64::INFINITY);
             let after = later.filter(|op| op.is_ok()).take(SUCCESSES_MIN).count();
             if after < SUCCESSES_MIN {
                 reasons.push(format!(

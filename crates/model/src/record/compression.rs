@@ -2,13 +2,15 @@
 //! each other, so the file can be read while it grows and after a SIGKILL, and `zstdcat` reads it too.
 
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Take};
 use std::path::Path;
 use zstd::bulk::Compressor;
+use zstd::stream::raw::{Decoder, Operation};
 use zstd::zstd_safe::CParameter;
 
 /// The fastest regular level. Higher ones make a history hardly smaller, because most of it is numbers and digests.
 const LEVEL: i32 = 1;
+const BUFFER_BYTES: usize = 1 << 15;
 
 pub(super) fn is_compressed(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "zst")
@@ -32,28 +34,93 @@ impl FrameEncoder {
 /// Opens a file of the run folder as text. A name that ends in `.zst` is decompressed, and a frame that is cut off
 /// reads as a last line that is cut off.
 pub fn open_text(path: &Path) -> io::Result<Box<dyn Read + Send>> {
-    let file = File::open(path)?;
-    // The decoder takes an empty file for a frame that is cut off.
-    if !is_compressed(path) || file.metadata()?.len() == 0 {
-        return Ok(Box::new(file));
-    }
-    Ok(Box::new(UntilCut(Some(zstd::Decoder::new(file)?))))
+    Ok(Box::new(Text::open(path)?))
 }
 
-/// `None` after the end.
-struct UntilCut<R>(Option<R>);
+/// A place from which a file can be read without what comes before it.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Start {
+    pub in_file: u64,
+    pub in_text: u64,
+}
 
-impl<R: Read> Read for UntilCut<R> {
+/// The text of a plain or compressed file, up to the length that the file had when it was opened.
+pub(super) struct Text {
+    file: BufReader<Take<File>>,
+    /// `None` for a plain file.
+    decoder: Option<Decoder<'static>>,
+    pub length: u64,
+    pub position: Start,
+    /// The last start at or before `position`.
+    pub start: Start,
+    is_in_frame: bool,
+}
+
+impl Text {
+    pub fn open(path: &Path) -> io::Result<Self> {
+        let file = File::open(path)?;
+        let length = file.metadata()?.len();
+        let decoder = is_compressed(path).then(Decoder::new).transpose()?;
+        let file = BufReader::with_capacity(BUFFER_BYTES, file.take(length));
+        Ok(Self {
+            file,
+            decoder,
+            length,
+            position: Start::default(),
+            start: Start::default(),
+            is_in_frame: false,
+        })
+    }
+
+    /// The start that is nearest before `in_text`, if it is still known.
+    pub fn start_before(&self, in_text: u64) -> Option<Start> {
+        match self.decoder {
+            None => Some(Start { in_file: in_text, in_text }),
+            Some(_) => (self.start.in_text <= in_text).then_some(self.start),
+        }
+    }
+
+    /// Moves to `in_text`, by way of `start` unless it is nearer already.
+    pub fn seek(&mut self, start: Start, in_text: u64) -> io::Result<()> {
+        if !(start.in_text..=in_text).contains(&self.position.in_text) {
+            self.file.consume(self.file.buffer().len());
+            self.file.get_mut().get_mut().seek(SeekFrom::Start(start.in_file))?;
+            self.file.get_mut().set_limit(self.length - start.in_file);
+            self.decoder.as_mut().map(Decoder::reinit).transpose()?;
+            (self.position, self.start, self.is_in_frame) = (start, start, false);
+        }
+        let skipped = in_text - self.position.in_text;
+        io::copy(&mut self.take(skipped), &mut io::sink()).map(drop)
+    }
+}
+
+impl Read for Text {
     fn read(&mut self, room: &mut [u8]) -> io::Result<usize> {
-        let Some(decoder) = self.0.as_mut().filter(|_| !room.is_empty()) else { return Ok(0) };
-        match decoder.read(room) {
-            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
+        loop {
+            let (read, mut written) = match &mut self.decoder {
+                _ if room.is_empty() => return Ok(0),
+                None => self.file.read(room).map(|read| (read, read))?,
+                Some(decoder) => {
+                    let status = decoder.run_on_buffers(self.file.fill_buf()?, room)?;
+                    self.file.consume(status.bytes_read);
+                    if status.bytes_read + status.bytes_written > 0 {
+                        self.is_in_frame = status.remaining > 0;
+                    }
+                    (status.bytes_read, status.bytes_written)
+                }
+            };
+            if read + written == 0 && std::mem::take(&mut self.is_in_frame) {
                 // The text so far may end with a whole line. The beginning of another one shows that more was written.
-                self.0 = None;
-                room[0] = b'{';
-                Ok(1)
+                (room[0], written) = (b'{', 1);
             }
-            other => other,
+            self.position.in_file += read as u64;
+            self.position.in_text += written as u64;
+            if !self.is_in_frame {
+                self.start = self.position;
+            }
+            if written > 0 || read == 0 {
+                return Ok(written);
+            }
         }
     }
 }

@@ -1,103 +1,192 @@
 //! Reads a file with one JSON object per line. It is read in blocks, so that the text of a long run is never in memory
-//! as a whole, and all cores parse.
+//! as a whole, and several cores parse.
 
-use super::open_text;
-use std::collections::VecDeque;
-use std::io::{self, BufRead, Read};
+use super::compression::{Start, Text};
+use std::io::{self, Read};
 use std::path::Path;
-use std::thread::{self, ScopedJoinHandle};
+use std::sync::{Condvar, Mutex};
+use std::thread;
 
-const BLOCK_BYTES: usize = 1 << 20;
+/// A block and what is made of it fit into the cache of one core.
+const BLOCK_BYTES: usize = 1 << 18;
+/// More threads would only wait for the one whose turn it is.
+const THREADS_MAX: usize = 4;
+/// A file that is not made of JSON lines at all would otherwise fill the memory and the report with messages.
+const BROKEN_LISTED_MAX: usize = 1_000;
 
-/// The lines of a file, and what could not be read.
-pub struct Lines<T> {
-    pub values: Vec<T>,
+/// Where a block of whole lines is.
+pub(super) struct Block {
+    pub start: Start,
+    pub in_text: u64,
+    pub length: usize,
+    pub lines_before: u64,
+}
+
+/// The lines of one block, as they are parsed.
+#[derive(Default)]
+pub(super) struct Lines {
+    pub count: u32,
     /// The number of each broken line, counted from 1, and what is wrong with it.
-    pub broken: Vec<(usize, serde_json::Error)>,
-    /// Whether the last line is incomplete. It is left out.
-    pub cut_off: bool,
+    broken: Vec<(u32, serde_json::Error)>,
 }
 
-/// Reads every line with `parse`. Empty lines are skipped.
-pub fn read_lines<T: Send>(
-    path: &Path,
-    parse: fn(&[u8]) -> Result<T, serde_json::Error>,
-) -> io::Result<Lines<T>> {
-    let mut blocks = Blocks { file: open_text(path)?, rest: Vec::new() };
-    let mut lines = Lines { values: Vec::new(), broken: Vec::new(), cut_off: false };
-    let mut before = 0;
-    let mut add = |worker: ScopedJoinHandle<Block<T>>| {
-        let mut block = worker.join().expect("the parser does not panic");
-        lines.values.append(&mut block.values);
-        lines.broken.extend(block.broken.into_iter().map(|(number, error)| (before + number, error)));
-        before += block.lines;
-    };
-    let at_once = thread::available_parallelism().map_or(1, usize::from);
-    thread::scope(|scope| -> io::Result<()> {
-        let mut workers = VecDeque::new();
-        while let Some(text) = blocks.next()? {
-            if workers.len() > at_once {
-                workers.pop_front().into_iter().for_each(&mut add);
-            }
-            workers.push_back(scope.spawn(move || Block::of(&text, parse)));
-        }
-        workers.into_iter().for_each(&mut add);
-        Ok(())
-    })?;
-    lines.cut_off = !blocks.rest.is_empty();
-    Ok(lines)
+impl Lines {
+    /// Takes the first line from `text`. It is parsed unless it is empty.
+    pub fn parse<T>(
+        &mut self,
+        text: &mut &[u8],
+        parse: impl FnOnce(&[u8]) -> serde_json::Result<T>,
+    ) -> Option<T> {
+        let (line, rest) = text.split_at(memchr::memchr(b'\n', text).unwrap_or(text.len()));
+        *text = rest.get(1..).unwrap_or_default();
+        self.count += 1;
+        (!line.is_empty()).then(|| parse(line))?.map_err(|error| self.broken.push((self.count, error))).ok()
+    }
 }
 
-struct Blocks {
-    file: Box<dyn Read + Send>,
-    /// The beginning of the next line. At the end of the file: a line that was cut off.
-    rest: Vec<u8>,
+pub(super) struct LineFile {
+    name: String,
+    pub text: io::Result<Text>,
 }
 
-impl Blocks {
-    /// The next lines, all of them complete.
-    fn next(&mut self) -> io::Result<Option<Vec<u8>>> {
-        let mut text = std::mem::take(&mut self.rest);
-        loop {
-            let known = text.len();
-            text.reserve(BLOCK_BYTES);
-            let read = (&mut self.file).take(BLOCK_BYTES as u64).read_to_end(&mut text)?;
-            if let Some(last) = text[known..].iter().rposition(|byte| *byte == b'\n') {
-                self.rest = text.split_off(known + last + 1);
-                return Ok(Some(text));
+/// The blocks that are still to be read.
+struct Unread<'t> {
+    text: &'t mut Text,
+    number: usize,
+    /// The beginning of the next line, and a start before it. At the end of the file: a line that was cut off.
+    rest: (Vec<u8>, Start),
+    error: Option<io::Error>,
+}
+
+/// The blocks that were taken so far.
+struct Taken<F> {
+    blocks: usize,
+    lines: u64,
+    broken: Vec<String>,
+    unlisted: usize,
+    take: F,
+}
+
+impl LineFile {
+    pub fn open(path: &Path) -> Self {
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        Self { name, text: Text::open(path) }
+    }
+
+    /// Calls `take` for the value of each line, in order. Returns what could not be read.
+    pub fn values<T: Send>(
+        &mut self,
+        parse: impl Fn(&mut Lines, &mut &[u8]) -> Option<T> + Sync,
+        mut take: impl FnMut(T) + Send,
+    ) -> Vec<String> {
+        let parse =
+            |values: &mut Vec<T>, lines: &mut Lines, text: &mut &[u8]| values.extend(parse(lines, text));
+        self.scan(parse, |values, _| values.drain(..).for_each(&mut take))
+    }
+
+    /// Each thread has a `W` of its own, into which `parse` puts the first line of a text. After each block, `take` empties
+    /// it, in the order of the file. Returns what could not be read.
+    pub fn scan<W: Default>(
+        &mut self,
+        parse: impl Fn(&mut W, &mut Lines, &mut &[u8]) + Sync,
+        take: impl FnMut(&mut W, Block) + Send,
+    ) -> Vec<String> {
+        let name = &self.name;
+        let text = match &mut self.text {
+            Ok(text) => text,
+            Err(error) => return vec![format!("{name}: {error}")],
+        };
+        let unread = Mutex::new(Unread { text, number: 0, rest: Default::default(), error: None });
+        let taken = Mutex::new(Taken { blocks: 0, lines: 0, broken: Vec::new(), unlisted: 0, take });
+        let turn = Condvar::new();
+        let work = || {
+            let _others_go_on = OnPanic(|| {
+                // Nobody waits for a turn that never comes.
+                taken.lock().into_iter().for_each(|mut taken| taken.blocks = usize::MAX);
+                turn.notify_all();
+            });
+            let (mut parsed, mut buffer) = (W::default(), Vec::new());
+            loop {
+                let Some((number, block)) = unread.lock().unwrap().next(&mut buffer) else { return };
+                let (mut lines, mut text) = (Lines::default(), &buffer[..block.length]);
+                while !text.is_empty() {
+                    parse(&mut parsed, &mut lines, &mut text);
+                }
+                let mut taken = turn.wait_while(taken.lock().unwrap(), |it| it.blocks < number).unwrap();
+                let lines_before = taken.lines;
+                (taken.take)(&mut parsed, Block { lines_before, ..block });
+                taken.count(name, lines);
+                turn.notify_all();
             }
-            if read == 0 {
-                self.rest = text;
-                return Ok(None);
-            }
+        };
+        // One more than there are cores, because each thread waits for its turn now and then.
+        let threads = thread::available_parallelism().map_or(1, |cores| cores.get() + 1).min(THREADS_MAX);
+        thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
+        let Unread { rest: (rest, _), error, .. } = unread.into_inner().unwrap();
+        let Taken { lines, broken, unlisted, .. } = taken.into_inner().unwrap();
+        let end = match error {
+            Some(error) => Some(format!("{name}: nothing can be read after line {lines} ({error})")),
+            None => (!rest.is_empty()).then(|| format!("{name}: the last line is cut off")),
+        };
+        let more = (unlisted > 0).then(|| format!("{name}: {unlisted} more lines cannot be read"));
+        end.into_iter().chain(broken).chain(more).collect()
+    }
+}
+
+struct OnPanic<F: Fn()>(F);
+
+impl<F: Fn()> Drop for OnPanic<F> {
+    fn drop(&mut self) {
+        if thread::panicking() {
+            self.0();
         }
     }
 }
 
-struct Block<T> {
-    values: Vec<T>,
-    broken: Vec<(usize, serde_json::Error)>,
-    lines: usize,
-}
-
-impl<T> Block<T> {
-    fn of(mut text: &[u8], parse: fn(&[u8]) -> Result<T, serde_json::Error>) -> Self {
-        let mut block = Self { values: Vec::new(), broken: Vec::new(), lines: 0 };
-        while !text.is_empty() {
-            // Reading from memory cannot fail.
-            let length = (&mut &*text).skip_until(b'\n').unwrap_or(text.len());
-            let line = text[..length].strip_suffix(b"\n").unwrap_or(text);
-            text = &text[length..];
-            block.lines += 1;
-            if line.is_empty() {
-                continue;
+impl Unread<'_> {
+    /// Puts the next lines at the beginning of `buffer`, all of them complete.
+    fn next(&mut self, buffer: &mut Vec<u8>) -> Option<(usize, Block)> {
+        let (rest, start) = (&mut self.rest.0, self.rest.1);
+        let (in_text, mut filled, mut length) =
+            (self.text.position.in_text - rest.len() as u64, rest.len(), 0);
+        buffer.resize(filled + BLOCK_BYTES, 0);
+        buffer[..filled].copy_from_slice(rest);
+        while self.error.is_none() && (length == 0 || filled < BLOCK_BYTES / 2) {
+            if filled == buffer.len() {
+                buffer.resize(2 * filled, 0);
             }
-            match parse(line) {
-                Ok(value) => block.values.push(value),
-                Err(error) => block.broken.push((block.lines, error)),
+            let before = self.text.start;
+            match self.text.read(&mut buffer[filled..]) {
+                Ok(0) => break,
+                Ok(read) => {
+                    if let Some(last) = memchr::memrchr(b'\n', &buffer[filled..filled + read]) {
+                        length = filled + last + 1;
+                        self.rest.1 = self.text.start_before(in_text + length as u64).unwrap_or(before);
+                    }
+                    filled += read;
+                }
+                Err(error) => self.error = Some(error),
             }
         }
-        block
+        buffer[length..filled].clone_into(rest);
+        self.number += 1;
+        (length > 0).then_some((self.number - 1, Block { start, in_text, length, lines_before: 0 }))
+    }
+}
+
+impl<F> Taken<F> {
+    fn count(&mut self, name: &str, lines: Lines) {
+        for (line, error) in lines.broken {
+            let line = self.lines + u64::from(line);
+            match self.broken.len() {
+                ..BROKEN_LISTED_MAX => {
+                    self.broken.push(format!("{name}: line {line} cannot be read ({error})"))
+                }
+                _ => self.unlisted += 1,
+            }
+        }
+        self.lines += u64::from(lines.count);
+        self.blocks = self.blocks.saturating_add(1);
     }
 }
 
@@ -105,31 +194,41 @@ impl<T> Block<T> {
 mod tests {
     use super::*;
 
-    fn read(text: &[u8]) -> Lines<u64> {
+    fn read(text: &[u8]) -> (Vec<u64>, Vec<String>) {
         let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("numbers.jsonl");
+        let path = folder.path().join("numbers");
         std::fs::write(&path, text).unwrap();
-        read_lines(&path, |line| serde_json::from_slice(line)).unwrap()
+        let mut values = Vec::new();
+        let damage = LineFile::open(&path).values(
+            |lines, text| lines.parse(text, |line| serde_json::from_slice(line)),
+            |value| values.push(value),
+        );
+        (values, damage)
     }
 
     #[test]
     fn lines_keep_their_order_and_number_over_many_blocks() {
-        let count = 3 * BLOCK_BYTES / 7;
+        let count = 5 * BLOCK_BYTES / 7;
         let mut text: Vec<u8> = (0..count).flat_map(|n| format!("{n:>6}\n").into_bytes()).collect();
         let broken = count - 5;
         text[broken * 7] = b'x';
         text.extend(b"\n12");
-        let lines = read(&text);
-        assert!(lines.values.iter().copied().eq((0..count as u64).filter(|n| *n != broken as u64)));
-        let numbers: Vec<usize> = lines.broken.iter().map(|(number, _)| *number).collect();
-        assert_eq!((numbers, lines.cut_off), (vec![broken + 1], true));
+        let (values, damage) = read(&text);
+        assert!(values.into_iter().eq((0..count as u64).filter(|n| *n != broken as u64)));
+        assert_eq!((damage.len(), damage[0].as_str()), (2, "numbers: the last line is cut off"));
+        assert!(damage[1].starts_with(&format!("numbers: line {} cannot be read", broken + 1)), "{damage:?}");
     }
 
     #[test]
     fn a_line_may_be_longer_than_a_block() {
         let long = [vec![b' '; 2 * BLOCK_BYTES + 3], b"7\n8\n".to_vec()].concat();
-        let lines = read(&long);
-        assert_eq!((lines.values, lines.broken.len(), lines.cut_off), (vec![7, 8], 0, false));
-        assert!(read(b"").values.is_empty());
+        assert_eq!(read(&long), (vec![7, 8], vec![]));
+        assert_eq!(read(b""), (vec![], vec![]));
+    }
+
+    #[test]
+    fn a_flood_of_broken_lines_is_counted() {
+        let (_, damage) = read(&b"x\n".repeat(BROKEN_LISTED_MAX + 7));
+        assert_eq!(damage[BROKEN_LISTED_MAX..], ["numbers: 7 more lines cannot be read"]);
     }
 }

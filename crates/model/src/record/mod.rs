@@ -7,16 +7,21 @@
 
 mod compression;
 mod fsync_log;
+mod history_file;
 mod history_line_parser;
 mod jsonl_reader;
 mod jsonl_writer;
 mod previous_runs;
 mod read_run;
 mod run_folder;
+mod scratch;
 
 pub use compression::{FrameEncoder, open_text};
 pub use fsync_log::DurableLines;
+pub use history_file::HistoryFile;
+pub use history_line_parser::OperationRef;
 pub use jsonl_writer::{HistoryWriter, Journal, RecordError};
 pub use previous_runs::{SUITE_JSON, find_past_runs, read_suite};
-pub use read_run::{ReadError, SavedRun, read_run};
+pub use read_run::{ReadError, RunSource, SavedRun, read_run};
 pub use run_folder::{BLUEPRINT, PRIVATE_DIR, RunFolder, find_run_folders, put_whole};
+pub use scratch::Scratch;

@@ -1,10 +1,12 @@
 //! Reads a run folder back. An incomplete last line is normal after a crash and is only noted. A broken line
 //! in the middle is damage, which the verdict must take into account.
 
-use super::history_line_parser::read_operation;
-use super::jsonl_reader::read_lines;
-use super::{RunFolder, find_run_folders};
+use super::history_line_parser::with_next_operation;
+use super::jsonl_reader::{LineFile, Lines};
+use super::{HistoryFile, RunFolder, Scratch, find_run_folders};
 use crate::{Entry, Event, NodeId, Operation, RunInfo};
+use aho_corasick::AhoCorasick;
+use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -43,13 +45,111 @@ pub enum ReadError {
     OtherVersion { path: PathBuf, version: u32 },
 }
 
+/// Reads all of a run into memory, which takes about 300 bytes for each operation. [`RunSource`] is for runs of any length.
 pub fn read_run(folder: &RunFolder) -> Result<SavedRun, ReadError> {
+    let info = read_info(folder)?;
+    let (mut journal, mut history) = (Vec::new(), Vec::new());
+    let mut history_file = LineFile::open(&folder.history());
+    let mut damage = LineFile::open(&folder.journal()).values(next_entry, |entry| journal.push(entry));
+    damage.extend(history_file.values(
+        |lines, text| with_next_operation(lines, text, |operation| operation.to_operation()),
+        |operation| history.push(operation),
+    ));
+    let logs =
+        read_logs(folder, &info, |path| Some(String::from_utf8_lossy(&fs::read(path).ok()?).into_owned()));
+    Ok(SavedRun { info, journal, history, damage, logs })
+}
+
+/// A run folder that is read piece by piece.
+pub struct RunSource {
+    folder: RunFolder,
+    pub info: RunInfo,
+    /// It is opened before the journal is read. So the journal of a run in progress covers all its operations.
+    pub history: HistoryFile,
+}
+
+impl RunSource {
+    pub fn open(folder: &RunFolder) -> Result<Self, ReadError> {
+        Ok(Self {
+            folder: folder.clone(),
+            info: read_info(folder)?,
+            history: HistoryFile::open(&folder.history()),
+        })
+    }
+
+    /// Calls `take` for each entry, in order. Returns what could not be read.
+    pub fn journal(&self, take: impl FnMut(Entry) + Send) -> Vec<String> {
+        LineFile::open(&self.folder.journal()).values(next_entry, take)
+    }
+
+    /// The lines of each node's log that contain one of the texts.
+    pub fn log_lines(&self, texts: &[&str]) -> Vec<(NodeId, String)> {
+        let texts = AhoCorasick::new(texts).expect("a few texts can be searched for");
+        read_logs(&self.folder, &self.info, |path| {
+            let (mut file, mut found) = (LineFile::open(path), String::new());
+            file.text.as_ref().ok()?;
+            file.values(|_, text| next_line_with(&texts, text), |line| found += &line);
+            Some(found)
+        })
+    }
+
+    /// See [`Scratch::in_folder`].
+    pub fn scratch(&self, memory_bytes: usize) -> Scratch {
+        Scratch::in_folder(self.folder.root(), memory_bytes)
+    }
+}
+
+/// Takes everything up to that line from `text`, or all of it.
+fn next_line_with(texts: &AhoCorasick, text: &mut &[u8]) -> Option<String> {
+    let all = std::mem::take(text);
+    let found = texts.find(all)?.start();
+    let start = memchr::memrchr(b'\n', &all[..found]).map_or(0, |end| end + 1);
+    let end = memchr::memchr(b'\n', &all[found..]).map_or(all.len(), |end| found + end + 1);
+    *text = &all[end..];
+    Some(String::from_utf8_lossy(&all[start..end]).into_owned())
+}
+
+fn next_entry(lines: &mut Lines, text: &mut &[u8]) -> Option<Entry> {
+    lines.parse(text, |line| poll(line).map_or_else(|| serde_json::from_slice(line), Ok))
+}
+
+/// Most of a journal is polls. Serde reads them several times as fast if it need not buffer a line to find its kind.
+fn poll(line: &[u8]) -> Option<Entry> {
+    #[derive(Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct Poll<'l> {
+        t_ms: f64,
+        event: &'l str,
+        node: NodeId,
+        samples: Option<Vec<(f64, u64, u64)>>,
+        status: Option<u16>,
+        latency_ms: Option<f64>,
+    }
+    let Poll { t_ms, event, node, samples, status, latency_ms } = serde_json::from_slice(line).ok()?;
+    let event = match event {
+        "indices" => Event::Indices { node, samples: samples? },
+        "health" => Event::Health { node, status: status?, latency_ms: latency_ms? },
+        _ => return None,
+    };
+    Some(Entry { t_ms, event })
+}
+
+fn read_logs(
+    folder: &RunFolder,
+    info: &RunInfo,
+    read: impl Fn(&Path) -> Option<String>,
+) -> Vec<(NodeId, String)> {
+    let nodes = info.nodes.iter().map(|node| &node.id);
+    nodes.filter_map(|id| Some((id.clone(), read(&folder.logs().join(format!("{id}.log")))?))).collect()
+}
+
+fn read_info(folder: &RunFolder) -> Result<RunInfo, ReadError> {
     let path = folder.run_json();
     let text = fs::read(&path).map_err(|source| match source.kind() {
         io::ErrorKind::NotFound => no_run(folder),
         _ => ReadError::Io { path: path.clone(), source },
     })?;
-    #[derive(serde::Deserialize)]
+    #[derive(Deserialize)]
     struct Format {
         version: u32,
     }
@@ -59,20 +159,7 @@ pub fn read_run(folder: &RunFolder) -> Result<SavedRun, ReadError> {
     {
         return Err(ReadError::OtherVersion { path, version });
     }
-    let info: RunInfo =
-        serde_json::from_slice(&text).map_err(|source| ReadError::NotARun { path, source })?;
-    let mut damage = Vec::new();
-    let journal = read_file(&folder.journal(), |line| serde_json::from_slice(line), &mut damage);
-    let history = read_file(&folder.history(), read_operation, &mut damage);
-    let logs = info
-        .nodes
-        .iter()
-        .filter_map(|node| {
-            let path = folder.logs().join(format!("{}.log", node.id));
-            fs::read(path).ok().map(|bytes| (node.id.clone(), String::from_utf8_lossy(&bytes).into_owned()))
-        })
-        .collect();
-    Ok(SavedRun { info, journal, history, damage, logs })
+    serde_json::from_slice(&text).map_err(|source| ReadError::NotARun { path, source })
 }
 
 fn no_run(folder: &RunFolder) -> ReadError {
@@ -80,27 +167,6 @@ fn no_run(folder: &RunFolder) -> ReadError {
     let name =
         |run: &RunFolder| format!("; name one of the runs that it holds, such as {}", run.root().display());
     ReadError::NoRun { folder: folder.root().to_owned(), holds: runs.last().map(name).unwrap_or_default() }
-}
-
-/// Empty if there is no such file.
-fn read_file<T: Send>(
-    path: &Path,
-    parse: fn(&[u8]) -> Result<T, serde_json::Error>,
-    damage: &mut Vec<String>,
-) -> Vec<T> {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    match read_lines(path, parse) {
-        Ok(lines) => {
-            damage.extend(lines.cut_off.then(|| format!("{name}: the last line is cut off")));
-            let broken = lines.broken.iter();
-            damage.extend(broken.map(|(at, error)| format!("{name}: line {at} cannot be read ({error})")));
-            lines.values
-        }
-        Err(error) => {
-            damage.push(format!("{name}: {error}"));
-            Vec::new()
-        }
-    }
 }
 
 #[cfg(test)]

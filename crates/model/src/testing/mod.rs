@@ -2,9 +2,13 @@
 
 mod client;
 mod copy;
+mod folder;
+mod simulation;
 
 pub use client::{running_client, with_client};
 pub use copy::{client_facts, copy_facts, lost_access, moved_copy};
+pub use folder::{save, without_choice_of_proof};
+pub use simulation::{Record, Simulation};
 
 use crate::record::SavedRun;
 use crate::*;

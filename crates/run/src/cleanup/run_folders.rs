@@ -8,7 +8,7 @@ use std::fs;
 use std::path::Path;
 use vaultquake_cluster::machine::{FileLock, unmount_left};
 use vaultquake_cluster::services;
-use vaultquake_model::record::{RunFolder, find_run_folders, read_run};
+use vaultquake_model::record::{RunFolder, RunSource, find_run_folders};
 
 /// Does the work of the watchdog, and removes the containers and the servers' data of a run that did not end.
 /// `say` gets each step on a cluster as it is done.
@@ -53,7 +53,10 @@ pub async fn clean_run(
         Ok(removed) => cleaned.did.extend(removed.iter().map(|path| format!("removed {}", path.display()))),
         Err(error) => cleaned.trouble.push(format!("parts of a copied cluster may be left: {error}")),
     }
-    let ended = read_run(folder).is_ok_and(|run| run.ended());
+    let mut ended = false;
+    if let Ok(run) = RunSource::open(folder) {
+        run.journal(|entry| ended |= entry.event == vaultquake_model::Event::Ended);
+    }
     if !ended && is_plain(&nodes) {
         match fs::remove_dir_all(&nodes) {
             Ok(()) => cleaned.did.push(format!("removed {}", nodes.display())),

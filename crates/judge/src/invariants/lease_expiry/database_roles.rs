@@ -15,6 +15,7 @@ pub(super) struct Seen<'f> {
 
 /// One role.
 pub(super) struct Track<'f> {
+    user: &'f str,
     pub appeared: Seen<'f>,
     pub gone: Option<Seen<'f>>,
 }
@@ -43,7 +44,7 @@ impl<'f> Watch<'f> {
                 Event::DatabaseRoles { previous_ms, appeared, gone } => {
                     let seen = || Seen { previous_ms: *previous_ms, t_ms, entry };
                     for user in appeared {
-                        watch.tracks.insert(user, Track { appeared: seen(), gone: None });
+                        watch.tracks.insert(user, Track { user, appeared: seen(), gone: None });
                     }
                     for user in gone {
                         if let Some(track) = watch.tracks.get_mut(user.as_str()) {
@@ -71,9 +72,7 @@ impl<'f> Watch<'f> {
             return Some(gone.previous_ms);
         }
         let (sent_ms, _, roles) = self.left?;
-        let name =
-            self.tracks.iter().find(|(_, known)| std::ptr::eq(*known, track)).map(|(name, _)| *name)?;
-        roles.iter().any(|role| role == name).then_some(sent_ms)
+        roles.iter().any(|role| role == track.user).then_some(sent_ms)
     }
 
     /// The line of the journal that shows until when the role existed.

@@ -8,7 +8,7 @@
 //! a role is undecided: neither late nor in time.
 
 use super::database_roles::Watch;
-use crate::facts::{Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS, Facts};
+use crate::facts::{Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS, Facts, Spans};
 use vaultquake_model::{Operation, Role, Span, Workload};
 
 const GRACE_MS: f64 = 1_000.0;
@@ -22,14 +22,14 @@ pub(super) struct Grace<'f> {
     control: &'f [ControlWindow],
     /// Start, end, and the time that the server has after the end. Sorted by time.
     troubles: Vec<(f64, f64, f64)>,
-    /// When acknowledged requests that used the database were sent and answered.
-    requests: Vec<(f64, f64)>,
+    /// How long each acknowledged request that used the database took.
+    requests: Spans<f64>,
     without_leader_ms: f64,
     without_database_ms: f64,
 }
 
 impl<'f> Grace<'f> {
-    pub fn of(facts: &'f Facts, watch: &Watch) -> Self {
+    pub fn of(facts: &'f Facts, watch: &Watch, operations: &[&Operation]) -> Self {
         let leaderless = leaderless(facts);
         let mut troubles: Vec<_> =
             leaderless.iter().map(|&(from_ms, to_ms)| (from_ms, to_ms, GRACE_MS)).collect();
@@ -45,23 +45,24 @@ impl<'f> Grace<'f> {
             control: &facts.control,
             without_leader_ms: length(&leaderless),
             without_database_ms: length(&watch.away),
-            requests: requests(facts),
+            requests: requests(operations),
             troubles,
         }
     }
 
     /// The duration of the longest request that was under way in the second after `t_ms`.
     fn queue_ms(&self, t_ms: f64) -> f64 {
-        let under_way =
-            self.requests.iter().filter(|(sent_ms, done_ms)| *sent_ms <= t_ms + GRACE_MS && *done_ms >= t_ms);
-        under_way.map(|(sent_ms, done_ms)| done_ms - sent_ms).fold(0.0, f64::max)
+        self.requests.touching(t_ms, t_ms + GRACE_MS).copied().fold(0.0, f64::max)
     }
 
     /// The time until which a role may exist if its lease ended at `end_ms`.
     pub fn until_ms(&self, end_ms: f64) -> f64 {
         let mut until_ms = end_ms + GRACE_MS;
         for (from_ms, to_ms, granted_ms) in &self.troubles {
-            if *from_ms <= until_ms && *to_ms >= end_ms {
+            if *from_ms > until_ms {
+                break;
+            }
+            if *to_ms >= end_ms {
                 until_ms = until_ms.max(to_ms + granted_ms);
             }
         }
@@ -102,11 +103,9 @@ impl<'f> Grace<'f> {
 }
 
 /// Leaves out revocations by prefix, which take long because they cover many leases.
-fn requests(facts: &Facts) -> Vec<(f64, f64)> {
-    let counts =
-        |op: &&Operation| op.is_ok() && op.op.is_of_the_database() && op.op != Workload::DatabaseRevokePrefix;
-    let history = facts.run.history.iter().filter(counts);
-    history.map(|op| (op.sent_ms(), op.done_ms())).collect()
+fn requests(operations: &[&Operation]) -> Spans<f64> {
+    let counted = operations.iter().filter(|op| op.is_ok() && op.op != Workload::DatabaseRevokePrefix);
+    counted.map(|op| (op.sent_ms(), op.done_ms(), op.done_ms() - op.sent_ms())).collect()
 }
 
 /// The longest delay that the server can have reached when the database comes back after this time. The n-th failure

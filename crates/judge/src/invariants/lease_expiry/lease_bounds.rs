@@ -1,7 +1,7 @@
 //! The limits of each lease, from its requests alone: until when it must exist, and when it must have ended.
 
 use super::line;
-use crate::facts::Facts;
+use foldhash::HashMap;
 use vaultquake_model::{Operation, Outcome, Workload};
 
 /// An acknowledged lease of database credentials.
@@ -100,18 +100,19 @@ fn renews(op: &Operation) -> bool {
     op.op == Workload::DatabaseRenew && op.is_ok()
 }
 
-pub(super) fn leases<'f>(facts: &Facts<'f>) -> Vec<Lease<'f>> {
-    let history = || facts.run.history.iter();
-    let mut touching: Vec<&Operation> = history()
-        .filter(|op| op.outcome != Outcome::Failed)
-        .filter(|op| op.op.is_of_the_database() && op.op != Workload::DatabaseCreds)
-        .collect();
-    touching.sort_by_key(|op| (op.sent_us, op.id));
-    let given = history().filter(|op| op.op == Workload::DatabaseCreds && op.is_ok());
-    given.filter_map(|op| lease(op, &touching)).collect()
+/// `operations` are all requests to the database engine, in the order of the history.
+pub(super) fn leases<'f>(operations: &[&'f Operation]) -> Vec<Lease<'f>> {
+    let mut by_subject: HashMap<&str, Vec<&Operation>> = HashMap::default();
+    for &op in
+        operations.iter().filter(|op| op.outcome != Outcome::Failed && op.op != Workload::DatabaseCreds)
+    {
+        by_subject.entry(op.subject.as_deref().unwrap_or_default()).or_default().push(op);
+    }
+    let given = operations.iter().filter(|op| op.op == Workload::DatabaseCreds && op.is_ok());
+    given.filter_map(|op| lease(op, &by_subject)).collect()
 }
 
-fn lease<'f>(given: &'f Operation, touching: &[&'f Operation]) -> Option<Lease<'f>> {
+fn lease<'f>(given: &'f Operation, by_subject: &HashMap<&str, Vec<&'f Operation>>) -> Option<Lease<'f>> {
     let subject = given.subject.as_deref()?;
     let (role, user) = subject.split_once('/')?;
     let ttl = ttl_ms(given);
@@ -128,7 +129,11 @@ fn lease<'f>(given: &'f Operation, touching: &[&'f Operation]) -> Option<Lease<'
         revoked_ms: None,
         touched: Vec::new(),
     };
-    for &op in touching {
+    let about = [subject, &subject[..=role.len()]].into_iter().filter_map(|about| by_subject.get(about));
+    let mut touching: Vec<&Operation> = about.flatten().copied().collect();
+    touching.sort_by_key(|op| (op.sent_us, op.id));
+    touching.dedup_by_key(|op| std::ptr::from_ref(*op));
+    for op in touching {
         let about = op.subject.as_deref().unwrap_or_default();
         let concerns = match op.op {
             // Credentials requested before the revocation by prefix was answered may be covered by it. A revocation

@@ -23,6 +23,7 @@ use crate::facts::Facts;
 use database_roles::{Track, Watch};
 use grace::Grace;
 use lease_bounds::{EndReason, Lease, leases};
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use vaultquake_model::{
     Entry, Event, Operation, Outcome, Span, Verdict, Violation, ViolationCode as Code, Workload,
@@ -38,6 +39,8 @@ const LEASES_MIN: usize = 10;
 pub fn has_data(facts: &Facts) -> bool {
     facts.has_operation(|kind| kind == Workload::DatabaseCreds)
 }
+
+type BySubject<'l> = foldhash::HashMap<&'l str, &'l Lease<'l>>;
 
 /// What became of the leases.
 #[derive(Default)]
@@ -56,16 +59,19 @@ struct Tally {
 
 pub fn check(facts: &Facts) -> Checked {
     let watch = Watch::of(facts);
-    let leases = leases(facts);
-    let grace = Grace::of(facts, &watch);
+    let operations: Vec<_> = facts.read_operations(Workload::is_of_the_database).collect();
+    let operations: Vec<&Operation> = operations.iter().map(Cow::as_ref).collect();
+    let leases = leases(&operations);
+    let by_subject: BySubject = leases.iter().rev().map(|lease| (lease.subject, lease)).collect();
+    let grace = Grace::of(facts, &watch, &operations);
     let mut tally = Tally::default();
     let mut violations = Vec::new();
     for lease in &leases {
         violations.extend(check_lease(lease, &watch, &grace, &mut tally));
     }
-    violations.extend(check_refusals(facts, &leases, &watch));
-    violations.extend(check_credentials(facts, &leases));
-    let (orphans, orphan_note) = check_orphans(facts, &leases, &watch, &grace);
+    violations.extend(check_refusals(facts, &operations, &by_subject, &watch));
+    violations.extend(check_credentials(facts, &by_subject));
+    let (orphans, orphan_note) = check_orphans(&operations, &leases, &watch, &grace);
     violations.extend(orphans);
 
     let ended = tally.ran_out + tally.revoked + tally.ended_somehow;
@@ -88,7 +94,7 @@ pub fn check(facts: &Facts) -> Checked {
     let coverage = if missing.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
     let note = sentences(missing.into_iter().chain([
         documented(facts),
-        told(facts, &leases, &tally),
+        told(facts, &operations, &leases, &tally),
         grace.note(),
         orphan_note,
     ]));
@@ -167,9 +173,14 @@ fn check_lease(lease: &Lease, watch: &Watch, grace: &Grace, tally: &mut Tally) -
 
 /// Renewals and revocations that were refused although the lease was certainly alive. Both need the database, so
 /// refusals while it is down do not count.
-fn check_refusals(facts: &Facts, leases: &[Lease], watch: &Watch) -> Vec<Violation> {
+fn check_refusals(
+    facts: &Facts,
+    operations: &[&Operation],
+    leases: &BySubject,
+    watch: &Watch,
+) -> Vec<Violation> {
     let mut violations = Vec::new();
-    for op in refused(facts) {
+    for &op in operations.iter().filter(|op| is_refused(op)) {
         let what = match op.op {
             Workload::DatabaseRenew => "renewal",
             Workload::DatabaseRevoke => "revocation",
@@ -178,7 +189,7 @@ fn check_refusals(facts: &Facts, leases: &[Lease], watch: &Watch) -> Vec<Violati
         };
         let node = op.node.as_ref().map_or("no node", |node| node.as_str());
         let subject = op.subject.as_deref().unwrap_or_default();
-        let of_lease = leases.iter().find(|lease| lease.subject == subject);
+        let of_lease = leases.get(subject);
         let (sent_ms, done_ms) = (op.sent_ms(), op.done_ms());
         // A node that is cut off can neither renew nor revoke.
         let is_down = |node| facts.faults.iter().any(|fault| fault.has_down(node, sent_ms, done_ms));
@@ -202,19 +213,18 @@ fn check_refusals(facts: &Facts, leases: &[Lease], watch: &Watch) -> Vec<Violati
     violations
 }
 
-/// Requests that were refused. Status 429 only asks the client to wait.
-fn refused<'f>(facts: &Facts<'f>) -> impl Iterator<Item = &'f Operation> {
+/// Status 429 only asks the client to wait.
+fn is_refused(op: &Operation) -> bool {
     let says_no = |status: u16| (400..500).contains(&status) && ![412, 429].contains(&status);
-    let of_run = facts.run.history.iter();
-    of_run.filter(move |op| op.outcome == Outcome::Failed && op.status.is_some_and(says_no))
+    op.outcome == Outcome::Failed && op.status.is_some_and(says_no)
 }
 
 /// Credentials that the database rejected although their lease was certainly alive.
-fn check_credentials(facts: &Facts, leases: &[Lease]) -> Vec<Violation> {
+fn check_credentials(facts: &Facts, leases: &BySubject) -> Vec<Violation> {
     let mut violations = Vec::new();
     for entry in &facts.run.journal {
         if let Event::CredentialsTried { subject, worked: Some(false), .. } = &entry.event
-            && let Some(lease) = leases.iter().find(|lease| lease.subject == subject)
+            && let Some(lease) = leases.get(subject.as_str())
             && entry.t_ms < lease.certain_until_ms() - EARLY_MARGIN_MS
         {
             let summary = format!("the database rejected the credentials of {subject} before they expired");
@@ -226,7 +236,12 @@ fn check_credentials(facts: &Facts, leases: &[Lease]) -> Vec<Violation> {
 
 /// Database roles without an acknowledged lease. Each needs a request that may have created it, and must disappear in
 /// time like all others.
-fn check_orphans(facts: &Facts, leases: &[Lease], watch: &Watch, grace: &Grace) -> (Vec<Violation>, String) {
+fn check_orphans(
+    operations: &[&Operation],
+    leases: &[Lease],
+    watch: &Watch,
+    grace: &Grace,
+) -> (Vec<Violation>, String) {
     let known: BTreeSet<&str> = leases.iter().map(|lease| lease.user).collect();
     let mut orphans: Vec<(&str, &Track)> = watch
         .tracks
@@ -235,9 +250,7 @@ fn check_orphans(facts: &Facts, leases: &[Lease], watch: &Watch, grace: &Grace) 
         .map(|(user, track)| (*user, track))
         .collect();
     orphans.sort_by(|a, b| a.1.appeared.t_ms.total_cmp(&b.1.appeared.t_ms));
-    let mut causes: Vec<f64> = facts
-        .run
-        .history
+    let mut causes: Vec<f64> = operations
         .iter()
         .filter(|op| op.op == Workload::DatabaseCreds && op.outcome == Outcome::Unknown)
         .map(|op| op.sent_ms())
@@ -289,16 +302,14 @@ fn documented(facts: &Facts) -> String {
     format!("documented credential TTL {}, tested with {tested}", engine.default_ttl)
 }
 
-fn told(facts: &Facts, leases: &[Lease], tally: &Tally) -> String {
+fn told(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tally) -> String {
     let tried = |wanted| {
         let is =
             move |event: &Event| matches!(event, Event::CredentialsTried { worked, .. } if *worked == wanted);
         facts.events().filter(|(_, event)| is(event)).count()
     };
     let renewed: usize = leases.iter().map(|lease| lease.renewed).sum();
-    let revokers: BTreeSet<&str> = facts
-        .run
-        .history
+    let revokers: BTreeSet<&str> = operations
         .iter()
         .filter(|op| op.is_ok())
         .filter(|op| matches!(op.op, Workload::DatabaseRevoke | Workload::DatabaseRevokePrefix))

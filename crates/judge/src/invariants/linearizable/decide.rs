@@ -30,19 +30,27 @@ pub enum Counterexample {
 const CONFIGURATIONS: usize = 50_000;
 const CONFIGURATIONS_PER_STEP: usize = 20;
 
+pub fn configurations_for(steps: &[Step]) -> usize {
+    CONFIGURATIONS + CONFIGURATIONS_PER_STEP * steps.len()
+}
+
+#[cfg(test)]
 pub fn decide(steps: &[Step]) -> Decision {
-    decide_within(steps, CONFIGURATIONS + CONFIGURATIONS_PER_STEP * steps.len(), &mut 0)
+    decide_within(steps, configurations_for(steps), &mut 0)
 }
 
 /// The search gives up after `configurations`. `work` grows by the number of steps that it looked at.
 pub fn decide_within(steps: &[Step], configurations: usize, work: &mut usize) -> Decision {
     *work += steps.len();
-    let key = match Key::of(steps) {
-        Ok(key) => key,
-        Err(contradiction) => return Decision::Violation(Counterexample::Answers(contradiction)),
-    };
-    if !steps.iter().any(Step::concerns_deletion) {
-        match version_chain::solve(&key) {
+    match Key::of(steps) {
+        Ok(key) => decide_key(&key, configurations, work),
+        Err(contradiction) => Decision::Violation(Counterexample::Answers(contradiction)),
+    }
+}
+
+pub fn decide_key(key: &Key, configurations: usize, work: &mut usize) -> Decision {
+    if !key.steps.iter().any(Step::concerns_deletion) {
+        match version_chain::solve(key) {
             Chain::Linearizable => return Decision::Linearizable,
             Chain::Violation(Some(pair)) => return Decision::Violation(Counterexample::Pair(pair)),
             Chain::Violation(None) => return Decision::Violation(Counterexample::NoOrder),
@@ -50,7 +58,7 @@ pub fn decide_within(steps: &[Step], configurations: usize, work: &mut usize) ->
             Chain::Ambiguous => {}
         }
     }
-    match search(&key, configurations, work) {
+    match search(key, configurations, work) {
         Search::Linearizable => Decision::Linearizable,
         Search::Violation => Decision::Violation(Counterexample::NoOrder),
         Search::GaveUp => Decision::GaveUp,

@@ -4,12 +4,12 @@ use super::decide::Counterexample;
 use super::kv1_register::{Access, AccessKind, Clash};
 use super::step::{Kind, Step};
 use super::version_origins::Contradiction;
+use crate::facts::Facts;
 use crate::invariants::through;
-use vaultquake_model::Operation;
 
 /// `kept` are the steps that the report shows. `whole` says whether they alone prove the violation.
 pub fn summary(
-    history: &[Operation],
+    facts: &Facts,
     key: u32,
     steps: &[Step],
     broken: &Counterexample,
@@ -19,7 +19,7 @@ pub fn summary(
     match broken {
         Counterexample::Answers(contradiction) => contradicting(key, steps, *contradiction),
         Counterexample::Pair([later, earlier]) => {
-            let through = through(&history[steps[*later].at as usize]);
+            let through = through(&facts.operation(steps[*later].at));
             pair(key, &through, &steps[*later], &steps[*earlier])
         }
         Counterexample::NoMaker(version) => {
@@ -36,8 +36,8 @@ pub fn summary(
 }
 
 /// The same for a key of KV version 1, whose values have no numbers.
-pub fn clash(history: &[Operation], key: u32, accesses: &[Access], clash: &Clash) -> String {
-    let through = |place: usize| through(&history[accesses[place].at as usize]);
+pub fn clash(facts: &Facts, key: u32, accesses: &[Access], clash: &Clash) -> String {
+    let through = |place: usize| through(&facts.operation(accesses[place].at));
     let after = |late: usize, early: usize| (accesses[late].sent_us - accesses[early].done_us) as f64 / 1e3;
     match *clash {
         Clash::NeverSent(read) => {
@@ -77,7 +77,7 @@ fn pair(key: u32, through: &str, later: &Step, earlier: &Step) -> String {
         _ => "a newer version had been seen".to_owned(),
     };
     match later.kind {
-        Kind::Read { version, .. } => {
+        Kind::Read { version, .. } | Kind::ReadDeleted { version } => {
             format!(
                 "stale read of key {key}{through}: version {version} was found by a read sent {after} {before}"
             )
@@ -96,12 +96,7 @@ fn pair(key: u32, through: &str, later: &Step, earlier: &Step) -> String {
 }
 
 fn contradicting(key: u32, steps: &[Step], contradiction: Contradiction) -> String {
-    let version = |i: usize| match steps[i].kind {
-        Kind::Write { version: Some(version), .. }
-        | Kind::Read { version, .. }
-        | Kind::ReadDeleted { version } => version,
-        _ => 0,
-    };
+    let version = |i: usize| steps[i].version().unwrap_or(0);
     let expected = |i: usize| match steps[i].kind {
         Kind::Write { expected: Some(expected), .. } => expected,
         _ => 0,

@@ -12,7 +12,7 @@
 //! This is the rule of Gibbons and Korach ("Testing shared memories", 1997) for unique values. It needs no search.
 
 use super::step::OPEN;
-use std::collections::BTreeMap;
+use foldhash::HashMap;
 
 /// One request to the key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,11 +77,11 @@ impl Span {
     }
 }
 
-/// `None` if the requests fit one order.
-pub fn clash(accesses: &[Access]) -> Option<Clash> {
+/// The span of each value that was shown, in the order of the values, and last that of no value.
+fn spans(accesses: &[Access]) -> Result<Vec<(Option<u64>, Span)>, Clash> {
     let mut nothing = Span { write: None, shown: None, shown_us: 0, asked: None, asked_us: 0 };
-    let mut spans: BTreeMap<u64, Span> = BTreeMap::new();
-    let mut refused: BTreeMap<u64, usize> = BTreeMap::new();
+    let mut spans: HashMap<u64, Span> = HashMap::default();
+    let mut refused: HashMap<u64, usize> = HashMap::default();
     for (place, access) in accesses.iter().enumerate() {
         match access.kind {
             AccessKind::Write(value) => {
@@ -101,19 +101,58 @@ pub fn clash(accesses: &[Access]) -> Option<Clash> {
                 (Some(span), _) => {
                     let write = span.write.filter(|&write| access.done_us < accesses[write].sent_us);
                     if let Some(write) = write {
-                        return Some(Clash::FromTheFuture { write, read });
+                        return Err(Clash::FromTheFuture { write, read });
                     }
                     span.add(read, access);
                 }
-                (None, Some(&write)) => return Some(Clash::RefusedButThere { write, read }),
-                (None, None) => return Some(Clash::NeverSent(read)),
+                (None, Some(&write)) => return Err(Clash::RefusedButThere { write, read }),
+                (None, None) => return Err(Clash::NeverSent(read)),
             },
             AccessKind::Write(_) | AccessKind::Refused(_) => {}
         }
     }
     // A write without a response that no read saw may never have taken effect.
-    let seen = spans.into_values().filter(|span| span.shown.is_some());
-    let (mut lasting, moments): (Vec<Span>, Vec<Span>) = seen.chain([nothing]).partition(Span::lasts);
+    let seen = spans.into_iter().filter(|(_, span)| span.shown.is_some());
+    let mut seen: Vec<_> = seen.map(|(value, span)| (Some(value), span)).collect();
+    seen.sort_unstable_by_key(|(value, _)| *value);
+    seen.push((None, nothing));
+    Ok(seen)
+}
+
+/// `None` if the requests fit one order.
+pub fn clash(accesses: &[Access]) -> Option<Clash> {
+    spans(accesses).map_or_else(Some, |spans| overlap(&spans))
+}
+
+/// The same for a part of the requests, after which no request ends before one of these was sent. If they fit, it keeps only those
+/// that a later request can clash with. `recurs` says whether a later request has a value.
+///
+/// Two values clash if each was shown before the other was requested. So a value that does not recur can clash only with one
+/// that was shown before and does, and of all such rivals the one that was shown first is enough.
+pub fn settle(accesses: &mut Vec<Access>, recurs: impl Fn(u64) -> bool) -> Option<Clash> {
+    let spans = match spans(accesses) {
+        Ok(spans) => spans,
+        Err(clash) => return Some(clash),
+    };
+    if let Some(clash) = overlap(&spans) {
+        return Some(clash);
+    }
+    let (open, closed): (Vec<_>, Vec<_>) = spans.iter().partition(|(value, _)| value.is_none_or(&recurs));
+    let with_rival = open.into_iter().flat_map(|(_, span)| {
+        let rivals = closed.iter().map(|(_, rival)| rival).filter(|rival| rival.asked_us > span.shown_us);
+        rivals.min_by_key(|rival| rival.shown_us).into_iter().chain([span])
+    });
+    let mut kept: Vec<usize> =
+        with_rival.flat_map(|span| [span.write, span.shown, span.asked]).flatten().collect();
+    kept.sort_unstable();
+    kept.dedup();
+    *accesses = kept.into_iter().map(|place| accesses[place]).collect();
+    None
+}
+
+fn overlap(spans: &[(Option<u64>, Span)]) -> Option<Clash> {
+    let (mut lasting, moments): (Vec<&Span>, Vec<&Span>) =
+        spans.iter().map(|(_, span)| span).partition(|span| span.lasts());
     lasting.sort_by_key(|span| (span.shown_us, span.asked_us));
     // If any two overlap, then so do two neighbours.
     let overlap = lasting.windows(2).find(|pair| pair[1].shown_us < pair[0].asked_us);
@@ -123,7 +162,7 @@ pub fn clash(accesses: &[Access]) -> Option<Clash> {
     // No two overlap, so only the last one that began before a moment can have been there all the while.
     moments.iter().find_map(|moment| {
         let after = lasting.partition_point(|span| span.shown_us < moment.asked_us);
-        let around = &lasting[after.checked_sub(1)?];
+        let around = lasting[after.checked_sub(1)?];
         if moment.shown_us < around.asked_us { back(around, moment) } else { None }
     })
 }

@@ -19,6 +19,9 @@
 //! **KV version 1** numbers nothing, but its values are unique, too. That decides every key without a search
 //! (`kv1_register`). Writes that were lost and replaced before anybody read them leave no trace there.
 //!
+//! **A key with very many requests** is decided in pieces that are independent of each other (`pieces`), so the memory does not
+//! grow with the run.
+//!
 //! **What a violation shows.** It comes with the smallest part of the key's history that still cannot be
 //! ordered (`shrink`). The history is shrunk by allowing more, never by leaving an effect out.
 
@@ -26,6 +29,7 @@ mod decide;
 mod describe;
 mod history_to_steps;
 mod kv1_register;
+mod pieces;
 mod search;
 mod shrink;
 mod step;
@@ -36,59 +40,99 @@ mod tests;
 mod version_chain;
 mod version_origins;
 
-use super::{Checked, line, sentences, violation, why_incomplete};
-use crate::facts::{Facts, Secret};
-use decide::{Counterexample, Decision, decide};
+use super::{Checked, line_at, listed, sentences, violation, why_incomplete};
+use crate::facts::Facts;
+use crate::history::{First, KeyHistory};
+use decide::{Counterexample, Decision};
 use history_to_steps::History;
-use kv1_register::{Access, clash};
-use step::Step;
-use vaultquake_model::{Operation, Verdict, Violation, ViolationCode as Code};
+use kv1_register::{Access, Clash, clash, settle};
+use pieces::{Piece, Pieces, explain_foreign_value};
+use vaultquake_model::{Verdict, Violation, ViolationCode as Code};
+use version_origins::Contradiction;
 
 /// More operations would not help a reader.
 const EVIDENCE_MAX: usize = 40;
 
 pub fn has_data(facts: &Facts) -> bool {
-    let reads = facts.run.history.iter().any(|op| op.op.reads_a_secret() && op.is_ok());
-    reads && facts.writes.iter().any(|op| op.is_ok())
+    facts.history().count(|op| op.op.reads_a_secret() && op.is_ok()) > 0 && facts.acknowledged_writes() > 0
 }
 
-pub fn check(facts: &Facts) -> Checked {
-    let mut history = History::default();
-    let incomplete = why_incomplete(facts);
-    let mut violations = Vec::new();
-    let (mut gave_up, mut unclear) = (0, 0);
-    let (mut steps, mut accesses): (Vec<Step>, Vec<Access>) = Default::default();
-    for Secret { key, ops } in facts.secrets() {
-        steps.clear();
-        accesses.clear();
-        for op in ops {
-            match op.op.kv_version() {
-                Some(1) => accesses.extend(history.access(op)),
-                _ => steps.extend(history.step(op)),
+/// What became of some keys.
+#[derive(Default)]
+struct Found {
+    history: History,
+    gave_up: u64,
+    /// Keys with a violation that a request which is missing from the history could explain.
+    unclear: u64,
+    violations: First<u32, Violation>,
+}
+
+impl Found {
+    fn add(&mut self, facts: &Facts, secret: &KeyHistory, is_incomplete: bool) {
+        let (mut pieces, mut accesses, mut clashed) =
+            (Pieces::default(), Vec::<Access>::new(), None::<Clash>);
+        secret.chunks(|chunk| {
+            if clashed.is_none() {
+                accesses.extend(chunk.foreign_writes().filter_map(|write| History::default().access(write)));
             }
-        }
-        match decide(&steps) {
-            Decision::Linearizable => {}
-            Decision::GaveUp => gave_up += 1,
-            Decision::Violation(broken) if incomplete.is_some() && broken.may_be_a_gap_in_the_history() => {
-                unclear += 1;
+            for op in chunk.ops {
+                match op.op.kv_version() {
+                    Some(1) => accesses.extend(self.history.access(op).filter(|_| clashed.is_none())),
+                    _ => self.history.step(op).into_iter().for_each(|step| pieces.push(step)),
+                }
             }
-            Decision::Violation(broken) => violations.push(proof(&facts.run.history, key, &steps, &broken)),
+            if !chunk.is_last {
+                pieces.settle(chunk.future.sent_us, |value| chunk.recurs(value));
+                clashed = clashed.or_else(|| settle(&mut accesses, |value| chunk.recurs(value)));
+            }
+        });
+        match pieces.finish() {
+            (Decision::Linearizable, _) => {}
+            (Decision::GaveUp, _) => self.gave_up += 1,
+            (Decision::Violation(broken), mut piece) => match with_other_pieces(secret, &mut piece, broken) {
+                broken if is_incomplete && broken.may_be_a_gap_in_the_history() => self.unclear += 1,
+                broken => self.violations.push(secret.key, proof(facts, secret.key, &piece, &broken)),
+            },
         }
-        match clash(&accesses) {
+        match clashed.or_else(|| clash(&accesses)) {
             None => {}
-            Some(clash) if incomplete.is_some() && clash.may_be_a_gap_in_the_history() => unclear += 1,
+            Some(clash) if is_incomplete && clash.may_be_a_gap_in_the_history() => self.unclear += 1,
             Some(clash) => {
-                let line = |&place: &usize| line(&facts.run.history[accesses[place].at as usize]);
-                let evidence = clash.proof(&accesses).iter().map(line).collect();
-                violations.push(violation(
-                    Code::NotLinearizable,
-                    describe::clash(&facts.run.history, key, &accesses, &clash),
-                    evidence,
-                ));
+                let evidence =
+                    clash.proof(&accesses).into_iter().map(|place| line_at(facts, accesses[place].at));
+                let summary = describe::clash(facts, secret.key, &accesses, &clash);
+                self.violations
+                    .push(secret.key, violation(Code::NotLinearizable, summary, evidence.collect()));
             }
         }
     }
+
+    fn merge(mut self, other: Self) -> Self {
+        self.history.observations += other.history.observations;
+        self.history.reads_left_out += other.history.reads_left_out;
+        self.history.writes += other.history.writes;
+        let (gave_up, unclear) = (self.gave_up + other.gave_up, self.unclear + other.unclear);
+        Self { history: self.history, gave_up, unclear, violations: self.violations.merge(other.violations) }
+    }
+}
+
+/// A value that no request of a piece sent may have been sent in another one.
+fn with_other_pieces(secret: &KeyHistory, piece: &mut Piece, broken: Counterexample) -> Counterexample {
+    let Counterexample::Answers(Contradiction::NeverSent(read)) = broken else { return broken };
+    let (value, mut others) = (piece.steps[read].value(), Vec::new());
+    secret.each(|op| {
+        others.extend(Some(op).filter(|op| op.value() == value).and_then(|op| History::default().step(op)))
+    });
+    explain_foreign_value(piece, read, &others).unwrap_or(broken)
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let incomplete = why_incomplete(facts);
+    let found =
+        facts.history().by_secret(|found: &mut Found, secret| found.add(facts, secret, incomplete.is_some()));
+    let Found { history, gave_up, unclear, violations } =
+        found.into_iter().fold(Found::default(), Found::merge);
+    let violations = listed(violations, |_, violation| violation);
     let when = |condition: bool, text: String| if condition { text } else { String::new() };
     let note = sentences([
         when(history.writes == 0, "no write was acknowledged".into()),
@@ -114,21 +158,18 @@ pub fn check(facts: &Facts) -> Checked {
     Checked { checked: history.observations + history.writes, coverage, note, violations }
 }
 
-fn proof(operations: &[Operation], key: u32, steps: &[Step], broken: &Counterexample) -> Violation {
+fn proof(facts: &Facts, key: u32, piece: &Piece, broken: &Counterexample) -> Violation {
+    let steps = &piece.steps;
     let (mut kept, whole) = match broken {
         Counterexample::Answers(contradiction) => (contradiction.steps(), true),
         Counterexample::Pair(pair) => (pair.to_vec(), true),
-        Counterexample::NoMaker(_) | Counterexample::NoOrder => match shrink::shrink(steps) {
+        Counterexample::NoMaker(_) | Counterexample::NoOrder => match shrink::shrink(&piece.renumbered()) {
             Some(kept) => (kept, true),
             None => ((0..steps.len()).collect(), false),
         },
     };
     kept.sort_by_key(|&i| steps[i].sent_us);
     kept.truncate(EVIDENCE_MAX);
-    let evidence = kept.iter().map(|&i| line(&operations[steps[i].at as usize])).collect();
-    violation(
-        Code::NotLinearizable,
-        describe::summary(operations, key, steps, broken, &kept, whole),
-        evidence,
-    )
+    let evidence = kept.iter().map(|&i| line_at(facts, steps[i].at)).collect();
+    violation(Code::NotLinearizable, describe::summary(facts, key, steps, broken, &kept, whole), evidence)
 }

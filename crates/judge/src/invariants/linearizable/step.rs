@@ -56,6 +56,32 @@ impl Step {
         self.done_us == OPEN
     }
 
+    /// The version that the response names as the newest.
+    pub fn version(&self) -> Option<u64> {
+        match self.kind {
+            Kind::Write { version, .. } => version,
+            Kind::Read { version, .. } | Kind::ReadDeleted { version } => Some(version),
+            _ => None,
+        }
+    }
+
+    /// The value that was sent or found.
+    pub fn value(&self) -> Option<u64> {
+        match self.kind {
+            Kind::Write { value, .. } | Kind::Refused { value, .. } | Kind::Read { value, .. } => Some(value),
+            _ => None,
+        }
+    }
+
+    pub fn conflict(&self) -> Option<u64> {
+        if let Kind::Refused { conflict, .. } = self.kind { conflict } else { None }
+    }
+
+    /// Whether it may have created any version.
+    pub fn is_unanswered_plain_write(&self) -> bool {
+        matches!(self.kind, Kind::Write { version: None, expected: None, .. })
+    }
+
     /// Whether a history stays linearizable if this step is left out.
     pub fn only_observes(&self) -> bool {
         matches!(

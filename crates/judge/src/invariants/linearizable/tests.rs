@@ -8,11 +8,13 @@ use crate::invariants::testing::*;
 use proptest::prelude::*;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
+use vaultquake_model::Operation;
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Event, Outcome, Workload};
 
 fn verdict(run: &SavedRun) -> (Verdict, Checked) {
     let found = check(&Facts::of(run));
+    crate::verdict::judge(run);
     (if found.violations.is_empty() { found.coverage } else { Verdict::Fail }, found)
 }
 

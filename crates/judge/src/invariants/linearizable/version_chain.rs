@@ -18,7 +18,7 @@
 
 use super::step::{Kind, OPEN};
 use super::version_origins::Key;
-use std::collections::HashMap;
+use foldhash::{HashMap, HashMapExt};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Chain {
@@ -41,19 +41,9 @@ pub fn solve(key: &Key) -> Chain {
     let newest = key.newest();
     let (mut earliest, latest, mut conflicts) = bounds(key);
 
-    // The latest moment of each version, which is also limited by all later versions.
-    let mut until = vec![OPEN; newest + 2];
-    for version in (1..=newest).rev() {
-        until[version] = until[version + 1].min(latest[version].as_ref().map_or(OPEN, |bound| bound.us));
-    }
-    let mut pool = Pool::of(key);
-    for (version, &until_us) in until.iter().enumerate().take(newest + 1).skip(1) {
-        if key.maker(version).is_none() {
-            match pool.take(key, version, until_us) {
-                Some(maker) => raise(&mut earliest, version, key.steps[maker].sent_us, maker),
-                None => return Chain::NoMaker(version),
-            }
-        }
+    let (until, mut pool) = (until(newest, &latest), Pool::of(key));
+    if let Err(version) = pool.fill(key, &until, &mut earliest) {
+        return Chain::NoMaker(version);
     }
 
     let mut highest: Option<&Bound> = None;
@@ -91,6 +81,26 @@ pub fn solve(key: &Key) -> Chain {
         false if competing => Chain::Ambiguous,
         false => Chain::Violation(None),
     }
+}
+
+/// The least number of plain writes with an unknown outcome that must have created a version. `None` if there are too few.
+pub fn unseen_writes_needed(key: &Key) -> Option<usize> {
+    let mut pool = Pool::of(key);
+    let all = pool.plain.len();
+    if key.makers.contains(&None) {
+        let (mut earliest, latest, _) = bounds(key);
+        pool.fill(key, &until(key.newest(), &latest), &mut earliest).ok()?;
+    }
+    Some(all - pool.plain.len())
+}
+
+/// The latest moment of each version, which is also limited by all later versions.
+fn until(newest: usize, latest: &Bounds) -> Vec<u64> {
+    let mut until = vec![OPEN; newest + 2];
+    for version in (1..=newest).rev() {
+        until[version] = until[version + 1].min(latest[version].as_ref().map_or(OPEN, |bound| bound.us));
+    }
+    until
 }
 
 /// One bound for each version.
@@ -199,6 +209,15 @@ impl Pool {
             }
         }
         Self { plain, exact, competing: false }
+    }
+
+    /// Takes a request for each version without one. The error is the first version for which none is left.
+    fn fill(&mut self, key: &Key, until: &[u64], earliest: &mut Bounds) -> Result<(), usize> {
+        for version in (1..=key.newest()).filter(|version| key.maker(*version).is_none()) {
+            let maker = self.take(key, version, until[version]).ok_or(version)?;
+            raise(earliest, version, key.steps[maker].sent_us, maker);
+        }
+        Ok(())
     }
 
     /// Takes the request that created `version`, which must have been sent by `until_us`.

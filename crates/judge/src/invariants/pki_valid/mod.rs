@@ -9,6 +9,7 @@ use super::{Checked, line, sentences, through, violation};
 use crate::facts::Facts;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
     Certificate, Engine, Event, NodeId, Operation, Outcome, Pki, RevocationList, Verdict, Violation,
@@ -64,9 +65,11 @@ pub fn check(facts: &Facts) -> Checked {
         return Checked { checked: 0, coverage: Verdict::Inconclusive, note, violations: vec![] };
     };
     let mut violations = Vec::new();
+    let operations: Vec<_> =
+        facts.read_operations(|kind| matches!(kind, Workload::PkiIssue | Workload::PkiRevoke)).collect();
     let mut issued: BTreeMap<&str, &Operation> = BTreeMap::new();
     let (mut checked, mut unseen) = (0, 0);
-    for op in facts.run.history.iter().filter(|op| op.op == Workload::PkiIssue && op.is_ok()) {
+    for op in operations.iter().filter(|op| op.op == Workload::PkiIssue && op.is_ok()) {
         let Some(serial) = op.subject.as_deref() else {
             unseen += 1;
             continue;
@@ -90,7 +93,7 @@ pub fn check(facts: &Facts) -> Checked {
             ));
         }
     }
-    let revocations = Revocations::of(facts);
+    let revocations = Revocations::of(&operations);
     for (node, der) in &found.lists {
         revocations.compare(node, der, authority, &mut violations);
     }
@@ -164,9 +167,9 @@ struct Revocations<'f> {
 }
 
 impl<'f> Revocations<'f> {
-    fn of(facts: &'f Facts) -> Self {
+    fn of(operations: &'f [Cow<Operation>]) -> Self {
         let asked = || {
-            let revocations = facts.run.history.iter().filter(|op| op.op == Workload::PkiRevoke);
+            let revocations = operations.iter().map(Cow::as_ref).filter(|op| op.op == Workload::PkiRevoke);
             revocations.filter_map(|op| Some((op.subject.as_deref()?, op)))
         };
         Self {

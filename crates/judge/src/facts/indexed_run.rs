@@ -1,0 +1,55 @@
+//! A run folder of any length, as far as it has to be in memory.
+
+use super::polls::{HealthChecks, ShortJournal};
+use super::{Facts, Leadership, roles};
+use crate::history::{Context, History, Sizes};
+use std::sync::Arc;
+use vaultquake_model::record::{RunSource, SavedRun};
+use vaultquake_model::{Event, LEADERSHIP_MESSAGES};
+
+/// What the facts are made of, besides the description, the journal and the logs.
+pub(super) struct Index {
+    pub history: History,
+    pub health: HealthChecks,
+}
+
+fn with_context<T>(run: &SavedRun, sizes: Sizes, read: impl FnOnce(&Context) -> T) -> T {
+    let leadership = Leadership::of_roles(&roles::tracks(run));
+    let is_audited = run.journal.iter().any(|entry| matches!(entry.event, Event::AuditRead(_)));
+    read(&Context { info: &run.info, terms: &leadership.terms, is_audited, sizes })
+}
+
+impl Index {
+    pub fn of(run: &SavedRun, sizes: Sizes) -> Arc<Self> {
+        let history = with_context(run, sizes, |context| History::of(&run.history, context));
+        Arc::new(Self { history, health: HealthChecks::of(&run.journal) })
+    }
+}
+
+pub struct IndexedRun {
+    /// Without the history and the health checks, and of the logs only the lines about leadership.
+    pub run: SavedRun,
+    index: Arc<Index>,
+}
+
+impl IndexedRun {
+    /// `progress` gets the share of the history that has been read.
+    pub fn read(source: RunSource, sizes: Sizes, progress: &(dyn Fn(f64) + Sync)) -> Self {
+        let mut journal = ShortJournal::default();
+        let (damage, logs) = rayon::join(
+            || source.journal(|entry| journal.push(entry)),
+            || source.log_lines(&LEADERSHIP_MESSAGES),
+        );
+        let (scratch, file) = (source.scratch(sizes.memory_bytes), source.history);
+        let mut run =
+            SavedRun { info: source.info, journal: journal.entries, history: Vec::new(), damage, logs };
+        let (history, damage) =
+            with_context(&run, sizes, |context| History::read(file, scratch, context, progress));
+        run.damage.extend(damage);
+        Self { run, index: Arc::new(Index { history, health: journal.health }) }
+    }
+
+    pub(crate) fn facts(&self) -> Facts<'_> {
+        Facts::new(&self.run, self.index.clone())
+    }
+}

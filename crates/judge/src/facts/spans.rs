@@ -1,0 +1,41 @@
+//! Finds the time spans that touch a time, without looking at all of them. A long run has thousands of faults, and asks this
+//! for each of a million things.
+
+/// Each span includes both of its ends.
+pub struct Spans<T> {
+    /// Sorted by start, each with the latest end up to it.
+    closed: Vec<(f64, f64, f64, T)>,
+    /// Those without an end, which would make every search go back to them.
+    open: Vec<(f64, T)>,
+}
+
+impl<T> FromIterator<(f64, f64, T)> for Spans<T> {
+    fn from_iter<I: IntoIterator<Item = (f64, f64, T)>>(spans: I) -> Self {
+        let (mut closed, mut open) = (Vec::new(), Vec::new());
+        for (start_ms, end_ms, item) in spans {
+            match end_ms < f64::INFINITY {
+                true => closed.push((start_ms, end_ms, end_ms, item)),
+                false => open.push((start_ms, item)),
+            }
+        }
+        closed.sort_by(|a, b| a.0.total_cmp(&b.0));
+        for index in 1..closed.len() {
+            closed[index].2 = closed[index].1.max(closed[index - 1].2);
+        }
+        Self { closed, open }
+    }
+}
+
+impl<T> Spans<T> {
+    /// Those that begin at or before `to_ms`, and end at or after `from_ms`. In no order.
+    pub fn touching(&self, from_ms: f64, to_ms: f64) -> impl Iterator<Item = &T> {
+        let begun = &self.closed[..self.closed.partition_point(|span| span.0 <= to_ms)];
+        let closed = begun
+            .iter()
+            .rev()
+            .take_while(move |span| span.2 >= from_ms)
+            .filter(move |span| span.1 >= from_ms);
+        let open = self.open.iter().filter(move |span| span.0 <= to_ms);
+        closed.map(|span| &span.3).chain(open.map(|span| &span.1))
+    }
+}

@@ -1,0 +1,290 @@
+//! Lists of whole operations, for callers of the library who have a run in memory. The judge uses none of them: for a run
+//! that it reads from a folder they are empty.
+
+use super::stale_sessions::{self, Anomaly, Staleness};
+use super::version_order::{Age, age_of};
+use super::{Facts, KeyOp, Timing};
+use crate::history::value_of;
+use foldhash::HashMap;
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
+use vaultquake_model::{Operation, Workload};
+
+/// Each is made on first use.
+#[derive(Default)]
+pub(super) struct Lists<'a> {
+    secrets: OnceLock<BTreeMap<u32, Vec<KeyOp>>>,
+    duplicates: OnceLock<Vec<Duplicate<'a>>>,
+    sessions: OnceLock<Sessions<'a>>,
+    values: OnceLock<Values<'a>>,
+}
+
+/// Nobody waits for `make`, because a thread that works in parallel may take up a task that needs the same cell.
+fn once<T>(cell: &OnceLock<T>, make: impl FnOnce() -> T) -> &T {
+    cell.get().unwrap_or_else(|| {
+        let made = make();
+        cell.get_or_init(|| made)
+    })
+}
+
+#[derive(Clone, Copy)]
+pub struct Secret<'f> {
+    pub key: u32,
+    /// In the order of the history.
+    pub ops: &'f [KeyOp],
+}
+
+impl<'f> Secret<'f> {
+    pub fn acknowledged_writes(self) -> impl Iterator<Item = &'f KeyOp> {
+        self.ops.iter().filter(|op| op.is_acknowledged_write())
+    }
+}
+
+/// A version that was acknowledged more than once.
+pub struct Duplicate<'a> {
+    pub key: u32,
+    pub version: u64,
+    /// By the time at which they were sent.
+    pub writes: Vec<&'a Operation>,
+}
+
+pub struct Sessions<'a> {
+    /// The number of reads from nodes that did not certainly lead.
+    pub reads: u64,
+    /// The reads that were stale, in no order.
+    pub stale: Vec<StaleRead<'a>>,
+    /// Two writes of one client to one key, where the later write got the older version.
+    pub backwards: Vec<[&'a Operation; 2]>,
+    /// Whether standbys forwarded the reads, so that the leader served them after all.
+    pub forwarded: bool,
+}
+
+/// A read whose response was already stale when the read was sent.
+pub struct StaleRead<'a> {
+    pub read: &'a Operation,
+    /// The first acknowledged write of a newer version.
+    pub newer: &'a Operation,
+    pub by_us: u64,
+    /// What the same client had written or read before and this response does not contain.
+    pub missed: Option<&'a Operation>,
+}
+
+impl<'a> Sessions<'a> {
+    pub fn of(facts: &Facts<'a>) -> Self {
+        let found = facts.history().by_secret(|found: &mut Vec<_>, secret| {
+            let mut anomalies = Vec::new();
+            let reads = stale_sessions::find(secret, |anomaly| anomalies.push(anomaly));
+            found.push((secret.key, (reads, anomalies)));
+        });
+        let forwarded = !facts.forwarding().is_empty();
+        let mut sessions = Self { reads: 0, stale: Vec::new(), backwards: Vec::new(), forwarded };
+        let whole = |op: KeyOp| facts.whole(&op);
+        for (reads, anomalies) in found.into_iter().flatten().collect::<BTreeMap<_, _>>().into_values() {
+            sessions.reads += reads;
+            for anomaly in anomalies {
+                match anomaly {
+                    Anomaly::Backwards(writes) => sessions.backwards.push(writes.map(whole)),
+                    Anomaly::Stale(it) if it.read.is_by_leader() => {}
+                    Anomaly::Stale(it) => sessions.stale.push(StaleRead {
+                        read: whole(it.read),
+                        newer: whole(it.newer),
+                        by_us: it.by_us(),
+                        missed: it.missed.map(whole),
+                    }),
+                }
+            }
+        }
+        sessions
+    }
+
+    /// The stale reads that a client noticed.
+    pub fn noticed(&self) -> impl Iterator<Item = &StaleRead<'a>> {
+        self.stale.iter().filter(|read| read.missed.is_some())
+    }
+
+    pub fn in_words(&self) -> String {
+        let mut staleness = Staleness { reads: self.reads, ..Staleness::default() };
+        self.stale.iter().for_each(|read| staleness.count(read.by_us, read.missed.map(|op| op.op)));
+        staleness.in_words(self.forwarded)
+    }
+}
+
+/// The values of KV version 1 by key and digest.
+pub struct Values<'a>(HashMap<(u32, u64), Value<'a>>);
+
+pub struct Value<'a> {
+    /// The request that sent it.
+    pub write: &'a Operation,
+    pub age: Age,
+}
+
+impl<'a> Values<'a> {
+    /// `of_version_1` are all requests to KV version 1, in the order of the history.
+    pub fn of(of_version_1: &[&'a Operation]) -> Self {
+        let place = |op: &Operation| op.key.zip(op.digest.as_deref().map(value_of));
+        let writes = of_version_1.iter().filter(|op| op.op.stores_a_version());
+        let value = |write: &'a Operation| Value { write, age: Age { from: write.sent_us, until: u64::MAX } };
+        let mut values: HashMap<_, _> =
+            writes.filter_map(|write| Some((place(write)?, value(write)))).collect();
+        // A read can show earlier than the response to the write that the value had been stored.
+        for op in of_version_1.iter().filter(|op| op.is_ok()) {
+            if let Some(value) = place(op).and_then(|place| values.get_mut(&place)) {
+                value.age.until = value.age.until.min(op.done_us);
+            }
+        }
+        Self(values)
+    }
+
+    /// `None` for a value that no recorded request sent.
+    pub fn get(&self, key: u32, digest: &str) -> Option<&Value<'a>> {
+        self.0.get(&(key, value_of(digest)))
+    }
+
+    /// The place of what an operation stored or found. `None` if its response does not show it.
+    pub fn age(&self, op: &Operation) -> Option<Age> {
+        let key = op.key?;
+        age_of(&KeyOp::of(op, 0, false), |value| self.0.get(&(key, value)).map(|value| value.age))
+    }
+}
+
+impl<'a> Facts<'a> {
+    /// Fills the public fields that list operations.
+    pub(super) fn with_lists(mut self) -> Self {
+        let history = &self.run.history;
+        let list = |requests: crate::history::Requests| -> (Vec<&'a Operation>, Arc<Vec<Timing>>) {
+            let ops: Vec<_> = requests.iter().map(|op| &history[op.at as usize]).collect();
+            let timings = ops.iter().copied().map(Timing::of).collect();
+            (ops, Arc::new(timings))
+        };
+        for index in 0..self.loads.len() {
+            (self.loads[index].ops, self.loads[index].timings) = list(self.of_load(&self.loads[index]));
+        }
+        for index in 0..self.parts.len() {
+            (self.parts[index].ops, self.parts[index].timings) = list(self.of_part(&self.parts[index]));
+        }
+        self.writes = list(self.history().writes()).0;
+        self
+    }
+
+    /// All operations of the wanted kinds, in the order of the history.
+    pub fn operations(&self, is_wanted: impl Fn(Workload) -> bool) -> Vec<&'a Operation> {
+        self.run.history.iter().filter(|op| is_wanted(op.op)).collect()
+    }
+
+    fn by_key(&self) -> &BTreeMap<u32, Vec<KeyOp>> {
+        once(&self.lists.secrets, || {
+            let found = self.history().by_secret(|found: &mut BTreeMap<u32, Vec<KeyOp>>, secret| {
+                secret.each(|op| found.entry(secret.key).or_default().push(*op));
+            });
+            found.into_iter().flatten().collect()
+        })
+    }
+
+    /// All that have operations, sorted by key.
+    pub fn secrets(&self) -> impl Iterator<Item = Secret<'_>> {
+        self.by_key().iter().map(|(&key, ops)| Secret { key, ops })
+    }
+
+    pub fn secret(&self, key: u32) -> Secret<'_> {
+        Secret { key, ops: self.by_key().get(&key).map_or(&[], Vec::as_slice) }
+    }
+
+    /// The operation as the history has it.
+    pub fn whole(&self, op: &KeyOp) -> &'a Operation {
+        &self.run.history[op.at as usize]
+    }
+
+    /// Sorted by key and version.
+    pub fn duplicates(&self) -> &[Duplicate<'a>] {
+        self.lists.duplicates.get_or_init(|| {
+            let whole = |writes: &[KeyOp]| writes.iter().map(|op| self.whole(op)).collect();
+            let reused = self.reused_versions.iter();
+            reused
+                .map(|(&(key, version), writes)| Duplicate { key, version, writes: whole(writes) })
+                .collect()
+        })
+    }
+
+    pub fn sessions(&self) -> &Sessions<'a> {
+        once(&self.lists.sessions, || Sessions::of(self))
+    }
+
+    pub fn values(&self) -> &Values<'a> {
+        self.lists.values.get_or_init(|| Values::of(&self.operations(|kind| kind.kv_version() == Some(1))))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::Outcome;
+    use vaultquake_model::testing::*;
+
+    #[test]
+    fn every_secret_has_what_its_own_operations_say() {
+        let mut run = kill_run().build();
+        for op in &mut run.history {
+            let number = op.id.wrapping_mul(0x9e37_79b9_7f4a_7c15);
+            op.key = (op.id % 7 > 0).then_some((number % 300) as u32);
+            op.digest = (op.id % 2 == 0).then(|| format!("{number:016x}"));
+            op.version = (op.id % 3 == 0).then_some(number / 3);
+            op.expected = (op.id % 5 == 0).then_some(number / 5);
+        }
+        let facts = Facts::of(&run);
+        for Secret { key, ops } in facts.secrets() {
+            assert!(ops.is_sorted_by_key(|op| op.at));
+            for op in ops {
+                let whole = facts.whole(op);
+                assert_eq!(
+                    (Some(key), op.version(), op.expected()),
+                    (whole.key, whole.version, whole.expected)
+                );
+                assert_eq!(op.value().map(|value| format!("{value:016x}")), whole.digest);
+                assert_eq!(op.is_by_leader(), facts.leadership().answered(whole));
+            }
+        }
+        let found: usize = facts.secrets().map(|secret| secret.ops.len()).sum();
+        assert!(found > 100);
+        assert_eq!(found, run.history.iter().filter(|op| op.key.is_some()).count());
+    }
+
+    #[test]
+    fn operations_keep_the_order_of_the_history() {
+        let run = kill_run().build();
+        let facts = Facts::of(&run);
+        let all: Vec<&Operation> = run.history.iter().collect();
+        assert_eq!(facts.operations(|_| true), all);
+        let writes: Vec<&Operation> = run.history.iter().filter(|op| op.op.stores_a_version()).collect();
+        assert_eq!(facts.operations(Workload::stores_a_version), writes);
+        assert!(!writes.is_empty() && facts.has_operation(Workload::stores_a_version));
+        assert!(!facts.has_operation(|kind| kind == Workload::PkiIssue));
+    }
+
+    #[test]
+    fn a_read_narrows_down_when_a_value_was_stored() {
+        let template = kill_run().build().history.into_iter().find(|op| op.op.stores_a_version()).unwrap();
+        let op = |op, digest: &str, sent_us, done_us, outcome| Operation {
+            op,
+            digest: Some(digest.into()),
+            version: None,
+            sent_us,
+            done_us,
+            outcome,
+            ..template.clone()
+        };
+        let (write, read) = (Workload::Kv1Write, Workload::Kv1Read);
+        let history = [
+            op(write, "a", 10, 20, Outcome::Ok),
+            op(write, "b", 30, 90, Outcome::Unknown),
+            op(write, "c", 95, 99, Outcome::Unknown),
+            op(read, "b", 40, 50, Outcome::Ok),
+            op(read, "d", 40, 50, Outcome::Ok),
+        ];
+        let values = Values::of(&history.each_ref());
+        let ages: Vec<_> = history.iter().map(|op| values.age(op)).collect();
+        let b = Age { from: 30, until: 50 };
+        assert_eq!(ages, [Some(Age { from: 10, until: 20 }), None, None, Some(b), None]);
+        assert!(b.is_newer_than(ages[0].unwrap()) && !ages[0].unwrap().is_newer_than(b));
+        assert_eq!(values.get(history[0].key.unwrap(), "c").unwrap().age.until, u64::MAX);
+    }
+}

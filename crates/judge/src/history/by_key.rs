@@ -1,0 +1,214 @@
+//! The history by secret. The operations of one secret lie far apart in the history, but in one pile. A thread takes a pile and
+//! puts the operations of each key side by side, as many keys at a time as fit into a chunk. A key that does not fit is read
+//! from the pile again whenever it is needed.
+
+use super::key_operation::{COLUMNS, KeyOp};
+use super::key_plan::{Future, Plan, SentValue};
+use super::piles::Piles;
+use super::shape::Shape;
+use foldhash::HashMap;
+use rayon::prelude::*;
+use std::cell::RefCell;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use vaultquake_model::record::Scratch;
+
+const KEY: usize = 0;
+
+pub struct Keyed {
+    piles: Piles<COLUMNS>,
+    /// For each pile.
+    keys: Vec<Keys>,
+}
+
+#[derive(Default)]
+struct Keys {
+    /// Those that fit into a chunk together, each with the number of its operations.
+    groups: Vec<Vec<(u32, usize)>>,
+    hot: Vec<(u32, Plan)>,
+}
+
+#[derive(Clone, Copy)]
+struct Pile<'h> {
+    piles: &'h Piles<COLUMNS>,
+    number: usize,
+    scratch: &'h Scratch,
+    shapes: &'h [Shape],
+}
+
+impl Pile<'_> {
+    /// Calls `take` for each operation whose key has a `T`.
+    #[inline]
+    fn each<T>(self, mut of_key: impl FnMut(u32) -> Option<T>, mut take: impl FnMut(T, &KeyOp)) {
+        for block in self.piles.blocks(self.number, self.scratch) {
+            for row in 0..block.rows {
+                if let Some(found) = of_key(block.get(row, KEY) as u32) {
+                    take(found, &KeyOp::from_row(block.row(row), self.shapes));
+                }
+            }
+        }
+    }
+
+    #[inline]
+    fn each_of(self, key: u32, mut take: impl FnMut(&KeyOp)) {
+        self.each(|other| (other == key).then_some(()), |(), op| take(op));
+    }
+
+    fn keys(self, chunk: usize) -> Keys {
+        let mut counts: HashMap<u32, usize> = HashMap::default();
+        let count = |key| {
+            *counts.entry(key).or_default() += 1;
+            None
+        };
+        self.each(count, |(), _| {});
+        let (mut keys, mut room) = (Keys::default(), 0);
+        for (key, count) in counts {
+            if count > chunk {
+                keys.hot.push((key, Plan::of(chunk, |take| self.each_of(key, take))));
+                continue;
+            }
+            if count > room {
+                keys.groups.push(Vec::new());
+                room = chunk;
+            }
+            room -= count;
+            keys.groups.last_mut().expect("there was no room before the first group").push((key, count));
+        }
+        keys
+    }
+}
+
+impl Keyed {
+    pub fn of(piles: Piles<COLUMNS>, chunk: usize, scratch: &Scratch, shapes: &[Shape]) -> Self {
+        let keys = |number| Pile { piles: &piles, number, scratch, shapes }.keys(chunk);
+        Self { keys: (0..piles.count()).into_par_iter().with_max_len(1).map(keys).collect(), piles }
+    }
+
+    pub fn fold<T: Default + Send>(
+        &self,
+        scratch: &Scratch,
+        shapes: &[Shape],
+        add: impl Fn(&mut T, &KeyHistory) + Sync,
+    ) -> Vec<T> {
+        let next = AtomicUsize::new(0);
+        let work = |_| {
+            let (mut folded, buffer) = (T::default(), RefCell::new(Vec::new()));
+            loop {
+                let number = next.fetch_add(1, Ordering::Relaxed);
+                let Some(keys) = self.keys.get(number) else { return folded };
+                let pile = Pile { piles: &self.piles, number, scratch, shapes };
+                for group in &keys.groups {
+                    let buffer = &mut *buffer.borrow_mut();
+                    let mut ops = side_by_side(pile, group, buffer);
+                    for &(key, count) in group {
+                        let of_key = ops.split_off(..count).expect("they were counted");
+                        add(&mut folded, &KeyHistory { key, source: Source::Loaded(of_key) });
+                    }
+                }
+                for (key, plan) in &keys.hot {
+                    add(&mut folded, &KeyHistory { key: *key, source: Source::Stored(pile, plan, &buffer) });
+                }
+            }
+        };
+        (0..rayon::current_num_threads().min(self.keys.len()))
+            .into_par_iter()
+            .with_max_len(1)
+            .map(work)
+            .collect()
+    }
+}
+
+/// The operations of each key of the group, one key after the other.
+fn side_by_side<'b>(pile: Pile, group: &[(u32, usize)], buffer: &'b mut Vec<KeyOp>) -> &'b [KeyOp] {
+    let (mut next, mut end) = (HashMap::default(), 0);
+    for &(key, count) in group {
+        next.insert(key, end);
+        end += count;
+    }
+    buffer.resize(buffer.len().max(end), KeyOp::BLANK);
+    let place_of = |key| next.get_mut(&key).map(|next: &mut usize| std::mem::replace(next, *next + 1));
+    pile.each(place_of, |place, op| buffer[place] = *op);
+    &buffer[..end]
+}
+
+/// All operations of one secret, in the order of the history.
+pub struct KeyHistory<'k> {
+    pub key: u32,
+    source: Source<'k>,
+}
+
+enum Source<'k> {
+    Loaded(&'k [KeyOp]),
+    Stored(Pile<'k>, &'k Plan, &'k RefCell<Vec<KeyOp>>),
+}
+
+/// Some consecutive operations of a secret. No operation of a later chunk ended before one of this chunk was sent.
+pub struct Chunk<'c> {
+    pub ops: &'c [KeyOp],
+    pub is_last: bool,
+    pub future: Future,
+    foreign: &'c [u64],
+    shared: Option<&'c HashMap<u64, SentValue>>,
+}
+
+impl Chunk<'_> {
+    /// The writes of other chunks whose values this one finds. A few may be its own.
+    pub fn foreign_writes(&self) -> impl Iterator<Item = &KeyOp> {
+        self.foreign.iter().filter_map(|value| self.shared(*value)?.write.as_ref())
+    }
+
+    /// `None` if all reads of the value are in the chunk of its write.
+    pub fn shared(&self, value: u64) -> Option<&SentValue> {
+        self.shared?.get(&value)
+    }
+
+    /// Whether a later chunk sends a value of this one or an earlier one, or finds it on the leader.
+    pub fn recurs(&self, value: u64) -> bool {
+        let last = self.shared(value).and_then(|it| it.last_leader_read.max(it.write.map(|write| write.at)));
+        last > self.ops.last().map(|op| op.at)
+    }
+}
+
+impl KeyHistory<'_> {
+    #[inline]
+    pub fn each(&self, take: impl FnMut(&KeyOp)) {
+        match self.source {
+            Source::Loaded(ops) => ops.iter().for_each(take),
+            Source::Stored(pile, ..) => pile.each_of(self.key, take),
+        }
+    }
+
+    pub fn any(&self, is_wanted: impl Fn(&KeyOp) -> bool) -> bool {
+        let mut found = false;
+        self.each(|op| found |= is_wanted(op));
+        found
+    }
+
+    pub fn value(&self, value: u64) -> SentValue {
+        let mut found = SentValue::UNSEEN;
+        self.each(|op| {
+            Some(op).filter(|op| op.value() == Some(value)).into_iter().for_each(|op| found.add(op))
+        });
+        found
+    }
+
+    /// Most secrets have one chunk.
+    pub fn chunks(&self, mut take: impl FnMut(&Chunk)) {
+        let (pile, plan, buffer) = match self.source {
+            Source::Loaded(ops) => {
+                return take(&Chunk { ops, is_last: true, future: Future::NONE, foreign: &[], shared: None });
+            }
+            Source::Stored(pile, plan, buffer) => (pile, plan, buffer),
+        };
+        let (ops, mut planned) = (&mut *buffer.borrow_mut(), &plan.chunks[..]);
+        ops.clear();
+        pile.each_of(self.key, |op| {
+            ops.push(*op);
+            if let Some((next, later)) = planned.split_first().filter(|(next, _)| next.length == ops.len()) {
+                let (future, foreign) = (next.future, &next.foreign);
+                take(&Chunk { ops, is_last: later.is_empty(), future, foreign, shared: Some(&plan.shared) });
+                ops.clear();
+                planned = later;
+            }
+        });
+    }
+}

@@ -1,0 +1,184 @@
+//! What an operation says about its secret, in a fifth of the memory of the whole operation.
+
+use super::shape::Shape;
+use vaultquake_model::record::OperationRef;
+use vaultquake_model::{ErrorKind, Operation, Outcome, Workload};
+
+#[derive(Clone, Copy, Debug)]
+pub struct KeyOp {
+    pub sent_us: u64,
+    pub done_us: u64,
+    /// Its place in the history.
+    pub at: u32,
+    pub op: Workload,
+    pub outcome: Outcome,
+    pub error: Option<ErrorKind>,
+    pub(crate) id: u64,
+    pub(super) shape: u32,
+    /// The value, the version and the expected version. As options they would need twice the memory.
+    numbers: [u64; 3],
+    client: u16,
+    /// One bit for each number that is known, [`BY_LEADER`] and [`OF_CLIENT`].
+    flags: u8,
+}
+
+const BY_LEADER: u8 = 1 << 3;
+const OF_CLIENT: u8 = 1 << 4;
+const FLAG_BITS: u32 = 5;
+
+/// The key comes first.
+pub(super) type Row = [u64; COLUMNS];
+pub(super) const COLUMNS: usize = 10;
+
+impl KeyOp {
+    pub(super) const BLANK: Self = Self {
+        sent_us: 0,
+        done_us: 0,
+        at: 0,
+        op: Workload::Request,
+        outcome: Outcome::Failed,
+        error: None,
+        id: 0,
+        shape: 0,
+        numbers: [0; 3],
+        client: 0,
+        flags: 0,
+    };
+
+    /// It has no shape.
+    pub(crate) fn of(operation: &Operation, at: u32, by_leader: bool) -> Self {
+        OperationRef::with(operation, |it| Self::new(it, it.expected, at, 0, by_leader))
+    }
+
+    #[inline]
+    pub(super) fn new(
+        it: &OperationRef,
+        expected: Option<u64>,
+        at: u32,
+        shape: u32,
+        by_leader: bool,
+    ) -> Self {
+        let numbers = [it.digest.map(value_of_bytes), it.version, expected];
+        let known = numbers.iter().rev().fold(0, |bits, number| bits << 1 | u8::from(number.is_some()));
+        let flags = known | (u8::from(by_leader) * BY_LEADER) | (u8::from(it.client.is_some()) * OF_CLIENT);
+        let &OperationRef { id, sent_us, done_us, op, outcome, error, .. } = it;
+        let (numbers, client) = (numbers.map(Option::unwrap_or_default), it.client.unwrap_or_default());
+        Self { sent_us, done_us, at, op, outcome, error, id, shape, numbers, client, flags }
+    }
+
+    #[inline]
+    pub(super) fn to_row(self, key: u32) -> Row {
+        let Self { sent_us, id, numbers: [value, version, expected], .. } = self;
+        let (took_us, kind) =
+            (self.done_us.wrapping_sub(sent_us), self.shape << FLAG_BITS | u32::from(self.flags));
+        [
+            key.into(),
+            self.at.into(),
+            id,
+            sent_us,
+            took_us,
+            kind.into(),
+            self.client.into(),
+            value,
+            version,
+            expected,
+        ]
+    }
+
+    #[inline]
+    pub(super) fn from_row(row: Row, shapes: &[Shape]) -> Self {
+        let [_, at, id, sent_us, took_us, kind, client, value, version, expected] = row;
+        let (shape, flags) = ((kind >> FLAG_BITS) as u32, (kind % (1 << FLAG_BITS)) as u8);
+        let Shape { op, outcome, error, .. } = shapes[shape as usize];
+        let (done_us, numbers) = (sent_us.wrapping_add(took_us), [value, version, expected]);
+        Self {
+            sent_us,
+            done_us,
+            at: at as u32,
+            op,
+            outcome,
+            error,
+            id,
+            shape,
+            numbers,
+            client: client as u16,
+            flags,
+        }
+    }
+
+    fn number(&self, which: usize) -> Option<u64> {
+        (self.flags & 1 << which != 0).then_some(self.numbers[which])
+    }
+
+    /// The digest of the value that was sent or found.
+    pub fn value(&self) -> Option<u64> {
+        self.number(0)
+    }
+
+    pub fn version(&self) -> Option<u64> {
+        self.number(1)
+    }
+
+    pub fn expected(&self) -> Option<u64> {
+        self.number(2)
+    }
+
+    /// For the transit engine, which expects no version: the number of the ciphertext.
+    pub(crate) fn ciphertext(&self) -> Option<u32> {
+        self.number(2).map(|number| number as u32)
+    }
+
+    pub(crate) fn client(&self) -> Option<u16> {
+        (self.flags & OF_CLIENT != 0).then_some(self.client)
+    }
+
+    /// Whether its node certainly led from before it was sent until after its response.
+    pub fn is_by_leader(&self) -> bool {
+        self.flags & BY_LEADER != 0
+    }
+
+    pub fn is_ok(&self) -> bool {
+        self.outcome == Outcome::Ok
+    }
+
+    pub(crate) fn is_acknowledged_write(&self) -> bool {
+        self.is_ok() && self.op.stores_a_version()
+    }
+
+    /// The value that a write sent, whatever became of it.
+    pub(crate) fn sent_value(&self) -> Option<u64> {
+        self.value().filter(|_| self.op.stores_a_version())
+    }
+
+    pub(crate) fn found_value(&self) -> Option<u64> {
+        self.value().filter(|_| self.is_ok() && self.op.reads_a_secret())
+    }
+
+    pub(crate) fn sent_ms(&self) -> f64 {
+        self.sent_us as f64 / 1e3
+    }
+
+    pub(crate) fn done_ms(&self) -> f64 {
+        self.done_us as f64 / 1e3
+    }
+}
+
+/// The 16 hex digits of a digest as a number.
+pub fn value_of(digest: &str) -> u64 {
+    value_of_bytes(digest.as_bytes())
+}
+
+/// A parser would branch on each digit, and no processor can predict a digest.
+#[inline]
+fn value_of_bytes(digest: &[u8]) -> u64 {
+    let of_eight = |digits: &[u8; 8]| {
+        let word = u64::from_be_bytes(*digits);
+        let word = (word & 0x0f0f_0f0f_0f0f_0f0f) + 9 * (word >> 6 & 0x0101_0101_0101_0101);
+        let word = (word ^ word >> 4) & 0x00ff_00ff_00ff_00ff;
+        let word = (word | word >> 8) & 0x0000_ffff_0000_ffff;
+        (word | word >> 16) & 0xffff_ffff
+    };
+    let (words, rest) = digest.as_chunks();
+    let value = words.iter().fold(0, |value: u64, digits| value.rotate_left(32) ^ of_eight(digits));
+    rest.iter().fold(value, |value, digit| value.rotate_left(4) ^ u64::from((digit & 15) + 9 * (digit >> 6)))
+}

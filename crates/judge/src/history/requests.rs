@@ -1,0 +1,259 @@
+//! Questions about the requests of some loads. Each reads only the blocks of its time, so a question about one fault costs the
+//! same in a run of any length.
+
+use super::shape::{Shape, Total};
+use super::timeline::{Block, Counts, ID, Summary, TIME, Timeline, Times, rows_within};
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+use std::collections::binary_heap::PeekMut;
+use std::ops::{Deref, Range};
+use vaultquake_model::ErrorKind;
+use vaultquake_model::record::Scratch;
+
+/// The times of an operation, and through `Deref` its shape.
+#[derive(Clone, Copy)]
+pub struct Request<'h> {
+    pub id: u64,
+    pub due_us: u64,
+    pub sent_us: u64,
+    pub done_us: u64,
+    /// Its place in the history.
+    pub at: u32,
+    pub shape: &'h Shape,
+    /// See [`super::History::writes`] and [`super::History::key_versions`].
+    pub number: Option<u64>,
+    time_us: u64,
+}
+
+impl Deref for Request<'_> {
+    type Target = Shape;
+
+    fn deref(&self) -> &Shape {
+        self.shape
+    }
+}
+
+impl Request<'_> {
+    /// That by which its [`Requests`] are sorted.
+    pub fn order(&self) -> (u64, u64) {
+        (self.time_us, self.id)
+    }
+
+    pub fn due_ms(&self) -> f64 {
+        self.due_us as f64 / 1e3
+    }
+
+    pub fn sent_ms(&self) -> f64 {
+        self.sent_us as f64 / 1e3
+    }
+
+    pub fn done_ms(&self) -> f64 {
+        self.done_us as f64 / 1e3
+    }
+
+    pub fn latency_us(&self) -> u64 {
+        self.done_us.saturating_sub(self.due_us)
+    }
+
+    /// How much later than planned it was sent.
+    pub fn lag_us(&self) -> u64 {
+        self.sent_us.saturating_sub(self.due_us)
+    }
+
+    /// Whether the latency says how long clients wait. That of a request which failed within `limit_us` does not.
+    pub fn has_latency(&self, limit_us: f64) -> bool {
+        let timed_out = matches!(self.error, Some(ErrorKind::Timeout | ErrorKind::ConnectTimeout));
+        self.is_served || timed_out || self.latency_us() as f64 > limit_us
+    }
+}
+
+/// Some requests. They are sorted by their time and then by their id. For loads, that time is the planned send time.
+#[derive(Clone)]
+pub struct Requests<'h> {
+    timelines: Vec<&'h Timeline>,
+    shapes: &'h [Shape],
+    totals: &'h [Total],
+    scratch: &'h Scratch,
+}
+
+/// The first microsecond that is not before `t_ms`.
+fn us_from(t_ms: f64) -> u64 {
+    let near = (t_ms * 1e3) as u64;
+    let candidates = near.saturating_sub(1)..=near.saturating_add(2);
+    candidates.into_iter().find(|us| *us as f64 / 1e3 >= t_ms).unwrap_or(near)
+}
+
+impl<'h> Requests<'h> {
+    pub(super) fn new(
+        timelines: Vec<&'h Timeline>,
+        shapes: &'h [Shape],
+        totals: &'h [Total],
+        scratch: &'h Scratch,
+    ) -> Self {
+        Self { timelines, shapes, totals, scratch }
+    }
+
+    /// Their shapes, in no order.
+    pub fn totals(&self) -> impl Iterator<Item = (&'h Shape, &'h Total)> + use<'h, '_> {
+        let numbers = self.timelines.iter().flat_map(|timeline| &timeline.shapes);
+        numbers.map(|number| (&self.shapes[*number], &self.totals[*number]))
+    }
+
+    pub fn count(&self, is_wanted: impl Fn(&Shape) -> bool) -> u64 {
+        self.totals().filter(|(shape, _)| is_wanted(shape)).map(|(_, total)| total.count).sum()
+    }
+
+    pub fn has(&self, is_wanted: impl Fn(&Shape) -> bool) -> bool {
+        self.totals().any(|(shape, _)| is_wanted(shape))
+    }
+
+    /// The highest of a time of the wanted requests, in milliseconds.
+    pub fn last_ms(&self, is_wanted: impl Fn(&Shape) -> bool, time_us: fn(&Total) -> u64) -> Option<f64> {
+        let times_us = self.totals().filter(|(shape, _)| is_wanted(shape)).map(|(_, total)| time_us(total));
+        times_us.max().map(|us| us as f64 / 1e3)
+    }
+
+    /// The most by which a request was sent or answered before its time.
+    pub fn early_us(&self) -> u64 {
+        self.timelines.iter().map(|timeline| timeline.early_us).max().unwrap_or(0)
+    }
+
+    pub fn iter(&self) -> Sorted<'h> {
+        self.sorted(0..u64::MAX)
+    }
+
+    /// Those whose time is in `[start_ms, end_ms)`.
+    pub fn within(&self, start_ms: f64, end_ms: f64) -> Sorted<'h> {
+        self.sorted(us_from(start_ms)..us_from(end_ms))
+    }
+
+    /// Those that were sent in `[from_ms, until_ms]`.
+    pub fn sent_within(&self, from_ms: f64, until_ms: f64) -> impl Iterator<Item = Request<'h>> + use<'h> {
+        let sent_us = us_from(from_ms)..us_from(until_ms.next_up());
+        let first_us = self.timelines.iter().map(|timeline| timeline.first_time_us(sent_us.start)).min();
+        let times_us = first_us.unwrap_or(0)..sent_us.end.saturating_add(self.early_us());
+        self.sorted(times_us).filter(move |op| sent_us.contains(&op.sent_us))
+    }
+
+    /// The wanted request that was answered first, among those that were sent from `from_ms` on. Of several, the one with the
+    /// lowest `tie`.
+    pub fn first_done<K: Ord>(
+        &self,
+        from_ms: f64,
+        is_wanted: impl Fn(&Request) -> bool,
+        tie: impl Fn(&Request) -> K,
+    ) -> Option<Request<'h>> {
+        let (mut first, early_us) = (None::<Request>, self.early_us());
+        for op in self.sent_within(from_ms, f64::INFINITY) {
+            if first.is_some_and(|first| op.time_us > first.done_us.saturating_add(early_us)) {
+                break;
+            }
+            if is_wanted(&op)
+                && first.is_none_or(|first| (op.done_us, tie(&op)) < (first.done_us, tie(&first)))
+            {
+                first = Some(op);
+            }
+        }
+        first
+    }
+
+    /// The same as counting [`Self::within`], but it reads only the blocks at the two ends.
+    pub fn counts_within(&self, start_ms: f64, end_ms: f64) -> Counts {
+        let (us, mut counts) = (us_from(start_ms)..us_from(end_ms), Counts::default());
+        for summary in self.timelines.iter().flat_map(|timeline| timeline.blocks_within(&us)) {
+            if us.contains(&summary.first_us) && us.contains(&summary.last_us) {
+                counts.add(summary.counts);
+            } else if let Some((block, rows)) = open(summary, &us, self.scratch) {
+                for times in rows.map(|row| Times::from_row(block.row(row))) {
+                    counts.add(Counts::of(&times, self.shapes[times.shape as usize].is_served));
+                }
+            }
+        }
+        counts
+    }
+
+    fn sorted(&self, us: Range<u64>) -> Sorted<'h> {
+        let closed: Vec<_> = self.timelines.iter().map(|timeline| timeline.blocks_within(&us)).collect();
+        let (shapes, scratch) = (self.shapes, self.scratch);
+        Sorted { us, closed, closed_from_us: 0, open: Vec::new(), heads: BinaryHeap::new(), shapes, scratch }
+    }
+}
+
+/// `None` if the block has no row within the range.
+fn open(summary: &Summary, us: &Range<u64>, scratch: &Scratch) -> Option<(Block, Range<usize>)> {
+    let block = (summary.first_us < us.end && us.start <= summary.last_us)
+        .then(|| Block::read(&summary.place, scratch))?;
+    let rows = rows_within(&block, us);
+    (!rows.is_empty()).then_some((block, rows))
+}
+
+/// Merges the blocks. Each is read when its first request may be the next one.
+pub struct Sorted<'h> {
+    us: Range<u64>,
+    /// For each timeline, the blocks that have not been read.
+    closed: Vec<&'h [Summary]>,
+    /// None of them has an earlier time.
+    closed_from_us: u64,
+    /// The blocks that are being read, each with the rows that are left of it.
+    open: Vec<Option<(Block, Range<usize>)>>,
+    /// The time and the id of the next row of each, and its place in `open`.
+    heads: BinaryHeap<Reverse<(u64, u64, usize)>>,
+    shapes: &'h [Shape],
+    scratch: &'h Scratch,
+}
+
+impl Sorted<'_> {
+    /// Does not read the blocks that end before this time. Earlier requests may still come.
+    pub fn skip_to(&mut self, time_us: u64) {
+        self.us.start = self.us.start.max(time_us);
+    }
+
+    #[cold]
+    fn open_blocks(&mut self) {
+        let from_us = |blocks: &[Summary]| blocks.first().map_or(u64::MAX, |block| block.first_from_here_us);
+        while let Some(blocks) = self.closed.iter_mut().min_by_key(|blocks| from_us(blocks)) {
+            self.closed_from_us = from_us(blocks);
+            let is_needed = self.heads.peek().is_none_or(|head| head.0.0 >= self.closed_from_us);
+            let Some((summary, later)) = blocks.split_first().filter(|_| is_needed) else { return };
+            *blocks = later;
+            if let Some((block, rows)) = open(summary, &self.us, self.scratch) {
+                let free = self.open.iter().position(Option::is_none).unwrap_or(self.open.len());
+                self.open.resize_with(self.open.len().max(free + 1), || None);
+                self.heads.push(Reverse((block.get(rows.start, TIME), block.get(rows.start, ID), free)));
+                self.open[free] = Some((block, rows));
+            }
+        }
+    }
+}
+
+impl<'h> Iterator for Sorted<'h> {
+    type Item = Request<'h>;
+
+    #[inline(always)]
+    fn next(&mut self) -> Option<Request<'h>> {
+        if self.heads.peek().is_none_or(|head| head.0.0 >= self.closed_from_us) {
+            self.open_blocks();
+        }
+        let mut head = self.heads.peek_mut()?;
+        let Reverse((time_us, _, place)) = *head;
+        let (block, rows) = self.open[place].as_mut()?;
+        let Times { id, due_us, sent_us, done_us, at, shape, number } =
+            Times::from_row(block.row(rows.next()?));
+        if Range::is_empty(rows) {
+            PeekMut::pop(head);
+            self.open[place] = None;
+        } else {
+            *head = Reverse((block.get(rows.start, TIME), block.get(rows.start, ID), place));
+        }
+        Some(Request {
+            id,
+            due_us,
+            sent_us,
+            done_us,
+            at,
+            shape: &self.shapes[shape as usize],
+            number,
+            time_us,
+        })
+    }
+}

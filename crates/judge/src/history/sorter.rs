@@ -1,0 +1,249 @@
+//! Deals the operations to the timelines and piles of a [`History`]. Several threads each fill a [`Batch`], and the
+//! [`Sorter`] takes one after the other.
+
+use super::by_key::Keyed;
+use super::key_operation::{COLUMNS, KeyOp};
+use super::piles::Piles;
+use super::shape::{Shape, Terms, Total};
+use super::timeline::{Timeline, Times};
+use super::{Context, History, Sizes};
+use foldhash::HashMap;
+use std::hash::BuildHasher;
+use std::sync::Mutex;
+use vaultquake_model::record::{HistoryFile, OperationRef, Scratch};
+use vaultquake_model::{CutOff, Outcome, Workload};
+
+/// Each pile has a block in memory while the history is read.
+const PILES_MAX: u64 = 1_021;
+/// Neighbouring ciphertexts are looked at together, because each has only a few operations.
+const CIPHERTEXTS_IN_GROUP: u32 = 1 << 10;
+
+/// All shapes so far. Their numbers depend on which thread was faster, so nothing may depend on their order.
+#[derive(Default)]
+pub struct Shapes {
+    all: Vec<Shape>,
+    by_code: HashMap<u64, Vec<u32>>,
+}
+
+/// All fields of a shape but the route and the node.
+#[inline]
+fn code_of(it: &OperationRef) -> u64 {
+    let optional = |number: Option<u16>| number.map_or(0, |number| u64::from(number) + 1);
+    let is = |cut_off: CutOff| it.subject == Some(cut_off.name().as_bytes());
+    let flags = [it.runner.is_some(), is(CutOff::NodeSilent), is(CutOff::AllInUse)];
+    let flags = flags.into_iter().fold(it.outcome as u64, |bits, flag| bits << 1 | u64::from(flag));
+    let error = optional(it.error.map(|error| error as u16));
+    optional(it.load) << 44 | optional(it.status) << 24 | (it.op as u64) << 16 | error << 8 | flags
+}
+
+/// A shape that this thread has met.
+struct Known<'c> {
+    route: Box<[u8]>,
+    node: Option<Box<[u8]>>,
+    number: u32,
+    led: &'c [(f64, f64)],
+}
+
+struct Parsed {
+    op: KeyOp,
+    due_us: u64,
+    load: Option<u16>,
+    /// The secret, or the group of the ciphertext.
+    key: Option<u32>,
+    index: Option<u64>,
+    request: Option<u64>,
+}
+
+#[derive(Default)]
+pub struct Batch<'c> {
+    known: HashMap<u64, Vec<Known<'c>>>,
+    parsed: Vec<Parsed>,
+}
+
+fn has_ciphertext(op: Workload) -> bool {
+    op.makes_a_ciphertext() || op == Workload::TransitDecrypt
+}
+
+fn tells_key_version(op: Workload, outcome: Outcome) -> bool {
+    outcome == Outcome::Ok && (op.makes_a_ciphertext() || op == Workload::TransitRotate)
+}
+
+impl<'c> Batch<'c> {
+    /// `line` counts from the first one of the batch.
+    #[inline]
+    pub fn add(&mut self, line: u32, it: &OperationRef, context: &Context<'c>, shapes: &Mutex<Shapes>) {
+        let code = code_of(it);
+        let is_it = |known: &&Known| known.node.as_deref() == it.node && *known.route == *it.route;
+        let (shape, led) = match self.known.get(&code).and_then(|alike| alike.iter().find(is_it)) {
+            Some(known) => (known.number, known.led),
+            None => self.learn(code, it, context.terms, shapes),
+        };
+        let (mut key, mut expected) = (it.key, it.expected);
+        if has_ciphertext(it.op) {
+            let number = it.subject.and_then(|subject| str::from_utf8(subject).ok()?.parse::<u32>().ok());
+            (key, expected) = (number.map(|number| number / CIPHERTEXTS_IN_GROUP), number.map(u64::from));
+        }
+        let request = it.request.filter(|_| context.is_audited);
+        self.parsed.push(Parsed {
+            op: KeyOp::new(it, expected, line, shape, Terms::cover(led, it.sent_us, it.done_us)),
+            due_us: it.due_us,
+            load: it.load,
+            key,
+            index: it.index,
+            request: request.map(|id| foldhash::quality::FixedState::default().hash_one(id)),
+        });
+    }
+
+    #[cold]
+    fn learn(
+        &mut self,
+        code: u64,
+        it: &OperationRef,
+        terms: &'c Terms,
+        shapes: &Mutex<Shapes>,
+    ) -> (u32, &'c [(f64, f64)]) {
+        let shape = Shape::of(&it.to_operation());
+        let led = terms.of(shape.node.as_ref());
+        let Shapes { all, by_code } = &mut *shapes.lock().unwrap();
+        let alike = by_code.entry(code).or_default();
+        let number =
+            alike.iter().copied().find(|number| all[*number as usize] == shape).unwrap_or_else(|| {
+                alike.push(all.len() as u32);
+                all.push(shape);
+                all.len() as u32 - 1
+            });
+        let known = Known { route: it.route.into(), node: it.node.map(Box::from), number, led };
+        self.known.entry(code).or_default().push(known);
+        (number, led)
+    }
+}
+
+pub struct Sorter {
+    sizes: Sizes,
+    scratch: Scratch,
+    totals: Vec<Total>,
+    loads: Vec<Timeline>,
+    writes: Timeline,
+    key_versions: Timeline,
+    secrets: Piles<COLUMNS>,
+    ciphertexts: Piles<COLUMNS>,
+    request_ids: Piles<3>,
+    of_engines: Piles<2>,
+    left_out: u64,
+}
+
+impl Sorter {
+    pub fn new(context: &Context, scratch: Scratch, operations: u64) -> Self {
+        let sizes = context.sizes;
+        // A pile should fit into one chunk, even if the number of operations was guessed too low.
+        let piles = (2 * operations / sizes.chunk as u64).clamp(1, PILES_MAX) as usize | 1;
+        let block = sizes.block.div_ceil(4);
+        Self {
+            sizes,
+            scratch,
+            totals: Vec::new(),
+            loads: (0..=context.info.scenario.load.len()).map(|_| Timeline::default()).collect(),
+            writes: Timeline::default(),
+            key_versions: Timeline::default(),
+            secrets: Piles::new(piles, block),
+            ciphertexts: Piles::new(piles, block),
+            request_ids: Piles::new(piles, 2 * block),
+            of_engines: Piles::new(1, sizes.block),
+            left_out: 0,
+        }
+    }
+
+    pub fn take(&mut self, batch: &mut Batch, lines_before: u64) {
+        let (scratch, block, others) = (&mut self.scratch, self.sizes.block, self.loads.len() - 1);
+        for Parsed { mut op, due_us, load, key, index, request } in batch.parsed.drain(..) {
+            let Ok(at) = u32::try_from(lines_before + u64::from(op.at)) else {
+                self.left_out += 1;
+                continue;
+            };
+            op.at = at;
+            let KeyOp { id, sent_us, done_us, shape, .. } = op;
+            if self.totals.len() <= shape as usize {
+                self.totals.resize(shape as usize + 1, Total::NONE);
+            }
+            self.totals[shape as usize].add(due_us, sent_us, done_us);
+            let times = Times { id, due_us, sent_us, done_us, at, shape, number: None };
+            let is_served = Shape::serves(op.outcome, op.error);
+            self.loads[place_of(load, others)].push(due_us, times, is_served, block, scratch);
+            if op.op.stores_a_version() {
+                self.writes.push(sent_us, Times { number: index, ..times }, is_served, block, scratch);
+            } else if tells_key_version(op.op, op.outcome) {
+                let times = Times { id: at.into(), number: op.version(), ..times };
+                self.key_versions.push(sent_us, times, is_served, block, scratch);
+            } else if is_needed_whole(op.op) {
+                self.of_engines.push(0, [at.into(), shape.into()], scratch);
+            }
+            if let Some(key) = key {
+                let piles = if has_ciphertext(op.op) { &mut self.ciphertexts } else { &mut self.secrets };
+                piles.push(key, op.to_row(key), scratch);
+            }
+            if let Some(hash) = request {
+                self.request_ids.push(hash as u32, [hash, id, at.into()], scratch);
+            }
+        }
+    }
+
+    pub fn left_out(&self) -> Option<String> {
+        (self.left_out > 0)
+            .then(|| format!("the history is too long: its last {} requests were not read", self.left_out))
+    }
+
+    pub fn finish(mut self, shapes: Shapes, file: Option<HistoryFile>) -> History {
+        let (shapes, mut scratch, others) = (shapes.all, self.scratch, self.loads.len() - 1);
+        self.totals.resize(shapes.len(), Total::NONE);
+        let numbers =
+            |is_in: &dyn Fn(&Shape) -> bool| (0..shapes.len()).filter(|at| is_in(&shapes[*at])).collect();
+        for (place, timeline) in self.loads.iter_mut().enumerate() {
+            timeline.finish(numbers(&|shape| place_of(shape.load, others) == place), &mut scratch);
+        }
+        self.writes.finish(numbers(&|shape| shape.op.stores_a_version()), &mut scratch);
+        self.key_versions.finish(numbers(&|shape| tells_key_version(shape.op, shape.outcome)), &mut scratch);
+        self.secrets.finish(&mut scratch);
+        self.ciphertexts.finish(&mut scratch);
+        self.request_ids.finish(&mut scratch);
+        self.of_engines.finish(&mut scratch);
+        let [secrets, ciphertexts] = [self.secrets, self.ciphertexts]
+            .map(|piles| Keyed::of(piles, self.sizes.chunk, &scratch, &shapes));
+        let Self { totals, loads, writes, key_versions, request_ids, of_engines, .. } = self;
+        History {
+            file,
+            scratch,
+            shapes,
+            totals,
+            loads,
+            writes,
+            key_versions,
+            secrets,
+            ciphertexts,
+            request_ids,
+            of_engines,
+        }
+    }
+}
+
+#[inline]
+fn place_of(load: Option<u16>, others: usize) -> usize {
+    load.map_or(others, usize::from).min(others)
+}
+
+#[inline]
+fn is_needed_whole(op: Workload) -> bool {
+    use Workload::{
+        DatabaseCreds, DatabaseRenew, DatabaseRevoke, DatabaseRevokePrefix, IsolationProbe, PkiIssue,
+        PkiRevoke,
+    };
+    matches!(
+        op,
+        IsolationProbe
+            | PkiIssue
+            | PkiRevoke
+            | DatabaseCreds
+            | DatabaseRenew
+            | DatabaseRevoke
+            | DatabaseRevokePrefix
+    )
+}

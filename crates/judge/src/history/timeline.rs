@@ -1,0 +1,174 @@
+//! Requests in the order of a time. The history has the order in which they ended, so each block is sorted by itself, and
+//! overlaps only its neighbours. They are merged as they are read.
+
+use super::packed::{Packed, pack};
+use std::ops::Range;
+use vaultquake_model::record::Scratch;
+
+/// The columns are the fields of [`Times`], after the time by which the rows are sorted. The other times are relative to it.
+pub type Block = Packed<8>;
+pub const TIME: usize = 0;
+pub const ID: usize = 1;
+
+#[derive(Clone, Copy)]
+pub struct Times {
+    pub id: u64,
+    pub due_us: u64,
+    pub sent_us: u64,
+    pub done_us: u64,
+    pub at: u32,
+    pub shape: u32,
+    pub number: Option<u64>,
+}
+
+impl Times {
+    #[inline]
+    fn to_row(self, time_us: u64) -> [u64; 8] {
+        let [due, sent, done] = [self.due_us, self.sent_us, self.done_us].map(|us| us.wrapping_sub(time_us));
+        let number = self.number.map_or(0, |number| number.wrapping_add(1));
+        [time_us, self.id, due, sent, done, self.at.into(), self.shape.into(), number]
+    }
+
+    #[inline]
+    pub fn from_row([time_us, id, due, sent, done, at, shape, number]: [u64; 8]) -> Self {
+        let [due_us, sent_us, done_us] = [due, sent, done].map(|us| us.wrapping_add(time_us));
+        Self {
+            id,
+            due_us,
+            sent_us,
+            done_us,
+            at: at as u32,
+            shape: shape as u32,
+            number: number.checked_sub(1),
+        }
+    }
+}
+
+/// What can be said of some requests without reading them again.
+#[derive(Clone, Copy, Default)]
+pub struct Counts {
+    pub all: u64,
+    pub unserved: u64,
+    /// The most that one was sent later than planned.
+    pub lag_max_ms: f64,
+}
+
+impl Counts {
+    #[inline]
+    pub fn of(times: &Times, is_served: bool) -> Self {
+        let lag_max_ms = times.sent_us as f64 / 1e3 - times.due_us as f64 / 1e3;
+        Self { all: 1, unserved: u64::from(!is_served), lag_max_ms }
+    }
+
+    #[inline]
+    pub fn add(&mut self, other: Self) {
+        self.all += other.all;
+        self.unserved += other.unserved;
+        if other.lag_max_ms > self.lag_max_ms {
+            self.lag_max_ms = other.lag_max_ms;
+        }
+    }
+}
+
+pub struct Summary {
+    pub place: Range<u64>,
+    pub first_us: u64,
+    pub last_us: u64,
+    pub counts: Counts,
+    /// The first time of this block and all later ones.
+    pub first_from_here_us: u64,
+    /// The last time of this block and all earlier ones, and when the last of their requests was sent.
+    last_until_here_us: u64,
+    sent_until_here_us: u64,
+}
+
+#[derive(Default)]
+pub struct Timeline {
+    pub blocks: Vec<Summary>,
+    /// The numbers of the shapes that occur.
+    pub shapes: Vec<usize>,
+    /// The most by which a request was sent after its time, and by which one was sent or answered before it.
+    pub late_us: u64,
+    pub early_us: u64,
+    unpacked: Vec<[u64; 8]>,
+    counts: Counts,
+    last_sent_us: u64,
+}
+
+impl Timeline {
+    #[inline]
+    pub fn push(&mut self, time_us: u64, times: Times, is_served: bool, block: usize, scratch: &mut Scratch) {
+        self.unpacked.push(times.to_row(time_us));
+        self.counts.add(Counts::of(&times, is_served));
+        self.late_us = self.late_us.max(times.sent_us.saturating_sub(time_us));
+        self.early_us = self.early_us.max(time_us.saturating_sub(times.sent_us.min(times.done_us)));
+        self.last_sent_us = self.last_sent_us.max(times.sent_us);
+        if self.unpacked.len() >= block {
+            self.pack(scratch);
+        }
+    }
+
+    fn pack(&mut self, scratch: &mut Scratch) {
+        // Plain numbers are sorted fastest. Each has the time above, and the place of its row in these bits.
+        const PLACE_BITS: u32 = 16;
+        let rows = &self.unpacked;
+        assert!(rows.len() <= 1 << PLACE_BITS);
+        let Some(first_us) = rows.iter().map(|row| row[TIME]).min() else { return };
+        let since = |row: &[u64; 8]| (row[TIME] - first_us).min(u64::MAX >> PLACE_BITS);
+        let mut order: Vec<u64> =
+            (0..).zip(rows).map(|(place, row)| since(row) << PLACE_BITS | place).collect();
+        order.sort_unstable();
+        let place_of = |key: &u64| (key % (1 << PLACE_BITS)) as usize;
+        for same in
+            order.chunk_by_mut(|a, b| a >> PLACE_BITS == b >> PLACE_BITS).filter(|same| same.len() > 1)
+        {
+            same.sort_by_key(|key| (rows[place_of(key)][TIME], rows[place_of(key)][ID]));
+        }
+        let last_us = rows[place_of(&order[order.len() - 1])][TIME];
+        self.blocks.push(Summary {
+            place: pack(rows, order.iter().map(place_of), scratch),
+            first_us,
+            last_us,
+            counts: std::mem::take(&mut self.counts),
+            first_from_here_us: first_us,
+            last_until_here_us: self.blocks.last().map_or(0, |before| before.last_until_here_us).max(last_us),
+            sent_until_here_us: self.last_sent_us,
+        });
+        self.unpacked.clear();
+    }
+
+    pub fn finish(&mut self, shapes: Vec<usize>, scratch: &mut Scratch) {
+        self.pack(scratch);
+        (self.unpacked, self.shapes) = (Vec::new(), shapes);
+        let mut first_us = u64::MAX;
+        for block in self.blocks.iter_mut().rev() {
+            first_us = first_us.min(block.first_us);
+            block.first_from_here_us = first_us;
+        }
+    }
+
+    /// The blocks from the first to the last one that has a time within the range.
+    pub fn blocks_within(&self, us: &Range<u64>) -> &[Summary] {
+        let later = &self.blocks[self.blocks.partition_point(|block| block.last_until_here_us < us.start)..];
+        &later[..later.partition_point(|block| block.first_from_here_us < us.end)]
+    }
+
+    /// No request with an earlier time was sent at or after `sent_us`.
+    pub fn first_time_us(&self, sent_us: u64) -> u64 {
+        let first = self.blocks.get(self.blocks.partition_point(|block| block.sent_until_here_us < sent_us));
+        first.map_or(u64::MAX, |block| block.first_from_here_us.max(sent_us.saturating_sub(self.late_us)))
+    }
+}
+
+/// The rows of a block whose time is within the range.
+pub fn rows_within(block: &Block, us: &Range<u64>) -> Range<usize> {
+    let before = |time_us: u64| {
+        let (mut low, mut high) = (0, block.rows);
+        while low < high {
+            let middle = (low + high) / 2;
+            (low, high) = if block.get(middle, TIME) < time_us { (middle + 1, high) } else { (low, middle) };
+        }
+        low
+    };
+    before(us.start)..before(us.end)
+}

@@ -1,0 +1,426 @@
+//! `no-lost-writes`: every acknowledged write can be read after recovery.
+//!
+//! An acknowledged version is lost if
+//!
+//! * its key is gone, or the newest version of the key is older,
+//! * the server should still keep the version but does not,
+//! * the version holds another value, or the server responds with another version, or
+//! * the server acknowledged the same version for two values.
+//!
+//! KV v2 deletes the oldest versions of a key. These are only checked for the last point. A write with an unknown
+//! outcome may exist or not.
+//!
+//! KV version 1 keeps only the newest value of a key. So an acknowledged write is lost if its key is gone, or if the key
+//! holds a value that was already there before the write was sent. Writes that another one may have replaced prove
+//! nothing.
+
+use super::kv1_newest_value::{Foreign, HeldValue, WriteStatus, fate, foreign};
+use super::{Checked, line, line_at, listed, sentences, violation, why_incomplete};
+use crate::facts::{Facts, KeyOp, RoleTrack};
+use crate::history::{First, KeyHistory, value_of};
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_model::{Entry, Event, Outcome, Verdict, Violation, ViolationCode as Code, Workload};
+
+/// KV v2 keeps this many versions of a key by default, and no blueprint changes that.
+pub(super) const RETAINED_VERSIONS: u64 = 10;
+
+struct Read<'a> {
+    entry: &'a Entry,
+    node: &'a str,
+    held: Held<'a>,
+}
+
+enum Held<'a> {
+    Versions(Versions<'a>),
+    /// The digest of the only value of KV version 1; `None` if the key does not exist.
+    Value(Option<&'a str>),
+}
+
+struct Versions<'a> {
+    current: Option<u64>,
+    kept: BTreeMap<u64, &'a str>,
+    /// Versions that the server returned instead of the requested ones.
+    others: BTreeMap<u64, u64>,
+}
+
+pub fn has_data(facts: &Facts) -> bool {
+    facts.acknowledged_writes() > 0
+        || facts
+            .events()
+            .any(|(_, event)| matches!(event, Event::ReadBack { .. } | Event::ValueReadBack { .. }))
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let Found { lost, misread, checked, coverage, note, .. } = find(facts, false);
+    let violations = listed(lost, |_, loss| loss.violation(facts)).into_iter().chain(misread).collect();
+    Checked { checked, coverage, note, violations }
+}
+
+/// An acknowledged write that is missing or has changed.
+pub(super) struct Loss<'a> {
+    pub op: KeyOp,
+    code: Code,
+    summary: String,
+    /// The read-back, or the place of the write that got the same version.
+    proof: Result<&'a Entry, u32>,
+}
+
+impl Loss<'_> {
+    pub fn violation(&self, facts: &Facts) -> Violation {
+        let proof = self.proof.map_or_else(|at| line_at(facts, at), line);
+        violation(self.code, self.summary.clone(), vec![line_at(facts, self.op.at), proof])
+    }
+}
+
+/// By the time at which the write was sent.
+type Losses<'a> = First<(u64, u64), Loss<'a>>;
+
+/// What became of all acknowledged writes.
+pub(super) struct Found<'a> {
+    pub lost: Losses<'a>,
+    /// Versions that no write was acknowledged for, and for which the server returned another one. In KV version 1:
+    /// values that the load cannot have stored.
+    misread: Vec<Violation>,
+    /// Writes that every node returned as acknowledged.
+    pub kept: Vec<KeyOp>,
+    pub checked: u64,
+    pub coverage: Verdict,
+    pub note: String,
+}
+
+/// Counts of acknowledged writes, by what could be said about them.
+#[derive(Default)]
+struct Tally {
+    checked: u64,
+    trimmed: u64,
+    emptied: u64,
+    unread: u64,
+    disputed: u64,
+    replaced: u64,
+    /// Those with a version, or of KV version 1.
+    clear: u64,
+    /// Keys with a value that no recorded request wrote, in an incomplete history.
+    unexplained: u64,
+}
+
+/// What became of the writes to some keys.
+#[derive(Default)]
+struct Compared<'a> {
+    tally: Tally,
+    lost: Losses<'a>,
+    kept: Vec<KeyOp>,
+    /// The versions for which the server returned another one, if that is reported as a loss already.
+    answered_instead: BTreeSet<(u32, u64)>,
+    /// The write of each value that a key of KV version 1 holds.
+    senders: BTreeMap<(u32, &'a str), KeyOp>,
+}
+
+/// Only the first losses are listed, unless `lists_all`.
+pub(super) fn find<'a>(facts: &Facts<'a>, lists_all: bool) -> Found<'a> {
+    let reads = read_back(facts);
+    let compared = facts.history().by_secret(|compared: &mut Compared, secret| {
+        if lists_all {
+            compared.lost.keep_all();
+        }
+        compared.add(facts, secret, reads.get(&secret.key).map_or(&[], Vec::as_slice));
+    });
+    let mut all = compared.into_iter().fold(Compared::default(), Compared::merge);
+    let misread = misread(facts, &reads, &mut all);
+    let (coverage, note) = coverage(facts, &all.tally);
+    Found { lost: all.lost, misread, kept: all.kept, checked: all.tally.checked, coverage, note }
+}
+
+impl<'a> Compared<'a> {
+    fn add(&mut self, facts: &Facts, secret: &KeyHistory, reads: &[Read<'a>]) {
+        let (key, is_emptied) = (secret.key, is_emptied(facts, secret));
+        let prepare = |read: &Read<'a>| {
+            let Read { held: Held::Value(Some(digest)), .. } = read else { return None };
+            let held = HeldValue::of(secret, digest);
+            self.senders.extend(held.sent.write.map(|write| ((key, *digest), write)));
+            Some(held)
+        };
+        let values: Vec<_> = reads.iter().map(prepare).collect();
+        let disputed: Vec<_> =
+            reads.iter().map(|read| LazyCell::new(move || is_disputed(facts, read))).collect();
+        secret.each(|op| {
+            if !op.is_acknowledged_write() || op.version().is_none() && op.op.kv_version() != Some(1) {
+                return;
+            }
+            self.tally.clear += 1;
+            let mut is_lost = false;
+            match reads {
+                _ if is_emptied => self.tally.emptied += 1,
+                [] => self.tally.unread += 1,
+                _ => {
+                    let seen = reads.iter().zip(&values).map(|(read, value)| match &read.held {
+                        Held::Versions(held) => {
+                            look(op, key, op.version().unwrap_or_default(), read.node, held)
+                        }
+                        Held::Value(_) => look_at_value(op, key, read.node, value.as_ref()),
+                    });
+                    is_lost = self.count(facts, key, op, reads.iter().zip(seen), |place| *disputed[place]);
+                }
+            }
+            if let Some(loss) = overwritten(facts, key, op).filter(|_| !is_lost) {
+                self.lost.push((op.sent_us, op.id), loss);
+            }
+        });
+    }
+
+    /// Returns whether a node lacks the write.
+    fn count<'r>(
+        &mut self,
+        facts: &Facts,
+        key: u32,
+        op: &KeyOp,
+        seen: impl Iterator<Item = (&'r Read<'a>, Seen)>,
+        is_disputed: impl Fn(usize) -> bool,
+    ) -> bool
+    where
+        'a: 'r,
+    {
+        let (mut compared, mut everywhere, mut is_lost) = (false, true, false);
+        for (place, (read, seen)) in seen.enumerate() {
+            everywhere &= matches!(seen, Seen::Kept);
+            let code = if matches!(seen, Seen::Behind(_)) { Code::WriteMissing } else { Code::WriteLost };
+            match seen {
+                Seen::Kept => compared = true,
+                Seen::Trimmed => {}
+                Seen::Behind(_) if is_disputed(place) => self.tally.disputed += 1,
+                Seen::Behind(summary) | Seen::Lost(summary) => {
+                    (compared, is_lost) = (true, true);
+                    self.lost
+                        .push((op.sent_us, op.id), Loss { op: *op, code, summary, proof: Ok(read.entry) });
+                }
+            }
+            if let Held::Versions(held) = &read.held {
+                let asked = op.version().filter(|version| held.others.contains_key(version));
+                self.answered_instead.extend(asked.map(|version| (key, version)));
+            }
+        }
+        self.kept.extend(everywhere.then_some(*op));
+        match (compared, op.version()) {
+            (true, _) => self.tally.checked += 1,
+            (false, Some(_)) => self.tally.trimmed += 1,
+            // The values from before the load are there to be replaced.
+            (false, None) => self.tally.replaced += u64::from(facts.history().shape(op).load.is_some()),
+        }
+        is_lost
+    }
+
+    fn merge(mut self, other: Self) -> Self {
+        let Tally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained } = other.tally;
+        let tally = &mut self.tally;
+        tally.checked += checked;
+        tally.trimmed += trimmed;
+        tally.emptied += emptied;
+        tally.unread += unread;
+        tally.disputed += disputed;
+        tally.replaced += replaced;
+        tally.clear += clear;
+        tally.unexplained += unexplained;
+        self.kept.extend(other.kept);
+        self.answered_instead.extend(other.answered_instead);
+        self.senders.extend(other.senders);
+        Self { lost: self.lost.merge(other.lost), ..self }
+    }
+}
+
+fn misread(facts: &Facts, reads: &BTreeMap<u32, Vec<Read>>, compared: &mut Compared) -> Vec<Violation> {
+    let mut misread = Vec::new();
+    let is_incomplete = why_incomplete(facts).is_some();
+    for (key, read) in reads.iter().flat_map(|(key, reads)| reads.iter().map(move |read| (*key, read))) {
+        match &read.held {
+            Held::Versions(held) => {
+                for (&asked, &answered) in &held.others {
+                    if !compared.answered_instead.contains(&(key, asked)) {
+                        let what = answered_instead(read.node, key, asked, answered);
+                        misread.push(violation(Code::WrongVersionReturned, what, vec![line(read.entry)]));
+                    }
+                }
+            }
+            Held::Value(held) => {
+                match held.and_then(|held| foreign(compared.senders.get(&(key, held)).copied())) {
+                    None => {}
+                    Some(Foreign::Unsent) if is_incomplete => compared.tally.unexplained += 1,
+                    Some(Foreign::Unsent) => {
+                        let what = format!("key {key} holds a value on {} that no request sent", read.node);
+                        misread.push(violation(Code::UnwrittenValueStored, what, vec![line(read.entry)]));
+                    }
+                    Some(Foreign::Rejected(at)) => {
+                        let what = format!("key {key} holds the value of a rejected write on {}", read.node);
+                        misread.push(violation(
+                            Code::RejectedWriteStored,
+                            what,
+                            vec![line_at(facts, at), line(read.entry)],
+                        ));
+                    }
+                }
+            }
+        }
+    }
+    misread
+}
+
+/// The verdict without violations, and the note that explains it.
+fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
+    let Tally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained } = *tally;
+    let (acks, incomplete) = (facts.acknowledged_writes(), why_incomplete(facts));
+    let unclear = acks - clear;
+    let failed: BTreeMap<u32, &String> = facts
+        .events()
+        .filter_map(|(_, event)| match event {
+            Event::ReadBackFailed { key, reason } => Some((*key, reason)),
+            _ => None,
+        })
+        .collect();
+    let done = facts.events().any(|(_, event)| matches!(event, Event::ReadBackDone { .. }));
+    let clear = unclear == 0 && disputed == 0 && unexplained == 0;
+    let complete = done && failed.is_empty() && unread == 0 && clear && checked > 0;
+    let when = |condition: bool, text: String| if condition { text } else { String::new() };
+    let note = sentences([
+        when(acks == 0, "no write was acknowledged".into()),
+        when(!done, "the read-back after recovery is missing or was not finished".into()),
+        failed
+            .values()
+            .next()
+            .map(|why| format!("{} keys could not be read back: {why}", failed.len()))
+            .unwrap_or_default(),
+        when(unread > 0, format!("{unread} acknowledged writes are of keys that were not read back")),
+        when(unclear > 0, format!("{unclear} acknowledgements named no version")),
+        when(
+            disputed > 0,
+            format!(
+                "{disputed} acknowledged versions were missing on a node while another node also claimed to lead"
+            ),
+        ),
+        when(
+            trimmed > 0,
+            format!("{trimmed} acknowledged versions were trimmed later and checked only for duplicates"),
+        ),
+        when(
+            replaced > 0,
+            format!(
+                "{replaced} acknowledged writes could not be checked, because later writes may have replaced them and \
+                 KV version 1 keeps only the newest value"
+            ),
+        ),
+        when(
+            unexplained > 0,
+            format!(
+                "{unexplained} keys hold values that no recorded request wrote, but {}",
+                incomplete.unwrap_or("the history is complete")
+            ),
+        ),
+        when(
+            emptied > 0,
+            format!(
+                "{emptied} acknowledged versions belong to keys that the load deleted from, and were checked only for duplicates"
+            ),
+        ),
+    ]);
+    (if complete { Verdict::Pass } else { Verdict::Inconclusive }, note)
+}
+
+/// The loss of a write whose version was acknowledged again for another value.
+fn overwritten<'a>(facts: &Facts, key: u32, op: &KeyOp) -> Option<Loss<'a>> {
+    let version = op.version()?;
+    let mut later = facts.reused_versions.get(&(key, version))?.iter().skip_while(|other| other.at != op.at);
+    let next = later.nth(1).filter(|next| next.value() != op.value())?;
+    let summary = format!("version {version} of key {key} was acknowledged for two different values");
+    Some(Loss { op: *op, code: Code::VersionReused, summary, proof: Err(next.at) })
+}
+
+/// Whether the load itself may have removed versions of the key. Missing versions prove nothing then.
+pub(super) fn is_emptied(facts: &Facts, secret: &KeyHistory) -> bool {
+    facts.has_operation(Workload::removes_a_version)
+        && secret.any(|op| op.op.removes_a_version() && op.outcome != Outcome::Failed)
+}
+
+/// Whether another node also claimed to lead when this one was read. It may then be an old leader that has not
+/// noticed its successor, and missing versions prove nothing.
+fn is_disputed(facts: &Facts, read: &Read) -> bool {
+    let t_ms = read.entry.t_ms;
+    let claims =
+        |track: &&RoleTrack| track.may_be_active().any(|(from_ms, to_ms)| (from_ms..=to_ms).contains(&t_ms));
+    let claimants: Vec<_> = facts.roles.iter().filter(claims).map(|track| track.node.as_str()).collect();
+    claimants.len() > 1 && claimants.contains(&read.node)
+}
+
+enum Seen {
+    Kept,
+    Trimmed,
+    /// Missing or older, as on a node that has not received the write yet.
+    Behind(String),
+    Lost(String),
+}
+
+fn look(op: &KeyOp, key: u32, version: u64, node: &str, held: &Versions) -> Seen {
+    let Some(current) = held.current else {
+        return Seen::Behind(format!("key {key} is gone on {node}; its version {version} was acknowledged"));
+    };
+    if current < version {
+        return Seen::Behind(format!(
+            "version {version} of key {key} was acknowledged, and {node} holds only version {current}"
+        ));
+    }
+    if let Some(answered) = held.others.get(&version) {
+        return Seen::Lost(answered_instead(node, key, version, *answered));
+    }
+    match held.kept.get(&version) {
+        Some(digest) if op.value().is_none_or(|acknowledged| acknowledged == value_of(digest)) => Seen::Kept,
+        Some(_) => Seen::Lost(format!(
+            "version {version} of key {key} holds another value on {node} than acknowledged"
+        )),
+        None => {
+            // The server must keep the newest versions, and it deletes the oldest ones first.
+            let oldest = held.kept.keys().next().copied().unwrap_or(u64::MAX);
+            if version > oldest || current - version < RETAINED_VERSIONS {
+                Seen::Lost(format!(
+                    "version {version} of key {key} was acknowledged and is missing on {node}"
+                ))
+            } else {
+                Seen::Trimmed
+            }
+        }
+    }
+}
+
+/// The same for KV version 1.
+fn look_at_value(op: &KeyOp, key: u32, node: &str, held: Option<&HeldValue>) -> Seen {
+    match fate(op, held) {
+        WriteStatus::Kept => Seen::Kept,
+        WriteStatus::Replaced => Seen::Trimmed,
+        WriteStatus::Gone => {
+            Seen::Behind(format!("key {key} is gone on {node}; a write to it was acknowledged"))
+        }
+        WriteStatus::Undone => Seen::Behind(format!(
+            "a write to key {key} was acknowledged, and {node} holds only the value from before it"
+        )),
+    }
+}
+
+fn answered_instead(node: &str, key: u32, asked: u64, answered: u64) -> String {
+    format!("{node} was asked for version {asked} of key {key} and answered with version {answered}")
+}
+
+fn read_back<'a>(facts: &Facts<'a>) -> BTreeMap<u32, Vec<Read<'a>>> {
+    let mut reads: BTreeMap<u32, Vec<Read>> = BTreeMap::new();
+    for entry in &facts.run.journal {
+        let (key, node, held) = match &entry.event {
+            Event::ReadBack { key, node, current, versions, others } => {
+                let kept = versions.iter().map(|(number, digest)| (*number, digest.as_str())).collect();
+                let others = others.iter().copied().collect();
+                (key, node, Held::Versions(Versions { current: *current, kept, others }))
+            }
+            Event::ValueReadBack { key, node, digest } => (key, node, Held::Value(digest.as_deref())),
+            _ => continue,
+        };
+        reads.entry(*key).or_default().push(Read { entry, node: node.as_str(), held });
+    }
+    reads
+}
+
+#[cfg(test)]
+mod tests;
