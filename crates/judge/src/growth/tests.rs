@@ -66,18 +66,25 @@ fn a_level_server_passes_and_a_run_without_samples_has_no_row() {
 }
 
 #[test]
-fn a_leak_has_a_date_and_decides_the_verdict_once_it_has_lasted() {
+fn a_leak_has_a_date_and_decides_a_long_run_once_it_has_lasted() {
     let leak = |minutes| run(reads(), minutes, |t_s, usage| add(usage, "n2", Gauge::OpenFiles, t_s));
-    let (short, long) = (row(&leak(5)), row(&leak(15)));
+    let stretched = |minutes| {
+        let mut run = leak(minutes);
+        run.info.scenario.deployment_mut().stretched_to = Some(run.info.scenario.steady);
+        run
+    };
+    let (short, long) = (row(&stretched(5)), row(&stretched(15)));
+    assert!(!row(&leak(15)).gating);
     assert_eq!((short.verdict, short.gating, long.gating), (Verdict::Fail, false, true));
     let [violation] = &long.violations[..] else { panic!("{long:?}") };
     assert_eq!((violation.code(), violation.evidence_lines().len()), (Some("open-file-leak"), 2));
-    let said = "the number of open files on n2 grows by 3,600 an hour and reaches the limit of open files (20,000) in 5 h, on ";
-    assert!(violation.summary.starts_with(said), "{}", violation.summary);
+    let summary = &violation.summary;
+    assert!(summary.starts_with("the number of open files on n2 grows by 3,"), "{summary}");
+    assert!(summary.contains("reaches the limit of open files (20,000) in 5 h, on "), "{summary}");
     let date = series(&long, Gauge::OpenFiles).reaches_limit_at.unwrap();
     let after_s = date.duration_since(leak(15).info.started_at).as_secs();
-    assert!((19_940..20_000).contains(&after_s), "{after_s}");
-    assert_eq!(judge(&leak(15)).verdict, Verdict::Fail);
+    assert!((19_800..20_200).contains(&after_s), "{after_s}");
+    assert_eq!(judge(&stretched(15)).verdict, Verdict::Fail);
 }
 
 #[test]

@@ -27,14 +27,15 @@ pub fn check(facts: &Facts) -> Checked {
     Checked { checked: samples(facts).count() as u64, coverage, note, violations }
 }
 
-/// Adds the series to the row. A leak that went on for long decides the verdict, whatever the scenario expects.
+/// Adds the series to the row. With `--for`, a leak that went on for long decides the verdict, whatever the scenario expects.
 pub fn complete(facts: &Facts, row: &mut InvariantRow) {
     let growth = assess(&facts.run.info, &facts.run.journal).growth;
     let mut leaks = growth.series.iter().filter(|series| series.trend == GrowthTrend::Leak);
     let is_long = |series: &GrowthSeries| {
         series.judged_ms.is_some_and(|[from, until]| until - from >= DECIDES_AFTER_MS)
     };
-    row.gating |= row.verdict == Verdict::Fail && leaks.any(is_long);
+    let is_stretched = facts.run.info.scenario.stretched_to().is_some();
+    row.gating |= is_stretched && row.verdict == Verdict::Fail && leaks.any(is_long);
     row.metrics.get_or_insert_default().growth = has_data(facts).then(|| Box::new(growth));
 }
 
