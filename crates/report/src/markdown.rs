@@ -166,7 +166,7 @@ fn outages(text: &mut String, result: &RunResult) {
                 escape(&outage.route),
                 number_format::moment(outage.start_ms),
                 number_format::moment(outage.end_ms),
-                number_format::duration(summary_sentence::length_ms(outage)),
+                number_format::duration(notable::length_ms(outage)),
                 escape(outage.fault.as_deref().unwrap_or("none")),
             ),
         );

@@ -1,7 +1,7 @@
 //! Which rows of a long list a report shows: the worst ones, in their own order. `result.json` has all rows.
 
+use crate::number_format;
 use crate::result_rows::Part;
-use crate::{number_format, summary_sentence};
 use std::collections::HashMap;
 use vaultquake_model::{Failover, FaultRow, Outage, RunResult, Verdict};
 
@@ -24,7 +24,7 @@ pub fn faults(result: &RunResult, most: usize) -> Vec<&FaultRow> {
     let mut longest_ms: HashMap<Option<&str>, f64> = HashMap::new();
     for outage in &result.outages {
         let longest = longest_ms.entry(outage.fault.as_deref()).or_default();
-        *longest = longest.max(summary_sentence::length_ms(outage));
+        *longest = longest.max(length_ms(outage));
     }
     highest(&result.faults, most, |fault| match went_wrong(fault) {
         true => f64::INFINITY,
@@ -32,8 +32,12 @@ pub fn faults(result: &RunResult, most: usize) -> Vec<&FaultRow> {
     })
 }
 
+pub fn length_ms(outage: &Outage) -> f64 {
+    outage.end_ms - outage.start_ms
+}
+
 pub fn outages(result: &RunResult, most: usize) -> Vec<&Outage> {
-    highest(&result.outages, most, summary_sentence::length_ms)
+    highest(&result.outages, most, length_ms)
 }
 
 /// Those without a write, then the slowest.

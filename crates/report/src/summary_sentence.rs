@@ -1,8 +1,9 @@
 //! The run in one sentence, based only on the result. It claims nothing that was not measured.
 
+use crate::notable::length_ms;
 use crate::{labels, network, number_format, violations};
 use vaultquake_model::{
-    CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, ObjectiveId, Outage, QUOTA_ROW, RunResult,
+    CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, ObjectiveId, QUOTA_ROW, RunResult,
     Verdict,
 };
 
@@ -115,10 +116,6 @@ fn service(result: &RunResult) -> String {
         _ if result.outages.is_empty() && !any_failed => "no outage was seen".to_owned(),
         _ => phrases.join(", "),
     }
-}
-
-pub fn length_ms(outage: &Outage) -> f64 {
-    outage.end_ms - outage.start_ms
 }
 
 /// What a quota or the limit of connections kept from the server.

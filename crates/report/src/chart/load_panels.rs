@@ -8,7 +8,7 @@ use super::legend::Entry;
 use super::palette::ColourRole;
 use super::scale::{Linear, Log, apart, joined, ticks};
 use super::svg::{Anchor, Label, Path, Style, Svg, bold_width, fitting_bold};
-use crate::{number_format, summary_sentence};
+use crate::{notable, number_format};
 use vaultquake_model::{ChartData, Outage, RunResult, Second, Series};
 
 const TITLE: f64 = 18.0;
@@ -118,7 +118,7 @@ fn gap(svg: &mut Svg, area: Area, x: &Linear, outage: &Outage) {
     let (start, end) = (x.clamped(outage.start_ms), x.clamped(outage.end_ms));
     let at = area.top + 8.0;
     let line = Style::stroke(ColourRole::Text, 1.0);
-    let length = number_format::duration(summary_sentence::length_ms(outage));
+    let length = number_format::duration(notable::length_ms(outage));
     let words = [format!("no success for {length}"), length];
     let Some(words) = words.iter().find(|words| bold_width(words) + 6.0 < end - start) else { return };
     svg.line((start, at), (end, at), &line);

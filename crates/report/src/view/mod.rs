@@ -197,7 +197,7 @@ pub fn view(result: &RunResult, picture: &ChartData, detail: Detail) -> View {
                 outage.route.clone(),
                 number_format::moment(outage.start_ms),
                 number_format::moment(outage.end_ms),
-                number_format::duration(summary_sentence::length_ms(outage)),
+                number_format::duration(notable::length_ms(outage)),
                 outage.fault.clone().unwrap_or_else(|| "none".to_owned()),
             ]
         }),

@@ -27,6 +27,7 @@ mod control_probe;
 mod cpu;
 mod database_roles;
 mod decryption;
+mod defects;
 mod exits;
 mod file_scan;
 mod forwarding;

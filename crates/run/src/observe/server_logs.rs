@@ -1,11 +1,12 @@
 //! After everything has ended: searches the servers' logs for defects of the servers.
 
+use super::defects::note_defects;
 use super::{NodeRemains, RunFiles};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use vaultquake_cluster::machine::blocking;
 use vaultquake_model::record::Journal;
-use vaultquake_model::{Defect, DefectSearch, Event, LogsRead, NodeId, ServerDefect, Unread};
+use vaultquake_model::{Defect, DefectSearch, Event, LogsRead, Unread};
 
 /// Writes every defect to the journal. Returns whether one of them ended a server. Lines from before
 /// `started_at` are ignored, because an attached cluster may have run for long.
@@ -35,30 +36,6 @@ pub async fn look_through_logs(
     .await
 }
 
-/// Returns whether one of them ended the server.
-pub(super) fn note_defects(
-    node: &NodeId,
-    found: Vec<Defect>,
-    started_at: jiff::Timestamp,
-    journal: &Journal,
-) -> bool {
-    let mut broke_down = false;
-    for Defect { kind, after, times, lines } in found {
-        let after_ms = after.map(|after| after.duration_since(started_at).as_secs_f64() * 1e3);
-        if after_ms.is_none_or(|after_ms| after_ms >= 0.0) {
-            broke_down |= kind.ends_the_process();
-            journal.write(Event::ServerDefect(ServerDefect {
-                node: node.clone(),
-                kind,
-                after_ms,
-                times,
-                lines,
-            }));
-        }
-    }
-    broke_down
-}
-
 fn defects_of(node: &NodeRemains) -> Result<Vec<Defect>, String> {
     let path = node.files.log.as_ref().ok_or("the path of the server log is not known")?;
     let mut log = File::open(path).map(BufReader::new).map_err(|error| format!("its log: {error}"))?;
@@ -76,7 +53,7 @@ mod tests {
     use super::*;
     use std::time::Instant;
     use vaultquake_cluster::backend::NodeFiles;
-    use vaultquake_model::Entry;
+    use vaultquake_model::{Entry, NodeId};
 
     #[tokio::test]
     async fn only_panics_during_this_run_are_reported() {

@@ -6,7 +6,7 @@
 //! * **The files of an attached cluster are only read.**
 
 use super::progress::{ErrorBudget, RunStatus};
-use super::under_load::Run;
+use super::run_context::Run;
 use super::{Progress, RunError, Stop, StopReason, file_scan};
 use crate::observe::Digest;
 use std::io;

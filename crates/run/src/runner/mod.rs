@@ -44,6 +44,7 @@ mod recovery;
 mod remote_runners;
 mod request_loads;
 mod restore;
+mod run_context;
 mod run_error;
 mod run_request;
 mod seal_setup;

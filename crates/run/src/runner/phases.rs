@@ -3,9 +3,9 @@
 use super::BackendChoice;
 use super::blame_server::aborted_if_a_server_broke_down;
 use super::copy_inspection::{inspect_copy_after_run, with_kms_of_copy};
+use super::run_context::Run;
 use super::sizing::longest;
 use super::slow_steps::noting_quotas;
-use super::under_load::Run;
 use super::{
     Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan, fill, upgrade_advice,
 };

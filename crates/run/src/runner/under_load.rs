@@ -9,46 +9,29 @@ use super::recovery::{hold, join_watchers, record_redundancy};
 use super::remote_runners::remote_runners;
 use super::request_loads::{self, Presets};
 use super::restore::{Restoring, take_snapshot};
+use super::run_context::Run;
 use super::seal_setup::{in_memory_key_store, keep_in};
 use super::sizing::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};
 use super::timeline::Timeline;
 use super::token_renewal::{check_token_lives, keep_alive};
-use super::{
-    BackendChoice, Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, alerts,
-    logged_traffic, membership,
-};
+use super::{BackendChoice, RunError, Stop, StopReason, actions, alerts, logged_traffic, membership};
 use crate::action::ActionContext;
 use crate::client_path::{PodStarter, RunningPath, Setting};
 use crate::fault::{BACK_WITHIN, FaultContext, KeepKeys};
 use crate::observe::{self, Configuration, Observers};
 use rand::RngExt;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 use vaultquake_client::{Client, LoadClient};
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::services::Database;
 use vaultquake_load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
-use vaultquake_model::record::{HistoryWriter, Journal, RunFolder};
-use vaultquake_model::{Event, FaultKind, InvariantId, Phase, PlaintextSearch, Scenario, Versions};
+use vaultquake_model::{Event, FaultKind, InvariantId, Phase, Scenario, Versions};
 use vaultquake_replay::Playlist;
 
 /// How long a cluster may be without a leader before the load.
 const LED_WITHIN: Duration = Duration::from_secs(60);
 const SNAPSHOT_EQUAL: &str = InvariantId::SnapshotEqual.name();
-
-/// What every phase of a run works with.
-pub(super) struct Run<'r> {
-    pub request: &'r RunRequest,
-    pub folder: &'r RunFolder,
-    pub journal: &'r Journal,
-    pub history: &'r HistoryWriter,
-    pub ground: &'r Testbed,
-    pub progress: &'r Arc<dyn Progress>,
-    pub stop: &'r Stop,
-    pub started_at: jiff::Timestamp,
-    /// The search of the files that a long run has removed.
-    pub removed: &'r OnceLock<PlaintextSearch>,
-}
 
 /// A load that is ready to start.
 struct Prepared {

@@ -9,7 +9,7 @@ use super::find_files::name;
 use super::follow_audit::AuditFollower;
 use super::plaintext::Searching;
 use super::shorten_log::NodeLog;
-use crate::observe::server_logs::note_defects;
+use crate::observe::defects::note_defects;
 use std::fs::{self, File};
 use std::io;
 use vaultquake_model::record::Journal;

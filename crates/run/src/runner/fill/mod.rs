@@ -8,8 +8,8 @@
 
 mod contents;
 
+use super::run_context::Run;
 use super::sizing::longest;
-use super::under_load::Run;
 use super::{RunError, RunRequest, Testbed};
 use crate::journalled_steps::JournalledSteps;
 use crate::watchdog::active_node;
