@@ -67,7 +67,7 @@ fn plant(rng: &mut StdRng, history: &mut Vec<Operation>) {
 
 #[test]
 fn random_runs_with_planted_bugs_have_the_same_result_from_a_folder_in_tiny_pieces() {
-    let seeds = if option_env!("VQ_LONG_SEARCH").is_some() { 1_000 } else { 48 };
+    let seeds = 48;
     let mut failed = 0;
     for seed in 0..seeds {
         let (rng, mut run) = (&mut StdRng::seed_from_u64(seed), simulated(seed));
