@@ -3,8 +3,7 @@
 use crate::notable::length_ms;
 use crate::{labels, network, number_format, violations};
 use vaultquake_model::{
-    CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, ObjectiveId, QUOTA_ROW, RunResult,
-    Verdict,
+    CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, ObjectiveId, QUOTA_ROW, RunResult, Verdict,
 };
 
 /// For example `OpenBao 2.7.2, 3 nodes, leader n2 killed: writes stopped for 11.3 s, reads did not stop; none of
