@@ -1,6 +1,6 @@
 //! A quota and a node that hangs slow a run down, but neither stops it nor falsifies its verdict.
 
-use crate::harness::{FAST_STEADY, Running, fast, finish, place, processes_with, result, signal};
+use crate::harness::{FAST_STEADY, Running, events, fast, finish, place, processes_with, result, signal};
 use std::fs;
 use vaultquake_model::{CONNECTION_LIMIT_ROW, Event, Phase, QUOTA_ROW, Role, Verdict};
 
@@ -49,4 +49,20 @@ pub fn a_node_that_stays_stopped_is_given_up() {
     assert_ne!(result.verdict, Verdict::Pass, "{:?}", result.reasons);
     assert!(result.objectives.iter().any(|row| row.id == CONNECTION_LIMIT_ROW));
     assert!(result.invariants.iter().any(|row| row.note.contains("n2 could not be asked")), "{result:?}");
+}
+
+/// A stopped process cannot handle SIGTERM, like a server that hangs while it shuts down.
+pub fn a_node_that_ignores_sigterm_is_killed_and_comes_back() {
+    let mut run = Running::scenario(&place("deaf"), &fast("{ at: 1s, stop: n2, heal_after: 1s }"));
+    let folder = run.folder();
+    run.wait_for_event(&folder, "the steady phase", |event| {
+        matches!(event, Event::Phase { phase: Phase::Steady })
+    });
+    let node = format!("-config={}/", folder.private().join("nodes/n2").display());
+    signal(processes_with(&node)[0].0, "STOP");
+    let run = finish(run);
+    run.ended.expect_code(2);
+    let reasons = result(&run.folder).reasons;
+    assert!(reasons.iter().any(|reason| reason.ends_with("so it was killed")), "{reasons:?}");
+    assert!(events(&run.folder).iter().any(|event| matches!(event, Event::Healed { .. })), "{reasons:?}");
 }

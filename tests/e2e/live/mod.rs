@@ -25,7 +25,8 @@ use libtest_mimic::Trial;
 use vaultquake_test_support::default_server;
 
 /// They need eight minutes. Others show the main part of the same.
-const WEEKLY: [&str; 12] = [
+const WEEKLY: [&str; 13] = [
+    "limits::a_node_that_ignores_sigterm",
     "limits::a_quota_that_refuses_everything",
     "limits::a_node_that_stays_stopped",
     "copied_seal::reaches_its_kms_and_nothing_else",
@@ -48,6 +49,7 @@ pub fn run_all(group: &mut Group) {
         ("limits::a_quota_below_the_load", limits::a_quota_below_the_load_passes_and_is_named),
         ("limits::a_quota_that_refuses_everything", limits::a_quota_that_refuses_everything_does_not_pass),
         ("limits::a_node_that_stays_stopped", limits::a_node_that_stays_stopped_is_given_up),
+        ("limits::a_node_that_ignores_sigterm", limits::a_node_that_ignores_sigterm_is_killed_and_comes_back),
         ("long_run::rotates_and_reports", long_run::rotates_its_files_and_reports_meanwhile),
         ("audit::values_written_down_as_they_are", audit::values_written_down_as_they_are),
         ("audit::entries_that_were_taken_away", audit::entries_that_were_taken_away),
