@@ -12,6 +12,9 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use vaultquake_model::{CaseOutcome, CaseResult};
 
+const LEADER_CHANGED: &str = "the cluster changed its leader, as it does on an overloaded machine, and the case needs the \
+                              first node to lead. Run it again";
+
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     /// The number of cases that run at the same time.
@@ -42,7 +45,14 @@ pub async fn run(
             Concurrency::Alone if !subject.may_disturb => {
                 CaseOutcome::NotJudged { missing: "the permission to disturb the server".into() }
             }
-            _ => outcome(follow(subject, case, Arc::default(), limits.case_within).await),
+            _ => match outcome(follow(subject, case, Arc::default(), limits.case_within).await) {
+                CaseOutcome::Differs { observed, .. }
+                    if case.company != Concurrency::Alone && subject.has_lost_its_leader().await =>
+                {
+                    CaseOutcome::Broken { why: format!("{LEADER_CHANGED}; observed {observed}") }
+                }
+                outcome => outcome,
+            },
         };
         let result = CaseResult {
             id: case.id.into(),

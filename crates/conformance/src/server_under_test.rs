@@ -285,6 +285,12 @@ impl ServerUnderTest {
         .map_err(failed)
     }
 
+    /// Whether the first node of a cluster that Vaultquake started says that it no longer leads.
+    pub(super) async fn has_lost_its_leader(&self) -> bool {
+        self.cluster.is_some()
+            && self.clients[0].get("sys/leader").await.is_ok_and(|response| response.body["is_self"] == false)
+    }
+
     pub(super) fn operator(&self) -> Client {
         self.clients[0].with_token(&self.operator_token)
     }
