@@ -111,9 +111,10 @@ fn floors(window: &[Point]) -> Vec<Point> {
     (0..BINS).map(|bin| floor(&window[edge(bin)..edge(bin + 1)])).collect()
 }
 
+/// The time is the lower quartile too, so that the floors of a rising line lie on it.
 fn floor(bin: &[Point]) -> Point {
-    let middle_ms = bin.iter().map(|point| point.0).sum::<f64>() / bin.len() as f64;
-    (middle_ms, quantile(bin.iter().map(|point| point.1), 0.25))
+    let lower_quartile = |of: fn(&Point) -> f64| quantile(bin.iter().map(of), 0.25);
+    (lower_quartile(|point| point.0), lower_quartile(|point| point.1))
 }
 
 /// Interpolated; not a number without values.

@@ -78,12 +78,11 @@ fn a_leak_has_a_date_and_decides_a_long_run_once_it_has_lasted() {
     assert_eq!((short.verdict, short.gating, long.gating), (Verdict::Fail, false, true));
     let [violation] = &long.violations[..] else { panic!("{long:?}") };
     assert_eq!((violation.code(), violation.evidence_lines().len()), (Some("open-file-leak"), 2));
-    let summary = &violation.summary;
-    assert!(summary.starts_with("the number of open files on n2 grows by 3,"), "{summary}");
-    assert!(summary.contains("reaches the limit of open files (20,000) in 5 h, on "), "{summary}");
+    let said = "the number of open files on n2 grows by 3,600 an hour and reaches the limit of open files (20,000) in 5 h, on ";
+    assert!(violation.summary.starts_with(said), "{}", violation.summary);
     let date = series(&long, Gauge::OpenFiles).reaches_limit_at.unwrap();
     let after_s = date.duration_since(leak(15).info.started_at).as_secs();
-    assert!((19_800..20_200).contains(&after_s), "{after_s}");
+    assert!((19_969..=19_970).contains(&after_s), "{after_s}");
     assert_eq!(judge(&stretched(15)).verdict, Verdict::Fail);
 }
 
