@@ -4,13 +4,10 @@
 
 use crate::write_reports::{JudgedRun, ReportError, judge_only, lock_reports, render_again, write_reports};
 use std::fs::{File, TryLockError};
+use vaultquake_judge::verdict::{EXCUSED, UNFINISHED};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{RunResult, Span, Verdict};
 
-/// The beginning of the reason that the judge gives.
-const UNFINISHED: &str = "the run did not finish";
-/// What the judge adds to a missed objective of such a run.
-const EXCUSED: &str = "missed, but Vaultquake itself had a problem";
 const NOT_JUDGED: &str = "not judged, because it is checked at the end: the read-back of the writes, and the audit files, \
                           logs and stored data that are still on disk. A row that passes covers only the time so far";
 
@@ -42,7 +39,7 @@ fn is_alive(folder: &RunFolder) -> bool {
 
 /// The judge cannot know whether a run without an end is alive.
 fn explain(result: &mut RunResult, is_alive: bool, has_failed: bool) {
-    let Some(index) = result.reasons.iter().position(|reason| reason.starts_with(UNFINISHED)) else { return };
+    let Some(index) = result.reasons.iter().position(|reason| reason == UNFINISHED) else { return };
     result.reasons.remove(index);
     let so_far = Span::from_secs((result.duration_ms / 1e3) as u64);
     let state = match is_alive {

@@ -80,10 +80,11 @@ pub use stale_reads::stale_reads;
 pub use version_order::Age;
 pub use whole_history::{Duplicate, Secret, Sessions, StaleRead, Value, Values};
 
+use crate::growth::Assessment;
 use crate::history::{History, Requests};
 use indexed_run::Index;
 use std::borrow::Cow;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
     Entry, Event, Failover, FaultKind, Load, NodeId, Operation, Outage, Phase, Route, Workload,
@@ -125,6 +126,7 @@ pub struct Facts<'a> {
     voters: Vec<voters::Voters<'a>>,
     pub(crate) reused_versions: secrets::ReusedVersions,
     pub(crate) staleness: stale_sessions::Staleness,
+    pub(crate) growth: OnceLock<Assessment>,
     lacking: stale_reads::Lacking,
     lists: whole_history::Lists<'a>,
 }
@@ -171,6 +173,7 @@ impl<'a> Facts<'a> {
             voters,
             reused_versions: Default::default(),
             staleness: Default::default(),
+            growth: OnceLock::new(),
             lacking: Default::default(),
             lists: Default::default(),
         };

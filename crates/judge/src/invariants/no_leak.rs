@@ -15,10 +15,11 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let Assessment { growth, mut gaps } = assess(&facts.run.info, &facts.run.journal);
-    if !has_data(facts) {
-        gaps = vec!["the run has no samples of what the servers use".to_owned()];
-    }
+    let Assessment { growth, gaps } = assessment(facts);
+    let gaps = match has_data(facts) {
+        true => gaps.clone(),
+        false => vec!["the run has no samples of what the servers use".to_owned()],
+    };
     let leaks = growth.series.iter().filter(|series| series.trend == GrowthTrend::Leak);
     let violations = leaks.map(|series| leak(facts, series)).collect();
     let coverage = if gaps.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
@@ -29,14 +30,18 @@ pub fn check(facts: &Facts) -> Checked {
 
 /// Adds the series to the row. With `--for`, a leak that went on for long decides the verdict, whatever the scenario expects.
 pub fn complete(facts: &Facts, row: &mut InvariantRow) {
-    let growth = assess(&facts.run.info, &facts.run.journal).growth;
+    let growth = &assessment(facts).growth;
     let mut leaks = growth.series.iter().filter(|series| series.trend == GrowthTrend::Leak);
     let is_long = |series: &GrowthSeries| {
         series.judged_ms.is_some_and(|[from, until]| until - from >= DECIDES_AFTER_MS)
     };
     let is_stretched = facts.run.info.scenario.stretched_to().is_some();
     row.gating |= is_stretched && row.verdict == Verdict::Fail && leaks.any(is_long);
-    row.metrics.get_or_insert_default().growth = has_data(facts).then(|| Box::new(growth));
+    row.metrics.get_or_insert_default().growth = has_data(facts).then(|| Box::new(growth.clone()));
+}
+
+fn assessment<'f>(facts: &'f Facts) -> &'f Assessment {
+    facts.growth.get_or_init(|| assess(&facts.run.info, &facts.run.journal))
 }
 
 fn samples<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f Entry> {

@@ -32,6 +32,7 @@ mod tests_of_members;
 pub(crate) mod tests_of_sizes;
 
 pub use chart_data::picture;
+pub use run_validity::{EXCUSED, UNFINISHED};
 
 use crate::facts::{Facts, IndexedRun, Sizes, stale_reads};
 use crate::invariants::{
@@ -110,8 +111,7 @@ fn result(facts: &Facts) -> RunResult {
     let mut objectives = objectives(facts, &invariants, lost);
     objectives.retain(|row| !is_invalidated_by_restore(&facts.run.info.scenario, &row.id));
     if validity.iter().any(|reason| reason.ours) {
-        let why = "missed, but Vaultquake itself had a problem";
-        objectives.iter_mut().for_each(|row| excuse_the_server(row, why));
+        objectives.iter_mut().for_each(|row| excuse_the_server(row, EXCUSED));
     }
     excuse_for_missing_fault(facts, &mut objectives);
     noisy_host::excuse_for_busy_machine(facts, &mut objectives, &mut invariants);

@@ -15,6 +15,11 @@ const RECORDED_SHARE_MIN: f64 = 0.95;
 /// this. It would falsify latencies, so those are checked where they are judged.
 const LATE_SHARE_MAX: f64 = 0.1;
 
+/// The reason of a run whose journal has no end.
+pub const UNFINISHED: &str = "the run did not finish: Vaultquake was killed or is still running";
+/// The note of a missed objective, if any reason is [`Reason::ours`].
+pub const EXCUSED: &str = "missed, but Vaultquake itself had a problem";
+
 /// Why the run cannot pass.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Reason {
@@ -40,7 +45,7 @@ fn harness(facts: &Facts) -> Vec<String> {
     if run.journal.is_empty() {
         reasons.push("the journal is missing or empty".into());
     } else if !run.ended() {
-        reasons.push("the run did not finish: Vaultquake was killed or is still running".into());
+        reasons.push(UNFINISHED.into());
     }
     reasons.extend(run.damage.iter().map(|damage| format!("the run folder is damaged: {damage}")));
     for (_, event) in facts.events() {
@@ -108,22 +113,19 @@ fn faults(facts: &Facts) -> Vec<String> {
     if facts.run.info.scenario.stretched_to().is_some() && !facts.faults.is_empty() {
         return reasons;
     }
-    let mut begun: BTreeMap<(FaultKind, String), usize> = BTreeMap::new();
-    for fault in &facts.faults {
-        *begun.entry((fault.kind, fault.target.to_string())).or_default() += 1;
-    }
-    let mut planned: BTreeMap<(FaultKind, String), usize> = BTreeMap::new();
+    let mut planned: BTreeMap<(FaultKind, String), (&Target, usize)> = BTreeMap::new();
     for step in &facts.run.info.scenario.timeline {
-        // One request for each node, or one for all of them, as the run did it.
-        let done =
-            facts.faults.iter().filter(|fault| fault.kind == step.fault && fault.target == step.target);
-        let one_by_one = step.target == Target::Each && done.clone().all(|fault| fault.nodes.len() <= 1);
-        let running = done.map(|fault| facts.running_at(fault.requested_ms).len()).min();
-        let nodes = if one_by_one { running.unwrap_or(facts.nodes()) } else { 1 };
-        *planned.entry((step.fault, step.target.to_string())).or_default() += usize::from(step.times) * nodes;
+        let entry = planned.entry((step.fault, step.target.to_string())).or_insert((&step.target, 0));
+        entry.1 += usize::from(step.times);
     }
-    for ((kind, target), times) in planned {
-        let done = begun.get(&(kind, target.clone())).copied().unwrap_or(0);
+    for ((kind, _), (target, mut times)) in planned {
+        let begun = facts.faults.iter().filter(|fault| fault.kind == kind && fault.target == *target);
+        // One request for each node, or one for all of them, as the run did it.
+        if *target == Target::Each && begun.clone().all(|fault| fault.nodes.len() <= 1) {
+            let running = begun.clone().map(|fault| facts.running_at(fault.requested_ms).len());
+            times *= running.min().unwrap_or(facts.nodes());
+        }
+        let done = begun.count();
         if done < times {
             reasons.push(format!("{kind} {target} was planned {times} times but started {done} times"));
         }
