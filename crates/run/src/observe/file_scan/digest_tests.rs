@@ -96,7 +96,7 @@ fn every_request_is_found_although_few_files_are_left() {
     let (read, searched) = lab.finish();
     assert_eq!((read.acknowledged, read.audited, read.missing_total, read.unjoinable), (400, 400, 0, 0));
     assert_eq!((read.files[0].entries, read.files[0].broken, read.unread.len()), (800, 0, 0));
-    assert!(searched.places[0].files > 20, "{searched:?}");
+    assert_eq!(searched.places[0].files, 30);
     assert!(searched.places[0].control_found && searched.hits.is_empty(), "{searched:?}");
 }
 
