@@ -9,6 +9,7 @@ use super::shape::Shape;
 use foldhash::HashMap;
 use rayon::prelude::*;
 use std::cell::RefCell;
+use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use vaultquake_model::record::Scratch;
 
@@ -22,8 +23,8 @@ pub struct Keyed {
 
 #[derive(Default)]
 struct Keys {
-    /// Those that fit into a chunk together, each with the number of its operations.
-    groups: Vec<Vec<(u32, usize)>>,
+    /// Those that fit into a chunk together.
+    groups: Vec<RangeInclusive<u32>>,
     hot: Vec<(u32, Plan)>,
 }
 
@@ -54,26 +55,44 @@ impl Pile<'_> {
     }
 
     fn keys(self, chunk: usize) -> Keys {
+        if self.piles.len_of(self.number) <= chunk {
+            return Keys { groups: vec![0..=u32::MAX], hot: Vec::new() };
+        }
         let mut counts: HashMap<u32, usize> = HashMap::default();
         let count = |key| {
             *counts.entry(key).or_default() += 1;
             None
         };
         self.each(count, |(), _| {});
+        let mut counts = Vec::from_iter(counts);
+        counts.sort_unstable();
         let (mut keys, mut room) = (Keys::default(), 0);
         for (key, count) in counts {
-            if count > chunk {
-                keys.hot.push((key, Plan::of(chunk, |take| self.each_of(key, take))));
-                continue;
+            match keys.groups.last_mut() {
+                _ if count > chunk => {
+                    keys.hot.push((key, Plan::of(chunk, |take| self.each_of(key, take))));
+                    room = 0;
+                }
+                Some(group) if count <= room => (*group, room) = (*group.start()..=key, room - count),
+                _ => {
+                    keys.groups.push(key..=key);
+                    room = chunk - count;
+                }
             }
-            if count > room {
-                keys.groups.push(Vec::new());
-                room = chunk;
-            }
-            room -= count;
-            keys.groups.last_mut().expect("there was no room before the first group").push((key, count));
         }
         keys
+    }
+
+    /// Reads the operations of these keys, and returns the places of each key among them.
+    fn load(self, keys: &RangeInclusive<u32>, ops: &mut Vec<KeyOp>) -> HashMap<u32, Vec<u32>> {
+        let mut places: HashMap<u32, Vec<u32>> = HashMap::default();
+        ops.clear();
+        let add = |key, op: &KeyOp| {
+            places.entry(key).or_default().push(ops.len() as u32);
+            ops.push(*op);
+        };
+        self.each(|key| keys.contains(&key).then_some(key), add);
+        places
     }
 }
 
@@ -91,17 +110,18 @@ impl Keyed {
     ) -> Vec<T> {
         let next = AtomicUsize::new(0);
         let work = |_| {
-            let (mut folded, buffer) = (T::default(), RefCell::new(Vec::new()));
+            let (mut folded, buffer, mut of_key) = (T::default(), RefCell::new(Vec::new()), Vec::new());
             loop {
                 let number = next.fetch_add(1, Ordering::Relaxed);
                 let Some(keys) = self.keys.get(number) else { return folded };
                 let pile = Pile { piles: &self.piles, number, scratch, shapes };
                 for group in &keys.groups {
-                    let buffer = &mut *buffer.borrow_mut();
-                    let mut ops = side_by_side(pile, group, buffer);
-                    for &(key, count) in group {
-                        let of_key = ops.split_off(..count).expect("they were counted");
-                        add(&mut folded, &KeyHistory { key, source: Source::Loaded(of_key) });
+                    let ops = &mut *buffer.borrow_mut();
+                    for (key, places) in pile.load(group, ops) {
+                        // Those of one key fit into the processor's cache.
+                        of_key.clear();
+                        of_key.extend(places.into_iter().map(|place| ops[place as usize]));
+                        add(&mut folded, &KeyHistory { key, source: Source::Loaded(&of_key) });
                     }
                 }
                 for (key, plan) in &keys.hot {
@@ -115,19 +135,6 @@ impl Keyed {
             .map(work)
             .collect()
     }
-}
-
-/// The operations of each key of the group, one key after the other.
-fn side_by_side<'b>(pile: Pile, group: &[(u32, usize)], buffer: &'b mut Vec<KeyOp>) -> &'b [KeyOp] {
-    let (mut next, mut end) = (HashMap::default(), 0);
-    for &(key, count) in group {
-        next.insert(key, end);
-        end += count;
-    }
-    buffer.resize(buffer.len().max(end), KeyOp::BLANK);
-    let place_of = |key| next.get_mut(&key).map(|next: &mut usize| std::mem::replace(next, *next + 1));
-    pile.each(place_of, |place, op| buffer[place] = *op);
-    &buffer[..end]
 }
 
 /// All operations of one secret, in the order of the history.

@@ -7,14 +7,13 @@ use vaultquake_model::record::Scratch;
 /// Each number is written and read as eight bytes, which overlap those of the next one.
 const WORD: usize = 8;
 
-/// `order` has the place in `rows` of each row of the block. The numbers may have wrapped below zero.
-pub fn pack<const N: usize>(
-    rows: &[[u64; N]],
-    order: impl Iterator<Item = usize>,
+/// The numbers may have wrapped below zero.
+pub fn pack<'r, const N: usize>(
+    rows: impl ExactSizeIterator<Item = &'r [u64; N]> + Clone,
     scratch: &mut Scratch,
 ) -> Range<u64> {
     let (mut lowest, mut highest) = ([i64::MAX; N], [i64::MIN; N]);
-    for row in rows {
+    for row in rows.clone() {
         for column in 0..N {
             lowest[column] = lowest[column].min(row[column] as i64);
             highest[column] = highest[column].max(row[column] as i64);
@@ -32,7 +31,7 @@ pub fn pack<const N: usize>(
         let mut end = bytes.len();
         bytes.resize(end + rows.len() * widths.iter().sum::<usize>() + WORD, 0);
         let bytes = bytes.as_mut_slice();
-        for row in order.map(|place| &rows[place]) {
+        for row in rows {
             for column in 0..N {
                 let distance = row[column].wrapping_sub(lowest[column] as u64);
                 bytes[end..end + WORD].copy_from_slice(&distance.to_le_bytes());
@@ -107,7 +106,7 @@ mod tests {
             let near = |row: &[u64; 3]| [0usize, 1, 2].map(|column| (row[column] >> shifts[column]).wrapping_add(offset));
             let rows: Vec<[u64; 3]> = rows.iter().map(near).collect();
             let mut scratch = Scratch::default();
-            let place = pack(&rows, 0..rows.len(), &mut scratch);
+            let place = pack(rows.iter(), &mut scratch);
             prop_assert_eq!(Packed::read(&place, &scratch).into_rows().collect::<Vec<[u64; 3]>>(), rows);
         }
     }

@@ -33,7 +33,13 @@ impl Deref for Request<'_> {
     }
 }
 
-impl Request<'_> {
+impl<'h> Request<'h> {
+    #[inline(always)]
+    fn of(row: [u64; 8], shapes: &'h [Shape]) -> Self {
+        let Times { id, due_us, sent_us, done_us, at, shape, number } = Times::from_row(row);
+        Self { id, due_us, sent_us, done_us, at, shape: &shapes[shape as usize], number, time_us: row[TIME] }
+    }
+
     /// That by which its [`Requests`] are sorted.
     pub fn order(&self) -> (u64, u64) {
         (self.time_us, self.id)
@@ -51,16 +57,19 @@ impl Request<'_> {
         self.done_us as f64 / 1e3
     }
 
+    #[inline]
     pub fn latency_us(&self) -> u64 {
         self.done_us.saturating_sub(self.due_us)
     }
 
     /// How much later than planned it was sent.
+    #[inline]
     pub fn lag_us(&self) -> u64 {
         self.sent_us.saturating_sub(self.due_us)
     }
 
     /// Whether the latency says how long clients wait. That of a request which failed within `limit_us` does not.
+    #[inline]
     pub fn has_latency(&self, limit_us: f64) -> bool {
         let timed_out = matches!(self.error, Some(ErrorKind::Timeout | ErrorKind::ConnectTimeout));
         self.is_served || timed_out || self.latency_us() as f64 > limit_us
@@ -125,6 +134,14 @@ impl<'h> Requests<'h> {
     /// Those whose time is in `[start_ms, end_ms)`.
     pub fn within(&self, start_ms: f64, end_ms: f64) -> Sorted<'h> {
         self.sorted(us_from(start_ms)..us_from(end_ms))
+    }
+
+    /// The same in no order, which is faster.
+    pub fn unsorted_within(&self, start_ms: f64, end_ms: f64) -> impl Iterator<Item = Request<'h>> + use<'h> {
+        let (us, shapes, scratch) = (us_from(start_ms)..us_from(end_ms), self.shapes, self.scratch);
+        let closed: Vec<_> = self.timelines.iter().map(|timeline| timeline.blocks_within(&us)).collect();
+        let blocks = closed.into_iter().flatten().filter_map(move |summary| open(summary, &us, scratch));
+        blocks.flat_map(move |(block, rows)| rows.map(move |row| Request::of(block.row(row), shapes)))
     }
 
     /// Those that were sent in `[from_ms, until_ms]`.
@@ -235,25 +252,15 @@ impl<'h> Iterator for Sorted<'h> {
             self.open_blocks();
         }
         let mut head = self.heads.peek_mut()?;
-        let Reverse((time_us, _, place)) = *head;
+        let Reverse((_, _, place)) = *head;
         let (block, rows) = self.open[place].as_mut()?;
-        let Times { id, due_us, sent_us, done_us, at, shape, number } =
-            Times::from_row(block.row(rows.next()?));
+        let request = Request::of(block.row(rows.next()?), self.shapes);
         if Range::is_empty(rows) {
             PeekMut::pop(head);
             self.open[place] = None;
         } else {
             *head = Reverse((block.get(rows.start, TIME), block.get(rows.start, ID), place));
         }
-        Some(Request {
-            id,
-            due_us,
-            sent_us,
-            done_us,
-            at,
-            shape: &self.shapes[shape as usize],
-            number,
-            time_us,
-        })
+        Some(request)
     }
 }

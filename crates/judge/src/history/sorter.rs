@@ -13,7 +13,7 @@ use std::sync::Mutex;
 use vaultquake_model::record::{HistoryFile, OperationRef, Scratch};
 use vaultquake_model::{CutOff, Outcome, Workload};
 
-/// Each pile has a block in memory while the history is read.
+/// Each pile has about one block in memory while the history is read.
 const PILES_MAX: u64 = 1_021;
 /// Neighbouring ciphertexts are looked at together, because each has only a few operations.
 const CIPHERTEXTS_IN_GROUP: u32 = 1 << 10;
@@ -22,18 +22,22 @@ const CIPHERTEXTS_IN_GROUP: u32 = 1 << 10;
 #[derive(Default)]
 pub struct Shapes {
     all: Vec<Shape>,
-    by_code: HashMap<u64, Vec<u32>>,
+    by_code: HashMap<Code, Vec<u32>>,
 }
 
-/// All fields of a shape but the route and the node.
+/// All fields of a shape but the route and the node. The last byte of the node tells most of those apart too.
+type Code = (u64, Option<u8>);
+
 #[inline]
-fn code_of(it: &OperationRef) -> u64 {
+fn code_of(it: &OperationRef) -> Code {
     let optional = |number: Option<u16>| number.map_or(0, |number| u64::from(number) + 1);
     let is = |cut_off: CutOff| it.subject == Some(cut_off.name().as_bytes());
     let flags = [it.runner.is_some(), is(CutOff::NodeSilent), is(CutOff::AllInUse)];
     let flags = flags.into_iter().fold(it.outcome as u64, |bits, flag| bits << 1 | u64::from(flag));
     let error = optional(it.error.map(|error| error as u16));
-    optional(it.load) << 44 | optional(it.status) << 24 | (it.op as u64) << 16 | error << 8 | flags
+    let fields =
+        optional(it.load) << 44 | optional(it.status) << 24 | (it.op as u64) << 16 | error << 8 | flags;
+    (fields, it.node.and_then(|node| node.last().copied()))
 }
 
 /// A shape that this thread has met.
@@ -56,7 +60,7 @@ struct Parsed {
 
 #[derive(Default)]
 pub struct Batch<'c> {
-    known: HashMap<u64, Vec<Known<'c>>>,
+    known: HashMap<Code, Vec<Known<'c>>>,
     parsed: Vec<Parsed>,
 }
 
@@ -97,7 +101,7 @@ impl<'c> Batch<'c> {
     #[cold]
     fn learn(
         &mut self,
-        code: u64,
+        code: Code,
         it: &OperationRef,
         terms: &'c Terms,
         shapes: &Mutex<Shapes>,

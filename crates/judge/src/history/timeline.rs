@@ -126,7 +126,7 @@ impl Timeline {
         }
         let last_us = rows[place_of(&order[order.len() - 1])][TIME];
         self.blocks.push(Summary {
-            place: pack(rows, order.iter().map(place_of), scratch),
+            place: pack(order.iter().map(|key| &rows[place_of(key)]), scratch),
             first_us,
             last_us,
             counts: std::mem::take(&mut self.counts),

@@ -35,7 +35,7 @@ enum Wrong {
 }
 
 #[derive(Default)]
-struct Found {
+pub(super) struct Found {
     /// The number of versions for which a check-and-set was acknowledged.
     acknowledged: u64,
     /// The number of versions that more than one check-and-set expected.
@@ -45,7 +45,7 @@ struct Found {
 }
 
 impl Found {
-    fn add(&mut self, secret: &KeyHistory) {
+    pub fn add(&mut self, secret: &KeyHistory) {
         let (mut undecided, mut reported) = (Vec::<KeyOp>::new(), HashSet::default());
         secret.chunks(|chunk| {
             let attempts = undecided.iter().chain(chunk.ops).filter(|op| is_attempt(op));
@@ -124,8 +124,11 @@ fn describe(facts: &Facts, at: u32, wrong: Wrong) -> Violation {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let found = facts.history().by_secret(Found::add).into_iter().fold(Found::default(), Found::merge);
-    let Found { acknowledged, contended, wrong } = found;
+    conclude(facts, facts.history().by_secret(Found::add))
+}
+
+pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
+    let Found { acknowledged, contended, wrong } = found.into_iter().fold(Found::default(), Found::merge);
     let violations = listed(wrong, |at, wrong| describe(facts, at, wrong));
     let note = sentences([
         if acknowledged == 0 { "no check-and-set was acknowledged".into() } else { String::new() },

@@ -33,6 +33,7 @@ mod no_leak;
 mod no_lost_writes;
 mod no_plaintext;
 mod node_agreement;
+mod of_secrets;
 mod pki_valid;
 mod renewal_unnoticed;
 mod retired_refused;
@@ -53,6 +54,7 @@ mod transit_decrypts;
 mod unserved_requests;
 
 pub use known_findings::{KnownFindings, judged};
+pub(crate) use of_secrets::check_together;
 
 use crate::facts::Facts;
 use crate::history::First;

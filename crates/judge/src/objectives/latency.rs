@@ -38,7 +38,8 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
             continue;
         }
         let (requests, bound_us) = (facts.of_part(part), bound.value * unit_ms * 1e3);
-        let ops = || requests.within(span.start_ms, span.end_ms).filter(|op| op.has_latency(bound_us));
+        let ops =
+            || requests.unsorted_within(span.start_ms, span.end_ms).filter(|op| op.has_latency(bound_us));
         let mut figure = percentile(|| ops().map(|op| op.latency_us()), &bound, percent / 100.0, span);
         let kept = figure.verdict == Verdict::Pass;
         let late = harness_delay(

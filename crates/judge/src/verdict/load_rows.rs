@@ -11,7 +11,7 @@ pub fn load_rows(facts: &Facts) -> Vec<LoadRow> {
 
 fn rows_of(facts: &Facts, index: usize) -> Vec<LoadRow> {
     let (load, mut rows) = (&facts.loads[index], Vec::new());
-    let within = |start_ms, end_ms| Tally::of(facts.of_load(load).within(start_ms, end_ms));
+    let within = |start_ms, end_ms| Tally::of(facts.of_load(load).unsorted_within(start_ms, end_ms));
     let (mut total, mut all, mut counted_ms) = (0.0, Tally::default(), 0.0);
     for span in facts.phases.iter().filter(|span| (Phase::WarmUp..=Phase::Recovery).contains(&span.phase)) {
         let tally = within(span.start_ms, span.end_ms);
@@ -56,7 +56,7 @@ struct Tally {
 impl Tally {
     fn of<'h>(ops: impl Iterator<Item = Request<'h>>) -> Self {
         let (mut tally, mut send_lags, mut latencies) = <(Self, Recorder, Recorder)>::default();
-        for op in ops {
+        ops.for_each(|op| {
             // An operation without a node for its route was due but never sent.
             if op.node.is_some() {
                 send_lags.record(op.lag_us());
@@ -65,7 +65,7 @@ impl Tally {
             tally.ok += u64::from(op.outcome == Outcome::Ok);
             tally.failed += u64::from(op.outcome == Outcome::Failed);
             tally.conflicts += u64::from(op.error == Some(ErrorKind::CasConflict));
-        }
+        });
         Self { send_lags: send_lags.finish(), latencies: latencies.finish(), ..tally }
     }
 

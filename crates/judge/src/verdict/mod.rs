@@ -36,7 +36,7 @@ pub use run_validity::{EXCUSED, UNFINISHED};
 
 use crate::facts::{Facts, IndexedRun, Sizes, stale_reads};
 use crate::invariants::{
-    Checker, KnownFindings, SERVER_SOUND, add_metrics, judged, of_the_scenario, unjudged,
+    Checker, KnownFindings, SERVER_SOUND, add_metrics, check_together, judged, of_the_scenario, unjudged,
 };
 use crate::objectives::{self, LostWrites};
 use catch_panic::guarded;
@@ -176,11 +176,16 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
     let mut rows = Vec::new();
     let mut lost = 0;
     let scenario = &facts.run.info.scenario;
+    // After a panic each runs again by itself, so that only one row is lost.
+    let together = guarded(|| check_together(facts)).unwrap_or_default();
     let checked = InvariantId::ALL.into_par_iter().with_max_len(1).filter_map(|id| {
         let (checker, gating) = (Checker::new(id), scenario.expects(id.name()));
-        let check = || match !gating && is_invalidated_by_restore(scenario, checker.id) {
-            true => Err(AFTER_A_RESTORE.to_owned()),
-            false => guarded(|| (checker.check)(facts)),
+        let check = || match together.iter().find(|(done, _)| *done == id) {
+            _ if !gating && is_invalidated_by_restore(scenario, checker.id) => {
+                Err(AFTER_A_RESTORE.to_owned())
+            }
+            Some((_, found)) => Ok(found.clone()),
+            None => guarded(|| (checker.check)(facts)),
         };
         (gating || (checker.has_data)(facts)).then(|| (id, gating, check()))
     });

@@ -51,13 +51,13 @@ impl HistoryFile {
         self.bytes() / self.usual_line_bytes
     }
 
-    /// Reads every operation on several threads, each with a `W` of its own. `parse` gets an operation and its line within a
+    /// Reads every operation on several threads, each block into a `W`. `parse` gets an operation and its line within a
     /// block. After each block, `take` gets the number of lines before it and the share of the file that they are, in the
     /// order of the file. Returns what could not be read.
-    pub fn scan<W: Default>(
+    pub fn scan<W: Default + Send>(
         &mut self,
         parse: impl Fn(&mut W, u32, &OperationRef) + Sync,
-        mut take: impl FnMut(&mut W, u64, f64) + Send,
+        mut take: impl FnMut(&mut W, u64, f64),
     ) -> Vec<String> {
         let bytes = self.bytes() as f64;
         let parse = |parsed: &mut W, lines: &mut Lines, text: &mut &[u8]| {

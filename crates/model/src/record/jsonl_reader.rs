@@ -2,15 +2,19 @@
 //! as a whole, and several cores parse.
 
 use super::compression::{Start, Text};
+use std::collections::BTreeMap;
 use std::io::{self, Read};
+use std::num::NonZero;
 use std::path::Path;
-use std::sync::{Condvar, Mutex};
+use std::sync::{Mutex, mpsc};
 use std::thread;
 
 /// A block and what is made of it fit into the cache of one core.
 const BLOCK_BYTES: usize = 1 << 18;
-/// More threads would only wait for the one whose turn it is.
+/// More threads would only wait for the one that takes the blocks.
 const THREADS_MAX: usize = 4;
+/// How many blocks a thread may have parsed that are not taken yet.
+const BLOCKS_AHEAD: usize = 4;
 /// A file that is not made of JSON lines at all would otherwise fill the memory and the report with messages.
 const BROKEN_LISTED_MAX: usize = 1_000;
 
@@ -58,13 +62,22 @@ struct Unread<'t> {
     error: Option<io::Error>,
 }
 
+/// A block that waits to be taken.
+struct Parsed<W> {
+    values: W,
+    lines: Lines,
+    block: Block,
+    /// The one that gets `values` back.
+    thread: usize,
+}
+
 /// The blocks that were taken so far.
-struct Taken<F> {
+#[derive(Default)]
+struct Taken {
     blocks: usize,
     lines: u64,
     broken: Vec<String>,
     unlisted: usize,
-    take: F,
 }
 
 impl LineFile {
@@ -77,19 +90,19 @@ impl LineFile {
     pub fn values<T: Send>(
         &mut self,
         parse: impl Fn(&mut Lines, &mut &[u8]) -> Option<T> + Sync,
-        mut take: impl FnMut(T) + Send,
+        mut take: impl FnMut(T),
     ) -> Vec<String> {
         let parse =
             |values: &mut Vec<T>, lines: &mut Lines, text: &mut &[u8]| values.extend(parse(lines, text));
         self.scan(parse, |values, _| values.drain(..).for_each(&mut take))
     }
 
-    /// Each thread has a `W` of its own, into which `parse` puts the first line of a text. After each block, `take` empties
-    /// it, in the order of the file. Returns what could not be read.
-    pub fn scan<W: Default>(
+    /// `parse` puts the first line of a text into a `W`, on any thread. `take` empties the `W` of each block, in the order of the
+    /// file. It runs on the calling thread, so that its data stay in the cache of one core. Returns what could not be read.
+    pub fn scan<W: Default + Send>(
         &mut self,
         parse: impl Fn(&mut W, &mut Lines, &mut &[u8]) + Sync,
-        take: impl FnMut(&mut W, Block) + Send,
+        mut take: impl FnMut(&mut W, Block),
     ) -> Vec<String> {
         let name = &self.name;
         let text = match &mut self.text {
@@ -97,33 +110,47 @@ impl LineFile {
             Err(error) => return vec![format!("{name}: {error}")],
         };
         let unread = Mutex::new(Unread { text, number: 0, rest: Default::default(), error: None });
-        let taken = Mutex::new(Taken { blocks: 0, lines: 0, broken: Vec::new(), unlisted: 0, take });
-        let turn = Condvar::new();
-        let work = || {
-            let _others_go_on = OnPanic(|| {
-                // Nobody waits for a turn that never comes.
-                taken.lock().into_iter().for_each(|mut taken| taken.blocks = usize::MAX);
-                turn.notify_all();
-            });
-            let (mut parsed, mut buffer) = (W::default(), Vec::new());
-            loop {
-                let Some((number, block)) = unread.lock().unwrap().next(&mut buffer) else { return };
-                let (mut lines, mut text) = (Lines::default(), &buffer[..block.length]);
-                while !text.is_empty() {
-                    parse(&mut parsed, &mut lines, &mut text);
-                }
-                let mut taken = turn.wait_while(taken.lock().unwrap(), |it| it.blocks < number).unwrap();
-                let lines_before = taken.lines;
-                (taken.take)(&mut parsed, Block { lines_before, ..block });
-                taken.count(name, lines);
-                turn.notify_all();
+        let parse_next = |mut values: W, buffer: &mut Vec<u8>, thread: usize| {
+            let (number, block) = unread.lock().unwrap().next(buffer)?;
+            let (mut lines, mut text) = (Lines::default(), &buffer[..block.length]);
+            while !text.is_empty() {
+                parse(&mut values, &mut lines, &mut text);
             }
+            Some((number, Parsed { values, lines, block, thread }))
         };
-        // One more than there are cores, because each thread waits for its turn now and then.
-        let threads = thread::available_parallelism().map_or(1, |cores| cores.get() + 1).min(THREADS_MAX);
-        thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
+        let threads = thread::available_parallelism().map_or(1, NonZero::get).min(THREADS_MAX);
+        let mut taken = Taken::default();
+        thread::scope(|scope| {
+            let (finish, finished) = mpsc::channel();
+            let (give_back, mut empty): (Vec<_>, Vec<_>) = (0..threads).map(|_| mpsc::channel()).unzip();
+            give_back.iter().for_each(|to| (0..BLOCKS_AHEAD).for_each(|_| drop(to.send(W::default()))));
+            for (thread, empty) in (1..).zip(empty.split_off(1)) {
+                let (finish, parse_next) = (finish.clone(), &parse_next);
+                scope.spawn(move || {
+                    // Nobody waits for a block that never comes.
+                    let _gives_up = OnPanic(|| drop(finish.send(None)));
+                    let mut buffer = Vec::new();
+                    let parsed = empty.iter().map_while(|values| parse_next(values, &mut buffer, thread));
+                    parsed.for_each(|parsed| drop(finish.send(Some(parsed))));
+                });
+            }
+            drop(finish);
+            let (mut waiting, mut buffer) = (BTreeMap::new(), Vec::new());
+            // This thread parses whenever it has nothing to take.
+            let mut own = || parse_next(empty[0].try_recv().ok()?, &mut buffer, 0);
+            while let Some((number, parsed)) =
+                finished.try_recv().unwrap_or_else(|_| own().or_else(|| finished.recv().ok()?))
+            {
+                waiting.insert(number, parsed);
+                while let Some(Parsed { mut values, lines, block, thread }) = waiting.remove(&taken.blocks) {
+                    take(&mut values, Block { lines_before: taken.lines, ..block });
+                    taken.count(name, lines);
+                    let _ = give_back[thread].send(values);
+                }
+            }
+        });
         let Unread { rest: (rest, _), error, .. } = unread.into_inner().unwrap();
-        let Taken { lines, broken, unlisted, .. } = taken.into_inner().unwrap();
+        let Taken { lines, broken, unlisted, .. } = taken;
         let end = match error {
             Some(error) => Some(format!("{name}: nothing can be read after line {lines} ({error})")),
             None => (!rest.is_empty()).then(|| format!("{name}: the last line is cut off")),
@@ -174,7 +201,7 @@ impl Unread<'_> {
     }
 }
 
-impl<F> Taken<F> {
+impl Taken {
     fn count(&mut self, name: &str, lines: Lines) {
         for (line, error) in lines.broken {
             let line = self.lines + u64::from(line);
@@ -186,7 +213,7 @@ impl<F> Taken<F> {
             }
         }
         self.lines += u64::from(lines.count);
-        self.blocks = self.blocks.saturating_add(1);
+        self.blocks += 1;
     }
 }
 

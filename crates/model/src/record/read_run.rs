@@ -78,7 +78,7 @@ impl RunSource {
     }
 
     /// Calls `take` for each entry, in order. Returns what could not be read.
-    pub fn journal(&self, take: impl FnMut(Entry) + Send) -> Vec<String> {
+    pub fn journal(&self, take: impl FnMut(Entry)) -> Vec<String> {
         LineFile::open(&self.folder.journal()).values(next_entry, take)
     }
 

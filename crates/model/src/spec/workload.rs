@@ -20,12 +20,14 @@ macro_rules! workloads {
             #[deprecated = "use `VARIANTS`; this list keeps its length, and so lacks newer workloads"]
             pub const ALL: [Workload; 21] = *Self::VARIANTS.first_chunk().unwrap();
 
+            #[inline]
             pub fn name(self) -> &'static str {
                 match self {
                     $(Workload::$workload => $name,)*
                 }
             }
 
+            #[inline]
             fn descriptor(self) -> &'static Descriptor {
                 match self {
                     $(Workload::$workload => &const { $descriptor },)*
@@ -176,11 +178,13 @@ impl Workload {
     }
 
     /// The version of the KV engine that it needs; `None` if any will do.
+    #[inline]
     pub fn kv_version(self) -> Option<u8> {
         self.descriptor().kv_version
     }
 
     /// `None` if it neither reads nor changes the value of one of the load's secrets.
+    #[inline]
     pub fn kv_effect(self) -> Option<KvEffect> {
         self.descriptor().kv_effect
     }
@@ -225,11 +229,13 @@ impl Workload {
     }
 
     /// Whether it reads the value of a secret of the KV engine.
+    #[inline]
     pub fn reads_a_secret(self) -> bool {
         self.kv_effect() == Some(Read)
     }
 
     /// Whether an acknowledged request has stored a value: a new version, or in KV version 1 the only one.
+    #[inline]
     pub fn stores_a_version(self) -> bool {
         self.kv_effect() == Some(Write)
     }
@@ -240,6 +246,7 @@ impl Workload {
     }
 
     /// Whether an acknowledged request returns a ciphertext.
+    #[inline]
     pub fn makes_a_ciphertext(self) -> bool {
         matches!(self, Workload::TransitEncrypt | Workload::TransitRewrap)
     }

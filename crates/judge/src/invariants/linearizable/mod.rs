@@ -59,7 +59,7 @@ pub fn has_data(facts: &Facts) -> bool {
 
 /// What became of some keys.
 #[derive(Default)]
-struct Found {
+pub(super) struct Found {
     history: History,
     gave_up: u64,
     /// Keys with a violation that a request which is missing from the history could explain.
@@ -68,7 +68,7 @@ struct Found {
 }
 
 impl Found {
-    fn add(&mut self, facts: &Facts, secret: &KeyHistory, is_incomplete: bool) {
+    pub fn add(&mut self, facts: &Facts, secret: &KeyHistory, is_incomplete: bool) {
         let (mut pieces, mut accesses, mut clashed) =
             (Pieces::default(), Vec::<Access>::new(), None::<Clash>);
         secret.chunks(|chunk| {
@@ -127,9 +127,14 @@ fn with_other_pieces(secret: &KeyHistory, piece: &mut Piece, broken: Counterexam
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let incomplete = why_incomplete(facts);
-    let found =
-        facts.history().by_secret(|found: &mut Found, secret| found.add(facts, secret, incomplete.is_some()));
+    let is_incomplete = why_incomplete(facts).is_some();
+    conclude(
+        facts,
+        facts.history().by_secret(|found: &mut Found, secret| found.add(facts, secret, is_incomplete)),
+    )
+}
+
+pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
     let Found { history, gave_up, unclear, violations } =
         found.into_iter().fold(Found::default(), Found::merge);
     let violations = listed(violations, |_, violation| violation);
@@ -142,7 +147,7 @@ pub fn check(facts: &Facts) -> Checked {
             unclear > 0,
             format!(
                 "{unclear} keys contain values that no recorded request wrote, but {}",
-                incomplete.unwrap_or("the history is complete")
+                why_incomplete(facts).unwrap_or("the history is complete")
             ),
         ),
         when(

@@ -25,7 +25,10 @@ use vaultquake_model::{Entry, Event, Outcome, Verdict, Violation, ViolationCode 
 /// KV v2 keeps this many versions of a key by default, and no blueprint changes that.
 pub(super) const RETAINED_VERSIONS: u64 = 10;
 
-struct Read<'a> {
+/// The read-backs of each key.
+type Reads<'a> = BTreeMap<u32, Vec<Read<'a>>>;
+
+pub(super) struct Read<'a> {
     entry: &'a Entry,
     node: &'a str,
     held: Held<'a>,
@@ -52,7 +55,11 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let Found { lost, misread, checked, coverage, note, .. } = find(facts, false);
+    conclude(facts, find(facts, false))
+}
+
+pub(super) fn conclude(facts: &Facts, found: Found) -> Checked {
+    let Found { lost, misread, checked, coverage, note, .. } = found;
     let violations = listed(lost, |_, loss| loss.violation(facts)).into_iter().chain(misread).collect();
     Checked { checked, coverage, note, violations }
 }
@@ -106,7 +113,7 @@ struct Tally {
 
 /// What became of the writes to some keys.
 #[derive(Default)]
-struct Compared<'a> {
+pub(super) struct Compared<'a> {
     tally: Tally,
     lost: Losses<'a>,
     kept: Vec<KeyOp>,
@@ -123,16 +130,21 @@ pub(super) fn find<'a>(facts: &Facts<'a>, lists_all: bool) -> Found<'a> {
         if lists_all {
             compared.lost.keep_all();
         }
-        compared.add(facts, secret, reads.get(&secret.key).map_or(&[], Vec::as_slice));
+        compared.add(facts, secret, &reads);
     });
+    sum_up(facts, &reads, compared)
+}
+
+pub(super) fn sum_up<'a>(facts: &Facts<'a>, reads: &Reads<'a>, compared: Vec<Compared<'a>>) -> Found<'a> {
     let mut all = compared.into_iter().fold(Compared::default(), Compared::merge);
-    let misread = misread(facts, &reads, &mut all);
+    let misread = misread(facts, reads, &mut all);
     let (coverage, note) = coverage(facts, &all.tally);
     Found { lost: all.lost, misread, kept: all.kept, checked: all.tally.checked, coverage, note }
 }
 
 impl<'a> Compared<'a> {
-    fn add(&mut self, facts: &Facts, secret: &KeyHistory, reads: &[Read<'a>]) {
+    pub fn add(&mut self, facts: &Facts, secret: &KeyHistory, reads: &Reads<'a>) {
+        let reads = reads.get(&secret.key).map_or(&[][..], Vec::as_slice);
         let (key, is_emptied) = (secret.key, is_emptied(facts, secret));
         let prepare = |read: &Read<'a>| {
             let Read { held: Held::Value(Some(digest)), .. } = read else { return None };
@@ -405,8 +417,8 @@ fn answered_instead(node: &str, key: u32, asked: u64, answered: u64) -> String {
     format!("{node} was asked for version {asked} of key {key} and answered with version {answered}")
 }
 
-fn read_back<'a>(facts: &Facts<'a>) -> BTreeMap<u32, Vec<Read<'a>>> {
-    let mut reads: BTreeMap<u32, Vec<Read>> = BTreeMap::new();
+pub(super) fn read_back<'a>(facts: &Facts<'a>) -> Reads<'a> {
+    let mut reads = Reads::new();
     for entry in &facts.run.journal {
         let (key, node, held) = match &entry.event {
             Event::ReadBack { key, node, current, versions, others } => {
