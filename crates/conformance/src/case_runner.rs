@@ -41,25 +41,24 @@ pub async fn run(
     let places = Semaphore::new(limits.at_once.max(1));
     let one = async |case: &Case| {
         let began = Instant::now();
-        let outcome = match case.company {
+        let mut outcome = match case.company {
             Concurrency::Alone if !subject.may_disturb => {
                 CaseOutcome::NotJudged { missing: "the permission to disturb the server".into() }
             }
-            _ => match outcome(follow(subject, case, Arc::default(), limits.case_within).await) {
-                CaseOutcome::Differs { observed, .. }
-                    if case.company != Concurrency::Alone && subject.has_lost_its_leader().await =>
-                {
-                    CaseOutcome::Broken { why: format!("{LEADER_CHANGED}; observed {observed}") }
-                }
-                outcome => outcome,
-            },
+            _ => outcome(follow(subject, case, Arc::default(), limits.case_within).await),
         };
+        let expected = divergences.listed_or_inherited(case.id, &subject.server);
+        // A known difference that is gone fails the suite too.
+        let can_fail = expected.is_some() || matches!(outcome, CaseOutcome::Differs { .. });
+        if can_fail && case.company != Concurrency::Alone && subject.has_lost_its_leader().await {
+            outcome = CaseOutcome::Broken { why: LEADER_CHANGED.into() };
+        }
         let result = CaseResult {
             id: case.id.into(),
             meaning: case.meaning.into(),
             source: case.source.document().into(),
             outcome,
-            expected: divergences.listed_or_inherited(case.id, &subject.server),
+            expected,
             took_ms: began.elapsed().as_secs_f64() * 1e3,
         };
         finished(&result);

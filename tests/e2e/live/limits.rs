@@ -1,7 +1,11 @@
 //! A quota and a node that hangs slow a run down, but neither stops it nor falsifies its verdict.
 
-use crate::harness::{FAST_STEADY, Running, events, fast, finish, place, processes_with, result, signal};
+use crate::harness::{
+    FAST_STEADY, RUN_WITHIN, Running, events, fast, finish, place, processes_with, result, signal,
+    vaultquake, wait_for,
+};
 use std::fs;
+use std::time::Duration;
 use vaultquake_model::{CONNECTION_LIMIT_ROW, Event, Phase, QUOTA_ROW, Role, Verdict};
 
 fn with_quota(data: &str) -> String {
@@ -65,4 +69,20 @@ pub fn a_node_that_ignores_sigterm_is_killed_and_comes_back() {
     let reasons = result(&run.folder).reasons;
     assert!(reasons.iter().any(|reason| reason.ends_with("so it was killed")), "{reasons:?}");
     assert!(events(&run.folder).iter().any(|event| matches!(event, Event::Healed { .. })), "{reasons:?}");
+}
+
+pub fn a_change_of_leader_is_no_failure_of_conform() {
+    let place = place("conform-leader");
+    let mut conform = vaultquake();
+    conform.args(["conform", "kv2", "policy", "--out"]).arg(place.join("out"));
+    let run = Running::start(&place, &mut conform);
+    wait_for("a cluster", RUN_WITHIN, || run.stderr().contains("3 healthy voters").then_some(()));
+    let leader = processes_with(&format!("-config={}/", place.join("out").display()));
+    let leader = leader.iter().find(|(_, command)| command.contains("/nodes/n1/")).unwrap().0;
+    signal(leader, "STOP");
+    std::thread::sleep(Duration::from_secs(8));
+    signal(leader, "CONT");
+    let ended = run.end(RUN_WITHIN);
+    ended.expect_code(3);
+    assert!(ended.stdout.contains("changed its leader") && !ended.stdout.contains("FAIL"), "{}", ended.all());
 }

@@ -24,8 +24,9 @@ use crate::group::Group;
 use libtest_mimic::Trial;
 use vaultquake_test_support::default_server;
 
-/// They need eight minutes. Others show the main part of the same.
-const WEEKLY: [&str; 13] = [
+/// They need ten minutes. Others show the main part of the same.
+const WEEKLY: [&str; 14] = [
+    "limits::a_change_of_leader",
     "limits::a_node_that_ignores_sigterm",
     "limits::a_quota_that_refuses_everything",
     "limits::a_node_that_stays_stopped",
@@ -50,6 +51,7 @@ pub fn run_all(group: &mut Group) {
         ("limits::a_quota_that_refuses_everything", limits::a_quota_that_refuses_everything_does_not_pass),
         ("limits::a_node_that_stays_stopped", limits::a_node_that_stays_stopped_is_given_up),
         ("limits::a_node_that_ignores_sigterm", limits::a_node_that_ignores_sigterm_is_killed_and_comes_back),
+        ("limits::a_change_of_leader", limits::a_change_of_leader_is_no_failure_of_conform),
         ("long_run::rotates_and_reports", long_run::rotates_its_files_and_reports_meanwhile),
         ("audit::values_written_down_as_they_are", audit::values_written_down_as_they_are),
         ("audit::entries_that_were_taken_away", audit::entries_that_were_taken_away),
