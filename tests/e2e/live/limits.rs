@@ -35,6 +35,15 @@ pub fn a_quota_that_refuses_everything_does_not_pass() {
     assert!(reasons.iter().any(|reason| reason.contains("a quota refused")), "{reasons:?}");
 }
 
+fn freeze_n2_in_the_steady_phase(run: &mut Running) {
+    let folder = run.folder();
+    run.wait_for_event(&folder, "the steady phase", |event| {
+        matches!(event, Event::Phase { phase: Phase::Steady })
+    });
+    let node = format!("-config={}/", folder.private().join("nodes/n2").display());
+    signal(processes_with(&node)[0].0, "STOP");
+}
+
 pub fn a_node_that_stays_stopped_is_given_up() {
     let text = FAST_STEADY
         .replace("within: 30s", "within: 2s")
@@ -42,12 +51,7 @@ pub fn a_node_that_stays_stopped_is_given_up() {
         .replace("rate: 50/s", "rate: 150/s")
         .replace("[no-lost-writes]", "[no-lost-writes, node-agreement]");
     let mut run = Running::scenario(&place("hanging"), &text);
-    let folder = run.folder();
-    run.wait_for_event(&folder, "the steady phase", |event| {
-        matches!(event, Event::Phase { phase: Phase::Steady })
-    });
-    let node = format!("-config={}/", folder.private().join("nodes/n2").display());
-    signal(processes_with(&node)[0].0, "STOP");
+    freeze_n2_in_the_steady_phase(&mut run);
     let run = finish(run);
     let result = result(&run.folder);
     assert_ne!(result.verdict, Verdict::Pass, "{:?}", result.reasons);
@@ -58,12 +62,7 @@ pub fn a_node_that_stays_stopped_is_given_up() {
 /// A stopped process cannot handle SIGTERM, like a server that hangs while it shuts down.
 pub fn a_node_that_ignores_sigterm_is_killed_and_comes_back() {
     let mut run = Running::scenario(&place("deaf"), &fast("{ at: 1s, stop: n2, heal_after: 1s }"));
-    let folder = run.folder();
-    run.wait_for_event(&folder, "the steady phase", |event| {
-        matches!(event, Event::Phase { phase: Phase::Steady })
-    });
-    let node = format!("-config={}/", folder.private().join("nodes/n2").display());
-    signal(processes_with(&node)[0].0, "STOP");
+    freeze_n2_in_the_steady_phase(&mut run);
     let run = finish(run);
     run.ended.expect_code(2);
     let reasons = result(&run.folder).reasons;
