@@ -52,7 +52,8 @@ impl NodeFiles {
 pub enum Signal {
     /// SIGKILL.
     Kill,
-    /// SIGTERM, then wait until the process has ended.
+    /// SIGTERM, then wait until the process has ended. A process or container of our own that does not end is killed, and
+    /// the result is an error.
     Stop,
     /// SIGSTOP, or freezing the whole container.
     Pause,

@@ -21,6 +21,7 @@ mod error;
 mod fault_evidence;
 mod health_source;
 mod hosts_trait;
+mod ignored_stop;
 mod interface;
 mod licence;
 mod links_trait;

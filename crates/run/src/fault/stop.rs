@@ -3,7 +3,7 @@
 use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};
 use vaultquake_cluster::backend::{Ability, Signal};
-use vaultquake_model::{BackendKind, NodeId};
+use vaultquake_model::NodeId;
 
 pub struct Stop;
 
@@ -13,16 +13,7 @@ impl NodeFault for Stop {
     }
 
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
-        match context.signal(node, Signal::Stop).await {
-            // A server that hangs while it shuts down could never be started again. A service manager kills it too.
-            Err(FaultError::Failed(why))
-                if BackendKind::from_name(context.cluster.backend()).owns_nodes() =>
-            {
-                let is_killed = context.signal(node, Signal::Kill).await.is_ok();
-                Err(FaultError::Failed(if is_killed { format!("{why}, so it was killed") } else { why }))
-            }
-            stopped => stopped,
-        }
+        context.signal(node, Signal::Stop).await
     }
 
     async fn heal(&self, context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {

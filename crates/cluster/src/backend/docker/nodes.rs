@@ -3,6 +3,7 @@
 use super::copy_log::LogCopy;
 use super::describe_container::{CONNECT_WITHIN, connecting, describe_state, visible_pid};
 use super::link_agents::{LinkOptions, NodeLinks};
+use crate::backend::ignored_stop::kill_after_ignored_stop;
 use crate::backend::licence::{Licence, licence};
 use crate::backend::node_config::NodeAddresses;
 use crate::backend::node_folders::{self, NodeFolder, NodeServices};
@@ -368,7 +369,10 @@ impl Cluster for DockerCluster {
         let what = format!("{id} reacts to {signal:?}");
         let state = match signal {
             Signal::Kill => self.wait_for(slot, &what, REACTS_WITHIN, |state| !state.running).await?,
-            Signal::Stop => self.wait_for(slot, &what, STOP_WITHIN, |state| !state.running).await?,
+            Signal::Stop => match self.wait_for(slot, &what, STOP_WITHIN, |state| !state.running).await {
+                Ok(state) => state,
+                Err(error) => return Err(kill_after_ignored_stop(self, id, error).await),
+            },
             Signal::Pause => self.wait_for(slot, &what, REACTS_WITHIN, |state| state.paused).await?,
             Signal::Resume => self.wait_for(slot, &what, REACTS_WITHIN, |state| !state.paused).await?,
             // Its effect shows in the server's files.

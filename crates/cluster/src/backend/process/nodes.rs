@@ -2,6 +2,7 @@
 
 use super::child::{spawn_server, spawn_server_piped};
 use super::link_proxies::{FrontPorts, NodeLinks};
+use crate::backend::ignored_stop::kill_after_ignored_stop;
 use crate::backend::log_file::PipedLog;
 use crate::backend::node_config::NodeAddresses;
 use crate::backend::node_folders::{self, NodeFolder, NodeServices, PreparedNodes};
@@ -360,9 +361,12 @@ impl Cluster for ProcessCluster {
         };
         let took_ms = began.elapsed().as_millis();
         if !seen {
-            return Err(ClusterError::Failed(format!(
-                "{id} did not react to {signal:?} within {took_ms} ms"
-            )));
+            let error = ClusterError::Failed(format!("{id} did not react to {signal:?} within {took_ms} ms"));
+            return Err(if signal == Signal::Stop {
+                kill_after_ignored_stop(self, id, error).await
+            } else {
+                error
+            });
         }
         let evidence = match signal {
             Signal::Kill | Signal::Stop => {
