@@ -6,6 +6,8 @@ use vaultquake_model::{
     CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, ObjectiveId, QUOTA_ROW, RunResult, Verdict,
 };
 
+const NAMED_FAULTS_MAX: usize = 3;
+
 /// For example `OpenBao 2.7.2, 3 nodes, leader n2 killed: writes stopped for 11.3 s, reads did not stop; none of
 /// 1,234 acknowledged writes was lost.` `nodes` is the number of watched nodes, if known.
 pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
@@ -56,8 +58,8 @@ fn faults(faults: &[FaultRow]) -> Option<String> {
     let what = match faults.len() {
         1 if without_effect == 1 => return Some(labels::fault_without_effect(first)),
         1 => labels::fault_phrase(first),
-        2 | 3 => faults.iter().map(labels::fault_phrase).collect::<Vec<_>>().join(", then "),
-        many => format!("{many} faults, starting with: {}", labels::fault_phrase(first)),
+        2..=NAMED_FAULTS_MAX => faults.iter().map(labels::fault_phrase).collect::<Vec<_>>().join(", then "),
+        many => format!("{many} faults"),
     };
     match without_effect {
         0 => Some(what),
@@ -83,6 +85,7 @@ fn service(result: &RunResult) -> String {
         ),
         ("token renewals", &["token.renew"]),
     ];
+    let up_to = if result.faults.len() > NAMED_FAULTS_MAX { "up to " } else { "" };
     let mut phrases = vec![];
     let mut any_failed = false;
     for (noun, operations) in kinds {
@@ -102,7 +105,9 @@ fn service(result: &RunResult) -> String {
         });
         any_failed |= failed > 0;
         phrases.push(match worst {
-            Some(outage) => format!("{noun} stopped for {}", number_format::duration(length_ms(outage))),
+            Some(outage) => {
+                format!("{noun} stopped for {up_to}{}", number_format::duration(length_ms(outage)))
+            }
             None if failed > 0 => {
                 let share = number_format::percent(failed as f64 * 100.0 / attempted as f64);
                 format!("{share} of {noun} failed (no gap of 100 ms or more)")
