@@ -62,7 +62,12 @@ impl HistoryFile {
         let bytes = self.bytes() as f64;
         let parse = |parsed: &mut W, lines: &mut Lines, text: &mut &[u8]| {
             let line = lines.count;
-            with_next_operation(lines, text, |operation| parse(parsed, line, operation));
+            with_next_operation(
+                lines,
+                text,
+                #[inline(always)]
+                |operation| parse(parsed, line, operation),
+            );
         };
         self.open.get_mut().unwrap().file.scan(parse, |parsed, block| {
             take(parsed, block.lines_before, block.start.in_file as f64 / bytes);

@@ -6,9 +6,11 @@
 //! damage a line in the middle. The history of a long run is compressed.
 
 mod compression;
+mod cursor;
 mod fsync_log;
 mod history_file;
 mod history_line_parser;
+mod journal_line_parser;
 mod jsonl_reader;
 mod jsonl_writer;
 mod previous_runs;

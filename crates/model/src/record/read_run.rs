@@ -2,7 +2,8 @@
 //! in the middle is damage, which the verdict must take into account.
 
 use super::history_line_parser::with_next_operation;
-use super::jsonl_reader::{LineFile, Lines};
+use super::journal_line_parser::next_entry;
+use super::jsonl_reader::LineFile;
 use super::{HistoryFile, RunFolder, Scratch, find_run_folders};
 use crate::{Entry, Event, NodeId, Operation, RunInfo};
 use aho_corasick::AhoCorasick;
@@ -107,31 +108,6 @@ fn next_line_with(texts: &AhoCorasick, text: &mut &[u8]) -> Option<String> {
     let end = memchr::memchr(b'\n', &all[found..]).map_or(all.len(), |end| found + end + 1);
     *text = &all[end..];
     Some(String::from_utf8_lossy(&all[start..end]).into_owned())
-}
-
-fn next_entry(lines: &mut Lines, text: &mut &[u8]) -> Option<Entry> {
-    lines.parse(text, |line| poll(line).map_or_else(|| serde_json::from_slice(line), Ok))
-}
-
-/// Most of a journal is polls. Serde reads them several times as fast if it need not buffer a line to find its kind.
-fn poll(line: &[u8]) -> Option<Entry> {
-    #[derive(Deserialize)]
-    #[serde(deny_unknown_fields)]
-    struct Poll<'l> {
-        t_ms: f64,
-        event: &'l str,
-        node: NodeId,
-        samples: Option<Vec<(f64, u64, u64)>>,
-        status: Option<u16>,
-        latency_ms: Option<f64>,
-    }
-    let Poll { t_ms, event, node, samples, status, latency_ms } = serde_json::from_slice(line).ok()?;
-    let event = match event {
-        "indices" => Event::Indices { node, samples: samples? },
-        "health" => Event::Health { node, status: status?, latency_ms: latency_ms? },
-        _ => return None,
-    };
-    Some(Entry { t_ms, event })
 }
 
 fn read_logs(

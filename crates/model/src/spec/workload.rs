@@ -27,7 +27,21 @@ macro_rules! workloads {
                 }
             }
 
-            #[inline]
+            /// The length of each name is known here, so the comparison needs no call.
+            #[inline(always)]
+            pub(crate) fn named(name: &[u8]) -> Option<Self> {
+                $(if name == $name.as_bytes() { return Some(Workload::$workload) })*
+                None
+            }
+
+            /// The judge reads these for each request, so they have a table of their own.
+            #[inline(always)]
+            fn in_kv(self) -> (Option<u8>, Option<KvEffect>) {
+                const TABLE: [(Option<u8>, Option<KvEffect>); Workload::VARIANTS.len()] =
+                    [$(($descriptor.kv_version, $descriptor.kv_effect),)*];
+                TABLE[self as usize]
+            }
+
             fn descriptor(self) -> &'static Descriptor {
                 match self {
                     $(Workload::$workload => &const { $descriptor },)*
@@ -180,13 +194,13 @@ impl Workload {
     /// The version of the KV engine that it needs; `None` if any will do.
     #[inline]
     pub fn kv_version(self) -> Option<u8> {
-        self.descriptor().kv_version
+        self.in_kv().0
     }
 
     /// `None` if it neither reads nor changes the value of one of the load's secrets.
     #[inline]
     pub fn kv_effect(self) -> Option<KvEffect> {
-        self.descriptor().kv_effect
+        self.in_kv().1
     }
 
     pub fn audit_match(self) -> AuditMatch {
