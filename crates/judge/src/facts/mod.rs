@@ -75,6 +75,7 @@ pub use redundancy::Redundancy;
 pub use request_timing::{Timing, is_served};
 pub use roles::{RoleSegment, RoleTrack};
 pub use route_recovery::RouteRecovery;
+pub(crate) use secrets::ReusedVersions;
 pub(crate) use spans::Spans;
 pub use stale_reads::stale_reads;
 pub use version_order::Age;
@@ -124,10 +125,8 @@ pub struct Facts<'a> {
     index: Arc<Index>,
     leadership: Leadership,
     voters: Vec<voters::Voters<'a>>,
-    pub(crate) reused_versions: secrets::ReusedVersions,
-    pub(crate) staleness: stale_sessions::Staleness,
+    survey: OnceLock<secrets::Survey>,
     pub(crate) growth: OnceLock<Assessment>,
-    lacking: stale_reads::Lacking,
     lists: whole_history::Lists<'a>,
 }
 
@@ -171,20 +170,12 @@ impl<'a> Facts<'a> {
             load_end_ms: load_end_ms.unwrap_or(0.0),
             index,
             voters,
-            reused_versions: Default::default(),
-            staleness: Default::default(),
+            survey: OnceLock::new(),
             growth: OnceLock::new(),
-            lacking: Default::default(),
             lists: Default::default(),
         };
-        let by_time = || {
-            let outages = outages::outages(&facts);
-            (failovers::failovers(&facts, &outages), outages, ramp::stages(&facts))
-        };
-        (
-            ((facts.failovers, facts.route_recoveries), facts.outages, facts.stages),
-            (facts.reused_versions, facts.staleness, facts.lacking),
-        ) = rayon::join(by_time, || secrets::survey(&facts));
+        (facts.outages, facts.stages) = rayon::join(|| outages::outages(&facts), || ramp::stages(&facts));
+        (facts.failovers, facts.route_recoveries) = failovers::failovers(&facts, &facts.outages);
         facts
     }
 

@@ -10,24 +10,56 @@ use std::collections::BTreeMap;
 /// sent.
 pub type ReusedVersions = BTreeMap<(u32, u64), Vec<KeyOp>>;
 
-pub(super) fn survey(facts: &Facts) -> (ReusedVersions, Staleness, Lacking) {
-    let (cuts, bound) = (Cuts::of(facts), facts.staleness_bound());
-    let found = facts.history().by_secret(|found: &mut (ReusedVersions, Staleness, Lacking), secret| {
-        let (reused, staleness, lacking) = found;
-        find_reused_versions(secret, reused);
-        let reads = stale_sessions::find(secret, |anomaly| {
-            if let Anomaly::Stale(stale) = &anomaly {
-                lacking.add(facts, &cuts, stale);
-            }
-            staleness.add(secret.key, anomaly, bound);
+#[derive(Default)]
+pub struct Survey {
+    pub reused_versions: ReusedVersions,
+    pub staleness: Staleness,
+    pub(super) lacking: Lacking,
+}
+
+impl Survey {
+    fn merge(mut self, other: Self) -> Self {
+        self.reused_versions.extend(other.reused_versions);
+        Self {
+            staleness: self.staleness.merge(other.staleness),
+            lacking: self.lacking.merge(other.lacking),
+            ..self
+        }
+    }
+}
+
+impl Facts<'_> {
+    pub(crate) fn survey(&self) -> &Survey {
+        if self.survey.get().is_none() {
+            self.survey_with(|(): &mut (), _, _| {});
+        }
+        self.survey.get().expect("it was just made")
+    }
+
+    /// Like [`crate::history::History::by_secret`], and makes the survey on the way. `add` also gets the reused versions,
+    /// which are complete for its secret.
+    pub(crate) fn survey_with<T: Default + Send>(
+        &self,
+        add: impl Fn(&mut T, &KeyHistory, &ReusedVersions) + Sync,
+    ) -> Vec<T> {
+        let (cuts, bound) = (Cuts::of(self), self.staleness_bound());
+        let found = self.history().by_secret(|(survey, own): &mut (Survey, T), secret| {
+            let Survey { reused_versions, staleness, lacking } = survey;
+            find_reused_versions(secret, reused_versions);
+            let reads = stale_sessions::find(secret, |anomaly| {
+                if let Anomaly::Stale(stale) = &anomaly {
+                    lacking.add(self, &cuts, stale);
+                }
+                staleness.add(secret.key, anomaly, bound);
+            });
+            staleness.reads += reads;
+            add(own, secret, reused_versions);
         });
-        staleness.reads += reads;
-    });
-    let merged = found.into_iter().reduce(|(mut reused, staleness, lacking), other| {
-        reused.extend(other.0);
-        (reused, staleness.merge(other.1), lacking.merge(other.2))
-    });
-    merged.unwrap_or_default()
+        let (surveys, own): (Vec<_>, Vec<_>) = found.into_iter().unzip();
+        // Nobody waits for another thread's survey: a thread that works in parallel may take up a task that needs it.
+        let _ = self.survey.set(surveys.into_iter().reduce(Survey::merge).unwrap_or_default());
+        own
+    }
 }
 
 fn find_reused_versions(secret: &KeyHistory, reused: &mut ReusedVersions) {

@@ -179,7 +179,7 @@ fn measure<'h>(
         *(if op.is_ok() { &mut answered } else { &mut unanswered }) += 1;
         last_us = last_us.max(op.is_ok().then_some(op.done_us));
     }
-    let behind = facts.lacking.0.get(&place).copied().unwrap_or_default();
+    let behind = facts.survey().lacking.0.get(&place).copied().unwrap_or_default();
     StaleReads {
         fault: None,
         node: None,

@@ -43,7 +43,8 @@ pub(super) fn find(secret: &KeyHistory, mut take: impl FnMut(Anomaly)) -> u64 {
     let (mut reads, mut carried) = (0, Vec::<(Age, KeyOp)>::new());
     secret.chunks(|chunk| {
         let mut operations: Vec<VersionedOp> = Vec::with_capacity(carried.len() + chunk.ops.len());
-        operations.extend(carried.iter().map(|(age, op)| (*age, op)).chain(with_ages(chunk)));
+        operations.extend(carried.iter().map(|(age, op)| (*age, op)));
+        with_ages(chunk).for_each(|it| operations.push(it));
         reads += find_among(&operations, carried.len(), &mut take);
         let needed = operations.into_iter().filter(|(age, _)| age.from > chunk.future.age);
         carried = needed.map(|(age, op)| (age, *op)).collect();

@@ -33,6 +33,7 @@ impl Age {
 pub type VersionedOp<'a> = (Age, &'a KeyOp);
 
 /// The place of what an operation stored or found. `None` if its response does not show it.
+#[inline(always)]
 pub(super) fn age_of(op: &KeyOp, of_value: impl FnOnce(u64) -> Option<Age>) -> Option<Age> {
     let reads = op.op.reads_a_secret();
     if reads && op.error == Some(ErrorKind::NotFound) {

@@ -196,9 +196,9 @@ impl<'a> Facts<'a> {
 
     /// Sorted by key and version.
     pub fn duplicates(&self) -> &[Duplicate<'a>] {
+        let reused = self.survey().reused_versions.iter();
         self.lists.duplicates.get_or_init(|| {
             let whole = |writes: &[KeyOp]| writes.iter().map(|op| self.whole(op)).collect();
-            let reused = self.reused_versions.iter();
             reused
                 .map(|(&(key, version), writes)| Duplicate { key, version, writes: whole(writes) })
                 .collect()

@@ -9,7 +9,7 @@ use super::shape::Shape;
 use foldhash::HashMap;
 use rayon::prelude::*;
 use std::cell::RefCell;
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use vaultquake_model::record::Scratch;
 
@@ -54,17 +54,24 @@ impl Pile<'_> {
         self.each(|other| (other == key).then_some(()), |(), op| take(op));
     }
 
+    /// The number of operations of each of these keys.
+    fn counts(self, keys: &RangeInclusive<u32>) -> HashMap<u32, usize> {
+        let mut counts: HashMap<u32, usize> = HashMap::default();
+        let count = |key| {
+            if keys.contains(&key) {
+                *counts.entry(key).or_default() += 1;
+            }
+            None
+        };
+        self.each(count, |(), _| {});
+        counts
+    }
+
     fn keys(self, chunk: usize) -> Keys {
         if self.piles.len_of(self.number) <= chunk {
             return Keys { groups: vec![0..=u32::MAX], hot: Vec::new() };
         }
-        let mut counts: HashMap<u32, usize> = HashMap::default();
-        let count = |key| {
-            *counts.entry(key).or_default() += 1;
-            None
-        };
-        self.each(count, |(), _| {});
-        let mut counts = Vec::from_iter(counts);
+        let mut counts = Vec::from_iter(self.counts(&(0..=u32::MAX)));
         counts.sort_unstable();
         let (mut keys, mut room) = (Keys::default(), 0);
         for (key, count) in counts {
@@ -83,15 +90,22 @@ impl Pile<'_> {
         keys
     }
 
-    /// Reads the operations of these keys, and returns the places of each key among them.
-    fn load(self, keys: &RangeInclusive<u32>, ops: &mut Vec<KeyOp>) -> HashMap<u32, Vec<u32>> {
-        let mut places: HashMap<u32, Vec<u32>> = HashMap::default();
-        ops.clear();
-        let add = |key, op: &KeyOp| {
-            places.entry(key).or_default().push(ops.len() as u32);
-            ops.push(*op);
+    /// Reads the operations of these keys, and returns the place of each key among them.
+    fn load(self, keys: &RangeInclusive<u32>, ops: &mut Vec<KeyOp>) -> HashMap<u32, Range<usize>> {
+        let mut length = 0;
+        let empty_place = |(key, count)| {
+            length += count;
+            (key, length - count..length - count)
         };
-        self.each(|key| keys.contains(&key).then_some(key), add);
+        let mut places: HashMap<u32, Range<usize>> = self.counts(keys).into_iter().map(empty_place).collect();
+        let next_place = |key| {
+            let place = places.get_mut(&key)?;
+            place.end += 1;
+            Some(place.end - 1)
+        };
+        ops.resize(length.max(ops.len()), KeyOp::PLACEHOLDER);
+        let ops = ops.as_mut_slice();
+        self.each(next_place, |place, op| ops[place] = *op);
         places
     }
 }
@@ -110,18 +124,15 @@ impl Keyed {
     ) -> Vec<T> {
         let next = AtomicUsize::new(0);
         let work = |_| {
-            let (mut folded, buffer, mut of_key) = (T::default(), RefCell::new(Vec::new()), Vec::new());
+            let (mut folded, buffer) = (T::default(), RefCell::new(Vec::new()));
             loop {
                 let number = next.fetch_add(1, Ordering::Relaxed);
                 let Some(keys) = self.keys.get(number) else { return folded };
                 let pile = Pile { piles: &self.piles, number, scratch, shapes };
                 for group in &keys.groups {
                     let ops = &mut *buffer.borrow_mut();
-                    for (key, places) in pile.load(group, ops) {
-                        // Those of one key fit into the processor's cache.
-                        of_key.clear();
-                        of_key.extend(places.into_iter().map(|place| ops[place as usize]));
-                        add(&mut folded, &KeyHistory { key, source: Source::Loaded(&of_key) });
+                    for (key, place) in pile.load(group, ops) {
+                        add(&mut folded, &KeyHistory { key, source: Source::Loaded(&ops[place]) });
                     }
                 }
                 for (key, plan) in &keys.hot {

@@ -31,12 +31,26 @@ pub(super) type Row = [u64; COLUMNS];
 pub(super) const COLUMNS: usize = 10;
 
 impl KeyOp {
+    pub(super) const PLACEHOLDER: Self = Self {
+        sent_us: 0,
+        done_us: 0,
+        at: 0,
+        op: Workload::Kv2Read,
+        outcome: Outcome::Unknown,
+        error: None,
+        id: 0,
+        shape: 0,
+        numbers: [0; 3],
+        client: 0,
+        flags: 0,
+    };
+
     /// It has no shape.
     pub(crate) fn of(operation: &Operation, at: u32, by_leader: bool) -> Self {
         OperationRef::with(operation, |it| Self::new(it, it.expected, at, 0, by_leader))
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn new(
         it: &OperationRef,
         expected: Option<u64>,
@@ -52,7 +66,7 @@ impl KeyOp {
         Self { sent_us, done_us, at, op, outcome, error, id, shape, numbers, client, flags }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn to_row(self, key: u32) -> Row {
         let Self { sent_us, id, numbers: [value, version, expected], .. } = self;
         let (took_us, kind) =
@@ -71,7 +85,7 @@ impl KeyOp {
         ]
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn from_row(row: Row, shapes: &[Shape]) -> Self {
         let [_, at, id, sent_us, took_us, kind, client, value, version, expected] = row;
         let (shape, flags) = ((kind >> FLAG_BITS) as u32, (kind % (1 << FLAG_BITS)) as u8);
@@ -155,7 +169,7 @@ pub fn value_of(digest: &str) -> u64 {
 }
 
 /// A parser would branch on each digit, and no processor can predict a digest.
-#[inline]
+#[inline(always)]
 fn value_of_bytes(digest: &[u8]) -> u64 {
     let of_eight = |digits: &[u8; 8]| {
         let word = u64::from_be_bytes(*digits);
@@ -165,6 +179,9 @@ fn value_of_bytes(digest: &[u8]) -> u64 {
         (word | word >> 16) & 0xffff_ffff
     };
     let (words, rest) = digest.as_chunks();
+    if let ([high, low], []) = (words, rest) {
+        return of_eight(high) << 32 ^ of_eight(low);
+    }
     let value = words.iter().fold(0, |value: u64, digits| value.rotate_left(32) ^ of_eight(digits));
     rest.iter().fold(value, |value, digit| value.rotate_left(4) ^ u64::from((digit & 15) + 9 * (digit >> 6)))
 }

@@ -106,6 +106,7 @@ impl History {
         let shapes = Mutex::new(Shapes::default());
         let mut sorter = Sorter::new(context, scratch, file.estimated_operations());
         let mut damage = file.scan(
+            #[inline(always)]
             |batch: &mut Batch, line, operation| batch.add(line, operation, context, &shapes),
             |batch, lines_before, share| {
                 sorter.take(batch, lines_before);

@@ -6,82 +6,145 @@ use vaultquake_model::record::Scratch;
 
 /// Each number is written and read as eight bytes, which overlap those of the next one.
 const WORD: usize = 8;
+/// The bytes from the beginning of a row on. No `u8` can point beyond them, so only the row needs a check of bounds.
+const WINDOW: usize = 256 + WORD;
 
-/// The numbers may have wrapped below zero.
-pub fn pack<'r, const N: usize>(
-    rows: impl ExactSizeIterator<Item = &'r [u64; N]> + Clone,
+/// How the rows of a block are stored.
+pub struct Layout<const N: usize> {
+    lowest: [u64; N],
+    /// The bits of each column that are stored.
+    masks: [u64; N],
+    /// The place of each column in a row.
+    starts: [u8; N],
+    row_bytes: usize,
+}
+
+impl<const N: usize> Layout<N> {
+    fn new(lowest: [u64; N], widths: [u8; N]) -> Self {
+        let mut row_bytes = 0;
+        let starts = widths.map(|width| {
+            row_bytes += width;
+            row_bytes - width
+        });
+        let masks = widths.map(|width| u64::MAX.checked_shr(64 - 8 * u32::from(width)).unwrap_or(0));
+        Self { lowest, masks, starts, row_bytes: row_bytes.into() }
+    }
+
+    /// The narrowest one for these distances. With zeros as the lowest numbers, it can be widened.
+    pub fn of(lowest: [u64; N], distances: [u64; N]) -> Self {
+        Self::new(lowest, distances.map(width_of))
+    }
+
+    #[inline(always)]
+    pub fn fits(&self, distances: &[u64; N]) -> bool {
+        (0..N).fold(0, |beyond, column| beyond | distances[column] & !self.masks[column]) == 0
+    }
+
+    pub fn widen_for(&mut self, distances: &[u64; N]) {
+        *self = Self::of(self.lowest, std::array::from_fn(|column| distances[column] | self.masks[column]));
+    }
+
+    /// What [`Self::put`] needs for that many rows.
+    pub fn room_for(&self, rows: usize) -> usize {
+        rows * self.row_bytes + WINDOW
+    }
+
+    /// Rows must be put in their order, because each one overwrites the beginning of the next.
+    #[inline(always)]
+    pub fn put(&self, distances: &[u64; N], row: usize, room: &mut [u8]) {
+        let window: &mut [u8; WINDOW] =
+            room[row * self.row_bytes..].first_chunk_mut().expect("room for the row");
+        for (start, distance) in self.starts.iter().zip(distances) {
+            window[usize::from(*start)..][..WORD].copy_from_slice(&distance.to_le_bytes());
+        }
+    }
+
+    /// `put` appends the room with the rows.
+    #[inline]
+    pub fn store(&self, rows: usize, scratch: &mut Scratch, put: impl FnOnce(&mut Vec<u8>)) -> Range<u64> {
+        scratch.append(|bytes| {
+            bytes.extend((rows as u64).to_le_bytes());
+            for (lowest, mask) in self.lowest.iter().zip(self.masks) {
+                bytes.extend(lowest.to_le_bytes());
+                bytes.push(width_of(mask));
+            }
+            let end = bytes.len() + rows * self.row_bytes;
+            put(bytes);
+            bytes.truncate(end);
+        })
+    }
+}
+
+fn width_of(distance: u64) -> u8 {
+    (WORD - distance.leading_zeros() as usize / 8) as u8
+}
+
+/// Stores `rows` in an `order`, in as few bytes as possible. The numbers may have wrapped below zero.
+pub fn pack<const N: usize>(
+    rows: &[[u64; N]],
+    order: impl Iterator<Item = usize>,
     scratch: &mut Scratch,
 ) -> Range<u64> {
     let (mut lowest, mut highest) = ([i64::MAX; N], [i64::MIN; N]);
-    for row in rows.clone() {
+    for row in rows {
         for column in 0..N {
             lowest[column] = lowest[column].min(row[column] as i64);
             highest[column] = highest[column].max(row[column] as i64);
         }
     }
-    let widths: [usize; N] = std::array::from_fn(|column| {
-        WORD - highest[column].wrapping_sub(lowest[column]).leading_zeros() as usize / 8
-    });
-    scratch.append(|bytes| {
-        bytes.extend((rows.len() as u64).to_le_bytes());
-        for (lowest, width) in lowest.iter().zip(widths) {
-            bytes.extend(lowest.to_le_bytes());
-            bytes.push(width as u8);
-        }
-        let mut end = bytes.len();
-        bytes.resize(end + rows.len() * widths.iter().sum::<usize>() + WORD, 0);
-        let bytes = bytes.as_mut_slice();
-        for row in rows {
-            for column in 0..N {
-                let distance = row[column].wrapping_sub(lowest[column] as u64);
-                bytes[end..end + WORD].copy_from_slice(&distance.to_le_bytes());
-                end += widths[column];
-            }
+    let lowest = lowest.map(|number| number as u64);
+    let layout = Layout::of(
+        lowest,
+        std::array::from_fn(|column| (highest[column] as u64).wrapping_sub(lowest[column])),
+    );
+    layout.store(rows.len(), scratch, |bytes| {
+        let start = bytes.len();
+        bytes.resize(start + layout.room_for(rows.len()), 0);
+        let bytes = &mut bytes[start..];
+        for (number, place) in order.enumerate() {
+            let mut row = rows[place];
+            (0..N).for_each(|column| row[column] = row[column].wrapping_sub(lowest[column]));
+            layout.put(&row, number, bytes);
         }
     })
 }
 
-#[derive(Clone, Copy, Default)]
-struct Column {
-    lowest: u64,
-    mask: u64,
-    /// Where its number of the first row is.
-    start: usize,
-}
-
 pub struct Packed<const N: usize> {
     bytes: Vec<u8>,
-    columns: [Column; N],
-    row_bytes: usize,
+    layout: Layout<N>,
     pub rows: usize,
 }
 
-#[inline]
+#[inline(always)]
 fn word_at(bytes: &[u8], start: usize) -> u64 {
     u64::from_le_bytes(bytes[start..start + WORD].try_into().expect("eight bytes"))
 }
 
 impl<const N: usize> Packed<N> {
+    /// Where the lowest number and the width of a column are, after the number of rows. The rows follow the last column.
+    const fn header(column: usize) -> usize {
+        WORD + column * (WORD + 1)
+    }
+
     pub fn read(place: &Range<u64>, scratch: &Scratch) -> Self {
-        let mut bytes = Vec::new();
+        let length = (place.end - place.start) as usize + WINDOW;
+        let mut bytes = Vec::with_capacity(length);
         scratch.read(place, &mut bytes);
-        let (header, mut row_bytes) = (|column: usize| WORD + column * (WORD + 1), 0);
-        let columns = std::array::from_fn(|column| {
-            let (width, start) = (u32::from(bytes[header(column) + WORD]), header(N) + row_bytes);
-            row_bytes += width as usize;
-            let mask = u64::MAX.checked_shr(64 - 8 * width).unwrap_or(0);
-            Column { lowest: word_at(&bytes, header(column)), mask, start }
-        });
-        Self { rows: word_at(&bytes, 0) as usize, bytes, columns, row_bytes }
+        bytes.resize(length, 0);
+        let lowest = std::array::from_fn(|column| word_at(&bytes, Self::header(column)));
+        let widths = std::array::from_fn(|column| bytes[Self::header(column) + WORD]);
+        Self { rows: word_at(&bytes, 0) as usize, bytes, layout: Layout::new(lowest, widths) }
     }
 
-    #[inline]
+    #[inline(always)]
     pub fn get(&self, row: usize, column: usize) -> u64 {
-        let Column { lowest, mask, start } = self.columns[column];
-        (word_at(&self.bytes, start + row * self.row_bytes) & mask).wrapping_add(lowest)
+        let Layout { lowest, masks, starts, row_bytes } = &self.layout;
+        let window: &[u8; WINDOW] =
+            self.bytes[Self::header(N) + row * row_bytes..].first_chunk().expect("a row of the block");
+        (word_at(window, starts[column].into()) & masks[column]).wrapping_add(lowest[column])
     }
 
-    #[inline]
+    #[inline(always)]
     pub fn row(&self, row: usize) -> [u64; N] {
         let mut numbers = [0; N];
         for (column, number) in numbers.iter_mut().enumerate() {
@@ -106,7 +169,7 @@ mod tests {
             let near = |row: &[u64; 3]| [0usize, 1, 2].map(|column| (row[column] >> shifts[column]).wrapping_add(offset));
             let rows: Vec<[u64; 3]> = rows.iter().map(near).collect();
             let mut scratch = Scratch::default();
-            let place = pack(rows.iter(), &mut scratch);
+            let place = pack(&rows, 0..rows.len(), &mut scratch);
             prop_assert_eq!(Packed::read(&place, &scratch).into_rows().collect::<Vec<[u64; 3]>>(), rows);
         }
     }

@@ -57,19 +57,19 @@ impl<'h> Request<'h> {
         self.done_us as f64 / 1e3
     }
 
-    #[inline]
+    #[inline(always)]
     pub fn latency_us(&self) -> u64 {
         self.done_us.saturating_sub(self.due_us)
     }
 
     /// How much later than planned it was sent.
-    #[inline]
+    #[inline(always)]
     pub fn lag_us(&self) -> u64 {
         self.sent_us.saturating_sub(self.due_us)
     }
 
     /// Whether the latency says how long clients wait. That of a request which failed within `limit_us` does not.
-    #[inline]
+    #[inline(always)]
     pub fn has_latency(&self, limit_us: f64) -> bool {
         let timed_out = matches!(self.error, Some(ErrorKind::Timeout | ErrorKind::ConnectTimeout));
         self.is_served || timed_out || self.latency_us() as f64 > limit_us
@@ -141,7 +141,13 @@ impl<'h> Requests<'h> {
         let (us, shapes, scratch) = (us_from(start_ms)..us_from(end_ms), self.shapes, self.scratch);
         let closed: Vec<_> = self.timelines.iter().map(|timeline| timeline.blocks_within(&us)).collect();
         let blocks = closed.into_iter().flatten().filter_map(move |summary| open(summary, &us, scratch));
-        blocks.flat_map(move |(block, rows)| rows.map(move |row| Request::of(block.row(row), shapes)))
+        // Inlined, it unpacks only the columns that the caller uses.
+        blocks.flat_map(move |(block, rows)| {
+            rows.map(
+                #[inline(always)]
+                move |row| Request::of(block.row(row), shapes),
+            )
+        })
     }
 
     /// Those that were sent in `[from_ms, until_ms]`.

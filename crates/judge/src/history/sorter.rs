@@ -26,24 +26,45 @@ pub struct Shapes {
 }
 
 /// All fields of a shape but the route and the node. The last byte of the node tells most of those apart too.
-type Code = (u64, Option<u8>);
+type Code = u64;
 
-#[inline]
+#[inline(always)]
 fn code_of(it: &OperationRef) -> Code {
     let optional = |number: Option<u16>| number.map_or(0, |number| u64::from(number) + 1);
-    let is = |cut_off: CutOff| it.subject == Some(cut_off.name().as_bytes());
-    let flags = [it.runner.is_some(), is(CutOff::NodeSilent), is(CutOff::AllInUse)];
-    let flags = flags.into_iter().fold(it.outcome as u64, |bits, flag| bits << 1 | u64::from(flag));
-    let error = optional(it.error.map(|error| error as u16));
-    let fields =
-        optional(it.load) << 44 | optional(it.status) << 24 | (it.op as u64) << 16 | error << 8 | flags;
-    (fields, it.node.and_then(|node| node.last().copied()))
+    let is = |cut_off: CutOff| u64::from(it.subject == Some(cut_off.name().as_bytes()));
+    let with_bits = [
+        (optional(it.load), 17),
+        (optional(it.status), 17),
+        (optional(it.node.map(|node| node.last().copied().unwrap_or_default().into())), 9),
+        (it.op as u64, 8),
+        (optional(it.error.map(|error| error as u16)), 8),
+        (it.outcome as u64, 2),
+        (it.runner.is_some().into(), 1),
+        (is(CutOff::NodeSilent), 1),
+        (is(CutOff::AllInUse), 1),
+    ];
+    with_bits.into_iter().fold(0, |code, (field, bits)| code << bits | field)
+}
+
+/// For a few bytes, the call of `memcmp` takes longer than comparing their two ends.
+#[inline(always)]
+fn is_same(one: &[u8], other: &[u8]) -> bool {
+    fn has_same_ends<const N: usize>(one: &[u8], other: &[u8]) -> bool {
+        one.first_chunk::<N>() == other.first_chunk() && one.last_chunk::<N>() == other.last_chunk()
+    }
+    match one.len() {
+        length if length != other.len() => false,
+        2..4 => has_same_ends::<2>(one, other),
+        4..=8 => has_same_ends::<4>(one, other),
+        _ => one == other,
+    }
 }
 
 /// A shape that this thread has met.
 struct Known<'c> {
     route: Box<[u8]>,
-    node: Option<Box<[u8]>>,
+    /// Empty without a node.
+    node: Box<[u8]>,
     number: u32,
     led: &'c [(f64, f64)],
 }
@@ -74,11 +95,10 @@ fn tells_key_version(op: Workload, outcome: Outcome) -> bool {
 
 impl<'c> Batch<'c> {
     /// `line` counts from the first one of the batch.
-    #[inline]
+    #[inline(always)]
     pub fn add(&mut self, line: u32, it: &OperationRef, context: &Context<'c>, shapes: &Mutex<Shapes>) {
         let code = code_of(it);
-        let is_it = |known: &&Known| known.node.as_deref() == it.node && *known.route == *it.route;
-        let (shape, led) = match self.known.get(&code).and_then(|alike| alike.iter().find(is_it)) {
+        let (shape, led) = match self.find(code, it) {
             Some(known) => (known.number, known.led),
             None => self.learn(code, it, context.terms, shapes),
         };
@@ -96,6 +116,18 @@ impl<'c> Batch<'c> {
             index: it.index,
             request: request.map(|id| foldhash::quality::FixedState::default().hash_one(id)),
         });
+    }
+
+    #[inline(always)]
+    fn find(&self, code: Code, it: &OperationRef) -> Option<&Known<'c>> {
+        let (mut alike, node) = (self.known.get(&code)?.iter(), it.node.unwrap_or_default());
+        // `Iterator::find` would stay a call.
+        loop {
+            let known = alike.next()?;
+            if is_same(&known.node, node) && is_same(&known.route, it.route) {
+                return Some(known);
+            }
+        }
     }
 
     #[cold]
@@ -116,7 +148,7 @@ impl<'c> Batch<'c> {
                 all.push(shape);
                 all.len() as u32 - 1
             });
-        let known = Known { route: it.route.into(), node: it.node.map(Box::from), number, led };
+        let known = Known { route: it.route.into(), node: it.node.unwrap_or_default().into(), number, led };
         self.known.entry(code).or_default().push(known);
         (number, led)
     }
@@ -159,13 +191,13 @@ impl Sorter {
 
     pub fn take(&mut self, batch: &mut Batch, lines_before: u64) {
         let (scratch, block, others) = (&mut self.scratch, self.sizes.block, self.loads.len() - 1);
-        for Parsed { mut op, due_us, load, key, index, request } in batch.parsed.drain(..) {
-            let Ok(at) = u32::try_from(lines_before + u64::from(op.at)) else {
-                self.left_out += 1;
-                continue;
-            };
-            op.at = at;
-            let KeyOp { id, sent_us, done_us, shape, .. } = op;
+        let fitting =
+            batch.parsed.partition_point(|it| u32::try_from(lines_before + u64::from(it.op.at)).is_ok());
+        self.left_out += batch.parsed.drain(fitting..).len() as u64;
+        // Short loops, so that the processor waits for the memory of several operations at once.
+        for &mut Parsed { ref mut op, due_us, load, index, .. } in &mut batch.parsed {
+            op.at += lines_before as u32;
+            let KeyOp { id, sent_us, done_us, shape, at, .. } = *op;
             if self.totals.len() <= shape as usize {
                 self.totals.resize(shape as usize + 1, Total::NONE);
             }
@@ -181,14 +213,17 @@ impl Sorter {
             } else if is_needed_whole(op.op) {
                 self.of_engines.push(0, [at.into(), shape.into()], scratch);
             }
+        }
+        for &Parsed { ref op, key, request, .. } in &batch.parsed {
             if let Some(key) = key {
                 let piles = if has_ciphertext(op.op) { &mut self.ciphertexts } else { &mut self.secrets };
                 piles.push(key, op.to_row(key), scratch);
             }
             if let Some(hash) = request {
-                self.request_ids.push(hash as u32, [hash, id, at.into()], scratch);
+                self.request_ids.push(hash as u32, [hash, op.id, op.at.into()], scratch);
             }
         }
+        batch.parsed.clear();
     }
 
     pub fn left_out(&self) -> Option<String> {

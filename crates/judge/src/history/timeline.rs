@@ -9,6 +9,8 @@ use vaultquake_model::record::Scratch;
 pub type Block = Packed<8>;
 pub const TIME: usize = 0;
 pub const ID: usize = 1;
+/// The place of a row is searched among so many of the latest ones first.
+const NEAR: usize = 8;
 
 #[derive(Clone, Copy)]
 pub struct Times {
@@ -22,14 +24,14 @@ pub struct Times {
 }
 
 impl Times {
-    #[inline]
+    #[inline(always)]
     fn to_row(self, time_us: u64) -> [u64; 8] {
         let [due, sent, done] = [self.due_us, self.sent_us, self.done_us].map(|us| us.wrapping_sub(time_us));
         let number = self.number.map_or(0, |number| number.wrapping_add(1));
         [time_us, self.id, due, sent, done, self.at.into(), self.shape.into(), number]
     }
 
-    #[inline]
+    #[inline(always)]
     pub fn from_row([time_us, id, due, sent, done, at, shape, number]: [u64; 8]) -> Self {
         let [due_us, sent_us, done_us] = [due, sent, done].map(|us| us.wrapping_add(time_us));
         Self {
@@ -54,13 +56,13 @@ pub struct Counts {
 }
 
 impl Counts {
-    #[inline]
+    #[inline(always)]
     pub fn of(times: &Times, is_served: bool) -> Self {
         let lag_max_ms = times.sent_us as f64 / 1e3 - times.due_us as f64 / 1e3;
         Self { all: 1, unserved: u64::from(!is_served), lag_max_ms }
     }
 
-    #[inline]
+    #[inline(always)]
     pub fn add(&mut self, other: Self) {
         self.all += other.all;
         self.unserved += other.unserved;
@@ -96,7 +98,7 @@ pub struct Timeline {
 }
 
 impl Timeline {
-    #[inline]
+    #[inline(always)]
     pub fn push(&mut self, time_us: u64, times: Times, is_served: bool, block: usize, scratch: &mut Scratch) {
         self.unpacked.push(times.to_row(time_us));
         self.counts.add(Counts::of(&times, is_served));
@@ -109,24 +111,22 @@ impl Timeline {
     }
 
     fn pack(&mut self, scratch: &mut Scratch) {
-        // Plain numbers are sorted fastest. Each has the time above, and the place of its row in these bits.
-        const PLACE_BITS: u32 = 16;
         let rows = &self.unpacked;
-        assert!(rows.len() <= 1 << PLACE_BITS);
-        let Some(first_us) = rows.iter().map(|row| row[TIME]).min() else { return };
-        let since = |row: &[u64; 8]| (row[TIME] - first_us).min(u64::MAX >> PLACE_BITS);
-        let mut order: Vec<u64> =
-            (0..).zip(rows).map(|(place, row)| since(row) << PLACE_BITS | place).collect();
-        order.sort_unstable();
-        let place_of = |key: &u64| (key % (1 << PLACE_BITS)) as usize;
-        for same in
-            order.chunk_by_mut(|a, b| a >> PLACE_BITS == b >> PLACE_BITS).filter(|same| same.len() > 1)
-        {
-            same.sort_by_key(|key| (rows[place_of(key)][TIME], rows[place_of(key)][ID]));
+        // Most rows are in order already, and the others belong only a few places earlier.
+        let mut order: Vec<usize> = Vec::with_capacity(rows.len());
+        for (place, row) in rows.iter().enumerate() {
+            let is_before = |other: &usize| (rows[*other][TIME], rows[*other][ID]) <= (row[TIME], row[ID]);
+            let recent = order.len().saturating_sub(NEAR);
+            match order[recent..].iter().rposition(is_before) {
+                Some(before) if recent + before + 1 == place => order.push(place),
+                Some(before) => order.insert(recent + before + 1, place),
+                None => order.insert(order[..recent].partition_point(is_before), place),
+            }
         }
-        let last_us = rows[place_of(&order[order.len() - 1])][TIME];
+        let Some((first, last)) = order.first().zip(order.last()) else { return };
+        let (first_us, last_us) = (rows[*first][TIME], rows[*last][TIME]);
         self.blocks.push(Summary {
-            place: pack(order.iter().map(|key| &rows[place_of(key)]), scratch),
+            place: pack(rows, order.into_iter(), scratch),
             first_us,
             last_us,
             counts: std::mem::take(&mut self.counts),

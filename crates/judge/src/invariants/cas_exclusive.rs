@@ -80,6 +80,9 @@ impl Found {
             .chain(chunk.ops)
             .filter(|op| op.outcome == Outcome::Failed && is_attempt(op));
         let refused: HashMap<u64, u32> = refused.filter_map(|op| Some((op.value()?, op.at))).collect();
+        if refused.is_empty() {
+            return;
+        }
         for read in chunk.ops.iter().filter(|op| op.op == Workload::Kv2Read && op.is_ok()) {
             if let Some((value, at)) = read.value().and_then(|value| refused.get_key_value(&value))
                 && reported.insert(*value)

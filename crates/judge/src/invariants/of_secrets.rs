@@ -3,22 +3,28 @@
 use super::no_lost_writes::{self, Compared};
 use super::{Checked, cas_exclusive, linearizable, why_incomplete};
 use crate::facts::Facts;
-use vaultquake_model::InvariantId;
+use vaultquake_model::InvariantId::{self, CasExclusive, Linearizable, NoLostWrites};
 
-/// The same as each checker finds by itself.
-pub(crate) fn check_together<'a>(facts: &Facts<'a>) -> Vec<(InvariantId, Checked)> {
+/// The same as each of the wanted checkers finds by itself.
+pub(crate) fn check_together<'a>(
+    facts: &Facts<'a>,
+    is_wanted: impl Fn(InvariantId) -> bool,
+) -> Vec<(InvariantId, Checked)> {
     type Found<'a> = (linearizable::Found, cas_exclusive::Found, Compared<'a>);
+    let [wants_orders, wants_winners, wants_writes] =
+        [Linearizable, CasExclusive, NoLostWrites].map(is_wanted);
     let (is_incomplete, reads) = (why_incomplete(facts).is_some(), no_lost_writes::read_back(facts));
-    let found = facts.history().by_secret(|(orders, winners, compared): &mut Found<'a>, secret| {
-        orders.add(facts, secret, is_incomplete);
-        winners.add(secret);
-        compared.add(facts, secret, &reads);
+    let found = facts.survey_with(|(orders, winners, compared): &mut Found<'a>, secret, reused| {
+        wants_orders.then(|| orders.add(facts, secret, is_incomplete));
+        wants_winners.then(|| winners.add(secret));
+        wants_writes.then(|| compared.add(facts, secret, &reads, reused));
     });
     let (orders, winners, compared) = found.into_iter().collect();
-    let writes = no_lost_writes::sum_up(facts, &reads, compared);
-    vec![
-        (InvariantId::Linearizable, linearizable::conclude(facts, orders)),
-        (InvariantId::CasExclusive, cas_exclusive::conclude(facts, winners)),
-        (InvariantId::NoLostWrites, no_lost_writes::conclude(facts, writes)),
-    ]
+    let writes = || no_lost_writes::conclude(facts, no_lost_writes::sum_up(facts, &reads, compared));
+    let checked = [
+        wants_orders.then(|| (Linearizable, linearizable::conclude(facts, orders))),
+        wants_winners.then(|| (CasExclusive, cas_exclusive::conclude(facts, winners))),
+        wants_writes.then(|| (NoLostWrites, writes())),
+    ];
+    checked.into_iter().flatten().collect()
 }

@@ -10,11 +10,11 @@ use crate::facts::Facts;
 use vaultquake_model::{Operation, Verdict, ViolationCode as Code};
 
 pub fn has_data(facts: &Facts) -> bool {
-    facts.acknowledged_writes() > 0 && facts.staleness.reads > 0
+    facts.acknowledged_writes() > 0 && facts.survey().staleness.reads > 0
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let (sessions, bound) = (&facts.staleness, facts.staleness_bound());
+    let (sessions, bound) = (&facts.survey().staleness, facts.staleness_bound());
     let mut violations = listed(sessions.backwards.clone(), |(key, _), [earlier, later]| {
         let later = facts.operation(later.at);
         let summary = format!(

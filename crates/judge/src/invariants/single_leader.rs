@@ -196,7 +196,7 @@ fn contradicting_indices<'o>(
 
 fn doubly_acknowledged(facts: &Facts) -> Vec<Violation> {
     let (mut found, node_of) = (First::default(), |op| facts.history().shape(op).node.as_ref());
-    for ((key, version), writes) in &facts.reused_versions {
+    for ((key, version), writes) in &facts.survey().reused_versions {
         for op in &writes[1..] {
             if let Some((one, other)) =
                 node_of(&writes[0]).zip(node_of(op)).filter(|(one, other)| one != other)

@@ -8,7 +8,8 @@
 use super::measurement::{Judged, Measurement, ms_in, not_a_time};
 use super::{undecided, verdict_of};
 use crate::facts::confidence_interval::{quantile_ranks, samples_for_quantile};
-use crate::facts::{CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, PhaseSpan, harness_delay};
+use crate::facts::{CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, Part, PhaseSpan, harness_delay};
+use rayon::prelude::*;
 use vaultquake_model::{Bound, Event, Phase, RatePlan, ServiceLevel, Verdict};
 
 /// Fewer requests say nothing about a percentile.
@@ -26,17 +27,15 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
         return Measurement::unknown(format!("there was no {} phase", phase.name())).into();
     };
     let doubt = contamination(facts, span, bound.value * unit_ms);
-    let mut parts = Vec::new();
-    let mut ramps = 0;
-    for part in facts.parts.iter().filter(|part| level.includes(part.op, &part.route)) {
-        let ramp = facts
+    let is_ramp = |part: &&Part| {
+        facts
             .loads
             .iter()
-            .any(|load| load.name == part.name && matches!(load.load.rate, RatePlan::Ramp { .. }));
-        if ramp {
-            ramps += 1;
-            continue;
-        }
+            .any(|load| load.name == part.name && matches!(load.load.rate, RatePlan::Ramp { .. }))
+    };
+    let parts = facts.parts.iter().filter(|part| level.includes(part.op, &part.route));
+    let (ramps, parts): (Vec<&Part>, Vec<&Part>) = parts.partition(is_ramp);
+    let of_part = |part: &Part| {
         let (requests, bound_us) = (facts.of_part(part), bound.value * unit_ms * 1e3);
         let ops =
             || requests.unsorted_within(span.start_ms, span.end_ms).filter(|op| op.has_latency(bound_us));
@@ -54,9 +53,10 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
             let cpu = cpu(facts, span.start_ms, span.end_ms);
             figure = figure.doubted(format!("missed, but other processes used the machine: {cpu}"));
         }
-        parts.push((part.name.clone(), figure));
-    }
-    let none = match ramps {
+        (part.name.clone(), figure)
+    };
+    let parts = parts.into_par_iter().map(of_part).collect();
+    let none = match ramps.len() {
         0 => format!("the scenario has no load of {}", level.requests()),
         _ => format!("the load of {} is a ramp, which has no steady rate to judge", level.requests()),
     };

@@ -8,7 +8,7 @@ use vaultquake_model::Bound;
 /// so a broken promise is certainly broken.
 pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
-    let sessions = &facts.staleness;
+    let sessions = &facts.survey().staleness;
     if sessions.reads == 0 {
         return Measurement::unknown("nothing was read through a follower").into();
     }

@@ -176,18 +176,18 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
     let mut rows = Vec::new();
     let mut lost = 0;
     let scenario = &facts.run.info.scenario;
+    let has_row = |id: InvariantId| scenario.expects(id.name()) || (Checker::new(id).has_data)(facts);
+    let is_undone =
+        |id: InvariantId| !scenario.expects(id.name()) && is_invalidated_by_restore(scenario, id.name());
     // After a panic each runs again by itself, so that only one row is lost.
-    let together = guarded(|| check_together(facts)).unwrap_or_default();
-    let checked = InvariantId::ALL.into_par_iter().with_max_len(1).filter_map(|id| {
-        let (checker, gating) = (Checker::new(id), scenario.expects(id.name()));
-        let check = || match together.iter().find(|(done, _)| *done == id) {
-            _ if !gating && is_invalidated_by_restore(scenario, checker.id) => {
-                Err(AFTER_A_RESTORE.to_owned())
-            }
+    let together = guarded(|| check_together(facts, |id| !is_undone(id) && has_row(id))).unwrap_or_default();
+    let checked = InvariantId::ALL.into_par_iter().with_max_len(1).filter(|id| has_row(*id)).map(|id| {
+        let found = match together.iter().find(|(done, _)| *done == id) {
+            _ if is_undone(id) => Err(AFTER_A_RESTORE.to_owned()),
             Some((_, found)) => Ok(found.clone()),
-            None => guarded(|| (checker.check)(facts)),
+            None => guarded(|| (Checker::new(id).check)(facts)),
         };
-        (gating || (checker.has_data)(facts)).then(|| (id, gating, check()))
+        (id, scenario.expects(id.name()), found)
     });
     for (id, gating, found) in checked.collect::<Vec<_>>() {
         rows.push(match found {

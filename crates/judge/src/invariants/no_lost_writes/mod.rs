@@ -16,7 +16,7 @@
 
 use super::kv1_newest_value::{Foreign, HeldValue, WriteStatus, fate, foreign};
 use super::{Checked, line, line_at, listed, sentences, violation, why_incomplete};
-use crate::facts::{Facts, KeyOp, RoleTrack};
+use crate::facts::{Facts, KeyOp, ReusedVersions, RoleTrack};
 use crate::history::{First, KeyHistory, value_of};
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -126,11 +126,11 @@ pub(super) struct Compared<'a> {
 /// Only the first losses are listed, unless `lists_all`.
 pub(super) fn find<'a>(facts: &Facts<'a>, lists_all: bool) -> Found<'a> {
     let reads = read_back(facts);
-    let compared = facts.history().by_secret(|compared: &mut Compared, secret| {
+    let compared = facts.survey_with(|compared: &mut Compared, secret, reused| {
         if lists_all {
             compared.lost.keep_all();
         }
-        compared.add(facts, secret, &reads);
+        compared.add(facts, secret, &reads, reused);
     });
     sum_up(facts, &reads, compared)
 }
@@ -143,7 +143,7 @@ pub(super) fn sum_up<'a>(facts: &Facts<'a>, reads: &Reads<'a>, compared: Vec<Com
 }
 
 impl<'a> Compared<'a> {
-    pub fn add(&mut self, facts: &Facts, secret: &KeyHistory, reads: &Reads<'a>) {
+    pub fn add(&mut self, facts: &Facts, secret: &KeyHistory, reads: &Reads<'a>, reused: &ReusedVersions) {
         let reads = reads.get(&secret.key).map_or(&[][..], Vec::as_slice);
         let (key, is_emptied) = (secret.key, is_emptied(facts, secret));
         let prepare = |read: &Read<'a>| {
@@ -174,7 +174,7 @@ impl<'a> Compared<'a> {
                     is_lost = self.count(facts, key, op, reads.iter().zip(seen), |place| *disputed[place]);
                 }
             }
-            if let Some(loss) = overwritten(facts, key, op).filter(|_| !is_lost) {
+            if let Some(loss) = overwritten(reused, key, op).filter(|_| !is_lost) {
                 self.lost.push((op.sent_us, op.id), loss);
             }
         });
@@ -336,9 +336,9 @@ fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
 }
 
 /// The loss of a write whose version was acknowledged again for another value.
-fn overwritten<'a>(facts: &Facts, key: u32, op: &KeyOp) -> Option<Loss<'a>> {
+fn overwritten<'a>(reused: &ReusedVersions, key: u32, op: &KeyOp) -> Option<Loss<'a>> {
     let version = op.version()?;
-    let mut later = facts.reused_versions.get(&(key, version))?.iter().skip_while(|other| other.at != op.at);
+    let mut later = reused.get(&(key, version))?.iter().skip_while(|other| other.at != op.at);
     let next = later.nth(1).filter(|next| next.value() != op.value())?;
     let summary = format!("version {version} of key {key} was acknowledged for two different values");
     Some(Loss { op: *op, code: Code::VersionReused, summary, proof: Err(next.at) })
