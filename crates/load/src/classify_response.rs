@@ -2,6 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use hyper::header::HeaderName;
 use serde::Deserialize;
 use std::borrow::Cow;
 use vaultquake_client::{Failure, RawResponse};
@@ -114,10 +115,12 @@ pub fn malformed(done: OperationResult) -> OperationResult {
 /// The raft index in `X-Vault-Index`: base64 of `{"cluster":"…","value":"32"}`.
 fn index_of(response: &RawResponse) -> Option<u64> {
     #[derive(Deserialize)]
-    struct Index {
-        value: String,
+    struct Index<'a> {
+        #[serde(borrow)]
+        value: Cow<'a, str>,
     }
-    let text = response.headers.get("x-vault-index")?.as_bytes();
+    static NAME: HeaderName = HeaderName::from_static("x-vault-index");
+    let text = response.headers.get(&NAME)?.as_bytes();
     let json = STANDARD.decode(text).or_else(|_| URL_SAFE_NO_PAD.decode(text)).ok()?;
     serde_json::from_slice::<Index>(&json).ok()?.value.parse().ok()
 }
