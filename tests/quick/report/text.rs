@@ -196,6 +196,14 @@ fn a_snapshot_that_came_back_whole_is_in_the_sentence_with_its_time() {
 }
 
 #[test]
+fn the_worst_outage_is_not_blamed_on_the_first_of_many_faults() {
+    let (mut result, _) = fixtures::leader_kill();
+    result.faults = vec![result.faults[0].clone(); 4];
+    let sentence = report::said(&result);
+    assert!(sentence.contains("writes stopped for up to ") && !sentence.contains("killed"), "{sentence}");
+}
+
+#[test]
 fn the_report_of_an_upgrade_begins_with_its_snapshot() {
     let (mut result, _) = fixtures::leader_kill();
     let snapshot = SnapshotFirst {

@@ -286,3 +286,19 @@ fn is_needed_whole(op: Workload) -> bool {
             | DatabaseRevokePrefix
     )
 }
+
+#[cfg(test)]
+mod tests {
+    use super::is_same;
+
+    #[test]
+    fn names_that_differ_in_any_byte_are_told_apart() {
+        for length in 0..12 {
+            let name = vec![b'n'; length];
+            assert!(is_same(&name, &name) && !is_same(&name, &vec![b'n'; length + 1]));
+            for at in 0..length {
+                assert!(!is_same(&name, &[&name[..at], b"x", &name[at + 1..]].concat()), "{at} of {length}");
+            }
+        }
+    }
+}
