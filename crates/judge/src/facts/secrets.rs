@@ -36,12 +36,15 @@ impl Facts<'_> {
         self.survey.get().expect("it was just made")
     }
 
-    /// Like [`crate::history::History::by_secret`], and makes the survey on the way. `add` also gets the reused versions,
-    /// which are complete for its secret.
+    /// Like [`crate::history::History::by_secret`], and makes the survey on the way unless it exists. `add` also gets the
+    /// reused versions, which are complete for its secret.
     pub(crate) fn survey_with<T: Default + Send>(
         &self,
         add: impl Fn(&mut T, &KeyHistory, &ReusedVersions) + Sync,
     ) -> Vec<T> {
+        if let Some(survey) = self.survey.get() {
+            return self.history().by_secret(|own, secret| add(own, secret, &survey.reused_versions));
+        }
         let (cuts, bound) = (Cuts::of(self), self.staleness_bound());
         let found = self.history().by_secret(|(survey, own): &mut (Survey, T), secret| {
             let Survey { reused_versions, staleness, lacking } = survey;

@@ -90,7 +90,8 @@ impl Pile<'_> {
         keys
     }
 
-    /// Reads the operations of these keys, and returns the place of each key among them.
+    /// Reads the operations of these keys, and returns the place of each key among them. They are counted anew, because the
+    /// counts of all keys would grow with the history.
     fn load(self, keys: &RangeInclusive<u32>, ops: &mut Vec<KeyOp>) -> HashMap<u32, Range<usize>> {
         let mut length = 0;
         let empty_place = |(key, count)| {

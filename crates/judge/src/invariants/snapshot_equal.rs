@@ -133,7 +133,7 @@ impl Taken {
 }
 
 fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
-    let restored = restored(facts);
+    let (restored, reused) = (restored(facts), &facts.survey().reused_versions);
     let Compared { checked, lacking, senders } = Compared::of(facts, |compared, secret| {
         let Some((&key, held)) = restored.get_key_value(&secret.key) else { return };
         let values: BTreeMap<u64, u64> =
@@ -146,7 +146,7 @@ fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
             }
             let Some(version) = op.version().filter(|_| taken.must_have(op) && !is_emptied) else { return };
             // A version that was acknowledged twice counts once.
-            let rivals = facts.survey().reused_versions.get(&(key, version)).into_iter().flatten();
+            let rivals = reused.get(&(key, version)).into_iter().flatten();
             if rivals.take_while(|rival| rival.at != op.at).all(|rival| !taken.must_have(rival)) {
                 let is_trimmed = held.newest >= version + RETAINED_VERSIONS;
                 compared.count(
