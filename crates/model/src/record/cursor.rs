@@ -151,3 +151,12 @@ impl<'l> Cursor<'l> {
         T::deserialize(name).ok()
     }
 }
+
+/// The line with each of its bytes removed, or replaced by one that matters in JSON.
+#[cfg(test)]
+pub(super) fn damaged(line: &[u8]) -> impl Iterator<Item = Vec<u8>> {
+    (0..line.len()).flat_map(move |at| {
+        let middles = b"\"\\,:{}[]0-.e !nx\x01\xff".chunks(1).chain([&[][..]]);
+        middles.map(move |middle| [&line[..at], middle, &line[at + 1..]].concat())
+    })
+}

@@ -70,10 +70,13 @@ pub(super) fn with_next_operation<T>(
     text: &mut &[u8],
     take: impl FnOnce(&OperationRef) -> T,
 ) -> Option<T> {
-    let mut rest = Cursor(text);
-    let Some(operation) = as_written(&mut rest) else { return with_any_line(lines, text, take) };
-    lines.count += 1;
-    *text = rest.0;
+    // The shim that calls a function is not always inlined.
+    let read = lines.read(
+        text,
+        #[inline(always)]
+        |rest| as_written(rest),
+    );
+    let Some(operation) = read else { return with_any_line(lines, text, take) };
     Some(take(&operation))
 }
 
@@ -119,6 +122,7 @@ fn as_written<'l>(rest: &mut Cursor<'l>) -> Option<OperationRef<'l>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::record::cursor::damaged;
 
     fn as_written(line: &[u8]) -> Option<Operation> {
         super::as_written(&mut Cursor(&[line, b"\n", line].concat()))
@@ -132,7 +136,14 @@ mod tests {
             let line = serde_json::to_string(&operation).unwrap();
             let is_plain = line.is_ascii() && !line.contains('\\') && operation.id < 10u64.pow(15);
             assert_eq!(as_written(line.as_bytes()), is_plain.then(|| operation.clone()));
-            assert_eq!(OperationRef::with(&operation, |it| it.to_operation()), operation);
+
+            let (mut lines, twice) = (Lines::default(), format!("{line}\n{line}\n"));
+            let text = &mut twice.as_bytes();
+            for _ in 0..2 {
+                let read = with_next_operation(&mut lines, text, |it| it.to_operation());
+                assert_eq!(read.as_ref(), Some(&operation));
+            }
+            assert_eq!((lines.count, text.len()), (2, 0));
         }
     }
 
@@ -191,18 +202,13 @@ mod tests {
         }
     }
 
-    /// Every line with one byte removed, or replaced by one that matters in JSON.
     #[test]
     fn a_damaged_line_is_never_read_as_something_else() {
         for line in [whole(), bare()].map(|operation| serde_json::to_vec(&operation).unwrap()) {
-            for at in 0..line.len() {
-                let replaced = b"\"\\,:{}0-. nx\x01\xff".iter().map(|byte| vec![*byte]);
-                for middle in replaced.chain([Vec::new()]) {
-                    let damaged = [&line[..at], &middle, &line[at + 1..]].concat();
-                    if let Some(read) = as_written(&damaged) {
-                        let text = String::from_utf8_lossy(&damaged);
-                        assert_eq!(serde_json::from_slice::<Operation>(&damaged).ok(), Some(read), "{text}");
-                    }
+            for line in damaged(&line) {
+                if let Some(read) = as_written(&line) {
+                    let text = String::from_utf8_lossy(&line);
+                    assert_eq!(serde_json::from_slice::<Operation>(&line).ok(), Some(read), "{text}");
                 }
             }
         }

@@ -6,11 +6,7 @@ use crate::{Entry, Event, NodeId};
 
 /// Takes the first line from `text`. `None` if it is empty or broken.
 pub(super) fn next_entry(lines: &mut Lines, text: &mut &[u8]) -> Option<Entry> {
-    let mut rest = Cursor(text);
-    let Some(entry) = poll(&mut rest) else { return lines.parse(text, |line| serde_json::from_slice(line)) };
-    lines.count += 1;
-    *text = rest.0;
-    Some(entry)
+    lines.read(text, poll).or_else(|| lines.parse(text, |line| serde_json::from_slice(line)))
 }
 
 fn poll(rest: &mut Cursor) -> Option<Entry> {
@@ -39,6 +35,7 @@ fn poll(rest: &mut Cursor) -> Option<Entry> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::record::cursor::damaged;
 
     fn lines(us: u64, index: u64) -> [Vec<u8>; 2] {
         let (node, t_ms) = (NodeId::new("n1"), us as f64 / 1e3);
@@ -68,16 +65,10 @@ mod tests {
         }
     }
 
-    /// Every line with one byte removed, or replaced by one that matters in JSON.
     #[test]
     fn a_damaged_line_is_never_read_as_something_else() {
         for line in lines(10_203_040, 70) {
-            for at in 0..line.len() {
-                let replaced = b"\"\\,:{}[]0-.e !x\x01\xff".iter().map(std::slice::from_ref);
-                replaced
-                    .chain([&[][..]])
-                    .for_each(|middle| _ = is_read(&[&line[..at], middle, &line[at + 1..]].concat()));
-            }
+            damaged(&line).for_each(|line| _ = is_read(&line));
         }
     }
 }

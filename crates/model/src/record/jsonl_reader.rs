@@ -2,6 +2,7 @@
 //! as a whole, and several cores parse.
 
 use super::compression::{Start, Text};
+use super::cursor::Cursor;
 use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::num::NonZero;
@@ -35,6 +36,20 @@ pub(super) struct Lines {
 }
 
 impl Lines {
+    /// Takes the first line from `text` if `read` knows its form. Otherwise it is left for [`Self::parse`].
+    #[inline(always)]
+    pub fn read<'l, T>(
+        &mut self,
+        text: &mut &'l [u8],
+        read: impl FnOnce(&mut Cursor<'l>) -> Option<T>,
+    ) -> Option<T> {
+        let mut rest = Cursor(text);
+        let value = read(&mut rest)?;
+        self.count += 1;
+        *text = rest.0;
+        Some(value)
+    }
+
     /// Takes the first line from `text`. It is parsed unless it is empty.
     pub fn parse<T>(
         &mut self,
