@@ -40,7 +40,7 @@ pub async fn run(
 ) -> Vec<CaseResult> {
     let places = Semaphore::new(limits.at_once.max(1));
     let one = async |case: &Case| {
-        let began = Instant::now();
+        let (leadership, began) = (subject.leadership().await, Instant::now());
         let mut outcome = match case.company {
             Concurrency::Alone if !subject.may_disturb => {
                 CaseOutcome::NotJudged { missing: "the permission to disturb the server".into() }
@@ -50,7 +50,10 @@ pub async fn run(
         let expected = divergences.listed_or_inherited(case.id, &subject.server);
         // A known difference that is gone fails the suite too.
         let can_fail = expected.is_some() || matches!(outcome, CaseOutcome::Differs { .. });
-        if can_fail && case.company != Concurrency::Alone && subject.has_lost_its_leader().await {
+        if can_fail
+            && case.company != Concurrency::Alone
+            && subject.leadership().await.was_interrupted_since(&leadership)
+        {
             outcome = CaseOutcome::Broken { why: LEADER_CHANGED.into() };
         }
         let result = CaseResult {

@@ -27,6 +27,7 @@ pub mod config_service;
 mod context;
 mod initialised_server;
 mod known_divergences;
+mod leadership;
 mod prove_cases_can_fail;
 mod response;
 mod response_mutation;

@@ -1,5 +1,6 @@
 //! The server under test: a cluster that Vaultquake starts for the cases, or a server that already runs.
 
+use crate::leadership::Leadership;
 use crate::service_under_test::{BackingCluster, ServiceChoice, ServiceUnderTest};
 use crate::standalone_server::SpareServers;
 use crate::{CaseError, Checked};
@@ -285,10 +286,12 @@ impl ServerUnderTest {
         .map_err(failed)
     }
 
-    /// Whether the first node of a cluster that Vaultquake started says that it no longer leads.
-    pub(super) async fn has_lost_its_leader(&self) -> bool {
-        self.cluster.is_some()
-            && self.clients[0].get("sys/leader").await.is_ok_and(|response| response.body["is_self"] == false)
+    /// What the first node says, if Vaultquake started the cluster.
+    pub(super) async fn leadership(&self) -> Leadership {
+        if self.cluster.is_none() {
+            return Leadership::Unknown;
+        }
+        self.clients[0].get("sys/leader").await.map_or(Leadership::Unknown, |it| Leadership::of(&it.body))
     }
 
     pub(super) fn operator(&self) -> Client {
