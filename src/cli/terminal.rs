@@ -45,7 +45,7 @@ impl Frontend for Terminal {
 
     fn progress_bar(&self, prefix: String) -> Option<Box<dyn PhaseBar>> {
         let bars = self.bars.clone()?;
-        let bar = bars.add(ProgressBar::new(0));
+        let bar = bars.add(ProgressBar::new_spinner());
         bar.set_prefix(prefix);
         bar.enable_steady_tick(Duration::from_millis(200));
         Some(Box::new(Bar { bar, bars }))
