@@ -136,6 +136,7 @@ mod tests {
             let line = serde_json::to_string(&operation).unwrap();
             let is_plain = line.is_ascii() && !line.contains('\\') && operation.id < 10u64.pow(15);
             assert_eq!(as_written(line.as_bytes()), is_plain.then(|| operation.clone()));
+            assert_eq!(OperationRef::with(&operation, |it| it.to_operation()), operation);
 
             let (mut lines, twice) = (Lines::default(), format!("{line}\n{line}\n"));
             let text = &mut twice.as_bytes();
