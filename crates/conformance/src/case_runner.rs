@@ -40,7 +40,12 @@ pub async fn run(
 ) -> Vec<CaseResult> {
     let places = Semaphore::new(limits.at_once.max(1));
     let one = async |case: &Case| {
-        let (leadership, began) = (subject.leadership().await, Instant::now());
+        // A case that runs alone may change the leader on purpose.
+        let leadership = match case.company {
+            Concurrency::Alone => None,
+            _ => Some(subject.leadership().await),
+        };
+        let began = Instant::now();
         let mut outcome = match case.company {
             Concurrency::Alone if !subject.may_disturb => {
                 CaseOutcome::NotJudged { missing: "the permission to disturb the server".into() }
@@ -51,7 +56,7 @@ pub async fn run(
         // A known difference that is gone fails the suite too.
         let can_fail = expected.is_some() || matches!(outcome, CaseOutcome::Differs { .. });
         if can_fail
-            && case.company != Concurrency::Alone
+            && let Some(leadership) = leadership
             && subject.leadership().await.was_interrupted_since(&leadership)
         {
             outcome = CaseOutcome::Broken { why: LEADER_CHANGED.into() };
