@@ -3,6 +3,7 @@
 use super::*;
 use proptest::prelude::*;
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -223,10 +224,30 @@ async fn memory_is_bounded_while_nothing_flows() {
     assert!(taken >= QUEUE_MAX, "{taken}");
 }
 
+/// A busy machine can only add time. So no attempt may take less than expected, and one of them must take no more.
+async fn assert_fastest_in(expected_ms: Range<f64>, attempt_ms: impl AsyncFn() -> f64) {
+    let mut too_slow = Vec::new();
+    while too_slow.len() < 50 {
+        let took_ms = attempt_ms().await;
+        assert!(took_ms >= expected_ms.start, "{took_ms} ms, not {expected_ms:?}");
+        if took_ms < expected_ms.end {
+            return;
+        }
+        too_slow.push(took_ms);
+    }
+    panic!("{too_slow:.1?} ms, never {expected_ms:?}");
+}
+
 #[tokio::test]
 async fn all_connections_of_a_link_share_its_bandwidth() {
+    assert_fastest_in(1e3 / 1.15..1e3 / 0.85, async || {
+        ms_to_send_on_two_connections(1_000_000, 2_000_000).await
+    })
+    .await;
+}
+
+async fn ms_to_send_on_two_connections(each: usize, rate: u64) -> f64 {
     let bench = Bench::clients().await;
-    let (rate, each) = (2_000_000, 1_000_000);
     let pairs = [bench.connect().await, bench.connect().await];
     bench.set(Impairment { bytes_per_s: Some(rate), ..open() }, open()).await;
     let began = Instant::now();
@@ -239,31 +260,29 @@ async fn all_connections_of_a_link_share_its_bandwidth() {
         sending.await.unwrap();
     });
     futures_util::future::join_all(moved).await;
-    let measured = 2.0 * each as f64 / began.elapsed().as_secs_f64();
-    let ratio = measured / rate as f64;
-    assert!((0.85..1.15).contains(&ratio), "{measured:.0} of {rate} bytes/s");
-}
-
-fn median(sighting: &ProbeResult) -> f64 {
-    sighting.delays_ms[sighting.delays_ms.len() / 2]
+    began.elapsed().as_secs_f64() * 1e3
 }
 
 #[tokio::test]
 async fn a_probe_measures_the_delay_of_one_way() {
     let bench = Bench::clients().await;
-    let probe = || bench.proxy.probe(&Party::Clients, &bench.front.party, bench.front.listen);
-    let before = probe().await.unwrap();
-    assert_eq!((before.sent, before.delays_ms.len()), (20, 20));
-    assert!(median(&before) < 3.0, "{before:?}");
+    let delays_ms = async || {
+        let seen = bench.proxy.probe(&Party::Clients, &bench.front.party, bench.front.listen).await.unwrap();
+        assert_eq!((seen.sent, seen.delays_ms.len()), (20, 20));
+        seen.delays_ms
+    };
+    let median_ms = async || delays_ms().await[10];
+    assert_fastest_in(0.0..3.0, median_ms).await;
     let delay = Impairment { delay: Span::from_ms(50), ..open() };
     bench.set(delay.clone(), Impairment { delay: Span::from_ms(400), ..open() }).await;
-    let slow = probe().await.unwrap();
-    assert_eq!(slow.delays_ms.len(), 20);
-    assert!((50.0..53.0).contains(&median(&slow)), "{slow:?}");
+    assert_fastest_in(50.0..53.0, median_ms).await;
     bench.set(Impairment { spread: Span::from_ms(20), ..delay }, open()).await;
-    let spread = probe().await.unwrap();
-    let (least, most) = (spread.delays_ms[0], spread.delays_ms[19]);
-    assert!(least >= 30.0 && most < 78.0 && most - least > 5.0, "{spread:?}");
+    let longest_ms = async || {
+        let spread = delays_ms().await;
+        assert!(spread[0] >= 30.0 && spread[19] - spread[0] > 5.0, "{spread:?}");
+        spread[19]
+    };
+    assert_fastest_in(30.0..78.0, longest_ms).await;
 }
 
 #[tokio::test]
@@ -284,16 +303,16 @@ async fn a_delay_also_applies_to_the_handshake_and_ends_with_the_heal() {
     let bench = Bench::clients().await;
     let delay = |ms| Impairment { delay: Span::from_ms(ms), ..open() };
     bench.set(delay(30), delay(20)).await;
-    let began = Instant::now();
-    let (mut near, mut far) = {
+    let first_byte_ms = async || {
+        let began = Instant::now();
         let mut near = TcpStream::connect(bench.front.listen).await.unwrap();
         says(&mut near, b"x").await;
-        let (far, _) = bench.behind.accept().await.unwrap();
-        (near, far)
+        let (mut far, _) = bench.behind.accept().await.unwrap();
+        hears(&mut far, b"x").await;
+        began.elapsed().as_secs_f64() * 1e3
     };
-    hears(&mut far, b"x").await;
-    let took_ms = began.elapsed().as_secs_f64() * 1e3;
-    assert!((80.0..88.0).contains(&took_ms), "{took_ms} ms");
+    assert_fastest_in(80.0..88.0, first_byte_ms).await;
+    let (mut near, mut far) = bench.connect().await;
     bench.set(delay(60_000), open()).await;
     says(&mut near, b"late").await;
     hears_nothing(&mut far).await;
