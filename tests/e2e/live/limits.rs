@@ -6,6 +6,7 @@ use crate::harness::{
 };
 use std::fs;
 use std::time::Duration;
+use vaultquake_model::record::RunFolder;
 use vaultquake_model::{CONNECTION_LIMIT_ROW, Event, Phase, QUOTA_ROW, Role, Verdict};
 
 fn with_quota(data: &str) -> String {
@@ -40,7 +41,11 @@ fn freeze_n2_in_the_steady_phase(run: &mut Running) {
     run.wait_for_event(&folder, "the steady phase", |event| {
         matches!(event, Event::Phase { phase: Phase::Steady })
     });
-    let node = format!("-config={}/", folder.private().join("nodes/n2").display());
+    freeze(&folder, "n2");
+}
+
+pub fn freeze(folder: &RunFolder, node: &str) {
+    let node = format!("-config={}/", folder.private().join("nodes").join(node).display());
     signal(processes_with(&node)[0].0, "STOP");
 }
 

@@ -1,5 +1,6 @@
-//! `run --for`: files are rotated and checked, and a report meanwhile does not disturb the run.
+//! `run --for`: files are rotated and checked, and neither a report meanwhile nor a node that hangs ends the run.
 
+use super::limits::freeze;
 use crate::harness::{Running, events, finish, place, result, vaultquake, wait_for};
 use std::fs;
 use std::time::Duration;
@@ -20,13 +21,35 @@ recovery: { hold: 1s }
 expect: [audit-complete, no-plaintext, no-lost-writes]
 ";
 
-pub fn rotates_its_files_and_reports_meanwhile() {
-    let place = place("long-run");
+fn start(name: &str, scenario: &str, length: &str) -> Running {
+    let place = place(name);
     let file = place.join("scenario.yaml");
-    fs::write(&file, SCENARIO).unwrap();
+    fs::write(&file, scenario).unwrap();
     let mut command = vaultquake();
-    command.arg("run").arg(file).args(["--for", "22s", "--out"]).arg(place.join("out"));
-    let mut run = Running::start(&place, command.env("VAULTQUAKE_ROTATE_AT", "20kB"));
+    command.arg("run").arg(file).args(["--for", length, "--out"]).arg(place.join("out"));
+    Running::start(&place, command.env("VAULTQUAKE_ROTATE_AT", "20kB"))
+}
+
+/// A stopped process stands for a server that hangs while it is sealed.
+pub fn restarts_a_node_that_hangs_and_does_not_pass() {
+    let seals = "steady: 2s\nrandom: { for: 30s, every: 10s to 12s, lasts: 4s to 5s, faults: { seal: 1 }, targets: { leader: 1 } }";
+    let mut run = start("long-run-hang", &format!("{SCENARIO}{seals}"), "2m");
+    let folder = run.folder();
+    run.wait_for_fault(&folder);
+    freeze(&folder, "n1");
+    finish(run).ended.expect_stderr(&["f1 was healed by a forced restart"]);
+    let result = result(&folder);
+    assert_ne!(result.verdict, Verdict::Pass);
+    assert!(result.reasons.iter().any(|it| it.contains("without a forced restart")), "{:?}", result.reasons);
+    assert!(
+        result.faults[1].applied_ms.is_some() && result.faults[1].healed_ms.is_some(),
+        "{:?}",
+        result.faults
+    );
+}
+
+pub fn rotates_its_files_and_reports_meanwhile() {
+    let mut run = start("long-run", SCENARIO, "22s");
     let folder = run.folder();
     let first = folder.private().join("nodes/n1/audit/audit.log.1");
     wait_for("a rotated audit file", Duration::from_secs(60), || first.exists().then_some(()));

@@ -25,7 +25,8 @@ use libtest_mimic::Trial;
 use vaultquake_test_support::default_server;
 
 /// They need ten minutes. Others show the main part of the same.
-const WEEKLY: [&str; 14] = [
+const WEEKLY: [&str; 15] = [
+    "long_run::restarts_a_node",
     "limits::a_change_of_leader",
     "limits::a_node_that_ignores_sigterm",
     "limits::a_quota_that_refuses_everything",
@@ -52,6 +53,7 @@ pub fn run_all(group: &mut Group) {
         ("limits::a_node_that_stays_stopped", limits::a_node_that_stays_stopped_is_given_up),
         ("limits::a_node_that_ignores_sigterm", limits::a_node_that_ignores_sigterm_is_killed_and_comes_back),
         ("limits::a_change_of_leader", limits::a_change_of_leader_is_no_failure_of_conform),
+        ("long_run::restarts_a_node", long_run::restarts_a_node_that_hangs_and_does_not_pass),
         ("long_run::rotates_and_reports", long_run::rotates_its_files_and_reports_meanwhile),
         ("audit::values_written_down_as_they_are", audit::values_written_down_as_they_are),
         ("audit::entries_that_were_taken_away", audit::entries_that_were_taken_away),

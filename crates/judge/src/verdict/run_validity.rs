@@ -150,7 +150,8 @@ fn why_invalid(fault: &FaultFact) -> Option<String> {
         return Some(format!("there is no evidence that fault {id} ({kind} {target}) took effect"));
     }
     if let Some(reason) = &fault.heal_failed {
-        return Some(format!("fault {id} ({kind} {target}) could not be healed: {reason}"));
+        let but = if fault.healed.is_some() { " without a forced restart" } else { "" };
+        return Some(format!("fault {id} ({kind} {target}) could not be healed{but}: {reason}"));
     }
     fault
         .over_ms()

@@ -103,6 +103,7 @@ fn faults_without_evidence_are_inconclusive() {
     inconclusive(&without(passing(), healed), "no evidence that fault f1 (kill leader) was healed");
     inconclusive(&without(passing(), requested), "planned 1 times but started 0 times");
     let heal_failed = Event::HealFailed { fault: "f1".into(), reason: "stays sealed".into() };
+    inconclusive(&with(passing(), 26_000.0, heal_failed.clone()), "without a forced restart: stays sealed");
     inconclusive(
         &with(without(passing(), healed), 27_000.0, heal_failed),
         "could not be healed: stays sealed",

@@ -2,9 +2,10 @@
 //! the journal records it with the server's last words.
 
 use super::{FaultContext, FaultError};
+use futures_util::future::join_all;
 use std::time::Duration;
-use vaultquake_cluster::backend::{ClusterError, UnexpectedExit};
-use vaultquake_model::{Event, NodeId, RecoveryFailure};
+use vaultquake_cluster::backend::{ClusterError, Signal, UnexpectedExit};
+use vaultquake_model::{BackendKind, Event, FaultKind, NodeId, RecoveryFailure};
 
 /// Each look at a container costs processor time, which the nodes need.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -45,6 +46,28 @@ impl FaultContext {
                 Err(FaultError::Failed(why))
             }
         }
+    }
+
+    /// Whether the nodes are ours, and nothing of the fault outlasts their processes.
+    pub(crate) fn restart_heals(&self, fault: FaultKind, nodes: &[NodeId]) -> bool {
+        use FaultKind::{Kill, Pause, Restart, Seal, Stop};
+        matches!(fault, Kill | Pause | Restart | Seal | Stop)
+            && !nodes.is_empty()
+            && BackendKind::from_name(self.cluster.backend()).owns_nodes()
+    }
+
+    /// Kills the nodes that still run, and starts all of them, as after a failed liveness probe.
+    pub(crate) async fn force_restart(&self, nodes: &[NodeId]) -> Result<String, FaultError> {
+        let restarts = nodes.iter().map(|node| async move {
+            let ended = match self.cluster.signal(node, Signal::Kill).await {
+                Ok(killed) => killed.evidence,
+                Err(ClusterError::NotApplicable(why)) => why,
+                Err(error) => return Err(FaultError::from(error)),
+            };
+            Ok(format!("{node} needed a forced restart: {ended}; {}", self.start_and_unseal(node).await?))
+        });
+        let restarted: Result<Vec<_>, _> = join_all(restarts).await.into_iter().collect();
+        Ok(restarted?.join("; "))
     }
 
     async fn end_of(&self, node: &NodeId) -> UnexpectedExit {

@@ -255,7 +255,7 @@ impl Timeline {
         if let Some(heal_after) = step.heal_after {
             // Counted from the request, as the scenario says. A stop of the run heals at once.
             self.stop.wait(heal_after.0.saturating_sub(requested.elapsed())).await;
-            whole = self.heal(fault.as_ref(), id, &hit).await;
+            whole = self.heal(fault.as_ref(), id, &hit).await || self.heal_by_restart(step, id, &hit).await;
         }
         if let Some(probe) = probe {
             tokio::select! {
@@ -310,6 +310,24 @@ impl Timeline {
             }
         }
         whole
+    }
+
+    /// One hanging server must not end the faults of a long run. The failed heal stays in the journal, so the run cannot pass.
+    async fn heal_by_restart(&self, step: &Step, id: &str, nodes: &[NodeId]) -> bool {
+        if self.long_run.is_none() || self.stop.is_asked() || !self.faults.restart_heals(step.fault, nodes) {
+            return false;
+        }
+        match self.faults.force_restart(nodes).await {
+            Ok(evidence) => {
+                self.progress.note(&format!("{id} was healed by a forced restart, and the faults go on"));
+                self.faults.journal.write(Event::Healed { fault: id.to_owned(), evidence });
+                true
+            }
+            Err(error) => {
+                self.progress.note(&format!("a forced restart did not heal {id} either: {error}"));
+                false
+            }
+        }
     }
 
     /// Starts to look for the first acknowledged write if the fault hits the leader.
@@ -392,7 +410,7 @@ const PROBE_FOR: Duration = Duration::from_secs(30);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fault::testing::{context, journal};
+    use crate::fault::testing::{context, journal, keep_seeing};
     use serde_json::json;
     use vaultquake_client::testing::Scripted;
     use vaultquake_cluster::bootstrap::Quiet;
@@ -469,6 +487,36 @@ mod tests {
             matches!(events[..], [Event::FaultRequested { .. }, Event::FaultNotApplied { .. }]),
             "{events:?}"
         );
+    }
+
+    #[tokio::test]
+    async fn only_a_long_run_restarts_a_node_that_does_not_come_back() {
+        for is_long in [false, true] {
+            let mut unseals = 0;
+            let node = Scripted::start(move |what, _| {
+                unseals += u32::from(what == "PUT sys/unseal");
+                Some(match (what, unseals) {
+                    ("PUT sys/unseal", 1) => (400, json!({ "errors": ["invalid key"] })),
+                    _ => (200, json!({ "sealed": unseals < 2 })),
+                })
+            })
+            .await;
+            let (faults, folder) = context(&[&node], Some(Ok("process 7 responds".into())));
+            keep_seeing(&faults, 0, Role::Standby);
+            let mut timeline = timeline(faults);
+            Arc::get_mut(&mut timeline).unwrap().long_run = is_long.then(Default::default);
+            let step =
+                Step::plain(Span::default(), FaultKind::Stop, Target::Follower, Some(Span::from_ms(1)));
+            assert_eq!(timeline.one("f1", &step, vec![NodeId::new("n1")]).await, is_long);
+            let events: Vec<_> = journal(&folder).into_iter().map(|entry| entry.event).collect();
+            match (is_long, &events[..]) {
+                (false, [.., Event::NotBack(_), Event::HealFailed { .. }]) => {}
+                (true, [.., Event::NotBack(_), Event::HealFailed { .. }, Event::Healed { evidence, .. }]) => {
+                    assert!(evidence.starts_with("n1 needed a forced restart: Kill done"), "{evidence}");
+                }
+                _ => panic!("{events:?}"),
+            }
+        }
     }
 
     #[tokio::test]
