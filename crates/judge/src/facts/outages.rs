@@ -11,14 +11,12 @@
 
 use super::history_by_load::is_logged;
 use super::{Facts, FaultFact, Part, Spans};
-use crate::history::{Request, Requests};
+use crate::history::{Request, Requests, Served};
 use rayon::prelude::*;
-use std::collections::VecDeque;
 use vaultquake_model::{Outage, Workload};
 
 /// Shorter time spans count as latency. This is also the resolution for "no downtime".
-pub const LISTED_OUTAGE_MS: f64 = 100.0;
-const LISTED_OUTAGE_US: u64 = (LISTED_OUTAGE_MS * 1e3) as u64;
+pub const LISTED_OUTAGE_MS: f64 = Served::PAUSE_US as f64 / 1e3;
 /// The same limit for client programs that were all served.
 const LISTED_OUTAGE_OF_PROGRAMS_MS: f64 = 1_000.0;
 
@@ -97,16 +95,17 @@ fn cause(causes: &Spans<(usize, &FaultFact)>, start_ms: f64, end_ms: f64) -> Opt
 
 /// The time spans of one operation and route that may be long enough, in µs.
 fn windows(ops: &Requests) -> impl Iterator<Item = (u64, u64)> {
-    let mut s0_done_us = ops.iter().next().map_or(0, |first| first.due_us);
-    let mut served_due_us: Option<u64> = None;
+    let load_start_us = ops.iter().next().map_or(0, |first| first.due_us);
+    let (mut s0_done_us, mut served_due_us) = (None::<u64>, None::<u64>);
     let load_end_us = ops.totals().map(|(_, total)| total.last_done_us).max();
     let load_end = load_end_us.map(|us| Served { first_done_us: us, last_done_us: us, last_due_us: 0 });
     let mut waiting = ops.iter();
     let mut first_waiting: Option<Request> = None;
-    served(ops).chain(load_end).filter_map(move |s1| {
-        let (from_us, served_us) = (s0_done_us, served_due_us);
-        (s0_done_us, served_due_us) = (s1.last_done_us, served_due_us.max(Some(s1.last_due_us)));
-        if s1.first_done_us.saturating_sub(from_us) < LISTED_OUTAGE_US {
+    ops.served().chain(load_end).filter_map(move |s1| {
+        let (from_us, served_us) = (s0_done_us.unwrap_or(load_start_us), served_due_us);
+        s0_done_us = s0_done_us.max(Some(s1.last_done_us));
+        served_due_us = served_due_us.max(Some(s1.last_due_us));
+        if s1.first_done_us.saturating_sub(from_us) < Served::PAUSE_US {
             return None;
         }
         // Before the first served request, everything is waiting.
@@ -120,44 +119,12 @@ fn windows(ops: &Requests) -> impl Iterator<Item = (u64, u64)> {
     })
 }
 
-/// Served requests that completed so close together that no listed outage fits between them.
-struct Served {
-    first_done_us: u64,
-    last_done_us: u64,
-    last_due_us: u64,
-}
-
-/// In the order of completion.
-fn served(ops: &Requests) -> impl Iterator<Item = Served> {
-    let (early_us, mut ops) = (ops.early_us(), ops.iter().filter(|op| op.is_served));
-    // Those to which a request that is due later may still belong.
-    let mut groups: VecDeque<(u64, Served)> = VecDeque::new();
-    std::iter::from_fn(move || {
-        for Request { due_us, done_us, .. } in ops.by_ref() {
-            let number = done_us / LISTED_OUTAGE_US;
-            let place = groups.iter().rposition(|(other, _)| *other <= number);
-            match place.map(|place| &mut groups[place]).filter(|(other, _)| *other == number) {
-                Some((_, group)) => {
-                    group.first_done_us = group.first_done_us.min(done_us);
-                    group.last_done_us = group.last_done_us.max(done_us);
-                    group.last_due_us = due_us;
-                }
-                None => {
-                    let group = Served { first_done_us: done_us, last_done_us: done_us, last_due_us: due_us };
-                    groups.insert(place.map_or(0, |place| place + 1), (number, group));
-                }
-            }
-            if groups[0].0 < due_us.saturating_sub(early_us) / LISTED_OUTAGE_US {
-                break;
-            }
-        }
-        groups.pop_front().map(|(_, group)| group)
-    })
-}
-
 #[cfg(test)]
 mod tests {
-    use super::super::Facts;
+    use super::super::{Facts, Sizes};
+    use rand::rngs::StdRng;
+    use rand::{RngExt, SeedableRng};
+    use vaultquake_model::Operation;
     use vaultquake_model::testing::*;
 
     fn listed(run: &vaultquake_model::record::SavedRun) -> Vec<(String, f64, f64, Option<String>)> {
@@ -167,6 +134,50 @@ mod tests {
             .iter()
             .map(|o| (format!("{} {}", o.operation, o.route), o.start_ms, o.end_ms, o.fault.clone()))
             .collect()
+    }
+
+    /// Follows the definition at the top of this file, request by request.
+    fn by_definition(history: &[Operation]) -> Vec<(u64, u64)> {
+        let mut served: Vec<_> =
+            history.iter().filter(|op| op.is_ok()).map(|op| (op.done_us, op.due_us)).collect();
+        served.sort_unstable();
+        served.extend(history.iter().map(|op| (op.done_us, 0)).max());
+        let window = |s1: usize| {
+            let is_waiting =
+                |op: &&Operation| served[..s1].iter().all(|it| op.done_us > it.0 && op.due_us > it.1);
+            let due_us = history.iter().filter(is_waiting).map(|op| op.due_us).min()?;
+            Some((due_us.max(served[..s1].last().map_or(0, |s0| s0.0)), served[s1].0))
+        };
+        (0..served.len())
+            .filter_map(window)
+            .filter(|(start_us, end_us)| start_us + 100_000 <= *end_us)
+            .collect()
+    }
+
+    #[test]
+    fn random_responses_have_the_outages_of_the_definition_in_blocks_of_any_size() {
+        let mut count = 0;
+        for seed in 0..100 {
+            let response =
+                |t_ms: f64| match StdRng::seed_from_u64(seed << 32 | t_ms as u64).random_range(0..40) {
+                    0..10 => Response::refused(1.0),
+                    10..20 => Response::ok(10.0),
+                    tens => Response::ok(f64::from(tens - 19) * 10.0),
+                };
+            let run = RunBuilder::new()
+                .load("kv2.read", "any", 20.0)
+                .load("kv2.read", "any", 12.5)
+                .phases(0.0, 10e3, 20e3, 30e3)
+                .traffic(0, 0.0, 3e3, response)
+                .traffic(1, 0.0, 3e3, response)
+                .build();
+            let facts = Facts::in_memory(&run, Sizes { block: 1 + seed as usize % 20, ..Sizes::default() });
+            let mut found: Vec<_> = super::windows(&facts.history().all()).collect();
+            found.retain(|(start_us, end_us)| end_us - start_us >= 100_000);
+            assert_eq!(found, by_definition(&run.history), "seed {seed}");
+            count += found.len();
+        }
+        assert!(count > 100, "{count}");
     }
 
     #[test]

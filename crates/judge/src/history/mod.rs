@@ -18,6 +18,7 @@ mod key_plan;
 mod packed;
 mod piles;
 mod requests;
+mod served;
 mod shape;
 mod sorter;
 mod timeline;
@@ -27,6 +28,7 @@ pub use first::First;
 pub use key_operation::{KeyOp, value_of};
 pub use key_plan::SentValue;
 pub use requests::{Request, Requests};
+pub use served::Served;
 pub use shape::{Shape, Terms, Total};
 pub use timeline::Counts;
 

@@ -1,6 +1,7 @@
 //! Questions about the requests of some loads. Each reads only the blocks of its time, so a question about one fault costs the
 //! same in a run of any length.
 
+use super::served::Served;
 use super::shape::{Shape, Total};
 use super::timeline::{Block, Counts, ID, Summary, TIME, Timeline, Times, rows_within};
 use std::cmp::Reverse;
@@ -193,6 +194,34 @@ impl<'h> Requests<'h> {
             }
         }
         counts
+    }
+
+    /// The served requests in groups, which may overlap, by their first completion. Reads only the blocks with a pause.
+    pub fn served(&self) -> impl Iterator<Item = Served> + use<'h> {
+        let (early_us, shapes, scratch) = (self.early_us(), self.shapes, self.scratch);
+        let mut closed: Vec<&Summary> = self.timelines.iter().flat_map(|timeline| &timeline.blocks).collect();
+        closed.sort_by_key(|summary| Reverse(summary.first_us));
+        let mut groups = BinaryHeap::<Reverse<Served>>::new();
+        std::iter::from_fn(move || {
+            while let Some(summary) = closed.pop_if(|summary| {
+                groups
+                    .peek()
+                    .is_none_or(|next| summary.first_us.saturating_sub(early_us) < next.0.first_done_us)
+            }) {
+                let mut group = summary.served;
+                if group.is_none() {
+                    let rows = Block::read(&summary.place, scratch).into_rows().map(Times::from_row);
+                    let served = rows.filter(|times| shapes[times.shape as usize].is_served);
+                    groups.extend(
+                        served
+                            .filter_map(|times| Served::add(&mut group, times.due_us, times.done_us))
+                            .map(Reverse),
+                    );
+                }
+                groups.extend(group.map(Reverse));
+            }
+            groups.pop().map(|Reverse(group)| group)
+        })
     }
 
     fn sorted(&self, us: Range<u64>) -> Sorted<'h> {

@@ -2,6 +2,7 @@
 //! overlaps only its neighbours. They are merged as they are read.
 
 use super::packed::{Packed, pack};
+use super::served::Served;
 use std::ops::Range;
 use vaultquake_model::record::Scratch;
 
@@ -77,6 +78,8 @@ pub struct Summary {
     pub first_us: u64,
     pub last_us: u64,
     pub counts: Counts,
+    /// `None` unless its served requests are known to be one group.
+    pub served: Option<Served>,
     /// The first time of this block and all later ones.
     pub first_from_here_us: u64,
     /// The last time of this block and all earlier ones, and when the last of their requests was sent.
@@ -94,6 +97,8 @@ pub struct Timeline {
     pub early_us: u64,
     unpacked: Vec<[u64; 8]>,
     counts: Counts,
+    served: Option<Served>,
+    has_pause: bool,
     last_sent_us: u64,
 }
 
@@ -102,6 +107,7 @@ impl Timeline {
     pub fn push(&mut self, time_us: u64, times: Times, is_served: bool, block: usize, scratch: &mut Scratch) {
         self.unpacked.push(times.to_row(time_us));
         self.counts.add(Counts::of(&times, is_served));
+        self.has_pause |= is_served && Served::add(&mut self.served, times.due_us, times.done_us).is_some();
         self.late_us = self.late_us.max(times.sent_us.saturating_sub(time_us));
         self.early_us = self.early_us.max(time_us.saturating_sub(times.sent_us.min(times.done_us)));
         self.last_sent_us = self.last_sent_us.max(times.sent_us);
@@ -130,11 +136,13 @@ impl Timeline {
             first_us,
             last_us,
             counts: std::mem::take(&mut self.counts),
+            served: self.served.take().filter(|_| !self.has_pause),
             first_from_here_us: first_us,
             last_until_here_us: self.blocks.last().map_or(0, |before| before.last_until_here_us).max(last_us),
             sent_until_here_us: self.last_sent_us,
         });
         self.unpacked.clear();
+        self.has_pause = false;
     }
 
     pub fn finish(&mut self, shapes: Vec<usize>, scratch: &mut Scratch) {
