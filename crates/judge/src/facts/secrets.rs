@@ -68,7 +68,7 @@ impl Facts<'_> {
 fn find_reused_versions(secret: &KeyHistory, reused: &mut ReusedVersions) {
     let mut undecided: Vec<KeyOp> = Vec::new();
     secret.chunks(|chunk| {
-        let writes = || chunk.ops.iter().filter(|op| op.is_acknowledged_write() && op.version().is_some());
+        let writes = || chunk.writes.iter().copied().filter(|op| op.is_ok() && op.version().is_some());
         let is_undecided =
             |op: &&KeyOp| !chunk.is_last && op.version() >= Some(chunk.future.acknowledged_version);
         let earlier = std::mem::take(&mut undecided);

@@ -50,11 +50,13 @@ pub(super) fn age_of(op: &KeyOp, of_value: impl FnOnce(u64) -> Option<Age>) -> O
 
 /// The operations of a chunk whose responses show a state.
 pub(super) fn with_ages<'c>(chunk: &'c Chunk) -> impl Iterator<Item = VersionedOp<'c>> {
-    let of_version_1 = || chunk.ops.iter().filter(|op| op.op.kv_version() == Some(1));
+    let is_of_version_1 = |op: &&KeyOp| op.op.kv_version() == Some(1);
     let unseen = |write: &KeyOp| Some((write.sent_value()?, Age { from: write.sent_us, until: u64::MAX }));
-    let mut ages: HashMap<u64, Age> = of_version_1().filter_map(unseen).collect();
+    let mut ages: HashMap<u64, Age> =
+        chunk.writes.iter().copied().filter(is_of_version_1).filter_map(unseen).collect();
+    let showing = if ages.is_empty() { &[] } else { chunk.ops };
     // A read can show earlier than the response to the write that the value had been stored.
-    for op in of_version_1().filter(|op| op.is_ok()) {
+    for op in showing.iter().filter(is_of_version_1).filter(|op| op.is_ok()) {
         if let Some(age) = op.value().and_then(|value| ages.get_mut(&value)) {
             age.until = age.until.min(op.done_us);
         }

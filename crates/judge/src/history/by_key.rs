@@ -133,7 +133,11 @@ impl Keyed {
                 for group in &keys.groups {
                     let ops = &mut *buffer.borrow_mut();
                     for (key, place) in pile.load(group, ops) {
-                        add(&mut folded, &KeyHistory { key, source: Source::Loaded(&ops[place]) });
+                        let ops = &ops[place];
+                        add(
+                            &mut folded,
+                            &KeyHistory { key, source: Source::Loaded(ops, &writes_among(ops)) },
+                        );
                     }
                 }
                 for (key, plan) in &keys.hot {
@@ -149,6 +153,17 @@ impl Keyed {
     }
 }
 
+/// Without a branch, because no processor can predict which operation is a write.
+fn writes_among(ops: &[KeyOp]) -> Vec<&KeyOp> {
+    let (mut writes, mut count) = (Vec::from_iter(ops), 0);
+    for op in ops {
+        writes[count] = op;
+        count += usize::from(op.op.stores_a_version());
+    }
+    writes.truncate(count);
+    writes
+}
+
 /// All operations of one secret, in the order of the history.
 pub struct KeyHistory<'k> {
     pub key: u32,
@@ -156,13 +171,16 @@ pub struct KeyHistory<'k> {
 }
 
 enum Source<'k> {
-    Loaded(&'k [KeyOp]),
+    /// All operations, and the writes among them.
+    Loaded(&'k [KeyOp], &'k [&'k KeyOp]),
     Stored(Pile<'k>, &'k Plan, &'k RefCell<Vec<KeyOp>>),
 }
 
 /// Some consecutive operations of a secret. No operation of a later chunk ended before one of this chunk was sent.
 pub struct Chunk<'c> {
     pub ops: &'c [KeyOp],
+    /// Those of them that store a version, whatever their outcome. Several checkers need no others.
+    pub writes: &'c [&'c KeyOp],
     pub is_last: bool,
     pub future: Future,
     foreign: &'c [u64],
@@ -191,9 +209,14 @@ impl KeyHistory<'_> {
     #[inline]
     pub fn each(&self, take: impl FnMut(&KeyOp)) {
         match self.source {
-            Source::Loaded(ops) => ops.iter().for_each(take),
+            Source::Loaded(ops, _) => ops.iter().for_each(take),
             Source::Stored(pile, ..) => pile.each_of(self.key, take),
         }
+    }
+
+    #[inline]
+    pub fn each_write(&self, mut take: impl FnMut(&KeyOp)) {
+        self.chunks(|chunk| chunk.writes.iter().for_each(|op| take(op)));
     }
 
     pub fn any(&self, is_wanted: impl Fn(&KeyOp) -> bool) -> bool {
@@ -213,8 +236,9 @@ impl KeyHistory<'_> {
     /// Most secrets have one chunk.
     pub fn chunks(&self, mut take: impl FnMut(&Chunk)) {
         let (pile, plan, buffer) = match self.source {
-            Source::Loaded(ops) => {
-                return take(&Chunk { ops, is_last: true, future: Future::NONE, foreign: &[], shared: None });
+            Source::Loaded(ops, writes) => {
+                let future = Future::NONE;
+                return take(&Chunk { ops, writes, is_last: true, future, foreign: &[], shared: None });
             }
             Source::Stored(pile, plan, buffer) => (pile, plan, buffer),
         };
@@ -224,7 +248,8 @@ impl KeyHistory<'_> {
             ops.push(*op);
             if let Some((next, later)) = planned.split_first().filter(|(next, _)| next.length == ops.len()) {
                 let (future, foreign) = (next.future, &next.foreign);
-                take(&Chunk { ops, is_last: later.is_empty(), future, foreign, shared: Some(&plan.shared) });
+                let (is_last, shared) = (later.is_empty(), Some(&plan.shared));
+                take(&Chunk { ops, writes: &writes_among(ops), is_last, future, foreign, shared });
                 ops.clear();
                 planned = later;
             }

@@ -48,7 +48,7 @@ impl Found {
     pub fn add(&mut self, secret: &KeyHistory) {
         let (mut undecided, mut reported) = (Vec::<KeyOp>::new(), HashSet::default());
         secret.chunks(|chunk| {
-            let attempts = undecided.iter().chain(chunk.ops).filter(|op| is_attempt(op));
+            let attempts = undecided.iter().chain(chunk.writes.iter().copied()).filter(|op| is_attempt(op));
             let mut attempts: Vec<_> = attempts.map(|op| (op.expected().unwrap_or_default(), op)).collect();
             attempts.sort_by_key(|(expected, _)| *expected);
             let decided = attempts
@@ -77,7 +77,7 @@ impl Found {
     fn losers(&mut self, chunk: &Chunk, reported: &mut HashSet<u64>) {
         let refused = chunk
             .foreign_writes()
-            .chain(chunk.ops)
+            .chain(chunk.writes.iter().copied())
             .filter(|op| op.outcome == Outcome::Failed && is_attempt(op));
         let refused: HashMap<u64, u32> = refused.filter_map(|op| Some((op.value()?, op.at))).collect();
         if refused.is_empty() {

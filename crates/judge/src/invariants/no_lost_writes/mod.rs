@@ -155,8 +155,8 @@ impl<'a> Compared<'a> {
         let values: Vec<_> = reads.iter().map(prepare).collect();
         let disputed: Vec<_> =
             reads.iter().map(|read| LazyCell::new(move || is_disputed(facts, read))).collect();
-        secret.each(|op| {
-            if !op.is_acknowledged_write() || op.version().is_none() && op.op.kv_version() != Some(1) {
+        secret.each_write(|op| {
+            if !op.is_ok() || op.version().is_none() && op.op.kv_version() != Some(1) {
                 return;
             }
             self.tally.clear += 1;
