@@ -13,7 +13,7 @@ use serde::de::value::{Error, StrDeserializer};
 /// value through a shim, which a release build does not always inline.
 macro_rules! field {
     ($rest:ident, $before:literal, $value:ident) => {
-        field!($rest, optional $before, $value)?
+        if $rest.skip($before) { $rest.$value()? } else { return None }
     };
     ($rest:ident, optional $before:literal, $value:ident) => {
         if $rest.skip($before) { Some($rest.$value()?) } else { None }
@@ -40,6 +40,19 @@ fn word_at(bytes: &[u8; 16], from: usize) -> u64 {
 #[inline(always)]
 fn unmarked(marks: u64) -> usize {
     marks.trailing_zeros() as usize / 8
+}
+
+/// Marks the first byte that is above 9.
+#[inline(always)]
+fn non_digits(word: u64) -> u64 {
+    (word | word.wrapping_add(each(0x80 - 10))) & each(0x80)
+}
+
+/// Marks the first byte that is no plain ASCII text. A space and an exclamation mark count as special too, so that one subtraction
+/// finds the quote.
+#[inline(always)]
+fn special(word: u64) -> u64 {
+    (word | word.wrapping_sub(each(b'#')) | (word ^ each(b'\\')).wrapping_sub(each(1))) & each(0x80)
 }
 
 /// The value of eight digits. The first one is in the lowest byte.
@@ -71,20 +84,21 @@ impl<'l> Cursor<'l> {
     /// Up to 15 digits.
     #[inline(always)]
     pub fn number<T: TryFrom<u64>>(&mut self) -> Option<T> {
-        const POWERS: [u64; 8] = [1, 10, 100, 1_000, 10_000, 100_000, 1_000_000, 10_000_000];
         let next = self.0.first_chunk()?;
-        let (first, second) = (word_at(next, 0) ^ each(b'0'), word_at(next, 8) ^ each(b'0'));
-        let others = |word: u64| (word | word.wrapping_add(each(0x80 - 10))) & each(0x80);
-        let leading = |word: u64, count: usize| of_digits(word << 8 << (56 - 8 * count));
-        let (value, count) = match (others(first), others(second)) {
-            (0, 0) => return None,
-            (0, end) => {
-                (of_digits(first) * POWERS[unmarked(end)] + leading(second, unmarked(end)), 8 + unmarked(end))
+        let first = word_at(next, 0) ^ each(b'0');
+        let (value, count) = match non_digits(first) {
+            // A long number has the same length for many lines, so the processor can go on to the next field meanwhile.
+            0 => {
+                let (mut value, mut count) = (of_digits(first), 8);
+                while let digit @ ..10 = u64::from(*next.get(count)? ^ b'0') {
+                    (value, count) = (10 * value + digit, count + 1);
+                }
+                (value, count)
             }
-            (end, _) => (leading(first, unmarked(end)), unmarked(end)),
+            end => (of_digits(first << 8 << (56 - 8 * unmarked(end))), unmarked(end)),
         };
         // JSON has no leading zeros.
-        if count == 0 || (count > 1) & (first as u8 == 0) {
+        if count == 0 || first as u8 == 0 && count > 1 {
             return None;
         }
         self.0 = &self.0[count..];
@@ -119,9 +133,7 @@ impl<'l> Cursor<'l> {
         loop {
             let (bytes, later) = rest.split_first_chunk()?;
             let word = u64::from_le_bytes(*bytes);
-            // A space and an exclamation mark count as special too, so that one subtraction finds the quote.
-            let special = (word | word.wrapping_sub(each(b'#')) | (word ^ each(b'\\')).wrapping_sub(each(1)))
-                & each(0x80);
+            let special = special(word);
             if special == 0 {
                 rest = later;
                 continue;
@@ -137,6 +149,18 @@ impl<'l> Cursor<'l> {
         }
         self.0 = rest;
         all.get(..all.len() - rest.len() - 1)
+    }
+
+    /// The same for a text that almost always has 16 characters.
+    #[inline(always)]
+    pub fn digest(&mut self) -> Option<&'l [u8]> {
+        match self.0.split_first_chunk() {
+            Some((text, [b'"', rest @ ..])) if special(word_at(text, 0)) | special(word_at(text, 8)) == 0 => {
+                self.0 = rest;
+                Some(text)
+            }
+            _ => self.text(),
+        }
     }
 
     #[inline(always)]

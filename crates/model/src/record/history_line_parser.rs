@@ -108,7 +108,7 @@ fn as_written<'l>(rest: &mut Cursor<'l>) -> Option<OperationRef<'l>> {
         status: field!(rest, optional br#","status":"#, number),
         key: field!(rest, optional br#","key":"#, number),
         version: field!(rest, optional br#","version":"#, number),
-        digest: field!(rest, optional br#","digest":""#, text),
+        digest: field!(rest, optional br#","digest":""#, digest),
         expected: field!(rest, optional br#","expected":"#, number),
         index: field!(rest, optional br#","index":"#, number),
         subject: field!(rest, optional br#","subject":""#, text),
