@@ -47,6 +47,14 @@ struct Versions<'a> {
     others: BTreeMap<u64, u64>,
 }
 
+impl Versions<'_> {
+    /// Older versions may be missing. The server must keep the newest versions, and it deletes the oldest ones first.
+    fn first_required(&self) -> u64 {
+        let retained = self.current.map_or(0, |current| current.saturating_sub(RETAINED_VERSIONS - 1));
+        self.kept.keys().next().map_or(retained, |oldest| retained.min(*oldest))
+    }
+}
+
 pub fn has_data(facts: &Facts) -> bool {
     facts.acknowledged_writes() > 0
         || facts
@@ -155,6 +163,12 @@ impl<'a> Compared<'a> {
         let values: Vec<_> = reads.iter().map(prepare).collect();
         let disputed: Vec<_> =
             reads.iter().map(|read| LazyCell::new(move || is_disputed(facts, read))).collect();
+        // In a long run, most versions are so old that no node needs a look.
+        let first_required = |read: &Read| match &read.held {
+            Held::Versions(held) if held.others.is_empty() => held.first_required(),
+            _ => 0,
+        };
+        let first_required = reads.iter().map(first_required).min().unwrap_or(0);
         secret.each_write(|op| {
             if !op.is_ok() || op.version().is_none() && op.op.kv_version() != Some(1) {
                 return;
@@ -164,6 +178,7 @@ impl<'a> Compared<'a> {
             match reads {
                 _ if is_emptied => self.tally.emptied += 1,
                 [] => self.tally.unread += 1,
+                _ if op.version().is_some_and(|version| version < first_required) => self.tally.trimmed += 1,
                 _ => {
                     let seen = reads.iter().zip(&values).map(|(read, value)| match &read.held {
                         Held::Versions(held) => {
@@ -385,16 +400,9 @@ fn look(op: &KeyOp, key: u32, version: u64, node: &str, held: &Versions) -> Seen
         Some(_) => Seen::Lost(format!(
             "version {version} of key {key} holds another value on {node} than acknowledged"
         )),
+        None if version < held.first_required() => Seen::Trimmed,
         None => {
-            // The server must keep the newest versions, and it deletes the oldest ones first.
-            let oldest = held.kept.keys().next().copied().unwrap_or(u64::MAX);
-            if version > oldest || current - version < RETAINED_VERSIONS {
-                Seen::Lost(format!(
-                    "version {version} of key {key} was acknowledged and is missing on {node}"
-                ))
-            } else {
-                Seen::Trimmed
-            }
+            Seen::Lost(format!("version {version} of key {key} was acknowledged and is missing on {node}"))
         }
     }
 }
