@@ -33,7 +33,7 @@ impl Leadership {
             });
             (track.node.clone(), led.collect())
         });
-        Self { terms: Terms(led.collect()) }
+        Self { terms: Terms::new(led) }
     }
 
     /// Whether the node of this request led from before it was sent until after its response.

@@ -5,7 +5,7 @@
 //! to the one before. The age of a response is the time between the first acknowledgement of a newer version and the
 //! sending of the read. The real age can only be higher, because both times are measured at the clients.
 
-use super::version_order::{Age, VersionedOp, with_ages};
+use super::version_order::{Age, VersionedOp, age_of, ages_of_values};
 use super::{Facts, KeyOp, Latencies};
 use crate::history::{First, KeyHistory};
 use foldhash::HashMap;
@@ -42,27 +42,53 @@ pub(super) fn find(secret: &KeyHistory, mut take: impl FnMut(Anomaly)) -> u64 {
     // What earlier chunks have shown, if a later response is older.
     let (mut reads, mut carried) = (0, Vec::<(Age, KeyOp)>::new());
     secret.chunks(|chunk| {
-        let mut operations: Vec<VersionedOp> = Vec::with_capacity(carried.len() + chunk.ops.len());
-        operations.extend(carried.iter().map(|(age, op)| (*age, op)));
-        with_ages(chunk).for_each(|it| operations.push(it));
-        reads += find_among(&operations, carried.len(), &mut take);
-        let needed = operations.into_iter().filter(|(age, _)| age.from > chunk.future.age);
-        carried = needed.map(|(age, op)| (age, *op)).collect();
+        let of_value = ages_of_values(chunk);
+        let earlier = || carried.iter().map(|(age, op)| (*age, op));
+        let writes = earlier().filter(is_write).collect();
+        let writes = Newer::of(with_ages(writes, chunk.writes.iter().copied(), &of_value));
+        let operations = with_ages(earlier().collect(), chunk.ops.iter(), &of_value);
+        reads += find_among(&operations, &writes, carried.len(), &mut take);
+        if !chunk.is_last {
+            let needed = operations.into_iter().filter(|(age, _)| age.from > chunk.future.age);
+            carried = needed.map(|(age, op)| (age, *op)).collect();
+        }
     });
     reads
 }
 
+/// Appends the operations whose responses show a state.
+fn with_ages<'k>(
+    mut list: Vec<VersionedOp<'k>>,
+    ops: impl ExactSizeIterator<Item = &'k KeyOp>,
+    of_value: &impl Fn(u64) -> Option<Age>,
+) -> Vec<VersionedOp<'k>> {
+    list.reserve(ops.len());
+    for op in ops {
+        if let Some(age) = age_of(op, of_value) {
+            list.push((age, op));
+        }
+    }
+    list
+}
+
+fn is_write((_, op): &VersionedOp) -> bool {
+    op.op.stores_a_version()
+}
+
 /// The first `judged` operations are only there to be compared with.
-fn find_among(operations: &[VersionedOp], judged: usize, take: &mut impl FnMut(Anomaly)) -> u64 {
-    let is_write = |(_, op): &VersionedOp| op.op.stores_a_version();
-    let writes = Newer::of(operations.iter().copied().filter(is_write));
+fn find_among(
+    operations: &[VersionedOp],
+    writes: &Newer,
+    judged: usize,
+    take: &mut impl FnMut(Anomaly),
+) -> u64 {
     // All that a client did, and its writes. Needed only where a response was older than some write.
     let mut own: HashMap<(u16, bool), Newer> = HashMap::default();
     let mut by_client: Option<HashMap<Option<u16>, Vec<VersionedOp>>> = None;
     let (mut reads, mut known) = (0, 0);
     for &(age, op) in &operations[judged..] {
         let is_read = !op.op.stores_a_version();
-        reads += u64::from(is_read && !op.is_by_leader());
+        reads += u64::from(is_read & !op.is_by_leader());
         if writes.is_up_to_date(age, op.sent_us, &mut known) {
             continue;
         }
@@ -70,7 +96,9 @@ fn find_among(operations: &[VersionedOp], judged: usize, take: &mut impl FnMut(A
         let missed = op.client().and_then(|client| {
             let own = own.entry((client, is_read)).or_insert_with(|| {
                 let by_client = by_client.get_or_insert_with(|| group_by_client(operations));
-                Newer::of(by_client[&Some(client)].iter().copied().filter(|it| is_read || is_write(it)))
+                Newer::of(
+                    by_client[&Some(client)].iter().copied().filter(|it| is_read || is_write(it)).collect(),
+                )
             });
             own.before(age, op.sent_us).copied()
         });
@@ -195,8 +223,7 @@ struct Newer<'a> {
 }
 
 impl<'a> Newer<'a> {
-    fn of(operations: impl Iterator<Item = VersionedOp<'a>>) -> Self {
-        let mut operations: Vec<_> = operations.collect();
+    fn of(mut operations: Vec<VersionedOp<'a>>) -> Self {
         operations.sort_by_key(|(age, _)| age.from);
         let mut first: Vec<&KeyOp> = operations.iter().map(|(_, op)| *op).collect();
         for i in (1..first.len()).rev() {
@@ -220,6 +247,8 @@ impl<'a> Newer<'a> {
     /// Whether [`Self::before`] certainly finds nothing, without a search. `known` counts the states that were shown before the
     /// latest `sent_us` so far.
     fn is_up_to_date(&self, age: Age, sent_us: u64, known: &mut usize) -> bool {
+        // Mostly there is one more or none, which needs no branch.
+        *known += self.first.get(*known).map_or(0, |first| usize::from(first.done_us < sent_us));
         *known += self.first[*known..].iter().take_while(|first| first.done_us < sent_us).count();
         self.operations[..*known].last().is_none_or(|(newest, _)| !newest.is_newer_than(age))
     }

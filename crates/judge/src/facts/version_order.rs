@@ -35,11 +35,12 @@ pub type VersionedOp<'a> = (Age, &'a KeyOp);
 /// The place of what an operation stored or found. `None` if its response does not show it.
 #[inline(always)]
 pub(super) fn age_of(op: &KeyOp, of_value: impl FnOnce(u64) -> Option<Age>) -> Option<Age> {
+    // Without a branch between reads and writes, which no processor can predict.
     let reads = op.op.reads_a_secret();
-    if reads && op.error == Some(ErrorKind::NotFound) {
+    if op.error == Some(ErrorKind::NotFound) && reads {
         return Some(NOTHING);
     }
-    if !op.is_ok() || !reads && !op.op.stores_a_version() {
+    if !(op.is_ok() & (reads | op.op.stores_a_version())) {
         return None;
     }
     match op.op.kv_version() {
@@ -48,8 +49,8 @@ pub(super) fn age_of(op: &KeyOp, of_value: impl FnOnce(u64) -> Option<Age>) -> O
     }
 }
 
-/// The operations of a chunk whose responses show a state.
-pub(super) fn with_ages<'c>(chunk: &'c Chunk) -> impl Iterator<Item = VersionedOp<'c>> {
+/// Knows the place of each value that the operations of a chunk have.
+pub(super) fn ages_of_values(chunk: &Chunk) -> impl Fn(u64) -> Option<Age> {
     let is_of_version_1 = |op: &&KeyOp| op.op.kv_version() == Some(1);
     let unseen = |write: &KeyOp| Some((write.sent_value()?, Age { from: write.sent_us, until: u64::MAX }));
     let mut ages: HashMap<u64, Age> =
@@ -61,6 +62,5 @@ pub(super) fn with_ages<'c>(chunk: &'c Chunk) -> impl Iterator<Item = VersionedO
             age.until = age.until.min(op.done_us);
         }
     }
-    let of_value = move |value| chunk.shared(value).map_or_else(|| ages.get(&value).copied(), Age::of_value);
-    chunk.ops.iter().filter_map(move |op| Some((age_of(op, &of_value)?, op)))
+    move |value| chunk.shared(value).map_or_else(|| ages.get(&value).copied(), Age::of_value)
 }

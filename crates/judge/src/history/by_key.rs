@@ -1,5 +1,5 @@
 //! The history by secret. The operations of one secret lie far apart in the history, but in one pile. A thread takes a pile and
-//! puts the operations of each key side by side, as many keys at a time as fit into a chunk. A key that does not fit is read
+//! reads as many keys at a time as fit into a chunk. It unpacks one after the other, so that each stays in its cache. A key that does not fit is read
 //! from the pile again whenever it is needed.
 
 use super::key_operation::{COLUMNS, KeyOp};
@@ -8,12 +8,15 @@ use super::piles::Piles;
 use super::shape::Shape;
 use foldhash::HashMap;
 use rayon::prelude::*;
-use std::cell::RefCell;
-use std::ops::{Range, RangeInclusive};
+use std::cell::{OnceCell, RefCell};
+use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use vaultquake_model::record::Scratch;
 
 const KEY: usize = 0;
+const ALL_KEYS: RangeInclusive<u32> = 0..=u32::MAX;
+/// So many rows are on their way from the memory while one is unpacked.
+const ROWS_AHEAD: usize = 8;
 
 pub struct Keyed {
     piles: Piles<COLUMNS>,
@@ -37,41 +40,31 @@ struct Pile<'h> {
 }
 
 impl Pile<'_> {
-    /// Calls `take` for each operation whose key has a `T`.
     #[inline]
-    fn each<T>(self, mut of_key: impl FnMut(u32) -> Option<T>, mut take: impl FnMut(T, &KeyOp)) {
+    fn each_of(self, key: u32, mut take: impl FnMut(&KeyOp)) {
         for block in self.piles.blocks(self.number, self.scratch) {
             for row in 0..block.rows {
-                if let Some(found) = of_key(block.get(row, KEY) as u32) {
-                    take(found, &KeyOp::from_row(block.row(row), self.shapes));
+                if block.get(row, KEY) == u64::from(key) {
+                    take(&KeyOp::from_row(block.row(row), self.shapes));
                 }
             }
         }
     }
 
-    #[inline]
-    fn each_of(self, key: u32, mut take: impl FnMut(&KeyOp)) {
-        self.each(|other| (other == key).then_some(()), |(), op| take(op));
-    }
-
-    /// The number of operations of each of these keys.
-    fn counts(self, keys: &RangeInclusive<u32>) -> HashMap<u32, usize> {
+    /// The number of operations of each key.
+    fn counts(self) -> HashMap<u32, usize> {
         let mut counts: HashMap<u32, usize> = HashMap::default();
-        let count = |key| {
-            if keys.contains(&key) {
-                *counts.entry(key).or_default() += 1;
-            }
-            None
-        };
-        self.each(count, |(), _| {});
+        for block in self.piles.blocks(self.number, self.scratch) {
+            (0..block.rows).for_each(|row| *counts.entry(block.get(row, KEY) as u32).or_default() += 1);
+        }
         counts
     }
 
     fn keys(self, chunk: usize) -> Keys {
         if self.piles.len_of(self.number) <= chunk {
-            return Keys { groups: vec![0..=u32::MAX], hot: Vec::new() };
+            return Keys { groups: vec![ALL_KEYS], hot: Vec::new() };
         }
-        let mut counts = Vec::from_iter(self.counts(&(0..=u32::MAX)));
+        let mut counts = Vec::from_iter(self.counts());
         counts.sort_unstable();
         let (mut keys, mut room) = (Keys::default(), 0);
         for (key, count) in counts {
@@ -90,24 +83,28 @@ impl Pile<'_> {
         keys
     }
 
-    /// Reads the operations of these keys, and returns the place of each key among them. They are counted anew, because the
-    /// counts of all keys would grow with the history.
-    fn load(self, keys: &RangeInclusive<u32>, ops: &mut Vec<KeyOp>) -> HashMap<u32, Range<usize>> {
-        let mut length = 0;
-        let empty_place = |(key, count)| {
-            length += count;
-            (key, length - count..length - count)
-        };
-        let mut places: HashMap<u32, Range<usize>> = self.counts(keys).into_iter().map(empty_place).collect();
-        let next_place = |key| {
-            let place = places.get_mut(&key)?;
-            place.end += 1;
-            Some(place.end - 1)
-        };
-        ops.resize(length.max(ops.len()), KeyOp::PLACEHOLDER);
-        let ops = ops.as_mut_slice();
-        self.each(next_place, |place, op| ops[place] = *op);
-        places
+    /// Calls `take` with the operations of each of these keys.
+    fn load(self, keys: &RangeInclusive<u32>, ops: &mut Vec<KeyOp>, take: &mut dyn FnMut(u32, &[KeyOp])) {
+        let (mut blocks, mut places) = (Vec::new(), HashMap::<u32, Vec<[u32; 2]>>::default());
+        for mut block in self.piles.blocks(self.number, self.scratch) {
+            if *keys != ALL_KEYS {
+                block.retain(KEY, |key| keys.contains(&(key as u32)));
+            }
+            for row in 0..block.rows {
+                places.entry(block.get(row, KEY) as u32).or_default().push([blocks.len() as u32, row as u32]);
+            }
+            blocks.extend(Some(block).filter(|block| block.rows > 0));
+        }
+        for (key, places) in places {
+            ops.clear();
+            for (number, &[block, row]) in places.iter().enumerate() {
+                if let Some(&[block, row]) = places.get(number + ROWS_AHEAD) {
+                    blocks[block as usize].prefetch(row as usize);
+                }
+                ops.push(KeyOp::from_row(blocks[block as usize].row(row as usize), self.shapes));
+            }
+            take(key, ops);
+        }
     }
 }
 
@@ -131,14 +128,9 @@ impl Keyed {
                 let Some(keys) = self.keys.get(number) else { return folded };
                 let pile = Pile { piles: &self.piles, number, scratch, shapes };
                 for group in &keys.groups {
-                    let ops = &mut *buffer.borrow_mut();
-                    for (key, place) in pile.load(group, ops) {
-                        let ops = &ops[place];
-                        add(
-                            &mut folded,
-                            &KeyHistory { key, source: Source::Loaded(ops, &writes_among(ops)) },
-                        );
-                    }
+                    pile.load(group, &mut buffer.borrow_mut(), &mut |key, ops| {
+                        add(&mut folded, &KeyHistory { key, source: Source::Loaded(ops, OnceCell::new()) });
+                    });
                 }
                 for (key, plan) in &keys.hot {
                     add(&mut folded, &KeyHistory { key: *key, source: Source::Stored(pile, plan, &buffer) });
@@ -153,15 +145,16 @@ impl Keyed {
     }
 }
 
-/// Without a branch, because no processor can predict which operation is a write.
-fn writes_among(ops: &[KeyOp]) -> Vec<&KeyOp> {
-    let (mut writes, mut count) = (Vec::from_iter(ops), 0);
-    for op in ops {
-        writes[count] = op;
+/// The writes, and all other operations. Without a branch, because no processor can predict which operation is a write.
+fn by_kind(ops: &[KeyOp]) -> [Vec<&KeyOp>; 2] {
+    let (mut writes, mut others, mut count) = (Vec::from_iter(ops), Vec::from_iter(ops), 0);
+    for (place, op) in ops.iter().enumerate() {
+        (writes[count], others[place - count]) = (op, op);
         count += usize::from(op.op.stores_a_version());
     }
     writes.truncate(count);
-    writes
+    others.truncate(ops.len() - count);
+    [writes, others]
 }
 
 /// All operations of one secret, in the order of the history.
@@ -171,8 +164,7 @@ pub struct KeyHistory<'k> {
 }
 
 enum Source<'k> {
-    /// All operations, and the writes among them.
-    Loaded(&'k [KeyOp], &'k [&'k KeyOp]),
+    Loaded(&'k [KeyOp], OnceCell<[Vec<&'k KeyOp>; 2]>),
     Stored(Pile<'k>, &'k Plan, &'k RefCell<Vec<KeyOp>>),
 }
 
@@ -181,6 +173,7 @@ pub struct Chunk<'c> {
     pub ops: &'c [KeyOp],
     /// Those of them that store a version, whatever their outcome. Several checkers need no others.
     pub writes: &'c [&'c KeyOp],
+    pub others: &'c [&'c KeyOp],
     pub is_last: bool,
     pub future: Future,
     foreign: &'c [u64],
@@ -216,7 +209,14 @@ impl KeyHistory<'_> {
 
     #[inline]
     pub fn each_write(&self, mut take: impl FnMut(&KeyOp)) {
-        self.chunks(|chunk| chunk.writes.iter().for_each(|op| take(op)));
+        match self.source {
+            Source::Loaded(..) => self.chunks(|chunk| chunk.writes.iter().for_each(|op| take(op))),
+            Source::Stored(..) => self.each(|op| {
+                if op.op.stores_a_version() {
+                    take(op);
+                }
+            }),
+        }
     }
 
     pub fn any(&self, is_wanted: impl Fn(&KeyOp) -> bool) -> bool {
@@ -236,9 +236,17 @@ impl KeyHistory<'_> {
     /// Most secrets have one chunk.
     pub fn chunks(&self, mut take: impl FnMut(&Chunk)) {
         let (pile, plan, buffer) = match self.source {
-            Source::Loaded(ops, writes) => {
-                let future = Future::NONE;
-                return take(&Chunk { ops, writes, is_last: true, future, foreign: &[], shared: None });
+            Source::Loaded(ops, ref kinds) => {
+                let ([writes, others], future) = (kinds.get_or_init(|| by_kind(ops)), Future::NONE);
+                return take(&Chunk {
+                    ops,
+                    writes,
+                    others,
+                    is_last: true,
+                    future,
+                    foreign: &[],
+                    shared: None,
+                });
             }
             Source::Stored(pile, plan, buffer) => (pile, plan, buffer),
         };
@@ -249,7 +257,8 @@ impl KeyHistory<'_> {
             if let Some((next, later)) = planned.split_first().filter(|(next, _)| next.length == ops.len()) {
                 let (future, foreign) = (next.future, &next.foreign);
                 let (is_last, shared) = (later.is_empty(), Some(&plan.shared));
-                take(&Chunk { ops, writes: &writes_among(ops), is_last, future, foreign, shared });
+                let [writes, others] = &by_kind(ops);
+                take(&Chunk { ops, writes, others, is_last, future, foreign, shared });
                 ops.clear();
                 planned = later;
             }

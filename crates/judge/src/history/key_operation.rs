@@ -31,20 +31,6 @@ pub(super) type Row = [u64; COLUMNS];
 pub(super) const COLUMNS: usize = 10;
 
 impl KeyOp {
-    pub(super) const PLACEHOLDER: Self = Self {
-        sent_us: 0,
-        done_us: 0,
-        at: 0,
-        op: Workload::Kv2Read,
-        outcome: Outcome::Unknown,
-        error: None,
-        id: 0,
-        shape: 0,
-        numbers: [0; 3],
-        client: 0,
-        flags: 0,
-    };
-
     /// It has no shape.
     pub(crate) fn of(operation: &Operation, at: u32, by_leader: bool) -> Self {
         OperationRef::with(operation, |it| Self::new(it, it.expected, at, 0, by_leader))

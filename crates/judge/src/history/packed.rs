@@ -1,5 +1,5 @@
 //! Rows of numbers in few bytes. Within a block the numbers of a column are close to each other, so each is stored as its
-//! distance from the lowest one, in as many bytes as the highest one needs. Any row can be read without the others.
+//! distance from a lower bound, in as many bytes as the highest one needs. Any row can be read without the others.
 
 use std::ops::Range;
 use vaultquake_model::record::Scratch;
@@ -40,7 +40,8 @@ impl<const N: usize> Layout<N> {
         (0..N).fold(0, |beyond, column| beyond | distances[column] & !self.masks[column]) == 0
     }
 
-    pub fn widen_for(&mut self, distances: &[u64; N]) {
+    #[inline(always)]
+    pub fn widen_for(&mut self, distances: [u64; N]) {
         *self = Self::of(self.lowest, std::array::from_fn(|column| distances[column] | self.masks[column]));
     }
 
@@ -56,6 +57,18 @@ impl<const N: usize> Layout<N> {
             room[row * self.row_bytes..].first_chunk_mut().expect("room for the row");
         for (start, distance) in self.starts.iter().zip(distances) {
             window[usize::from(*start)..][..WORD].copy_from_slice(&distance.to_le_bytes());
+        }
+    }
+
+    /// Lets the processor fetch a row into its cache meanwhile. The row need not exist.
+    #[inline(always)]
+    #[cfg_attr(not(target_arch = "x86_64"), expect(unused_variables))]
+    pub fn prefetch(&self, row: usize, room: &[u8]) {
+        #[cfg(target_arch = "x86_64")]
+        for end in [row, row + 1] {
+            use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
+            // SAFETY: every x86-64 processor has the instruction, which is only a hint and accepts any address.
+            unsafe { _mm_prefetch::<_MM_HINT_T0>(room.as_ptr().wrapping_add(end * self.row_bytes).cast()) };
         }
     }
 
@@ -79,24 +92,23 @@ fn width_of(distance: u64) -> u8 {
     (WORD - distance.leading_zeros() as usize / 8) as u8
 }
 
-/// Stores `rows` in an `order`, in as few bytes as possible. The numbers may have wrapped below zero.
+/// Stores `rows` in an `order`, in few bytes. The numbers may have wrapped below zero.
 pub fn pack<const N: usize>(
     rows: &[[u64; N]],
     order: impl Iterator<Item = usize>,
     scratch: &mut Scratch,
 ) -> Range<u64> {
-    let (mut lowest, mut highest) = ([i64::MAX; N], [i64::MIN; N]);
+    // The bits that the distances from one row need, with their sign. Unlike a minimum, this has vector instructions everywhere.
+    let (middle, mut bits) = (rows.get(rows.len() / 2).copied().unwrap_or([0; N]), [0; N]);
     for row in rows {
         for column in 0..N {
-            lowest[column] = lowest[column].min(row[column] as i64);
-            highest[column] = highest[column].max(row[column] as i64);
+            let distance = row[column].wrapping_sub(middle[column]);
+            bits[column] |= distance ^ distance << 1;
         }
     }
-    let lowest = lowest.map(|number| number as u64);
-    let layout = Layout::of(
-        lowest,
-        std::array::from_fn(|column| (highest[column] as u64).wrapping_sub(lowest[column])),
-    );
+    let layout = Layout::of(middle, bits);
+    let lowest = std::array::from_fn(|column| middle[column].wrapping_sub(layout.masks[column].div_ceil(2)));
+    let layout = Layout { lowest, ..layout };
     layout.store(rows.len(), scratch, |bytes| {
         let start = bytes.len();
         bytes.resize(start + layout.room_for(rows.len()), 0);
@@ -153,6 +165,24 @@ impl<const N: usize> Packed<N> {
         numbers
     }
 
+    /// Frees the memory of the other rows.
+    pub fn retain(&mut self, column: usize, is_wanted: impl Fn(u64) -> bool) {
+        let (row_bytes, mut kept) = (self.layout.row_bytes, 0);
+        let start = |row| Self::header(N) + row * row_bytes;
+        for row in 0..self.rows {
+            if is_wanted(self.get(row, column)) {
+                self.bytes.copy_within(start(row)..start(row + 1), start(kept));
+                kept += 1;
+            }
+        }
+        (self.rows, self.bytes) = (kept, self.bytes[..start(kept) + WINDOW].to_vec());
+    }
+
+    #[inline(always)]
+    pub fn prefetch(&self, row: usize) {
+        self.layout.prefetch(row, &self.bytes[Self::header(N)..]);
+    }
+
     pub fn into_rows(self) -> impl Iterator<Item = [u64; N]> {
         (0..self.rows).map(move |row| self.row(row))
     }
@@ -170,7 +200,11 @@ mod tests {
             let rows: Vec<[u64; 3]> = rows.iter().map(near).collect();
             let mut scratch = Scratch::default();
             let place = pack(&rows, 0..rows.len(), &mut scratch);
-            prop_assert_eq!(Packed::read(&place, &scratch).into_rows().collect::<Vec<[u64; 3]>>(), rows);
+            prop_assert!(Packed::read(&place, &scratch).into_rows().eq(rows.iter().copied()));
+
+            let mut odd = Packed::read(&place, &scratch);
+            odd.retain(1, |number| number % 2 == 1);
+            prop_assert!(odd.into_rows().eq(rows.into_iter().filter(|row| row[1] % 2 == 1)));
         }
     }
 }

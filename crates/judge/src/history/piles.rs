@@ -53,7 +53,7 @@ impl<const N: usize> Piles<N> {
     pub fn push(&mut self, number: u32, row: [u64; N], scratch: &mut Scratch) {
         if !self.layout.fits(&row) {
             self.finish(scratch);
-            self.layout.widen_for(&row);
+            self.layout.widen_for(row);
         }
         let count = self.piles.len() as u32;
         let pile = &mut self.piles[(number % count) as usize];
@@ -62,6 +62,7 @@ impl<const N: usize> Piles<N> {
         }
         self.layout.put(&row, pile.rows, &mut pile.bytes);
         pile.rows += 1;
+        self.layout.prefetch(pile.rows + 1, &pile.bytes);
         if pile.rows == self.block {
             pile.store(&self.layout, scratch);
         }

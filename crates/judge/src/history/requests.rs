@@ -3,7 +3,7 @@
 
 use super::served::Served;
 use super::shape::{Shape, Total};
-use super::timeline::{Block, Counts, ID, Summary, TIME, Timeline, Times, rows_within};
+use super::timeline::{Block, Counts, ID, Summary, TIME, Timeline, Times, rows_within, us_from};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::collections::binary_heap::PeekMut;
@@ -84,13 +84,6 @@ pub struct Requests<'h> {
     shapes: &'h [Shape],
     totals: &'h [Total],
     scratch: &'h Scratch,
-}
-
-/// The first microsecond that is not before `t_ms`.
-fn us_from(t_ms: f64) -> u64 {
-    let near = (t_ms * 1e3) as u64;
-    let candidates = near.saturating_sub(1)..=near.saturating_add(2);
-    candidates.into_iter().find(|us| *us as f64 / 1e3 >= t_ms).unwrap_or(near)
 }
 
 impl<'h> Requests<'h> {

@@ -1,5 +1,7 @@
 //! What many operations have in common. A history has a few hundred shapes, so each operation stores only the number of its own.
 
+use super::timeline::us_from;
+use std::ops::Range;
 use vaultquake_model::{CutOff, ErrorKind, NodeId, Operation, Outcome, Route, Workload};
 
 /// The fields are those of [`Operation`].
@@ -90,19 +92,39 @@ impl Total {
     }
 }
 
-/// For each node, the times in which it certainly led. They do not overlap, are sorted, and are in milliseconds.
-pub struct Terms(pub Vec<(NodeId, Vec<(f64, f64)>)>);
+/// For each node, the times in which it certainly led. They do not overlap, are sorted, and are in microseconds.
+pub struct Terms(Vec<(NodeId, Vec<Range<u64>>)>);
 
 impl Terms {
-    pub fn of(&self, node: Option<&NodeId>) -> &[(f64, f64)] {
+    /// From the first and the last millisecond of each time.
+    pub fn new(led: impl Iterator<Item = (NodeId, Vec<(f64, f64)>)>) -> Self {
+        let in_us = |(from_ms, to_ms): (f64, f64)| us_from(from_ms)..us_from(to_ms.next_up());
+        Self(led.map(|(node, led)| (node, led.into_iter().map(in_us).collect())).collect())
+    }
+
+    pub fn of(&self, node: Option<&NodeId>) -> &[Range<u64>] {
         self.0.iter().find(|(id, _)| Some(id) == node).map_or(&[], |(_, led)| led)
     }
 
     /// Whether a request began and ended within one of the times of its node.
-    #[inline]
-    pub fn cover(led: &[(f64, f64)], sent_us: u64, done_us: u64) -> bool {
-        let (sent_ms, done_ms) = (sent_us as f64 / 1e3, done_us as f64 / 1e3);
-        let after = led.partition_point(|(from_ms, _)| *from_ms <= sent_ms);
-        after.checked_sub(1).is_some_and(|i| done_ms <= led[i].1)
+    #[inline(always)]
+    pub fn cover(led: &[Range<u64>], sent_us: u64, done_us: u64) -> bool {
+        let begun = &led[..led.partition_point(|term| term.start <= sent_us)];
+        begun.last().is_some_and(|term| done_us < term.end)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    proptest::proptest! {
+        #[test]
+        fn a_term_includes_both_of_its_ends_and_no_more(from_us in 1..1u64 << 40, length_us in 0..1u64 << 30) {
+            let (node, to_us) = (NodeId::new("n1"), from_us + length_us);
+            let terms = Terms::new([(node.clone(), vec![(from_us as f64 / 1e3, to_us as f64 / 1e3)])].into_iter());
+            let covers = |sent_us, done_us| Terms::cover(terms.of(Some(&node)), sent_us, done_us);
+            assert!(covers(from_us, to_us) && !covers(from_us - 1, to_us) && !covers(from_us, to_us + 1));
+        }
     }
 }

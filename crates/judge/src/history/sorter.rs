@@ -9,6 +9,7 @@ use super::timeline::{Timeline, Times};
 use super::{Context, History, Sizes};
 use foldhash::HashMap;
 use std::hash::BuildHasher;
+use std::ops::Range;
 use std::sync::Mutex;
 use vaultquake_model::record::{HistoryFile, OperationRef, Scratch};
 use vaultquake_model::{CutOff, Outcome, Workload};
@@ -31,7 +32,8 @@ type Code = u64;
 #[inline(always)]
 fn code_of(it: &OperationRef) -> Code {
     let optional = |number: Option<u16>| number.map_or(0, |number| u64::from(number) + 1);
-    let is = |cut_off: CutOff| u64::from(it.subject == Some(cut_off.name().as_bytes()));
+    let is =
+        |cut_off: CutOff| u64::from(it.subject.is_some_and(|subject| subject == cut_off.name().as_bytes()));
     let with_bits = [
         (optional(it.load), 17),
         (optional(it.status), 17),
@@ -49,6 +51,7 @@ fn code_of(it: &OperationRef) -> Code {
 /// For a few bytes, the call of `memcmp` takes longer than comparing their two ends.
 #[inline(always)]
 fn is_same(one: &[u8], other: &[u8]) -> bool {
+    #[inline(always)]
     fn has_same_ends<const N: usize>(one: &[u8], other: &[u8]) -> bool {
         one.first_chunk::<N>() == other.first_chunk() && one.last_chunk::<N>() == other.last_chunk()
     }
@@ -66,7 +69,7 @@ struct Known<'c> {
     /// Empty without a node.
     node: Box<[u8]>,
     number: u32,
-    led: &'c [(f64, f64)],
+    led: &'c [Range<u64>],
 }
 
 struct Parsed {
@@ -100,7 +103,8 @@ impl<'c> Batch<'c> {
         let code = code_of(it);
         let (shape, led) = match self.find(code, it) {
             Some(known) => (known.number, known.led),
-            None => self.learn(code, it, context.terms, shapes),
+            // With a reference, every operation would have to be put together in memory.
+            None => self.learn(code, OperationRef { ..*it }, context.terms, shapes),
         };
         let (mut key, mut expected) = (it.key, it.expected);
         if has_ciphertext(it.op) {
@@ -134,10 +138,10 @@ impl<'c> Batch<'c> {
     fn learn(
         &mut self,
         code: Code,
-        it: &OperationRef,
+        it: OperationRef,
         terms: &'c Terms,
         shapes: &Mutex<Shapes>,
-    ) -> (u32, &'c [(f64, f64)]) {
+    ) -> (u32, &'c [Range<u64>]) {
         let shape = Shape::of(&it.to_operation());
         let led = terms.of(shape.node.as_ref());
         let Shapes { all, by_code } = &mut *shapes.lock().unwrap();

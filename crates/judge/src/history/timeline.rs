@@ -10,7 +10,7 @@ use vaultquake_model::record::Scratch;
 pub type Block = Packed<8>;
 pub const TIME: usize = 0;
 pub const ID: usize = 1;
-/// The place of a row is searched among so many of the latest ones first.
+/// Rows are sorted by insertion, unless they are on average further than this from their place.
 const NEAR: usize = 8;
 
 #[derive(Clone, Copy)]
@@ -119,14 +119,20 @@ impl Timeline {
     fn pack(&mut self, scratch: &mut Scratch) {
         let rows = &self.unpacked;
         // Most rows are in order already, and the others belong only a few places earlier.
-        let mut order: Vec<usize> = Vec::with_capacity(rows.len());
-        for (place, row) in rows.iter().enumerate() {
-            let is_before = |other: &usize| (rows[*other][TIME], rows[*other][ID]) <= (row[TIME], row[ID]);
-            let recent = order.len().saturating_sub(NEAR);
-            match order[recent..].iter().rposition(is_before) {
-                Some(before) if recent + before + 1 == place => order.push(place),
-                Some(before) => order.insert(recent + before + 1, place),
-                None => order.insert(order[..recent].partition_point(is_before), place),
+        let mut order: Vec<usize> = (0..rows.len()).collect();
+        let rank = |place: usize| u128::from(rows[place][TIME]) << 64 | u128::from(rows[place][ID]);
+        let mut moves = 0;
+        for place in 1..rows.len() {
+            let (own, mut free) = (rank(place), place);
+            while free > 0 && rank(order[free - 1]) > own {
+                order[free] = order[free - 1];
+                free -= 1;
+            }
+            order[free] = place;
+            moves += place - free;
+            if moves > NEAR * rows.len() {
+                order.sort_by_key(|place| rank(*place));
+                break;
             }
         }
         let Some((first, last)) = order.first().zip(order.last()) else { return };
@@ -168,6 +174,13 @@ impl Timeline {
     }
 }
 
+/// The first microsecond that is not before `t_ms`.
+pub fn us_from(t_ms: f64) -> u64 {
+    let near = (t_ms * 1e3) as u64;
+    let candidates = near.saturating_sub(1)..=near.saturating_add(2);
+    candidates.into_iter().find(|us| *us as f64 / 1e3 >= t_ms).unwrap_or(near)
+}
+
 /// The rows of a block whose time is within the range.
 pub fn rows_within(block: &Block, us: &Range<u64>) -> Range<usize> {
     let before = |time_us: u64| {
@@ -179,4 +192,26 @@ pub fn rows_within(block: &Block, us: &Range<u64>) -> Range<usize> {
         low
     };
     before(us.start)..before(us.end)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    proptest::proptest! {
+        #[test]
+        fn a_block_is_sorted_however_late_its_requests_end(delays: Vec<(u8, u8)>, shift in 0..8) {
+            let (mut timeline, mut scratch, mut expected) = (Timeline::default(), Scratch::default(), Vec::new());
+            for (at, (delay, id)) in (0..).zip(delays) {
+                let (due_us, id) = (u64::from(at) + u64::from(delay >> shift), u64::from(id % 4));
+                let times = Times { id, due_us, sent_us: due_us, done_us: due_us, at, shape: 0, number: None };
+                timeline.push(due_us, times, true, usize::MAX, &mut scratch);
+                expected.push((due_us, id, at));
+            }
+            timeline.finish(Vec::new(), &mut scratch);
+            expected.sort();
+            let rows = timeline.blocks.iter().flat_map(|block| Block::read(&block.place, &scratch).into_rows());
+            assert_eq!(Vec::from_iter(rows.map(Times::from_row).map(|it| (it.due_us, it.id, it.at))), expected);
+        }
+    }
 }

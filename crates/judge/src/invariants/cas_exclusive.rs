@@ -79,11 +79,13 @@ impl Found {
             .foreign_writes()
             .chain(chunk.writes.iter().copied())
             .filter(|op| op.outcome == Outcome::Failed && is_attempt(op));
-        let refused: HashMap<u64, u32> = refused.filter_map(|op| Some((op.value()?, op.at))).collect();
+        // By way of a list, so that the table does not have to grow.
+        let refused: Vec<_> = refused.filter_map(|op| Some((op.value()?, op.at))).collect();
+        let refused: HashMap<u64, u32> = refused.into_iter().collect();
         if refused.is_empty() {
             return;
         }
-        for read in chunk.ops.iter().filter(|op| op.op == Workload::Kv2Read && op.is_ok()) {
+        for read in chunk.others.iter().filter(|op| op.op == Workload::Kv2Read && op.is_ok()) {
             if let Some((value, at)) = read.value().and_then(|value| refused.get_key_value(&value))
                 && reported.insert(*value)
             {

@@ -19,6 +19,7 @@ pub struct History {
 
 impl History {
     /// The step of an operation, or `None` if it says nothing.
+    #[inline(always)]
     pub fn step(&mut self, op: &KeyOp) -> Option<Step> {
         let kind = self.kind(op)?;
         // A standby decides from its own, perhaps old, data that there is nothing to delete.
@@ -64,6 +65,7 @@ impl History {
         counts
     }
 
+    #[inline(always)]
     fn kind(&mut self, op: &KeyOp) -> Option<Kind> {
         let digest = op.value();
         match (effect_in(2, op)?, op.outcome) {

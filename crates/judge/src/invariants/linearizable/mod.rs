@@ -75,13 +75,18 @@ impl Found {
             if clashed.is_none() {
                 accesses.extend(chunk.foreign_writes().filter_map(|write| History::default().access(write)));
             }
-            for op in chunk.ops {
-                match op.op.kv_version() {
-                    Some(1) => accesses.extend(self.history.access(op).filter(|_| clashed.is_none())),
-                    _ => self.history.step(op).into_iter().for_each(|step| pieces.push(step)),
-                }
+            for op in chunk.ops.iter().filter(|op| op.op.kv_version() == Some(1)) {
+                accesses.extend(self.history.access(op).filter(|_| clashed.is_none()));
             }
-            if !chunk.is_last {
+            if chunk.is_last {
+                pieces.expect_last(chunk.ops.len());
+                for ops in [chunk.writes, chunk.others] {
+                    for op in ops {
+                        self.history.step(op).into_iter().for_each(|step| pieces.push(step));
+                    }
+                }
+            } else {
+                chunk.ops.iter().filter_map(|op| self.history.step(op)).for_each(|step| pieces.push(step));
                 pieces.settle(chunk.future.sent_us, |value| chunk.recurs(value));
                 clashed = clashed.or_else(|| settle(&mut accesses, |value| chunk.recurs(value)));
             }

@@ -15,7 +15,7 @@
 
 use super::decide::{Counterexample, Decision, configurations_for, decide_key};
 use super::step::{Kind, Step};
-use super::version_chain::unseen_writes_needed;
+use super::version_chain::{Chain, solve, unseen_writes_needed};
 use super::version_origins::{Contradiction, Key};
 use foldhash::{HashMap, HashSet};
 use std::borrow::Cow;
@@ -115,9 +115,19 @@ pub struct Pieces {
     /// One of the unseen writes of earlier pieces, and how many of them are left.
     spare: Option<(Step, usize)>,
     is_uncut: bool,
+    /// The steps from this place on are not in the order of the history.
+    unordered_from: Option<usize>,
 }
 
 impl Pieces {
+    /// The remaining steps may come in any order. Grouped by kind, they are decided faster, because the processor
+    /// can predict the branches.
+    pub fn expect_last(&mut self, count: usize) {
+        self.piece.steps.reserve(count);
+        self.unordered_from = Some(self.piece.steps.len());
+    }
+
+    #[inline(always)]
     pub fn push(&mut self, step: Step) {
         if self.broken.is_none() {
             self.is_uncut |= step.concerns_deletion();
@@ -192,7 +202,14 @@ impl Pieces {
         if let Some(found) = self.broken {
             return (Decision::Violation(found), piece);
         }
+        let unordered = self.unordered_from.unwrap_or(piece.steps.len())..piece.steps.len();
         self.add_spare_writes(&mut piece);
+        let is_chain = |key: Key| solve(&key) == Chain::Linearizable;
+        if !self.is_uncut && Key::of(&piece.renumbered()).is_ok_and(is_chain) {
+            return (Decision::Linearizable, piece);
+        }
+        // A counterexample, and how far a search gets, depend on the order.
+        piece.steps[unordered].sort_by_key(|step| step.at);
         (piece.decide(false).0, piece)
     }
 }
