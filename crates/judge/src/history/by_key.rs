@@ -1,6 +1,6 @@
 //! The history by secret. The operations of one secret lie far apart in the history, but in one pile. A thread takes a pile and
-//! reads as many keys at a time as fit into a chunk. It unpacks one after the other, so that each stays in its cache. A key that does not fit is read
-//! from the pile again whenever it is needed.
+//! reads as many keys at a time as fit into a chunk. It unpacks one after the other, so that each stays in its cache.
+//! A key that does not fit is read from the pile again whenever it is needed.
 
 use super::key_operation::{COLUMNS, KeyOp};
 use super::key_plan::{Future, Plan, SentValue};

@@ -343,6 +343,23 @@ mod tests {
     }
 
     #[test]
+    fn the_order_of_the_last_steps_changes_no_decision_and_no_counterexample() {
+        for seed in 0..history_count(20_000) {
+            let rng = &mut StdRng::seed_from_u64(seed);
+            let mut steps = right(rng, 30, seed % 4 == 0);
+            if !steps.is_empty() {
+                falsify(rng, &mut steps);
+            }
+            steps.iter_mut().zip(0..).for_each(|(step, at)| step.at = at);
+            let (expected, mut pieces) = (decide(&steps), Pieces::default());
+            steps.sort_by_key(|step| !matches!(step.kind, Kind::Write { .. } | Kind::Refused { .. }));
+            pieces.expect_last(steps.len());
+            steps.into_iter().for_each(|step| pieces.push(step));
+            assert_eq!(pieces.finish().0, expected, "seed {seed}");
+        }
+    }
+
+    #[test]
     fn pieces_are_linearizable_exactly_if_the_whole_is() {
         let (mut cuts, mut violations, count) = (0, 0, history_count(100_000));
         for seed in 0..count {

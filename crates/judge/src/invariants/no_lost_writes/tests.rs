@@ -47,6 +47,27 @@ fn trimmed_versions_are_counted_and_said() {
 }
 
 #[test]
+fn a_version_that_one_node_trimmed_is_still_checked_on_another() {
+    type Edit = fn(&mut Vec<(u64, String)>, &mut Vec<(u64, u64)>);
+    for (why, edit) in [
+        ("is missing", (|versions, _| drop(versions.remove(0))) as Edit),
+        ("holds another value", |versions, _| versions.push((versions[0].0 - 1, "ffff".into()))),
+        ("answered with version 5", |versions, others| others.push((versions[0].0 - 1, 5))),
+    ] {
+        let mut run = kill_run().build();
+        let place = run.journal.iter().position(|it| matches!(it.event, Event::ReadBack { .. })).unwrap();
+        let mut second = run.journal[place].clone();
+        let Event::ReadBack { node: name, versions, others, .. } = &mut second.event else { unreachable!() };
+        *name = node("n3");
+        versions.sort();
+        edit(versions, others);
+        run.journal.insert(place, second);
+        let [lost] = &verdict(&run).1.violations[..] else { panic!("not one violation: {why}") };
+        assert!(lost.summary.contains(why) && lost.evidence_lines().len() == 2, "{}", lost.summary);
+    }
+}
+
+#[test]
 fn fails_for_each_way_to_lose_a_write() {
     for (why, edit) in [
         ("holds only version", (|current, _| *current = Some(3)) as fn(&mut _, &mut Vec<(u64, String)>)),
