@@ -4,6 +4,7 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+mod account;
 mod code_field;
 mod criteria;
 mod evidence;
@@ -22,6 +23,7 @@ pub mod testing;
 mod upgrade_check;
 mod verdict;
 
+pub use account::*;
 pub use criteria::*;
 pub use evidence::certificate::*;
 pub use evidence::client_delivery::*;
