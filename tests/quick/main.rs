@@ -18,4 +18,5 @@ mod scenario_files;
 mod server_config;
 mod server_provision;
 mod shipped;
+mod traffic_command;
 mod validate_command;

@@ -41,6 +41,7 @@ struct Auth<'a> {
     entity_id: Option<Text<'a>>,
     token_policies: Option<Vec<Text<'a>>>,
     token_type: Option<Text<'a>>,
+    token_ttl: Option<&'a RawValue>,
     metadata: Option<Metadata<'a>>,
     policy_results: Option<PolicyResults>,
 }
@@ -68,7 +69,6 @@ struct RequestEntry<'a> {
     path: Option<Text<'a>>,
     mount_type: Option<Text<'a>>,
     data: Option<&'a RawValue>,
-    /// Collectors may write it as `60.0` or as a string.
     wrap_ttl: Option<&'a RawValue>,
     request_uri: Option<Text<'a>>,
 }
@@ -82,6 +82,7 @@ struct Namespace<'a> {
 #[derive(Deserialize)]
 #[serde(bound(deserialize = "'de: 'a"))]
 struct ResponseEntry<'a> {
+    auth: Option<Auth<'a>>,
     data: Option<&'a RawValue>,
 }
 
@@ -89,15 +90,37 @@ const REFUSALS: [&str; 3] = ["permission denied", "invalid token", "missing clie
 /// Not the word "readonly" alone, which is a popular name for roles and appears in their errors.
 const FORWARDED: [&str; 2] = ["cannot write to readonly storage", "please forward to the active node"];
 const REDACTED: &str = "redacted";
+pub(crate) const DEVICE_TEST: &str = "sys/audit/test";
+
+/// Collectors may write a number as `60.0` or as a string.
+fn seconds(field: Option<&RawValue>) -> u64 {
+    field.and_then(|ttl| ttl.get().trim_matches('"').parse::<f64>().ok()).unwrap_or(0.0) as u64
+}
 
 impl Entry<'_> {
     /// Not so for the test that a device writes when it is enabled, nor for the attempt of a standby that then forwards the
     /// request to the active node, which logs it again. The token store of a standby says only "invalid request", so its
     /// attempts remain, as failures.
     pub fn counts(&self) -> bool {
-        let is_test = self.kind == Kind::Request && text(&self.request.path) == "sys/audit/test";
-        let error = text(&self.error);
-        !(is_test && self.identity().is_none() || FORWARDED.iter().any(|words| error.contains(words)))
+        !(self.is_device_test() || FORWARDED.iter().any(|words| text(&self.error).contains(words)))
+    }
+
+    pub fn is_device_test(&self) -> bool {
+        self.kind == Kind::Request && text(&self.request.path) == DEVICE_TEST && self.identity().is_none()
+    }
+
+    /// The TTL in seconds of the token that a login or `auth/token/create` made, and whether it is a batch token.
+    pub fn issued_token(&self) -> Option<(u64, bool)> {
+        let in_response = self.response.as_ref().and_then(|response| response.auth.as_ref());
+        let auth = if text(&self.request.path).starts_with("auth/token/create") {
+            in_response?
+        } else if self.kind == Kind::Response && self.is_login() {
+            in_response.into_iter().chain(&self.auth).find(|auth| auth.token_ttl.is_some())?
+        } else {
+            return None;
+        };
+        let ttl_s = seconds(auth.token_ttl);
+        (ttl_s > 0).then(|| (ttl_s, text(&auth.token_type) == "batch"))
     }
 
     pub fn time(&self) -> Option<jiff::Timestamp> {
@@ -170,8 +193,7 @@ impl Entry<'_> {
     }
 
     pub fn wrap_ttl(&self) -> u64 {
-        self.request.wrap_ttl.and_then(|ttl| ttl.get().trim_matches('"').parse::<f64>().ok()).unwrap_or(0.0)
-            as u64
+        seconds(self.request.wrap_ttl)
     }
 
     pub fn outcome(&self) -> Outcome {

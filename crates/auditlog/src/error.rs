@@ -1,5 +1,6 @@
 //! Why a log cannot be read, and how to fix it. No message quotes the log, which may hold secrets.
 
+use crate::line_counts::LineKind;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -40,6 +41,13 @@ pub enum Cause {
          `vault audit list -detailed` or `bao audit list -detailed` shows where it is written"
     )]
     NoEntry,
+    #[error(
+        "has no readable audit entry near its beginning, but {count} line{} {}, from line {first} on. {}",
+        if *count == 1 { "" } else { "s" },
+        kind.description(),
+        kind.remedy().unwrap_or_default()
+    )]
+    UnreadLines { kind: LineKind, count: u64, first: u64 },
 }
 
 impl LogError {

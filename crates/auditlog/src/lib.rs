@@ -2,14 +2,16 @@
 //!
 //! A file passes through `decompress` (compression, encoding), `line_splitter`, `line_formats` (prefixes, container logs) and
 //! `entry_fields` (what the fields mean). `request_counter` counts the requests, with what `request_body` keeps of
-//! their parameters.
+//! their parameters. `line_counts` accounts for every line, and `activity` tells idle time from the rest.
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+mod activity;
 mod arrivals;
 mod decompress;
 mod entry_fields;
 mod error;
+mod line_counts;
 mod line_formats;
 mod line_splitter;
 mod reader;
@@ -21,7 +23,11 @@ mod testing;
 mod tests;
 mod traffic_summary;
 
+pub use activity::ActiveTime;
 pub use arrivals::{ARRIVALS_MAX, Arrival};
 pub use error::{Cause, LogError};
+pub use line_counts::{LineCounts, LineKind};
 pub use reader::{check, read, read_timed};
-pub use traffic_summary::{DISTINCT_MAX, ITEMS_MAX, Identity, Operation, Outcome, Request, Traffic, UNKNOWN};
+pub use traffic_summary::{
+    DISTINCT_MAX, ITEMS_MAX, Identity, IssuedTokens, Operation, Outcome, Request, Traffic, UNKNOWN,
+};

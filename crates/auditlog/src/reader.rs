@@ -4,6 +4,7 @@ use crate::arrivals::{ARRIVALS_MAX, Arrival, Arrivals};
 use crate::decompress::{self, Gauge};
 use crate::entry_fields::{Entry, Kind};
 use crate::error::{Cause, LogError, quoted};
+use crate::line_counts::LineKind;
 use crate::line_formats::Unwrapper;
 use crate::line_splitter::{self, LINE_MAX};
 use crate::request_counter::Tally;
@@ -63,14 +64,14 @@ fn read_into(
 /// Only the end of a file shows that it has no responses. It is then read again, for the second half of its progress.
 fn read_file(file: &Path, length: u64, tally: &mut Tally, report: &mut dyn FnMut(u64)) -> Result<(), Cause> {
     for kind in [Kind::Response, Kind::Request] {
-        let (gauge, mut found) = (Gauge::default(), Unwrapper::default());
+        let (gauge, mut found) = (Gauge::default(), Unwrapper::new(file));
         let mut add = |entry: &Entry| {
             if entry.kind == kind {
                 tally.add(entry);
             }
         };
-        line_splitter::split(decompress::open(file, length, &gauge)?, |line| {
-            found.line(line, &mut add);
+        line_splitter::split(decompress::open(file, length, &gauge)?, |line, number| {
+            found.line(line, number, &mut add);
             let position = gauge.position.get();
             report(match kind {
                 Kind::Response if found.has_response => position,
@@ -81,8 +82,7 @@ fn read_file(file: &Path, length: u64, tally: &mut Tally, report: &mut dyn FnMut
         })?;
         found.finish(&mut add);
         if kind == Kind::Request || found.has_response || !found.has_request {
-            tally.traffic.damaged_lines += found.damaged_lines;
-            tally.traffic.other_lines += found.other_lines;
+            tally.add_lines(found.lines);
             tally.traffic.damaged_files.extend(gauge.is_damaged.get().then(|| file.to_owned()));
             break;
         }
@@ -112,7 +112,7 @@ pub fn check(paths: &[PathBuf]) -> Result<Vec<PathBuf>, LogError> {
         }
         match begins_with_entry(&file) {
             Ok(found) => has_entry |= found,
-            Err(cause @ (Cause::NoEntry | Cause::Damaged)) => {
+            Err(cause @ (Cause::NoEntry | Cause::Damaged | Cause::UnreadLines { .. })) => {
                 complaint.get_or_insert(LogError::new(&file, cause));
             }
             Err(cause) => return Err(LogError::new(&file, cause)),
@@ -140,12 +140,12 @@ fn files_in(folder: &Path) -> Result<Vec<PathBuf>, LogError> {
 
 /// False for an empty file.
 fn begins_with_entry(file: &Path) -> Result<bool, Cause> {
-    let (gauge, mut found) = (Gauge::default(), Unwrapper::default());
+    let (gauge, mut found) = (Gauge::default(), Unwrapper::new(file));
     let mut text = decompress::open(file, decompress::length(file)?, &gauge)?;
     let head = String::from_utf8_lossy(text.fill_buf()?).into_owned();
     let mut searched = 0;
-    line_splitter::split(text, |line| {
-        found.line(line, &mut |_| ());
+    line_splitter::split(text, |line, number| {
+        found.line(line, number, &mut |_| ());
         searched += line.map_or(BEGINNING, str::len);
         let is_done = found.has_request || found.has_response || searched >= BEGINNING;
         if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
@@ -155,15 +155,20 @@ fn begins_with_entry(file: &Path) -> Result<bool, Cause> {
     let head = head.trim_start_matches('\u{feff}').trim_start();
     let is_array = head.strip_prefix('[').is_some_and(|rest| rest.trim_start().starts_with('{'));
     let is_indented = head.lines().next() == Some("{");
+    let first_unread = |kind| found.lines.first(kind).map(|(_, line)| (kind, line));
     if found.has_request || found.has_response {
         Ok(true)
-    } else if found.damaged_lines > 0 && (is_array || is_indented) {
+    } else if found.lines.unread() > 0 && (is_array || is_indented) {
         Err(Cause::NotLines { file: quoted(file) })
     } else if head.contains("<json:") {
         Err(Cause::Xml)
+    } else if let Some((kind, first)) =
+        first_unread(LineKind::UnknownFormat).or(first_unread(LineKind::OmittedByJournald))
+    {
+        Err(Cause::UnreadLines { kind, count: found.lines.count(kind), first })
     } else if gauge.is_damaged.get() {
         Err(Cause::Damaged)
-    } else if found.damaged_lines + found.other_lines > 0 {
+    } else if found.lines.total() > 0 {
         Err(Cause::NoEntry)
     } else {
         Ok(false)

@@ -1,9 +1,11 @@
 //! Counts equal requests, in bounded memory.
 
+use crate::activity::Activity;
 use crate::arrivals::{Arrival, Arrivals};
 use crate::entry_fields::Entry;
+use crate::line_counts::{LineCounts, LineKind};
 use crate::request_body::{Keeper, push_shape, push_text};
-use crate::traffic_summary::{DISTINCT_MAX, Identity, Request, Traffic};
+use crate::traffic_summary::{DISTINCT_MAX, Identity, IssuedTokens, Request, Traffic};
 use jiff::Timestamp;
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -22,6 +24,11 @@ pub(crate) struct Tally<'a> {
     kept: usize,
     span: Option<(Timestamp, Timestamp)>,
     arrivals: Option<Arrivals>,
+    activity: Activity,
+    /// Over all files, because a rotation can part a request entry from its response.
+    unpaired: i64,
+    /// By the index of the request and whether they are batch tokens: the sum of the TTLs, and their number.
+    issued: foldhash::HashMap<(usize, bool), (u64, u64)>,
 }
 
 impl<'a> Tally<'a> {
@@ -35,23 +42,43 @@ impl<'a> Tally<'a> {
             kept: 0,
             span: None,
             arrivals,
+            activity: Activity::default(),
+            unpaired: 0,
+            issued: Default::default(),
         }
     }
 
     pub fn add(&mut self, entry: &Entry) {
         if !entry.counts() {
+            self.traffic.forwarded += u64::from(!entry.is_device_test());
             return;
         }
         self.traffic.total += 1;
         let index = self.keep(entry);
         self.traffic.over_limit += u64::from(index.is_none());
-        if let Some(time) = entry.time() {
-            let (first, last) = self.span.unwrap_or((time, time));
-            self.span = Some((first.min(time), last.max(time)));
-            if let Some(arrivals) = &mut self.arrivals {
-                arrivals.add(time, index.map(|index| index as u32));
-            }
+        if let Some((index, (ttl_s, is_batch))) = index.zip(entry.issued_token()) {
+            let (sum_s, times) = self.issued.entry((index, is_batch)).or_default();
+            (*sum_s, *times) = (sum_s.saturating_add(ttl_s), *times + 1);
         }
+        let Some(time) = entry.time() else {
+            self.traffic.untimed += 1;
+            return;
+        };
+        let (first, last) = self.span.unwrap_or((time, time));
+        self.span = Some((first.min(time), last.max(time)));
+        self.activity.add(time);
+        if let Some(arrivals) = &mut self.arrivals {
+            arrivals.add(time, index.map(|index| index as u32));
+        }
+    }
+
+    /// Takes the lines of one file.
+    pub fn add_lines(&mut self, lines: LineCounts) {
+        let [requests, responses] = [LineKind::Request, LineKind::Response].map(|kind| lines.count(kind));
+        if responses > 0 {
+            self.unpaired += requests.cast_signed() - responses.cast_signed();
+        }
+        self.traffic.lines.append(lines);
     }
 
     /// Returns the index of the request.
@@ -106,13 +133,19 @@ impl<'a> Tally<'a> {
 
     pub fn finish(mut self) -> (Traffic, Vec<Arrival>) {
         let requests = &self.traffic.requests;
-        let arrivals = self.arrivals.map(|arrivals| {
-            let mut order: Vec<usize> = (0..requests.len()).collect();
-            order.sort_by_key(|&index| Reverse(requests[index].times));
-            let mut places = vec![0; order.len()];
-            order.into_iter().zip(0..).for_each(|(index, place)| places[index] = place);
-            arrivals.finish(&places)
+        let mut order: Vec<usize> = (0..requests.len()).collect();
+        order.sort_by_key(|&index| Reverse(requests[index].times));
+        let mut places = vec![0; order.len()];
+        order.into_iter().zip(0..).for_each(|(index, place)| places[index] = place);
+        let arrivals = self.arrivals.map(|arrivals| arrivals.finish(&places));
+        let issued = self.issued.into_iter().map(|((index, is_batch), (sum_s, times))| IssuedTokens {
+            request: places[index] as usize,
+            ttl_s: sum_s / times,
+            is_batch,
+            times,
         });
+        let mut issued_tokens: Vec<_> = issued.collect();
+        issued_tokens.sort_unstable();
         self.traffic.requests.sort_by_key(|request| Reverse(request.times));
         let mut identities: Vec<_> = self.identities.into_iter().collect();
         identities.sort_unstable_by_key(|(_, index)| *index);
@@ -122,6 +155,11 @@ impl<'a> Tally<'a> {
             hashes_recognised: self.keeper.hashes_recognised,
             first: self.span.map(|(first, _)| first.to_string()),
             last: self.span.map(|(_, last)| last.to_string()),
+            damaged_lines: self.traffic.lines.unread(),
+            other_lines: self.traffic.lines.count(LineKind::Other),
+            active: self.activity.finish(),
+            issued_tokens,
+            without_response: self.unpaired.max(0).unsigned_abs(),
             ..self.traffic
         };
         (traffic, arrivals.unwrap_or_default())

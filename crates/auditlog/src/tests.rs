@@ -2,7 +2,10 @@
 
 use crate::line_splitter::LINE_MAX;
 use crate::testing::{ENCODINGS, WRAPPINGS, at, entry, gzip, refusal, traffic, with_data};
-use crate::{Cause, DISTINCT_MAX, Identity, Operation, Outcome, Request, Traffic, UNKNOWN, check, read};
+use crate::{
+    Cause, DISTINCT_MAX, Identity, IssuedTokens, LineKind, Operation, Outcome, Request, Traffic, UNKNOWN,
+    check, read,
+};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
@@ -11,6 +14,20 @@ use std::fs;
 
 fn counts(traffic: &Traffic) -> Vec<(&str, u64)> {
     traffic.requests.iter().map(|request| (request.path.as_str(), request.times)).collect()
+}
+
+/// What does not depend on the form of the log.
+fn without_lines(traffic: Traffic) -> Traffic {
+    Traffic { lines: Default::default(), other_lines: 0, without_response: 0, ..traffic }
+}
+
+/// The kinds that occur, with their numbers.
+fn kinds(traffic: &Traffic) -> Vec<(LineKind, u64)> {
+    LineKind::ALL
+        .into_iter()
+        .map(|kind| (kind, traffic.lines.count(kind)))
+        .filter(|(_, count)| *count > 0)
+        .collect()
 }
 
 fn only(changes: &[(&str, Value)]) -> Request {
@@ -95,9 +112,9 @@ fn requests_count_only_in_a_file_without_responses() {
 #[test]
 fn the_test_of_a_device_and_the_attempt_of_a_standby_do_not_count() {
     let test = r#"{"request":{"operation":"update","path":"sys/audit/test"},"type":"request"}"#;
-    assert_eq!(traffic(test), Traffic::default());
+    assert_eq!((traffic(test).total, kinds(&traffic(test))), (0, vec![(LineKind::DeviceTest, 1)]));
     let attempt = entry(&[("/error", json!("1 error occurred:\n\t* cannot write to readonly storage\n\n"))]);
-    assert_eq!(traffic(attempt), Traffic::default());
+    assert_eq!(without_lines(traffic(attempt)), Traffic { forwarded: 1, ..Traffic::default() });
 }
 
 #[test]
@@ -171,6 +188,79 @@ fn damaged_lines_are_told_from_other_lines() {
 }
 
 #[test]
+fn messages_that_journalctl_left_out_are_counted_with_their_place() {
+    let record = |message: Value| format!("{}\n", json!({"MESSAGE": message, "_PID": "1"}));
+    let log = [
+        record(asked().into()),
+        "\n".into(),
+        record(Value::Null),
+        record(asked().into()),
+        record(at("a").as_bytes().into()),
+    ];
+    let found = traffic(log.concat());
+    assert_eq!(
+        kinds(&found),
+        [(LineKind::Response, 1), (LineKind::Request, 2), (LineKind::OmittedByJournald, 1)]
+    );
+    assert_eq!(found.lines.first(LineKind::OmittedByJournald).unwrap().1, 3);
+    assert_eq!((found.total, found.damaged_lines, found.without_response), (1, 1, 1));
+    assert!(refusal(record(Value::Null)).contains("journalctl --all"));
+}
+
+#[test]
+fn an_entry_inside_an_object_is_read_and_not_damaged() {
+    let entry = at("a");
+    for wrapper in
+        [r#"{"time":1767607200.0,"event":ENTRY}"#, r#"{"message":"audit","vault":{"audit":ENTRY}}"#]
+    {
+        let found = traffic(wrapper.replace("ENTRY", entry.trim_end()));
+        assert_eq!((found.total, kinds(&found)), (1, vec![(LineKind::Response, 1)]), "{wrapper}");
+    }
+}
+
+#[test]
+fn an_export_in_an_unknown_format_is_refused_as_that_and_a_cut_one_is_damaged() {
+    let entry = at("a").trim_end().to_owned();
+    for line in [
+        json!({"result": {"_raw": entry}}).to_string(),
+        json!({"textPayload": entry.replace("hmac-sha256:", "")}).to_string(),
+        json!({"type": "response", "request.operation": "read", "auth.client_token": "hmac-sha256:01"})
+            .to_string(),
+        entry.replace("\"type\":\"response\"", "\"type\":\"vault\""),
+        format!("2026-01-05T10:00:00Z,\"{}\",stream", entry.replace('"', "\"\"")),
+        format!("level=info msg={} host=a", json!(entry)),
+    ] {
+        let message = refusal(format!("header\n{line}\n{line}\n"));
+        assert!(message.contains("2 lines with an audit entry in an export format"), "{line}: {message}");
+        assert!(message.contains("from line 2 on") && !message.contains("kv/a"), "{message}");
+        let found = traffic(format!("{entry}\n{line}\n{}\n", &line[..line.len() - 20]));
+        assert_eq!((found.lines.count(LineKind::UnknownFormat), found.total), (1, 1), "{line}");
+        assert_eq!(found.lines.count(LineKind::Damaged), 1, "{line}");
+    }
+}
+
+#[test]
+fn the_ttl_of_new_tokens_is_kept() {
+    let made = |path: &str, auth: Value| {
+        entry(&[("/request/path", json!(path)), ("/response", json!({"auth": auth}))])
+    };
+    let login = entry(&[
+        ("/request/path", json!("auth/kubernetes/login")),
+        ("/auth", json!({"token_policies": ["a"], "token_ttl": 2_764_800})),
+    ]);
+    let log = [
+        made("auth/token/create", json!({"token_ttl": 60, "token_type": "batch"})),
+        made("auth/token/renew-self", json!({"token_ttl": 5})),
+        login.repeat(2),
+    ];
+    let expected = [
+        IssuedTokens { request: 0, ttl_s: 2_764_800, is_batch: false, times: 2 },
+        IssuedTokens { request: 1, ttl_s: 60, is_batch: true, times: 1 },
+    ];
+    assert_eq!(traffic(log.concat()).issued_tokens, expected);
+}
+
+#[test]
 fn a_cut_compressed_file_counts_up_to_the_cut() {
     let log: String = (0..2000).map(|n| at(&n.to_string())).collect();
     for packed in [gzip(log.as_bytes()), zstd::encode_all(log.as_bytes(), 1).unwrap()] {
@@ -184,7 +274,15 @@ fn a_cut_compressed_file_counts_up_to_the_cut() {
 fn every_wrapping_joins_a_long_entry() {
     let log = at(&"é".repeat(20_000));
     for (index, wrap) in WRAPPINGS.iter().enumerate() {
-        assert!(traffic(wrap(log.trim_end()).repeat(2)) == traffic(log.repeat(2)), "wrapping {index}");
+        let wrapped = wrap(log.trim_end()).repeat(2);
+        let found = traffic(&wrapped);
+        let lines = wrapped.lines().filter(|line| !line.is_empty()).count() as u64;
+        assert_eq!(
+            (found.lines.total(), found.lines.count(LineKind::Response)),
+            (lines, 2),
+            "wrapping {index}"
+        );
+        assert!(without_lines(found) == without_lines(traffic(log.repeat(2))), "wrapping {index}");
     }
 }
 
@@ -258,6 +356,6 @@ proptest! {
             kept += &WRAPPINGS[wrap](&format!("{cut}{}", at(path).trim_end()));
         }
         let damaged_lines = lines.iter().filter(|(_, cut)| cut.is_some()).count() as u64;
-        prop_assert_eq!(traffic(ENCODINGS[encode](&kept)), Traffic { damaged_lines, ..traffic(plain) });
+        prop_assert_eq!(without_lines(traffic(ENCODINGS[encode](&kept))), Traffic { damaged_lines, ..without_lines(traffic(plain)) });
     }
 }

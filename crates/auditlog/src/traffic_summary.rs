@@ -1,5 +1,7 @@
 //! What audit logs add up to.
 
+use crate::activity::ActiveTime;
+use crate::line_counts::LineCounts;
 use std::path::PathBuf;
 
 /// Stands in `Request::data` for a hashed string that was not recognised, and for a clear one that may be a secret.
@@ -65,6 +67,17 @@ pub struct Request {
     pub times: u64,
 }
 
+/// The tokens that equal requests made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct IssuedTokens {
+    /// An index in `Traffic::requests`.
+    pub request: usize,
+    /// The mean, if the requests did not all get the same.
+    pub ttl_s: u64,
+    pub is_batch: bool,
+    pub times: u64,
+}
+
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Traffic {
     pub identities: Vec<Identity>,
@@ -74,10 +87,20 @@ pub struct Traffic {
     pub total: u64,
     /// Requests that were not kept, because they are too large or there were too many distinct ones.
     pub over_limit: u64,
-    /// Lines that look like an entry but are cut or invalid.
+    /// Requests without a time in RFC 3339. They are part of `total`.
+    pub untimed: u64,
+    /// Attempts of standbys, which the active node logs again. They are not part of `total`.
+    pub forwarded: u64,
+    /// By how many the request entries outnumber the response entries, in files that have both. They are not part of `total`.
+    pub without_response: u64,
+    /// Lines that may hold an entry and could not be read. `lines` has the causes.
     pub damaged_lines: u64,
     /// Lines of something else, such as the server's own log. Empty lines do not count.
     pub other_lines: u64,
+    pub lines: LineCounts,
+    pub active: ActiveTime,
+    /// In the order of `requests`.
+    pub issued_tokens: Vec<IssuedTokens>,
     /// Hashed strings in the data of requests, counted each time that they appear.
     pub hashes: u64,
     pub hashes_recognised: u64,

@@ -67,3 +67,4 @@ pub use server_config::{ConfigError, describe_config, fit_config_to_copy, read_c
 pub use stretch::stretch;
 pub use suite_file::{is_suite, load_suite, shipped_suites, suite_from_text};
 pub use validate::rule::{RuleSet, load_rules};
+pub use validate::token_ttl::TOKEN_TTL_MAX;

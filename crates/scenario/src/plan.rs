@@ -133,6 +133,7 @@ fn load(scenario: &Scenario, index: usize) -> String {
 /// Without bodies, which may hold a password.
 fn load_options(options: &LoadOptions) -> String {
     let mut text = options.size.map(|size| format!(", values of {size}")).unwrap_or_default();
+    text.extend(options.token_ttl.map(|ttl| format!(", tokens with a TTL of {ttl}")));
     let Some(request) = &options.request else { return text };
     for setup in &request.setup {
         let _ = write!(text, "\n  before the load: write {}", setup.write);

@@ -197,6 +197,8 @@ fn check(
         own_expectations: own_expectations?,
         tags: tags?,
     };
+    scenario.blueprint.approle =
+        crate::validate::token_ttl::applied_to(scenario.blueprint.approle.clone(), &scenario);
     storage::put_in_place(checker, raw, &mut scenario)?;
     server_config::tune(&mut scenario, config?);
     storage::fits(checker, raw, raw_steps(raw), &scenario);

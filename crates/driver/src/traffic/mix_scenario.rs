@@ -1,6 +1,8 @@
 //! Writes the mix of an audit log as a scenario for a fresh cluster. Each kind of request becomes the workload that does
 //! the same there, so the text names no secret, role or client of the log.
 
+use super::lifetimes::Lifetimes;
+use super::log_account;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -10,6 +12,7 @@ const STEADY_S: f64 = 60.0;
 /// A slower load would send nothing during the run.
 const RATE_MIN: f64 = 1.0 / STEADY_S;
 const COMMENTS_MAX: usize = 20;
+const CREATE_TOKEN: &str = "request, name: create-token, path: auth/token/create, as: operator";
 
 /// Workloads that need the engines of the blueprint `workflow`.
 const OF_WORKFLOW: [&str; 3] = ["transit.", "pki.", "database."];
@@ -41,9 +44,7 @@ fn workload(request: &Request) -> Option<&'static str> {
         ("kubernetes", _) if path.ends_with("/login") => "kubernetes.login",
         ("token", _) if has("renew-self") || has("renew") => "token.renew",
         ("token", _) if has("lookup-self") => "request, name: lookup-self, path: auth/token/lookup-self",
-        ("token", _) if has("create") => {
-            "request, name: create-token, path: auth/token/create, body: { policies: [default], ttl: 1h }, as: operator"
-        }
+        ("token", _) if has("create") || has("create-orphan") => CREATE_TOKEN,
         ("transit", _) if writes && has("encrypt") => "transit.encrypt",
         ("transit", _) if writes && has("decrypt") => "transit.decrypt",
         ("transit", _) if writes && has("rewrap") => "transit.rewrap",
@@ -86,12 +87,7 @@ fn rounded(rate: f64) -> f64 {
 }
 
 pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String, String> {
-    let span_s = traffic.span().as_secs_f64();
-    if span_s < 1.0 {
-        return Err(
-            "the requests of the log span less than a second, so they have no rate; give a longer log".into(),
-        );
-    }
+    let rate_of_one = log_account::rate_of_one(traffic)? * speed;
     let (mut lines, mut others) = (BTreeMap::<&str, u64>::new(), BTreeMap::<String, u64>::new());
     let mut failed = 0;
     for request in &traffic.requests {
@@ -101,7 +97,7 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String, String> 
             None => *others.entry(kind(request)).or_default() += request.times,
         }
     }
-    let rate = |times: u64| rounded(times as f64 * speed / span_s);
+    let rate = |times: u64| rounded(times as f64 * rate_of_one);
     let (mut lines, rare): (Vec<_>, Vec<_>) =
         lines.into_iter().partition(|(_, times)| rate(*times) >= RATE_MIN);
     if lines.is_empty() {
@@ -111,12 +107,26 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String, String> 
     }
     lines.sort_by_key(|(_, times)| Reverse(*times));
     let mut text = head(traffic, speed, &lines, failed);
-    for (workload, times) in &lines {
-        let _ = writeln!(
-            text,
-            "  - {{ workload: {workload}, route: any, rate: {}/s, arrivals: poisson }}",
-            rate(*times)
-        );
+    for &(line, times) in &lines {
+        let is_of_line = |request: &Request| workload(request) == Some(line);
+        let lifetimes = Lifetimes::new(traffic, is_of_line);
+        let creates = line == CREATE_TOKEN;
+        if creates || line.ends_with(".login") {
+            let noun = if creates { "new tokens" } else { "logins" };
+            lifetimes.comments(noun, rate(times), times).iter().for_each(|it| text += &format!("  # {it}\n"));
+        } else if line == "database.creds" || line == "pki.issue" {
+            text += "  # An audit log does not show how long these live, so the blueprint's TTL applies.\n";
+        }
+        let ttl = match lifetimes.ttl() {
+            ttl if creates => {
+                format!(", body: {{ policies: [default], ttl: {} }}", ttl.as_deref().unwrap_or("1h"))
+            }
+            Some(ttl) => format!(", token_ttl: {ttl}"),
+            None => String::new(),
+        };
+        let rate = rate(times);
+        let _ =
+            writeln!(text, "  - {{ workload: {line}{ttl}, route: any, rate: {rate}/s, arrivals: poisson }}");
     }
     let rare = rare.into_iter().map(|(workload, times)| (workload.to_owned(), times));
     let mut others: Vec<_> = others.into_iter().chain(rare).collect();
@@ -127,8 +137,9 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String, String> 
     for (kind, times) in others.iter().take(COMMENTS_MAX) {
         let _ = writeln!(text, "  #   {}/s  {kind}", rate(*times));
     }
-    if others.len() > COMMENTS_MAX {
-        let _ = writeln!(text, "  #   and {} more kinds", others.len() - COMMENTS_MAX);
+    if let Some(more) = others.get(COMMENTS_MAX..).filter(|more| !more.is_empty()) {
+        let times = more.iter().map(|(_, times)| times).sum();
+        let _ = writeln!(text, "  #   {}/s  {} more kinds", rate(times), more.len());
     }
     let writes = lines.iter().any(|(workload, times)| *workload == "kv2.write" && rate(*times) >= 1.0);
     let _ = writeln!(
@@ -141,7 +152,7 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String, String> 
 
 /// Everything above the first line of the load.
 fn head(traffic: &Traffic, speed: f64, lines: &[(&str, u64)], failed: u64) -> String {
-    let Traffic { total, over_limit, damaged_lines, .. } = *traffic;
+    let total = traffic.total;
     let covered = lines.iter().map(|(_, times)| times).sum::<u64>();
     let (first, last) =
         (traffic.first.as_deref().unwrap_or_default(), traffic.last.as_deref().unwrap_or_default());
@@ -151,15 +162,8 @@ fn head(traffic: &Traffic, speed: f64, lines: &[(&str, u64)], failed: u64) -> St
         traffic.identities.len(),
         covered as f64 * 100.0 / total as f64
     );
-    for (count, what) in [
-        (failed, "requests failed in the log"),
-        (over_limit, "requests are beyond the reader's limit of distinct requests"),
-        (damaged_lines, "lines are damaged"),
-        (traffic.damaged_files.len() as u64, "files end early"),
-    ] {
-        if count > 0 {
-            let _ = writeln!(text, "# Not counted: {count} {what}.");
-        }
+    for comment in log_account::comments(traffic, failed) {
+        let _ = writeln!(text, "# {comment}");
     }
     let needs_workflow =
         lines.iter().any(|(workload, _)| OF_WORKFLOW.iter().any(|it| workload.starts_with(it)));
@@ -189,7 +193,15 @@ mod tests {
         };
         let (first, last) = (Some("2026-01-02T03:00:00Z".into()), Some("2026-01-02T03:01:40Z".into()));
         let total = 200 * requests.len() as u64;
-        Traffic { requests: requests.iter().map(request).collect(), total, first, last, ..Traffic::default() }
+        let active = vaultquake_auditlog::ActiveTime { seconds: 100, requests: total };
+        Traffic {
+            requests: requests.iter().map(request).collect(),
+            total,
+            active,
+            first,
+            last,
+            ..Traffic::default()
+        }
     }
 
     #[test]

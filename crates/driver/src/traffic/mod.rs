@@ -1,10 +1,12 @@
 //! `vaultquake traffic`: prints the mix of audit logs as a scenario.
 
+mod lifetimes;
+mod log_account;
 mod mix_scenario;
 
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
-use crate::frontend::outln;
+use crate::frontend::{errln, outln};
 use crate::progress_output::Console;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -29,6 +31,8 @@ pub fn print_mix(logs: &[PathBuf], speed: f64) -> Result<Exit, CommandError> {
         }
     };
     let traffic = auditlog::read(&files, &HashMap::new(), &mut progress).map_err(usage)?;
+    // The scenario goes to a file, where nobody may read its comments.
+    log_account::unread(&traffic).iter().for_each(|loss| errln!("warning: {loss}"));
     let text = mix_scenario::scenario(&traffic, speed).map_err(usage)?;
     if let Err(errors) = vaultquake_scenario::scenario_from_text(Path::new("the mix"), &text) {
         return Err(usage(format!("this mix is beyond the limits of a scenario; lower --speed\n{errors}")));

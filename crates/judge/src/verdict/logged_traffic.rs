@@ -64,7 +64,7 @@ pub(super) fn row(facts: &Facts) -> Option<ObjectiveRow> {
         (sent > playable, ", and so repeated them".to_owned()),
         (!share.left_out.is_empty(), format!(". Left out: {}", share.omissions())),
         (share.cut_at > 0, format!(". Only the earliest {} requests were looked at", share.cut_at)),
-        (share.damaged_lines > 0, format!(". {} lines of the log are damaged", share.damaged_lines)),
+        (share.damaged_lines > 0, format!(". {} lines of the log could not be read", share.damaged_lines)),
     ] {
         note += if applies { &more } else { "" };
     }

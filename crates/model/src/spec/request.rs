@@ -1,6 +1,6 @@
 //! What a line of the load says beyond [`Load`](crate::Load): the request of the workload `request`, and the size of values.
 
-use crate::{ByteCount, Workload};
+use crate::{ByteCount, Span, Workload};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -15,6 +15,9 @@ pub struct LoadOptions {
     /// The size of `{value}`, or for a KV workload that of the load's secrets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size: Option<ByteCount>,
+    /// The TTL of the tokens that the logins of a built-in workload get.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub token_ttl: Option<Span>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request: Option<RequestSpec>,
 }

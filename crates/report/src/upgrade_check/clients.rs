@@ -38,7 +38,7 @@ pub(super) fn log(report: &RehearsalReport) -> Option<Section> {
         }
     }
     for (number, what) in [
-        (log.damaged_lines, "Lines that are cut off or damaged"),
+        (log.damaged_lines, "Lines that could not be read"),
         (log.damaged_files, "Packed files that end early"),
     ] {
         if number > 0 {

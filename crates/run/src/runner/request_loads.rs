@@ -60,7 +60,9 @@ pub(super) async fn prepare(
         let failed =
             |why: String| RunError::SetUp(format!("the load `{}`: {why}", scenario.load_name(index)));
         if load.workload.is_preset() && !presets.contains_key(&load.workload) {
-            let preset = Preset::new(load.workload, scenario.blueprint.approle.token_ttl).await;
+            let ttl = scenario.load_options(index).and_then(|options| options.token_ttl);
+            let preset =
+                Preset::new(load.workload, ttl.unwrap_or(scenario.blueprint.approle.token_ttl)).await;
             presets.insert(load.workload, preset.map_err(failed)?);
         }
         let (options, preset) = (scenario.load_options(index), presets.get(&load.workload));

@@ -92,6 +92,7 @@ fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
             let Blueprint { tls, seal, deviations, .. } = blueprint.clone();
             built_in = Blueprint { tls, seal, deviations, ..built_in };
         }
+        built_in.approle = crate::validate::token_ttl::applied_to(built_in.approle, scenario);
         let devices = built_in.audit.clone();
         (Blueprint { audit: blueprint.audit.clone(), ..built_in } == documented).then_some(devices)
     });

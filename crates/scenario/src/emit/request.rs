@@ -5,7 +5,11 @@ use vaultquake_model::LoadOptions;
 
 /// `, key: value` for each. JSON is YAML, if a space follows each colon.
 pub(super) fn keys(options: &LoadOptions) -> Result<String, String> {
-    let mut keys = vec![("name", json!(options.name)), ("size", json!(options.size))];
+    let mut keys = vec![
+        ("name", json!(options.name)),
+        ("size", json!(options.size)),
+        ("token_ttl", json!(options.token_ttl.map(|ttl| ttl.to_string()))),
+    ];
     if let Some(request) = &options.request {
         if request.is_redacted {
             return Err("run folders do not keep the bodies of its requests".into());

@@ -330,6 +330,11 @@ pub(super) struct RawLoad {
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub size: Option<Text>,
+    /// For `approle.login` and the other built-in logins: the TTL of their tokens, at most 768h. Defaults to the blueprint's
+    /// `token_ttl`. The tenants log in with AppRole, so on `approle.login` it replaces that.
+    #[serde(default)]
+    #[schemars(with = "Option<DurationText>")]
+    pub token_ttl: Option<Text>,
 }
 
 /// One write of the operator before the load. `{mount}` and `{prefix}` are replaced.

@@ -1,6 +1,6 @@
 //! Checks loads: known words, possible rates, no duplicates, at most one ramp.
 
-use super::{program, request, request_conflicts};
+use super::{program, request, request_conflicts, token_ttl};
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::{RawLoad, RawRamp, RawRate};
 use crate::yaml::{Text, shorten};
@@ -35,7 +35,8 @@ pub(crate) fn check(
     let lines: Vec<_> = lines.collect();
     let (loads, mut options): (Vec<Load>, Vec<LoadOptions>) = lines.into_iter().collect::<Option<_>>()?;
     check_requests(checker, &raw.value, &loads, &options, blueprint);
-    options.retain(|options| options.request.is_some() || options.size.is_some());
+    token_ttl::one_for_each_workload(checker, &raw.value, &loads, &options);
+    options.retain(|options| *options != LoadOptions { load: options.load, ..LoadOptions::default() });
     check_revocations(checker, &raw.value, &loads);
 
     let total: f64 = loads.iter().map(|load| load.rate.highest()).sum();

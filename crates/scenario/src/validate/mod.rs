@@ -27,3 +27,4 @@ pub(crate) mod service_level;
 pub(crate) mod storage;
 pub(crate) mod target;
 pub(crate) mod timeline;
+pub(crate) mod token_ttl;

@@ -1,6 +1,7 @@
 //! Checks what a line of the load says about its request and the size of its values.
 
 use super::action::{api_path, data};
+use super::token_ttl;
 use crate::error_collector::ErrorCollector;
 use crate::raw::{RawLoad, RawSetup};
 use crate::suggest::list;
@@ -28,16 +29,28 @@ pub(super) fn check(
     load: &mut Load,
 ) -> Option<LoadOptions> {
     let size = raw.size.as_ref().map_or(Some(None), |text| size(checker, text, raw, load).map(Some));
+    let token_ttl = token_ttl::check(checker, raw.token_ttl.as_ref(), load.workload);
     if !load.workload.is_user_defined() {
         no_request_keys(checker, raw, load.workload)?;
-        return Some(LoadOptions { load: index, size: size?, ..LoadOptions::default() });
+        return Some(LoadOptions {
+            load: index,
+            size: size?,
+            token_ttl: token_ttl?,
+            ..LoadOptions::default()
+        });
     }
     let name = raw.name.as_ref().map_or(Some(None), |text| checker.kebab_case(text, "name").map(Some));
     if let Some(text) = raw.name.as_ref().filter(|text| text.value == TrafficSource::LOAD_NAME) {
         checker.error(text, "this name belongs to the loads of `--traffic`", "choose another");
     }
     let request = request(checker, raw, &mut load.workload);
-    Some(LoadOptions { load: index, name: name?, size: size?, request: Some(request?) })
+    Some(LoadOptions {
+        load: index,
+        name: name?,
+        size: size?,
+        token_ttl: token_ttl?,
+        request: Some(request?),
+    })
 }
 
 fn no_request_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Workload) -> Option<()> {
