@@ -2,6 +2,7 @@
 //! the run's settings.
 //!
 //! * **A leak** grows steadily, by more than the load explains, and reaches a limit within 30 days.
+//! * **A pass rules out every growth that would be a leak,** for each gauge of each node.
 //! * **What still grows at the end is never level.** If it may be a cache, it is undecided.
 //! * **Each node is judged by its longest process in each role,** on the version with which it ends. A short process
 //!   shows only its warm-up.
@@ -23,16 +24,25 @@ use samples::{Sample, Samples, Stretch, belongs};
 use shape::{POINTS_MIN, quantile};
 use std::collections::{BTreeMap, BTreeSet};
 use trend::{Judge, Judged};
-use vaultquake_model::{Entry, Gauge, Growth, GrowthSeries, GrowthTrend as Trend, NodeId, Role, RunInfo};
-use words::{HOUR_MS, span};
+use vaultquake_model::{
+    Account, Entry, Gauge, Growth, GrowthSeries, GrowthTrend as Trend, NodeId, Role, RunInfo, Verdict,
+};
+use words::{HOUR_MS, rate, span};
 
 /// The points of a series in the result, however long the run is.
 const STEPS: usize = 60;
+/// A series that ends this long before the load, and misses this share of it, does not show the end of the run.
+const ENDED_EARLY_MS: f64 = 60e3;
+const ENDED_EARLY_SHARE: f64 = 0.1;
 
 pub struct Assessment {
     pub growth: Growth,
-    /// Why the absence of a leak is not shown; empty if it is.
+    /// One item for each gauge of each node, and one for the leases.
+    pub account: Account,
+    /// Why the absence of a leak is not shown, apart from what was not measured; empty if it is.
     pub gaps: Vec<String>,
+    /// The slowest growth of each gauge that would have shown on every node.
+    pub sensitivity: String,
 }
 
 pub fn assess(info: &RunInfo, journal: &[Entry]) -> Assessment {
@@ -40,9 +50,9 @@ pub fn assess(info: &RunInfo, journal: &[Entry]) -> Assessment {
     let step_ms = (samples.all.last().map_or(0.0, |last| last.t_ms) / STEPS as f64).floor() + 1.0;
     let judge = Judge { info, samples: &samples };
     let (mut series, mut active_judged) = (Vec::new(), BTreeSet::new());
+    let mut unseen: BTreeMap<Gauge, f64> = BTreeMap::new();
     for gauge in Gauge::ALL {
-        let nodes = info.nodes.iter().map(|node| Some(&node.id));
-        for node in if gauge == Gauge::Leases { vec![None] } else { nodes.collect() } {
+        for node in owners(info, gauge) {
             let own: Vec<&Sample> =
                 samples.all.iter().filter(|sample| belongs(sample, gauge, node)).collect();
             let Some(last) = own.last() else { continue };
@@ -50,13 +60,16 @@ pub fn assess(info: &RunInfo, journal: &[Entry]) -> Assessment {
             let mut judged = Vec::new();
             for (stretch, found) in stretches.iter().filter_map(|it| Some((it, judge.judge(it)?))) {
                 active_judged.extend((stretch.first().usage.role == Role::Active).then_some(gauge));
+                let slope = unseen.entry(gauge).or_default();
+                *slope = slope.max(found.shape.slope_max);
                 judged.push(found);
             }
             let unjudged = unjudged(gauge, node, &own, &stretches, step_ms);
-            series.push(match judged.into_iter().max_by_key(|it| it.trend) {
+            let found = match judged.into_iter().max_by_key(|it| it.trend) {
                 Some(worst) => with_trend(unjudged, worst),
                 None => unjudged,
-            });
+            };
+            series.push(unless_ended_early(found, &samples, last));
         }
     }
     let growth = Growth {
@@ -66,7 +79,66 @@ pub fn assess(info: &RunInfo, journal: &[Entry]) -> Assessment {
         versions: versions::compare(info, &samples),
         series,
     };
-    Assessment { gaps: gaps(info, &growth, &active_judged), growth }
+    Assessment {
+        account: account(info, &growth.series),
+        gaps: gaps(&growth, &active_judged),
+        sensitivity: sensitivity(&growth.series, &unseen),
+        growth,
+    }
+}
+
+fn unless_ended_early(series: GrowthSeries, samples: &Samples, last: &Sample) -> GrowthSeries {
+    let end_ms = samples.collect_ms.unwrap_or(samples.load_until_ms);
+    let missing_ms = end_ms - last.t_ms;
+    let is_early = missing_ms > ENDED_EARLY_MS.max(ENDED_EARLY_SHARE * (end_ms - samples.load_from_ms));
+    if !is_early || verdict(&series) != Verdict::Pass {
+        return series;
+    }
+    let note = format!("no sample in the last {} of the load", span(missing_ms));
+    GrowthSeries { trend: Trend::TooShort, note, ..series }
+}
+
+fn is_on_disk(gauge: Gauge) -> bool {
+    matches!(gauge, Gauge::Store | Gauge::RaftLog)
+}
+
+fn verdict(series: &GrowthSeries) -> Verdict {
+    match series.trend {
+        Trend::Level | Trend::Slow => Verdict::Pass,
+        // Stored data is expected to grow. Memory and leases have to be seen to level off.
+        Trend::FromLoad if is_on_disk(series.gauge) => Verdict::Pass,
+        Trend::FromLoad | Trend::TooShort | Trend::Undecided => Verdict::Inconclusive,
+        Trend::Leak => Verdict::Fail,
+    }
+}
+
+fn account(info: &RunInfo, series: &[GrowthSeries]) -> Account {
+    let has_raft = info.scenario.storage().is_raft();
+    let gauges = Gauge::ALL.into_iter().filter(|gauge| has_raft || !is_on_disk(*gauge));
+    let items = gauges.flat_map(|gauge| owners(info, gauge).into_iter().map(move |node| (gauge, node)));
+    let found = |(gauge, node)| series.iter().find(|it| it.gauge == gauge && it.node.as_ref() == node);
+    items.map(|item| found(item).map_or(Verdict::Inconclusive, verdict)).collect()
+}
+
+/// Leases belong to the cluster, and all else to a node.
+fn owners(info: &RunInfo, gauge: Gauge) -> Vec<Option<&NodeId>> {
+    if gauge == Gauge::Leases { vec![None] } else { info.nodes.iter().map(|node| Some(&node.id)).collect() }
+}
+
+fn sensitivity(series: &[GrowthSeries], unseen: &BTreeMap<Gauge, f64>) -> String {
+    let (mut rates, mut exempt) = (Vec::new(), Vec::new());
+    for (gauge, slope) in unseen {
+        let own = || series.iter().filter(|series| series.gauge == *gauge);
+        if own().all(|series| series.trend <= Trend::Slow) {
+            rates.push(format!("{} {}", gauge.words(), rate(*gauge, *slope)));
+        } else if own().all(|series| verdict(series) == Verdict::Pass) {
+            exempt.push(gauge.words());
+        }
+    }
+    let rates = (!rates.is_empty()).then(|| format!("ruled out is growth above: {}", rates.join(", ")));
+    let exempt = (!exempt.is_empty())
+        .then(|| format!("a leak would not show in what grows with the load: {}", exempt.join(", ")));
+    rates.into_iter().chain(exempt).collect::<Vec<_>>().join("; ")
 }
 
 /// The longest stretch in each role, of the version that the node runs in its `last` sample.
@@ -161,7 +233,7 @@ fn not_measured(info: &RunInfo, samples: &Samples, series: &[GrowthSeries]) -> V
         .collect()
 }
 
-fn gaps(info: &RunInfo, growth: &Growth, active_judged: &BTreeSet<Gauge>) -> Vec<String> {
+fn gaps(growth: &Growth, active_judged: &BTreeSet<Gauge>) -> Vec<String> {
     let series = &growth.series;
     if series.iter().all(|series| series.judged_ms.is_none()) && !series.is_empty() {
         let needed = span(trend::span_min_ms(Gauge::Memory));
@@ -169,23 +241,17 @@ fn gaps(info: &RunInfo, growth: &Growth, active_judged: &BTreeSet<Gauge>) -> Vec
     }
     let mut gaps = Vec::new();
     for gauge in Gauge::ALL {
-        // Stored data is expected to grow. Memory and leases have to be seen to level off.
-        let is_open = |series: &&GrowthSeries| match series.trend {
-            Trend::FromLoad => !matches!(gauge, Gauge::Store | Gauge::RaftLog),
-            trend => matches!(trend, Trend::TooShort | Trend::Undecided),
-        };
+        let is_open = |series: &&GrowthSeries| verdict(series) == Verdict::Inconclusive;
         let own = series.iter().filter(|series| series.gauge == gauge);
         match own.clone().filter(is_open).max_by_key(|series| series.trend) {
             Some(open) if open.trend == Trend::TooShort => {
                 gaps.push(format!("{}: {}", subject(open), open.note))
             }
             Some(open) => gaps.push(format!("{} {}", subject(open), open.note)),
-            None if matches!(gauge, Gauge::Store | Gauge::RaftLog) || active_judged.contains(&gauge) => {}
+            None if is_on_disk(gauge) || active_judged.contains(&gauge) => {}
             None => gaps.push(format!("no active node's {} could be judged", gauge.words())),
         }
     }
-    let unseen = info.nodes.iter().filter(|node| !is_measured(series, Gauge::Memory, &node.id));
-    gaps.extend(unseen.map(|node| format!("{} was not measured", node.id)));
     gaps
 }
 

@@ -29,6 +29,8 @@ pub struct Samples<'r> {
     pub calm: Vec<Sample<'r>>,
     pub load_from_ms: f64,
     pub load_until_ms: f64,
+    /// When the load ended, even if the samples ended earlier. `None` if the run did not get so far.
+    pub collect_ms: Option<f64>,
 }
 
 /// The samples of one gauge that belong on one line.
@@ -71,6 +73,7 @@ impl<'r> Samples<'r> {
             sample.is_upgraded =
                 installs.rfind(|(t_ms, _)| *t_ms <= sample.usage.started_ms).is_some_and(|it| it.1);
         }
+        let collect_ms = load_until_ms.is_finite().then_some(load_until_ms);
         let load_until_ms = load_until_ms.min(all.last().map_or(0.0, |sample| sample.t_ms));
         faults.sort_by(|one, other| one.start.total_cmp(&other.start));
         let (mut faults, mut disturbed_until_ms) = (faults.into_iter().peekable(), 0.0_f64);
@@ -80,7 +83,7 @@ impl<'r> Samples<'r> {
             }
             (load_from_ms.max(disturbed_until_ms)..=load_until_ms).contains(&sample.t_ms)
         });
-        Self { calm: calm.collect(), all, load_from_ms, load_until_ms }
+        Self { calm: calm.collect(), all, load_from_ms, load_until_ms, collect_ms }
     }
 
     /// Memory, goroutines and open files begin again with each process, and depend on its role. Raft's log is cut by a

@@ -87,23 +87,30 @@ fn fit(window: &[Point], material: f64) -> Shape {
         && late.slope - SLOWING * early.slope >= 1.5 * late.error.hypot(SLOWING * early.error)
         // Two teeth of a saw have the same slope too.
         && whole.slope >= SLOWING * early.slope;
+    // A rise that is too small to be called a leak still counts here. Both lines bound a rise that lasts, unless
+    // the second half is clearly steeper.
+    let bound = |line: &Line| line.slope.max(0.0) + 3.0 * line.error;
+    let is_steeper = late.slope - 2.0 * late.error > bound(&whole);
+    let unseen = if is_steeper { bound(&late) } else { bound(&late).min(bound(&whole)) };
+    let beside_step = range_beside_one_step(&bins);
     let (kind, slope_max) = match () {
         () if is_steady => (Kind::Steady, upper),
-        () if is_one_step(&bins, material) => (Kind::Level, material_slope),
-        () if is_level => (Kind::Level, upper.max(material_slope)),
+        // The step hides its own bin and the worst of the noise, and the floors lack half a bin at each end.
+        () if beside_step < material => (Kind::Level, unseen.min(2.0 * beside_step / (until_ms - from_ms))),
+        () if is_level => (Kind::Level, unseen),
         () => (Kind::Rising, upper.max(whole.slope)),
     };
     let slope = if kind == Kind::Rising && !rises(&late, 3.0) { whole.slope } else { late.slope };
     Shape { kind, from_ms, middle_ms, until_ms, value: late.at(until_ms).max(0.0), slope, slope_max }
 }
 
-/// Whether it is level before and after one step, as when a pool of connections has grown.
-fn is_one_step(bins: &[Point], material: f64) -> bool {
+/// How much it varies before and after one step, as when a pool of connections has grown.
+fn range_beside_one_step(bins: &[Point]) -> f64 {
     let range = |part: &[Point]| {
         let values = || part.iter().map(|bin| bin.1);
         values().fold(f64::MIN, f64::max) - values().fold(f64::MAX, f64::min)
     };
-    (1..BINS - 1).any(|step| range(&bins[..step]) + range(&bins[step..]) < material)
+    (1..BINS - 1).map(|step| range(&bins[..step]) + range(&bins[step..])).fold(f64::MAX, f64::min)
 }
 
 fn floors(window: &[Point]) -> Vec<Point> {

@@ -104,3 +104,19 @@ fn a_leak_is_found_and_never_level() {
         assert!(level <= 0.02 && steady >= steady_min, "{name}: {level} level, {steady} steady");
     }
 }
+
+#[test]
+fn a_small_leak_is_hardly_ever_ruled_out() {
+    let curves: [Curve; 3] = [|x, _, _| x, |x, _, _| 2.0 * x, |x, _, _| 4.0 * x];
+    for curve in curves {
+        let mib = curve(1.0, 0.0, 0.0);
+        let is_ruled_out = |(run, seed): &((f64, usize), u64)| {
+            let shape = shape::of(&series(curve, *run, *seed), MATERIAL, 300e3);
+            shape.kind == Kind::Level && shape.slope_max < mib / (run.0 * 60e3)
+        };
+        let runs = RUNS.into_iter().flat_map(|run| (0..SEEDS).map(move |seed| (run, seed)));
+        let wrong = runs.filter(is_ruled_out).count();
+        println!("a leak of {mib} MiB is wrongly ruled out in {wrong} of 150 series");
+        assert!(wrong <= 7, "{mib} MiB: {wrong}");
+    }
+}

@@ -60,7 +60,8 @@ fn series(row: &InvariantRow, gauge: Gauge) -> GrowthSeries {
 #[test]
 fn a_level_server_passes_and_a_run_without_samples_has_no_row() {
     let level = row(&run(reads(), 15, |_, _| ()));
-    assert_eq!((level.verdict, level.gating, level.note.as_str()), (Verdict::Pass, false, ""));
+    assert_eq!((level.verdict, level.gating), (Verdict::Pass, false));
+    assert!(level.note.starts_with("ruled out is growth above: memory "), "{}", level.note);
     assert!(judge(&reads().build()).invariants.iter().all(|row| row.id != "no-leak"));
     assert_eq!(row(&reads().expect(&["no-leak"]).build()).verdict, Verdict::Inconclusive);
 }
@@ -188,9 +189,10 @@ fn restarts_neither_hide_a_leak_nor_make_one() {
 
 #[test]
 fn a_new_role_and_a_pile_during_a_fault_are_no_growth() {
-    let paused = reads().requested(300e3, "f1", FaultKind::Pause, "follower", &["n3"]).applied(300e3, "f1");
-    let run = run(paused.healed(890e3, "f1"), 15, |t_s, usage| {
-        add(usage, "n1", Gauge::Goroutines, if t_s < 890.0 { (t_s - 300.0).max(0.0) } else { 0.0 });
+    let paused =
+        reads().requested(1_500e3, "f1", FaultKind::Pause, "follower", &["n3"]).applied(1_500e3, "f1");
+    let run = run(paused.healed(2_090e3, "f1"), 35, |t_s, usage| {
+        add(usage, "n1", Gauge::Goroutines, if t_s < 2_090.0 { (t_s - 1_500.0).max(0.0) } else { 0.0 });
         if usage.node.as_str() == "n2" && t_s > 200.0 {
             usage.role = Role::Active;
             add(usage, "n2", Gauge::Goroutines, 300.0);
@@ -270,4 +272,37 @@ fn compare_needs_a_large_difference_in_enough_runs() {
     assert_eq!(change(5, 1.0, 0.0), Some(Change::NoneShown));
     assert_eq!(change(3, 20.0, 0.0), Some(Change::TooFewRuns));
     assert_eq!(change(5, 20.0, -1e6), None);
+}
+
+#[test]
+fn a_small_leak_passes_only_if_it_reaches_no_limit() {
+    let leak = |minutes: u32| {
+        let per_s = 4.0 * MIB / (f64::from(minutes) * 60.0);
+        row(&run(reads(), minutes, |t_s, usage| add(usage, "n2", Gauge::Memory, t_s * per_s)))
+    };
+    // 16 MiB an hour fill 8 GiB in three weeks, and 2 MiB an hour in half a year.
+    let (fast, slow) = (leak(15), leak(120));
+    assert_eq!((fast.verdict, slow.verdict), (Verdict::Inconclusive, Verdict::Pass));
+    assert!(
+        fast.note.starts_with("1 of 16 gauges is undecided; the memory on n2: growth of up to 16"),
+        "{}",
+        fast.note
+    );
+    assert!(slow.note.contains("above: memory 2"), "{}", slow.note);
+}
+
+#[test]
+fn a_gauge_without_samples_or_without_late_ones_is_undecided() {
+    for gauge in Gauge::ALL {
+        for until_s in [0.0, 3_000.0] {
+            let name = if gauge == Gauge::Leases { "n1" } else { "n3" };
+            let row = row(&run(reads(), 60, |t_s, usage| {
+                if usage.node.as_str() == name && t_s > until_s {
+                    usage.used.remove(&gauge);
+                }
+            }));
+            assert_eq!(row.verdict, Verdict::Inconclusive, "{gauge:?} {until_s}");
+            assert!(row.note.starts_with("1 of 16 gauges is undecided"), "{}", row.note);
+        }
+    }
 }

@@ -8,8 +8,6 @@ use jiff::{SignedDuration, Timestamp};
 use vaultquake_model::{Gauge, GaugeLimit, GrowthTrend as Trend, RunInfo};
 
 pub const HORIZON_MS: f64 = 30.0 * DAY_MS;
-/// A series counts as level only if a leak that it could hide would take this long to reach the limit.
-const EXCLUDED_MIN_MS: f64 = DAY_MS;
 const DATED_MAX_MS: f64 = 365.0 * DAY_MS;
 /// `maxLeaseThreshold` in the server's source.
 const LEASE_WARNING: u64 = 256_000;
@@ -34,6 +32,15 @@ pub fn material(gauge: Gauge, value: f64) -> f64 {
     f64::max(least, value * share)
 }
 
+/// A smaller change may not move the gauge at all.
+fn resolution(gauge: Gauge) -> f64 {
+    match gauge {
+        Gauge::Memory => MIB / 8.0,
+        Gauge::Store | Gauge::RaftLog => MIB / 2.0,
+        Gauge::Goroutines | Gauge::OpenFiles | Gauge::Leases => 1.0,
+    }
+}
+
 pub struct Judged {
     pub trend: Trend,
     pub note: String,
@@ -55,7 +62,8 @@ impl Judge<'_> {
             return None;
         }
         let usual = shape::quantile(points.iter().map(|point| point.1), 0.5);
-        let shape = shape::of(&points, material(gauge, usual), span_min_ms(gauge));
+        let mut shape = shape::of(&points, material(gauge, usual), span_min_ms(gauge));
+        shape.slope_max = shape.slope_max.max(resolution(gauge) / (shape.until_ms - shape.from_ms));
         let limit = limit(stretch, &shape);
         let room = (limit.value() as f64 - shape.value).max(0.0);
         let judged = |trend, note, left_ms: Option<f64>| {
@@ -72,15 +80,15 @@ impl Judge<'_> {
         }
         if shape.kind == Kind::Level {
             let hidden = rate(gauge, shape.slope_max);
-            return match left_min_ms < EXCLUDED_MIN_MS && !matches!(limit, GaugeLimit::Tenfold(_)) {
-                true => {
-                    let note = format!(
-                        "no growth seen, but {hidden} would not show and would reach {limit_words} within a day"
-                    );
-                    judged(Trend::TooShort, note, None)
-                }
-                false => judged(Trend::Level, format!("no growth above {hidden}"), None),
-            };
+            if left_min_ms > HORIZON_MS {
+                return judged(Trend::Level, format!("no growth above {hidden}"), None);
+            }
+            let note = format!(
+                "growth of up to {hidden} cannot be ruled out, and would reach {limit_words} in {}; a longer run \
+                 rules out more",
+                span(left_min_ms)
+            );
+            return judged(Trend::TooShort, note, None);
         }
         let young =
             if gauge == Gauge::Leases { from_load::young_leases(self.samples, &shape) } else { Vec::new() };

@@ -15,16 +15,19 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let Assessment { growth, gaps } = assessment(facts);
+    let Assessment { growth, account, gaps, sensitivity } = assessment(facts);
     let gaps = match has_data(facts) {
         true => gaps.clone(),
         false => vec!["the run has no samples of what the servers use".to_owned()],
     };
     let leaks = growth.series.iter().filter(|series| series.trend == GrowthTrend::Leak);
     let violations = leaks.map(|series| leak(facts, series)).collect();
-    let coverage = if gaps.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
+    let coverage =
+        if gaps.is_empty() && account.undecided == 0 { Verdict::Pass } else { Verdict::Inconclusive };
     let unmeasured = growth.not_measured.iter().filter(|_| has_data(facts));
-    let note = sentences(gaps.into_iter().chain(unmeasured.map(|what| format!("not measured: {what}"))));
+    let unmeasured = unmeasured.map(|what| format!("not measured: {what}"));
+    let undecided = account.undecided_clause("gauge").filter(|_| has_data(facts));
+    let note = sentences(undecided.into_iter().chain(gaps).chain(unmeasured).chain([sensitivity.clone()]));
     Checked { checked: samples(facts).count() as u64, coverage, note, violations }
 }
 
