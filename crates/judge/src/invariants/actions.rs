@@ -6,7 +6,9 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use vaultquake_model::{Action, ActionEnded, ActionKind, Entry, Event, Verdict, ViolationCode as Code};
+use vaultquake_model::{
+    Action, ActionEnded, ActionKind, Entry, Event, Target, Verdict, ViolationCode as Code,
+};
 
 /// The effects of a fault can show this long after its heal.
 const FELT_FOR_MS: f64 = 5_000.0;
@@ -27,7 +29,7 @@ pub fn check(facts: &Facts) -> Checked {
         }
         let through = ended.node.as_ref().map(|node| format!(" through {node}")).unwrap_or_default();
         let seconds = ended.sent_ms / 1e3;
-        let (code, summary) = match action.status.zip(ended.status) {
+        let (code, summary) = match action.status.zip(ended.status).filter(|_| !is_incomplete(ended)) {
             Some((expected, status)) => {
                 let wrong = format!("{what} got {status} instead of {expected}{through} at {seconds:.1} s");
                 (Code::ActionWrongStatus, sentences([wrong, ended.said.join("; ")]))
@@ -36,6 +38,11 @@ pub fn check(facts: &Facts) -> Checked {
                 (Code::ActionFailed, format!("{what} failed{through} at {seconds:.1} s: {}", ended.words()))
             }
         };
+        if is_incomplete(ended) {
+            let summary = sentences([summary, seal_fault(facts, ended.sent_ms, entry.t_ms)]);
+            violations.push(violation(code, summary, vec![line(entry)]));
+            continue;
+        }
         match excuse(facts, action, ended, entry.t_ms) {
             Some(excuse) => doubts.push(format!("{summary}; {excuse}")),
             None => violations.push(violation(code, summary, vec![line(entry)])),
@@ -43,6 +50,22 @@ pub fn check(facts: &Facts) -> Checked {
     }
     let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked, coverage, note: sentences(doubts), violations }
+}
+
+/// The server reported success, and ended its response too early. No fault excuses that.
+fn is_incomplete(ended: &ActionEnded) -> bool {
+    ended.status.is_some() && ended.unanswered.is_some()
+}
+
+/// Names the fault that disturbed the seal's KMS in this time. Empty without one.
+fn seal_fault(facts: &Facts, from_ms: f64, until_ms: f64) -> String {
+    let fault = facts.faults.iter().find(|it| it.target == Target::Kms && it.is_felt_in(from_ms, until_ms));
+    fault.map_or_else(String::new, |fault| {
+        format!(
+            "the server needs its seal to finish a snapshot, and {} ({} kms) disturbed the seal's KMS",
+            fault.id, fault.kind
+        )
+    })
 }
 
 fn ended<'f>(facts: &Facts<'f>, id: &str) -> Option<(&'f Entry, &'f ActionEnded)> {
@@ -175,5 +198,22 @@ mod tests {
         let (found, row) = verdict(check, &run);
         assert_eq!((found, row.checked), (Verdict::Inconclusive, 0));
         assert!(row.note.starts_with("a1 (read old/a) was not done"), "{}", row.note);
+    }
+
+    #[test]
+    fn a_snapshot_that_is_cut_off_fails_and_names_the_seal() {
+        for status in [None, Some(200)] {
+            let action = Action { deed: ActionKind::Snapshot { name: "nightly".into() }, ..read(status) };
+            let cut = ActionEnded { unanswered: Some("the snapshot is damaged".into()), ..answered(200) };
+            let sealed =
+                steady_run().requested(12e3, "f1", FaultKind::Seal, "kms", &[]).applied(12.1e3, "f1");
+            let (found, row) = verdict(check, &run(sealed, action, cut));
+            assert_eq!(found, Verdict::Fail);
+            let summary = &row.violations[0].summary;
+            assert!(
+                summary.contains("status 200, but the snapshot is damaged; the server needs its seal"),
+                "{summary}"
+            );
+        }
     }
 }

@@ -155,6 +155,7 @@ impl Action {
     pub fn is_met_by(&self, ended: &ActionEnded) -> bool {
         match (&self.deed, self.status) {
             (ActionKind::Run(_), _) => ended.exit_code == Some(0),
+            _ if ended.unanswered.is_some() => false,
             (_, Some(status)) => ended.status == Some(status),
             (_, None) => ended.status.is_some_and(is_success),
         }
@@ -190,7 +191,7 @@ pub struct ActionEnded {
     /// The warnings of the server.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
-    /// Why a request got no response.
+    /// Why a request got no response. Beside a status: why the response is incomplete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unanswered: Option<String>,
     /// Why nothing was sent, for example because no node led.
@@ -204,6 +205,7 @@ impl ActionEnded {
         let said = if self.said.is_empty() { String::new() } else { format!(" ({})", self.said.join("; ")) };
         match (&self.unsent, &self.unanswered, self.exit_code, self.status) {
             (Some(why), ..) => format!("it was not sent: {why}"),
+            (_, Some(why), _, Some(status)) => format!("status {status}, but {why}"),
             (_, Some(why), ..) => format!("no answer: {why}"),
             (_, _, Some(code), _) => format!("exit code {code}{said}"),
             (.., Some(status)) => format!("status {status}{said}"),

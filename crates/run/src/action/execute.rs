@@ -3,11 +3,13 @@
 
 use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
 use crate::snapshot::{self, SNAPSHOT};
+use crate::snapshot_copy::look_into;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Body, Client, ClientError, Exchange, Response};
 use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::machine::blocking;
 use vaultquake_model::{Action, ActionEnded, ActionKind, Event};
 
 /// A snapshot of the largest store that the harness writes takes a few seconds.
@@ -42,6 +44,11 @@ impl ActionContext {
     async fn attempt(&self, action: &Action) -> ActionEnded {
         let unsent = |why: &str| ActionEnded { unsent: Some(why.to_owned()), ..ActionEnded::default() };
         let Some(token) = self.token(action.actor) else { return unsent("the blueprint has no tenant") };
+        if let ActionKind::Restore { name } = &action.deed
+            && !self.snapshots.lock().unwrap().contains_key(name)
+        {
+            return unsent(&format!("there is no intact snapshot `{name}`"));
+        }
         if matches!(action.deed, ActionKind::Settings(_)) {
             self.all_serve().await;
         }
@@ -69,7 +76,8 @@ impl ActionContext {
             ..ActionEnded::default()
         };
         match answered {
-            Ok(Ok(response)) => ActionEnded {
+            Ok(Ok((response, incomplete))) => ActionEnded {
+                unanswered: incomplete,
                 status: Some(response.status),
                 said: self.texts(&response, "errors"),
                 warnings: self.texts(&response, "warnings"),
@@ -83,8 +91,13 @@ impl ActionContext {
         }
     }
 
-    /// The error says why there is no response.
-    async fn request(&self, action: &Action, node: &Node, token: &str) -> Result<Response, String> {
+    /// The response, and why its body is incomplete. The error says why there is no response.
+    async fn request(
+        &self,
+        action: &Action,
+        node: &Node,
+        token: &str,
+    ) -> Result<(Response, Option<String>), String> {
         let text = |error: ClientError| error.to_string();
         let client = client_for(node, token, action.status).map_err(text)?;
         let fill = |path: &str| self.names.fill(path);
@@ -102,10 +115,15 @@ impl ActionContext {
             ActionKind::Snapshot { name } => {
                 let (response, bytes) =
                     snapshot::save(&client, &self.folder, &format!("taken-{name}")).await?;
-                if response.is_success() {
+                if !response.is_success() {
+                    return Ok((response, None));
+                }
+                let checked = blocking(move || Ok((look_into(&bytes[..]).err(), bytes))).await;
+                let (damage, bytes) = checked.map_err(|error| error.to_string())?;
+                if damage.is_none() {
                     self.snapshots.lock().unwrap().insert(name.clone(), bytes);
                 }
-                return Ok(response);
+                return Ok((response, damage));
             }
             ActionKind::Restore { name } => {
                 let taken = self.snapshots.lock().unwrap().get(name).cloned();
@@ -118,7 +136,7 @@ impl ActionContext {
                 return Err("this is not a single request".to_owned());
             }
         };
-        response.map_err(text)
+        response.map(|response| (response, None)).map_err(text)
     }
 
     /// The texts that a response lists under `key`, without secrets.
@@ -197,5 +215,20 @@ mod tests {
         let acting = ActionContext::new(context, Names::default(), None, RunFolder::at(folder.path()));
         let ended = acting.perform("a1", &action(None, None)).await;
         assert!(ended.unsent.is_some() && ended.node.is_none() && ended.status.is_none(), "{ended:?}");
+    }
+
+    #[tokio::test]
+    async fn a_download_that_is_no_whole_snapshot_fails_and_is_not_restored() {
+        let node = Scripted::start(|_, _| Some((200, json!({})))).await;
+        let (context, folder) = context(&[&node], None);
+        context.view.saw(0, Role::Active);
+        let acting =
+            ActionContext::new(context, Names::default(), None, RunFolder::make(folder.path()).unwrap());
+        let take = Action { deed: ActionKind::Snapshot { name: "a".into() }, ..action(None, None) };
+        let ended = acting.perform("a1", &take).await;
+        assert!(!take.is_met_by(&ended));
+        assert!(ended.words().starts_with("status 200, but the snapshot is damaged"), "{ended:?}");
+        let restore = Action { deed: ActionKind::Restore { name: "a".into() }, ..take };
+        assert!(acting.perform("a2", &restore).await.unsent.is_some());
     }
 }

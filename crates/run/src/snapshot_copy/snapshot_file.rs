@@ -83,7 +83,8 @@ pub fn look_into(snapshot: impl Read) -> Result<SnapshotSeen, String> {
             io::copy(&mut content, &mut io::sink())?;
             found.insert(name, content.into_inner().digest.hex());
         }
-        Ok(())
+        // The server also refuses a file that lacks only the checksum at its end.
+        io::copy(&mut archive.into_inner(), &mut io::sink()).map(drop)
     };
     read().map_err(|error| broken(error.to_string()))?;
     io::copy(&mut file, &mut io::sink()).map_err(|error| broken(error.to_string()))?;
@@ -232,6 +233,7 @@ mod tests {
         assert!(why(&[("state.bin", b"state"), (SUMS, b"")]).contains("does not name"));
         assert!(why(&[("state.bin", b"state")]).contains("no SHA256SUMS"));
         assert!(look_into(&whole[..whole.len() / 2]).unwrap_err().contains("damaged"));
+        assert!(look_into(&whole[..whole.len() - 4]).unwrap_err().contains("damaged"));
         assert!(look_into(&b""[..]).is_err() && look_into(&b"{\"errors\":[]}"[..]).is_err());
     }
 
