@@ -19,14 +19,16 @@ pub fn comparison(compared: &RunComparison) -> String {
     for scenario in &compared.scenarios {
         self::scenario(&mut text, scenario);
     }
+    for name in compared.newly_failing() {
+        let _ = writeln!(text, "\n{name} fails in B and never in A");
+    }
     let changed = |change| {
         let figures = compared.scenarios.iter().flat_map(|scenario| &scenario.figures);
         figures.filter(|figure| figure.change == change).count()
     };
     let _ = writeln!(
         text,
-        "\n{} worse, {} better, {} different, {} without a significant difference, {} with too few runs (at least \
-         4 of each are needed)",
+        "\n{} worse, {} better, {} different, {} without a significant difference, {} with too few runs",
         changed(Change::Worse),
         changed(Change::Better),
         changed(Change::Other),

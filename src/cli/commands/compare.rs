@@ -36,13 +36,13 @@ pub fn compare_runs(args: &CompareArgs) -> Exit {
     } else {
         outln!("{}", report::comparison(&compared).trim());
     }
-    if compared.any(Change::Worse) {
-        Exit::Failed
-    } else if compared.has_enough_runs() {
-        Exit::Pass
-    } else {
-        Exit::Inconclusive
+    if compared.any(Change::TooFewRuns) {
+        errln!(
+            "vaultquake: these metrics need {} runs on each side in which they are measured",
+            compare::runs_needed(&compared)
+        );
     }
+    compared.account().verdict().into()
 }
 
 /// All judged runs of a folder. `None` if there are none; the reason is printed.
@@ -103,6 +103,50 @@ mod tests {
         assert_eq!(compared(&before, &before, &["--json"]), Exit::Pass);
         let few = folder_of(&[30.0, 31.0], 2);
         assert_eq!(compared(&before, &few, &[]), Exit::Inconclusive);
+    }
+
+    fn edit(
+        folder: &tempfile::TempDir,
+        runs: std::ops::Range<usize>,
+        change: impl Fn(usize, &mut vaultquake_model::RunResult),
+    ) {
+        for number in runs {
+            let place = RunFolder::at(folder.path().join(format!("run-{number}")));
+            let mut result = serde_json::from_slice(&std::fs::read(place.result_json()).unwrap()).unwrap();
+            change(number, &mut result);
+            place.write_whole("result.json", &serde_json::to_vec(&result).unwrap()).unwrap();
+        }
+    }
+
+    #[test]
+    fn runs_too_few_for_their_metrics_show_no_sameness() {
+        let sets = [[11.2, 11.3, 11.4, 11.5], [50.1, 50.2, 50.3, 50.4]].map(|mttr_s| folder_of(&mttr_s, 2));
+        for set in &sets {
+            edit(set, 0..4, |number, result| {
+                let row = result.objectives.iter_mut().find(|row| row.id == "recovery.redundancy").unwrap();
+                row.measured = Some(number as f64);
+            });
+        }
+        assert_eq!(compared(&sets[0], &sets[1], &[]), Exit::Inconclusive);
+    }
+
+    #[test]
+    fn a_metric_that_is_gone_or_a_run_that_fails_is_no_pass() {
+        let [before, gone, failed] =
+            [(); 3].map(|()| folder_of(&[11.2, 11.3, 11.4, 11.5, 11.6, 11.3, 11.4], 2));
+        let lose = |_, result: &mut vaultquake_model::RunResult| {
+            result.objectives.retain(|row| row.id != "failover.mttr")
+        };
+        edit(&gone, 6..7, lose);
+        let text = report::trends(&compare::trends(&runs(gone.path()).unwrap()));
+        assert!(
+            text.lines().any(|line| line.contains("failover.mttr") && line.ends_with("not counted")),
+            "{text}"
+        );
+        edit(&gone, 0..7, lose);
+        edit(&failed, 0..7, |_, result| result.verdict = vaultquake_model::Verdict::Fail);
+        assert_eq!(compared(&before, &gone, &[]), Exit::Inconclusive);
+        assert_eq!(compared(&before, &failed, &[]), Exit::Inconclusive);
     }
 
     #[test]

@@ -18,4 +18,4 @@ mod two_sample;
 
 pub use metric_ranges::spreads;
 pub use trends::trends;
-pub use two_sample::compare;
+pub use two_sample::{compare, runs_needed};

@@ -39,7 +39,14 @@ fn metrics_of(runs: &[&PastRun]) -> Vec<FigureTrend> {
         }
     }
     let trends = found.into_iter();
-    trends.map(|(id, (unit, direction, points))| trend(id, unit, direction, points)).collect()
+    let last_run = runs.last().map(|run| run.result.started_at);
+    // If the last run did not measure a metric, an earlier run must not stand in for it.
+    let unless_gone = |trend: FigureTrend| match trend.points.last().map(|point| point.started_at) == last_run
+    {
+        true => trend,
+        false => FigureTrend { change: Change::NotCounted, ..trend },
+    };
+    trends.map(|(id, (unit, direction, points))| unless_gone(trend(id, unit, direction, points))).collect()
 }
 
 fn trend(id: &str, unit: &str, direction: Direction, points: Vec<TrendPoint>) -> FigureTrend {

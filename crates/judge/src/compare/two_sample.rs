@@ -61,10 +61,11 @@ fn scenario(name: &str, a: &[PastRun], b: &[PastRun]) -> ScenarioComparison {
         named.map(|server| format!("{}@{}", server.product, server.version)).collect::<BTreeSet<_>>()
     };
     let (in_a, in_b) = (values(a), values(b));
-    let figures = in_a.iter().filter_map(|(id, a)| {
-        let b = in_b.get(id)?;
-        let compared = figure(id, a.unit, a.direction, &a.counting, &b.counting);
-        Some(FigureComparison { not_counted: [a.not_counted, b.not_counted], ..compared })
+    let figures = in_a.iter().map(|(id, a)| {
+        // A metric that is gone, such as the time of a failover that never ended, stays in the comparison.
+        let (counting, not_counted) = in_b.get(id).map_or((&[][..], 0), |b| (&b.counting[..], b.not_counted));
+        let compared = figure(id, a.unit, a.direction, &a.counting, counting);
+        FigureComparison { not_counted: [a.not_counted, not_counted], ..compared }
     });
     ScenarioComparison {
         scenario: name.to_owned(),
@@ -159,18 +160,36 @@ fn correct(scenarios: &mut [ScenarioComparison]) {
     still.into_iter().for_each(|figure| figure.change = Change::NoneShown);
     figures.sort_by(|one, other| one.p.unwrap_or(1.0).total_cmp(&other.p.unwrap_or(1.0)));
     let (count, mut highest) = (figures.len(), 0.0_f64);
+    let mut significant = 0;
     for (place, figure) in figures.into_iter().enumerate() {
         highest = highest.max(figure.p.unwrap_or(1.0) * (count - place) as f64).min(1.0);
         figure.p = Some(highest);
         let risen = figure.b.median > figure.a.median;
         figure.change = match (highest < CHANCE_MAX, figure.direction) {
+            (false, _) if !can_differ(figure.a.runs, figure.b.runs, count - significant) => {
+                Change::TooFewRuns
+            }
             (false, _) => Change::NoneShown,
             (true, Direction::Neither) => Change::Other,
             (true, Direction::Lower) if risen => Change::Worse,
             (true, Direction::Higher) if !risen => Change::Worse,
             (true, _) => Change::Better,
         };
+        significant += usize::from(highest < CHANCE_MAX);
     }
+}
+
+/// Whether sets of these sizes that do not overlap at all would be significant among so many metrics.
+fn can_differ(a: usize, b: usize, metrics: usize) -> bool {
+    let ranks: Vec<f64> = (0..a + b).map(|rank| rank as f64).collect();
+    chance(&ranks[..a], &ranks[a..]) * (metrics as f64) < CHANCE_MAX
+}
+
+/// The runs on each side with which any of the metrics that vary can differ significantly.
+pub fn runs_needed(compared: &RunComparison) -> usize {
+    let figures = compared.scenarios.iter().flat_map(|scenario| &scenario.figures);
+    let metrics = figures.filter(|figure| !figure.is_constant()).count();
+    (RUNS_MIN..).find(|runs| can_differ(*runs, *runs, metrics)).unwrap_or(RUNS_MIN)
 }
 
 #[cfg(test)]
@@ -227,7 +246,7 @@ mod tests {
         }];
         correct(&mut scenarios);
         let [first, second, _] = &scenarios[0].figures[..] else { panic!() };
-        assert_eq!(first.change, Change::NoneShown, "{:?}", first.p);
+        assert_eq!(first.change, Change::TooFewRuns, "{:?}", first.p);
         assert!(first.p.unwrap() <= second.p.unwrap());
     }
 }

@@ -1,6 +1,6 @@
 //! Comparisons of many runs: two sets of runs, or one set over time.
 
-use crate::{RunInfo, RunResult, Verdict};
+use crate::{Account, RunInfo, RunResult, Verdict};
 use serde::Serialize;
 
 /// A past run, with its settings and its result.
@@ -111,6 +111,26 @@ pub struct RunComparison {
 impl RunComparison {
     pub fn any(&self, change: Change) -> bool {
         self.scenarios.iter().any(|scenario| scenario.figures.iter().any(|figure| figure.change == change))
+    }
+
+    /// The metrics, and the verdicts of a scenario that fails only in B. A metric that counted in no run is left out.
+    pub fn account(&self) -> Account {
+        let figures = self.scenarios.iter().flat_map(|scenario| &scenario.figures);
+        let figures =
+            figures.filter(|figure| figure.a.runs + figure.b.runs > 0).map(|figure| match figure.change {
+                Change::Worse => Verdict::Fail,
+                Change::TooFewRuns | Change::NotCounted => Verdict::Inconclusive,
+                Change::Better | Change::Other | Change::NoneShown => Verdict::Pass,
+            });
+        figures.chain(self.newly_failing().map(|_| Verdict::Inconclusive)).collect()
+    }
+
+    /// The scenarios with a failed run in B and none in A.
+    pub fn newly_failing(&self) -> impl Iterator<Item = &str> {
+        let is_new = |it: &&ScenarioComparison| {
+            it.verdicts.each_ref().map(|set| set.contains(&Verdict::Fail)) == [false, true]
+        };
+        self.scenarios.iter().filter(is_new).map(|it| it.scenario.as_str())
     }
 
     /// Whether at least one metric had enough runs.
