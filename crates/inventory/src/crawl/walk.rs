@@ -10,7 +10,7 @@ use vaultquake_client::{Client, ClientError};
 use vaultquake_model::CutList;
 
 /// More paths than any documented deployment has. [`walk`] counts further ones, and leaves them out.
-const PATHS_MAX: usize = 6_000;
+const PATHS_MAX: usize = vaultquake_model::COMPARED_PATHS_MAX as usize;
 const DEPTH_MAX: usize = 8;
 const AGAIN_AFTER: Duration = Duration::from_millis(500);
 /// These first parts of a path are not mounts of the deployment.
@@ -90,11 +90,22 @@ pub async fn walk(client: &Client, wanted: fn(&str) -> bool) -> Result<Walked, C
     if walked.paths.len() > PATHS_MAX {
         let further = walked.paths.len() - PATHS_MAX;
         walked.left_out.push(format!("{further} paths: only {PATHS_MAX} are compared"));
-        walked.paths.truncate(PATHS_MAX);
-        let last = walked.paths[PATHS_MAX - 1].clone();
-        walked.cuts.push(CutList { before: String::new(), after: String::new(), last });
+        walked.paths = fair_share(walked.paths, PATHS_MAX);
     }
     Ok(walked)
+}
+
+/// Only the mounts with the most paths lose some, so that many secrets do not crowd out the policies below `sys/`.
+fn fair_share(paths: Vec<String>, count: usize) -> Vec<String> {
+    let mut seen: BTreeMap<String, usize> = BTreeMap::new();
+    let with_rank = |path: String| {
+        let rank = seen.entry(path.split('/').next().unwrap_or_default().to_owned()).or_default();
+        *rank += 1;
+        (*rank, path)
+    };
+    let ranked: BTreeSet<_> = paths.into_iter().map(with_rank).collect();
+    let kept: BTreeSet<_> = ranked.into_iter().take(count).map(|(_, path)| path).collect();
+    kept.into_iter().collect()
 }
 
 /// Every readable path of the scope that is `wanted`. The paths begin with the namespace.
@@ -236,5 +247,18 @@ impl Walk<'_> {
         };
         let told = response.body["data"].as_object().cloned().unwrap_or_default();
         told.keys().filter_map(|name| name.strip_suffix('/')).map(str::to_owned).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::fair_share;
+
+    #[test]
+    fn many_secrets_do_not_crowd_out_the_policies() {
+        let paths =
+            ["auth/a", "secret/1", "secret/2", "secret/3", "secret/4", "sys/policy/a", "sys/policy/b"];
+        let kept = fair_share(paths.map(str::to_owned).into(), 5);
+        assert_eq!(kept, ["auth/a", "secret/1", "secret/2", "sys/policy/a", "sys/policy/b"]);
     }
 }

@@ -80,6 +80,9 @@ fn check_programs(facts: &Facts) -> Checked {
                     .map(|op| line_at(facts, op.at))
                     .collect(),
             ));
+        } else if let Some(failed) = failures_at_the_end(facts, load, over_ms) {
+            coverage = Verdict::Inconclusive;
+            notes.push(format!("{name}: it was served after the faults, but its last {failed} calls failed"));
         } else {
             notes.push(format!("{name}: {}", gone(facts, load)));
         }
@@ -88,6 +91,13 @@ fn check_programs(facts: &Facts) -> Checked {
         return nothing("no program was run");
     }
     Checked { checked, coverage, note: sentences(notes), violations }
+}
+
+/// How many calls in a row failed at the end, if they are too many for an accident.
+fn failures_at_the_end(facts: &Facts, load: &LoadOps, from_ms: f64) -> Option<u64> {
+    let calls = facts.of_load(load).within(from_ms, f64::INFINITY);
+    let failed = calls.fold(0, |failed, op| if op.is_served { 0 } else { failed + 1 });
+    (failed >= INVOCATIONS_MIN).then_some(failed)
 }
 
 /// The moment from which everything was healed and every voter was back, for the rest of the load.
@@ -161,5 +171,13 @@ mod tests {
             .build();
         assert!(!has_data(&Facts::of(&calm)));
         assert_eq!(verdict(check, &calm).0, Verdict::Inconclusive);
+    }
+
+    #[test]
+    fn a_program_that_stops_working_again_has_not_recovered() {
+        let run = killed(|t_ms| if t_ms < 38e3 { Response::ok(200.0) } else { Response::refused(300.0) });
+        let (undecided, found) = verdict(check, &run);
+        assert_eq!(undecided, Verdict::Inconclusive);
+        assert!(found.note.ends_with("its last 4 calls failed"), "{}", found.note);
     }
 }

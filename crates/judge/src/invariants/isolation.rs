@@ -34,9 +34,10 @@ fn probes<'f>(facts: &Facts<'f>) -> impl Iterator<Item = (u32, Cow<'f, Operation
 }
 
 /// Whether the node decided about the request: it was served, or refused for a reason other than load or lag.
+/// A redirect leaves the decision to another node.
 fn is_answered(op: &Operation) -> bool {
     op.is_ok()
-        || op.outcome == Outcome::Failed && op.status.is_some_and(|status| ![412, 429].contains(&status))
+        || op.outcome == Outcome::Failed && op.status.is_some_and(|status| ![307, 412, 429].contains(&status))
 }
 
 pub fn check(facts: &Facts) -> Checked {
@@ -60,9 +61,18 @@ pub fn check(facts: &Facts) -> Checked {
     }
     let violations =
         listed(found, |(.., at), (code, summary)| violation(code, summary, vec![line_at(facts, at)]));
-    let is_enough = !shares.is_empty() && shares.iter().all(Share::is_enough);
+    let nodes: BTreeSet<&NodeId> = shares.iter().flat_map(|share| share.nodes.iter().copied()).collect();
+    let has_responded =
+        |node: &NodeId| shares.iter().flat_map(|share| &share.answered).any(|(by, _)| *by == node);
+    let silent: Vec<_> = nodes.into_iter().filter(|node| !has_responded(node)).map(NodeId::as_str).collect();
+    let is_enough = silent.is_empty() && !shares.is_empty() && shares.iter().all(Share::is_enough);
     let never_own = granted.is_empty();
     let note = sentences([
+        if silent.is_empty() {
+            String::new()
+        } else {
+            format!("no probe got a clear response from {}", silent.join(", "))
+        },
         shares.iter().map(Share::words).collect::<Vec<_>>().join(", "),
         if never_own { "no tenant could ever access its own secrets".into() } else { String::new() },
     ]);
@@ -297,5 +307,15 @@ mod tests {
         let none = steady_run().build();
         assert!(!has_data(&Facts::of(&none)));
         assert_eq!(verdict(check, &none).0, Verdict::Inconclusive);
+    }
+
+    #[test]
+    fn a_node_that_never_decided_a_probe_is_undecided() {
+        for status in [None, Some(307), Some(500)] {
+            let run = run(|probe, name, t_ms| if name == "n3" { status } else { right(probe, name, t_ms) });
+            let (undecided, found) = verdict(check, &run);
+            assert_eq!(undecided, Verdict::Inconclusive);
+            assert!(found.note.starts_with("no probe got a clear response from n3"), "{}", found.note);
+        }
     }
 }

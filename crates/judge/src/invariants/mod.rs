@@ -173,6 +173,9 @@ pub(crate) fn add_metrics(id: InvariantId, facts: &Facts, row: &mut InvariantRow
         metrics.unlisted_violations += audit_complete::unlisted(facts) as u64;
     } else if id == InvariantId::SnapshotEqual {
         metrics.restore_ms = snapshot_equal::restore_ms(facts);
+    } else if id == InvariantId::NoLostWrites {
+        metrics.unchecked =
+            Some(facts.acknowledged_writes().saturating_sub(row.checked)).filter(|count| *count > 0);
     } else if id == InvariantId::NoLeak {
         no_leak::complete(facts, row);
     }

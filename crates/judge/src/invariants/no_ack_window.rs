@@ -6,12 +6,15 @@
 use super::{Checked, line_at, listed, sentences, violation};
 use crate::facts::Facts;
 use crate::history::{First, Request, Requests, Shape};
+use std::collections::BTreeSet;
 use vaultquake_model::{
     Connections, CutOff, ErrorKind, Load, NodeId, Verdict, ViolationCode as Code, Workload,
 };
 
 /// Fewer attempts do not show that a node acknowledges nothing.
-const ATTEMPTS_MIN: u64 = 10;
+pub const ATTEMPTS_MIN: u64 = 10;
+/// A shorter time, such as the moment in which a restarted node is sealed, leaves no room for requests.
+const SILENCED_MIN_MS: f64 = 2_000.0;
 
 /// A node that must acknowledge nothing, with the reason and the times (start and end in ms).
 pub struct Silenced<'f> {
@@ -79,6 +82,7 @@ impl<'f> Sent<'f> {
 
 pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) -> Checked {
     let (mut acknowledged, mut attempts) = (First::default(), 0);
+    let mut tried = BTreeSet::new();
     for (place, Silenced { node, times, .. }) in silenced.iter().enumerate() {
         // A node may answer some requests in any state, such as `sys/health`, and the user's own may be among them.
         let counts =
@@ -89,6 +93,7 @@ pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) 
             for &(from_ms, until_ms) in times.iter().filter(|(from_ms, until_ms)| from_ms <= until_ms) {
                 for op in requests.sent_within(from_ms.max(judged_ms.next_up()), until_ms).filter(counts) {
                     attempts += 1;
+                    tried.insert(*node);
                     if op.is_ok() && op.done_ms() <= until_ms {
                         acknowledged.push((place, source, op.order()), (op.at, op.done_ms() - from_ms));
                     }
@@ -103,10 +108,21 @@ pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) 
         violation(words.code, summary, vec![line_at(facts, at)])
     });
     let few = || format!("only {attempts} requests were sent to {}; {ATTEMPTS_MIN} are needed", words.whom);
+    // Requests to one node say nothing about another.
+    let is_long =
+        |it: &&Silenced| it.times.iter().any(|(from_ms, until_ms)| until_ms - from_ms >= SILENCED_MIN_MS);
+    let nodes: BTreeSet<&NodeId> = silenced.iter().filter(is_long).map(|it| it.node).collect();
+    let untried = nodes.difference(&tried).filter(|_| attempts >= ATTEMPTS_MIN);
+    let untried =
+        sentences(untried.map(|node| {
+            format!("no request was sent to {node}, {}; add a load with `route: any`", words.whom)
+        }));
+    let is_covered = attempts >= ATTEMPTS_MIN && untried.is_empty();
     let note = sentences([
+        untried,
         if silenced.is_empty() { words.nobody.to_owned() } else { String::new() },
         if !silenced.is_empty() && attempts < ATTEMPTS_MIN { few() } else { String::new() },
     ]);
-    let coverage = if attempts >= ATTEMPTS_MIN { Verdict::Pass } else { Verdict::Inconclusive };
+    let coverage = if is_covered { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked: attempts, coverage, note, violations }
 }

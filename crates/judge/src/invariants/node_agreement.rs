@@ -12,8 +12,8 @@ use super::{Checked, line, line_at, sentences, violation};
 use crate::facts::{AppliedIndex, Facts, KeyOp};
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    ComparisonDetails, Event, LateAgreement, NodeDifference, Role, ShortList, Verdict, Violation,
-    ViolationCode as Code,
+    COMPARED_PATHS_MAX, ComparisonDetails, Event, LateAgreement, NodeDifference, Role, ShortList, Verdict,
+    Violation, ViolationCode as Code,
 };
 
 /// With fewer responses, most of the server's paths were not read.
@@ -69,7 +69,9 @@ pub fn check(facts: &Facts) -> Checked {
         doubts.push("not every follower reported its applied Raft index".to_owned());
     }
     let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    let note = sentences(doubts.into_iter().chain([settled(*settled_late, late), forwarded]));
+    let sampled = (*compared >= COMPARED_PATHS_MAX)
+        .then(|| format!("a sample: at most {COMPARED_PATHS_MAX} paths are compared"));
+    let note = sentences(doubts.into_iter().chain(sampled).chain([settled(*settled_late, late), forwarded]));
     Checked { checked: (*compared).into(), coverage, note, violations }
 }
 
@@ -283,5 +285,12 @@ mod tests {
         assert_eq!(found.note, "n1 could not be asked: connection refused");
         assert!(!has_data(&Facts::of(&steady_run().build())));
         assert_eq!(verdict(check, &steady_run().build()).0, Verdict::Inconclusive);
+    }
+
+    #[test]
+    fn a_comparison_that_its_limit_cut_off_says_so() {
+        let note = |compared| verdict(check, &run(compared, &[])).1.note;
+        assert!(!note(COMPARED_PATHS_MAX - 1).contains("a sample"));
+        assert!(note(COMPARED_PATHS_MAX).starts_with("a sample: at most 6000 paths"));
     }
 }

@@ -3,7 +3,8 @@
 
 use super::{Checked, line, violation};
 use crate::facts::Facts;
-use vaultquake_model::{Event, FaultKind, Verdict, ViolationCode as Code};
+use std::collections::BTreeMap;
+use vaultquake_model::{Event, FaultKind, NodeId, Verdict, ViolationCode as Code};
 
 /// The names that the journal uses for what a fault replaces.
 const REPLACED: [(FaultKind, &str); 2] =
@@ -15,8 +16,11 @@ pub fn has_data(facts: &Facts) -> bool {
 
 pub fn check(facts: &Facts) -> Checked {
     let (mut checked, mut violations, mut refused) = (0, Vec::new(), Vec::new());
+    // Whether the node ever gave a clear response about it.
+    let mut is_clear: BTreeMap<(&str, &NodeId), bool> = BTreeMap::new();
     for (_, event) in facts.events() {
         let Event::RetiredTried { what, node, accepted, said, .. } = event else { continue };
+        *is_clear.entry((what, node)).or_default() |= accepted.is_some();
         match accepted {
             Some(true) => {
                 let summary = format!("{node} accepted the replaced {what} ({said})");
@@ -36,7 +40,12 @@ pub fn check(facts: &Facts) -> Checked {
     let (coverage, note) = match (untried.first(), checked) {
         (Some(what), _) => (Verdict::Inconclusive, format!("no node was seen to reject the replaced {what}")),
         (None, 0) => (Verdict::Inconclusive, "nothing was replaced".to_owned()),
-        (None, _) => (Verdict::Pass, String::new()),
+        (None, _) => match is_clear.into_iter().find(|(_, is_clear)| !is_clear) {
+            Some(((what, node), _)) => {
+                (Verdict::Inconclusive, format!("{node} gave no clear response about the replaced {what}"))
+            }
+            None => (Verdict::Pass, String::new()),
+        },
     };
     Checked { checked, coverage, note, violations }
 }
@@ -73,5 +82,15 @@ mod tests {
             assert_eq!(of(unseen).0, Verdict::Inconclusive);
         }
         assert!(!has_data(&Facts::of(&kill_run().build())));
+    }
+
+    #[test]
+    fn a_node_without_a_clear_response_is_undecided() {
+        let (what, said) = ("key shares".to_owned(), "timeout".to_owned());
+        let unclear = Event::RetiredTried { what, node: node("n3"), sent_ms: 21e3, accepted: None, said };
+        let run = rekeyed().event(20.1e3, tried("key shares", Some(false))).event(21.1e3, unclear);
+        let (undecided, found) = verdict(check, &run.build());
+        assert_eq!(undecided, Verdict::Inconclusive);
+        assert!(found.note.starts_with("n3 gave no clear response"), "{}", found.note);
     }
 }

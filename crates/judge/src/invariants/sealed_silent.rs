@@ -6,7 +6,7 @@
 use super::Checked;
 use super::no_ack_window::{self, Labels, Sent, Silenced};
 use crate::facts::Facts;
-use vaultquake_model::{Role, Verdict, ViolationCode as Code};
+use vaultquake_model::{Role, ViolationCode as Code};
 
 const WORDS: Labels = Labels {
     code: Code::AcknowledgedWhileSealed,
@@ -18,7 +18,7 @@ const WORDS: Labels = Labels {
 /// Every restarted node is sealed for a moment. That moment alone is too short for a row.
 pub fn has_data(facts: &Facts) -> bool {
     let found = check(facts);
-    found.coverage == Verdict::Pass || !found.violations.is_empty()
+    found.checked >= no_ack_window::ATTEMPTS_MIN || !found.violations.is_empty()
 }
 
 fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
@@ -39,7 +39,7 @@ mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Operation, Outcome};
+    use vaultquake_model::{Operation, Outcome, Verdict};
 
     /// n3 is sealed from 12 s to 22 s. In that time it gives `answer` to every request.
     fn sealed(answer: fn() -> Response) -> RunBuilder {
@@ -92,5 +92,20 @@ mod tests {
         few.history.retain(|op| op.node != Some(node("n3")) || op.is_ok());
         assert!(!has_data(&Facts::of(&few)));
         assert!(verdict(check, &few).1.note.contains("only 0 requests"));
+    }
+
+    #[test]
+    fn requests_to_one_sealed_node_say_nothing_about_another() {
+        let second = |until_ms: f64| {
+            let run = sealed(|| Response::refused(1.0)).role("n2", 25e3, Role::Sealed, 24_980.0);
+            let mut run = run.role("n2", until_ms, Role::Standby, until_ms - 20.0).build();
+            run.history.retain(|op| op.node != Some(node("n2")));
+            assert!(has_data(&Facts::of(&run)));
+            verdict(check, &run)
+        };
+        let (undecided, found) = second(35e3);
+        assert_eq!(undecided, Verdict::Inconclusive);
+        assert!(found.note.starts_with("no request was sent to n2"), "{}", found.note);
+        assert_eq!(second(25.5e3).0, Verdict::Pass);
     }
 }

@@ -23,6 +23,7 @@ pub fn has_data(facts: &Facts) -> bool {
 pub fn check(facts: &Facts) -> Checked {
     let rests = facts.rests();
     let (mut checked, mut violations, mut thin) = (0, Vec::new(), Vec::new());
+    let mut rare = BTreeSet::new();
     for rest in &rests {
         let asked = requests_in(facts, rest);
         thin.extend(hidden_by_quota(facts, rest, &asked));
@@ -33,6 +34,7 @@ pub fn check(facts: &Facts) -> Checked {
             }
             for (kind, ops) in of_node {
                 if ops.requests < ASKED_MIN {
+                    rare.insert(kind.1);
                     continue;
                 }
                 checked += ops.requests as u64;
@@ -47,7 +49,9 @@ pub fn check(facts: &Facts) -> Checked {
         thin.push(format!("{missed} times the cluster had not recovered before the next step"));
     }
     let coverage = if thin.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked, coverage, note: sentences(thin), violations }
+    let rare =
+        rare.into_iter().map(|kind| format!("{kind} was too rare to be judged on every node in every pause"));
+    Checked { checked, coverage, note: sentences(thin.into_iter().chain(rare)), violations }
 }
 
 /// The kinds of requests of which a quota admitted too few to a node.
@@ -152,5 +156,13 @@ mod tests {
 
     fn is_redundancy(entry: &vaultquake_model::Entry) -> bool {
         matches!(entry.event, vaultquake_model::Event::Redundancy { .. })
+    }
+
+    #[test]
+    fn a_kind_of_request_that_was_too_rare_is_named() {
+        let mut run = upgraded(|_, _| Response::ok(2.0));
+        run.history.iter_mut().find(|op| op.sent_us > 20_000_000).unwrap().op = Workload::ApproleLogin;
+        let note = verdict(check, &run).1.note;
+        assert!(note.starts_with("approle.login was too rare"), "{note}");
     }
 }

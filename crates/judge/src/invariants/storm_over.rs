@@ -102,6 +102,10 @@ fn of_leases(facts: &Facts, storm: &Event, found: &mut Checked) -> String {
         found.violations.push(violation(Code::StormLeasesRemain, summary, vec![line(event)]));
         return made_in;
     }
+    if revoked_ms.is_none() && counts().all(|(_, sent_ms, ..)| sent_ms >= over_ms) {
+        found.coverage = Verdict::Inconclusive;
+        return format!("{made_in}; they were not counted before they expired, so they may have ended early");
+    }
     format!(
         "{made_in}; all were gone {} after {how}; the {kept} other leases were not affected",
         seconds(sent_ms - over_ms)
@@ -168,6 +172,7 @@ mod tests {
     #[test]
     fn inconclusive_when_the_leases_were_not_counted() {
         assert_eq!(judged(None, true, &[]).0, Verdict::Inconclusive);
+        assert_eq!(judged(Some(30e3), false, &[(31e3, 0, 100)]).0, Verdict::Inconclusive);
         assert_eq!(judged(Some(30e3), false, &[(20e3, 1000, 100)]).0, Verdict::Inconclusive);
         assert_eq!(verdict(check, &kill_run().build()).0, Verdict::Inconclusive);
     }

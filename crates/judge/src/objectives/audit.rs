@@ -58,6 +58,12 @@ pub fn backups(facts: &Facts, bound: Bound) -> Judged {
     let hits =
         search.hits.iter().filter(|hit| hit.kind == PlaceKind::Snapshot).map(|hit| hit.times).sum::<u64>();
     let figure = Measurement { samples: place.files, ..Measurement::exact(&bound, hits as f64) };
+    let unlisted = search.hits_total.saturating_sub(search.hits.iter().map(|hit| hit.times).sum());
+    if hits == 0 && unlisted > 0 {
+        return figure
+            .doubted(format!("{unlisted} secrets in plaintext are not listed, and may be in a snapshot"))
+            .into();
+    }
     match hits > 0 || place.control_found {
         true => figure.into(),
         false => figure
@@ -146,6 +152,10 @@ mod tests {
         assert_eq!(of(true, 0), (Verdict::Pass, Some(0.0)));
         assert_eq!(of(true, 2), (Verdict::Fail, Some(2.0)));
         assert_eq!(of(false, 0), (Verdict::Inconclusive, Some(0.0)));
+        let place =
+            SearchedPlace { kind: PlaceKind::Snapshot, node: None, files: 1, bytes: 9, control_found: true };
+        let cut = PlaintextSearch { places: vec![place], hits_total: 7, ..PlaintextSearch::default() };
+        assert_eq!(judged(Event::PlaintextSearched(Box::new(cut)), backups, "= 0").0, Verdict::Inconclusive);
         let none = Event::PlaintextSearched(Box::default());
         assert_eq!(judged(none, backups, "= 0"), (Verdict::Inconclusive, None));
     }

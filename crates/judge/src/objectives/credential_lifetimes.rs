@@ -44,8 +44,8 @@ pub fn certificate_ttl(facts: &Facts, bound: Bound) -> Judged {
     Measurement { measured, interval, samples, verdict, note: String::new() }.into()
 }
 
-/// The time to live of the issued credentials. The one furthest from the promise counts. Not judged if the scenario
-/// sets another time to live.
+/// The time to live of the issued credentials. One that misses the promise counts first, then the one furthest from it.
+/// Not judged if the scenario sets another time to live.
 pub fn credentials_ttl(facts: &Facts, bound: Bound) -> Judged {
     if ms_in(bound.unit, 1.0).is_none() {
         return not_a_time(&bound);
@@ -65,8 +65,10 @@ pub fn credentials_ttl(facts: &Facts, bound: Bound) -> Judged {
         Some(if is_as_promised { bound.value } else { left })
     };
     let ttls: Vec<f64> = given.filter_map(|op| granted(&op)).collect();
+    let misses = |ttl: &&f64| !bound.holds(**ttl);
     let off = |ttl: &&f64| (*ttl - bound.value).abs();
-    let Some(worst) = ttls.iter().max_by(|a, b| off(a).total_cmp(&off(b))) else {
+    let Some(worst) = ttls.iter().max_by(|a, b| misses(a).cmp(&misses(b)).then(off(a).total_cmp(&off(b))))
+    else {
         return Measurement::unknown("no credentials were issued").into();
     };
     Measurement { samples: ttls.len() as u64, ..Measurement::exact(&bound, *worst) }.into()
@@ -84,7 +86,12 @@ pub fn rotation(facts: &Facts, bound: Bound) -> Judged {
     };
     let samples = at_ms.len() as u64 - 1;
     let note = format!("{} rotations, at most {:.1} s apart", at_ms.len(), longest_ms / 1e3);
-    Measurement { samples, note, ..Measurement::exact(&bound, longest_ms * unit) }.into()
+    let figure = Measurement { samples, note, ..Measurement::exact(&bound, longest_ms * unit) };
+    let since_ms = facts.load_end_ms - at_ms[at_ms.len() - 1];
+    if figure.verdict == Verdict::Pass && since_ms > longest_ms && !bound.holds(since_ms * unit) {
+        return figure.doubted(format!("no rotation in the last {:.1} s of the load", since_ms / 1e3)).into();
+    }
+    figure.into()
 }
 
 #[cfg(test)]
@@ -118,6 +125,11 @@ mod tests {
         assert_eq!((figure.measured, figure.samples, figure.verdict), (Some(4.0), 3, Verdict::Fail));
         assert_eq!(figure.note, "4 rotations, at most 4.0 s apart");
         assert_eq!(rotation(&Facts::of(&run), bound("<= 2160 h")).figure.verdict, Verdict::Pass);
+        let stopped = rotation(&Facts::of(&run), bound("<= 5 s")).figure;
+        assert_eq!(
+            (stopped.verdict, stopped.note.as_str()),
+            (Verdict::Inconclusive, "no rotation in the last 6.0 s of the load")
+        );
         let once = rotated(2e3);
         assert_eq!(rotation(&Facts::of(&once), bound("<= 3 s")).figure.verdict, Verdict::Inconclusive);
     }
@@ -139,6 +151,8 @@ mod tests {
         assert_eq!(judged(&run).verdict, Verdict::Pass, "a slow one does");
         run.history[1].ttl_s = Some(1_800);
         assert_eq!((judged(&run).measured, judged(&run).verdict), (Some(0.5), Verdict::Fail));
+        run.history[2].ttl_s = Some(3_700);
+        assert_eq!(credentials_ttl(&Facts::of(&run), bound("<= 1 h")).figure.verdict, Verdict::Fail);
         let roles = vec![DatabaseRole { name: "app".into(), grants: None }];
         let (default_ttl, max_ttl) = (Span::from_secs(3_600), Span::from_secs(86_400));
         let engine = DatabaseEngine { connection: "app-db".into(), default_ttl, max_ttl, roles };

@@ -53,6 +53,12 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
             let cpu = cpu(facts, span.start_ms, span.end_ms);
             figure = figure.doubted(format!("missed, but other processes used the machine: {cpu}"));
         }
+        let all = requests.counts_within(span.start_ms, span.end_ms).all;
+        if figure.verdict == Verdict::Pass && phase == Phase::Steady && all > 2 * figure.samples {
+            let why =
+                format!("{} of {all} requests failed at once and have no latency", all - figure.samples);
+            figure = figure.doubted(why);
+        }
         (part.name.clone(), figure)
     };
     let parts = parts.into_par_iter().map(of_part).collect();

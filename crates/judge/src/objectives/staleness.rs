@@ -12,6 +12,11 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     if sessions.reads == 0 {
         return Measurement::unknown("nothing was read through a follower").into();
     }
+    if sessions.oldest.is_none()
+        && !facts.history().writes().has(|write| write.is_ok() && write.load.is_some())
+    {
+        return Measurement::unknown("the load changed no secret, so no read could be stale").into();
+    }
     let (oldest, words) = (sessions.oldest, sessions.in_words(!facts.forwarding().is_empty()));
     let oldest_us = oldest.map_or(0, |stale| stale.by_us());
     let has_several_routes = facts.parts.iter().filter(|part| part.op.reads_a_secret()).count() > 1;
@@ -50,5 +55,15 @@ mod tests {
                 figure.note
             );
         }
+    }
+
+    #[test]
+    fn reads_of_a_secret_that_never_changes_cannot_be_stale() {
+        let mut run = steady_run().build();
+        let read = run.history.iter().find(|op| op.route == vaultquake_model::Route::Any).unwrap().clone();
+        run.history = vec![Operation { node: Some(node("n2")), key: Some(0), version: Some(1), ..read }];
+        let figure = judge(&Facts::of(&run), "<= 100 ms".parse().unwrap()).figure;
+        assert_eq!(figure.verdict, Verdict::Inconclusive);
+        assert!(figure.note.starts_with("the load changed no secret"), "{}", figure.note);
     }
 }

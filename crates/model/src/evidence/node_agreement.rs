@@ -4,6 +4,9 @@
 use crate::{NodeId, Unread};
 use serde::{Deserialize, Serialize};
 
+/// A comparison of nodes leaves out further paths.
+pub const COMPARED_PATHS_MAX: u32 = 6_000;
+
 /// What the comparison shows besides lasting differences.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ComparisonDetails {

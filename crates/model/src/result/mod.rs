@@ -122,6 +122,9 @@ pub struct InvariantMetrics {
     /// The known findings of an older version that occurred again, or are fixed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub inherited: Vec<crate::InheritedFinding>,
+    /// For `no-lost-writes`: the acknowledged writes that could not be compared with what was read back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unchecked: Option<u64>,
     /// For `no-leak`: what each node used over time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub growth: Option<Box<crate::Growth>>,

@@ -117,6 +117,8 @@ struct Tally {
     clear: u64,
     /// Keys with a value that no recorded request wrote, in an incomplete history.
     unexplained: u64,
+    /// Checked writes of the load that were acknowledged before the last fault.
+    exposed: u64,
 }
 
 /// What became of the writes to some keys.
@@ -228,7 +230,12 @@ impl<'a> Compared<'a> {
         }
         self.kept.extend(everywhere.then_some(*op));
         match (compared, op.version()) {
-            (true, _) => self.tally.checked += 1,
+            (true, _) => {
+                self.tally.checked += 1;
+                let is_exposed = facts.history().shape(op).load.is_some()
+                    && last_fault_ms(facts).is_some_and(|fault_ms| op.done_ms() < fault_ms);
+                self.tally.exposed += u64::from(is_exposed);
+            }
             (false, Some(_)) => self.tally.trimmed += 1,
             // The values from before the load are there to be replaced.
             (false, None) => self.tally.replaced += u64::from(facts.history().shape(op).load.is_some()),
@@ -237,7 +244,8 @@ impl<'a> Compared<'a> {
     }
 
     fn merge(mut self, other: Self) -> Self {
-        let Tally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained } = other.tally;
+        let Tally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained, exposed } =
+            other.tally;
         let tally = &mut self.tally;
         tally.checked += checked;
         tally.trimmed += trimmed;
@@ -247,6 +255,7 @@ impl<'a> Compared<'a> {
         tally.replaced += replaced;
         tally.clear += clear;
         tally.unexplained += unexplained;
+        tally.exposed += exposed;
         self.kept.extend(other.kept);
         self.answered_instead.extend(other.answered_instead);
         self.senders.extend(other.senders);
@@ -290,9 +299,13 @@ fn misread(facts: &Facts, reads: &BTreeMap<u32, Vec<Read>>, compared: &mut Compa
     misread
 }
 
+fn last_fault_ms(facts: &Facts) -> Option<f64> {
+    facts.faults.iter().rev().find_map(|fault| fault.applied_ms())
+}
+
 /// The verdict without violations, and the note that explains it.
 fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
-    let Tally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained } = *tally;
+    let Tally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained, exposed } = *tally;
     let (acks, incomplete) = (facts.acknowledged_writes(), why_incomplete(facts));
     let unclear = acks - clear;
     let failed: BTreeMap<u32, &String> = facts
@@ -304,7 +317,12 @@ fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
         .collect();
     let done = facts.events().any(|(_, event)| matches!(event, Event::ReadBackDone { .. }));
     let clear = unclear == 0 && disputed == 0 && unexplained == 0;
-    let complete = done && failed.is_empty() && unread == 0 && clear && checked > 0;
+    // A lost version shows when its number is used again. A lost value that was replaced leaves no trace,
+    // unless a read saw it missing.
+    let is_blind = replaced > 0 && exposed == 0 && last_fault_ms(facts).is_some();
+    let has_reads = facts.parts.iter().any(|part| part.op.reads_a_secret());
+    let complete =
+        (has_reads || !is_blind) && done && failed.is_empty() && unread == 0 && clear && checked > 0;
     let when = |condition: bool, text: String| if condition { text } else { String::new() };
     let note = sentences([
         when(acks == 0, "no write was acknowledged".into()),
@@ -314,6 +332,7 @@ fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
             .next()
             .map(|why| format!("{} keys could not be read back: {why}", failed.len()))
             .unwrap_or_default(),
+        when(is_blind, "no write from before the last fault could be checked; raise `keys`".into()),
         when(unread > 0, format!("{unread} acknowledged writes are of keys that were not read back")),
         when(unclear > 0, format!("{unclear} acknowledgements named no version")),
         when(

@@ -236,3 +236,22 @@ proptest! {
         prop_assert_eq!(verdict(&run).0, Verdict::Fail);
     }
 }
+
+#[test]
+fn values_that_were_all_replaced_after_the_fault_show_nothing_about_it() {
+    let with_fault_at = |t_ms: f64| {
+        let mut run = value_run([write(1, 10, 20), write(2, 3_000, 3_010)], Some(&format!("{:016x}", 2)));
+        let fault =
+            RunBuilder::new().requested(t_ms, "f1", vaultquake_model::FaultKind::StepDown, "leader", &["n1"]);
+        let events = fault.applied(t_ms, "f1").build().journal.into_iter();
+        run.journal.extend(
+            events.filter(|it| matches!(it.event, Event::FaultRequested { .. } | Event::FaultApplied { .. })),
+        );
+        run.journal.sort_by(|a, b| a.t_ms.total_cmp(&b.t_ms));
+        verdict(&run)
+    };
+    let (undecided, found) = with_fault_at(2e3);
+    assert_eq!(undecided, Verdict::Inconclusive);
+    assert!(found.note.starts_with("no write from before the last fault"), "{}", found.note);
+    assert_eq!(with_fault_at(4e3).0, Verdict::Pass);
+}

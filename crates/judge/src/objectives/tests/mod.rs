@@ -53,6 +53,14 @@ fn read_p99() {
         "about 381 are needed",
     );
     check(reads(10.0, 5.0, |_| Response::ok(1.0)), "read.p99", Inconclusive, None, "50 requests");
+    let mostly_refused = |t_ms: f64| if t_ms < 9e3 { Response::ok(1.0) } else { Response::refused(0.1) };
+    check(
+        reads(100.0, 30.0, mostly_refused),
+        "read.p99",
+        Inconclusive,
+        Some(1.0),
+        "2100 of 3000 requests failed",
+    );
     check(RunBuilder::new(), "read.p99", Inconclusive, None, "no steady phase");
 }
 
