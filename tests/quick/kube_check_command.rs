@@ -34,7 +34,7 @@ fn only_problems_that_are_not_accepted_and_unread_objects_fail() {
             &format!("Pulled: a/b:1\nDigest: sha256:0\n---\n{SOUND}"),
             "",
             0,
-            "nothing was found that will go wrong",
+            "nothing was found that will go wrong; the objects leave ",
         ),
         (&rolling, "", 1, "(risk) [rolling-update StatefulSet/openbao]\n   why   "),
         (&rolling, &entry("statefulset/open*"), 0, "   accepted  by Argo\n"),

@@ -70,7 +70,15 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
         return Ok(Exit::Interrupted);
     };
     let (results, mut exits): (Vec<_>, Vec<_>) = ended.into_iter().unzip();
-    print_summary(&results.into_iter().flatten().collect::<Vec<_>>());
+    let results: Vec<_> = results.into_iter().flatten().collect();
+    print_summary(&results);
+    let requested = found * options.repeat as usize;
+    if (1..requested).contains(&results.len()) {
+        outln!(
+            "{} of {requested} runs were skipped or could not be judged; see above",
+            requested - results.len()
+        );
+    }
     if planned.len() < found && options.deny_skips {
         exits.push(Exit::Trouble);
     }

@@ -17,7 +17,7 @@ use std::time::Instant;
 use vaultquake_cluster::bootstrap::Quiet;
 use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_model::record::{RecordError, RunFolder, find_past_runs};
-use vaultquake_model::{PastRun, Step};
+use vaultquake_model::{Account, PastRun, Step, Verdict};
 use vaultquake_run::runner::{ParallelRuns, RunRequest, Stop};
 use vaultquake_scenario::overrides;
 use vaultquake_scenario::shrink::{self, Outcome, Shrunk, Smallest};
@@ -70,11 +70,27 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
         unwritten = keep(smallest, None).err();
     };
     let steps = &planned.scenario.timeline;
-    let shrunk = shrink::shrink(steps, options.tries, &mut |steps| search.once(steps), &mut keep_found);
+    let mut runs = Account::default();
+    let mut once = |steps: &[Step]| {
+        let outcome = search.once(steps)?;
+        runs.add(
+            match outcome {
+                Outcome::Fails => Verdict::Fail,
+                Outcome::Holds => Verdict::Pass,
+                Outcome::Unclear => Verdict::Inconclusive,
+            },
+            1,
+        );
+        Some(outcome)
+    };
+    let shrunk = shrink::shrink(steps, options.tries, &mut once, &mut keep_found);
     if let Some(error) = unwritten {
         return Err(CommandError::setup(error));
     }
     let exit = report_result(&shrunk, &rows, steps.len(), &keep, options.tries);
+    if let Some(clause) = runs.undecided_clause("run") {
+        outln!("{clause}, so a schedule that was not seen to fail may still fail");
+    }
     Ok(if interrupts.caught() { Exit::Interrupted } else { exit })
 }
 

@@ -1,5 +1,5 @@
 //! JUnit XML: one test case for the verdict, and one for each objective and invariant. Only rows that decide the
-//! verdict can fail a CI job. The others pass and have their value in the output.
+//! verdict can fail a CI job. The others are skipped unless they pass, and have their value in the output.
 
 use crate::violations::kinds;
 use crate::{labels, result_rows, summary_sentence};
@@ -92,15 +92,19 @@ fn verdict_case(result: &RunResult, name: &str) -> TestCase {
 
 fn case(class: &str, id: &str, gating: bool, verdict: Verdict, text: &str, detail: &str) -> TestCase {
     let status = match verdict {
-        _ if !gating => TestCaseStatus::success(),
         Verdict::Pass => TestCaseStatus::success(),
+        _ if !gating => {
+            let mut skipped = TestCaseStatus::skipped();
+            skipped.set_message(format!("{verdict}, shown for information"));
+            skipped
+        }
         Verdict::Fail => problem(NonSuccessKind::Failure, "fail", text, detail),
         Verdict::Inconclusive => problem(NonSuccessKind::Error, "inconclusive", text, detail),
     };
-    let shown_as_passed = matches!(status, TestCaseStatus::Success { .. });
+    let has_no_text = !matches!(status, TestCaseStatus::NonSuccess { .. });
     let mut case = TestCase::new(id, status);
     case.set_classname(class);
-    if shown_as_passed {
+    if has_no_text {
         let role = if gating { "decides" } else { "shown for information" };
         case.set_system_out(format!("{verdict} ({role}): {text}\n{detail}").trim_end());
     }

@@ -197,7 +197,8 @@ fn failovers(text: &mut String, result: &RunResult) {
 
 fn rehearsal_rows(text: &mut String, result: &RunResult) {
     let Some(upgrade) = &result.rehearsal else { return };
-    let (word, meaning) = (upgrade_steps::word(upgrade), upgrade_steps::meaning(upgrade));
+    let (word, meaning) =
+        (escape(&upgrade_steps::headline(result, upgrade)), upgrade_steps::meaning(upgrade));
     push(text, format_args!("\n**Rehearsal of the upgrade: {word}.** {meaning}\n"));
     if let Some(snapshot) = upgrade_steps::snapshot(upgrade) {
         push(text, format_args!("{}\n", escape(&snapshot)));

@@ -60,6 +60,11 @@ fn counts(report: &SuiteReport) -> String {
     let runs = number_format::counted(report.runs.len() as u64, "run");
     let mut text =
         if counted.is_empty() { "nothing ran".to_owned() } else { format!("{runs}: {}", counted.join(", ")) };
+    let is_missing = |left: &&LeftOut| matches!(left.reason, LeftOutFor::Budget | LeftOutFor::Skipped);
+    let missing = report.left_out.iter().filter(is_missing).count() as u64;
+    if missing > 0 {
+        let _ = write!(text, "; {} of tonight did not run", number_format::counted(missing, "scenario"));
+    }
     text.push_str(match report.end {
         SuiteEnd::Whole => "",
         SuiteEnd::UnderWay => "; the night is still running, or was killed",

@@ -23,6 +23,7 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     let mut findings = vec![];
     // A server that breaks down is the most important news.
     findings.extend(broke_down(result));
+    findings.extend(violated_beside_the_verdict(result));
     if has_operations(result) {
         findings.push(service(result));
     }
@@ -46,6 +47,19 @@ fn broke_down(result: &RunResult) -> Option<String> {
         .iter()
         .find(|row| row.id == InvariantId::ServerSound.name() && row.verdict == Verdict::Fail)?;
     violations::headline(row)
+}
+
+/// What a pass would hide: invariants that failed without deciding, and those that known findings excuse.
+fn violated_beside_the_verdict(result: &RunResult) -> impl Iterator<Item = String> {
+    let named = |is_wanted: fn(&InvariantRow) -> bool, remark: &str| {
+        // Lost writes have their own phrase.
+        let rows = result.invariants.iter().filter(|row| row.id != InvariantId::NoLostWrites.name());
+        let ids: Vec<&str> = rows.filter(|row| is_wanted(row)).map(|row| row.id.as_str()).collect();
+        (!ids.is_empty()).then(|| format!("{} violated ({remark})", ids.join(", ")))
+    };
+    let not_deciding = named(|row| !row.gating && row.verdict == Verdict::Fail, "not part of the verdict");
+    let known = named(|row| row.verdict == Verdict::Pass && !row.violations.is_empty(), "a known finding");
+    not_deciding.into_iter().chain(known)
 }
 
 fn has_operations(result: &RunResult) -> bool {
@@ -115,6 +129,20 @@ fn service(result: &RunResult) -> String {
             None => format!("{noun} did not stop"),
         });
     }
+    let is_other =
+        |operation: &str| kinds.iter().all(|(_, all)| !all.contains(&labels::workload_of(operation)));
+    let others = result.outages.iter().filter(|outage| is_other(&outage.operation));
+    // The other kinds stand for those that stopped no longer.
+    let named_ms =
+        result.outages.iter().filter(|it| !is_other(&it.operation)).map(length_ms).fold(0.0, f64::max);
+    let longest = others.max_by(|a, b| length_ms(a).total_cmp(&length_ms(b)));
+    if let Some(outage) = longest.filter(|outage| length_ms(outage) > named_ms) {
+        phrases.push(format!(
+            "{} stopped for {up_to}{}",
+            outage.operation,
+            number_format::duration(length_ms(outage))
+        ));
+    }
     match phrases.len() {
         0 => "no outage could be measured".to_owned(),
         _ if result.outages.is_empty() && !any_failed => "no outage was seen".to_owned(),
@@ -177,7 +205,13 @@ fn lost_writes(result: &RunResult) -> Option<String> {
     let of = number_format::counted(row.checked, "acknowledged write");
     if row.violations.is_empty() {
         return Some(match row.verdict {
-            Verdict::Pass => format!("none of {of} was lost"),
+            Verdict::Pass => match row.metrics.as_ref().and_then(|metrics| metrics.unchecked) {
+                Some(more) => format!(
+                    "none of {of} was lost, and {} more could not be checked",
+                    number_format::count(more)
+                ),
+                None => format!("none of {of} was lost"),
+            },
             _ => format!("{of} checked, without a clear answer"),
         });
     }

@@ -65,8 +65,8 @@ pub fn terminal(result: &RunResult, colour: bool) -> String {
 fn steps(out: &mut Lines, result: &RunResult, ink: Colours) {
     let Some(upgrade) = &result.rehearsal else { return };
     out.line(String::new());
-    let word = format!("rehearsal: {}", upgrade_steps::word(upgrade));
-    out.line(format!("  {}", ink.verdict(result.verdict, &word)));
+    let word = format!("rehearsal: {}", upgrade_steps::headline(result, upgrade));
+    out.wrapped(&word, "  ", "    ", |text| ink.verdict(result.verdict, text));
     if let Some(snapshot) = upgrade_steps::snapshot(upgrade) {
         out.wrapped(&snapshot, "  ", "    ", str::to_owned);
     }

@@ -1,7 +1,9 @@
 //! The rehearsal of an upgrade, for the person who decides about the real one. For every medium, without markup.
 
 use crate::number_format;
-use vaultquake_model::{ConfigurationChange, Rehearsal, RunResult, SnapshotFirst, UpgradeStep};
+use vaultquake_model::{
+    Account, ConfigurationChange, Rehearsal, RunResult, SnapshotFirst, UpgradeStep, Verdict,
+};
 
 pub const HEADINGS: [&str; 7] = [
     "Step",
@@ -18,13 +20,40 @@ pub fn usage(result: &RunResult) -> Option<&str> {
     Some(&result.growth()?.versions.as_ref()?.summary)
 }
 
-pub fn word(rehearsal: &Rehearsal) -> &'static str {
+fn word(rehearsal: &Rehearsal) -> &'static str {
     if rehearsal.go { "GO" } else { "NO-GO" }
+}
+
+/// What a GO leaves open, such as `1 of 9 invariants is undecided: no-leak`. Empty for a NO-GO.
+fn reservations(result: &RunResult) -> Vec<String> {
+    let Some(rehearsal) = result.rehearsal.as_ref().filter(|rehearsal| rehearsal.go) else {
+        return Vec::new();
+    };
+    let ids = |verdict: Verdict| {
+        let rows = result.invariants.iter().filter(|row| row.verdict == verdict);
+        rows.map(|row| row.id.as_str()).collect::<Vec<_>>().join(", ")
+    };
+    let account: Account = result.invariants.iter().map(|row| row.verdict).collect();
+    let violated = (account.harmful > 0).then(|| format!("{} violated", ids(Verdict::Fail)));
+    let undecided = account
+        .undecided_clause("invariant")
+        .map(|clause| format!("{clause}: {}", ids(Verdict::Inconclusive)));
+    let unled =
+        rehearsal.steps.iter().all(|step| !step.led).then(|| "no step replaced the leader".to_owned());
+    violated.into_iter().chain(undecided).chain(unled).collect()
+}
+
+/// GO or NO-GO, with the reservations.
+pub fn headline(result: &RunResult, rehearsal: &Rehearsal) -> String {
+    match &reservations(result)[..] {
+        [] => word(rehearsal).to_owned(),
+        all => format!("{}, but {}", word(rehearsal), all.join("; ")),
+    }
 }
 
 pub fn meaning(rehearsal: &Rehearsal) -> &'static str {
     match rehearsal.go {
-        true => "This rehearsal found nothing against the upgrade.",
+        true => "The rows that decide the verdict found nothing against the upgrade.",
         false => "This rehearsal does not show that the upgrade is safe: see the reasons above.",
     }
 }

@@ -1,13 +1,13 @@
 //! `vaultquake clean`.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use vaultquake_cluster::bootstrap::SavedState;
 use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::runtime::runtime;
-use vaultquake_model::record::RunFolder;
+use vaultquake_model::record::{RunFolder, find_run_folders};
 use vaultquake_run::cleanup::{CleanError, Cleaned, clean_cluster, clean_engine, clean_out, clean_run};
 use vaultquake_scenario::load_attach_file;
 
@@ -41,6 +41,13 @@ pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
             all
         })),
     };
+    let below = if cluster.is_some() { Vec::new() } else { folders_of_runs(folder) };
+    for place in below {
+        outln!(
+            "{0}: not searched, and it holds runs of its own; name this folder to clean them",
+            place.display()
+        );
+    }
     match cleaned {
         Ok(done) => report(&done, if cluster.is_some() { "the cluster" } else { "the container engine" }),
         Err(error @ (CleanError::NotARun(_) | CleanError::Refused(_))) => {
@@ -52,6 +59,15 @@ pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
             Exit::Trouble
         }
     }
+}
+
+/// The folders directly below this one that hold run folders, as that of a suite does.
+fn folders_of_runs(folder: &Path) -> Vec<PathBuf> {
+    let below = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let holds_runs = |place: &PathBuf| find_run_folders(place).iter().any(|run| run.run_json().is_file());
+    let mut found: Vec<_> = below.filter(holds_runs).collect();
+    found.sort();
+    found
 }
 
 pub fn clean_stores() -> Exit {
@@ -85,4 +101,18 @@ fn report(cleaned: &[Cleaned], elsewhere: &str) -> Exit {
         one.trouble.iter().for_each(|text| errln!("{place}: {text}"));
     }
     if cleaned.iter().all(|one| one.trouble.is_empty()) { Exit::Pass } else { Exit::Trouble }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_one_folder_further_down_are_named() {
+        let out = tempfile::tempdir().unwrap();
+        for run in ["first", "nightly/second"] {
+            RunFolder::make(out.path().join(run)).unwrap().write_whole("run.json", b"{}").unwrap();
+        }
+        assert_eq!(folders_of_runs(out.path()), [out.path().join("nightly")]);
+    }
 }

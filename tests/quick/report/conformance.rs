@@ -66,7 +66,7 @@ fn surprises_fail_and_what_was_not_judged_is_no_pass() {
         (CaseStatus::KnownDivergence, Pass),
         (CaseStatus::Unexpected, Fail),
         (CaseStatus::Vanished, Fail),
-        (CaseStatus::NotApplicable, Pass),
+        (CaseStatus::NotApplicable, Inconclusive),
         (CaseStatus::NotJudged, Inconclusive),
         (CaseStatus::Broken, Inconclusive),
     ];

@@ -84,7 +84,7 @@ fn what_needs_a_look_stands_first_and_the_gravest_is_the_headline() {
     night.runs.retain(|run| run.verdict != Some(Verdict::Fail));
     assert!(headline(&night).contains("INCONCLUSIVE"));
     night.runs.retain(|run| run.verdict == Some(Verdict::Pass));
-    assert!(headline(&night).contains("PASS: 2 runs: 2 passed"));
+    assert!(headline(&night).contains("PASS: 2 runs: 2 passed; 1 scenario of tonight did not run"));
     night.end = SuiteEnd::UnderWay;
     assert!(headline(&night).contains("was killed"));
     night.runs.clear();

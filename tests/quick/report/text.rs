@@ -31,6 +31,8 @@ fn only_rows_that_decide_turn_ci_red() {
         for (id, gating, verdict) in objectives.chain(invariants) {
             let wanted = if gating { expected(verdict) } else { None };
             assert_eq!(kind(case(cases, id)), wanted, "{name}: {id}");
+            let is_green = matches!(case(cases, id).status, TestCaseStatus::Success { .. });
+            assert_eq!(is_green, verdict == Verdict::Pass, "{name}: {id}");
         }
         for case in cases {
             assert_eq!(case.classname.as_ref().map(|class| class.as_str()), Some(result.scenario.as_str()));
@@ -227,4 +229,32 @@ fn the_report_of_an_upgrade_begins_with_its_snapshot() {
     );
     result.rehearsal = Some(rehearsal(None));
     assert!(!report::terminal(&result, false).contains("Snapshot before the upgrade"));
+}
+
+#[test]
+fn the_headline_names_what_a_pass_leaves_out() {
+    let (mut result, _) = fixtures::leader_kill();
+    let mut outage = result.outages[0].clone();
+    (outage.operation, outage.end_ms) = ("transit.encrypt".into(), outage.start_ms + 40e3);
+    result.outages.push(outage);
+    for row in &mut result.invariants {
+        row.metrics.get_or_insert_default().unchecked = Some(1_200);
+    }
+    for (id, verdict) in [("isolation", Verdict::Fail), ("no-leak", Verdict::Inconclusive)] {
+        let mut row = result.invariants[0].clone();
+        (row.id, row.gating, row.verdict) = (id.into(), false, verdict);
+        result.invariants.push(row);
+    }
+    let (steps, changes) = (Vec::new(), Vec::new());
+    result.rehearsal = Some(Rehearsal { go: true, snapshot: None, steps, compared: None, changes });
+    let text = report::terminal(&result, false).split_whitespace().collect::<Vec<_>>().join(" ");
+    for words in [
+        "isolation violated (not part of the verdict)",
+        "transit.encrypt stopped for 40",
+        "and 1,200 more could not be checked",
+        "rehearsal: GO, but isolation violated;",
+        "no-leak; no step replaced the leader",
+    ] {
+        assert!(text.contains(words), "{words}: {text}");
+    }
 }

@@ -325,7 +325,11 @@ fn report_proofs(proofs: &[Proof]) -> Exit {
          answer to edit",
         proofs.len()
     );
-    if missed == 0 { Exit::Pass } else { Exit::Trouble }
+    match (missed, proven) {
+        (1.., _) => Exit::Trouble,
+        (0, 0) => Exit::Inconclusive,
+        (0, _) => Exit::Pass,
+    }
 }
 
 fn command(args: &ConformOptions) -> String {

@@ -30,6 +30,7 @@ mod tests_of_causes;
 mod tests_of_members;
 #[cfg(test)]
 pub(crate) mod tests_of_sizes;
+mod upgrade_gate;
 
 pub use chart_data::picture;
 pub use run_validity::{EXCUSED, UNFINISHED};
@@ -119,6 +120,7 @@ fn result(facts: &Facts) -> RunResult {
     limited_load::excuse_for_connection_limit(facts, &mut objectives);
     objectives.extend(limited_load::rows(facts));
     objectives.extend(logged_traffic::row(facts));
+    upgrade_gate::apply(facts, &mut invariants);
     let verdict = verdict(&objectives, &invariants, &validity);
     let reasons = reasons(&objectives, &invariants, validity);
     let info = &facts.run.info;

@@ -1,6 +1,6 @@
 //! The result of a conformance suite: one outcome per case and server.
 
-use crate::{Server, Verdict};
+use crate::{Account, Server, Verdict};
 use serde::{Deserialize, Serialize};
 
 /// `conformance.json`, version 1: a public contract. Fields may be added, never renamed.
@@ -149,16 +149,14 @@ impl ConformanceResult {
     pub const VERSION: u32 = 1;
 
     /// The verdict over all servers: fail if anything was unexpected, inconclusive if a case was not judged
-    /// or there was none.
+    /// or none applied.
     pub fn verdict_of(servers: &[ServerConformance]) -> Verdict {
-        let any = |standing| servers.iter().any(|server| server.count(standing) > 0);
-        let empty = servers.iter().all(|server| server.cases.is_empty());
-        if any(CaseStatus::Unexpected) || any(CaseStatus::Vanished) {
-            Verdict::Fail
-        } else if empty || any(CaseStatus::NotJudged) || any(CaseStatus::Broken) {
-            Verdict::Inconclusive
-        } else {
-            Verdict::Pass
-        }
+        let verdict = |case: &CaseResult| match case.standing() {
+            CaseStatus::Conforms | CaseStatus::KnownDivergence => Some(Verdict::Pass),
+            CaseStatus::Unexpected | CaseStatus::Vanished => Some(Verdict::Fail),
+            CaseStatus::NotJudged | CaseStatus::Broken => Some(Verdict::Inconclusive),
+            CaseStatus::NotApplicable => None,
+        };
+        servers.iter().flat_map(|server| &server.cases).filter_map(verdict).collect::<Account>().verdict()
     }
 }

@@ -108,7 +108,7 @@ struct AlertsView {
 
 #[derive(Serialize)]
 struct RehearsalView {
-    word: &'static str,
+    word: String,
     meaning: &'static str,
     snapshot: Option<String>,
     usage: Option<String>,
@@ -173,7 +173,7 @@ pub fn view(result: &RunResult, picture: &ChartData, detail: Detail) -> View {
         timeline_note: timeline_note(result, picture, drawn),
         percentiles: charts::percentiles(result, picture),
         rehearsal: result.rehearsal.as_ref().map(|upgrade| RehearsalView {
-            word: upgrade_steps::word(upgrade),
+            word: upgrade_steps::headline(result, upgrade),
             meaning: upgrade_steps::meaning(upgrade),
             snapshot: upgrade_steps::snapshot(upgrade),
             usage: upgrade_steps::usage(result).map(str::to_owned),

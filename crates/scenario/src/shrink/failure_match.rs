@@ -32,7 +32,9 @@ pub fn outcome(result: &RunResult, rows: &BTreeSet<String>) -> Outcome {
         .collect();
     if of_them.contains(&Verdict::Fail) {
         Outcome::Fails
-    } else if of_them.iter().all(|verdict| *verdict == Verdict::Pass) {
+    } else if result.verdict != Verdict::Inconclusive
+        && of_them.iter().all(|verdict| *verdict == Verdict::Pass)
+    {
         Outcome::Holds
     } else {
         Outcome::Unclear

@@ -98,6 +98,10 @@ impl Report<'_> {
             (1, _) => "1 problem".to_owned(),
             (count, _) => format!("{count} problems"),
         };
+        if !self.checked.unknown.is_empty() {
+            let unknown = vaultquake_model::counted(self.checked.unknown.len() as u64, "question");
+            let _ = write!(text, "; the objects leave {unknown} undecided, listed as unknown");
+        }
         // Names come from the objects, and must not control the terminal.
         text.replace(|it: char| it.is_control() && it != '\n', "\u{fffd}")
     }
