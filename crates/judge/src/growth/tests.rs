@@ -193,7 +193,7 @@ fn a_new_role_and_a_pile_during_a_fault_are_no_growth() {
         reads().requested(1_500e3, "f1", FaultKind::Pause, "follower", &["n3"]).applied(1_500e3, "f1");
     let run = run(paused.healed(2_090e3, "f1"), 35, |t_s, usage| {
         add(usage, "n1", Gauge::Goroutines, if t_s < 2_090.0 { (t_s - 1_500.0).max(0.0) } else { 0.0 });
-        if usage.node.as_str() == "n2" && t_s > 200.0 {
+        if usage.node.as_str() == "n2" && t_s > 900.0 {
             usage.role = Role::Active;
             add(usage, "n2", Gauge::Goroutines, 300.0);
         }
