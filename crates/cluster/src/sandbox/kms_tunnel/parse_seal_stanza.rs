@@ -1,5 +1,8 @@
-//! Reads the operator's `seal` stanza. The environment fills in what it leaves out, and never overrides it: on an operator's
-//! machine, `VAULT_ADDR` and `VAULT_TOKEN` are usually those of another server.
+//! Reads the operator's `seal` stanza, and the variables that servers read with it.
+//!
+//! The environment is that of the operator's machine, not that of a server. So the variables of a seal count as they do on a
+//! server, and those of clients, such as `VAULT_ADDR`, only fill in: they are usually set for another server. What Vault and
+//! OpenBao would read differently, and what the relay cannot do, is refused.
 
 use super::aws_sigv4::AwsCredentials;
 use super::kms_connection::{Remote, TlsOptions};
@@ -43,6 +46,7 @@ impl OperatorSeal {
 
     pub(super) fn of(config: &Hcl, kind: &str, environment: Environment) -> Result<Self, String> {
         let stanza = find(config, kind, environment)?;
+        stanza.refuse_unsupported(kind)?;
         Ok(Self(match kind {
             "transit" => KeySource::Kms(Box::new(transit(&stanza)?)),
             "awskms" => KeySource::Kms(Box::new(aws(&stanza)?)),
@@ -68,6 +72,49 @@ impl OperatorSeal {
     }
 }
 
+/// An option of the stanza, and the variables that can stand for it.
+#[derive(Clone, Copy)]
+struct Source<'s> {
+    option: &'s str,
+    /// Variables of the seal that every server prefers to the option.
+    overrides: &'s [&'s str],
+    /// Variables of the seal that some servers prefer to the option, and others ignore.
+    rivals: &'s [&'s str],
+    /// Variables of clients. The first that is set counts, if nothing else is.
+    defaults: &'s [&'s str],
+}
+
+const fn written(option: &str) -> Source<'_> {
+    Source { option, overrides: &[], rivals: &[], defaults: &[] }
+}
+
+const fn or_else<'s>(option: &'s str, defaults: &'s [&'s str]) -> Source<'s> {
+    Source { defaults, ..written(option) }
+}
+
+const fn overridden<'s>(option: &'s str, overrides: &'s [&'s str]) -> Source<'s> {
+    Source { overrides, ..written(option) }
+}
+
+const ADDRESS: Source =
+    Source { rivals: &["VAULT_TRANSIT_SEAL_ADDR", "TRANSIT_WRAPPER_ADDR"], ..written("address") };
+const TOKEN: Source =
+    Source { rivals: &["VAULT_TRANSIT_SEAL_TOKEN", "TRANSIT_WRAPPER_TOKEN"], ..written("token") };
+
+/// The options that are honoured, or that change nothing about the requests to the KMS. The empty type stands for all.
+const OPTIONS: [(&str, &str); 4] = [
+    ("", "disabled name priority purpose"),
+    (
+        "transit",
+        "address token mount_path key_name key_id_prefix namespace disable_renewal tls_disable tls_ca_cert tls_ca_path \
+         tls_client_cert tls_client_key tls_server_name tls_skip_verify",
+    ),
+    ("awskms", "kms_key_id region endpoint access_key secret_key session_token"),
+    ("static", "current_key current_key_id previous_key previous_key_id"),
+];
+
+const EXPORT: &str = "`aws configure export-credentials --format env` prints their variables";
+
 struct Stanza<'e> {
     options: BTreeMap<String, String>,
     environment: Environment<'e>,
@@ -75,13 +122,15 @@ struct Stanza<'e> {
 
 fn find<'e>(config: &Hcl, kind: &str, environment: Environment<'e>) -> Result<Stanza<'e>, String> {
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let option = |(name, value): (&str, &Hcl)| Some((name.to_lowercase(), text(value.scalars().first()?)));
+    let option = |(name, value): (&str, &Hcl)| {
+        (name.to_owned(), value.scalars().first().map(|value| text(value)).unwrap_or_default())
+    };
     let stanzas = config.all("seal").into_iter().flat_map(Hcl::attributes).map(|(kind, block)| {
-        let options = block.attributes().into_iter().filter_map(option).collect();
+        let options = block.attributes().into_iter().map(option).collect();
         (kind, Stanza { options, environment })
     });
     let (disabled, mut enabled): (Vec<_>, Vec<_>) =
-        stanzas.partition(|(_, stanza)| stanza.is_set("disabled", &[]));
+        stanzas.partition(|(_, stanza)| stanza.is_set(&written("disabled")));
     match enabled.iter().map(|(kind, _)| *kind).collect::<Vec<_>>()[..] {
         [only] if only.eq_ignore_ascii_case(kind) => Ok(enabled.remove(0).1),
         [] if disabled.is_empty() => Err(format!(
@@ -99,24 +148,78 @@ fn find<'e>(config: &Hcl, kind: &str, environment: Environment<'e>) -> Result<St
 }
 
 impl Stanza<'_> {
-    /// The value of an option or else of the first variable, and which of them it is.
-    fn with_origin(&self, option: &str, variables: &[&str]) -> Option<(String, String)> {
-        let written = self.options.get(option).map(|value| (value.clone(), format!("`{option}`")));
-        let set = variables.iter().filter_map(|name| Some(((self.environment)(name)?, (*name).to_owned())));
-        written.into_iter().chain(set).find(|(value, _)| !value.is_empty())
+    fn refuse_unsupported(&self, kind: &str) -> Result<(), String> {
+        let rows = OPTIONS.iter().filter(|(of, _)| of.is_empty() || *of == kind);
+        let known: Vec<_> = rows.flat_map(|(_, names)| names.split_whitespace()).collect();
+        let is_unsupported =
+            |name: &&String| !self.options[*name].is_empty() && !known.contains(&name.as_str());
+        let Some(name) = self.options.keys().find(is_unsupported) else { return Ok(()) };
+        Err(match name.as_str() {
+            "role_arn"
+            | "role_session_name"
+            | "web_identity_token_file"
+            | "shared_creds_filename"
+            | "shared_creds_profile" => format!(
+                "`{name}` is not supported: the relay assumes no role and reads no profile. Pass a copy of the stanza \
+                 without it, and set the credentials of that role or profile; {EXPORT}"
+            ),
+            "tls_ca_cert_bytes" | "tls_client_cert_bytes" | "tls_client_key_bytes" => format!(
+                "`{name}` is not supported; write its value into a file, and name that with `{}` instead",
+                name.trim_end_matches("_bytes")
+            ),
+            // A key that looks like no option may be a pasted secret.
+            _ => format!(
+                "{} is not supported; pass a copy of the stanza with only these options: {}",
+                match name.len() <= 32 && name.chars().all(|c| c.is_ascii_alphabetic() || c == '_') {
+                    true => format!("`{name}`"),
+                    false => "an option of its seal".to_owned(),
+                },
+                known.join(", ")
+            ),
+        })
     }
 
-    fn get(&self, option: &str, variables: &[&str]) -> Option<String> {
-        self.with_origin(option, variables).map(|(value, _)| value)
+    /// The values of those that are set, each with its name.
+    fn variables(&self, names: &[&str]) -> Vec<(String, String)> {
+        let set = names.iter().filter_map(|name| Some(((self.environment)(name)?, (*name).to_owned())));
+        set.filter(|(value, _)| !value.is_empty()).collect()
     }
 
-    fn is_set(&self, option: &str, variables: &[&str]) -> bool {
-        self.get(option, variables).is_some_and(|value| matches!(&*value.to_lowercase(), "true" | "t" | "1"))
+    /// The value, and the option or the variable that has it.
+    fn with_origin(&self, source: &Source) -> Result<Option<(String, String)>, String> {
+        let mut found = self.variables(source.overrides);
+        if found.is_empty() {
+            let written = self.options.get(source.option).filter(|value| !value.is_empty());
+            found.extend(written.map(|value| (value.clone(), format!("`{}`", source.option))));
+        }
+        found.extend(self.variables(source.rivals));
+        let Some((first, others)) = found.split_first() else {
+            return Ok(self.variables(source.defaults).into_iter().next());
+        };
+        let is_same = |(value, name): &&(String, String)| {
+            value.trim_end_matches('/') == first.0.trim_end_matches('/') || first.0 == format!("env://{name}")
+        };
+        match others.iter().find(|other| !is_same(other)) {
+            Some((_, other)) => Err(format!(
+                "{} and {other} differ, and it depends on the server which of them counts; keep only the one that your \
+                 servers use",
+                first.1
+            )),
+            None => Ok(Some(first.clone())),
+        }
+    }
+
+    fn get(&self, source: &Source) -> Result<Option<String>, String> {
+        Ok(self.with_origin(source)?.map(|(value, _)| value))
+    }
+
+    fn is_set(&self, source: &Source) -> bool {
+        matches!(self.get(source), Ok(Some(value)) if matches!(&*value.to_lowercase(), "true" | "t" | "1"))
     }
 
     /// Follows `env://NAME` and `file://PATH`, as servers do.
-    fn bytes(&self, option: &str, variables: &[&str]) -> Result<Option<Vec<u8>>, String> {
-        let Some(value) = self.get(option, variables) else { return Ok(None) };
+    fn bytes(&self, source: &Source) -> Result<Option<Vec<u8>>, String> {
+        let (Some(value), option) = (self.get(source)?, source.option) else { return Ok(None) };
         if let Some(name) = value.strip_prefix("env://") {
             let unset = || format!("`{option}` names the environment variable {name}, which is not set");
             return (self.environment)(name).map(|value| Some(value.into_bytes())).ok_or_else(unset);
@@ -129,96 +232,146 @@ impl Stanza<'_> {
         }
     }
 
-    fn text(&self, option: &str, variables: &[&str]) -> Result<Option<String>, String> {
-        let text =
-            self.bytes(option, variables)?.map(|bytes| String::from_utf8_lossy(&bytes).trim().to_owned());
-        match text {
+    fn text(&self, source: &Source) -> Result<Option<String>, String> {
+        match self.bytes(source)?.map(|bytes| String::from_utf8_lossy(&bytes).trim().to_owned()) {
             Some(text) if !text.bytes().all(|byte| byte.is_ascii_graphic()) => {
-                Err(format!("`{option}` contains a space or a character that is not ASCII"))
+                Err(format!("`{}` contains a space or a character that is not ASCII", source.option))
             }
             text => Ok(text.filter(|text| !text.is_empty())),
         }
     }
 
-    fn required(&self, option: &str, variables: &[&str]) -> Result<String, String> {
-        self.text(option, variables)?.ok_or_else(|| missing(option, variables))
+    fn required(&self, source: &Source) -> Result<String, String> {
+        self.text(source)?.ok_or_else(|| missing(source))
     }
 
     /// A name that becomes part of a path or of a node's configuration.
-    fn name(&self, option: &str, variables: &[&str]) -> Result<String, String> {
-        let name = self.required(option, variables)?.trim_matches('/').to_owned();
+    fn name(&self, source: &Source) -> Result<String, String> {
+        let name = self.required(source)?.trim_matches('/').to_owned();
         let is_plain = |part: &str| {
             !matches!(part, "" | "." | "..")
                 && part.chars().all(|c| c.is_ascii_alphanumeric() || "-_.:@+~".contains(c))
         };
         match name.split('/').all(is_plain) {
             true => Ok(name),
-            false => {
-                Err(format!("`{option}` may only have letters, digits and `-_.:@+~` between its slashes"))
-            }
+            false => Err(format!(
+                "`{}` may only have letters, digits and `-_.:@+~` between its slashes",
+                source.option
+            )),
         }
     }
 }
 
-fn missing(option: &str, variables: &[&str]) -> String {
-    format!("its seal has no `{option}`; add it, or set {}", variables.join(" or "))
+fn missing(source: &Source) -> String {
+    let variables = [source.overrides, source.rivals, source.defaults].concat();
+    format!("its seal has no `{}`; add it, or set {}", source.option, variables.join(" or "))
+}
+
+/// The address of the KMS, and where its token is. A client's token goes only to that client's server, and the seal's own
+/// token only to the seal's own address.
+fn address_and_token(stanza: &Stanza) -> Result<(String, Source<'static>), String> {
+    if stanza.get(&TOKEN)?.is_some() {
+        let why =
+            |why| format!("{why}. BAO_ADDR and VAULT_ADDR are not used: here they may name another server");
+        return Ok((stanza.text(&ADDRESS)?.ok_or_else(|| why(missing(&ADDRESS)))?, TOKEN));
+    }
+    let token = or_else("token", &["BAO_TOKEN", "VAULT_TOKEN"]);
+    let (_, variable) = stanza.with_origin(&token)?.ok_or_else(|| missing(&TOKEN))?;
+    let defaults =
+        if variable == "BAO_TOKEN" { ["BAO_ADDR", "VAULT_ADDR"] } else { ["VAULT_ADDR", "BAO_ADDR"] };
+    let address = stanza.required(&Source { defaults: &defaults, ..ADDRESS })?;
+    let origin = |address: &str| reqwest::Url::parse(address).ok().map(|url| url.origin());
+    match stanza.variables(&defaults).first() {
+        Some((server, name)) if origin(server) != origin(&address) => Err(format!(
+            "{variable} is not sent to the KMS, because {name} names another server; put the token of the seal into \
+             VAULT_TRANSIT_SEAL_TOKEN"
+        )),
+        _ => Ok((address, token)),
+    }
 }
 
 fn transit(stanza: &Stanza) -> Result<Kms, String> {
-    const TOKEN: [&str; 3] = ["VAULT_TRANSIT_SEAL_TOKEN", "BAO_TOKEN", "VAULT_TOKEN"];
     // A stanza that names whom to trust is not weakened by variables that were set for another server.
-    let names_trust = ["tls_ca_cert", "tls_ca_path"].iter().any(|option| stanza.get(option, &[]).is_some());
+    let names_trust = stanza.get(&written("tls_ca_cert"))?.or(stanza.get(&written("tls_ca_path"))?).is_some();
     let unless_named = |variables: &'static [&str]| if names_trust { &[] } else { variables };
+    if let Some((_, name)) =
+        stanza.variables(unless_named(&["BAO_CACERT_BYTES", "VAULT_CACERT_BYTES"])).first()
+    {
+        return Err(format!(
+            "{name} is not supported; write its value into a file, and name that with `tls_ca_cert`"
+        ));
+    }
     let tls = TlsOptions {
-        ca_cert: stanza.get("tls_ca_cert", unless_named(&["BAO_CACERT", "VAULT_CACERT"])),
-        ca_path: stanza.get("tls_ca_path", &["BAO_CAPATH", "VAULT_CAPATH"]),
-        client_cert: stanza.get("tls_client_cert", &["BAO_CLIENT_CERT", "VAULT_CLIENT_CERT"]),
-        client_key: stanza.get("tls_client_key", &["BAO_CLIENT_KEY", "VAULT_CLIENT_KEY"]),
-        server_name: stanza.get("tls_server_name", &["BAO_TLS_SERVER_NAME", "VAULT_TLS_SERVER_NAME"]),
+        ca_cert: stanza.get(&or_else("tls_ca_cert", unless_named(&["BAO_CACERT", "VAULT_CACERT"])))?,
+        ca_path: stanza.get(&or_else("tls_ca_path", &["BAO_CAPATH", "VAULT_CAPATH"]))?,
+        client_cert: stanza.get(&or_else("tls_client_cert", &["BAO_CLIENT_CERT", "VAULT_CLIENT_CERT"]))?,
+        client_key: stanza.get(&or_else("tls_client_key", &["BAO_CLIENT_KEY", "VAULT_CLIENT_KEY"]))?,
+        server_name: stanza
+            .get(&or_else("tls_server_name", &["BAO_TLS_SERVER_NAME", "VAULT_TLS_SERVER_NAME"]))?,
         skips_verify: stanza
-            .is_set("tls_skip_verify", unless_named(&["BAO_SKIP_VERIFY", "VAULT_SKIP_VERIFY"])),
+            .is_set(&or_else("tls_skip_verify", unless_named(&["BAO_SKIP_VERIFY", "VAULT_SKIP_VERIFY"]))),
     };
-    let remote = Remote::new(&stanza.required("address", &["BAO_ADDR", "VAULT_ADDR"])?, &tls)?;
+    let (address, token) = address_and_token(stanza)?;
+    let remote = Remote::new(&address, &tls)?;
     let transit = Transit {
-        mount: stanza.name("mount_path", &["VAULT_TRANSIT_SEAL_MOUNT_PATH"])?,
-        key: stanza.name("key_name", &["VAULT_TRANSIT_SEAL_KEY_NAME"])?,
-        key_id_prefix: stanza.text("key_id_prefix", &[])?,
-        namespace: stanza.text("namespace", &["BAO_NAMESPACE", "VAULT_NAMESPACE"])?,
-        token: stanza.required("token", &TOKEN)?,
-        token_origin: stanza.with_origin("token", &TOKEN).map(|(_, origin)| origin).unwrap_or_default(),
+        mount: stanza.name(&overridden(
+            "mount_path",
+            &["VAULT_TRANSIT_SEAL_MOUNT_PATH", "TRANSIT_WRAPPER_MOUNT_PATH"],
+        ))?,
+        key: stanza
+            .name(&overridden("key_name", &["VAULT_TRANSIT_SEAL_KEY_NAME", "TRANSIT_WRAPPER_KEY_NAME"]))?,
+        key_id_prefix: stanza.text(&written("key_id_prefix"))?,
+        namespace: stanza.text(&or_else("namespace", &["BAO_NAMESPACE", "VAULT_NAMESPACE"]))?,
+        token: stanza.required(&token)?,
+        token_origin: stanza.with_origin(&token)?.map(|(_, origin)| origin).unwrap_or_default(),
     };
     Ok(Kms { remote, api: Api::Transit(transit) })
 }
 
+fn aws_address(stanza: &Stanza, region: &str) -> Result<String, String> {
+    let endpoint = Source { rivals: &["AWSKMS_ENDPOINT"], ..overridden("endpoint", &["AWS_KMS_ENDPOINT"]) };
+    let of_sdk =
+        ["AWS_ENDPOINT_URL_KMS", "AWS_ENDPOINT_URL", "AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT"];
+    let of_sdk =
+        stanza.variables(&of_sdk).into_iter().find(|(value, _)| !value.eq_ignore_ascii_case("false"));
+    match (stanza.text(&endpoint)?, of_sdk) {
+        (Some(endpoint), _) if endpoint.contains("://") => Ok(endpoint),
+        (Some(host), _) => Ok(format!("https://{host}")),
+        (None, Some((_, name))) => Err(format!(
+            "{name} is set, and it depends on the server whether it counts; name the address of the KMS with `endpoint` \
+             or AWS_KMS_ENDPOINT"
+        )),
+        (None, None) if region.starts_with("cn-") => Ok(format!("https://kms.{region}.amazonaws.com.cn")),
+        (None, None) => Ok(format!("https://kms.{region}.amazonaws.com")),
+    }
+}
+
 fn aws(stanza: &Stanza) -> Result<Kms, String> {
-    let key = stanza.name("kms_key_id", &["VAULT_AWSKMS_SEAL_KEY_ID", "AWSKMS_WRAPPER_KEY_ID"])?;
+    const REGION: Source = or_else("region", &["AWS_REGION", "AWS_DEFAULT_REGION"]);
+    let key =
+        stanza.name(&overridden("kms_key_id", &["VAULT_AWSKMS_SEAL_KEY_ID", "AWSKMS_WRAPPER_KEY_ID"]))?;
     // A server would query the metadata service of its instance.
     let of_key = key.strip_prefix("arn:").and_then(|arn| arn.split(':').nth(2)).map(str::to_owned);
-    const REGION: [&str; 2] = ["AWS_REGION", "AWS_DEFAULT_REGION"];
-    let region = stanza.text("region", &[])?.or(of_key).or(stanza.text("region", &REGION)?);
-    let region = region.ok_or_else(|| missing("region", &REGION))?;
+    let region = stanza.text(&written("region"))?.or(of_key).or(stanza.text(&REGION)?);
+    let region = region.ok_or_else(|| missing(&REGION))?;
     if !region.chars().all(|c| c.is_ascii_alphanumeric() || c == '-') {
         return Err("`region` is not the name of a region, such as eu-west-1".to_owned());
     }
-    let address = match stanza.text("endpoint", &["AWS_KMS_ENDPOINT"])? {
-        Some(endpoint) if endpoint.contains("://") => endpoint,
-        Some(host) => format!("https://{host}"),
-        None if region.starts_with("cn-") => format!("https://kms.{region}.amazonaws.com.cn"),
-        None => format!("https://kms.{region}.amazonaws.com"),
-    };
+    let address = aws_address(stanza, &region)?;
     let tls = TlsOptions { ca_cert: (stanza.environment)("AWS_CA_BUNDLE"), ..TlsOptions::default() };
     // The three belong together, so all come from the same place.
-    let is_written = stanza.get("access_key", &[]).is_some();
-    let part = |option, variable| {
-        if is_written { stanza.text(option, &[]) } else { stanza.text(option, &[variable]) }
+    let is_written = stanza.get(&written("access_key"))?.is_some();
+    let part = |option: &str, variable: &str| match is_written {
+        true => stanza.text(&written(option)),
+        false => stanza.text(&or_else(option, &[variable])),
     };
     let (Some(access_key), Some(secret_key)) =
         (part("access_key", "AWS_ACCESS_KEY_ID")?, part("secret_key", "AWS_SECRET_ACCESS_KEY")?)
     else {
-        return Err("its seal needs `access_key` and `secret_key`, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. \
-                    Profiles and the role of an instance are not used; `aws configure export-credentials --format env` \
-                    prints their variables"
-            .to_owned());
+        return Err(format!(
+            "its seal needs `access_key` and `secret_key`, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Profiles and \
+             the role of an instance are not used; {EXPORT}"
+        ));
     };
     let credentials =
         AwsCredentials { access_key, secret_key, session_token: part("session_token", "AWS_SESSION_TOKEN")? };
@@ -226,17 +379,26 @@ fn aws(stanza: &Stanza) -> Result<Kms, String> {
 }
 
 fn static_keys(stanza: &Stanza) -> Result<Vec<StaticKey>, String> {
+    const KEYS: [(&str, Source, Source); 2] = [
+        (
+            "current",
+            overridden("current_key", &["BAO_STATIC_SEAL_CURRENT_KEY"]),
+            overridden("current_key_id", &["BAO_STATIC_SEAL_CURRENT_KEY_ID"]),
+        ),
+        (
+            "previous",
+            overridden("previous_key", &["BAO_STATIC_SEAL_PREVIOUS_KEY"]),
+            overridden("previous_key_id", &["BAO_STATIC_SEAL_PREVIOUS_KEY_ID"]),
+        ),
+    ];
     let mut keys = Vec::new();
-    for role in ["current", "previous"] {
-        let (option, variable) =
-            (format!("{role}_key"), format!("BAO_STATIC_SEAL_{}_KEY", role.to_uppercase()));
-        match stanza.bytes(&option, &[&variable])? {
+    for (role, source, id) in &KEYS {
+        match stanza.bytes(source)? {
             Some(key) => {
-                let id = stanza.get(&format!("{option}_id"), &[&format!("{variable}_ID")]);
-                let id = id.ok_or_else(|| missing(&format!("{option}_id"), &[&format!("{variable}_ID")]))?;
-                keys.push(StaticKey { role: role.to_owned(), id, key });
+                let id = stanza.get(id)?.ok_or_else(|| missing(id))?;
+                keys.push(StaticKey { role: (*role).to_owned(), id, key });
             }
-            None if keys.is_empty() => return Err(missing(&option, &[&variable])),
+            None if keys.is_empty() => return Err(missing(source)),
             None => {}
         }
     }
@@ -298,6 +460,69 @@ mod tests {
     }
 
     #[test]
+    fn a_token_goes_only_to_the_server_that_it_is_for() {
+        const KMS: &str = "http://127.0.0.1:1";
+        const OTHER: &str = "http://127.0.0.1:2";
+        let (address, token) = (&*format!("address = \"{KMS}\""), "token = \"hunter2\"");
+        let (both, client) =
+            (&*format!("{address}\n{token}"), [("VAULT_ADDR", OTHER), ("VAULT_TOKEN", "admin")]);
+        let beside_client = |more: &[(&'static str, &'static str)]| [&client[..], more].concat();
+        let (seal_token, seal_address) = ("VAULT_TRANSIT_SEAL_TOKEN", "VAULT_TRANSIT_SEAL_ADDR");
+        for (options, variables, refusal) in [
+            ("", beside_client(&[(seal_address, KMS), (seal_token, "hunter2")]), None),
+            ("", beside_client(&[("TRANSIT_WRAPPER_ADDR", KMS), ("TRANSIT_WRAPPER_TOKEN", "hunter2")]), None),
+            (both, beside_client(&[(seal_address, "http://127.0.0.1:1/")]), None),
+            ("", vec![("VAULT_ADDR", KMS), ("VAULT_TOKEN", "hunter2"), ("BAO_ADDR", OTHER)], None),
+            (address, vec![("VAULT_ADDR", KMS), ("VAULT_TOKEN", "hunter2")], None),
+            ("", beside_client(&[(seal_token, "hunter2")]), Some("no `address`")),
+            (token, beside_client(&[]), Some("no `address`")),
+            (address, beside_client(&[]), Some("VAULT_TOKEN is not sent to the KMS")),
+            (both, vec![(seal_address, OTHER)], Some("`address` and VAULT_TRANSIT_SEAL_ADDR differ")),
+            (token, vec![(seal_address, KMS), ("TRANSIT_WRAPPER_ADDR", OTHER)], Some("differ")),
+            (both, vec![("VAULT_CACERT_BYTES", "a")], Some("VAULT_CACERT_BYTES is not supported")),
+        ] {
+            let text = format!("seal \"transit\" {{\nmount_path = \"t\"\nkey_name = \"k\"\n{options}\n}}");
+            match refusal {
+                Some(expected) => {
+                    let why = read(&text, "transit", &variables).err().unwrap();
+                    assert!(why.contains(expected) && !why.contains("hunter2"), "{variables:?}: {why}");
+                }
+                None => {
+                    let kms = kms(&text, "transit", &variables);
+                    assert_eq!(
+                        (&*kms.remote.address, kms.secrets()),
+                        (KMS, vec!["hunter2"]),
+                        "{variables:?}"
+                    );
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_variables_of_a_seal_count_as_on_a_server() {
+        let text = format!("seal \"transit\" {{\n{TRANSIT}token = \"a\" }}");
+        let variables = [("TRANSIT_WRAPPER_KEY_NAME", "k"), ("VAULT_TRANSIT_SEAL_MOUNT_PATH", "m")];
+        let Api::Transit(transit) = kms(&text, "transit", &variables).api else { panic!() };
+        assert_eq!([transit.mount, transit.key], ["m", "k"]);
+
+        let address = |option: &str, variable| {
+            let keys = "kms_key_id = \"k\", region = \"a\", access_key = \"a\", secret_key = \"b\"";
+            let text = format!("seal \"awskms\" {{ {keys}, {option} }}");
+            match read(&text, "awskms", &[(variable, "http://127.0.0.1:2")]) {
+                Ok(KeySource::Kms(kms)) => kms.remote.address,
+                other => other.err().unwrap(),
+            }
+        };
+        let endpoint = "endpoint = \"http://127.0.0.1:1\"";
+        assert_eq!(address("", "AWSKMS_ENDPOINT"), "http://127.0.0.1:2");
+        assert_eq!(address(endpoint, "AWS_KMS_ENDPOINT"), "http://127.0.0.1:2");
+        assert_eq!(address(endpoint, "AWS_ENDPOINT_URL"), "http://127.0.0.1:1");
+        assert!(address(endpoint, "AWSKMS_ENDPOINT").contains("differ"));
+        assert!(address("", "AWS_ENDPOINT_URL").contains("name the address of the KMS"));
+    }
+
+    #[test]
     fn a_static_seal_has_its_keys_at_hand() {
         let text = "seal \"static\" {\ncurrent_key_id = \"b\"\ncurrent_key = \"env://KEY\"\n\
                     previous_key_id = \"a\"\nprevious_key = \"old\"\n}";
@@ -325,6 +550,15 @@ mod tests {
                 "transit",
                 "no such file",
             ),
+            (transit("tls_client_key_bytes = \"hunter2\""), "transit", "name that with `tls_client_key`"),
+            (transit("Address = \"a\""), "transit", "`Address` is not supported"),
+            (transit("hunter2 = 1"), "transit", "an option of its seal is not supported"),
+            (
+                aws("role_arn = \"hunter2\""),
+                "awskms",
+                "`role_arn` is not supported: the relay assumes no role",
+            ),
+            (aws("shared_creds_profile = \"a\""), "awskms", "reads no profile"),
             (aws(""), "awskms", "no `region`"),
             (aws("region = \"a.b/\""), "awskms", "not the name of a region"),
             (aws("region = \"a\"\nsecret_key = \"hunter2\""), "awskms", "export-credentials"),
