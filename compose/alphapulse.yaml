@@ -19,7 +19,7 @@ services:
     working_dir: /node
     # The user who wrote the keys can read them, and owns the files that the node writes.
     user: "${VAULTQUAKE_UID:-0}:${VAULTQUAKE_GID:-0}"
-    environment: { HOME: /node, TZ: UTC, CHECKPOINT_DISABLE: "1", AWS_EC2_METADATA_DISABLED: "true" }
+    environment: { HOME: /node, TZ: UTC, CHECKPOINT_DISABLE: "1", AWS_EC2_METADATA_DISABLED: "true", OPTOUT_LICENSE_REPORTING: "true" }
     # No automatic restart: a stopped node stays down until a command starts it.
     restart: "no"
     ports: ["127.0.0.1:8200:8200"]
@@ -35,7 +35,7 @@ services:
     working_dir: /node
     # The user who wrote the keys can read them, and owns the files that the node writes.
     user: "${VAULTQUAKE_UID:-0}:${VAULTQUAKE_GID:-0}"
-    environment: { HOME: /node, TZ: UTC, CHECKPOINT_DISABLE: "1", AWS_EC2_METADATA_DISABLED: "true" }
+    environment: { HOME: /node, TZ: UTC, CHECKPOINT_DISABLE: "1", AWS_EC2_METADATA_DISABLED: "true", OPTOUT_LICENSE_REPORTING: "true" }
     # No automatic restart: a stopped node stays down until a command starts it.
     restart: "no"
     ports: ["127.0.0.1:8202:8200"]
@@ -51,7 +51,7 @@ services:
     working_dir: /node
     # The user who wrote the keys can read them, and owns the files that the node writes.
     user: "${VAULTQUAKE_UID:-0}:${VAULTQUAKE_GID:-0}"
-    environment: { HOME: /node, TZ: UTC, CHECKPOINT_DISABLE: "1", AWS_EC2_METADATA_DISABLED: "true" }
+    environment: { HOME: /node, TZ: UTC, CHECKPOINT_DISABLE: "1", AWS_EC2_METADATA_DISABLED: "true", OPTOUT_LICENSE_REPORTING: "true" }
     # No automatic restart: a stopped node stays down until a command starts it.
     restart: "no"
     ports: ["127.0.0.1:8204:8200"]

@@ -9,10 +9,13 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-/// The environment that every start of a server's program needs. It would otherwise ask its maker for new versions, and
-/// the metadata address of AWS for credentials.
-pub const NO_CALLS_OUT: [(&str, &str); 2] =
-    [("CHECKPOINT_DISABLE", "1"), ("AWS_EC2_METADATA_DISABLED", "true")];
+/// The environment that every start of a server's program needs. It would otherwise ask its maker for new versions and
+/// the metadata address of AWS for credentials, and Vault Enterprise would report the test's clients under the user's licence.
+pub const NO_CALLS_OUT: [(&str, &str); 3] = [
+    ("CHECKPOINT_DISABLE", "1"),
+    ("AWS_EC2_METADATA_DISABLED", "true"),
+    ("OPTOUT_LICENSE_REPORTING", "true"),
+];
 
 const VERSION_WITHIN: Duration = Duration::from_secs(15);
 

@@ -45,7 +45,7 @@ const STANZAS: &str = "autopilot inflight_requests_logging profiling telemetry";
 const PROXY: &str = "no proxy of yours stands between the clients and the nodes";
 
 /// Why options are left out. A name that ends with `*` is a beginning.
-const LEFT_OUT: [(&str, &str); 13] = [
+const LEFT_OUT: [(&str, &str); 14] = [
     (
         "retry_join* auto_join* autopilot_redundancy_zone autopilot_upgrade_version",
         "Vaultquake joins its own nodes, all as voters",
@@ -54,7 +54,8 @@ const LEFT_OUT: [(&str, &str); 13] = [
         "statsd_address statsite_address dogstatsd_* circonus_* stackdriver_*",
         "metrics must not leave this machine",
     ),
-    ("service_registration service_address cloud reporting", "nodes must not contact other services"),
+    ("service_registration service_address cloud", "nodes must not contact other services"),
+    ("reporting", "nodes never report their licence's use: they have OPTOUT_LICENSE_REPORTING"),
     (
         "pid_file log_file log_rotate_* observations enable_post_unseal_trace post_unseal_trace_directory \
          reporting_scan_directory",

@@ -72,3 +72,18 @@ fn as_server(mut command: Command, config: &Path, log: &Path) -> io::Result<Comm
     }
     Ok(command)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_does_not_report_the_use_of_its_licence() {
+        let folder = tempfile::tempdir().unwrap();
+        let (config, log) = (folder.path().join("server.hcl"), folder.path().join("log"));
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", "echo $OPTOUT_LICENSE_REPORTING"]);
+        as_server(shell, &config, &log).unwrap().status().unwrap();
+        assert_eq!(std::fs::read_to_string(log).unwrap(), "true\n");
+    }
+}
