@@ -75,7 +75,7 @@ pub struct KubeRunArgs {
     /// Image that upgrades install [default: the present one with the version of --to as its tag]
     #[arg(long, value_name = "REF")]
     pub to_image: Option<String>,
-    /// Let faults delete the volumes of pods, with all data on them
+    /// Let faults delete the volume that holds a pod's Raft data
     #[arg(long)]
     pub delete_volumes: bool,
     #[command(flatten)]

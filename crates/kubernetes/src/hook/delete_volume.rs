@@ -1,16 +1,44 @@
-//! Deletes a pod with its volume, as when a disk or a zone is lost for good.
+//! Deletes a pod with the volume of its data, as when a disk is lost for good. Other volumes stay, such as that of the audit log.
 
 use super::{container_of, only, pod, uid, watch};
 use crate::api::{KubeApi, KubeError};
 use crate::resources::{items, name};
-use k8s_openapi::api::core::v1::{Container, PersistentVolumeClaim, Pod};
+use k8s_openapi::api::core::v1::{Container, PersistentVolumeClaim, Pod, VolumeMount};
+use std::path::Path;
 
-/// The claims whose volumes end with them. Other volumes of a pod belong to somebody else.
-fn claims(pod: &Pod) -> Vec<&str> {
-    let volumes = pod.spec.iter().flat_map(|spec| items(&spec.volumes));
-    let claims =
-        volumes.filter_map(|volume| Some(volume.persistent_volume_claim.as_ref()?.claim_name.as_str()));
-    claims.filter(|claim| claim.ends_with(&format!("-{}", name(pod)))).collect()
+/// The claim with the server's data. The error says why it is not certain which one that is.
+fn data_claim<'p>(pod: &'p Pod, server: &Container) -> Result<&'p str, &'static str> {
+    // The claims of a StatefulSet end with the name of their pod. Other volumes belong to somebody else.
+    let own_claim = |mount: &VolumeMount| {
+        let volume = items(&pod.spec.as_ref()?.volumes).iter().find(|volume| volume.name == mount.name)?;
+        let claim = volume.persistent_volume_claim.as_ref()?.claim_name.as_str();
+        claim.ends_with(&format!("-{}", name(pod))).then_some(claim)
+    };
+    const NONE: &str = "its server keeps its data on no volume of its own";
+    let mounts = items(&server.volume_mounts).iter();
+    let variable = items(&server.env).iter().find(|variable| variable.name.ends_with("_RAFT_PATH"));
+    if let Some(path) = variable.and_then(|variable| variable.value.as_deref()) {
+        let above = mounts.filter(|mount| Path::new(path).starts_with(&mount.mount_path));
+        return above.max_by_key(|mount| mount.mount_path.len()).and_then(own_claim).ok_or(NONE);
+    }
+    // The name that the charts give it.
+    if let Some(data) = mounts.clone().find(|mount| mount.name == "data") {
+        return own_claim(data).ok_or(NONE);
+    }
+    let is_for_logs = |mount: &VolumeMount| {
+        let words = [&mount.name, &mount.mount_path].map(|text| text.split(['-', '/']));
+        words.into_iter().flatten().any(|word| word.starts_with("audit") || matches!(word, "log" | "logs"))
+    };
+    let mut claims: Vec<_> = mounts.filter(|mount| !is_for_logs(mount)).filter_map(own_claim).collect();
+    claims.dedup();
+    match claims[..] {
+        [] => Err(NONE),
+        [only] => Ok(only),
+        _ => Err(
+            "it has several volumes, and none is called `data`; set VAULT_RAFT_PATH or BAO_RAFT_PATH in its \
+                  container to the path of its Raft storage",
+        ),
+    }
 }
 
 /// Without a fixed id, the new server would join as a new peer while its old entry remains.
@@ -20,23 +48,20 @@ fn has_fixed_id(server: &Container) -> bool {
 
 pub(super) async fn lose(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
     let old = pod(api, pod_name).await?;
-    let names = claims(&old);
-    let Some(first) = names.first() else {
-        return Err(KubeError::failed(pod_name, "it has no volume of its own"));
-    };
-    if !has_fixed_id(container_of(&old)?) {
+    let server = container_of(&old)?;
+    let kept = |why| KubeError::failed(&format!("the volume of {pod_name} is not deleted"), why);
+    let data = data_claim(&old, server).map_err(kept)?;
+    if !has_fixed_id(server) {
         let why = "its server gets a new id with an empty store; set `server.ha.raft.setNodeId: true` in the chart's values";
-        return Err(KubeError::failed(&format!("the volume of {pod_name} is not deleted"), why));
+        return Err(kept(why));
     }
     let (claims, pods) = (api.namespaced::<PersistentVolumeClaim>(), api.namespaced::<Pod>());
-    let before = claims.get(first).await?;
-    for claim in &names {
-        claims.delete(claim).await?;
-    }
+    let before = claims.get(data).await?;
+    claims.delete(data).await?;
     // Kubernetes keeps a claim until no pod uses it.
     pods.delete_with(pod_name, &only(&old).grace_period(1)).await?;
     let next = watch(async || {
-        let claim = claims.find(first).await.ok()?;
+        let claim = claims.find(data).await.ok()?;
         if let Some(claim) = claim.as_ref().filter(|claim| uid(*claim) != uid(&before)) {
             return Some(uid(claim).to_owned());
         }
@@ -51,7 +76,37 @@ pub(super) async fn lose(api: &KubeApi, pod_name: &str) -> Result<String, KubeEr
         None
     });
     match next.await {
-        Some(next) => Ok(format!("claim {first} {} was replaced by {next}", uid(&before))),
-        None => Err(KubeError::failed(first, "the claim was deleted, but no new one exists yet")),
+        Some(next) => Ok(format!("claim {data} {} was replaced by {next}", uid(&before))),
+        None => Err(KubeError::failed(data, "the claim was deleted, but no new one exists yet")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn deleted(volumes: &[&str], raft_path: Option<&str>) -> Result<String, &'static str> {
+        let mount = |name| json!({ "name": name, "mountPath": format!("/vault/{name}") });
+        let volume = |name| json!({ "name": name, "persistentVolumeClaim": { "claimName": format!("{name}-vault-0") } });
+        let server = json!({
+            "name": "vault",
+            "env": Vec::from_iter(raft_path.map(|path| json!({ "name": "VAULT_RAFT_PATH", "value": path }))),
+            "volumeMounts": Vec::from_iter(volumes.iter().map(mount)),
+        });
+        let spec = json!({ "containers": [server], "volumes": Vec::from_iter(volumes.iter().map(volume)) });
+        let pod: Pod =
+            serde_json::from_value(json!({ "metadata": { "name": "vault-0" }, "spec": spec })).unwrap();
+        data_claim(&pod, &pod.spec.as_ref().unwrap().containers[0]).map(str::to_owned)
+    }
+
+    #[test]
+    fn only_the_volume_of_the_data_is_deleted() {
+        assert_eq!(deleted(&["audit", "data", "backups"], None).unwrap(), "data-vault-0");
+        assert_eq!(deleted(&["vault-logs", "raft"], None).unwrap(), "raft-vault-0");
+        assert_eq!(deleted(&["data", "raft"], Some("/vault/raft/a")).unwrap(), "raft-vault-0");
+        assert!(deleted(&["audit"], None).unwrap_err().contains("no volume of its own"));
+        assert!(deleted(&["data"], Some("/elsewhere")).unwrap_err().contains("no volume of its own"));
+        assert!(deleted(&["raft", "backups"], None).unwrap_err().contains("several volumes"));
     }
 }
