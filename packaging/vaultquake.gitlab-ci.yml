@@ -47,7 +47,22 @@
         esac
         break
       done
-      vaultquake "${words[@]}" || exit $?
+    - |
+      vaultquake "${words[@]}" &
+      run=$!
+      # GitLab skips `after_script` when a job times out, and faults would stay. So the command is interrupted in time to
+      # heal, and killed in time for `after_script`. RUNNER_SCRIPT_TIMEOUT could not follow each job's own timeout.
+      if [ -n "${CI_JOB_TIMEOUT:-}" ]; then
+        end=$(($(date -d "${CI_JOB_STARTED_AT:-now}" +%s) + CI_JOB_TIMEOUT))
+        reserve=$((CI_JOB_TIMEOUT < 2400 ? CI_JOB_TIMEOUT / 4 : 600))
+        for signal in TERM KILL; do
+          while kill -0 "$run" 2> /dev/null && [ "$(date +%s)" -lt $((end - reserve)) ]; do sleep 1; done
+          kill -s "$signal" "$run" 2> /dev/null || break
+          echo "vaultquake: sent SIG$signal, because the job times out in $reserve s; give the job a longer timeout" >&2
+          reserve=$((reserve / 2))
+        done
+      fi
+      wait "$run" || exit $?
   after_script:
     - |
       folder=$CI_PROJECT_DIR/.vaultquake/job-$CI_JOB_ID reports=$CI_PROJECT_DIR/vaultquake-reports

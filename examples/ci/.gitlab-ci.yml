@@ -10,13 +10,15 @@ nightly:
     # Add `--server vault@1.21.1` to test HashiCorp Vault instead of OpenBao.
     VAULTQUAKE_ARGUMENTS: run nightly
     VAULTQUAKE_EVIDENCE: "true"
+    # Five minutes less than `timeout`, so that `after_script` also runs if the script hangs.
+    RUNNER_SCRIPT_TIMEOUT: 75m
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       when: manual
       allow_failure: true
   # The suite ends within an hour.
-  timeout: 75 minutes
+  timeout: 80 minutes
   # An inconclusive night is only a warning.
   allow_failure:
     exit_codes: [2]

@@ -136,6 +136,25 @@ fn the_workflows_of_ci_services_are_yaml_whose_commands_a_shell_understands() {
     }
 }
 
+/// The last step of the template, with a shell function in place of the program.
+#[test]
+fn a_gitlab_job_ends_its_command_before_it_times_out() {
+    let template: Value =
+        serde_saphyr::from_str(&fs::read_to_string("packaging/vaultquake.gitlab-ci.yml").unwrap()).unwrap();
+    let step = template[".vaultquake"]["script"].as_array().unwrap().last().unwrap().as_str().unwrap();
+    for (program, timeout_s, started, code) in [
+        ("exit 2", "", "now", 2),
+        ("sleep 1; exit 1", "3600", "now", 1),
+        ("trap 'exit 130' TERM; for _ in {1..300}; do sleep 0.1; done", "3600", "2997 seconds ago", 130),
+        ("trap '' TERM; for _ in {1..300}; do sleep 0.1; done", "8", "3 seconds ago", 137),
+    ] {
+        let mut job = Command::new("bash");
+        job.args(["-eo", "pipefail", "-c", &format!("vaultquake() {{ {program}; }}\n{step}")]);
+        let output = job.env("CI_JOB_TIMEOUT", timeout_s).env("CI_JOB_STARTED_AT", started).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{program}: {output:?}");
+    }
+}
+
 /// The text that all plans with the same blueprint and seal share. It has one snapshot, so that a change of its words
 /// does not touch the snapshot of every scenario.
 #[derive(Default)]
