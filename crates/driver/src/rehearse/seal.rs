@@ -45,6 +45,12 @@ impl AutoSeal {
         if let Some(address) = seal.address() {
             progress(&format!("the sandbox gets one opening, to the key of the seal at {address}"));
         }
+        if !seal.unused().is_empty() {
+            let unused = seal.unused().join(", ");
+            progress(&format!(
+                "--seal: the relay does not use {unused}, so it may reach the KMS in another way than your servers do"
+            ));
+        }
         let relay = KmsRelay::new(seal).map_err(no_relay)?;
         relay.check().map_err(|failure| match failure.is_refusal() {
             true => usage(format!("--seal: {failure}")),

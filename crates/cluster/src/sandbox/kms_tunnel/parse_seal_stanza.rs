@@ -1,8 +1,8 @@
 //! Reads the operator's `seal` stanza, and the variables that servers read with it.
 //!
 //! The environment is that of the operator's machine, not that of a server. So the variables of a seal count as they do on a
-//! server, and those of clients, such as `VAULT_ADDR`, only fill in: they are usually set for another server. What Vault and
-//! OpenBao would read differently, and what the relay cannot do, is refused.
+//! server, and those of clients, such as `VAULT_ADDR`, only fill in: they are usually set for another server. What could send
+//! credentials to the wrong server is refused, and options that the relay does not use are named.
 
 use super::aws_sigv4::AwsCredentials;
 use super::kms_connection::{Remote, TlsOptions};
@@ -13,7 +13,7 @@ use std::path::Path;
 use vaultquake_model::input::{Hcl, InputError, read_bytes, read_text};
 
 /// The seal of the operator's cluster. Has no `Debug`, because it holds credentials.
-pub struct OperatorSeal(pub(super) KeySource);
+pub struct OperatorSeal(pub(super) KeySource, Vec<String>);
 
 pub(super) enum KeySource {
     Kms(Box<Kms>),
@@ -46,13 +46,18 @@ impl OperatorSeal {
 
     pub(super) fn of(config: &Hcl, kind: &str, environment: Environment) -> Result<Self, String> {
         let stanza = find(config, kind, environment)?;
-        stanza.refuse_unsupported(kind)?;
-        Ok(Self(match kind {
+        let source = match kind {
             "transit" => KeySource::Kms(Box::new(transit(&stanza)?)),
             "awskms" => KeySource::Kms(Box::new(aws(&stanza)?)),
             "static" => KeySource::Static(static_keys(&stanza)?),
             _ => return Err(format!("the seal `{kind}` is not supported")),
-        }))
+        };
+        Ok(Self(source, stanza.unused(kind)))
+    }
+
+    /// The options and variables that servers may follow, and the relay does not.
+    pub fn unused(&self) -> &[String] {
+        &self.1
     }
 
     /// The address of its KMS. A static seal has none.
@@ -96,22 +101,11 @@ const fn overridden<'s>(option: &'s str, overrides: &'s [&'s str]) -> Source<'s>
     Source { overrides, ..written(option) }
 }
 
+// OpenBao prefers these variables to the stanza, and Vault ignores them.
 const ADDRESS: Source =
-    Source { rivals: &["VAULT_TRANSIT_SEAL_ADDR", "TRANSIT_WRAPPER_ADDR"], ..written("address") };
+    Source { rivals: &["TRANSIT_WRAPPER_ADDR", "VAULT_TRANSIT_SEAL_ADDR"], ..written("address") };
 const TOKEN: Source =
-    Source { rivals: &["VAULT_TRANSIT_SEAL_TOKEN", "TRANSIT_WRAPPER_TOKEN"], ..written("token") };
-
-/// The options that are honoured, or that change nothing about the requests to the KMS. The empty type stands for all.
-const OPTIONS: [(&str, &str); 4] = [
-    ("", "disabled name priority purpose"),
-    (
-        "transit",
-        "address token mount_path key_name key_id_prefix namespace disable_renewal tls_disable tls_ca_cert tls_ca_path \
-         tls_client_cert tls_client_key tls_server_name tls_skip_verify",
-    ),
-    ("awskms", "kms_key_id region endpoint access_key secret_key session_token"),
-    ("static", "current_key current_key_id previous_key previous_key_id"),
-];
+    Source { rivals: &["TRANSIT_WRAPPER_TOKEN", "VAULT_TRANSIT_SEAL_TOKEN"], ..written("token") };
 
 const EXPORT: &str = "`aws configure export-credentials --format env` prints their variables";
 
@@ -122,11 +116,9 @@ struct Stanza<'e> {
 
 fn find<'e>(config: &Hcl, kind: &str, environment: Environment<'e>) -> Result<Stanza<'e>, String> {
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let option = |(name, value): (&str, &Hcl)| {
-        (name.to_owned(), value.scalars().first().map(|value| text(value)).unwrap_or_default())
-    };
+    let option = |(name, value): (&str, &Hcl)| Some((name.to_lowercase(), text(value.scalars().first()?)));
     let stanzas = config.all("seal").into_iter().flat_map(Hcl::attributes).map(|(kind, block)| {
-        let options = block.attributes().into_iter().map(option).collect();
+        let options = block.attributes().into_iter().filter_map(option).collect();
         (kind, Stanza { options, environment })
     });
     let (disabled, mut enabled): (Vec<_>, Vec<_>) =
@@ -148,35 +140,18 @@ fn find<'e>(config: &Hcl, kind: &str, environment: Environment<'e>) -> Result<St
 }
 
 impl Stanza<'_> {
-    fn refuse_unsupported(&self, kind: &str) -> Result<(), String> {
-        let rows = OPTIONS.iter().filter(|(of, _)| of.is_empty() || *of == kind);
-        let known: Vec<_> = rows.flat_map(|(_, names)| names.split_whitespace()).collect();
-        let is_unsupported =
-            |name: &&String| !self.options[*name].is_empty() && !known.contains(&name.as_str());
-        let Some(name) = self.options.keys().find(is_unsupported) else { return Ok(()) };
-        Err(match name.as_str() {
-            "role_arn"
-            | "role_session_name"
-            | "web_identity_token_file"
-            | "shared_creds_filename"
-            | "shared_creds_profile" => format!(
-                "`{name}` is not supported: the relay assumes no role and reads no profile. Pass a copy of the stanza \
-                 without it, and set the credentials of that role or profile; {EXPORT}"
+    fn unused(&self, kind: &str) -> Vec<String> {
+        let (options, variables) = match kind {
+            "awskms" => (
+                "role_arn web_identity_token_file shared_creds_filename shared_creds_profile",
+                "AWS_ROLE_ARN AWS_WEB_IDENTITY_TOKEN_FILE AWS_USE_FIPS_ENDPOINT AWS_USE_DUALSTACK_ENDPOINT",
             ),
-            "tls_ca_cert_bytes" | "tls_client_cert_bytes" | "tls_client_key_bytes" => format!(
-                "`{name}` is not supported; write its value into a file, and name that with `{}` instead",
-                name.trim_end_matches("_bytes")
-            ),
-            // A key that looks like no option may be a pasted secret.
-            _ => format!(
-                "{} is not supported; pass a copy of the stanza with only these options: {}",
-                match name.len() <= 32 && name.chars().all(|c| c.is_ascii_alphabetic() || c == '_') {
-                    true => format!("`{name}`"),
-                    false => "an option of its seal".to_owned(),
-                },
-                known.join(", ")
-            ),
-        })
+            "transit" => ("tls_client_cert_bytes tls_client_key_bytes", ""),
+            _ => return Vec::new(),
+        };
+        let options = options.split(' ').filter(|option| self.options.contains_key(*option));
+        let variables = self.variables(&Vec::from_iter(variables.split_whitespace())).into_iter();
+        options.map(|option| format!("`{option}`")).chain(variables.map(|(_, name)| name)).collect()
     }
 
     /// The values of those that are set, each with its name.
@@ -270,10 +245,16 @@ fn missing(source: &Source) -> String {
 /// The address of the KMS, and where its token is. A client's token goes only to that client's server, and the seal's own
 /// token only to the seal's own address.
 fn address_and_token(stanza: &Stanza) -> Result<(String, Source<'static>), String> {
-    if stanza.get(&TOKEN)?.is_some() {
+    let is_exported = |source: &Source| !stanza.variables(source.rivals).is_empty();
+    if is_exported(&ADDRESS) && is_exported(&TOKEN) {
+        let address = stanza.required(&overridden("address", ADDRESS.rivals))?;
+        return Ok((address, overridden("token", TOKEN.rivals)));
+    }
+    let token = or_else("token", TOKEN.rivals);
+    if stanza.get(&token)?.is_some() {
         let why =
             |why| format!("{why}. BAO_ADDR and VAULT_ADDR are not used: here they may name another server");
-        return Ok((stanza.text(&ADDRESS)?.ok_or_else(|| why(missing(&ADDRESS)))?, TOKEN));
+        return Ok((stanza.text(&ADDRESS)?.ok_or_else(|| why(missing(&ADDRESS)))?, token));
     }
     let token = or_else("token", &["BAO_TOKEN", "VAULT_TOKEN"]);
     let (_, variable) = stanza.with_origin(&token)?.ok_or_else(|| missing(&TOKEN))?;
@@ -294,9 +275,8 @@ fn transit(stanza: &Stanza) -> Result<Kms, String> {
     // A stanza that names whom to trust is not weakened by variables that were set for another server.
     let names_trust = stanza.get(&written("tls_ca_cert"))?.or(stanza.get(&written("tls_ca_path"))?).is_some();
     let unless_named = |variables: &'static [&str]| if names_trust { &[] } else { variables };
-    if let Some((_, name)) =
-        stanza.variables(unless_named(&["BAO_CACERT_BYTES", "VAULT_CACERT_BYTES"])).first()
-    {
+    let pem = or_else("tls_ca_cert_bytes", unless_named(&["BAO_CACERT_BYTES", "VAULT_CACERT_BYTES"]));
+    if let (Some((_, name)), false) = (stanza.with_origin(&pem)?, names_trust) {
         return Err(format!(
             "{name} is not supported; write its value into a file, and name that with `tls_ca_cert`"
         ));
@@ -330,10 +310,7 @@ fn transit(stanza: &Stanza) -> Result<Kms, String> {
 
 fn aws_address(stanza: &Stanza, region: &str) -> Result<String, String> {
     let endpoint = Source { rivals: &["AWSKMS_ENDPOINT"], ..overridden("endpoint", &["AWS_KMS_ENDPOINT"]) };
-    let of_sdk =
-        ["AWS_ENDPOINT_URL_KMS", "AWS_ENDPOINT_URL", "AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT"];
-    let of_sdk =
-        stanza.variables(&of_sdk).into_iter().find(|(value, _)| !value.eq_ignore_ascii_case("false"));
+    let of_sdk = stanza.variables(&["AWS_ENDPOINT_URL_KMS", "AWS_ENDPOINT_URL"]).into_iter().next();
     match (stanza.text(&endpoint)?, of_sdk) {
         (Some(endpoint), _) if endpoint.contains("://") => Ok(endpoint),
         (Some(host), _) => Ok(format!("https://{host}")),
@@ -472,6 +449,8 @@ mod tests {
             ("", beside_client(&[(seal_address, KMS), (seal_token, "hunter2")]), None),
             ("", beside_client(&[("TRANSIT_WRAPPER_ADDR", KMS), ("TRANSIT_WRAPPER_TOKEN", "hunter2")]), None),
             (both, beside_client(&[(seal_address, "http://127.0.0.1:1/")]), None),
+            (both, beside_client(&[(seal_token, "another")]), None),
+            ("address = \"http://127.0.0.1:2\"", vec![(seal_address, KMS), (seal_token, "hunter2")], None),
             ("", vec![("VAULT_ADDR", KMS), ("VAULT_TOKEN", "hunter2"), ("BAO_ADDR", OTHER)], None),
             (address, vec![("VAULT_ADDR", KMS), ("VAULT_TOKEN", "hunter2")], None),
             ("", beside_client(&[(seal_token, "hunter2")]), Some("no `address`")),
@@ -523,6 +502,13 @@ mod tests {
     }
 
     #[test]
+    fn a_role_that_is_not_assumed_is_named() {
+        let options = r#"kms_key_id = "k", region = "a", access_key = "a", secret_key = "b", role_arn = "r""#;
+        let config = Hcl::parse(&format!("seal \"awskms\" {{ {options} }}")).unwrap();
+        assert_eq!(OperatorSeal::of(&config, "awskms", &|_| None).unwrap().unused(), ["`role_arn`"]);
+    }
+
+    #[test]
     fn a_static_seal_has_its_keys_at_hand() {
         let text = "seal \"static\" {\ncurrent_key_id = \"b\"\ncurrent_key = \"env://KEY\"\n\
                     previous_key_id = \"a\"\nprevious_key = \"old\"\n}";
@@ -550,15 +536,7 @@ mod tests {
                 "transit",
                 "no such file",
             ),
-            (transit("tls_client_key_bytes = \"hunter2\""), "transit", "name that with `tls_client_key`"),
-            (transit("Address = \"a\""), "transit", "`Address` is not supported"),
-            (transit("hunter2 = 1"), "transit", "an option of its seal is not supported"),
-            (
-                aws("role_arn = \"hunter2\""),
-                "awskms",
-                "`role_arn` is not supported: the relay assumes no role",
-            ),
-            (aws("shared_creds_profile = \"a\""), "awskms", "reads no profile"),
+            (transit("tls_ca_cert_bytes = \"hunter2\""), "transit", "name that with `tls_ca_cert`"),
             (aws(""), "awskms", "no `region`"),
             (aws("region = \"a.b/\""), "awskms", "not the name of a region"),
             (aws("region = \"a\"\nsecret_key = \"hunter2\""), "awskms", "export-credentials"),
