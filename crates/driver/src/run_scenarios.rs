@@ -72,12 +72,8 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     let (results, mut exits): (Vec<_>, Vec<_>) = ended.into_iter().unzip();
     let results: Vec<_> = results.into_iter().flatten().collect();
     print_summary(&results);
-    let requested = found * options.repeat as usize;
-    if (1..requested).contains(&results.len()) {
-        outln!(
-            "{} of {requested} runs were skipped or could not be judged; see above",
-            requested - results.len()
-        );
+    if let Some(line) = unjudged_runs(found * options.repeat as usize, results.len()) {
+        outln!("{line}");
     }
     if planned.len() < found && options.deny_skips {
         exits.push(Exit::Trouble);
@@ -308,5 +304,22 @@ fn untagged(options: &RunOptions, tag: &str) -> String {
     match tags.is_empty() {
         true => format!("has the tag `{tag}`; there are no tags"),
         false => format!("has the tag `{tag}`; possible tags: {}", Vec::from_iter(tags).join(", ")),
+    }
+}
+
+/// What the passes above leave out. Without any result, the error says it.
+fn unjudged_runs(requested: usize, judged: usize) -> Option<String> {
+    let line = || format!("skipped or not judged: {} of {requested} runs; see above", requested - judged);
+    (1..requested).contains(&judged).then(line)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::unjudged_runs;
+
+    #[test]
+    fn the_last_line_counts_the_runs_without_a_result() {
+        assert_eq!(unjudged_runs(3, 3), None);
+        assert_eq!(unjudged_runs(3, 1).unwrap(), "skipped or not judged: 2 of 3 runs; see above");
     }
 }

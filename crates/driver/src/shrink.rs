@@ -70,26 +70,15 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
         unwritten = keep(smallest, None).err();
     };
     let steps = &planned.scenario.timeline;
-    let mut runs = Account::default();
-    let mut once = |steps: &[Step]| {
-        let outcome = search.once(steps)?;
-        runs.add(
-            match outcome {
-                Outcome::Fails => Verdict::Fail,
-                Outcome::Holds => Verdict::Pass,
-                Outcome::Unclear => Verdict::Inconclusive,
-            },
-            1,
-        );
-        Some(outcome)
-    };
+    let mut outcomes = Vec::new();
+    let mut once = |steps: &[Step]| search.once(steps).inspect(|outcome| outcomes.push(*outcome));
     let shrunk = shrink::shrink(steps, options.tries, &mut once, &mut keep_found);
     if let Some(error) = unwritten {
         return Err(CommandError::setup(error));
     }
     let exit = report_result(&shrunk, &rows, steps.len(), &keep, options.tries);
-    if let Some(clause) = runs.undecided_clause("run") {
-        outln!("{clause}, so a schedule that was not seen to fail may still fail");
+    if let Some(doubt) = doubt(&outcomes) {
+        outln!("{doubt}");
     }
     Ok(if interrupts.caught() { Exit::Interrupted } else { exit })
 }
@@ -270,5 +259,27 @@ impl Search<'_> {
             let _ = std::fs::remove_dir_all(folder.root());
         }
         Ok(outcome)
+    }
+}
+
+/// A fault counts as needed if the runs without it did not fail. An undecided run does not show that.
+fn doubt(outcomes: &[Outcome]) -> Option<String> {
+    let verdict = |outcome: &Outcome| match outcome {
+        Outcome::Fails => Verdict::Fail,
+        Outcome::Holds => Verdict::Pass,
+        Outcome::Unclear => Verdict::Inconclusive,
+    };
+    let clause = outcomes.iter().map(verdict).collect::<Account>().undecided_clause("run")?;
+    Some(format!("{clause}, so a schedule that was not seen to fail may still fail"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Outcome, doubt};
+
+    #[test]
+    fn undecided_runs_do_not_count_as_runs_that_held() {
+        assert_eq!(doubt(&[Outcome::Fails, Outcome::Holds]), None);
+        assert!(doubt(&[Outcome::Fails, Outcome::Unclear]).unwrap().starts_with("1 of 2 runs is undecided"));
     }
 }

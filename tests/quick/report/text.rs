@@ -258,3 +258,13 @@ fn the_headline_names_what_a_pass_leaves_out() {
         assert!(text.contains(words), "{words}: {text}");
     }
 }
+
+#[test]
+fn a_run_without_a_verdict_does_not_show_that_a_shorter_schedule_holds() {
+    use vaultquake_scenario::shrink::{Outcome, outcome};
+    let (mut result, _) = fixtures::leader_kill();
+    let rows = ["single-leader".to_owned()].into();
+    assert_eq!(outcome(&result, &rows), Outcome::Holds);
+    result.verdict = Verdict::Inconclusive;
+    assert_eq!(outcome(&result, &rows), Outcome::Unclear);
+}

@@ -347,3 +347,15 @@ fn command(args: &ConformOptions) -> String {
     }
     words.join(" ")
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Exit, Proof, report_proofs};
+
+    #[test]
+    fn proofs_that_were_all_skipped_prove_nothing() {
+        let proof = |edits, skipped| Proof { case: "kv2/read", edits, missed: Vec::new(), skipped };
+        assert_eq!(report_proofs(&[proof(0, Some("not applicable".into()))]), Exit::Inconclusive);
+        assert_eq!(report_proofs(&[proof(3, None)]), Exit::Pass);
+    }
+}

@@ -238,6 +238,13 @@ proptest! {
 }
 
 #[test]
+fn the_row_counts_the_writes_that_could_not_be_checked() {
+    let run = value_run([write(1, 10, 20), write(2, 30, 40)], Some(&format!("{:016x}", 2)));
+    let row = crate::verdict::judge(&run).invariants.into_iter().find(|row| row.id == "no-lost-writes");
+    assert_eq!(row.unwrap().metrics.unwrap().unchecked, Some(1));
+}
+
+#[test]
 fn values_that_were_all_replaced_after_the_fault_show_nothing_about_it() {
     let with_fault_at = |t_ms: f64| {
         let mut run = value_run([write(1, 10, 20), write(2, 3_000, 3_010)], Some(&format!("{:016x}", 2)));
