@@ -96,3 +96,61 @@ fn keys_certificates_and_seal_stanzas_are_checked() {
         assert_exit(&validate(folder.path(), "file", &wrong), 64, &[why]);
     }
 }
+
+fn scenario(rest: &str) -> String {
+    format!("name: a\nsummary: It holds.\n{rest}\n")
+}
+
+#[test]
+fn what_a_run_would_refuse_is_refused_in_a_scenario_and_in_a_suite() {
+    let folder = tempfile::tempdir().unwrap();
+    let with_max_ttl = |ttl: &str| {
+        let blueprint = fs::read_to_string("scenarios/blueprints/workflow.yaml").unwrap();
+        let blueprint = blueprint.replace("token_ttl: 1h", "token_ttl: 20s");
+        let blueprint = blueprint.replace("token_max_ttl: 4h", &format!("token_max_ttl: {ttl}"));
+        fs::write(folder.path().join("mine.yaml"), blueprint).unwrap();
+    };
+    let load = "load: [{ workload: kv2.write, route: leader, rate: 5/s }]\nexpect: [no-lost-writes]";
+    let text = scenario(&format!("blueprint: ./mine.yaml\nsteady: 35s\n{load}"));
+    with_max_ttl("20s");
+    assert_exit(&validate(folder.path(), "a.yaml", &text), 64, &["a.yaml", "at most 20s", "may take 2m43s"]);
+    let suite =
+        "kind: suite\nname: a\nsummary: b\nwithin: 1h\ngroups: [{ name: c, scenarios: [./a.yaml] }]\n";
+    assert_exit(&validate(folder.path(), "suite.yaml", suite), 64, &["at most 20s"]);
+    with_max_ttl("2m43s");
+    assert_exit(&validate(folder.path(), "a.yaml", &text), 0, &[]);
+
+    let filled =
+        scenario(&format!("blueprint: workflow\nsteady: 20m\nfill: {{ leases: 9, ttl: 15m }}\n{load}"));
+    assert_exit(&validate(folder.path(), "b.yaml", &filled), 64, &["ttl"]);
+    fs::write(folder.path().join("known-findings.yaml"), "findings: 7\n").unwrap();
+    assert_exit(&validate(folder.path(), "a.yaml", &text), 64, &["known-findings.yaml"]);
+}
+
+#[test]
+fn a_load_that_is_too_thin_for_a_verdict_is_a_warning() {
+    let folder = tempfile::tempdir().unwrap();
+    let kill = "timeline: [{ at: 5s, kill: leader, heal_after: 15s }]\nexpect: [server-sound]";
+    for (rest, too_few, enough, warning) in [
+        (kill, "1/s", "2/s", "only 13 reads or logins before the first fault, and 20 must succeed"),
+        (kill, "2/s, arrivals: poisson", "3/s, arrivals: poisson", "only 15 reads"),
+        (
+            "expect: [read.p99]",
+            "70/s",
+            "80/s",
+            "needs 381 requests of kv2.read via any, which may send only 350",
+        ),
+        ("expect: [availability]", "3000/s", "4000/s", "needs 38411 requests"),
+    ] {
+        let with = |rate: &str| {
+            let load = format!("load: [{{ workload: kv2.read, route: any, rate: {rate} }}]");
+            validate(
+                folder.path(),
+                "a.yaml",
+                &scenario(&format!("blueprint: alphapulse\nsteady: 5s\n{load}\n{rest}")),
+            )
+        };
+        assert_exit(&with(too_few), 0, &["warning: a.yaml: the load is too thin", warning]);
+        assert!(with(enough).stderr.is_empty(), "{:?}", with(enough));
+    }
+}

@@ -3,10 +3,12 @@
 use crate::error::{CommandError, usage};
 use crate::options::RunOptions;
 use std::path::PathBuf;
+use vaultquake_judge::verdict::thin_load;
 use vaultquake_model::{KnownFinding, Scenario, ServerConfig};
+use vaultquake_run::runner::{RunError, check_scenario};
 use vaultquake_scenario::{
     RuleSet, find_known_findings, find_scenarios, load_known_findings, load_rules, load_scenario_given,
-    read_config, stretch,
+    read_config, stretch, with_faults_drawn,
 };
 
 #[derive(Clone)]
@@ -21,6 +23,21 @@ pub struct LoadedScenario {
 }
 
 impl LoadedScenario {
+    /// Why every run with this seed would be refused, formatted for the terminal.
+    pub fn refusal(&self, seed: u64) -> Option<String> {
+        let why = match check_scenario(&with_faults_drawn(&self.scenario, seed)).err()? {
+            RunError::Unsupported { what, .. } => what,
+            error => error.to_string(),
+        };
+        Some(format!("error: {}: {why}", self.path.display()))
+    }
+
+    /// Why a run with this seed may get no verdict, formatted for the terminal.
+    pub fn warnings(&self, seed: u64) -> Vec<String> {
+        let warnings = thin_load(&with_faults_drawn(&self.scenario, seed));
+        warnings.iter().map(|why| format!("warning: {}: {why}", self.path.display())).collect()
+    }
+
     /// Lets its nodes start with the configuration of `--config`, if there is one.
     ///
     /// # Errors

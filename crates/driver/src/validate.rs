@@ -3,8 +3,10 @@
 
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
+use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::rehearse::accepted_differences;
 use crate::suite;
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -22,7 +24,7 @@ use vaultquake_scenario::{self as scenario, FileKind};
 /// What a valid file is, or its errors.
 type Checked = Result<String, String>;
 
-/// `seed` and `date` choose the night of a suite.
+/// `seed` and `date` choose the night of a suite, and `seed` the random faults of a scenario.
 pub fn validate(words: &[PathBuf], seed: Option<u64>, date: Option<jiff::civil::Date>) -> Exit {
     let files = match scenario::find_named(words).and_then(|paths| scenario::find_files(&paths)) {
         Ok(files) => files,
@@ -33,17 +35,17 @@ pub fn validate(words: &[PathBuf], seed: Option<u64>, date: Option<jiff::civil::
     };
     let validate_one = |path: &PathBuf| {
         let kind = FileKind::of(path);
-        let exit = match kind.map_or_else(|| check_other(path), |kind| check_yaml(path, kind)) {
-            Ok(_) if kind == Some(FileKind::Suite) => suite::validate(path, seed, date),
-            Ok(text) => {
-                outln!("{text}");
-                Exit::Pass
-            }
-            Err(errors) => {
-                errln!("{errors}");
-                return Exit::Usage;
-            }
-        };
+        let exit =
+            match kind.map_or_else(|| check_other(path, seed), |kind| check_yaml(path, kind, seed, date)) {
+                Ok(text) => {
+                    outln!("{text}");
+                    Exit::Pass
+                }
+                Err(errors) => {
+                    errln!("{errors}");
+                    return Exit::Usage;
+                }
+            };
         for warning in kind.map(|_| scenario::invisible_characters(path)).unwrap_or_default() {
             errln!("warning: {warning}");
         }
@@ -60,11 +62,35 @@ fn error(why: impl std::fmt::Display) -> String {
     format!("error: {why}")
 }
 
-fn check_yaml(path: &Path, kind: FileKind) -> Checked {
+/// Reads it as `run` does, with its known findings.
+fn check_scenario(path: &Path, seed: Option<u64>) -> Checked {
+    let planned = load_scenarios(&[path.to_owned()], None)?;
+    check_runs(planned.iter().map(|planned| (planned, seed.or(planned.scenario.seed).unwrap_or(1))))?;
+    Ok(planned.iter().map(|planned| scenario::plan::describe(&planned.scenario)).collect())
+}
+
+/// Prints the warnings of these scenarios with their seeds, and returns what their runs would refuse.
+fn check_runs<'p>(runs: impl Iterator<Item = (&'p LoadedScenario, u64)>) -> Result<(), String> {
+    let (mut warnings, mut errors) = (BTreeSet::new(), BTreeSet::new());
+    for (planned, seed) in runs {
+        warnings.extend(planned.warnings(seed));
+        errors.extend(planned.refusal(seed));
+    }
+    warnings.iter().for_each(|warning| errln!("{warning}"));
+    if errors.is_empty() { Ok(()) } else { Err(Vec::from_iter(errors).join("\n")) }
+}
+
+fn check_suite(path: &Path, seed: Option<u64>, date: Option<jiff::civil::Date>) -> Checked {
+    let (description, tonight) = suite::preview(path, seed, date)?;
+    check_runs(tonight.iter().map(|(planned, seed)| (planned, *seed)))?;
+    Ok(description)
+}
+
+fn check_yaml(path: &Path, kind: FileKind, seed: Option<u64>, date: Option<jiff::civil::Date>) -> Checked {
     let listed = |what: &str, entries: usize| valid(path, format!("a list of {what} (entries: {entries})"));
     match kind {
-        FileKind::Scenario => scenario::load_scenario(path).map(|it| scenario::plan::describe(&it) + "\n"),
-        FileKind::Suite => scenario::load_suite(path).map(|_| String::new()),
+        FileKind::Scenario => return check_scenario(path, seed).map(|plan| plan + "\n"),
+        FileKind::Suite => return check_suite(path, seed, date),
         FileKind::Blueprint => scenario::load_blueprint(path)
             .map(|it| valid(path, format!("the blueprint `{}` (nodes: {})", it.name, it.nodes))),
         FileKind::Attach => {
@@ -137,7 +163,7 @@ fn check_attach(path: &Path, file: &AttachFile) -> Checked {
 }
 
 /// The files that servers and their tools write. What is none of them is read as a scenario, for its error message.
-fn check_other(path: &Path) -> Checked {
+fn check_other(path: &Path, seed: Option<u64>) -> Checked {
     let text = read_text(path).unwrap_or_default();
     let seal = Hcl::parse(&text).ok().and_then(|config| {
         let kinds =
@@ -165,14 +191,13 @@ fn check_other(path: &Path) -> Checked {
     } else if text.is_empty() && describe_pem(path).is_ok() {
         "a certificate".to_owned()
     } else {
-        return scenario::load_scenario(path).map(|it| scenario::plan::describe(&it)).map_err(
-            |mut errors| {
-                // A file of unknown kind may hold secrets.
-                errors.diagnostics.iter_mut().filter(|_| !is_yaml).for_each(|it| it.source_line.clear());
-                let of_keys = read_unseal_or_recovery_keys(path).err().filter(|_| text.contains(" Key 1:"));
-                of_keys.map_or(errors.to_string(), error)
-            },
-        );
+        scenario::load_scenario(path).map_err(|mut errors| {
+            // A file of unknown kind may hold secrets.
+            errors.diagnostics.iter_mut().filter(|_| !is_yaml).for_each(|it| it.source_line.clear());
+            let of_keys = read_unseal_or_recovery_keys(path).err().filter(|_| text.contains(" Key 1:"));
+            of_keys.map_or(errors.to_string(), error)
+        })?;
+        return check_scenario(path, seed);
     };
     Ok(valid(path, what))
 }

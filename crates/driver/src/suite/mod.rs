@@ -10,8 +10,8 @@ mod runner;
 
 use crate::error::CommandError;
 use crate::exit::Exit;
-use crate::frontend::{errln, outln};
-use crate::load_scenarios::load_config;
+use crate::frontend::errln;
+use crate::load_scenarios::{LoadedScenario, load_config};
 use crate::options::{Backend, RunOptions};
 use crate::writable_folders::check_out;
 use plan::{Night, Plan, expand_suite, expand_suite_with};
@@ -94,18 +94,14 @@ fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
     rules.into_iter().find(|(holds, _)| *holds).map(|(_, why)| why)
 }
 
-/// Shows the plan of a night.
-pub fn validate(path: &Path, seed: Option<u64>, date: Option<jiff::civil::Date>) -> Exit {
-    match expand_suite(path, Night::of(seed, date)) {
-        Ok(plan) => {
-            outln!("{}", describe(&plan));
-            Exit::Pass
-        }
-        Err(errors) => {
-            errln!("{errors}");
-            Exit::Usage
-        }
-    }
+/// The plan of a night in words, and its scenarios with their seeds.
+pub(crate) fn preview(
+    path: &Path,
+    seed: Option<u64>,
+    date: Option<jiff::civil::Date>,
+) -> Result<(String, Vec<(LoadedScenario, u64)>), String> {
+    let plan = expand_suite(path, Night::of(seed, date))?;
+    Ok((describe(&plan), plan.tonight.into_iter().map(|entry| (entry.planned, entry.seed)).collect()))
 }
 
 /// Rounded to whole seconds.

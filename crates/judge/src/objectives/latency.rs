@@ -13,7 +13,7 @@ use rayon::prelude::*;
 use vaultquake_model::{Bound, Event, Phase, RatePlan, ServiceLevel, Verdict};
 
 /// Fewer requests say nothing about a percentile.
-const OPERATIONS_MIN: u64 = 100;
+pub(crate) const OPERATIONS_MIN: u64 = 100;
 /// If the control probe recorded less of the time, the influence of the machine is not known.
 const COVERED_SHARE_MIN: f64 = 0.9;
 

@@ -31,6 +31,7 @@ mod write_recovery;
 
 pub use availability::budget;
 pub use failover::LostWrites;
+pub(crate) use latency::OPERATIONS_MIN;
 pub use measurement::Measurement;
 pub(crate) use measurement::ms_in;
 pub(crate) use write_recovery::had_no_failover;

@@ -30,10 +30,12 @@ mod tests_of_causes;
 mod tests_of_members;
 #[cfg(test)]
 pub(crate) mod tests_of_sizes;
+mod thin_load;
 mod upgrade_gate;
 
 pub use chart_data::picture;
 pub use run_validity::{EXCUSED, UNFINISHED};
+pub use thin_load::thin_load;
 
 use crate::facts::{Facts, IndexedRun, Sizes, stale_reads};
 use crate::invariants::{

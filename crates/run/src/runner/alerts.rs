@@ -8,10 +8,17 @@ use vaultquake_cluster::backend::ClusterView;
 use vaultquake_cluster::backend::attach::connection_remarks;
 use vaultquake_cluster::services::{Prometheus, SCRAPE_EVERY, Watched};
 use vaultquake_model::record::{Journal, RunFolder};
-use vaultquake_model::{AlertRule, LoadedRule, RuleExtras, Span, scaled_expression};
+use vaultquake_model::{AlertRule, LoadedRule, RuleExtras, Scenario, Span, scaled_expression};
 
 /// The minimum window of an expression, because a rate needs several samples.
 const WINDOW_MIN: Span = Span(SCRAPE_EVERY.0.saturating_mul(4));
+
+/// Refuses rules whose times cannot be scaled.
+pub(super) fn check_rules(scenario: &Scenario) -> Result<(), RunError> {
+    let Some(expected) = &scenario.alerts else { return Ok(()) };
+    scenario.blueprint.alerts.iter().try_for_each(|rule| loaded(rule, expected.scale).map(drop))?;
+    scaled(&scenario.deployment().rules, expected.scale).map(drop)
+}
 
 pub(super) async fn watch(
     request: &RunRequest,

@@ -47,6 +47,7 @@ mod restore;
 mod run_context;
 mod run_error;
 mod run_request;
+mod scenario_limits;
 mod seal_setup;
 mod sizing;
 mod slow_steps;
@@ -66,6 +67,7 @@ pub use phases::{RunEnd, run};
 pub use progress::{ErrorBudget, Progress, RunStatus};
 pub use run_error::RunError;
 pub use run_request::RunRequest;
+pub use scenario_limits::check_scenario;
 pub use stop_signal::{Stop, StopReason};
 pub use testbed::{BackendChoice, Front, Testbed};
 

@@ -4,7 +4,7 @@ use super::BackendChoice;
 use super::blame_server::aborted_if_a_server_broke_down;
 use super::copy_inspection::{inspect_copy_after_run, with_kms_of_copy};
 use super::run_context::Run;
-use super::sizing::longest;
+use super::scenario_limits::check_scenario;
 use super::slow_steps::noting_quotas;
 use super::{
     Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan, fill, upgrade_advice,
@@ -20,7 +20,6 @@ use vaultquake_load::history_writer;
 use vaultquake_model::record::{HistoryWriter, Journal, RunFolder};
 use vaultquake_model::{
     ActionKind, AttachSource, Event, NodeInfo, ObjectiveId, Phase, PlaintextSearch, Route, RunInfo, Scenario,
-    Span,
 };
 
 /// How a run ended. Its results are judged from the folder.
@@ -29,8 +28,6 @@ pub struct RunEnd {
     pub stopped: Option<StopReason>,
 }
 
-/// The reserve for the time before and after the load.
-const SPARE_TOKEN_LIFE: Duration = Duration::from_secs(60);
 /// Setting up a healthy cluster takes a second or two.
 const UNFINISHED_WITHIN: Duration = Duration::from_secs(10);
 /// The objective that a saved store would falsify.
@@ -148,8 +145,8 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String) -> Result<(), RunError> {
     let Run { request, folder, journal, ground, progress, stop, started_at, .. } = *run;
     let scenario = &request.scenario;
     check_abilities(scenario, ground.cluster.as_ref())?;
-    check_tokens(scenario)?;
     fill::check(run)?;
+    check_scenario(scenario)?;
     let mut remarks = ground.survey(scenario, request.upgraded_to.as_ref()).await?;
     remarks.extend(upgrade_advice::remarks(scenario, &request.first_server(ground), ground.is_attached()));
     remarks.iter().for_each(|remark| progress.note(remark));
@@ -260,18 +257,6 @@ fn check_client_path(scenario: &Scenario, backend: &BackendChoice) -> Result<(),
     Err(RunError::Unsupported { backend, what: what.to_owned() })
 }
 
-/// Tokens can be renewed, but not beyond the maximum of their role.
-fn check_tokens(scenario: &Scenario) -> Result<(), RunError> {
-    let needed = longest(scenario) + SPARE_TOKEN_LIFE;
-    match scenario.blueprint.approle.token_max_ttl {
-        Some(max) if max.0 < needed => Err(RunError::SetUp(format!(
-            "the tenants' tokens live for at most {max} (token_max_ttl), but this run may take {}: shorten the run",
-            Span(Duration::from_secs(needed.as_secs()))
-        ))),
-        _ => Ok(()),
-    }
-}
-
 fn describe(request: &RunRequest, run_id: String, started_at: jiff::Timestamp, testbed: &Testbed) -> RunInfo {
     let cluster = testbed.cluster.as_ref();
     let nodes = cluster.nodes().iter();
@@ -327,16 +312,6 @@ mod tests {
         assert!(check_abilities(&scenario("n2"), faults.cluster.as_ref()).is_ok());
         let why = refused(check_abilities(&scenario("vault-3"), faults.cluster.as_ref()));
         assert!(why.contains("vault-3") && why.contains("n1, n2"), "{why}");
-    }
-
-    #[test]
-    fn a_run_that_outlasts_its_tokens_is_rejected() {
-        let mut scenario = RunBuilder::new().build().info.scenario;
-        scenario.blueprint.approle.token_max_ttl = Some(Span::from_secs(3600));
-        assert!(check_tokens(&scenario).is_ok());
-        scenario.steady = Span::from_secs(3590);
-        let why = refused(check_tokens(&scenario));
-        assert!(why.contains("token_max_ttl"), "{why}");
     }
 
     #[test]

@@ -41,7 +41,7 @@ pub(super) fn saved_store(request: &RunRequest, testbed: &Testbed) -> Option<Sav
     Some(SavedState::of_fill(&saved_stores_folder().ok()?, &server, &scenario.blueprint, fill))
 }
 
-/// Refuses a fill that would harm a cluster, end during the run, or not fit on the disk.
+/// Refuses a fill that would harm a cluster, or not fit on the disk.
 pub(super) fn check(run: &Run<'_>) -> Result<(), RunError> {
     let scenario = &run.request.scenario;
     let Some(fill) = scenario.deployment().fill else { return Ok(()) };
@@ -49,7 +49,6 @@ pub(super) fn check(run: &Run<'_>) -> Result<(), RunError> {
         let what = "`fill` would leave so much in a cluster that it could not be removed in time".to_owned();
         return Err(RunError::Unsupported { backend: "attach", what });
     }
-    check_life(scenario, Some(Timestamp::now() + fill.ttl.0).filter(|_| fill.leases > 0))?;
     // One more for the saved store, and one for a snapshot on its way to a follower.
     let stores = u64::from(scenario.blueprint.nodes) + 2;
     let needed_mib = (u64::from(fill.secrets + fill.leases) * BYTES_EACH * stores) >> 20;
@@ -60,6 +59,12 @@ pub(super) fn check(run: &Run<'_>) -> Result<(), RunError> {
         ))),
         _ => Ok(()),
     }
+}
+
+/// Refuses leases that would end during the run.
+pub(super) fn check_ttl(scenario: &Scenario) -> Result<(), RunError> {
+    let fill = scenario.deployment().fill.filter(|fill| fill.leases > 0);
+    check_life(scenario, fill.map(|fill| Timestamp::now() + fill.ttl.0))
 }
 
 fn check_life(scenario: &Scenario, expires: Option<Timestamp>) -> Result<(), RunError> {
