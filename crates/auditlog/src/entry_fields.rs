@@ -38,6 +38,8 @@ pub(crate) struct Entry<'a> {
 #[serde(bound(deserialize = "'de: 'a"))]
 struct Auth<'a> {
     client_token: Option<Text<'a>>,
+    accessor: Option<Text<'a>>,
+    token_issue_time: Option<&'a RawValue>,
     entity_id: Option<Text<'a>>,
     token_policies: Option<Vec<Text<'a>>>,
     token_type: Option<Text<'a>>,
@@ -71,6 +73,7 @@ struct RequestEntry<'a> {
     data: Option<&'a RawValue>,
     wrap_ttl: Option<&'a RawValue>,
     request_uri: Option<Text<'a>>,
+    remote_address: Option<Text<'a>>,
 }
 
 #[derive(Deserialize)]
@@ -125,6 +128,20 @@ impl Entry<'_> {
 
     pub fn time(&self) -> Option<jiff::Timestamp> {
         self.time?.get().trim_matches('"').parse().ok()
+    }
+
+    /// The accessor of the token that was sent or that a login made, and when it was issued. A batch token has only its hash.
+    pub fn token(&self) -> Option<(&str, Option<jiff::Timestamp>)> {
+        let made = self.response.as_ref().and_then(|response| response.auth.as_ref());
+        let auth = if self.is_login() { made? } else { self.auth.as_ref()? };
+        let hashed = Some(text(&auth.client_token)).filter(|token| token.starts_with("hmac-"));
+        let name = Some(text(&auth.accessor)).filter(|accessor| !accessor.is_empty()).or(hashed)?;
+        let issued = auth.token_issue_time.and_then(|time| time.get().trim_matches('"').parse().ok());
+        Some((name, if self.is_login() { self.time() } else { issued }))
+    }
+
+    pub fn address(&self) -> &str {
+        text(&self.request.remote_address)
     }
 
     pub fn identity(&self) -> Option<Identity> {

@@ -17,6 +17,7 @@ mod line_splitter;
 mod reader;
 mod request_body;
 mod request_counter;
+mod sightings;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
@@ -27,7 +28,8 @@ pub use activity::ActiveTime;
 pub use arrivals::{ARRIVALS_MAX, Arrival};
 pub use error::{Cause, LogError};
 pub use line_counts::{LineCounts, LineKind};
-pub use reader::{check, read, read_timed};
+pub use reader::{check, read, read_sighted, read_timed};
+pub use sightings::{SightedToken, Sighting, Sightings};
 pub use traffic_summary::{
     DISTINCT_MAX, ITEMS_MAX, Identity, IssuedTokens, Operation, Outcome, Request, Traffic, UNKNOWN,
 };

@@ -8,6 +8,7 @@ use crate::line_counts::LineKind;
 use crate::line_formats::Unwrapper;
 use crate::line_splitter::{self, LINE_MAX};
 use crate::request_counter::Tally;
+use crate::sightings::Sightings;
 use crate::traffic_summary::Traffic;
 use std::collections::{HashMap, HashSet};
 use std::fs;
@@ -36,6 +37,19 @@ pub fn read_timed(
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(Traffic, Vec<Arrival>), LogError> {
     read_into(Tally::new(known, Some(Arrivals::new(ARRIVALS_MAX))), files, progress)
+}
+
+/// The same, with the token and the address of each request.
+pub fn read_sighted(
+    files: &[PathBuf],
+    known: &HashMap<String, String>,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(Traffic, Sightings), LogError> {
+    let mut sightings = Sightings::default();
+    let mut tally = Tally::new(known, None);
+    tally.sightings = Some(&mut sightings);
+    let (traffic, _) = read_into(tally, files, progress)?;
+    Ok((traffic, sightings))
 }
 
 fn read_into(

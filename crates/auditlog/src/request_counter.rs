@@ -5,6 +5,7 @@ use crate::arrivals::{Arrival, Arrivals};
 use crate::entry_fields::Entry;
 use crate::line_counts::{LineCounts, LineKind};
 use crate::request_body::{Keeper, push_shape, push_text};
+use crate::sightings::Sightings;
 use crate::traffic_summary::{DISTINCT_MAX, Identity, IssuedTokens, Request, Traffic};
 use jiff::Timestamp;
 use std::cmp::Reverse;
@@ -17,6 +18,7 @@ const REQUEST_MAX: usize = 512 << 10;
 
 pub(crate) struct Tally<'a> {
     pub traffic: Traffic,
+    pub sightings: Option<&'a mut Sightings>,
     keeper: Keeper<'a>,
     identities: foldhash::HashMap<Identity, usize>,
     requests: foldhash::HashMap<Box<[u8]>, usize>,
@@ -35,6 +37,7 @@ impl<'a> Tally<'a> {
     pub fn new(known: &'a HashMap<String, String>, arrivals: Option<Arrivals>) -> Self {
         Tally {
             traffic: Traffic::default(),
+            sightings: None,
             keeper: Keeper::new(known),
             identities: Default::default(),
             requests: Default::default(),
@@ -55,6 +58,7 @@ impl<'a> Tally<'a> {
         }
         self.traffic.total += 1;
         let index = self.keep(entry);
+        self.sightings.iter_mut().for_each(|sightings| sightings.add(entry, index));
         self.traffic.over_limit += u64::from(index.is_none());
         if let Some((index, (ttl_s, is_batch))) = index.zip(entry.issued_token()) {
             let (sum_s, times) = self.issued.entry((index, is_batch)).or_default();
@@ -137,6 +141,7 @@ impl<'a> Tally<'a> {
         order.sort_by_key(|&index| Reverse(requests[index].times));
         let mut places = vec![0; order.len()];
         order.into_iter().zip(0..).for_each(|(index, place)| places[index] = place);
+        self.sightings.iter_mut().for_each(|sightings| sightings.finish(&places));
         let arrivals = self.arrivals.map(|arrivals| arrivals.finish(&places));
         let issued = self.issued.into_iter().map(|((index, is_batch), (sum_s, times))| IssuedTokens {
             request: places[index] as usize,

@@ -1,0 +1,60 @@
+//! When each token was used and from where, in bounded memory. Lifetimes and rate limits are judged by that.
+
+use crate::arrivals::ARRIVALS_MAX;
+use crate::entry_fields::Entry;
+
+#[derive(Debug, Clone, Copy)]
+pub struct Sighting {
+    pub at_us: i64,
+    /// An index in `Traffic::requests`.
+    pub request: u32,
+    /// An index in [`Sightings::tokens`]. A login has the token that it made.
+    pub token: Option<u32>,
+    /// The same for all requests from one address.
+    pub address: u32,
+}
+
+#[derive(Debug)]
+pub struct SightedToken {
+    /// As the log has it, which is usually a hash.
+    pub accessor: String,
+    pub issued_us: Option<i64>,
+}
+
+#[derive(Debug, Default)]
+pub struct Sightings {
+    /// In the order of time.
+    pub all: Vec<Sighting>,
+    pub tokens: Vec<SightedToken>,
+    /// Some requests are missing, because they have no time or are too many.
+    pub is_partial: bool,
+    token_places: foldhash::HashMap<String, u32>,
+    addresses: foldhash::HashMap<String, u32>,
+}
+
+impl Sightings {
+    pub(crate) fn add(&mut self, entry: &Entry, request: Option<usize>) {
+        let Some((time, request)) = entry.time().zip(request).filter(|_| self.all.len() < ARRIVALS_MAX)
+        else {
+            self.is_partial = true;
+            return;
+        };
+        let token = entry.token().map(|(accessor, issued)| {
+            let next = self.tokens.len() as u32;
+            *self.token_places.entry(accessor.to_owned()).or_insert_with(|| {
+                let issued_us = issued.map(|issued| issued.as_microsecond());
+                self.tokens.push(SightedToken { accessor: accessor.to_owned(), issued_us });
+                next
+            })
+        });
+        let next = self.addresses.len() as u32;
+        let address = *self.addresses.entry(entry.address().to_owned()).or_insert(next);
+        self.all.push(Sighting { at_us: time.as_microsecond(), request: request as u32, token, address });
+    }
+
+    /// `places` has the final index of each request.
+    pub(crate) fn finish(&mut self, places: &[u32]) {
+        self.all.iter_mut().for_each(|sighting| sighting.request = places[sighting.request as usize]);
+        self.all.sort_by_key(|sighting| sighting.at_us);
+    }
+}
