@@ -84,6 +84,8 @@ pub use spec::step::*;
 pub use spec::storage::*;
 pub use spec::suite::*;
 pub use spec::workload::*;
+pub use upgrade_check::change_account::*;
+pub use upgrade_check::client_name::*;
 pub use upgrade_check::client_observations::*;
 pub use upgrade_check::client_report::*;
 pub use upgrade_check::inventory::*;

@@ -48,22 +48,31 @@ pub async fn hashes(server: &Server, survey: &Survey, objects: &Objects) -> Hash
     if let Some(api) = server.as_root(&Request::bare(Operation::Read, "sys/internal/specs/openapi")).await {
         choices(&api.body, &mut names);
     }
-    let mut hashes = HashMap::new();
+    let names = names.iter().filter(|name| !name.is_empty());
+    salts(server)
+        .await
+        .iter()
+        .flat_map(|salt| names.clone().map(|name| (hash(salt, name), name.clone())))
+        .collect()
+}
+
+pub async fn salts(server: &Server) -> Vec<hmac::Key> {
+    let mut salts = Vec::new();
     for device in server.list("sys/raw/audit/").await.unwrap_or_default() {
         // Otherwise the server takes a salt that begins with `4` for LZ4 data, and fails to read it.
         let as_stored = json!({ "compressed": false });
         let read = Request::new(Operation::Read, format!("sys/raw/audit/{device}salt"), as_stored);
         let Some(read) = server.as_root(&read).await else { continue };
-        let Some(salt) = read.body["data"]["value"].as_str() else { continue };
-        let key = hmac::Key::new(hmac::HMAC_SHA256, salt.as_bytes());
-        hashes.extend(
-            names.iter().filter(|name| !name.is_empty()).map(|name| (hash(&key, name), name.clone())),
+        salts.extend(
+            read.body["data"]["value"]
+                .as_str()
+                .map(|salt| hmac::Key::new(hmac::HMAC_SHA256, salt.as_bytes())),
         );
     }
-    hashes
+    salts
 }
 
-fn hash(salt: &hmac::Key, name: &str) -> String {
+pub fn hash(salt: &hmac::Key, name: &str) -> String {
     let tag = hmac::sign(salt, name.as_bytes());
     tag.as_ref().iter().fold("hmac-sha256:".to_owned(), |text, byte| text + &format!("{byte:02x}"))
 }

@@ -3,7 +3,7 @@
 //! A client is an entity with the role by which it logs in, a role, or a token with a policy that nobody else has.
 
 use crate::compared_server::{Server, for_each};
-use crate::read_access_config::{Alias, Entity, Role, Survey};
+use crate::read_access_config::{Alias, AliasName, Entity, Role, Survey};
 use crate::request::{MADE_UP, strings};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,10 +32,26 @@ pub struct Client {
     pub token: Option<String>,
     /// What it gets at its next login on the new side, if its role gives other policies there.
     pub new_token: Option<String>,
+    /// Set if its next login leads to another entity or group on the new side.
+    pub login: Option<Login>,
+    /// The clients whose logged requests it sends too.
+    pub stands_for: Vec<usize>,
+    /// It only tries a policy that no other client has.
+    pub is_made_up: bool,
+}
+
+#[derive(Clone)]
+pub enum Login {
+    Alias(AliasName),
+    Group(AliasName),
 }
 
 impl Client {
-    fn new(name: ClientName, namespace: &str, token_policies: BTreeSet<String>) -> Self {
+    pub fn default_policies() -> BTreeSet<String> {
+        BTreeSet::from(["default".to_owned()])
+    }
+
+    pub fn new(name: ClientName, namespace: &str, token_policies: BTreeSet<String>) -> Self {
         let namespace = namespace.to_owned();
         Self {
             name,
@@ -46,6 +62,9 @@ impl Client {
             is_batch: false,
             token: None,
             new_token: None,
+            login: None,
+            stands_for: Vec::new(),
+            is_made_up: false,
         }
     }
 
@@ -55,7 +74,7 @@ impl Client {
     }
 
     pub fn of_entity(id: &str, entity: &Entity, role: Option<&Role>) -> Self {
-        let default = BTreeSet::from(["default".to_owned()]);
+        let default = Self::default_policies();
         let client =
             role.map_or_else(|| Self::new(ClientName::Anonymous, &entity.namespace, default), Self::of_role);
         // The names that servers give to entities tell nobody anything.
@@ -72,12 +91,53 @@ impl Client {
 
     /// The policies of its token on one side. After a change, its role may give others than before.
     pub fn token_policies_in(&self, survey: &Survey) -> BTreeSet<String> {
+        if let Some(Login::Group(_)) = self.login {
+            return self
+                .group_in(survey)
+                .into_iter()
+                .flat_map(|id| survey.group_policies(id))
+                .chain(Self::default_policies())
+                .collect();
+        }
         let role = self.role.as_ref().and_then(|path| survey.roles.get(path));
         role.map_or_else(|| self.token_policies.clone(), Role::policies)
     }
 
     pub fn entity_in<'s>(&self, survey: &'s Survey) -> Option<&'s Entity> {
-        survey.entities.get(self.entity.as_ref()?)
+        survey.entities.get(self.entity_id_in(survey)?)
+    }
+
+    pub fn entity_id_in<'s>(&'s self, survey: &'s Survey) -> Option<&'s String> {
+        match &self.login {
+            Some(Login::Alias(alias)) => survey.aliases.get(alias),
+            _ => self.entity.as_ref(),
+        }
+    }
+
+    /// The id of the external group that its login names.
+    fn group_in<'s>(&self, survey: &'s Survey) -> Option<&'s str> {
+        let Some(Login::Group(alias)) = &self.login else { return None };
+        survey.groups.iter().find(|(_, group)| group.alias.as_ref() == Some(alias)).map(|(id, _)| id.as_str())
+    }
+
+    pub fn is_in_group(&self, id: &str, survey: &Survey) -> bool {
+        self.entity_in(survey).is_some_and(|entity| entity.groups.contains(id))
+            || self.group_in(survey).is_some_and(|own| survey.group_and_parents(own).contains(id))
+    }
+
+    /// Whether the old side does not know its role, alias or group.
+    pub fn is_newcomer(&self, old: &Survey) -> bool {
+        self.role.as_ref().is_some_and(|role| !old.roles.contains_key(role))
+            || self.login.is_some() && self.entity_in(old).is_none() && self.group_in(old).is_none()
+    }
+
+    /// Lets the token store make tokens for its entity.
+    pub async fn make_token_alias(&self, server: &Server, survey: &Survey) {
+        if let Some((name, Some(store))) = self.token_alias(survey) {
+            let alias =
+                json!({ "name": name, "mount_accessor": store, "canonical_id": self.entity_id_in(survey) });
+            server.write(&format!("{}identity/entity-alias", self.namespace), alias).await;
+        }
     }
 
     /// All its policies on one side, each with its namespace.
@@ -109,7 +169,7 @@ impl Client {
         });
         let made = server.write(&format!("{namespace}auth/token/create/{MADE_UP}"), body).await?;
         let is_its_own = made["auth"]["entity_id"].as_str().unwrap_or_default()
-            == self.entity.as_deref().unwrap_or_default();
+            == self.entity_id_in(survey).map_or("", String::as_str);
         made["auth"]["client_token"].as_str().filter(|_| is_its_own).map(str::to_owned)
     }
 
@@ -118,7 +178,7 @@ impl Client {
         let store = &survey.mounts.get(&format!("{}auth/token/", self.namespace))?.accessor;
         Some(match self.entity_in(survey)?.aliases.iter().find(|alias| alias.accessor == *store) {
             Some(alias) => (alias.name.clone(), None),
-            None => (format!("{MADE_UP}-{}", self.entity.as_ref()?), Some(store)),
+            None => (format!("{MADE_UP}-{}", self.entity_id_in(survey)?), Some(store)),
         })
     }
 }
@@ -180,10 +240,25 @@ pub fn all_clients(survey: &Survey) -> Vec<Client> {
         let name = &full_name[policy.namespace.len()..];
         if !OF_THE_SERVER.contains(&name) {
             let client = ClientName::Token { policies: vec![full_name.clone()] };
-            clients.push(Client::new(client, &policy.namespace, BTreeSet::from([name.to_owned()])));
+            clients.push(Client {
+                is_made_up: true,
+                ..Client::new(client, &policy.namespace, BTreeSet::from([name.to_owned()]))
+            });
         }
     }
     clients
+}
+
+impl Survey {
+    /// The role by which an alias of this entity logs in, if the copy shows it.
+    pub fn role_of_alias(&self, entity: &str, (accessor, name): &AliasName) -> Option<&Role> {
+        let alias = self.entities[entity]
+            .aliases
+            .iter()
+            .find(|alias| alias.accessor == *accessor && alias.name == *name)?;
+        let roles = self.roles.values().filter(|role| role.mount.accessor == *accessor);
+        roles_of(alias, &roles.map(|role| (role.name.as_str(), role)).collect()).first().copied()
+    }
 }
 
 /// The roles of an auth method by which an alias logs in, as far as the copy shows it.
@@ -250,7 +325,9 @@ impl<'f> Finder<'f> {
         if let Some(found) =
             named.or(same.iter().find(|number| entity.is_some() || role_of(number).is_none()))
         {
-            return Some(*found);
+            let found = *found;
+            self.clients[found].is_made_up = false;
+            return Some(found);
         }
         let gives_them = |role: &&Role| role.name == identity.role && role.policies() == policies;
         let role = self.survey.roles.values().find(gives_them);
@@ -295,11 +372,8 @@ pub async fn make_tokens(server: &Server, survey: &Survey, clients: &mut [Client
         let key = (client.entity.clone(), if client.entity.is_some() { 0 } else { number });
         of_entity.entry(key).or_default().push(client);
     }
-    for_each(of_entity, async |((entity, _), clients)| {
-        if let Some((name, Some(store))) = clients[0].token_alias(survey) {
-            let alias = json!({ "name": name, "mount_accessor": store, "canonical_id": entity });
-            server.write(&format!("{}identity/entity-alias", clients[0].namespace), alias).await;
-        }
+    for_each(of_entity, async |(_, clients)| {
+        clients[0].make_token_alias(server, survey).await;
         for client in clients {
             client.token = client.make_token(server, survey, &client.token_policies).await;
             done();

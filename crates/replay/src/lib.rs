@@ -4,6 +4,7 @@
 //!   copies that store, starts the other side on it, and calls [`Clients::compare`].
 //! * **Side by side.** Each request goes to both at once, so a difference can be tried again right away.
 //! * **The servers decide.** Policies only choose the requests. No table of versions takes part.
+//! * **Entry by entry.** A [`Change`] accounts for all that a command wrote to the store.
 //! * **As load.** A [`Playlist`] has the requests of audit logs with their times, for a run on one copy.
 //! * **Only for copies.** It overwrites passwords, trusted keys and secrets.
 //!
@@ -12,6 +13,8 @@
 mod access_diff;
 mod audit_replay;
 mod busiest_time;
+mod change;
+mod changed_logins;
 mod client_identity;
 mod compared_server;
 mod engine_requests;
@@ -32,10 +35,12 @@ mod run_and_diff;
 mod unusual_requests;
 
 pub use busiest_time::Reach;
+pub use change::{Change, TouchedEntry, TouchedStore};
 pub use compared_server::Server;
 pub use playlist::{Playlist, Track};
 
 use audit_replay::Logged;
+use change::{Causes, LoggedUse};
 use client_identity::{ANONYMOUS, Client};
 use compared_server::for_each;
 use engine_requests::Objects;
@@ -44,7 +49,7 @@ use paired_request::Sides;
 use policy_requests::Rules;
 use progress::Counter;
 use read_access_config::Survey;
-use request::{MADE_UP, Operation, Request, text};
+use request::{Operation, Request, text};
 use request_plan::Plan;
 use run_and_diff::Comparison;
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,13 +65,14 @@ pub struct Clients {
     logins: Logins,
     clients: Vec<Client>,
     log: Option<(Vec<Logged>, LogShare)>,
+    change: Option<(Change, Option<LoggedUse>)>,
 }
 
 impl Clients {
     /// With audit logs, the server must allow `sys/raw`.
     pub async fn prepare(
         old: &Server,
-
+        change: Option<Change>,
         audit_logs: &[PathBuf],
         progress: &dyn Progress,
     ) -> Result<Self, String> {
@@ -82,10 +88,18 @@ impl Clients {
             entities.len()
         );
         progress.step(&step, began.elapsed());
-        let mut traffic = None;
+        let (mut traffic, mut sighted) = (None, None);
         if !audit_logs.is_empty() {
             let known = audit_replay::hashes(old, &survey, &objects).await;
-            traffic = Some(audit_replay::read(vaultquake_auditlog::read, audit_logs, known, progress).await?);
+            traffic = Some(if change.is_some() {
+                let (traffic, sightings) =
+                    audit_replay::read(vaultquake_auditlog::read_sighted, audit_logs, known, progress)
+                        .await?;
+                sighted = Some((LoggedUse::paths(&traffic), sightings, audit_replay::salts(old).await));
+                traffic
+            } else {
+                audit_replay::read(vaultquake_auditlog::read, audit_logs, known, progress).await?
+            });
         }
         let began = Instant::now();
         let logins = Logins::prepare(old, &mut survey).await?;
@@ -100,9 +114,16 @@ impl Clients {
             clients.push(Client::of_entity(&id, &survey.entities[&id], survey.roles.get(&role)));
         }
         let log = traffic.map(|traffic| audit_replay::assign(traffic, &survey, &mut clients));
+        if change.is_some() {
+            changed_logins::add_issued_tokens(old, &mut survey, &mut clients).await;
+        }
+        let used = sighted
+            .zip(log.as_ref())
+            .map(|(sighted, (logged, _))| LoggedUse::new(sighted, logged, &clients, &survey));
+        let change = change.map(|change| (change, used));
         let counter = Counter::new("make a token for each client", clients.len() - ANONYMOUS - 1, progress);
         client_identity::make_tokens(old, &survey, &mut clients, &|| counter.add(1)).await;
-        Ok(Self { survey, objects, logins, clients, log })
+        Ok(Self { survey, objects, logins, clients, log, change })
     }
 
     /// Both servers run on copies of the store that [`Self::prepare`] left.
@@ -112,7 +133,7 @@ impl Clients {
         new: &Server,
         progress: &dyn Progress,
     ) -> Result<ClientFacts, String> {
-        let Self { mut survey, objects, logins, mut clients, log } = self;
+        let Self { mut survey, objects, logins, mut clients, log, change } = self;
         let after = Survey::take(new).await?;
         // Without it, nobody would try the rules that a change has added.
         after
@@ -121,9 +142,28 @@ impl Clients {
             .into_iter()
             .flatten()
             .for_each(|name| survey.note(Gap::NotParsed, name));
+        let further = changed_logins::further_clients(&survey, &after, &clients);
+        for mut client in further {
+            if client.token.is_none() {
+                client.make_token_alias(old, &survey).await;
+                client.make_token_alias(new, &after).await;
+                // A namespace that is new has no tokens before, and nothing that existed.
+                let Some(token) = client.make_token(old, &survey, &client.token_policies_in(&survey)).await
+                else {
+                    if survey.namespaces().contains(&client.namespace) {
+                        survey.note(Gap::NoToken, client.role.as_ref().unwrap_or(&client.namespace));
+                    }
+                    continue;
+                };
+                client.token = Some(token);
+            }
+            clients.push(client);
+        }
         let lacking = for_each(clients.iter_mut().skip(ANONYMOUS + 1), async |client| {
             let policies = client.token_policies_in(&after);
-            let is_changed = policies != client.token_policies_in(&survey);
+            let is_changed = policies != client.token_policies_in(&survey)
+                || client.login.is_some()
+                || client.is_newcomer(&survey);
             if is_changed {
                 client.new_token = client.make_token(new, &after, &policies).await;
             }
@@ -138,13 +178,6 @@ impl Clients {
         });
         lacking.await.iter().flatten().for_each(|name| survey.note(Gap::NoToken, name));
 
-        let added = after
-            .roles
-            .values()
-            .filter(|role| !survey.roles.contains_key(&role.path) && role.name != MADE_UP);
-        clients.extend(
-            added.filter(|role| role.policies().iter().any(|name| name != "default")).map(Client::of_role),
-        );
         logins.trust_again(new).await;
 
         let rules = Rules::new(&survey, &after, &objects);
@@ -153,14 +186,16 @@ impl Clients {
         // What really happened comes first, on the state as the snapshot has it.
         plan.add_logins_and_log(&clients, &rules, &logins, log, &mut share);
         plan.add_uses(&clients, &rules);
-        plan.add_aliases(&clients, &rules);
         plan.add_habits(&rules);
         plan.add_rules(&clients, &rules);
         let mut facts = ClientFacts::default();
         (facts.gaps, facts.log) = (survey.gaps.clone(), has_log.then_some(share));
         let unresolved = plan.untried_templates(&rules);
         facts.gaps.extend((!unresolved.is_empty()).then_some((Gap::NoTemplateValue, unresolved)));
-        Comparison::run(Sides { old, new }, (&rules, &clients), plan, facts, progress).await
+        let causes = change
+            .as_ref()
+            .map(|(change, used)| Causes::new(change, (&rules, &clients), &plan, used.as_ref()));
+        Comparison::run(Sides { old, new }, (&rules, &clients), (plan, causes), facts, progress).await
     }
 }
 
@@ -204,6 +239,9 @@ async fn log_in_for_templates(
                 .entities
                 .entry(id.clone())
                 .or_insert_with(|| read_access_config::entity(&namespace, &data, &BTreeMap::new()));
+            let aliases =
+                survey.entities[&id].aliases.iter().map(|alias| (alias.accessor.clone(), alias.name.clone()));
+            survey.aliases.extend(aliases.map(|alias| (alias, id.clone())));
             made.push((id, path.clone()));
         }
     }

@@ -12,6 +12,9 @@ const ROLE_FOLDERS: [&str; 7] = ["role", "roles", "users", "groups", "certs", "m
 
 pub type Gaps = BTreeMap<Gap, BTreeSet<String>>;
 
+/// The accessor of an auth method, and a name that it reports.
+pub type AliasName = (String, String);
+
 #[derive(Default)]
 pub struct Survey {
     /// By their path, which has the namespace and a slash at the end.
@@ -22,8 +25,10 @@ pub struct Survey {
     pub roles: BTreeMap<String, Role>,
     /// By their id.
     pub entities: BTreeMap<String, Entity>,
-    /// The path of each.
-    pub group_aliases: BTreeSet<String>,
+    /// By their id.
+    pub groups: BTreeMap<String, Group>,
+    /// The id of the entity that each alias leads to.
+    pub aliases: BTreeMap<AliasName, String>,
     pub gaps: Gaps,
 }
 
@@ -35,6 +40,20 @@ pub struct Mount {
     pub accessor: String,
     pub is_auth: bool,
     pub is_versioned: bool,
+    pub uuid: String,
+    /// The lifetimes that are in force. Only an auth method has them.
+    pub default_ttl_s: u64,
+    pub max_ttl_s: u64,
+}
+
+pub struct Group {
+    pub namespace: String,
+    pub name: String,
+    pub policies: BTreeSet<String>,
+    /// The ids of its entities, and of the groups that it is in.
+    pub members: BTreeSet<String>,
+    pub parents: BTreeSet<String>,
+    pub alias: Option<AliasName>,
 }
 
 #[derive(Clone, Default)]
@@ -59,13 +78,14 @@ pub struct Entity {
     /// Its own and those of its groups, each with its namespace.
     pub policies: BTreeSet<String>,
     pub aliases: Vec<Alias>,
+    /// Their ids, with those of the groups that they are in.
+    pub groups: BTreeSet<String>,
     pub values: TemplateValues,
     pub is_disabled: bool,
 }
 
 #[derive(PartialEq)]
 pub struct Alias {
-    pub id: String,
     pub accessor: String,
     pub name: String,
     pub metadata: Value,
@@ -102,6 +122,15 @@ impl Role {
         policies.any(|policy| policy.rules.iter().any(Rule::is_templated))
     }
 
+    /// How long its tokens live without a renewal.
+    pub fn ttl_s(&self) -> u64 {
+        let set = ["token_period", "token_ttl"]
+            .iter()
+            .filter_map(|name| self.settings[name].as_u64())
+            .find(|ttl| *ttl > 0);
+        set.unwrap_or(self.mount.default_ttl_s)
+    }
+
     pub fn gives_batch_tokens(&self) -> bool {
         self.settings["token_type"] == "batch"
     }
@@ -117,15 +146,34 @@ impl Survey {
                 if namespace.is_empty() {
                     return Err("the server does not list its mounts".to_owned());
                 }
-                survey.note(Gap::NotRead, &namespace);
+                let path = namespace.trim_end_matches('/');
+                let (above, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
+                let status = server.read(&format!("{above}sys/namespaces/{name}/seal-status")).await;
+                let is_sealed = status.is_some_and(|status| status["sealed"] == true);
+                survey.note(if is_sealed { Gap::SealedNamespace } else { Gap::NotRead }, &namespace);
                 continue;
             }
             survey.read_policies(server, &namespace).await;
             // A group may have members of the namespaces above, whose entities are read later.
             let of_namespace =
                 survey.read_all(server, &format!("{namespace}identity/group/id"), |data| data).await;
-            let aliases = of_namespace.iter().filter_map(|(_, group)| group["alias"]["id"].as_str());
-            survey.group_aliases.extend(aliases.map(|id| format!("{namespace}identity/group-alias/id/{id}")));
+            for (id, data) in &of_namespace {
+                let [policies, members, parents] = ["policies", "member_entity_ids", "parent_group_ids"]
+                    .map(|name| BTreeSet::from_iter(strings(&data[name])));
+                let alias = data["alias"]["name"]
+                    .as_str()
+                    .map(|name| (text(&data["alias"]["mount_accessor"]), name.to_owned()));
+                let policies = policies.iter().map(|name| name.to_lowercase()).collect();
+                let group = Group {
+                    namespace: namespace.clone(),
+                    name: text(&data["name"]),
+                    policies,
+                    members,
+                    parents,
+                    alias,
+                };
+                survey.groups.insert(id.clone(), group);
+            }
             groups.extend(of_namespace.into_iter().map(|(id, group)| (id, (namespace.clone(), group))));
             let below = server.list(&format!("{namespace}sys/namespaces")).await.unwrap_or_default();
             namespaces.extend(below.iter().map(|name| format!("{namespace}{}/", name.trim_end_matches('/'))));
@@ -135,8 +183,29 @@ impl Survey {
             let entities = survey.read_all(server, &folder, |data| entity(&namespace, &data, &groups)).await;
             survey.entities.extend(entities);
         }
+        for (id, entity) in &survey.entities {
+            let names = entity.aliases.iter().map(|alias| (alias.accessor.clone(), alias.name.clone()));
+            survey.aliases.extend(names.map(|name| (name, id.clone())));
+        }
         survey.read_roles(server).await;
         Ok(survey)
+    }
+
+    /// A group and all that it is in, however deep.
+    pub fn group_and_parents<'s>(&'s self, id: &'s str) -> BTreeSet<&'s str> {
+        let (mut found, mut open) = (BTreeSet::new(), vec![id]);
+        while let Some(id) = open.pop() {
+            if let Some(group) = self.groups.get(id)
+                && found.insert(id)
+            {
+                open.extend(group.parents.iter().map(String::as_str));
+            }
+        }
+        found
+    }
+
+    pub fn group_policies(&self, id: &str) -> BTreeSet<String> {
+        self.group_and_parents(id).into_iter().flat_map(|id| self.groups[id].policies.clone()).collect()
     }
 
     pub fn namespaces(&self) -> BTreeSet<String> {
@@ -156,7 +225,14 @@ impl Survey {
     async fn read_mounts(&mut self, server: &Server, namespace: &str) -> Option<()> {
         for (table, prefix) in [("sys/mounts", ""), ("sys/auth", "auth/")] {
             for (path, entry) in server.read(&format!("{namespace}{table}")).await?.as_object()? {
+                let tuned = match prefix {
+                    "" => Value::Null,
+                    _ => server.read(&format!("{namespace}{table}/{path}tune")).await.unwrap_or_default(),
+                };
                 let mount = Mount {
+                    uuid: text(&entry["uuid"]),
+                    default_ttl_s: tuned["default_lease_ttl"].as_u64().unwrap_or(u64::MAX),
+                    max_ttl_s: tuned["max_lease_ttl"].as_u64().unwrap_or(u64::MAX),
                     namespace: namespace.to_owned(),
                     path: format!("{namespace}{prefix}{path}"),
                     plugin: text(&entry["type"]).trim_start_matches("ns_").to_owned(),
@@ -235,6 +311,7 @@ pub fn entity(namespace: &str, data: &Value, groups: &BTreeMap<String, (String, 
         namespace: namespace.to_owned(),
         name: text(&data["name"]),
         is_disabled: data["disabled"] == true,
+        groups: strings(&data["group_ids"]).into_iter().collect(),
         ..Entity::default()
     };
     let mut add = |prefix: String, namespace: &str, of: &Value| {
@@ -259,7 +336,6 @@ pub fn entity(namespace: &str, data: &Value, groups: &BTreeMap<String, (String, 
         let accessor = text(&alias["mount_accessor"]);
         add(format!("entity.aliases.{accessor}"), namespace, alias);
         entity.aliases.push(Alias {
-            id: text(&alias["id"]),
             accessor,
             name: text(&alias["name"]),
             metadata: alias["metadata"].clone(),

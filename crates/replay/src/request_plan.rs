@@ -35,7 +35,7 @@ pub enum Source {
         times: u64,
         outcome: auditlog::Outcome,
     },
-    /// The role behind a request that the logs have this often.
+    /// The role behind a request that the logs have this often, or the request as its client would send it later.
     Behind {
         times: u64,
     },
@@ -140,25 +140,6 @@ impl<'s> Plan<'s> {
         self.add(OPERATOR, Source::Other, uses);
     }
 
-    /// A token keeps its entity and groups when their aliases are gone, and the next login does not.
-    pub fn add_aliases(&mut self, clients: &[Client], rules: &Rules) {
-        let read = |path: String| Request::bare(Operation::ReadRole, path);
-        for (number, client) in clients.iter().enumerate() {
-            let (Some(old), Some(new)) = (client.entity_in(rules.old), client.entity_in(rules.new)) else {
-                continue;
-            };
-            let gone =
-                old.aliases.iter().filter(|alias| new.aliases.iter().all(|other| other.id != alias.id));
-            let paths = gone.map(|alias| format!("{}identity/entity-alias/id/{}", old.namespace, alias.id));
-            self.add(number, Source::Other, paths.map(read));
-        }
-        self.add(
-            OPERATOR,
-            Source::Other,
-            rules.old.group_aliases.difference(&rules.new.group_aliases).cloned().map(read),
-        );
-    }
-
     pub fn add_habits(&mut self, rules: &Rules) {
         self.add(OPERATOR, Source::Other, unusual_requests::with_token(rules.old, rules.objects));
         self.add(ANONYMOUS, Source::Other, unusual_requests::without_token());
@@ -174,6 +155,10 @@ impl<'s> Plan<'s> {
         share: &mut LogShare,
     ) {
         let mut logins_of: BTreeMap<String, u64> = BTreeMap::new();
+        let mut stand_ins: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+        for (number, client) in clients.iter().enumerate() {
+            client.stands_for.iter().for_each(|other| stand_ins.entry(*other).or_default().push(number));
+        }
         for Logged { request: logged, sender, .. } in log {
             let number = match sender {
                 Sender::Client(number) => number,
@@ -197,6 +182,14 @@ impl<'s> Plan<'s> {
                 rules.objects.uses(&request.path).iter().filter(|used| used.operation == Operation::ReadRole);
             let is_given = logged.outcome == auditlog::Outcome::Succeeded;
             self.add(number, Source::Behind { times: logged.times }, roles.filter(|_| is_given).cloned());
+            for stand_in in stand_ins
+                .get(&number)
+                .into_iter()
+                .flatten()
+                .filter(|_| is_given && !request.operation.writes())
+            {
+                self.add(*stand_in, Source::Behind { times: logged.times }, [request.clone()]);
+            }
             let source = Source::Log { times: logged.times, outcome: logged.outcome };
             self.probes.push(Probe { client: number, request, fallback: fallback.map(Box::new), source });
         }

@@ -1,6 +1,7 @@
 //! Sends the planned requests phase by phase, and records what differs.
 
 use crate::audit_replay;
+use crate::change::Causes;
 use crate::client_identity::Client;
 use crate::compared_server::AT_ONCE;
 use crate::paired_request::{Compared, Handling, Sides};
@@ -27,6 +28,7 @@ pub struct Comparison<'c> {
     /// By the path of the role.
     of_role: BTreeMap<&'c str, Vec<usize>>,
     groups: Vec<Group<'c>>,
+    causes: Option<Causes<'c>>,
     seen: RefCell<Seen>,
 }
 
@@ -48,7 +50,7 @@ impl<'c> Comparison<'c> {
     pub async fn run(
         sides: Sides<'c>,
         (rules, clients): (&'c Rules<'c>, &'c [Client]),
-        plan: Plan<'c>,
+        (plan, causes): (Plan<'c>, Option<Causes<'c>>),
         facts: ClientFacts,
         progress: &dyn Progress,
     ) -> Result<ClientFacts, String> {
@@ -57,7 +59,7 @@ impl<'c> Comparison<'c> {
             client.role.iter().for_each(|role| of_role.entry(role).or_default().push(number));
         }
         let seen = RefCell::new(Seen { facts, ..Seen::default() });
-        let this = Self { sides, rules, clients, of_role, groups: plan.groups, seen };
+        let this = Self { sides, rules, clients, of_role, groups: plan.groups, causes, seen };
         let mut phases: BTreeMap<Phase, Vec<Probe>> = BTreeMap::new();
         plan.probes
             .into_iter()
@@ -80,6 +82,9 @@ impl<'c> Comparison<'c> {
         (facts.clients, facts.represented) = (senders.len() as u64, represented as u64);
         for (what, _) in usable.into_iter().filter(|(_, is_usable)| !is_usable) {
             facts.gaps.entry(Gap::FailedBefore).or_default().insert(what);
+        }
+        if let Some(causes) = this.causes {
+            causes.finish(&mut facts);
         }
         facts.differences.sort_by(|a, b| {
             (&a.client, &a.path, a.operation, &a.variant).cmp(&(&b.client, &b.path, b.operation, &b.variant))
@@ -213,6 +218,11 @@ impl<'c> Comparison<'c> {
     ) {
         let (client, request) = (&self.clients[probe.client], &probe.request);
         let is_login = self.place(request).0 == Phase::Logins;
+        if self.causes.as_ref().is_some_and(|causes| causes.is_repetition(client, request, [before, after])) {
+            return;
+        }
+        let cause =
+            self.causes.as_ref().and_then(|causes| causes.behind(client, request, [before, after], is_login));
         let (mut concerned, mut times, mut tried) = (std::slice::from_ref(&probe.client), 0, None);
         match probe.source {
             Source::Rule(place) => {
@@ -249,6 +259,7 @@ impl<'c> Comparison<'c> {
             detail: self.shown(&detail, probe),
             rule: rule.map(|rule| rule.name()),
             times: 0,
+            cause,
         };
         for number in concerned {
             let key = (*number, request.operation, difference.path.clone(), request.variant.clone(), effect);

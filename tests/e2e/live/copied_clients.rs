@@ -165,18 +165,22 @@ pub fn are_told_what_a_change_does_to_them() {
     let found: Vec<&str> = changed.copy.findings.iter().map(|finding| finding.what.as_str()).collect();
     for expected in [
         "ann (auth/userpass): read kv/shop/db, 200 before, 403 after; 7 times in the log",
-        "deploy (auth/jwt): log in at auth/jwt/login, 200 before, 400 after",
-        "pod (auth/kubernetes): log in at auth/kubernetes/login, 200 before, 400 after",
+        "The role auth/jwt/role/deploy was removed. Nobody used it",
         "write pki/issue/web for a foreign name, 400 before, 200 after",
-        "use database/roles/app, 200 before, 404 after",
-        "new (auth/approle): use auth/approle/role/new, 404 before, 200 after",
+        "The role auth/approle/role/new was added. Gained by new (auth/approle)",
+        "The role database/roles/app was removed. Nobody used it in the period of the log",
         "Your check passes before and exits with 2 after",
     ] {
         assert!(found.iter().any(|what| what.contains(expected)), "{expected}: {found:#?}");
     }
     let rows = serde_json::to_value(changed.clients.unwrap().differences).unwrap();
+    for login in ["log in at auth/jwt/login", "log in at auth/kubernetes/login", "use database/roles/app"] {
+        let is_lost = |row: &Value| row["request"] == login && row["access"] == "lost";
+        assert!(rows.as_array().unwrap().iter().any(is_lost), "{login}: {rows:#}");
+    }
     let is_unchanged = |row: &Value| {
-        ["transit/", "auth/cert/"].iter().any(|mount| row["request"].as_str().unwrap().contains(mount))
+        let is_in = |mount| row["request"].as_str().unwrap().contains(mount);
+        row["client"] != "new (auth/approle)" && (is_in("transit/") || is_in("auth/cert/"))
     };
     assert!(!rows.as_array().unwrap().iter().any(is_unchanged), "{rows:#}");
 

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde_json::json;
 use serde_saphyr::Spanned;
 use std::path::Path;
-use vaultquake_model::{Acceptance, Accepted, DifferenceRow, Effect, RehearsalReport};
+use vaultquake_model::{Acceptance, Accepted, Effect, RehearsalReport};
 use vaultquake_scenario::{FileErrors, read_yaml_with};
 
 /// Keeps the proposal below the size of a file that can be read.
@@ -17,7 +17,10 @@ struct RawFile {
 }
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a mapping with `reason`, and `access` or `gone`")]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a mapping with `reason`, and `access`, `gone`, `change` or `difference`"
+)]
 struct RawEntry {
     access: Option<RawAccess>,
     client: Option<String>,
@@ -25,6 +28,8 @@ struct RawEntry {
     policy: Option<String>,
     gone: Option<String>,
     setting: Option<String>,
+    change: Option<String>,
+    difference: Option<String>,
     reason: Option<String>,
 }
 
@@ -52,21 +57,24 @@ fn entries(text: &str) -> Result<Vec<Acceptance>, (u64, String)> {
 }
 
 fn entry(raw: RawEntry) -> Result<Acceptance, &'static str> {
-    let RawEntry { access, client, request, policy, gone, setting, reason } = raw;
+    let RawEntry { access, client, request, policy, gone, setting, change, difference, reason } = raw;
     let names_clients = client.is_some() || request.is_some() || policy.is_some();
-    let what = match (access, gone) {
-        (Some(_), None) if !names_clients => {
+    let is_plain = !names_clients && setting.is_none();
+    let what = match (access, gone, change, difference) {
+        (None, None, Some(path), None) if is_plain => Accepted::Change { path },
+        (None, None, None, Some(name)) if is_plain => Accepted::Difference { name },
+        (Some(_), None, None, None) if !names_clients => {
             return Err("this would accept everything; add `client`, `request` or `policy`");
         }
-        (Some(access), None) if setting.is_none() => {
+        (Some(access), None, None, None) if setting.is_none() => {
             let access = if matches!(access, RawAccess::Lost) { Effect::Lost } else { Effect::Gained };
             Accepted::Access { access, client, request, policy }
         }
-        (None, Some(path)) if !names_clients => Accepted::Gone { path, setting },
+        (None, Some(path), None, None) if !names_clients => Accepted::Gone { path, setting },
         _ => {
             return Err(
                 "an entry has either `access: lost` or `access: gained` with `client`, `request` or `policy`, or \
-                        `gone: PATH` with an optional `setting`",
+                        `gone: PATH` with an optional `setting`, or `change: PATH`, or `difference: NAME`",
             );
         }
     };
@@ -75,16 +83,21 @@ fn entry(raw: RawEntry) -> Result<Acceptance, &'static str> {
     Ok(Acceptance { what, reason })
 }
 
-/// An entry without a reason for each request that loses or gains access. `None` if there is none, or names are hidden.
+/// An entry without a reason for each finding that can be accepted. `None` if there is none, or names are hidden.
 pub fn proposal(report: &RehearsalReport) -> Option<String> {
-    let rows =
-        report.clients.iter().flat_map(|clients| &clients.differences).filter(|_| !report.copy.paths_hidden);
-    let rows = rows.filter(|row| row.access != Effect::Same && row.accepted.is_none());
-    let entry = |row: &DifferenceRow| {
-        let (access, client, request) = (json!(row.access), json!(row.client), json!(row.request));
-        format!("  - {{ access: {access}, client: {client}, request: {request}, reason: \"\" }}\n")
+    let entry = |(what, about): &(Accepted, String)| {
+        let fields = match what {
+            Accepted::Access { access, client, request, .. } => {
+                format!("access: {}, client: {}, request: {}", json!(access), json!(client), json!(request))
+            }
+            Accepted::Gone { path, .. } => format!("gone: {}", json!(path)),
+            Accepted::Change { path } => format!("change: {}", json!(path)),
+            Accepted::Difference { name } => format!("difference: {}", json!(name)),
+        };
+        let about = if about.is_empty() { String::new() } else { format!("  # {}\n", json!(about)) };
+        format!("{about}  - {{ {fields}, reason: \"\" }}\n")
     };
-    let entries: String = rows.take(PROPOSED_MAX).map(entry).collect();
+    let entries: String = report.to_accept.iter().take(PROPOSED_MAX).map(entry).collect();
     let head = format!(
         "# Keep the entries that you accept, give each a reason, and pass the file with --accept. At most {PROPOSED_MAX} are\n\
          # proposed. `*` stands for any characters, and `policy: NAME` for all requests under that policy.\naccept:\n"

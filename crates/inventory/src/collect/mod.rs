@@ -86,7 +86,13 @@ pub async fn take(client: &Client, options: &Options) -> Result<Inventory, Clien
             let names =
                 names.iter().map(|name| format!("{}{}/", reader.namespace, name.trim_end_matches('/')));
             for namespace in names.take(if depth < DEPTH_MAX { usize::MAX } else { 0 }) {
-                inventory.things.push(namespace_resource(&namespace));
+                let mut resource = namespace_resource(&namespace);
+                let status = format!("{}sys/namespaces/{}/seal-status", resource.namespace, resource.path);
+                if client.get(&status).await.is_ok_and(|status| status.body["data"]["sealed"] == true) {
+                    resource.state =
+                        ThingState::Unknown { why: "It has a seal of its own, and is sealed.".to_owned() };
+                }
+                inventory.things.push(resource);
                 namespaces.push((namespace, depth + 1));
             }
         }

@@ -45,8 +45,21 @@ impl<'a> Acceptances<'a> {
                     && fits(of_request, &[request])
                     && fits(of_policy, policy.as_slice())
             }
-            Accepted::Gone { .. } => false,
+            _ => false,
         })
+    }
+
+    pub fn reason_for_edit(&mut self, path: &str) -> Option<&'a str> {
+        self.first(
+            |accepted| matches!(accepted, Accepted::Change { path: pattern } if fits_glob(pattern, path)),
+        )
+    }
+
+    pub fn has_difference(&mut self, name: &str) -> bool {
+        self.first(
+            |accepted| matches!(accepted, Accepted::Difference { name: pattern } if fits_glob(pattern, name)),
+        )
+        .is_some()
     }
 
     /// The facts as if the cluster had never had what may be gone.

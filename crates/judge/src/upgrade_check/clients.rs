@@ -6,14 +6,13 @@ use super::redact::Names;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
-    ClientFacts, ClientName, ClientReport, Difference, DifferenceRow, Effect, ResponseSeen, RoleName,
-    Verdict, counted, thousands,
+    Accepted, ClientFacts, ClientName, ClientReport, Difference, DifferenceRow, Effect, ResponseSeen,
+    RoleName, Verdict, counted, lifetime_words, thousands,
 };
 
 /// The report says how many more there are, and always names all clients.
 const ROWS_MAX: usize = 5_000;
 const CAUSES_MAX: usize = 40;
-const NOTES_MAX: usize = 6;
 
 /// Gives the names of the clients and their paths tokens, so that they are also hidden in the servers' errors.
 pub(super) fn register(facts: &ClientFacts, names: &Names) {
@@ -23,7 +22,7 @@ pub(super) fn register(facts: &ClientFacts, names: &Names) {
     }
 }
 
-fn client(name: &ClientName, shown: &dyn Fn(&str) -> String) -> String {
+pub(super) fn client(name: &ClientName, shown: &dyn Fn(&str) -> String) -> String {
     let role = |role: &RoleName| format!("{}, role {}", shown(&role.auth), shown(&role.name));
     match name {
         ClientName::Entity { name, role: Some(of) } => format!("{} ({})", shown(name), role(of)),
@@ -33,6 +32,19 @@ fn client(name: &ClientName, shown: &dyn Fn(&str) -> String) -> String {
             format!(
                 "a token with {}",
                 policies.iter().map(|policy| shown(policy)).collect::<Vec<_>>().join(", ")
+            )
+        }
+        ClientName::Group { alias, members } => {
+            let members: Vec<String> = members.iter().map(|member| shown(member)).collect();
+            let known =
+                if members.is_empty() { String::new() } else { format!(", such as {}", listed(&members)) };
+            format!("whoever logs in with the group {} ({}{known})", shown(&alias.name), shown(&alias.auth))
+        }
+        ClientName::Issued { to, ttl_s } => {
+            format!(
+                "{} until its next login, for up to {} without renewal",
+                client(to, shown),
+                lifetime_words(*ttl_s)
             )
         }
         ClientName::Operator => "any client with the right".to_owned(),
@@ -64,9 +76,10 @@ fn row(difference: &Difference, accepted: Option<&str>, names: &Names) -> Differ
     }
 }
 
-pub(super) fn judge(
-    facts: &ClientFacts,
-    accepted: &mut Acceptances,
+/// `open` gets the differences that an edit of the change is behind, the most telling first.
+pub(super) fn judge<'f>(
+    facts: &'f ClientFacts,
+    (accepted, open): (&mut Acceptances, &mut Vec<&'f Difference>),
     names: &Names,
     found: &mut Findings,
 ) -> ClientReport {
@@ -80,7 +93,9 @@ pub(super) fn judge(
             client(&difference.client, &str::to_owned),
             request(difference, &difference.path, &difference.variant),
         );
-        match accepted.reason_for(difference, &client, &request) {
+        let edit = facts.change.as_ref().zip(difference.cause).map(|(change, at)| &change.edits[at]);
+        let of_edit = edit.and_then(|edit| accepted.reason_for_edit(&edit.path));
+        match of_edit.or_else(|| accepted.reason_for(difference, &client, &request)) {
             Some(reason) => allowed.push((difference, reason)),
             None => deciding.push(difference),
         }
@@ -98,13 +113,24 @@ pub(super) fn judge(
         (facts.clients, facts.requests, facts.represented);
     (report.losing, report.gaining, report.log) =
         (with(Effect::Lost), with(Effect::Gained), facts.log.clone());
-    let causes = causes(&deciding);
-    for cause in causes.iter().take(CAUSES_MAX) {
-        add_finding(cause, names, found);
+    let (of_edits, rest): (Vec<&Difference>, Vec<&Difference>) =
+        deciding.iter().partition(|found| found.cause.is_some());
+    *open = of_edits;
+    for difference in &rest {
+        let client = Some(client(&difference.client, &str::to_owned));
+        let request = Some(request(difference, &difference.path, &difference.variant));
+        let entry = Accepted::Access { access: difference.effect, client, request, policy: None };
+        found.to_accept.push((entry, String::new()));
     }
-    if causes.len() > CAUSES_MAX {
+    let mut causes = causes(&rest);
+    // Losses never crowd a gain out.
+    let mut places = 0..;
+    let all_causes = causes.len();
+    causes.retain(|cause| cause[0].effect == Effect::Gained || places.next() < Some(CAUSES_MAX));
+    causes.iter().for_each(|cause| add_finding(cause, names, found));
+    if all_causes > causes.len() {
         let what =
-            format!("Access differs for {} more.", counted((causes.len() - CAUSES_MAX) as u64, "reason"));
+            format!("Access differs for {} more.", counted((all_causes - causes.len()) as u64, "reason"));
         found.add(Verdict::Fail, what, "The table of responses and `copy.json` have them.");
     }
     // Where access differs, other differences follow from that.
@@ -116,7 +142,9 @@ pub(super) fn judge(
         .collect();
     others.retain(|found| !explained.contains(&(&found.client, &found.path)));
     let others = merged(others, names);
-    add_notes(&others, found);
+    if facts.change.is_none() {
+        add_undecided(&others, found);
+    }
     let all = deciding.len() + allowed.len() + others.len();
     let deciding = deciding.iter().map(|difference| row(difference, None, names));
     let allowed = allowed.iter().map(|(difference, reason)| row(difference, Some(reason), names));
@@ -182,7 +210,8 @@ fn causes<'d>(sorted: &[&'d Difference]) -> Vec<Vec<&'d Difference>> {
     causes
 }
 
-fn add_finding(cause: &[&Difference], names: &Names, found: &mut Findings) {
+/// The first request in full, and the number and clients of the others.
+pub(super) fn summary(cause: &[&Difference], names: &Names) -> String {
     let first = row(cause[0], None, names);
     let mut what = format!("{}: {}", first.client, in_short(&first));
     let mut others: BTreeSet<&ClientName> = cause.iter().map(|difference| &difference.client).collect();
@@ -194,6 +223,11 @@ fn add_finding(cause: &[&Difference], names: &Names, found: &mut Findings) {
     if !others.is_empty() {
         what += &format!(", also of {}", listed(&others));
     }
+    what
+}
+
+fn add_finding(cause: &[&Difference], names: &Names, found: &mut Findings) {
+    let (first, what) = (row(cause[0], None, names), summary(cause, names));
     let mut advice = match (&cause[0].client, first.rule.as_str()) {
         (ClientName::Anonymous, _) => "Find out who sends it.".to_owned(),
         (_, "") => "Look at the role or key.".to_owned(),
@@ -242,7 +276,9 @@ fn merged(differences: Vec<&Difference>, names: &Names) -> Vec<DifferenceRow> {
     for difference in differences {
         let Difference { operation, path, variant, before, after, detail, .. } = difference;
         let tells_apart = [detail, variant].into_iter().find(|text| !text.is_empty()).unwrap_or(path);
-        let tells_apart = tells_apart.replace(char::is_numeric, "");
+        // The ids in a path differ from client to client. The numbers in a detail are what differs.
+        let tells_apart =
+            if detail.is_empty() { tells_apart.replace(char::is_numeric, "") } else { tells_apart.clone() };
         kinds.entry((*operation, before.status, after.status, tells_apart)).or_default().push(difference);
     }
     let merge = |kind: Vec<&Difference>| {
@@ -261,22 +297,29 @@ fn successes(row: &DifferenceRow) -> (bool, bool) {
     (row.before.status / 100 == 2, row.after.status / 100 == 2)
 }
 
-fn add_notes(rows: &[DifferenceRow], found: &mut Findings) {
-    const UNKNOWN: &str = "Neither a policy nor a log shows whether yours do. Check them.";
-    let is_telling = |row: &&DifferenceRow| successes(row).0 != successes(row).1 || row.times_in_log > 0;
-    let named: Vec<&DifferenceRow> = rows.iter().filter(is_telling).take(NOTES_MAX).collect();
-    for row in &named {
+/// Only another error for a request that fails anyway is known to hit nobody.
+fn add_undecided(rows: &[DifferenceRow], found: &mut Findings) {
+    const SENT: &str =
+        "Find out whether a client sends it: look in its code, or run it on both sides with --check.";
+    const READ: &str =
+        "Find out whether a client relies on the old response: run it on both sides with --check.";
+    let mut other_errors = 0;
+    for row in rows {
         let (what, advice) = match successes(row) {
-            (true, false) => ("A request that clients may send fails now", UNKNOWN),
-            (false, true) => ("A request that clients may send succeeds now", UNKNOWN),
-            _ => ("The same access, but another response", "Check that no client relies on the old one."),
+            (true, false) => ("A request that clients may send fails now", SENT),
+            (false, true) => ("A request that was refused succeeds now", SENT),
+            (false, false) if row.times_in_log == 0 || row.before.status == row.after.status => {
+                other_errors += 1;
+                continue;
+            }
+            _ => ("The same access, but another response", READ),
         };
-        found.add(Verdict::Pass, format!("{what}: {}.", in_short(row)), advice);
+        found.add_undecided(row.request.clone(), format!("{what}: {}.", in_short(row)), advice);
     }
-    if rows.len() > named.len() {
+    if other_errors > 0 {
         let what = format!(
-            "Other statuses, errors or fields with the same access: {}.",
-            counted((rows.len() - named.len()) as u64, "kind")
+            "Requests that fail on both sides, with another error: {}.",
+            counted(other_errors, "kind")
         );
         found.add(Verdict::Pass, what, "Read them in the table of responses.");
     }

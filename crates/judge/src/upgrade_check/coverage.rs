@@ -61,8 +61,9 @@ pub(super) fn judge(
         );
     }
     for (gap, concerned) in &facts.gaps {
-        let concerned =
-            concerned.iter().filter(|path| *gap != Gap::NotRead || !accepted.may_be_gone(path, None));
+        let concerned = concerned.iter().filter(|path| {
+            !matches!(gap, Gap::NotRead | Gap::SealedNamespace) || !accepted.may_be_gone(path, None)
+        });
         let concerned: Vec<String> = concerned.map(|name| names.path(name)).collect();
         let (decides, what, advice) = words(*gap);
         match decides {
@@ -92,8 +93,16 @@ fn words(gap: Gap) -> (bool, &'static str, &'static str) {
         Gap::NotRead => (
             true,
             "The old version did not return these, so their clients were not asked",
-            "Mend or remove them in your cluster, or accept them as `gone`.",
+            "Read them in your cluster to see whether only the copy fails. To go on without them, accept them as `gone`.",
         ),
+        Gap::SealedNamespace => (
+            true,
+            "These namespaces have a seal of their own and stay sealed in the copy, so nothing in them was compared",
+            "Leave them as they are. Try their clients on a test cluster, then accept them as `gone`.",
+        ),
+        Gap::TooManyTokens => {
+            (false, "Further issued tokens; the policies of the first were tried", OWN_SCRIPT)
+        }
         Gap::NotParsed => (
             true,
             "Vaultquake cannot parse these policies, so their rules were not tried",

@@ -4,8 +4,8 @@ use super::redact::Names;
 use super::{inventory_changes, rollback, version_notes};
 use Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::{
-    Cause, CauseEffect, CopyFacts, CopyFinding, CopyStage, Inventory, LogLevel, Rehearsed, ResourceKind,
-    Seen, ThingRow, UpgradeReport, Verdict, is_restriction,
+    Accepted, Cause, CauseEffect, CopyFacts, CopyFinding, CopyStage, Inventory, LogLevel, Rehearsed,
+    ResourceKind, Seen, ThingRow, UpgradeReport, Verdict, is_restriction,
 };
 
 /// A step without an active node for longer than this deserves a word.
@@ -30,11 +30,22 @@ const REMOVE_SECOND_KEY: &str = "The policy can no longer be parsed. Remove the 
                                  write the policy again before you upgrade.";
 
 #[derive(Default)]
-pub(super) struct Findings(pub Vec<CopyFinding>);
+pub(super) struct Findings {
+    pub all: Vec<CopyFinding>,
+    /// Differences that may hit a client and could not be decided, each by the name that accepts it.
+    pub undecided: Vec<(String, CopyFinding)>,
+    /// The entries of `--accept` that would settle other findings, each with what it is about.
+    pub to_accept: Vec<(Accepted, String)>,
+}
 
 impl Findings {
     pub fn add(&mut self, verdict: Verdict, what: impl Into<String>, advice: impl Into<String>) {
-        self.0.push(CopyFinding { verdict, what: what.into(), advice: advice.into() });
+        self.all.push(CopyFinding { verdict, what: what.into(), advice: advice.into() });
+    }
+
+    pub fn add_undecided(&mut self, name: String, what: String, how_to_decide: &str) {
+        self.undecided
+            .push((name, CopyFinding { verdict: Inconclusive, what, advice: how_to_decide.to_owned() }));
     }
 }
 
@@ -45,24 +56,27 @@ pub(super) fn findings(
     report: &UpgradeReport,
     old: Option<&Inventory>,
     names: &Names,
-) -> Vec<CopyFinding> {
+) -> Findings {
     let mut found = Findings::default();
-    // What a change removes is its purpose. The clients show whom it breaks.
-    let of_removals = if rehearsed == Rehearsed::Change { Pass } else { Fail };
     // A known cause explains the findings after it.
     known_causes(facts, report, &mut found);
     finished(facts, names, &mut found);
     things(report, &mut found);
-    held(facts, report, old, of_removals, names, &mut found);
-    dropped(facts, old, names, &mut found);
-    if let (Rehearsed::Change, Some(old), Some(new)) = (rehearsed, old, &facts.after) {
-        altered(old, new, names, &mut found);
+    // A change has an account of its own, entry by entry.
+    if rehearsed != Rehearsed::Change {
+        held(facts, report, old, names, &mut found);
+        dropped(facts, old, names, &mut found);
     }
     steps(facts, report, &mut found);
     unknown_errors(report, &mut found);
     avoided(old, names, &mut found);
-    found.0.extend(version_notes::findings(&facts.from, &facts.to, old, names));
-    found.0
+    found.all.extend(version_notes::findings(&facts.from, &facts.to));
+    if let Some(what) = version_notes::roles_without_audience(&facts.from, &facts.to, old, names) {
+        let advice =
+            "Set `bound_audiences` on these roles, or see that no JWT of their clients has the claim `aud`.";
+        found.add_undecided("bound_audiences".to_owned(), what, advice);
+    }
+    found
 }
 
 /// Whether the rehearsal itself was complete.
@@ -149,7 +163,6 @@ fn held(
     facts: &CopyFacts,
     report: &UpgradeReport,
     old: Option<&Inventory>,
-    of_removals: Verdict,
     names: &Names,
     found: &mut Findings,
 ) {
@@ -175,11 +188,10 @@ fn held(
         let what = "Not all policies, roles and settings could be read after the upgrade.";
         found.add(Inconclusive, what, "Rehearse again.");
     }
-    let compare = if of_removals == Pass { "" } else { "Compare them on both versions before you upgrade." };
+    let compare = "Compare them on both versions before you upgrade.";
     for (what, paths) in inventory_changes::lost(old, new, names) {
         // What was not read only seems to be gone.
-        let verdict =
-            if is_partial && what.ends_with("gone") { Inconclusive.min(of_removals) } else { of_removals };
+        let verdict = if is_partial && what.ends_with("gone") { Inconclusive } else { Fail };
         let advice = if what.contains(KEY_TWICE) { REMOVE_SECOND_KEY } else { compare };
         found.add(verdict, format!("{what}: {}.", listed(&paths)), advice);
     }
@@ -195,7 +207,7 @@ fn held(
             && is_steady
         {
             let what = format!("The number of {} went from {before} to {after}.", row.what);
-            found.add(of_removals, what, compare);
+            found.add(Fail, what, compare);
         }
     }
     if report.answers_changed > 0 {
@@ -205,40 +217,25 @@ fn held(
     }
 }
 
-/// One finding for each restriction that is gone, and one for all other settings.
+/// One finding for each setting that is gone. Only a restriction is known to matter.
 fn dropped(facts: &CopyFacts, old: Option<&Inventory>, names: &Names, found: &mut Findings) {
     let (Some(old), Some(new)) = (old, &facts.after) else { return };
-    let mut others = Vec::new();
     for (setting, paths) in inventory_changes::dropped(facts.before.as_ref().unwrap_or(old), old, new) {
         let name = shown(setting, names);
         let paths: Vec<String> = paths.iter().map(|path| names.path(path)).collect();
         if !is_restriction(setting) {
-            others.push(format!("`{name}` of {}", paths[0]));
+            let what = format!("A setting that had a value is gone: `{name}` of {}.", listed(&paths));
+            found.add_undecided(
+                setting.to_owned(),
+                what,
+                "Look up what it does, and whether a client relies on that.",
+            );
             continue;
         }
         found.add(
             Fail,
             format!("A restriction that was set is gone: `{name}` of {}.", listed(&paths)),
             "Restrict access in another way first, or accept it with `gone` and `setting`.",
-        );
-    }
-    if !others.is_empty() {
-        let what = format!("Settings that had a value and are gone: {}.", listed(&others));
-        found.add(Pass, what, "The table of changed settings has all of them. Check that you rely on none.");
-    }
-}
-
-fn altered(old: &Inventory, new: &Inventory, names: &Names, found: &mut Findings) {
-    for (setting, paths) in inventory_changes::altered(old, new) {
-        let paths: Vec<String> = paths.iter().map(|path| names.path(path)).collect();
-        found.add(
-            Fail,
-            format!(
-                "The change alters who is let in or what they get: `{}` of {}.",
-                shown(setting, names),
-                listed(&paths)
-            ),
-            "Not every value can be tried. Check who is concerned, then accept it with `gone` and `setting`.",
         );
     }
 }

@@ -20,11 +20,22 @@ pub(super) fn headline(report: &RehearsalReport) -> String {
     };
     let broken = broken(copy).map(|parts| format!("After {step}, {parts} of this cluster would not work."));
     let against: Vec<String> = report.clients.as_ref().and_then(affected).into_iter().chain(broken).collect();
-    match (copy.verdict, copy.findings.first()) {
+    let undecided = match &report.change {
+        Some(change) => change.account.undecided_clause("edit").map(|clause| format!("{clause}.")),
+        None => (report.undecided > 0).then(|| {
+            format!("{} may hit a client and could not be decided.", counted(report.undecided, "difference"))
+        }),
+    };
+    let verdict = match (copy.verdict, copy.findings.first()) {
         (Verdict::Pass, _) => passed(report, &step),
         (Verdict::Fail, _) if !against.is_empty() => against.join(" "),
         (_, Some(first)) => first.what.clone(),
         (_, None) => format!("Nothing is known about {step}."),
+    };
+    match undecided {
+        Some(undecided) if copy.verdict == Verdict::Inconclusive => format!("{undecided} {verdict}"),
+        Some(undecided) => format!("{verdict} {undecided}"),
+        None => verdict,
     }
 }
 
@@ -62,10 +73,23 @@ fn passed(report: &RehearsalReport, step: &str) -> String {
             counted(loaded, "part")
         );
     };
-    let but = match clients.differences.iter().any(|row| row.accepted.is_some()) {
+    let mut edits = report.change.iter().flat_map(|change| &change.edits);
+    let is_accepted = edits.any(|row| row.accepted.is_some());
+    let but = match is_accepted || clients.differences.iter().any(|row| row.accepted.is_some()) {
         true => ", apart from what you accepted",
         false => "",
     };
+    match report.change.as_ref().map(|change| (change.account.total(), change.entries)) {
+        Some((0, _)) => {
+            return "The command wrote nothing to the store. If it should have, check that it uses VAULT_ADDR and VAULT_TOKEN."
+                .to_owned();
+        }
+        Some((edits, _)) => {
+            let (edits, all) = (counted(edits, "edit"), counted(clients.clients, "client"));
+            return format!("The change makes {edits}. None harms any of {all}{but}.");
+        }
+        None => {}
+    }
     format!(
         "After {step}, all {} have the same access in {}{but}, and the copy has {data}. Clients used {} of its {}.",
         counted(clients.clients, "client"),

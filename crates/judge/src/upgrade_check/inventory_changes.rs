@@ -5,7 +5,7 @@ use super::redact::Names;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
     Count, CountRow, Inventory, MountSecrets, NO_VALUE, Resource, ResourceKind, SecretDigest, SecretsRow,
-    SettingsAnswer, SettingsChange, ThingState, is_restriction,
+    SettingsAnswer, SettingsChange, ThingState,
 };
 
 /// The report names the first of many. Their number is always complete.
@@ -97,35 +97,6 @@ pub(super) fn dropped<'i>(
         }
     }
     dropped
-}
-
-/// The settings that decide who gets what and have another value now, each with its paths. Requests try only some of the values.
-pub(super) fn altered<'i>(old: &Inventory, new: &'i Inventory) -> BTreeMap<&'i str, Vec<&'i str>> {
-    const OF_TRUST: [&str; 6] = [
-        "groups",
-        "certificate",
-        "jwt_validation_pubkeys",
-        "jwks_url",
-        "oidc_discovery_url",
-        "kubernetes_host",
-    ];
-    let mut altered: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for (path, after) in new.answers.iter().filter(|(path, _)| !path.ends_with("?list=true")) {
-        let Some(before) = old.answers.get(path).filter(|before| before.status == after.status) else {
-            continue;
-        };
-        for (field, digest) in
-            after.fields.iter().filter(|(field, digest)| before.fields.get(*field) != Some(digest))
-        {
-            let name = field.trim_start_matches('/');
-            // Logins show a new lifetime, and a restriction that is gone has its own finding.
-            let restricts = is_restriction(name) && !name.ends_with("_ttl") && *digest != NO_VALUE;
-            if restricts || path.contains("auth/") && OF_TRUST.contains(&name) {
-                altered.entry(name).or_default().push(path);
-            }
-        }
-    }
-    altered
 }
 
 /// The paths of mounts and logins that do not work any more. What was in them is not counted again.

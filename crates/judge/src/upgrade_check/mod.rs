@@ -5,6 +5,7 @@
 mod accepted;
 mod clients;
 mod coverage;
+mod edits;
 mod findings;
 mod headline;
 mod inventory_changes;
@@ -22,15 +23,16 @@ use accepted::Acceptances;
 use findings::Findings;
 use redact::Names;
 use vaultquake_model::{
-    Acceptance, COPY_SHEET_VERSION, CopyFacts, CopyStep, KmsOpening, RehearsalFacts, RehearsalReport,
-    Rehearsed, Seen, UpgradeReport, Verdict,
+    Acceptance, Accepted, COPY_SHEET_VERSION, CopyFacts, CopyFinding, CopyStep, KmsOpening, RehearsalFacts,
+    RehearsalReport, Rehearsed, Seen, UpgradeReport, Verdict,
 };
 
 /// Judges only what the copy holds. With `hide_paths`, paths and names of the cluster are replaced by tokens that are the
 /// same in the whole report.
 pub fn judge(facts: &CopyFacts, hide_paths: bool) -> UpgradeReport {
-    let mut report =
-        RehearsalReport::from(of_contents(facts, Rehearsed::Upgrade, &Names::new(facts, hide_paths)));
+    let (mut report, undecided) = of_contents(facts, Rehearsed::Upgrade, &Names::new(facts, hide_paths));
+    report.undecided = undecided.len() as u64;
+    report.copy.findings.extend(undecided.into_iter().map(|(_, finding)| finding));
     decide(&mut report);
     report.copy
 }
@@ -46,7 +48,7 @@ pub fn judge_rehearsal(
     seen.clients.iter().for_each(|clients| clients::register(clients, &names));
     let mut accepted = Acceptances::new(accepted);
     let facts = accepted.without_what_is_gone(facts);
-    let mut report = RehearsalReport::from(of_contents(&facts, seen.rehearsed, &names));
+    let (mut report, undecided) = of_contents(&facts, seen.rehearsed, &names);
     (report.rehearsed, report.checks) = (seen.rehearsed, seen.checks.clone());
     report.kms_opening = seen
         .kms_opening
@@ -57,17 +59,27 @@ pub fn judge_rehearsal(
     }
     let mut found = Findings::default();
     if let Some(clients) = &seen.clients {
-        let mut judged = clients::judge(clients, &mut accepted, &names, &mut found);
+        let mut open = Vec::new();
+        let mut judged = clients::judge(clients, (&mut accepted, &mut open), &names, &mut found);
+        report.change = edits::judge(clients, &open, &mut judged, &mut accepted, &names, &mut found);
         let old = facts.control.as_ref().or(facts.before.as_ref());
         judged.things_used = coverage::things_used(clients, &report.copy.things, old, &names);
         coverage::judge(clients, &judged, &mut report.copy, &mut accepted, &names, &mut found);
         report.clients = Some(judged);
     }
-    user_scripts::judge(&facts, seen, &report.copy, &names, &mut found);
+    user_scripts::judge(&facts, seen, &names, &mut found);
+    for (name, finding) in std::mem::take(&mut found.undecided).into_iter().chain(undecided) {
+        if !accepted.has_difference(&name) {
+            report.undecided += 1;
+            found.to_accept.push((Accepted::Difference { name }, finding.what.clone()));
+            found.all.push(finding);
+        }
+    }
     accepted.report(&names, &mut found);
     seen.usage.iter().for_each(|usage| resource_usage::judge(usage, &mut report.copy));
     // Whom it concerns comes before why.
-    report.copy.findings.splice(..0, found.0);
+    report.copy.findings.splice(..0, found.all);
+    report.to_accept = if hide_paths { Vec::new() } else { found.to_accept };
     decide(&mut report);
     report
 }
@@ -79,8 +91,12 @@ fn decide(report: &mut RehearsalReport) {
     report.copy.headline = headline::headline(report);
 }
 
-/// The upgrade report without its verdict and headline.
-fn of_contents(facts: &CopyFacts, rehearsed: Rehearsed, names: &Names) -> UpgradeReport {
+/// The upgrade report without its verdict and headline, and the undecided differences that are not in it yet.
+fn of_contents(
+    facts: &CopyFacts,
+    rehearsed: Rehearsed,
+    names: &Names,
+) -> (RehearsalReport, Vec<(String, CopyFinding)>) {
     let old = facts.control.as_ref().or(facts.before.as_ref());
     let new = facts.after.as_ref();
     let (logs, logs_usual) = new_log_messages::new(facts, names);
@@ -131,8 +147,9 @@ fn of_contents(facts: &CopyFacts, rehearsed: Rehearsed, names: &Names) -> Upgrad
         (report.changes, report.answers_compared, report.answers_changed) =
             (changes.rows, changes.compared, changes.changed);
     }
-    report.findings = findings::findings(facts, rehearsed, &report, old, names);
-    report
+    let found = findings::findings(facts, rehearsed, &report, old, names);
+    report.findings = found.all;
+    (report.into(), found.undecided)
 }
 
 fn without_names(step: &CopyStep, names: &Names) -> CopyStep {

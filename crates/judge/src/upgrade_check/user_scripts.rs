@@ -3,15 +3,9 @@
 use super::findings::{Findings, listed};
 use super::redact::Names;
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::{Aborted, Cause, CheckRun, CopyFacts, RehearsalFacts, Rehearsed, UpgradeReport};
+use vaultquake_model::{Aborted, Cause, CheckRun, CopyFacts, RehearsalFacts, Rehearsed};
 
-pub(super) fn judge(
-    facts: &CopyFacts,
-    seen: &RehearsalFacts,
-    report: &UpgradeReport,
-    names: &Names,
-    found: &mut Findings,
-) {
+pub(super) fn judge(facts: &CopyFacts, seen: &RehearsalFacts, names: &Names, found: &mut Findings) {
     for (number, run) in (1..).zip(&seen.checks) {
         check(
             if seen.checks.len() == 1 { "Your check".to_owned() } else { format!("Your check {number}") },
@@ -36,12 +30,7 @@ pub(super) fn judge(
         }
         None => {}
     }
-    let is_same = seen.clients.as_ref().is_some_and(|clients| clients.differences.is_empty());
-    if seen.rehearsed == Rehearsed::Change && is_same && report.answers_changed == 0 {
-        let advice = "If it should have, check that it uses VAULT_ADDR and VAULT_TOKEN.";
-        found.add(Pass, "The command of --change altered no setting and no response.", advice);
-    }
-    if !seen.quotas_lifted.is_empty() && seen.rehearsed != Rehearsed::Nothing {
+    if !seen.quotas_lifted.is_empty() && seen.rehearsed == Rehearsed::Upgrade {
         let quotas: Vec<String> = seen.quotas_lifted.iter().map(|path| names.path(path)).collect();
         let what = format!(
             "These rate limits were lifted in the copy, so their effect was not tested: {}.",

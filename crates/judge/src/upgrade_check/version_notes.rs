@@ -18,12 +18,7 @@ fn crosses(from: &CopyServer, to: &CopyServer, product: &str, version: [u64; 3])
     to.product == product && was_before && numbers(&to.version) >= version
 }
 
-pub(super) fn findings(
-    from: &CopyServer,
-    to: &CopyServer,
-    old: Option<&Inventory>,
-    names: &Names,
-) -> Vec<CopyFinding> {
+pub(super) fn findings(from: &CopyServer, to: &CopyServer) -> Vec<CopyFinding> {
     let mut found = Vec::new();
     let mut note = |what: &str, advice: &str| {
         found.push(CopyFinding { verdict: Verdict::Pass, what: what.to_owned(), advice: advice.to_owned() });
@@ -62,24 +57,25 @@ pub(super) fn findings(
             "If your nodes unseal themselves, install the KMS plugin before the upgrade, or they stay sealed.",
         );
     }
-    if crosses(from, to, "Vault", [1, 17, 0]) {
-        let without = old.iter().flat_map(|old| old.of_kind(ResourceKind::Role)).filter(|role| {
-            let audiences = role.settings.get("bound_audiences");
-            role.settings.get("role_type").and_then(Value::as_str) == Some("jwt")
-                && audiences.and_then(Value::as_array).is_none_or(Vec::is_empty)
-        });
-        let without: Vec<String> = without.map(|role| names.path(&role.full_path())).collect();
-        if !without.is_empty() {
-            note(
-                &format!(
-                    "Since Vault 1.17 a JWT with an audience is refused by roles without `bound_audiences`: {}.",
-                    without.join(", ")
-                ),
-                "Set `bound_audiences` on these roles before the upgrade.",
-            );
-        }
-    }
     found
+}
+
+/// A copy does not show whether the JWTs of real clients have an audience.
+pub(super) fn roles_without_audience(
+    from: &CopyServer,
+    to: &CopyServer,
+    old: Option<&Inventory>,
+    names: &Names,
+) -> Option<String> {
+    let old = old.filter(|_| crosses(from, to, "Vault", [1, 17, 0]))?;
+    let without = old.of_kind(ResourceKind::Role).filter(|role| {
+        let audiences = role.settings.get("bound_audiences");
+        role.settings.get("role_type").and_then(Value::as_str) == Some("jwt")
+            && audiences.and_then(Value::as_array).is_none_or(Vec::is_empty)
+    });
+    let without: Vec<String> = without.map(|role| names.path(&role.full_path())).collect();
+    let what = "Since Vault 1.17 a JWT with an audience is refused by roles without `bound_audiences`";
+    (!without.is_empty()).then(|| format!("{what}: {}.", without.join(", ")))
 }
 
 #[cfg(test)]
@@ -93,12 +89,7 @@ mod tests {
     #[test]
     fn only_changes_between_the_two_versions_are_told() {
         let said = |from: &CopyServer, to: &CopyServer| {
-            let names = Names::new(&vaultquake_model::testing::copy_facts(), false);
-            findings(from, to, None, &names)
-                .into_iter()
-                .map(|finding| finding.what)
-                .collect::<Vec<_>>()
-                .join("\n")
+            findings(from, to).into_iter().map(|finding| finding.what).collect::<Vec<_>>().join("\n")
         };
         let vault = said(&server("Vault", "1.19.17"), &server("Vault", "1.21.1"));
         assert!(vault.contains("disable_mlock") && !vault.contains("Kubernetes"), "{vault}");

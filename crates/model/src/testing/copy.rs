@@ -238,6 +238,7 @@ pub fn lost_access() -> Difference {
             path: "secret/data/{{identity.entity.metadata.project}}/*".into(),
         }),
         times: 4_812,
+        cause: None,
     }
 }
 

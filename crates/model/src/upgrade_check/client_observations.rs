@@ -1,6 +1,6 @@
 //! What the clients of a copied cluster got before and after an upgrade or a change. Facts only; the upgrade report judges them.
 
-use crate::{Aborted, KmsOpening};
+use crate::{Aborted, ChangeFacts, ClientName, KmsOpening};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -58,6 +58,8 @@ pub struct ClientFacts {
     /// The names or paths that each kind of gap concerns.
     pub gaps: BTreeMap<Gap, BTreeSet<String>>,
     pub log: Option<LogShare>,
+    /// `None` unless a change was rehearsed.
+    pub change: Option<ChangeFacts>,
 }
 
 /// Why something was not compared.
@@ -66,6 +68,8 @@ pub struct ClientFacts {
 pub enum Gap {
     /// Policies, roles, entities or secrets that the old version did not list or return.
     NotRead,
+    /// Namespaces with a seal of their own, which the keys of the cluster do not open.
+    SealedNamespace,
     /// Policies whose text Vaultquake cannot parse.
     NotParsed,
     /// Clients for which no token could be made.
@@ -80,33 +84,10 @@ pub enum Gap {
     NoCredential,
     /// Users beyond the number of passwords that are tried.
     TooManyPasswords,
+    /// Token stores with more issued tokens than are looked up.
+    TooManyTokens,
     /// Logins and uses of keys and roles that should succeed, and failed on the old version.
     FailedBefore,
-}
-
-/// Who sends a request. All names come from the copy, none from an audit log.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum ClientName {
-    Entity {
-        name: String,
-        role: Option<RoleName>,
-    },
-    Role(RoleName),
-    /// A token that belongs to no known entity or role.
-    Token {
-        policies: Vec<String>,
-    },
-    /// A root token, which also stands in for the users of keys and roles that no policy names.
-    Operator,
-    Anonymous,
-}
-
-/// A role, user, group or certificate of an auth method.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct RoleName {
-    /// For example `auth/jwt`.
-    pub auth: String,
-    pub name: String,
 }
 
 /// One request of one client that got two different responses.
@@ -126,6 +107,8 @@ pub struct Difference {
     pub rule: Option<RuleName>,
     /// How often the audit logs contain the request.
     pub times: u64,
+    /// The place of the edit behind it among those of the change.
+    pub cause: Option<usize>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,6 +1,6 @@
 //! The whole upgrade report of a rehearsal: what the copy holds, and what its clients get.
 
-use crate::{CheckRun, Effect, KmsOpening, LogShare, Rehearsed, ResponseSeen, UpgradeReport};
+use crate::{ChangeReport, CheckRun, Effect, KmsOpening, LogShare, Rehearsed, ResponseSeen, UpgradeReport};
 use serde::{Deserialize, Serialize};
 
 /// The content of `copy.json`.
@@ -17,11 +17,28 @@ pub struct RehearsalReport {
     pub checks: Vec<CheckRun>,
     #[serde(default)]
     pub kms_opening: Option<KmsOpening>,
+    #[serde(default)]
+    pub change: Option<ChangeReport>,
+    /// The number of differences that may hit a client, and that the rehearsal could not decide.
+    #[serde(default)]
+    pub undecided: u64,
+    /// The entries of `--accept` that would settle the findings, each with what it is about.
+    #[serde(skip)]
+    pub to_accept: Vec<(Accepted, String)>,
 }
 
 impl From<UpgradeReport> for RehearsalReport {
     fn from(copy: UpgradeReport) -> Self {
-        Self { copy, rehearsed: Rehearsed::Upgrade, clients: None, checks: Vec::new(), kms_opening: None }
+        Self {
+            copy,
+            rehearsed: Rehearsed::Upgrade,
+            clients: None,
+            checks: Vec::new(),
+            kms_opening: None,
+            change: None,
+            undecided: 0,
+            to_accept: Vec::new(),
+        }
     }
 }
 
@@ -74,6 +91,10 @@ pub enum Accepted {
     Access { access: Effect, client: Option<String>, request: Option<String>, policy: Option<String> },
     /// A mount, policy, role or secret that is gone or different, or only one setting of it.
     Gone { path: String, setting: Option<String> },
+    /// An edit of a change with all that follows from it.
+    Change { path: String },
+    /// A difference between two versions that the rehearsal cannot decide.
+    Difference { name: String },
 }
 
 /// Whether the text fits a pattern in which `*` stands for any characters.

@@ -1,5 +1,7 @@
 //! What `rehearse` observes on a copy of a cluster, and its report.
 
+pub(crate) mod change_account;
+pub(crate) mod client_name;
 pub(crate) mod client_observations;
 pub(crate) mod client_report;
 pub(crate) mod inventory;

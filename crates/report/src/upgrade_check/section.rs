@@ -20,8 +20,10 @@ pub(super) struct Section {
     pub rows: Vec<Vec<String>>,
     /// Rows that were left out.
     pub more: usize,
-    /// It decides, so every medium shows it as a whole.
+    /// Every medium shows it.
     pub is_first: bool,
+    /// No medium cuts it.
+    pub decides: bool,
 }
 
 /// Longer tables are cut. The saved report has all rows.
@@ -30,7 +32,7 @@ const ROWS_MAX: usize = 300;
 impl Section {
     pub fn new(title: &'static str, intro: impl Into<String>, columns: &[(&'static str, Shape)]) -> Self {
         let (intro, columns) = (intro.into(), columns.to_vec());
-        Self { title, intro, columns, rows: Vec::new(), more: 0, is_first: false }
+        Self { title, intro, columns, rows: Vec::new(), more: 0, is_first: false, decides: false }
     }
 
     pub fn with(mut self, mut rows: Vec<Vec<String>>) -> Self {

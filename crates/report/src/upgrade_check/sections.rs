@@ -2,7 +2,9 @@
 
 use super::section::{Section, Shape};
 use super::{clients, evidence};
-use vaultquake_model::{CopyFinding, NotTested, RehearsalReport, Rehearsed, UpgradeReport, Verdict};
+use vaultquake_model::{
+    ChangeReport, CopyFinding, EditRow, NotTested, RehearsalReport, Rehearsed, UpgradeReport, Verdict,
+};
 
 /// All sections that have something to say.
 pub(super) fn sections(whole: &RehearsalReport) -> Vec<Section> {
@@ -11,6 +13,7 @@ pub(super) fn sections(whole: &RehearsalReport) -> Vec<Section> {
     sections.extend(clients::log(whole).map(Section::first));
     sections.extend([not_tested(report), attention(report, is_upgrade)]);
     sections.extend(is_upgrade.then(|| way_back(report)));
+    sections.extend(whole.change.as_ref().map(edits));
     sections.extend(clients::sections(whole));
     sections.extend(evidence::sections(whole));
     sections.retain(|section| !section.rows.is_empty() || section.columns.is_empty());
@@ -34,7 +37,7 @@ fn against(whole: &RehearsalReport) -> Section {
     };
     let columns = [("Finding", Shape::Text), ("What to do", Shape::Text)];
     let rows = findings(report, |finding| finding.verdict != Verdict::Pass);
-    Section::new("Why not", intro, &columns).with(rows).first()
+    Section { rows, decides: true, ..Section::new("Why not", intro, &columns).first() }
 }
 
 fn not_tested(report: &UpgradeReport) -> Section {
@@ -65,6 +68,30 @@ fn attention(report: &UpgradeReport, is_upgrade: bool) -> Section {
         false => ("Before the change", "None of this prevents it."),
     };
     Section::new(title, intro, &columns).with(rows).first()
+}
+
+fn edits(change: &ChangeReport) -> Section {
+    let row = |row: &EditRow| {
+        let outcome = match (row.verdict, &row.accepted) {
+            (_, Some(_)) => "accepted",
+            (Verdict::Pass, _) => "harmless",
+            (Verdict::Fail, _) => "harmful",
+            (Verdict::Inconclusive, _) => "undecided",
+        };
+        let reason = row.accepted.as_ref().unwrap_or(&row.reason);
+        vec![outcome.to_owned(), row.title.clone(), row.settings.join("; "), reason.clone()]
+    };
+    let intro = format!(
+        "Entries of the store that were written: {}. Each belongs to one of these edits.",
+        change.entries
+    );
+    let columns = [
+        ("Outcome", Shape::Short),
+        ("Edit", Shape::Text),
+        ("Before → after", Shape::Text),
+        ("Why", Shape::Text),
+    ];
+    Section::new("What the change touched", intro, &columns).with(change.edits.iter().map(row).collect())
 }
 
 fn way_back(report: &UpgradeReport) -> Section {

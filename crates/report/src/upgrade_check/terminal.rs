@@ -19,7 +19,8 @@ pub fn upgrade_report_terminal(whole: &RehearsalReport, colour: bool) -> String 
         out.line(String::new());
         out.line(ink.bold(section.title));
         out.wrapped(&section.intro, "  ", "  ", |text| text.to_owned());
-        for row in section.rows.iter().take(ROWS_MAX) {
+        let rows_max = if section.decides { usize::MAX } else { ROWS_MAX };
+        for row in section.rows.iter().take(rows_max) {
             let (what, rest) =
                 row.split_first().map_or(("", row.as_slice()), |(what, rest)| (what.as_str(), rest));
             out.wrapped(what, "  - ", "    ", |text| text.to_owned());
@@ -27,7 +28,7 @@ pub fn upgrade_report_terminal(whole: &RehearsalReport, colour: bool) -> String 
                 out.wrapped(cell, "    ", "    ", |text| ink.dim(text));
             }
         }
-        out.more(section.rows.len(), ROWS_MAX, "rows");
+        out.more(section.rows.len(), rows_max, "rows");
     }
     out.text
 }

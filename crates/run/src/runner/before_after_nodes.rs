@@ -5,7 +5,11 @@
 
 use super::copy_inspection::one_node;
 use super::{Progress, Testbed};
-use crate::snapshot_copy::{CopiedCluster, OPENS_WITHIN, SIDES, Script, first_end, lift_quotas};
+use crate::snapshot_copy::{
+    CopiedCluster, OPENS_WITHIN, SIDES, Script, StoreDigests, first_end, lift_quotas, touched_entries,
+};
+use serde_json::Value;
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,7 +22,7 @@ use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_cluster::machine::{blocking, copy_below};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Aborted, Cause, CheckRun, CopyStage, RehearsalFacts, Rehearsed, Scenario, Server};
-use vaultquake_replay::Clients;
+use vaultquake_replay::{Change, Clients, TouchedStore};
 
 /// What is compared, and how.
 pub struct SidesPlan<'p> {
@@ -62,10 +66,8 @@ pub async fn compare_sides(
     };
     let is_untouched_needed = seen.rehearsed != Rehearsed::Upgrade || !plan.checks.is_empty();
     let compared = async {
-        if is_untouched_needed {
-            sides.look_untouched(&mut seen).await?;
-        }
-        sides.compare_clients(&mut seen).await
+        let change = if is_untouched_needed { sides.look_untouched(&mut seen).await? } else { None };
+        sides.compare_clients(change, &mut seen).await
     };
     let compared = tokio::select! {
         biased;
@@ -107,6 +109,8 @@ struct Sides<'s> {
     plan: &'s SidesPlan<'s>,
     progress: &'s dyn Progress,
     restored: DataDir,
+    /// The rate limits as the snapshot has them.
+    quotas: BTreeMap<String, Value>,
     /// How long a side may take to become active.
     within: Duration,
     old: Side<'s>,
@@ -162,7 +166,7 @@ impl<'s> Sides<'s> {
         let (operator, quotas) =
             copied.restore_alone(first.ground.cluster.as_ref(), progress).await.map_err(ours)?;
         let within = (Duration::from_secs(60) + 4 * began.elapsed()).min(OPENS_WITHIN);
-        seen.quotas_lifted.extend(quotas.into_keys());
+        seen.quotas_lifted.extend(quotas.keys().cloned());
         if seen.rehearsed != Rehearsed::Upgrade {
             let before =
                 copied.inventory("inventory after the restore", &operator, progress).await.map_err(ours)?;
@@ -181,15 +185,15 @@ impl<'s> Sides<'s> {
                 .map_err(|error| ours(format!("cannot write {}: {error}", config.display())))
         };
         let (old, new) = (side(plan.old, "before").await?, side(plan.new, "after").await?);
-        Ok(Self { copied, plan, progress, restored: first.store, within, old, new })
+        Ok(Self { copied, plan, progress, restored: first.store, quotas, within, old, new })
     }
 
     async fn start_old(&self) -> Result<Client, Aborted> {
         self.copied.start_alone(self.old.ground.cluster.as_ref(), self.within).await.map_err(ours)
     }
 
-    /// Starts both on the store of the old side, and makes the change on the new one.
-    async fn start_both(&self, seen: &mut RehearsalFacts) -> Result<(Client, Client), Aborted> {
+    /// Starts both on the store of the old side.
+    async fn start_both(&self) -> Result<(Client, Client), Aborted> {
         let began = Instant::now();
         self.new.fill(&self.old.store).await?;
         // A Vault node forwards to the leader that its store names until it leads itself, so that one must be down.
@@ -201,17 +205,15 @@ impl<'s> Sides<'s> {
         )?;
         let old = self.start_old().await?;
         self.progress.step("start both sides on the same store", began.elapsed());
-        if let Some(change) = self.plan.change {
-            match self.run(&self.new, "the change", change).await? {
-                Some(0) => {}
-                Some(code) => return Err(ours(format!("the command of --change exited with {code}"))),
-                None => return Err(ours("the command of --change did not end in time")),
-            }
-            let lifted = lift_quotas(&new).await.map_err(ours)?.into_keys();
-            let further: Vec<String> = lifted.filter(|path| !seen.quotas_lifted.contains(path)).collect();
-            seen.quotas_lifted.extend(further);
-        }
         Ok((old, new))
+    }
+
+    async fn make_change(&self, change: &str) -> Result<(), Aborted> {
+        match self.run(&self.new, "the change", change).await? {
+            Some(0) => Ok(()),
+            Some(code) => Err(ours(format!("the command of --change exited with {code}"))),
+            None => Err(ours("the command of --change did not end in time")),
+        }
     }
 
     async fn run(&self, side: &Side<'_>, what: &str, command: &str) -> Result<Option<i32>, Aborted> {
@@ -227,9 +229,44 @@ impl<'s> Sides<'s> {
         Ok(ended.code)
     }
 
-    async fn look_untouched(&self, seen: &mut RehearsalFacts) -> Result<(), Aborted> {
+    /// Makes the change on the new side, and finds what it wrote.
+    async fn touch(&self, change: &str, old: &Client, new: &Client) -> Result<TouchedStore, Aborted> {
+        let digests = async || {
+            let folder = self.new.store.data.parent().unwrap_or(&self.new.store.data);
+            let taken = tokio::try_join!(StoreDigests::take(old, folder), StoreDigests::take(new, folder));
+            taken.map_err(|error| {
+                ours(format!("cannot take a snapshot to see what the change writes: {error}"))
+            })
+        };
+        let before = digests().await?;
+        self.make_change(change).await?;
+        let after = digests().await?;
+        let entries = touched_entries([before.1, after.1], [before.0, after.0]);
+        let mut quotas = self.quotas.clone();
+        quotas.retain(|path, _| !entries.iter().any(|entry| entry.key == *path && !entry.exists[1]));
+        quotas.extend(lift_quotas(new).await.map_err(ours)?);
+        Ok(TouchedStore { entries, quotas: [self.quotas.clone(), quotas] })
+    }
+
+    fn server(&self, side: &Side) -> Result<vaultquake_replay::Server, Aborted> {
+        let endpoint = &side.ground.cluster.nodes()[0].endpoint;
+        vaultquake_replay::Server::new(endpoint, &self.copied.access().root_token).map_err(ours)
+    }
+
+    async fn look_untouched(&self, seen: &mut RehearsalFacts) -> Result<Option<Change>, Aborted> {
         self.old.fill(&self.restored).await?;
-        let (old, new) = self.start_both(seen).await?;
+        let (old, new) = self.start_both().await?;
+        let mut change = None;
+        if let Some(command) = self.plan.change {
+            let (touched, began) = (self.touch(command, &old, &new).await?, Instant::now());
+            let step = format!("read the entries that the change wrote: {}", touched.entries.len());
+            change = Some(
+                Change::read(&self.server(&self.old)?, &self.server(&self.new)?, touched)
+                    .await
+                    .map_err(ours)?,
+            );
+            self.progress.step(&step, began.elapsed());
+        }
         if seen.rehearsed != Rehearsed::Upgrade {
             let control =
                 self.copied.inventory("inventory before", &old, self.progress).await.map_err(ours)?;
@@ -242,22 +279,27 @@ impl<'s> Sides<'s> {
             seen.checks.push(CheckRun { before, after });
         }
         self.old.stop().await?;
-        self.new.stop().await
+        self.new.stop().await.map(|()| change)
     }
 
-    async fn compare_clients(&self, seen: &mut RehearsalFacts) -> Result<(), Aborted> {
-        let server = |side: &Side| {
-            let endpoint = &side.ground.cluster.nodes()[0].endpoint;
-            vaultquake_replay::Server::new(endpoint, &self.copied.access().root_token).map_err(ours)
-        };
+    async fn compare_clients(
+        &self,
+        change: Option<Change>,
+        seen: &mut RehearsalFacts,
+    ) -> Result<(), Aborted> {
         self.old.fill(&self.restored).await?;
         self.start_old().await?;
-
-        let clients =
-            Clients::prepare(&server(&self.old)?, self.plan.audit_logs, self.progress).await.map_err(ours)?;
+        let clients = Clients::prepare(&self.server(&self.old)?, change, self.plan.audit_logs, self.progress)
+            .await
+            .map_err(ours)?;
         self.old.stop().await?;
-        self.start_both(seen).await?;
-        let compared = clients.compare(&server(&self.old)?, &server(&self.new)?, self.progress).await;
+        let (_, new) = self.start_both().await?;
+        if let Some(command) = self.plan.change {
+            self.make_change(command).await?;
+            lift_quotas(&new).await.map_err(ours)?;
+        }
+        let compared =
+            clients.compare(&self.server(&self.old)?, &self.server(&self.new)?, self.progress).await;
         seen.clients = Some(compared.map_err(ours)?);
         Ok(())
     }

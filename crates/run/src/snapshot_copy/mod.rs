@@ -23,6 +23,7 @@ mod restore;
 mod seal;
 mod secret_scan;
 mod snapshot_file;
+mod touched_entries;
 mod truncate_audit;
 mod user_script;
 
@@ -36,4 +37,5 @@ pub(crate) use cluster::first_end;
 pub(crate) use leftovers::SIDES;
 pub(crate) use lift_quotas::lift_quotas;
 pub(crate) use restore::OPENS_WITHIN;
+pub(crate) use touched_entries::{StoreDigests, touched_entries};
 pub(crate) use user_script::Script;

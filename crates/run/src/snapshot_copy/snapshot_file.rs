@@ -13,7 +13,7 @@ use std::io::{self, BufRead, BufReader, Read};
 use vaultquake_cluster::machine::Sha256;
 
 const SUMS: &str = "SHA256SUMS";
-const STATE: &str = "state.bin";
+pub(super) const STATE: &str = "state.bin";
 const META: &str = "meta.json";
 const SEAL: &[u8] = b"core/seal-config";
 const RECOVERY: &[u8] = b"core/recovery-config";
@@ -154,7 +154,7 @@ fn read_state(state: &mut impl BufRead, seen: &mut SnapshotSeen) -> io::Result<(
 }
 
 /// A field of bytes with this number.
-fn field(entry: &mut impl BufRead, expected: u64) -> io::Result<Vec<u8>> {
+pub(super) fn field(entry: &mut impl BufRead, expected: u64) -> io::Result<Vec<u8>> {
     const OF_BYTES: u64 = 2;
     let (tag, length) = (number(entry)?, number(entry)?);
     if tag != expected << 3 | OF_BYTES || length > KEPT_BYTES {
@@ -166,7 +166,7 @@ fn field(entry: &mut impl BufRead, expected: u64) -> io::Result<Vec<u8>> {
 }
 
 /// A number in seven bits of each byte, the lowest first.
-fn number(state: &mut impl Read) -> io::Result<u64> {
+pub(super) fn number(state: &mut impl Read) -> io::Result<u64> {
     let (mut number, mut byte) = (0, [0]);
     for shift in (0..64).step_by(7) {
         state.read_exact(&mut byte)?;

@@ -20,7 +20,7 @@ fn access(access: Effect, client: &str, request: &str) -> Accepted {
 }
 
 #[test]
-fn lost_and_gained_access_are_no_go_and_another_response_is_not() {
+fn lost_and_gained_access_are_no_go_and_another_response_is_undecided() {
     let with = |effect| of_clients(&client_facts(vec![Difference { effect, ..lost_access() }]), &[]).copy;
     let lost = with(Effect::Lost);
     assert_eq!((lost.verdict, lost.headline.as_str()), (Fail, "1 of 214 clients would be refused."));
@@ -29,7 +29,14 @@ fn lost_and_gained_access_are_no_go_and_another_response_is_not() {
     assert_eq!(decisive(&lost), [what]);
     assert!(lost.findings[0].advice.contains("policy shop, path"), "{}", lost.findings[0].advice);
     assert_eq!(with(Effect::Gained).headline, "1 of 214 clients would gain access.");
-    assert_eq!(with(Effect::Same).verdict, Pass);
+    let other = with(Effect::Same);
+    assert_eq!(other.verdict, Inconclusive);
+    assert!(other.headline.starts_with("1 difference may hit a client and could not be decided."));
+    let seen = client_facts(vec![Difference { effect: Effect::Same, ..lost_access() }]);
+    assert_eq!(
+        of_clients(&seen, &[Accepted::Difference { name: "read secret/*".into() }]).copy.verdict,
+        Pass
+    );
 }
 
 #[test]
@@ -107,7 +114,7 @@ fn a_setting_that_is_gone_decides_if_it_had_a_value_and_restricted_access() {
     };
     assert_eq!(without("allowed_organizations", 7, &[]), (Fail, true));
     assert_eq!(without("allowed_organizations", NO_VALUE, &[]), (Pass, false));
-    assert_eq!(without("description", 7, &[]), (Pass, true));
+    assert_eq!(without("description", 7, &[]), (Inconclusive, true));
     let gone =
         |setting: &str| [Accepted::Gone { path: "auth/approle".into(), setting: Some(setting.into()) }];
     assert_eq!(without("allowed_organizations", 7, &gone("allowed_organizations")).0, Pass);
@@ -143,25 +150,60 @@ fn a_policy_that_cannot_be_parsed_is_not_gone() {
     assert!(report.findings.iter().any(|finding| finding.advice.contains("Remove the second key")));
 }
 
-#[test]
-fn what_a_change_removes_decides_only_through_the_clients() {
-    let mut facts = copy_facts();
-    facts
-        .after
-        .as_mut()
-        .unwrap()
-        .things
-        .retain(|resource| resource.kind != ResourceKind::Role && resource.path != "pki");
-    let mut seen = client_facts(Vec::new());
-    assert_eq!(of(&facts, &seen, &[]).copy.verdict, Fail);
+/// A change of one edit with these impacts, which is behind these differences.
+fn with_edit(impacts: &[ImpactKind], differences: Vec<Difference>, accepted: &[Accepted]) -> UpgradeReport {
+    let mut seen =
+        client_facts(differences.into_iter().map(|found| Difference { cause: Some(0), ..found }).collect());
+    let impacts = impacts.iter().map(|kind| Impact::new(*kind, "A reason")).collect();
+    let edit = Edit {
+        path: "auth/jwt/role/deploy".into(),
+        title: "It was removed".into(),
+        impacts,
+        ..Edit::default()
+    };
     seen.rehearsed = Rehearsed::Change;
-    assert_eq!(of(&facts, &seen, &[]).copy.verdict, Pass);
-    let role = facts.after.as_mut().unwrap().answers.get_mut("auth/approle/role/shop").unwrap();
-    role.fields.insert("/secret_id_bound_cidrs".into(), 7);
-    assert!(
-        decisive(&of(&facts, &seen, &[]).copy)[0]
-            .contains("`secret_id_bound_cidrs` of auth/approle/role/shop")
-    );
+    seen.clients.as_mut().unwrap().change = Some(ChangeFacts { entries: 1, edits: vec![edit] });
+    of_clients(&seen, accepted).copy
+}
+
+#[test]
+fn an_edit_passes_only_with_a_proof_or_the_word_of_the_operator() {
+    use ImpactKind::{Gained, Harmless, Undecided, Unused};
+    let verdict = |impacts: &[_], differences| with_edit(impacts, differences, &[]).verdict;
+    assert_eq!(verdict(&[Harmless], vec![]), Pass);
+    assert_eq!(verdict(&[], vec![]), Inconclusive);
+    assert_eq!(verdict(&[Harmless, Gained], vec![]), Fail);
+    assert_eq!(verdict(&[Harmless], vec![lost_access()]), Fail);
+    assert_eq!(verdict(&[Unused], vec![Difference { times: 0, ..lost_access() }]), Inconclusive);
+    assert_eq!(verdict(&[Unused], vec![lost_access()]), Fail);
+    assert!(with_edit(&[Harmless, Undecided], vec![], &[]).headline.starts_with("1 of 1 edit is undecided."));
+    let accepted =
+        |path: &str| with_edit(&[Gained], vec![lost_access()], &[Accepted::Change { path: path.into() }]);
+    assert_eq!((accepted("auth/jwt/*").verdict, accepted("auth/cert/*").verdict), (Pass, Fail));
+}
+
+#[test]
+fn an_edit_is_one_finding_however_many_requests_differ() {
+    let other = Difference { path: "secret/data/pay/db".into(), rule: None, ..lost_access() };
+    assert_eq!(decisive(&with_edit(&[ImpactKind::Lost], vec![lost_access(), other], &[])).len(), 1);
+}
+
+#[test]
+fn two_lifetimes_that_differ_are_not_merged() {
+    let shorter = |seconds: u32| {
+        let detail = format!("lease_duration goes from `14400` to `{seconds}`");
+        Difference { effect: Effect::Same, detail, ..lost_access() }
+    };
+    assert_eq!(of_clients(&client_facts(vec![shorter(60), shorter(7200)]), &[]).undecided, 2);
+}
+
+#[test]
+fn a_sealed_namespace_is_undecided_and_not_to_be_removed() {
+    let mut seen = client_facts(Vec::new());
+    seen.clients.as_mut().unwrap().gaps.insert(Gap::SealedNamespace, ["team/".into()].into());
+    let report = of_clients(&seen, &[]).copy;
+    assert_eq!(report.verdict, Inconclusive);
+    assert!(report.findings[0].advice.starts_with("Leave them as they are."));
 }
 
 #[test]

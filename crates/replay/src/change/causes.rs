@@ -1,0 +1,214 @@
+//! Finds the edit behind a response that differs.
+
+use super::impacts::Evidence;
+use super::logged_use::LoggedUse;
+use super::object::{Object, Subject};
+use super::store::Change;
+use crate::client_identity::Client;
+use crate::policy_parser::covers;
+use crate::policy_requests::Rules;
+use crate::read_access_config::Survey;
+use crate::request::{Operation, Purpose, Request};
+use crate::request_order::secret_of;
+use crate::request_plan::Plan;
+use crate::response::Outcome::Denied;
+use crate::response::Response;
+use std::collections::BTreeSet;
+use vaultquake_model::ImpactKind::Undecided;
+use vaultquake_model::{ChangeFacts, ClientFacts, Edit, Effect, Impact, Phrase};
+
+pub struct Causes<'c> {
+    change: &'c Change,
+    rules: &'c Rules<'c>,
+    clients: &'c [Client],
+    /// One for each object.
+    edits: Vec<Edit>,
+}
+
+impl<'c> Causes<'c> {
+    pub fn new(
+        change: &'c Change,
+        (rules, clients): (&'c Rules<'c>, &'c [Client]),
+        plan: &Plan<'c>,
+        log: Option<&LoggedUse>,
+    ) -> Self {
+        let tried =
+            plan.groups.iter().map(|group| (group.rule.policy, group.rule.rule.path.as_str())).collect();
+        let evidence = Evidence { change, rules, clients, log, tried };
+        let mut causes = Self {
+            change,
+            rules,
+            clients,
+            edits: change.objects.iter().map(|object| evidence.edit(object)).collect(),
+        };
+        // Without an entity, a template has no value to be tried with.
+        for client in clients
+            .iter()
+            .filter(|client| [rules.old, rules.new].iter().all(|side| client.entity_in(side).is_none()))
+        {
+            let has_entity = clients
+                .iter()
+                .any(|other| other.role.is_some() && other.role == client.role && other.entity.is_some());
+            for policy in (&client.policies_in(rules.old) ^ &client.policies_in(rules.new))
+                .iter()
+                .filter(|_| !has_entity)
+            {
+                let is_templated = [rules.old, rules.new]
+                    .iter()
+                    .filter_map(|side| side.policies.get(policy))
+                    .flat_map(|it| &it.rules)
+                    .any(|rule| rule.is_templated());
+                if let Some(at) =
+                    causes.giver(client, policy).filter(|_| is_templated && !policy.ends_with("default"))
+                {
+                    let reason = Phrase::new("The templates of the policy % could not be tried", &[policy]);
+                    causes.edits[at].impacts.push(Impact::new(Undecided, reason).fallback());
+                }
+            }
+        }
+        causes
+    }
+
+    fn find(&self, fits: impl Fn(&Object) -> bool) -> Option<usize> {
+        self.change.objects.iter().position(fits)
+    }
+
+    /// Whether the difference only repeats an edit, which is judged by what the store holds.
+    pub fn is_repetition(&self, client: &Client, request: &Request, [before, after]: [&Response; 2]) -> bool {
+        let is_logged = request.purpose == Purpose::Logged;
+        let is_secret = secret_of(&request.path, self.rules.old).is_some();
+        let is_refused = before.outcome() == Denied || after.outcome() == Denied;
+        let is_look = matches!(request.operation, Operation::Read | Operation::List) && !is_refused;
+        let is_own_entity = request.path.contains("identity/entity/")
+            && self.rules.behind(client, &request.path).is_some_and(|held| held.policy.ends_with("default"));
+        self.change.is_idle(client)
+            || is_secret
+                && is_look
+                && (before.succeeded() && after.succeeded() || request.operation == Operation::List)
+            || !is_logged && (is_own_entity || !is_secret && is_look && request.purpose == Purpose::Rule)
+            || client.is_newcomer(self.rules.old) && request.operation == Operation::ReadRole
+    }
+
+    pub fn behind(
+        &self,
+        client: &Client,
+        request: &Request,
+        [before, after]: [&Response; 2],
+        is_login: bool,
+    ) -> Option<usize> {
+        let role = || {
+            self.find(|object| {
+                matches!(object.subject, Subject::Role) && client.role.as_ref() == Some(&object.path)
+            })
+        };
+        let entity = || self.find(|object| self.is_entity_of(object, client));
+        let (path, mount) =
+            (&request.path, self.rules.old.mount_of(&request.path).map(|(mount, _)| &mount.path));
+        let by_path = || {
+            let specific =
+                self.find(|object| !matches!(object.subject, Subject::Mount(_)) && object.serves(path));
+            specific.or_else(|| self.find(|object| object.serves(path) && !object.is_added())).or_else(|| {
+                self.find(
+                    |object| matches!(&object.subject, Subject::Other(Some(own)) if Some(&own.path) == mount),
+                )
+            })
+        };
+        let is_usable = |side: &Survey| client.entity_in(side).is_some_and(|entity| !entity.is_disabled);
+        if client.login.is_none() && is_usable(self.rules.old) != is_usable(self.rules.new) {
+            return entity();
+        }
+        if is_login {
+            return role().or_else(by_path).or_else(entity).or_else(|| self.by_permission(client, path));
+        }
+        match [before, after].iter().any(|side| side.outcome() == Denied)
+            || request.operation == Operation::Capabilities
+        {
+            true => self.by_permission(client, path).or_else(entity).or_else(by_path).or_else(role),
+            false => by_path().or_else(|| self.by_permission(client, path)).or_else(entity),
+        }
+    }
+
+    /// A rule for the path that the client has on one side only leads to the policy, or to what gave or took the policy.
+    fn by_permission(&self, client: &Client, path: &str) -> Option<usize> {
+        let sides = [self.rules.old, self.rules.new];
+        let held = sides.map(|side| client.policies_in(side));
+        let mut covering = self.rules.held_by(client);
+        covering
+            .retain(|rule| covers(&rule.pattern, path) || covers(&rule.pattern, path.trim_end_matches('/')));
+        covering.sort_by_key(|rule| std::cmp::Reverse(rule.pattern.len()));
+        covering.iter().find_map(|rule| {
+            let has_rule = sides
+                .map(|side| side.policies.get(rule.policy).is_some_and(|it| it.rules.contains(rule.rule)));
+            match held.each_ref().map(|held| held.contains(rule.policy)) {
+                [true, true] if has_rule[0] == has_rule[1] => None,
+                [true, true] => self
+                    .find(|object| matches!(&object.subject, Subject::Policy(name) if name == rule.policy)),
+                _ => self.giver(client, rule.policy),
+            }
+        })
+    }
+
+    /// The edit by which the client gains or loses a policy.
+    fn giver(&self, client: &Client, policy: &str) -> Option<usize> {
+        let sides = [self.rules.old, self.rules.new];
+        let name = policy.rsplit('/').next().unwrap_or(policy);
+        let of_token = sides.map(|side| client.token_policies_in(side).contains(name));
+        let role = self.find(|object| {
+            matches!(object.subject, Subject::Role) && client.role.as_ref() == Some(&object.path)
+        });
+        // The ids of what is new differ between two runs of the change, so groups are found by their names.
+        let group = self.find(|object| {
+            let Subject::Group(id) = &object.subject else { return false };
+            let groups = [0, 1].map(|side| {
+                let own = &self.change.surveys[side].groups.get(id)?.name;
+                sides[side].groups.iter().find(|(_, group)| group.name == *own)
+            });
+            let gives = |side: usize| {
+                groups[side].is_some_and(|(id, _)| {
+                    client.is_in_group(id, sides[side]) && sides[side].group_policies(id).contains(name)
+                })
+            };
+            let [old, new] = [0, 1].map(|side| {
+                let (_, group) = groups[side]?;
+                let is_member =
+                    client.entity_id_in(sides[side]).is_some_and(|entity| group.members.contains(entity));
+                Some((is_member, group.policies.contains(name), &group.parents, &group.alias))
+            });
+            old != new && (gives(0) || gives(1))
+        });
+        let entity = self.find(|object| self.is_entity_of(object, client));
+        role.filter(|_| of_token[0] != of_token[1]).or(group).or(entity).or(role)
+    }
+
+    fn is_entity_of(&self, object: &Object, client: &Client) -> bool {
+        let Subject::Entity(id) = &object.subject else { return false };
+        let is_same = |(pristine, side): (&Survey, &Survey)| {
+            pristine
+                .entities
+                .get(id)
+                .zip(client.entity_in(side))
+                .is_some_and(|(one, other)| one.name == other.name)
+        };
+        self.change.surveys.iter().zip([self.rules.old, self.rules.new]).any(is_same)
+    }
+
+    /// Adds the edits to the facts. A newcomer that reaches only what is new too has gained nothing.
+    pub fn finish(self, facts: &mut ClientFacts) {
+        let existed = |path: &str| match self.rules.old.mount_of(path) {
+            Some((mount, _)) if mount.is_kv() => self.rules.objects.starting_with(path).next().is_some(),
+            Some(_) => self
+                .find(|object| object.is_added() && object.path.contains("/keys/") && object.serves(path))
+                .is_none(),
+            None => false,
+        };
+        let newcomers = self.clients.iter().filter(|client| client.is_newcomer(self.rules.old));
+        let mut harmless: BTreeSet<_> = newcomers.map(|client| &client.name).collect();
+        for found in
+            facts.differences.iter().filter(|found| found.effect == Effect::Gained && existed(&found.path))
+        {
+            harmless.remove(&found.client);
+        }
+        facts.differences.retain(|found| found.effect == Effect::Lost || !harmless.contains(&found.client));
+        facts.change = Some(ChangeFacts { entries: self.change.entries, edits: self.edits });
+    }
+}

@@ -1,0 +1,505 @@
+//! Makes an edit of each object: what the operator did, and what follows from it.
+
+use super::logged_use::{Lifetime, LoggedUse, Use, Users};
+use super::object::{Object, Subject};
+use super::settings::{Setting, differing};
+use super::store::Change;
+use crate::client_identity::Client;
+use crate::policy_parser::{Rule, covers};
+use crate::policy_requests::Rules;
+use crate::read_access_config::{Mount, Survey};
+use crate::request::{strings, text};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use vaultquake_model::ImpactKind::{Gained, Harmless, Lost, Undecided, Unused};
+use vaultquake_model::{Edit, Impact, Phrase, SettingChange, SettingValue};
+
+const TRIED: &str = "The requests of the clients get the same responses";
+const NEW: &str = "It is new, and gives nobody access to what exists";
+/// What requests with a token try.
+const POLICIES: [&str; 4] = ["token_policies", "policies", "value", "token_no_default_policy"];
+const LIFETIMES: [&str; 8] = [
+    "token_ttl",
+    "token_max_ttl",
+    "token_explicit_max_ttl",
+    "token_period",
+    "token_num_uses",
+    "ttl",
+    "max_ttl",
+    "period",
+];
+
+pub struct Evidence<'e> {
+    pub change: &'e Change,
+    pub rules: &'e Rules<'e>,
+    pub clients: &'e [Client],
+    pub log: Option<&'e LoggedUse>,
+    /// The policy and the path of each rule that some client tries.
+    pub tried: BTreeSet<(&'e str, &'e str)>,
+}
+
+impl Evidence<'_> {
+    pub fn edit(&self, object: &Object) -> Edit {
+        let (path, verb) = (object.path.as_str(), object.verb());
+        let titled = |kind: &str, name: &str| Phrase::new(&format!("{kind} % was {verb}"), &[name]);
+        let mut edit = Edit {
+            path: path.to_owned(),
+            title: titled("The entry", path),
+            entries: object.entries.clone(),
+            ..Edit::default()
+        };
+        match &object.subject {
+            Subject::Harmless(what, proof) => {
+                edit.title = Phrase::new(what, &[path]);
+                edit.impacts.push(Impact::new(Harmless, proof));
+            }
+            Subject::Policy(name) => {
+                edit.title = titled("The policy", name);
+                self.policy(name, object, &mut edit);
+            }
+            Subject::Entity(_) | Subject::Group(_) => self.identity(object, &mut edit),
+            Subject::Secret(mount, _) => {
+                edit.title = titled("The secret", path);
+                self.secret(mount, object, &mut edit);
+            }
+            Subject::Token => self.token(object, &mut edit),
+            Subject::Lease => {
+                edit.title = titled("A lease of", path);
+                let [old, new] = object.stored.each_ref().map(|lease| expiry(&lease["expire_time"]));
+                edit.impacts.push(match (old, new) {
+                    (Some(old), _) if old < jiff::Timestamp::now() => Impact::new(Harmless, "It had expired"),
+                    (Some(old), Some(new)) if new >= old => Impact::new(Harmless, "It was renewed"),
+                    (Some(_), None) => Impact::new(Lost, "What it was issued for ends before its time"),
+                    _ => Impact::new(
+                        Undecided,
+                        "The copy does not show who holds it, or for how long it is needed",
+                    ),
+                });
+            }
+            Subject::SecretId(role, is_last) => {
+                edit.title = titled("A secret id of", role);
+                edit.impacts.push(self.secret_id(role, *is_last, object));
+            }
+            Subject::Quota => {
+                edit.title = titled("The quota", path);
+                let sides =
+                    self.change.quotas.each_ref().map(|quotas| quotas.get(path).cloned().unwrap_or_default());
+                let settings = differing(&sides);
+                edit.settings = settings
+                    .iter()
+                    .filter(|it| it.name != "name" && it.name != "type")
+                    .map(|it| it.shown(&sides))
+                    .collect();
+                let is_raised = settings
+                    .iter()
+                    .all(|it| it.name == "rate" && it.values[1].as_f64() > it.values[0].as_f64());
+                edit.impacts.push(match self.log {
+                    _ if is_raised => Impact::new(Harmless, "It admits no fewer requests"),
+                    Some(log) => log.quota(path, &self.change.quotas),
+                    None => Impact::new(Undecided, "Only --audit-log shows how fast requests come"),
+                });
+            }
+            Subject::Namespace
+            | Subject::Mount(_)
+            | Subject::Role
+            | Subject::InEngine(..)
+            | Subject::Other(_) => {
+                edit.title = match object.subject {
+                    Subject::Namespace => titled("The namespace", path),
+                    Subject::Mount(_) => titled("The mount", path),
+                    Subject::Other(_) => edit.title,
+                    _ => titled(if path.contains("/keys/") { "The key" } else { "The role" }, path),
+                };
+                self.configuration(object, &mut edit);
+            }
+        }
+        edit
+    }
+
+    fn users(&self, fits: impl Fn(&Use) -> bool) -> Option<Users> {
+        self.log.map(|log| log.users(fits))
+    }
+
+    fn configuration(&self, object: &Object, edit: &mut Edit) {
+        let settings = differing(&object.stored);
+        let is_other = matches!(object.subject, Subject::Other(_));
+        if is_other || object.exists == [true; 2] {
+            edit.settings = settings.iter().map(|setting| setting.shown(&object.returned)).collect();
+        }
+        let is_own = |used: &Use| used.role.as_ref() == Some(&object.path);
+        let users = || self.users(|used| object.serves(&used.path) || is_own(used));
+        let is_read = (0..2).all(|side| object.exists[side] != object.stored[side].is_null());
+        match &object.subject {
+            _ if !is_read || is_other && object.exists != [true; 2] => {
+                return edit
+                    .impacts
+                    .push(Impact::new(Undecided, "Vaultquake cannot tell whom that concerns"));
+            }
+            _ if object.is_removed() => return edit.impacts.push(removal(users())),
+            Subject::InEngine(mount, name) if object.is_added() => {
+                return edit.impacts.push(self.new_in_engine(mount, name, object));
+            }
+            Subject::Role if object.is_added() && object.path.contains("auth/token/roles/") => {
+                return edit
+                    .impacts
+                    .push(Impact::new(Undecided, "Whoever may create tokens with it gets its policies"));
+            }
+            _ if object.is_added() => return edit.impacts.push(Impact::new(Harmless, NEW)),
+            _ => {}
+        }
+        let is_of_auth = format!("/{}", object.path).contains("/auth/");
+        let has_logins = is_of_auth && !object.path.contains("auth/token");
+        let is_rotated = matches!(&object.subject, Subject::InEngine(mount, _) if mount.plugin == "transit")
+            && object.stored[0]["keys"].as_object().is_some_and(|old| {
+                old.iter().all(|(version, key)| object.stored[1]["keys"][version] == *key)
+            });
+        for setting in &settings {
+            let impact = match (&object.subject, setting.name.as_str()) {
+                (Subject::Role, name) if POLICIES.contains(&name) => Impact::new(Harmless, TRIED),
+                (Subject::Role, name) if has_logins && LIFETIMES.contains(&name) => continue,
+                (Subject::Mount(_), "default_lease_ttl" | "max_lease_ttl") if has_logins => continue,
+                (Subject::Mount(_), "path") => removal(users()),
+                (Subject::Role, "password_hash") => match self.users(|used| used.is_login && is_own(used)) {
+                    Some(users) if !users.is_empty() => {
+                        Impact::new(Lost, "If the password is another one, the old one is refused")
+                            .concerning(users)
+                    }
+                    _ => Impact::new(Undecided, "The copy does not show who knows the old password"),
+                },
+                (_, "keys" | "latest_version") if is_rotated => {
+                    Impact::new(Harmless, "The older versions of the key stay")
+                }
+                _ => setting.impact(is_of_auth),
+            };
+            edit.impacts.push(impact.for_setting(&setting.name));
+        }
+        // A role has the limits of its mount too.
+        let [old, new] = &self.change.surveys;
+        for (path, role) in old.roles.iter().filter(|(path, _)| has_logins && object.serves(path)) {
+            let Some(mut after) = new.roles.get(path).cloned() else { continue };
+            let is_own = matches!(object.subject, Subject::Role);
+            if is_own && after.settings == role.settings {
+                continue;
+            } else if !is_own {
+                after.settings = role.settings.clone();
+            }
+            let lifetimes = [role, &after].map(Lifetime::from_role);
+            if lifetimes[0] != lifetimes[1] {
+                edit.impacts.push(lifetimes[0].impact(lifetimes[1], path, self.log));
+            }
+        }
+        if edit.impacts.is_empty() {
+            edit.impacts.push(Impact::new(Harmless, "Its settings have the same effect"));
+        }
+    }
+
+    /// Rules with a wildcard may cover it. Whoever may write it could have made it before.
+    fn new_in_engine(&self, mount: &Mount, name: &str, object: &Object) -> Impact {
+        if object.path.contains("/keys/") {
+            return Impact::new(Harmless, NEW);
+        }
+        let gaining =
+            self.clients.iter().filter(|client| !client.is_newcomer(self.rules.old)).filter(|client| {
+                let held = self.rules.held_by(client);
+                let mut held = held.iter().filter(|held| !held.rule.grants("deny"));
+                let uses = ["creds", "static-creds", "issue", "sign", "sts"]
+                    .map(|folder| format!("{}{folder}/{name}", mount.path));
+                held.clone().any(|held| uses.iter().any(|path| covers(&held.pattern, path)))
+                    && !held.any(|held| held.rule.grants_writes() && covers(&held.pattern, &object.path))
+            });
+        match gaining.map(|client| (client.name.clone(), 0)).collect::<Users>() {
+            gaining if gaining.is_empty() => {
+                Impact::new(Harmless, "Only those who could have made it may use it")
+            }
+            gaining => Impact::new(Gained, "Their policies let these use it").concerning(gaining),
+        }
+    }
+
+    fn policy(&self, name: &str, object: &Object, edit: &mut Edit) {
+        let [old, new] = self
+            .change
+            .surveys
+            .each_ref()
+            .map(|survey| survey.policies.get(name).map_or(&[][..], |it| &it.rules));
+        let changed: Vec<&Rule> =
+            old.iter().chain(new).filter(|rule| old.contains(rule) != new.contains(rule)).collect();
+        let is_held = self.clients.iter().any(|client| {
+            !self.change.is_idle(client)
+                && [self.rules.old, self.rules.new].iter().any(|side| client.policies_in(side).contains(name))
+        });
+        edit.impacts.push(Impact::new(
+            Harmless,
+            if is_held { TRIED } else { "No role, group, entity or issued token has it" },
+        ));
+        for path in changed.iter().map(|rule| &rule.path).collect::<BTreeSet<_>>() {
+            let rules =
+                [old, new].map(|side| side.iter().filter(|rule| rule.path == *path).collect::<Vec<_>>());
+            let granted = rules.each_ref().map(|rules| {
+                rules.iter().flat_map(|rule| rule.capabilities.clone()).collect::<BTreeSet<_>>()
+            });
+            let limits = rules.each_ref().map(|rules| {
+                let limited = rules.iter().filter(|rule| rule.limits_parameters() || rule.wrap_ttl_s > 0);
+                limited
+                    .map(|rule| (&rule.allowed, &rule.denied, &rule.required, rule.wrap_ttl_s))
+                    .collect::<Vec<_>>()
+            });
+            let known = ["create", "read", "update", "patch", "delete", "list", "sudo", "deny"];
+            let is_untried = limits[0] != limits[1]
+                || (&granted[0] ^ &granted[1]).iter().any(|capability| !known.contains(&capability.as_str()))
+                || !self.tried.contains(&(name, path.as_str()));
+            if is_untried && is_held {
+                edit.impacts.push(
+                    Impact::new(Undecided, Phrase::new("Requests cannot try all of the rule %", &[path]))
+                        .fallback(),
+                );
+            }
+            let [before, after] = granted.map(|granted| match Vec::from_iter(granted).join(", ") {
+                none if none.is_empty() => SettingValue::Unset,
+                granted => SettingValue::Plain(granted),
+            });
+            edit.settings.extend((object.exists == [true; 2]).then(|| SettingChange {
+                name: format!("path \"{path}\""),
+                before,
+                after,
+            }));
+        }
+        // What the parser leaves out, such as a control group or a date, is not tried.
+        let unknown = |stored: &Value| {
+            let text = text(&stored["Raw"]);
+            let words = [
+                "mfa_methods",
+                "control_group",
+                "subscribe_event_types",
+                "expiration",
+                "pagination_limit",
+                "max_wrapping_ttl",
+                "list_scan",
+            ];
+            words.iter().any(|word| text.contains(word)).then_some(text)
+        };
+        let others = differing(&object.stored)
+            .into_iter()
+            .filter(|it| it.name.starts_with("allow_") || it.name == "expiration");
+        let is_same = unknown(&object.stored[0]) == unknown(&object.stored[1])
+            && (others.count() == 0 || object.exists != [true; 2]);
+        if is_held && !is_same {
+            edit.impacts.push(Impact::new(Undecided, "It has options that no request tries"));
+        }
+    }
+
+    fn identity(&self, object: &Object, edit: &mut Edit) {
+        let name = object.path.split_once("/name/").map_or("", |(_, name)| name);
+        let (kind, id) = match &object.subject {
+            Subject::Entity(id) => ("entity", Some(id)),
+            _ => ("group", None),
+        };
+        let named = |id: &String| {
+            let name = |side: &Survey| {
+                side.entities
+                    .get(id)
+                    .map(|it| it.name.clone())
+                    .or(side.groups.get(id).map(|it| it.name.clone()))
+            };
+            self.change.surveys.iter().find_map(name).unwrap_or(id.clone())
+        };
+        let mut sides = object.returned.clone();
+        for (side, stored) in sides.iter_mut().zip(&object.stored).filter(|(side, _)| side.is_object()) {
+            side["mfa_secrets"] = stored["mfa_secrets"].clone();
+            // A role id is half of a credential.
+            let login = |alias: &Value| match alias["mount_type"] == "approle" {
+                true => {
+                    format!("{} at {}", text(&alias["metadata"]["role_name"]), text(&alias["mount_path"]))
+                }
+                false => format!("{} at {}", text(&alias["name"]), text(&alias["mount_path"])),
+            };
+            let aliases: Vec<Value> =
+                side["aliases"].as_array().cloned().unwrap_or(vec![side["alias"].clone()]);
+            let aliases = aliases.iter().filter(|alias| alias["name"].is_string());
+            side["alias_metadata"] = aliases
+                .clone()
+                .map(|it| &it["custom_metadata"])
+                .filter(|it| it.is_object())
+                .cloned()
+                .collect();
+            (side["aliases"], side["alias"]) = (aliases.map(login).collect(), json!(null));
+        }
+        let (mut titles, settings) = (Vec::new(), differing(&sides));
+        for setting @ Setting { values: [before, after], .. } in &settings {
+            let [old, new] = [before, after].map(|ids| BTreeSet::from_iter(strings(ids)));
+            let moves = old
+                .difference(&new)
+                .map(|id| (id, "left"))
+                .chain(new.difference(&old).map(|id| (id, "joined")));
+            match setting.name.as_str() {
+                "member_entity_ids" => titles
+                    .extend(moves.map(|(id, verb)| {
+                        Phrase::new(&format!("% {verb} the group %"), &[&named(id), name])
+                    })),
+                "parent_group_ids" => titles.extend(moves.map(|(id, verb)| {
+                    Phrase::new(&format!("The group % {verb} the group %"), &[name, &named(id)])
+                })),
+                "id" | "namespace_id" | "type" => {}
+                "name" if object.exists != [true; 2] => {}
+                "name" | "metadata" | "alias_metadata"
+                    if self.change.other_texts.contains("{{") && object.exists == [true; 2] =>
+                {
+                    edit.settings.push(setting.shown(&sides));
+                    edit.impacts.push(
+                        Impact::new(Undecided, "The template of an identity token may use it")
+                            .for_setting(&setting.name),
+                    );
+                }
+                "name" | "metadata" | "alias_metadata" | "policies" | "aliases" | "disabled"
+                | "merged_entity_ids" => edit.settings.push(setting.shown(&sides)),
+                _ => {
+                    edit.settings.push(setting.shown(&sides));
+                    edit.impacts.push(setting.impact(false));
+                }
+            }
+        }
+        if titles.is_empty() || titles.len() > 5 || object.exists != [true; 2] {
+            titles = vec![Phrase::new(&format!("The {kind} % was {}", object.verb()), &[name])];
+        }
+        edit.title = Phrase::joined(titles, "; ");
+        edit.impacts.push(match id {
+            _ if (0..2).any(|side| object.exists[side] && sides[side].is_null()) => {
+                Impact::new(Undecided, "The server did not return it")
+            }
+            Some(id) if object.is_removed() => removal(self.users(|used| used.entity.as_ref() == Some(id))),
+            _ => Impact::new(Harmless, TRIED),
+        });
+    }
+
+    fn secret(&self, mount: &Mount, object: &Object, edit: &mut Edit) {
+        let readers = |needs_version: bool| {
+            self.users(|used| used.path == object.path && (used.names_version || !needs_version))
+        };
+        let [old, new] = object.returned.each_ref().map(|data| data.as_object().cloned().unwrap_or_default());
+        if object.is_added() {
+            return edit
+                .impacts
+                .push(Impact::new(Harmless, "It is new, and the policies decide who reads it"));
+        }
+        edit.impacts.push(match () {
+            () if object.is_removed() || new.is_empty() && !old.is_empty() => removal(readers(false)),
+            () if old.keys().any(|field| !new.contains_key(field)) => match readers(false) {
+                Some(readers) if !readers.is_empty() => {
+                    Impact::new(Lost, "It loses a field, and these read it").concerning(readers)
+                }
+                _ => Impact::new(Undecided, "It loses a field"),
+            },
+            () if old.iter().any(|(field, value)| new[field] != *value) => {
+                Impact::new(Undecided, "A value is another one, and the copy does not show whether it works")
+                    .concerning(readers(false).unwrap_or_default())
+            }
+            () if old.is_empty() => Impact::new(Undecided, "It could not be read before"),
+            () => Impact::new(Harmless, "Each of its fields keeps its value"),
+        });
+        for setting in differing(&object.stored).iter().filter(|_| mount.is_versioned && !object.is_removed())
+        {
+            let [before, after] = &setting.values;
+            let impact = match setting.name.as_str() {
+                "current_version"
+                | "oldest_version"
+                | "last_updated_by"
+                | "created_by"
+                | "current_metadata_version" => continue,
+                "versions"
+                    if before
+                        .as_object()
+                        .into_iter()
+                        .flatten()
+                        .all(|(version, was)| after[version] == *was) =>
+                {
+                    continue;
+                }
+                "versions" => match readers(true) {
+                    Some(readers) if !readers.is_empty() => {
+                        Impact::new(Lost, "A version is gone, and these read it by version")
+                            .concerning(readers)
+                    }
+                    _ => Impact::new(Undecided, "A version is gone or back"),
+                },
+                _ => setting.impact(false),
+            };
+            edit.settings.extend(
+                (!["versions", "custom_metadata"].contains(&setting.name.as_str()))
+                    .then(|| setting.shown(&object.stored)),
+            );
+            edit.impacts.push(impact);
+        }
+    }
+
+    fn token(&self, object: &Object, edit: &mut Edit) {
+        let token = &object.stored[usize::from(object.exists[1])];
+        let policies = strings(&token["policies"]).join(",");
+        let verb = if object.is_removed() { "revoked" } else { object.verb() };
+        edit.title = Phrase::new(&format!("A token with the policies % was {verb}"), &[&policies]);
+        edit.path = format!("{}/{verb}/{policies}", object.path);
+        edit.impacts.push(match () {
+            () if object.is_removed() => {
+                removal(self.log.map(|log| log.users_of_token(&text(&token["accessor"]))))
+            }
+            () if !object.is_added() => Impact::new(Undecided, "The copy does not show who holds it"),
+            () if policies == "default" && token["entity_id"].as_str().is_none_or(str::is_empty) => {
+                Impact::new(Harmless, NEW)
+            }
+            () if token["display_name"] == "token-terraform" => {
+                Impact::new(Harmless, "Terraform makes it for its own run")
+            }
+            () => Impact::new(Gained, "Whoever gets it has these policies"),
+        });
+    }
+
+    fn secret_id(&self, role: &String, is_last: bool, object: &Object) -> Impact {
+        let has_role = self.change.surveys.each_ref().map(|survey| survey.roles.contains_key(role));
+        let has_expired =
+            expiry(&object.stored[0]["expiration_time"]).is_some_and(|ends| ends < jiff::Timestamp::now());
+        match self.users(|used| used.is_login && used.role.as_ref() == Some(role)) {
+            _ if has_role != [true; 2] => {
+                Impact::new(Harmless, "It comes and goes with its role, which is an edit of its own")
+            }
+            _ if has_expired => Impact::new(Harmless, "It had expired"),
+            _ if !object.is_removed() => Impact::new(Undecided, "Whoever gets it can log in with the role"),
+            Some(users) if !is_last && !users.is_empty() => {
+                Impact::new(Undecided, "The role has others, and the log does not show which these use")
+                    .concerning(users)
+            }
+            users => removal(users),
+        }
+    }
+}
+
+/// Servers write the year 1 for never.
+fn expiry(time: &Value) -> Option<jiff::Timestamp> {
+    time.as_str()?.parse().ok().filter(|time: &jiff::Timestamp| time.as_second() > 0)
+}
+
+/// `users` is `None` without a log.
+fn removal(users: Option<Users>) -> Impact {
+    let impact = match users {
+        None => Impact::new(Undecided, "Only --audit-log shows whether anybody uses it"),
+        Some(users) if users.is_empty() => Impact::new(Unused, "Nobody used it in the period of the log"),
+        Some(users) => Impact::new(Lost, "It is in use").concerning(users),
+    };
+    impact.fallback()
+}
+
+impl Change {
+    /// Whether the client was made up to try a policy that nobody has, and that nothing else names.
+    pub(super) fn is_idle(&self, client: &Client) -> bool {
+        let is_named = |name: &String| {
+            let quoted = format!("\"{name}\"");
+            let in_survey = |survey: &Survey| {
+                survey.groups.values().any(|group| group.policies.contains(name))
+                    || survey.policies.values().any(|policy| policy.text.contains(&quoted))
+                    || survey.roles.values().any(|role| {
+                        role.settings.to_string().contains(&quoted)
+                            || !strings(&role.settings["allowed_policies_glob"]).is_empty()
+                    })
+            };
+            self.other_texts.contains(&quoted) || self.surveys.iter().any(in_survey)
+        };
+        client.is_made_up && !client.token_policies.iter().any(is_named)
+    }
+}

@@ -1,0 +1,237 @@
+//! What the audit logs say about an edit: who uses something, how long tokens are used, and how fast requests come.
+
+use crate::audit_replay::{Logged, Sender, hash};
+use crate::client_identity::Client;
+use crate::read_access_config::{Role, Survey};
+use crate::request::text;
+use ring::hmac;
+use serde_json::Value;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, VecDeque};
+use vaultquake_auditlog::{self as auditlog, Outcome, Sighting, Sightings};
+use vaultquake_model::ImpactKind::{Gained, Harmless, Lost, Undecided};
+use vaultquake_model::{ClientName, Impact, lifetime_words};
+
+const SECOND_US: i64 = 1_000_000;
+
+pub type Users = Vec<(ClientName, u64)>;
+
+pub struct LoggedUse {
+    /// By their index in the traffic.
+    requests: Vec<Use>,
+    sightings: Sightings,
+    salts: Vec<hmac::Key>,
+}
+
+#[derive(Default)]
+pub struct Use {
+    pub path: String,
+    client: Option<ClientName>,
+    /// The path of the client's role, and the id of its entity.
+    pub role: Option<String>,
+    pub entity: Option<String>,
+    pub is_login: bool,
+    pub names_version: bool,
+    succeeded: u64,
+}
+
+/// In seconds and requests. What has no limit is `u64::MAX`.
+#[derive(Clone, Copy, PartialEq)]
+pub struct Lifetime {
+    ttl: u64,
+    max: u64,
+    uses: u64,
+}
+
+impl Lifetime {
+    pub fn from_role(role: &Role) -> Self {
+        let number = |name: &str| role.settings[name].as_u64().filter(|number| *number > 0);
+        let (limit, period) =
+            (number("token_max_ttl").unwrap_or(u64::MAX).min(role.mount.max_ttl_s), number("token_period"));
+        let max =
+            number("token_explicit_max_ttl").unwrap_or(u64::MAX).min(period.map_or(limit, |_| u64::MAX));
+        Self {
+            ttl: role.ttl_s().min(limit).min(max),
+            max,
+            uses: number("token_num_uses").unwrap_or(u64::MAX),
+        }
+    }
+
+    /// `role` is the path of the role whose tokens get the lifetime `new`.
+    pub fn impact(self, new: Self, role: &str, log: Option<&LoggedUse>) -> Impact {
+        match log {
+            _ if new.ttl < self.ttl || new.max < self.max || new.uses < self.uses => log.map_or_else(
+                || {
+                    Impact::new(
+                        Undecided,
+                        "Tokens end earlier, and only --audit-log shows how long they are used",
+                    )
+                },
+                |log| log.shorter_lifetime(self, new, role),
+            ),
+            _ if new.max == u64::MAX && self.max < u64::MAX => {
+                Impact::new(Gained, "Its tokens can be renewed for ever")
+            }
+            _ if new.uses > self.uses => Impact::new(Gained, "Its tokens can be used more often"),
+            _ => Impact::new(Harmless, "No token ends earlier"),
+        }
+    }
+}
+
+impl LoggedUse {
+    pub fn paths(traffic: &auditlog::Traffic) -> Vec<String> {
+        traffic.requests.iter().map(|request| format!("{}{}", request.namespace, request.path)).collect()
+    }
+
+    pub fn new(
+        (paths, sightings, salts): (Vec<String>, Sightings, Vec<hmac::Key>),
+        logged: &[Logged],
+        clients: &[Client],
+        survey: &Survey,
+    ) -> Self {
+        let mut requests: Vec<Use> = paths.into_iter().map(|path| Use { path, ..Use::default() }).collect();
+        for Logged { number, request, sender } in logged {
+            let used = &mut requests[*number];
+            used.succeeded =
+                if matches!(request.outcome, Outcome::Denied | Outcome::Failed) { 0 } else { request.times };
+            used.names_version = request.data.get("version").is_some();
+            (used.client, used.role, used.entity, used.is_login) = match sender {
+                Sender::Role(path) => {
+                    (Some(ClientName::Role(survey.roles[path].role_name())), Some(path.clone()), None, true)
+                }
+                Sender::Client(number) => {
+                    let Client { name, role, entity, .. } = clients[*number].clone();
+                    (Some(name), role, entity, false)
+                }
+            };
+        }
+        Self { requests, sightings, salts }
+    }
+
+    /// Those whose successful requests fit, the busiest first.
+    pub fn users(&self, fits: impl Fn(&Use) -> bool) -> Users {
+        sum(self
+            .requests
+            .iter()
+            .filter(|used| used.succeeded > 0 && fits(used))
+            .map(|used| (used, used.succeeded)))
+    }
+
+    fn senders<'s>(&self, sightings: impl IntoIterator<Item = &'s Sighting>) -> Users {
+        sum(sightings.into_iter().map(|sighting| (&self.requests[sighting.request as usize], 1)))
+    }
+
+    pub fn users_of_token(&self, accessor: &str) -> Users {
+        let names: Vec<String> =
+            self.salts.iter().map(|salt| hash(salt, accessor)).chain([accessor.to_owned()]).collect();
+        let token = self.sightings.tokens.iter().position(|token| names.contains(&token.accessor));
+        let Some(token) = token else { return Users::new() };
+        self.senders(self.sightings.all.iter().filter(|sighting| sighting.token == Some(token as u32)))
+    }
+
+    fn shorter_lifetime(&self, old: Lifetime, new: Lifetime, role: &str) -> Impact {
+        let request = |sighting: &Sighting| &self.requests[sighting.request as usize];
+        let mut tokens: BTreeMap<u32, Vec<&Sighting>> = BTreeMap::new();
+        for sighting in self.sightings.all.iter().filter(|it| request(it).succeeded > 0) {
+            sighting.token.iter().for_each(|token| tokens.entry(*token).or_default().push(sighting));
+        }
+        tokens.retain(|_, uses| request(uses[0]).role.as_deref() == Some(role));
+        let in_us = |seconds: u64| (seconds.min(u32::MAX.into()) as i64) * SECOND_US;
+        let (mut late, mut oldest_us, mut renews_late, mut lives) = (Vec::new(), 0, false, Vec::new());
+        for (token, uses) in &tokens {
+            let has_login = request(uses[0]).is_login;
+            // Other entries cut the time of issue off after its second.
+            let issued = self.sightings.tokens[*token as usize].issued_us.filter(|_| !has_login);
+            let issued = issued.map_or(uses[0].at_us, |issued| (issued + SECOND_US).min(uses[0].at_us));
+            let renews = |used: &Sighting| request(used).path.ends_with("token/renew-self");
+            let (is_renewed, mut ends) = (uses.iter().any(|used| renews(used)), issued + in_us(new.ttl));
+            for (count, used) in (1..).zip(&uses[usize::from(has_login)..]) {
+                if used.at_us > issued + in_us(new.max)
+                    || count > new.uses
+                    || used.at_us > ends && !is_renewed
+                {
+                    oldest_us = oldest_us.max(used.at_us - issued);
+                    late.push(*used);
+                }
+                renews_late |= used.at_us > ends;
+                ends = if renews(used) { used.at_us + in_us(new.ttl) } else { ends };
+            }
+            lives.push((issued, uses[uses.len() - 1].at_us));
+        }
+        lives.sort_unstable();
+        let shortened = [(new.ttl < old.ttl, new.ttl), (new.max < old.max, new.max)]
+            .map(|(is, limit)| if is { limit } else { 0 });
+        let log_ends = self.sightings.all.last().map_or(0, |last| last.at_us);
+        let is_outlasted = lives
+            .first()
+            .is_some_and(|(issued, _)| issued + in_us(shortened[0].max(shortened[1])) < log_ends);
+        let logs_in_again = lives.len() > 1 && lives.windows(2).all(|pair| pair[0].1 <= pair[1].0);
+        match () {
+            () if !late.is_empty() => {
+                let age = lifetime_words((oldest_us / SECOND_US) as u64);
+                Impact::new(Lost, format!("A token that the log shows in use after {age} would have ended"))
+                    .concerning(self.senders(late))
+            }
+            () if renews_late => {
+                Impact::new(Undecided, "Its clients renew too late for that, unless they follow the TTL")
+            }
+            () if (is_outlasted || logs_in_again) && !self.sightings.is_partial => {
+                Impact::new(Harmless, "No token in the log is used beyond the new limits")
+            }
+            () => Impact::new(
+                Undecided,
+                "The log does not cover the life of one of its tokens; pass a longer one",
+            ),
+        }
+    }
+
+    /// Servers count the requests of each address against the most specific quota.
+    pub fn quota(&self, path: &str, quotas: &[BTreeMap<String, Value>; 2]) -> Impact {
+        let applying = |side: usize, used: &Use| {
+            let fitting = quotas[side].iter().filter(|(_, quota)| {
+                let [scope, role] = ["path", "role"].map(|name| quota[name].as_str().unwrap_or_default());
+                let is_prefix = scope.is_empty() || scope.ends_with(['/', '*']);
+                let has_role =
+                    used.is_login && used.role.as_ref().is_some_and(|own| own.ends_with(&format!("/{role}")));
+                (used.path == scope || is_prefix && used.path.starts_with(scope.trim_end_matches('*')))
+                    && (role.is_empty() || has_role)
+            });
+            fitting.max_by_key(|(_, quota)| (quota["role"].as_str() > Some(""), text(&quota["path"]).len()))
+        };
+        let concerned = |used| {
+            let [old, new] = [0, 1].map(|side| applying(side, used));
+            new.filter(|_| [old, new].iter().flatten().any(|(name, _)| *name == path))
+        };
+        let of_request: Vec<_> = self.requests.iter().map(concerned).collect();
+        let (mut windows, mut refused, mut peak) = (BTreeMap::<_, VecDeque<i64>>::new(), Vec::new(), 0);
+        for sighting in &self.sightings.all {
+            let Some((name, quota)) = of_request[sighting.request as usize] else { continue };
+            let window = windows.entry((name, sighting.address)).or_default();
+            let begins = sighting.at_us - quota["interval"].as_i64().unwrap_or(1) * SECOND_US;
+            window.drain(..window.partition_point(|at| *at <= begins));
+            window.push_back(sighting.at_us);
+            peak = peak.max(window.len());
+            refused.extend((Some(window.len() as f64) > quota["rate"].as_f64()).then_some(sighting));
+        }
+        let peak = format!("The log has up to {peak} requests from one address in its interval");
+        match () {
+            () if !refused.is_empty() => {
+                Impact::new(Lost, format!("{peak}, so some get 429")).concerning(self.senders(refused))
+            }
+            () if self.sightings.is_partial => {
+                Impact::new(Undecided, "Not all requests of the log could be counted")
+            }
+            () => Impact::new(Harmless, peak),
+        }
+    }
+}
+
+fn sum<'u>(uses: impl Iterator<Item = (&'u Use, u64)>) -> Users {
+    let mut sums: BTreeMap<ClientName, u64> = BTreeMap::new();
+    uses.for_each(|(used, times)| {
+        *sums.entry(used.client.clone().unwrap_or(ClientName::Anonymous)).or_default() += times
+    });
+    let mut users: Users = sums.into_iter().collect();
+    users.sort_by_key(|(_, times)| Reverse(*times));
+    users
+}

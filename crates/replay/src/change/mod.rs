@@ -1,0 +1,16 @@
+//! Accounts for a change, entry by entry.
+//!
+//! `store` sorts the touched entries into the objects that operators know, and reads both sides of each. `impacts` makes
+//! an edit of each object: it is undecided unless a rule or `logged_use` shows more. `causes` finds the edit behind a
+//! response that differs.
+
+mod causes;
+mod impacts;
+mod logged_use;
+mod object;
+mod settings;
+mod store;
+
+pub use causes::Causes;
+pub use logged_use::LoggedUse;
+pub use store::{Change, TouchedEntry, TouchedStore};

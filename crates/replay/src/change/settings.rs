@@ -1,0 +1,218 @@
+//! The settings in which two sides of an object differ, what of them may be shown, and what their names tell.
+
+use crate::request::{strings, text};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_model::ImpactKind::{Gained, Harmless, Lost, Undecided};
+use vaultquake_model::input::is_token;
+use vaultquake_model::{Impact, SettingChange, SettingValue, is_restriction, lifetime_words};
+
+const SHOWN_CHARS_MAX: usize = 200;
+/// What a versioned store keeps by default.
+const KV_VERSIONS: u64 = 10;
+/// The server derives them from others, or counts with them.
+const DERIVED: [&str; 12] = [
+    "creation_time",
+    "last_update_time",
+    "created_time",
+    "updated_time",
+    "modify_index",
+    "last_modified",
+    "group_ids",
+    "direct_group_ids",
+    "inherited_group_ids",
+    "member_group_ids",
+    "archive_version",
+    "secret_id_prefix",
+];
+/// They decide whose word an auth method takes, and who becomes whom.
+const OF_TRUST: [&str; 10] = [
+    "groups",
+    "certificate",
+    "jwt_validation_pubkeys",
+    "jwks_url",
+    "oidc_discovery_url",
+    "kubernetes_host",
+    "user_claim",
+    "groups_claim",
+    "claim_mappings",
+    "role_id",
+];
+
+pub struct Setting {
+    pub name: String,
+    /// Null where it is empty. A duration is in seconds.
+    pub values: [Value; 2],
+}
+
+pub fn differing(sides: &[Value; 2]) -> Vec<Setting> {
+    let [old, new] = sides.each_ref().map(flattened);
+    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
+    let differing = names
+        .into_iter()
+        .filter(|name| old.get(*name) != new.get(*name) && !DERIVED.contains(&name.as_str()));
+    let values = |name| [&old, &new].map(|side| side.get(name).cloned().unwrap_or_default());
+    differing.map(|name| Setting { name: name.clone(), values: values(name) }).collect()
+}
+
+/// Without what is empty, because a newer server writes more fields.
+fn flattened(object: &Value) -> BTreeMap<String, Value> {
+    let Some(fields) = object.as_object() else {
+        return Some(("content".to_owned(), object.clone()))
+            .filter(|_| !object.is_null())
+            .into_iter()
+            .collect();
+    };
+    let mut flat = BTreeMap::new();
+    for (name, value) in fields {
+        let (name, mut value) = (api_name(name), value.clone());
+        if name == "config" && value.is_object() {
+            flat.extend(flattened(&value));
+            continue;
+        }
+        match &mut value {
+            Value::Array(items) => items.sort_by_key(Value::to_string),
+            Value::Number(nanoseconds)
+                if is_duration(&name) && nanoseconds.as_u64() >= Some(1_000_000_000) =>
+            {
+                value = (nanoseconds.as_u64().unwrap_or(0) / 1_000_000_000).into();
+            }
+            Value::String(duration) if is_duration(&name) => {
+                value =
+                    duration.parse::<jiff::SignedDuration>().map_or(value.clone(), |it| it.as_secs().into());
+            }
+            _ => {}
+        }
+        if !["null", "false", "0", "\"\"", "[]", "{}"].contains(&value.to_string().as_str()) {
+            flat.insert(name, value);
+        }
+    }
+    flat
+}
+
+fn api_name(stored: &str) -> String {
+    let mut name = String::new();
+    for (before, letter) in std::iter::once('_').chain(stored.chars()).zip(stored.chars()) {
+        name.extend((before.is_lowercase() && letter.is_uppercase()).then_some('_'));
+        name.push(letter.to_ascii_lowercase());
+    }
+    name.replace("ttl_duration", "ttl").replace("domains_list", "domains")
+}
+
+fn is_duration(name: &str) -> bool {
+    ["ttl", "period", "interval", "duration", "leeway", "timeout"].iter().any(|end| name.ends_with(end))
+}
+
+impl Setting {
+    /// A text is shown only if the API returns it too, and neither it nor its name looks like a secret.
+    pub fn shown(&self, returned: &[Value; 2]) -> SettingChange {
+        let words = [
+            "password",
+            "secret",
+            "credential",
+            "private",
+            "hash",
+            "salt",
+            "role_id",
+            "seed",
+            "header",
+            "content",
+        ];
+        let ends = ["key", "keys", "token", "jwt", "pass", "pin", "pem", "json"];
+        let is_harmless =
+            is_duration(&self.name) || ["_uses", "_cidrs"].iter().any(|end| self.name.ends_with(end));
+        let is_secret = !is_harmless
+            && (words.iter().any(|word| self.name.contains(word))
+                || ends.iter().any(|end| self.name.ends_with(end)));
+        let [before, after] = [0, 1].map(|side| match &self.values[side] {
+            Value::Null if self.values[1 - side] == true => SettingValue::Plain("false".to_owned()),
+            Value::Null => SettingValue::Unset,
+            Value::Bool(_) => SettingValue::Plain("true".to_owned()),
+            _ if is_secret => SettingValue::Withheld,
+            Value::Number(number) => match number.as_u64() {
+                Some(seconds) if is_duration(&self.name) => SettingValue::Plain(lifetime_words(seconds)),
+                _ if number.to_string().len() > 12 => SettingValue::Withheld,
+                _ => SettingValue::Plain(number.to_string()),
+            },
+            value => {
+                let shown = value.as_array().map_or_else(
+                    || text(value),
+                    |items| items.iter().map(text).collect::<Vec<_>>().join(", "),
+                );
+                let lower = shown.to_lowercase().replace("password '{{password}}'", "");
+                let is_risky = ["password", "passwd", "secret\"", "secret=", "token\"", "token=", "-----"]
+                    .iter()
+                    .any(|word| lower.contains(word))
+                    || lower.contains("://") && lower.contains(['@', '?'])
+                    || shown.split([' ', '"', ',']).any(is_token);
+                let is_returned = flattened(&returned[side]).values().any(|other| other == value);
+                match is_returned && !is_risky && shown.len() <= SHOWN_CHARS_MAX {
+                    true => SettingValue::Text(shown),
+                    false => SettingValue::Withheld,
+                }
+            }
+        });
+        SettingChange { name: self.name.clone(), before, after }
+    }
+
+    /// What follows from its name and its values alone.
+    pub fn impact(&self, is_of_auth: bool) -> Impact {
+        let (name, [before, after]) = (self.name.as_str(), &self.values);
+        let is_longer = before.as_u64().zip(after.as_u64()).is_some_and(|(before, after)| after > before);
+        let [old, new] = self.values.each_ref().map(|value| BTreeSet::from_iter(strings(value)));
+        let is_wider = match name.starts_with("denied_") || name.starts_with("disallowed_") {
+            true => new.is_subset(&old),
+            false if name.starts_with("allowed_") => old.is_subset(&new) && !new.is_empty(),
+            false => after.is_null() || is_longer || !old.is_empty() && old.is_subset(&new),
+        };
+        let impact = match name {
+            "description" | "custom_metadata" => Impact::new(Harmless, "No request depends on a description"),
+            "max_versions" if is_longer || before.is_null() && after.as_u64() >= Some(KV_VERSIONS) => {
+                Impact::new(Harmless, "More versions are kept")
+            }
+            "auto_rotate_period" => Impact::new(Harmless, "Older versions of a key stay usable"),
+            "min_decryption_version" if is_longer => {
+                Impact::new(Lost, "What older versions encrypted cannot be decrypted")
+            }
+            "exportable" | "allow_plaintext_backup" => Impact::new(Gained, "The key can leave the server"),
+            "ttl" | "default_ttl" | "default_lease_ttl" | "secret_id_ttl" if is_longer => {
+                Impact::new(Harmless, "What is issued lives longer, within the same maximum")
+            }
+            _ if name.starts_with("allow_") => {
+                Impact::new(Undecided, "No request showed what it allows").fallback()
+            }
+            _ if is_restriction(name) && !is_duration(name) || is_of_auth && OF_TRUST.contains(&name) => {
+                match is_wider {
+                    true => Impact::new(Gained, "More is let through than before"),
+                    false => Impact::new(Lost, "What was let through before may be refused"),
+                }
+            }
+            _ => Impact::new(Undecided, "Vaultquake cannot tell whom that concerns"),
+        };
+        impact.for_setting(name)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_setting_that_nothing_knows_is_undecided_with_both_values() {
+        let sides = [json!({ "Mode": "a", "new": null }), json!({ "Mode": "b", "new": [] })];
+        let [setting] = &differing(&sides)[..] else { panic!("one setting differs") };
+        assert_eq!(setting.impact(false).kind, Undecided);
+        assert_eq!(setting.shown(&sides).after, SettingValue::Text("b".into()));
+        assert_eq!(setting.shown(&Default::default()).after, SettingValue::Withheld);
+    }
+
+    #[test]
+    fn a_secret_is_withheld_even_if_the_api_returns_it() {
+        let sides =
+            [Value::Null, json!({ "bindpass": "a", "url": "x://u:p@h", "api_key": 7, "dsn": "password=a" })];
+        assert!(
+            differing(&sides).iter().all(|setting| setting.shown(&sides).after == SettingValue::Withheld)
+        );
+    }
+}
