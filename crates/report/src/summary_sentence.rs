@@ -3,7 +3,7 @@
 use crate::notable::length_ms;
 use crate::{labels, network, number_format, violations};
 use vaultquake_model::{
-    CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, ObjectiveId, QUOTA_ROW, RunResult, Verdict,
+    CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, QUOTA_ROW, RunResult, Verdict,
 };
 
 const NAMED_FAULTS_MAX: usize = 3;
@@ -15,14 +15,16 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     if let Some(nodes) = nodes.filter(|nodes| *nodes > 0) {
         subject.push(number_format::counted(nodes as u64, "node"));
     }
-    if let Some(faults) = faults(&result.faults) {
+    let overload = overload(result);
+    if let Some(faults) = faults(&result.faults, overload.is_some()) {
         subject.push(faults);
-    } else if has_operations(result) {
+    } else if has_operations(result) && overload.is_none() {
         subject.push("undisturbed".to_owned());
     }
     let mut findings = vec![];
     // A server that breaks down is the most important news.
     findings.extend(broke_down(result));
+    findings.extend(overload);
     findings.extend(violated_beside_the_verdict(result));
     if has_operations(result) {
         findings.push(service(result));
@@ -62,14 +64,28 @@ fn violated_beside_the_verdict(result: &RunResult) -> impl Iterator<Item = Strin
     not_deciding.into_iter().chain(known)
 }
 
+fn overload(result: &RunResult) -> Option<String> {
+    let causes = [(OVERLOAD_BY_OTHERS_ROW, "other processes"), (OVERLOAD_BY_LOAD_ROW, "the run's own load")];
+    let cause = |(id, what): (&str, &str)| {
+        let percent = result.objectives.iter().find(|row| row.id == id)?.measured?;
+        Some(format!("{what} ({percent:.0} % of the CPU)"))
+    };
+    let causes: Vec<_> = causes.into_iter().filter_map(cause).collect();
+    (!causes.is_empty()).then(|| format!("the machine was overloaded by {}", causes.join(" and ")))
+}
+
 fn has_operations(result: &RunResult) -> bool {
     result.load.iter().any(|row| row.sent > 0)
 }
 
-fn faults(faults: &[FaultRow]) -> Option<String> {
+/// On an overloaded machine a fault finds no target, or no evidence in time. That says nothing about its effect.
+fn faults(faults: &[FaultRow], is_overloaded: bool) -> Option<String> {
     let first = faults.first()?;
     let without_effect = faults.iter().filter(|fault| fault.applied_ms.is_none()).count();
     let what = match faults.len() {
+        1 if without_effect == 1 && is_overloaded => {
+            return Some(format!("the fault `{}` could not be applied", labels::fault_label(first)));
+        }
         1 if without_effect == 1 => return Some(labels::fault_without_effect(first)),
         1 => labels::fault_phrase(first),
         2..=NAMED_FAULTS_MAX => faults.iter().map(labels::fault_phrase).collect::<Vec<_>>().join(", then "),
@@ -77,6 +93,7 @@ fn faults(faults: &[FaultRow]) -> Option<String> {
     };
     match without_effect {
         0 => Some(what),
+        n if is_overloaded => Some(format!("{what} ({n} could not be applied)")),
         n => Some(format!("{what} ({n} without effect)")),
     }
 }

@@ -4,11 +4,9 @@ use super::Facts;
 use vaultquake_model::Event;
 use vaultquake_model::record::SavedRun;
 
-/// If other processes used more cores than this on average, they may be the reason for a missed latency. The CPU time
-/// of the servers is their own overload and excuses nothing.
+/// If other processes used more cores than this on average, they may be the reason for a missed latency. `overload`
+/// decides when the CPU time of the servers counts.
 pub(super) const OTHERS_CORES_MAX: f64 = 0.25;
-/// Other processes used more than this share of all cores.
-const OTHERS_SHARE_MAX: f64 = 0.5;
 
 impl Facts<'_> {
     /// The number of cores for the nodes and the load. `None` for an attached cluster: its servers may run elsewhere,
@@ -30,28 +28,6 @@ impl Facts<'_> {
     /// Whether other processes used enough CPU time in this time to be the reason for a missed latency.
     pub fn others_can_delay(&self, start_ms: f64, end_ms: f64) -> bool {
         self.shared_cores().is_some() && others_cores(self.run, start_ms, end_ms) > OTHERS_CORES_MAX
-    }
-
-    /// Says how much CPU time other processes used since the first fault, if their share was above
-    /// `OTHERS_SHARE_MAX`.
-    pub fn host_overload(&self) -> Option<String> {
-        let cores = self.shared_cores()?;
-        let from_ms =
-            self.disturbing_faults().map(|fault| fault.requested_ms).reduce(f64::min).unwrap_or(0.0);
-        let (mut seconds, mut others) = (0.0, 0.0);
-        for (t_ms, event) in self.events() {
-            if let Event::Cpu { window_ms, other, steal, .. } = event
-                && t_ms > from_ms
-            {
-                seconds += window_ms / 1e3;
-                others += other + steal;
-            }
-        }
-        (others > seconds * f64::from(cores) * OTHERS_SHARE_MAX).then(|| {
-            format!(
-                "other processes used the machine: {others:.0} s of CPU in {seconds:.0} s on {cores} cores"
-            )
-        })
     }
 
     #[deprecated = "use `host_overload`"]

@@ -30,6 +30,7 @@ pub mod leadership_from_logs;
 mod members;
 mod network_faults;
 mod outages;
+mod overload;
 mod phases;
 mod pod_starts;
 #[cfg(test)]
@@ -65,6 +66,7 @@ pub(crate) use latency::Recorder;
 pub use leadership::Leadership;
 pub use network_faults::NetworkFact;
 pub use outages::{LISTED_OUTAGE_MS, longest_outage_ms};
+pub(crate) use overload::OverloadCause;
 pub use phases::PhaseSpan;
 pub use pod_starts::{PodEnd, PodStart};
 pub(crate) use polls::{HealthCheck, POLL_GAP_MIN_MS};

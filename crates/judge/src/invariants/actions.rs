@@ -97,10 +97,10 @@ fn excuse(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> O
     if let Some(fault) = fault.filter(|_| !is_clear) {
         return Some(format!("the fault {} was active, or had just ended", fault.id));
     }
-    let is_crowded = facts.run.info.side_by_side > 1 || facts.host_overload().is_some();
+    let beside = (facts.run.info.side_by_side > 1).then(|| "other runs or processes used the machine".to_owned());
     let is_redirect = ended.status == Some(307);
-    if is_crowded && !is_clear && !is_redirect {
-        return Some("other runs or processes used the machine".to_owned());
+    if let Some(why) = beside.or_else(|| facts.host_overload()).filter(|_| !is_clear && !is_redirect) {
+        return Some(why);
     }
     let is_command = action.program().is_some();
     let is_refused = ended.status.is_some_and(|status| status < 500);

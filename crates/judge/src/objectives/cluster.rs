@@ -61,10 +61,17 @@ pub fn health(facts: &Facts, bound: Bound) -> Judged {
     let from_ms = facts.loaded_from_ms();
     let until_ms = facts.watched_until_ms();
     let nodes = facts.run.info.nodes.iter().map(|node| &node.id);
+    let overload = facts.overload_in(from_ms, until_ms).or_else(|| facts.overload());
     let mut parts = Vec::new();
     for id in nodes {
         let polls = polls_while_up(facts, id, from_ms, until_ms);
-        parts.push((id.to_string(), health_of(&polls, &bound, unit, (until_ms - from_ms) / 1e3)));
+        let mut figure = health_of(&polls, &bound, unit, (until_ms - from_ms) / 1e3);
+        // An overload delays a response, but does not change its status.
+        let is_only_slow = polls.iter().all(|(status, _)| matches!(status, 0 | 200 | 474));
+        if let Some(overload) = overload.as_ref().filter(|_| figure.verdict == Verdict::Fail && is_only_slow) {
+            figure = figure.doubted(format!("missed, but {overload}"));
+        }
+        parts.push((id.to_string(), figure));
     }
     Judged::worst(&bound, parts, "the cluster has no node")
 }

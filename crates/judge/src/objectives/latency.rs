@@ -52,6 +52,10 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
         } else if figure.verdict == Verdict::Fail && facts.others_can_delay(span.start_ms, span.end_ms) {
             let cpu = cpu(facts, span.start_ms, span.end_ms);
             figure = figure.doubted(format!("missed, but other processes used the machine: {cpu}"));
+        } else if figure.verdict == Verdict::Fail
+            && let Some(overload) = facts.overload_in(span.start_ms, span.end_ms)
+        {
+            figure = figure.doubted(format!("missed, but {overload}"));
         }
         let all = requests.counts_within(span.start_ms, span.end_ms).all;
         if figure.verdict == Verdict::Pass && phase == Phase::Steady && all > 2 * figure.samples {

@@ -2,8 +2,8 @@
 //! It depends on the run folder alone, so judging twice gives the same bytes. The metrics come from facts, checkers
 //! and objectives.
 //!
-//! * **A busy machine.** A missed promise of time or service is inconclusive when other programs used more
-//!   than half of the machine, unless errors that slowness cannot cause suffice for the miss.
+//! * **A busy machine.** A missed promise of time or service is inconclusive when other processes or the load itself
+//!   overloaded the machine (`facts::overload`), unless errors that slowness cannot cause suffice for the miss.
 //! * **A small machine** can show that a latency is kept, but not always that it is missed. Where the machine
 //!   has no more cores than the cluster has nodes, a latency or throughput is inconclusive if it misses its
 //!   target by no more than the shortage of cores explains (`noisy_host`).
@@ -28,6 +28,8 @@ mod tests;
 mod tests_of_causes;
 #[cfg(test)]
 mod tests_of_members;
+#[cfg(test)]
+mod tests_of_overload;
 #[cfg(test)]
 pub(crate) mod tests_of_sizes;
 mod thin_load;
@@ -124,7 +126,12 @@ fn result(facts: &Facts) -> RunResult {
     objectives.extend(logged_traffic::row(facts));
     upgrade_gate::apply(facts, &mut invariants);
     let verdict = verdict(&objectives, &invariants, &validity);
-    let reasons = reasons(&objectives, &invariants, validity);
+    let mut reasons = reasons(&objectives, &invariants, validity);
+    if verdict == Verdict::Inconclusive {
+        let overload = noisy_host::overload_rows(facts);
+        reasons.extend(overload.iter().map(|row| format!("the machine was overloaded: {}", row.note)));
+        objectives.extend(overload);
+    }
     let info = &facts.run.info;
     RunResult {
         version: RESULT_VERSION,

@@ -1,18 +1,21 @@
-//! Whether other processes used the machine. If they did, the run says little about how fast the servers recover.
+//! What an overloaded or small machine excuses. A run on it says little about how fast the servers respond and recover.
 
 use super::missed_shares::is_missed_without;
 use super::{excuse, excuse_the_server};
-use crate::facts::{Facts, FaultFact, Spans};
+use crate::facts::{Facts, FaultFact, OverloadCause, Spans};
 use crate::history::{Request, Shape};
 use crate::objectives::{had_no_failover, promises};
 use vaultquake_model::{
-    Assertion, Criterion, Entry, ErrorKind, Event, FaultKind, InvariantRow, ObjectiveId, ObjectiveRow,
-    Operation, Role, ServiceLevel, Verdict, Violation, ViolationCode as Code, WrongSetting,
+    Assertion, Criterion, Entry, ErrorKind, Event, FaultKind, InvariantRow, OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, ObjectiveRow,
+    Operation, Phase, Role, ServiceLevel, Verdict, Violation, ViolationCode as Code, WrongSetting,
     needs_the_whole_machine,
 };
 
 /// An election and the start of a node can go on for this long after a fault.
 const FELT_FOR_MS: f64 = 15_000.0;
+/// These say only that something took too long. The other violations of their invariants have no excuse.
+const TOO_LATE: [Code; 4] =
+    [Code::StormLoginsUnserved, Code::StormLeasesRemain, Code::NodesAgreedLate, Code::RaftIndexBehind];
 
 /// Shares of requests depend on it too, because a slow server misses deadlines. Latencies are excused where they are
 /// judged.
@@ -21,7 +24,7 @@ fn depends_on_host_speed(id: &str) -> bool {
         || ServiceLevel::of(id).is_some_and(|level| !level.is_latency())
 }
 
-/// A missed promise about time or service proves nothing if other processes used most of the machine.
+/// A missed promise about time or service proves nothing if the machine was overloaded.
 pub(super) fn excuse_for_busy_machine(
     facts: &Facts,
     objectives: &mut [ObjectiveRow],
@@ -51,6 +54,39 @@ pub(super) fn excuse_for_busy_machine(
             excuse(&mut row.verdict, &mut row.note, &why);
         }
     }
+    let is_late = |violation: &Violation| TOO_LATE.iter().any(|code| violation.code() == Some(code.name()));
+    for row in invariants.iter_mut().filter(|row| !row.violations.is_empty()) {
+        if row.violations.iter().all(is_late) {
+            excuse(&mut row.verdict, &mut row.note, &why);
+        }
+    }
+}
+
+/// One row for each cause of an overload. They do not decide the verdict.
+pub(super) fn overload_rows(facts: &Facts) -> Vec<ObjectiveRow> {
+    let steady = || facts.phase(Phase::Steady).and_then(|span| facts.overload_in(span.start_ms, span.end_ms));
+    let Some(overload) = facts.overload().or_else(steady) else { return Vec::new() };
+    let row = |id: &str, cause: Option<OverloadCause>, remedy: &str| {
+        cause.map(|cause| ObjectiveRow {
+            id: id.into(),
+            gating: false,
+            source: "this machine".into(),
+            target: "nothing".into(),
+            measured: Some(cause.percent),
+            unit: "%".into(),
+            interval: None,
+            samples: overload.seconds.round() as u64,
+            verdict: Verdict::Inconclusive,
+            note: format!("{}; {remedy}", cause.description),
+            breakdown: Vec::new(),
+            exercised: true,
+        })
+    };
+    let rows = [
+        row(OVERLOAD_BY_OTHERS_ROW, overload.by_others, "run again when nothing else runs"),
+        row(OVERLOAD_BY_LOAD_ROW, overload.by_load, "lower the rates, or use a machine with more cores"),
+    ];
+    rows.into_iter().flatten().collect()
 }
 
 fn felt_faults<'f>(facts: &'f Facts) -> Spans<&'f FaultFact> {

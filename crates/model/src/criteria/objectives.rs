@@ -68,6 +68,7 @@ criteria! {
         units: &Unit::TIMES,
         requires: &[FOLLOWER_READS],
         applies: Applies::With(&[FOLLOWER_READS, WRITE_LOAD]),
+        depends_on_host_speed: true,
         invalidated_by_restore: true,
     }
     AuthSuccess {
@@ -170,6 +171,7 @@ criteria! {
         meaning: "longest time between two rotations of the encryption key under load",
         units: &Unit::TIMES,
         applies: Applies::When(|scenario, _| scenario.load.iter().any(rotates_keys)),
+        depends_on_host_speed: true,
     }
     TlsMin {
         id: "tls.min",

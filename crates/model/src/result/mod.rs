@@ -16,6 +16,10 @@ use serde::{Deserialize, Serialize};
 pub const QUOTA_ROW: &str = "quota.refused";
 /// The same for requests that the limit of connections cut off.
 pub const CONNECTION_LIMIT_ROW: &str = "connections.cut-off";
+/// The id of the row that has the share of an overloaded machine that the run's own load used.
+pub const OVERLOAD_BY_LOAD_ROW: &str = "overload.load";
+/// The same for other processes.
+pub const OVERLOAD_BY_OTHERS_ROW: &str = "overload.others";
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunResult {

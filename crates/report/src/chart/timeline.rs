@@ -147,7 +147,7 @@ fn place_labels(faults: &[FaultRow], x: &Linear, right: f64) -> Vec<Option<(usiz
 
 fn label(fault: &FaultRow) -> String {
     let what = fitting(&labels::fault_label(fault), 200.0);
-    if fault.applied_ms.is_some() { what } else { format!("{what}: no effect") }
+    if fault.applied_ms.is_some() { what } else { format!("{what}: not applied") }
 }
 
 fn fault_row(svg: &mut Svg, faults: &[FaultRow], x: &Linear, bottom: f64) {

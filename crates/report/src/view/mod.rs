@@ -270,7 +270,7 @@ fn timeline_note(result: &RunResult, picture: &ChartData, drawn: &ChartData) -> 
         format!("Each point joins {seconds} seconds; latencies are those of the worst second in it.")
     });
     let crowded = chart::is_crowded(result).then(|| {
-        "Faults are marks above the nodes, and tall if they had no effect or were not healed. Of roles that change too \
+        "Faults are marks above the nodes, and tall if they were not applied or not healed. Of roles that change too \
          quickly to be drawn, the longest is shown."
             .to_owned()
     });
@@ -325,7 +325,7 @@ fn fault_row(fault: &FaultRow) -> Vec<String> {
     vec![
         fault.id.clone(),
         labels::capitalised(&labels::fault_phrase(fault)),
-        moment(fault.applied_ms, "had no effect"),
+        moment(fault.applied_ms, "not applied"),
         fault.evidence.clone(),
         moment(fault.healed_ms, healed),
         fault.heal_evidence.clone(),

@@ -1,0 +1,93 @@
+//! An overloaded machine gives no failure and is named with its cause. An idle one excuses nothing.
+
+use super::*;
+use vaultquake_model::testing::*;
+use vaultquake_model::{
+    LoadOptions, OVERLOAD_BY_LOAD_ROW as BY_LOAD, OVERLOAD_BY_OTHERS_ROW as BY_OTHERS, TrafficSource,
+};
+
+const IDLE: (f64, f64) = (0.3, 0.05);
+const LOADED: (f64, f64) = (1.8, 0.05);
+const BUILDING: (f64, f64) = (0.3, 1.6);
+const SHARED: (f64, f64) = (1.0, 0.8);
+
+/// `used` gives the cores of the servers and of other processes in each second, on a machine with two.
+fn with_cpu(mut run: SavedRun, used: impl Fn(f64) -> (f64, f64)) -> SavedRun {
+    run.info.machine.cores = 2;
+    for entry in &mut run.journal {
+        if let Event::Cpu { servers, other, .. } = &mut entry.event {
+            (*servers, *other) = used(entry.t_ms / 1e3);
+        }
+    }
+    run
+}
+
+/// The leader is killed at 12 s.
+fn slow_failover() -> SavedRun {
+    kill_run().promise("failover.mttr", "< 1 s").expect(&["failover.mttr", "no-lost-writes"]).build()
+}
+
+#[track_caller]
+fn check(run: &SavedRun, verdict: Verdict, causes: &[&str]) -> RunResult {
+    let result = judge(run);
+    let ids = result.objectives.iter().map(|row| row.id.as_str());
+    let named: Vec<_> = ids.filter(|id| [BY_OTHERS, BY_LOAD].contains(id)).collect();
+    assert_eq!((result.verdict, &named[..]), (verdict, causes), "{:?}", result.reasons);
+    result
+}
+
+#[test]
+fn each_cause_is_named_and_an_idle_machine_excuses_nothing() {
+    let with = |used| with_cpu(slow_failover(), move |_| used);
+    check(&with(IDLE), Verdict::Fail, &[]);
+    check(&with(BUILDING), Verdict::Inconclusive, &[BY_OTHERS]);
+    check(&with(LOADED), Verdict::Inconclusive, &[BY_LOAD]);
+    check(&with(SHARED), Verdict::Inconclusive, &[BY_OTHERS, BY_LOAD]);
+    check(&with_cpu(kill_run().build(), |_| BUILDING), Verdict::Pass, &[]);
+}
+
+#[test]
+fn the_rates_of_the_scenario_and_of_the_traffic_are_told_apart() {
+    let mut run = with_cpu(slow_failover(), |_| LOADED);
+    let deployment = run.info.scenario.deployment_mut();
+    deployment.traffic = Some(TrafficSource { files: Vec::new(), speed: 1.0 });
+    let name = Some(TrafficSource::LOAD_NAME.into());
+    deployment.load.push(LoadOptions { load: 1, name, ..LoadOptions::default() });
+    let reasons = check(&run, Verdict::Inconclusive, &[BY_LOAD]).reasons;
+    let rates = "120 requests a second (100 of the scenario, 20 of --traffic)";
+    assert!(reasons.last().unwrap().contains(rates), "{reasons:?}");
+}
+
+#[test]
+fn an_overload_excuses_only_what_happened_during_it() {
+    let outages = judge(&slow_failover()).outages;
+    let end_s = outages.iter().map(|outage| outage.end_ms / 1e3).fold(0.0, f64::max);
+    let during = |from_s: f64, to_s: f64, used| {
+        with_cpu(slow_failover(), move |at_s| if (from_s..to_s).contains(&at_s) { used } else { IDLE })
+    };
+    check(&during(12.0, end_s + 1.0, BUILDING), Verdict::Inconclusive, &[BY_OTHERS]);
+    check(&during(0.0, 12.0, BUILDING), Verdict::Fail, &[]);
+    check(&during(13.0, 15.0, BUILDING), Verdict::Fail, &[]);
+    // The server spins after the fault.
+    check(&during(12.5, f64::INFINITY, LOADED), Verdict::Fail, &[]);
+}
+
+#[test]
+fn a_latency_is_not_missed_by_a_machine_that_the_load_fills() {
+    let slow = || steady_run().promise("read.p50", "< 0.6 ms").expect(&["read.p50"]).build();
+    check(&with_cpu(slow(), |_| IDLE), Verdict::Fail, &[]);
+    check(&with_cpu(slow(), |_| LOADED), Verdict::Inconclusive, &[BY_LOAD]);
+}
+
+#[test]
+fn no_overload_excuses_a_lost_write() {
+    for used in [LOADED, BUILDING, SHARED] {
+        let mut run = with_cpu(slow_failover(), |_| used);
+        for entry in &mut run.journal {
+            if let Event::ReadBack { current, versions, .. } = &mut entry.event {
+                (*current, *versions) = (None, Vec::new());
+            }
+        }
+        check(&run, Verdict::Fail, &[]);
+    }
+}
