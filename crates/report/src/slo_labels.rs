@@ -12,7 +12,9 @@ pub fn title(id: &str) -> String {
         QUOTA_ROW => "Requests that a quota refused",
         CONNECTION_LIMIT_ROW => "Requests that got no connection",
         vaultquake_model::OVERLOAD_BY_LOAD_ROW => "Share of the overloaded machine that the load used",
-        vaultquake_model::OVERLOAD_BY_OTHERS_ROW => "Share of the overloaded machine that other processes used",
+        vaultquake_model::OVERLOAD_BY_OTHERS_ROW => {
+            "Share of the overloaded machine that other processes used"
+        }
         _ => labels::title(id),
     };
     if let Some(routed) = RoutedObjective::of(id) {

@@ -3,7 +3,8 @@
 use crate::notable::length_ms;
 use crate::{labels, network, number_format, violations};
 use vaultquake_model::{
-    CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, QUOTA_ROW, RunResult, Verdict,
+    CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW,
+    ObjectiveId, QUOTA_ROW, RunResult, Verdict,
 };
 
 const NAMED_FAULTS_MAX: usize = 3;

@@ -41,6 +41,7 @@ mod ramp;
 mod redundancy;
 mod removed_members;
 mod request_timing;
+mod retries;
 mod roles;
 mod route_recovery;
 mod secrets;

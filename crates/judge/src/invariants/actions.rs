@@ -97,7 +97,8 @@ fn excuse(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> O
     if let Some(fault) = fault.filter(|_| !is_clear) {
         return Some(format!("the fault {} was active, or had just ended", fault.id));
     }
-    let beside = (facts.run.info.side_by_side > 1).then(|| "other runs or processes used the machine".to_owned());
+    let beside =
+        (facts.run.info.side_by_side > 1).then(|| "other runs or processes used the machine".to_owned());
     let is_redirect = ended.status == Some(307);
     if let Some(why) = beside.or_else(|| facts.host_overload()).filter(|_| !is_clear && !is_redirect) {
         return Some(why);

@@ -42,10 +42,12 @@ pub(super) struct Found {
     contended: u64,
     /// By the place in the history at which each showed.
     wrong: First<u32, Wrong>,
+    /// The key and the request of those that were refused after an earlier attempt had succeeded.
+    repeated: Vec<(u32, KeyOp)>,
 }
 
 impl Found {
-    pub fn add(&mut self, secret: &KeyHistory) {
+    pub fn add(&mut self, facts: &Facts, secret: &KeyHistory) {
         let (mut undecided, mut reported) = (Vec::<KeyOp>::new(), HashSet::default());
         secret.chunks(|chunk| {
             let attempts = undecided.iter().chain(chunk.writes.iter().copied()).filter(|op| is_attempt(op));
@@ -55,7 +57,7 @@ impl Found {
                 .partition_point(|(expected, _)| chunk.is_last || *expected < chunk.future.expected_version);
             attempts[..decided].chunk_by(|a, b| a.0 == b.0).for_each(|rivals| self.winners(rivals));
             undecided = attempts[decided..].iter().map(|(_, op)| **op).collect();
-            self.losers(chunk, &mut reported);
+            self.losers(facts, secret.key, chunk, &mut reported);
         });
     }
 
@@ -74,22 +76,28 @@ impl Found {
         self.acknowledged += u64::from(winner.is_some());
     }
 
-    fn losers(&mut self, chunk: &Chunk, reported: &mut HashSet<u64>) {
+    fn losers(&mut self, facts: &Facts, key: u32, chunk: &Chunk, reported: &mut HashSet<u64>) {
         let refused = chunk
             .foreign_writes()
             .chain(chunk.writes.iter().copied())
             .filter(|op| op.outcome == Outcome::Failed && is_attempt(op));
         // By way of a list, so that the table does not have to grow.
-        let refused: Vec<_> = refused.filter_map(|op| Some((op.value()?, op.at))).collect();
-        let refused: HashMap<u64, u32> = refused.into_iter().collect();
+        let refused: Vec<_> = refused.filter_map(|op| Some((op.value()?, op))).collect();
+        let refused: HashMap<u64, &KeyOp> = refused.into_iter().collect();
         if refused.is_empty() {
             return;
         }
         for read in chunk.others.iter().filter(|op| op.op == Workload::Kv2Read && op.is_ok()) {
-            if let Some((value, at)) = read.value().and_then(|value| refused.get_key_value(&value))
+            if let Some((value, &op)) = read.value().and_then(|value| refused.get_key_value(&value))
                 && reported.insert(*value)
             {
-                self.wrong.push(read.at, Wrong::RefusedValue(*at));
+                if read.version() == op.expected().map(|expected| expected + 1)
+                    && facts.repeater(op).is_some()
+                {
+                    self.repeated.push((key, *op));
+                } else {
+                    self.wrong.push(read.at, Wrong::RefusedValue(op.at));
+                }
             }
         }
     }
@@ -97,7 +105,8 @@ impl Found {
     fn merge(self, other: Self) -> Self {
         let (acknowledged, contended) =
             (self.acknowledged + other.acknowledged, self.contended + other.contended);
-        Self { acknowledged, contended, wrong: self.wrong.merge(other.wrong) }
+        let repeated = [self.repeated, other.repeated].concat();
+        Self { acknowledged, contended, repeated, wrong: self.wrong.merge(other.wrong) }
     }
 }
 
@@ -129,13 +138,17 @@ fn describe(facts: &Facts, at: u32, wrong: Wrong) -> Violation {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    conclude(facts, facts.history().by_secret(Found::add))
+    conclude(facts, facts.history().by_secret(|found: &mut Found, secret| found.add(facts, secret)))
 }
 
 pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
-    let Found { acknowledged, contended, wrong } = found.into_iter().fold(Found::default(), Found::merge);
+    let Found { acknowledged, contended, wrong, repeated } =
+        found.into_iter().fold(Found::default(), Found::merge);
     let violations = listed(wrong, |at, wrong| describe(facts, at, wrong));
+    let first_retry = repeated.iter().min_by_key(|(_, op)| op.at);
+    let effect = "it was stored, and then rejected";
     let note = sentences([
+        first_retry.map_or_else(String::new, |(key, op)| facts.describe_retry(*key, op, effect)),
         if acknowledged == 0 { "no check-and-set was acknowledged".into() } else { String::new() },
         if contended == 0 {
             "no two check-and-sets expected the same version, so none competed".into()
@@ -143,7 +156,8 @@ pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
             format!("{contended} versions had more than one check-and-set")
         },
     ]);
-    let coverage = if acknowledged > 0 && contended > 0 { Verdict::Pass } else { Verdict::Inconclusive };
+    let is_decided = acknowledged > 0 && contended > 0 && repeated.is_empty();
+    let coverage = if is_decided { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked: acknowledged, coverage, note, violations }
 }
 

@@ -1,7 +1,7 @@
 //! What the value of a key proves in KV version 1, which keeps only the newest one. The load never uses a value twice,
 //! so the value says which write stored it. Nothing else of the key's history is left.
 
-use crate::facts::KeyOp;
+use crate::facts::{Facts, KeyOp};
 use crate::history::{KeyHistory, SentValue, value_of};
 use vaultquake_model::Outcome;
 
@@ -49,11 +49,13 @@ pub enum Foreign {
     Rejected(u32),
 }
 
-/// `write` is the request that sent the value.
-pub fn foreign(write: Option<KeyOp>) -> Option<Foreign> {
+/// `write` is the request that sent the value. If it was repeated, only its last attempt was rejected.
+pub fn foreign(facts: &Facts, write: Option<KeyOp>) -> Option<Foreign> {
     match write {
         None => Some(Foreign::Unsent),
-        Some(write) if write.outcome == Outcome::Failed => Some(Foreign::Rejected(write.at)),
+        Some(write) if write.outcome == Outcome::Failed && facts.repeater(&write).is_none() => {
+            Some(Foreign::Rejected(write.at))
+        }
         Some(_) => None,
     }
 }

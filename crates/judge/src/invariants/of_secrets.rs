@@ -16,7 +16,7 @@ pub(crate) fn check_together<'a>(
     let (is_incomplete, reads) = (why_incomplete(facts).is_some(), no_lost_writes::read_back(facts));
     let found = facts.survey_with(|(orders, winners, compared): &mut Found<'a>, secret, reused| {
         wants_orders.then(|| orders.add(facts, secret, is_incomplete));
-        wants_winners.then(|| winners.add(secret));
+        wants_winners.then(|| winners.add(facts, secret));
         wants_writes.then(|| compared.add(facts, secret, &reads, reused));
     });
     let (orders, winners, compared) = found.into_iter().collect();

@@ -140,7 +140,8 @@ fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
             held.versions.iter().map(|(version, digest)| (*version, value_of(digest))).collect();
         let is_emptied = is_emptied(facts, secret);
         secret.each(|op| {
-            let Some(value) = op.sent_value().filter(|_| op.outcome != Outcome::Failed) else { return };
+            let may_be_stored = op.outcome != Outcome::Failed || facts.repeater(op).is_some();
+            let Some(value) = op.sent_value().filter(|_| may_be_stored) else { return };
             if values.values().any(|held| *held == value) {
                 compared.senders.insert((key, value), *op);
             }
@@ -163,8 +164,12 @@ fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
     });
     for (key, held) in &restored {
         for (version, digest) in &held.versions {
+            let is_misplaced = |op: &KeyOp| {
+                op.version()
+                    .is_some_and(|wrote| wrote < *version || wrote > *version && facts.repeater(op).is_none())
+            };
             match senders.get(&(*key, value_of(digest))) {
-                Some(op) if op.version().is_some_and(|wrote| wrote != *version) => violations.push(violation(
+                Some(op) if is_misplaced(op) => violations.push(violation(
                     Code::SnapshotHasWrongValue,
                     format!(
                         "version {version} of key {key} in the snapshot holds the value of another version"
@@ -212,7 +217,7 @@ fn compare_values(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
         let Some(held) = held else { continue };
         let sender = senders.get(&(*key, value_of(held))).copied();
         let late = sender.filter(|write| write.sent_us > taken.whole_us);
-        let (code, what, write) = match (foreign(sender), late) {
+        let (code, what, write) = match (foreign(facts, sender), late) {
             (Some(Foreign::Unsent), _) => (Code::SnapshotHasWrongValue, "that nobody wrote", None),
             (Some(Foreign::Rejected(write)), _) => {
                 (Code::SnapshotHasWrongValue, "of a rejected write", Some(write))

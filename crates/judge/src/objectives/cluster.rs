@@ -68,7 +68,8 @@ pub fn health(facts: &Facts, bound: Bound) -> Judged {
         let mut figure = health_of(&polls, &bound, unit, (until_ms - from_ms) / 1e3);
         // An overload delays a response, but does not change its status.
         let is_only_slow = polls.iter().all(|(status, _)| matches!(status, 0 | 200 | 474));
-        if let Some(overload) = overload.as_ref().filter(|_| figure.verdict == Verdict::Fail && is_only_slow) {
+        if let Some(overload) = overload.as_ref().filter(|_| figure.verdict == Verdict::Fail && is_only_slow)
+        {
             figure = figure.doubted(format!("missed, but {overload}"));
         }
         parts.push((id.to_string(), figure));

@@ -6,9 +6,9 @@ use crate::facts::{Facts, FaultFact, OverloadCause, Spans};
 use crate::history::{Request, Shape};
 use crate::objectives::{had_no_failover, promises};
 use vaultquake_model::{
-    Assertion, Criterion, Entry, ErrorKind, Event, FaultKind, InvariantRow, OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, ObjectiveRow,
-    Operation, Phase, Role, ServiceLevel, Verdict, Violation, ViolationCode as Code, WrongSetting,
-    needs_the_whole_machine,
+    Assertion, Criterion, Entry, ErrorKind, Event, FaultKind, InvariantRow, OVERLOAD_BY_LOAD_ROW,
+    OVERLOAD_BY_OTHERS_ROW, ObjectiveId, ObjectiveRow, Operation, Phase, Role, ServiceLevel, Verdict,
+    Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
 };
 
 /// An election and the start of a node can go on for this long after a fault.

@@ -22,6 +22,9 @@
 //! **A key with very many requests** is decided in pieces that are independent of each other (`pieces`), so the memory does not
 //! grow with the run.
 //!
+//! **A retry** by an Agent or a balancer can make two versions of one write. A key that only retries keep from being
+//! linearizable is undecided, and the note names the write (`repeated_writes`).
+//!
 //! **What a violation shows.** It comes with the smallest part of the key's history that still cannot be
 //! ordered (`shrink`). The history is shrunk by allowing more, never by leaving an effect out.
 
@@ -30,6 +33,7 @@ mod describe;
 mod history_to_steps;
 mod kv1_register;
 mod pieces;
+mod repeated_writes;
 mod search;
 mod shrink;
 mod step;
@@ -47,6 +51,7 @@ use decide::{Counterexample, Decision};
 use history_to_steps::History;
 use kv1_register::{Access, Clash, clash, settle};
 use pieces::{Piece, Pieces, explain_foreign_value};
+use repeated_writes::Retry;
 use vaultquake_model::{Verdict, Violation, ViolationCode as Code};
 use version_origins::Contradiction;
 
@@ -64,6 +69,8 @@ pub(super) struct Found {
     gave_up: u64,
     /// Keys with a violation that a request which is missing from the history could explain.
     unclear: u64,
+    /// Keys that are linearizable only with the earlier attempts of a request.
+    retries: Vec<(u32, Retry)>,
     violations: First<u32, Violation>,
 }
 
@@ -91,7 +98,14 @@ impl Found {
                 clashed = clashed.or_else(|| settle(&mut accesses, |value| chunk.recurs(value)));
             }
         });
-        match pieces.finish() {
+        let mut decided = pieces.finish();
+        if matches!(decided.0, Decision::Violation(_))
+            && let Some((pieces, retry)) = repeated_writes::with_attempts(facts, secret)
+        {
+            decided = pieces.finish();
+            self.retries.extend((decided.0 == Decision::Linearizable).then_some((secret.key, retry)));
+        }
+        match decided {
             (Decision::Linearizable, _) => {}
             (Decision::GaveUp, _) => self.gave_up += 1,
             (Decision::Violation(broken), mut piece) => match with_other_pieces(secret, &mut piece, broken) {
@@ -99,7 +113,14 @@ impl Found {
                 broken => self.violations.push(secret.key, proof(facts, secret.key, &piece, &broken)),
             },
         }
-        match clashed.or_else(|| clash(&accesses)) {
+        clashed = clashed.or_else(|| clash(&accesses));
+        if clashed.is_some()
+            && let Some((rest, remaining, retry)) = repeated_writes::without_attempts(facts, secret)
+        {
+            (accesses, clashed) = (rest, remaining);
+            self.retries.extend(clashed.is_none().then_some((secret.key, retry)));
+        }
+        match clashed {
             None => {}
             Some(clash) if is_incomplete && clash.may_be_a_gap_in_the_history() => self.unclear += 1,
             Some(clash) => {
@@ -116,8 +137,10 @@ impl Found {
         self.history.observations += other.history.observations;
         self.history.reads_left_out += other.history.reads_left_out;
         self.history.writes += other.history.writes;
-        let (gave_up, unclear) = (self.gave_up + other.gave_up, self.unclear + other.unclear);
-        Self { history: self.history, gave_up, unclear, violations: self.violations.merge(other.violations) }
+        self.gave_up += other.gave_up;
+        self.unclear += other.unclear;
+        self.retries.extend(other.retries);
+        Self { violations: self.violations.merge(other.violations), ..self }
     }
 }
 
@@ -140,11 +163,14 @@ pub fn check(facts: &Facts) -> Checked {
 }
 
 pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
-    let Found { history, gave_up, unclear, violations } =
+    let Found { history, gave_up, unclear, retries, violations } =
         found.into_iter().fold(Found::default(), Found::merge);
     let violations = listed(violations, |_, violation| violation);
     let when = |condition: bool, text: String| if condition { text } else { String::new() };
+    let first_retry = retries.iter().min_by_key(|(key, retry)| (retry.op.sent_us, *key));
     let note = sentences([
+        first_retry.map_or_else(String::new, |(key, it)| facts.describe_retry(*key, &it.op, &it.effect)),
+        when(retries.len() > 1, format!("retries explain {} keys in all", retries.len())),
         when(history.writes == 0, "no write was acknowledged".into()),
         when(history.observations == 0, "no read was certainly answered by the leader".into()),
         when(gave_up > 0, format!("the search for an order gave up on {gave_up} keys")),
@@ -163,7 +189,8 @@ pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
             ),
         ),
     ]);
-    let enough = history.observations > 0 && history.writes > 0 && gave_up == 0 && unclear == 0;
+    let enough =
+        history.observations > 0 && history.writes > 0 && gave_up == 0 && unclear == 0 && retries.is_empty();
     let coverage = if enough { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked: history.observations + history.writes, coverage, note, violations }
 }

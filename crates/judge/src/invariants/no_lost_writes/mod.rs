@@ -277,7 +277,7 @@ fn misread(facts: &Facts, reads: &BTreeMap<u32, Vec<Read>>, compared: &mut Compa
                 }
             }
             Held::Value(held) => {
-                match held.and_then(|held| foreign(compared.senders.get(&(key, held)).copied())) {
+                match held.and_then(|held| foreign(facts, compared.senders.get(&(key, held)).copied())) {
                     None => {}
                     Some(Foreign::Unsent) if is_incomplete => compared.tally.unexplained += 1,
                     Some(Foreign::Unsent) => {
