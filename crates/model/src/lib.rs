@@ -54,6 +54,7 @@ pub use result::chart_data::*;
 pub use result::comparison::*;
 pub use result::conformance::*;
 pub use result::growth::*;
+pub use result::incident::*;
 pub use result::upgrade_steps::*;
 pub use result::violation_code::*;
 pub use result::*;

@@ -1,13 +1,66 @@
 //! What each alert did, for every medium. No markup here.
 
-use crate::number_format;
-use vaultquake_model::{AlertRow, ObjectiveId, ObjectiveRow, RunResult, Verdict};
+use crate::{labels, notable, number_format};
+use vaultquake_model::{
+    AlertRow, Firing, Incident, IncidentRow, ObjectiveId, ObjectiveRow, RunResult, Verdict,
+};
 
 pub const HEADINGS: [&str; 6] = ["Alert", "Rule", "Expression", "Waits", "Must fire", "Fired"];
 
+pub const INCIDENT_HEADINGS: [&str; 5] = ["Incident", "From", "Lasted", "Reported by", "Verdict"];
+
+/// A cell names so many firings. `result.json` has all.
+const FIRINGS_MAX: usize = 9;
+
 /// One row for each rule, matching the headings.
 pub fn rows(result: &RunResult) -> Vec<Vec<String>> {
-    result.alerts.iter().map(row).collect()
+    let firings = result.alert_coverage().map_or(&[][..], |coverage| &coverage.firings);
+    result.alerts.iter().map(|rule| row(rule, firings)).collect()
+}
+
+pub fn incidents(result: &RunResult) -> &[IncidentRow] {
+    result.alert_coverage().map_or(&[], |coverage| &coverage.incidents)
+}
+
+/// At most `most` rows, matching their headings. Those that did not pass are kept.
+pub fn incident_rows(result: &RunResult, most: usize) -> Vec<Vec<String>> {
+    let cells = |row: &IncidentRow| {
+        let Incident { start_ms, end_ms, has_ended, .. } = row.incident;
+        let report = |firing: &Firing| {
+            let instance =
+                if firing.instance.is_empty() { String::new() } else { format!(" for {}", firing.instance) };
+            let late = number_format::duration((firing.firing_ms - start_ms).max(0.0));
+            format!(
+                "{}{instance}: after {late}{}",
+                firing.alert,
+                lasted(firing.firing_ms, firing.resolved_ms)
+            )
+        };
+        let subject = row.incident.subject();
+        vec![
+            if row.incident.node().is_some() { subject } else { labels::capitalised(&subject) },
+            number_format::moment(start_ms),
+            number_format::duration(end_ms - start_ms) + if has_ended { "" } else { ", until the end" },
+            if row.reported_by.is_empty() {
+                "no alert".to_owned()
+            } else {
+                listed(row.reported_by.iter().map(report).collect())
+            },
+            format!("{}: {}", row.verdict, row.note),
+        ]
+    };
+    notable::highest(incidents(result), most, |row| f64::from(row.verdict as u8))
+        .into_iter()
+        .map(cells)
+        .collect()
+}
+
+/// What the headline says about the incidents, unless all were shown harmless.
+pub fn headline(result: &RunResult) -> Option<String> {
+    let account: vaultquake_model::Account = incidents(result).iter().map(|row| row.verdict).collect();
+    let all = number_format::counted(account.total(), "incident");
+    let missed = (account.harmful > 0).then(|| format!("alerts missed {} of {all}", account.harmful));
+    missed.or_else(|| account.undecided_clause("incident").map(|clause| format!("for alerts, {clause}")))
 }
 
 /// What a terminal must say about the alerts beside the note of their objective, which it shows only if that did not pass.
@@ -31,6 +84,15 @@ pub fn findings(result: &RunResult) -> Vec<String> {
     // The table shows the note of an objective that passes only if it has several parts.
     let is_hidden = |row: &&ObjectiveRow| row.verdict == Verdict::Pass && row.breakdown.len() == 1;
     lines.extend(objective.filter(is_hidden).map(|row| row.note.clone()).filter(|note| !note.is_empty()));
+    let harmless = incidents(result).iter().filter(|row| row.verdict == Verdict::Pass);
+    lines.extend(harmless.map(|row| {
+        format!(
+            "{} for {}: {}",
+            row.incident.subject(),
+            number_format::duration(row.incident.length_ms()),
+            row.note
+        )
+    }));
     let after_a_fault = result.alerts.iter().any(|row| row.fault_ms.is_some());
     if after_a_fault && result.alerts.iter().all(|row| row.firing_ms.is_none()) {
         lines.push("no alert fired".to_owned());
@@ -41,7 +103,7 @@ pub fn findings(result: &RunResult) -> Vec<String> {
 const LABELS: &str = "nodes are scraped with job=\"vault\" and instance=\"n1\" and so on, unless the scenario sets \
                       labels: `alerts: { labels: { job: NAME } }`";
 
-fn row(row: &AlertRow) -> Vec<String> {
+fn row(row: &AlertRow, firings: &[Firing]) -> Vec<String> {
     let wait = match row.wait_ms < row.documented_wait_ms {
         true => format!(
             "{} of {}",
@@ -54,10 +116,10 @@ fn row(row: &AlertRow) -> Vec<String> {
         Some(ms) => format!("within {} after the fault", number_format::duration(ms)),
         None => "no".to_owned(),
     };
-    vec![row.alert.clone(), row.form.name().to_owned(), row.expr.clone(), wait, expected, fired(row)]
+    vec![row.alert.clone(), row.form.name().to_owned(), row.expr.clone(), wait, expected, fired(row, firings)]
 }
 
-fn fired(row: &AlertRow) -> String {
+fn fired(row: &AlertRow, firings: &[Firing]) -> String {
     let Some(firing_ms) = row.firing_ms else {
         return match (&row.missing_metrics[..], row.pending_ms) {
             ([], None) => "never".to_owned(),
@@ -65,17 +127,33 @@ fn fired(row: &AlertRow) -> String {
             (missing, _) => format!("never: no node has {}", missing.join(", ")),
         };
     };
-    let when = match row.fault_ms {
-        Some(fault_ms) if firing_ms >= fault_ms => {
-            format!("{} after the fault", number_format::duration(firing_ms - fault_ms))
-        }
-        Some(_) => "before the fault".to_owned(),
-        None => format!("at {}", number_format::moment(firing_ms)),
+    let one = |instance: &str, firing_ms: f64, resolved_ms: Option<f64>| {
+        let when = match row.fault_ms {
+            Some(fault_ms) if firing_ms >= fault_ms => {
+                format!("{} after the fault", number_format::duration(firing_ms - fault_ms))
+            }
+            Some(_) => "before the fault".to_owned(),
+            None => format!("at {}", number_format::moment(firing_ms)),
+        };
+        let about = if instance.is_empty() { String::new() } else { format!("{instance}: ") };
+        format!("{about}{when}{}", lasted(firing_ms, resolved_ms))
     };
-    let about = if row.instance.is_empty() { String::new() } else { format!("{}: ", row.instance) };
-    let lasted = match row.resolved_ms {
-        Some(resolved_ms) => format!(", for {}", number_format::duration(resolved_ms - firing_ms)),
-        None => ", until the end".to_owned(),
-    };
-    format!("{about}{when}{lasted}")
+    let own = firings.iter().filter(|it| it.alert == row.alert && it.form == row.form);
+    match own.map(|it| one(&it.instance, it.firing_ms, it.resolved_ms)).collect::<Vec<_>>() {
+        // An older result has only the first.
+        all if all.is_empty() => one(&row.instance, firing_ms, row.resolved_ms),
+        all => listed(all),
+    }
+}
+
+fn lasted(firing_ms: f64, resolved_ms: Option<f64>) -> String {
+    resolved_ms.map_or(", until the end".to_owned(), |t_ms| {
+        format!(", for {}", number_format::duration(t_ms - firing_ms))
+    })
+}
+
+fn listed(mut firings: Vec<String>) -> String {
+    let more = firings.drain(FIRINGS_MAX.min(firings.len())..).count();
+    firings.extend((more > 0).then(|| format!("{more} more in result.json")));
+    firings.join("; ")
 }

@@ -36,7 +36,8 @@ pub fn junit(result: &RunResult) -> String {
             .parts
             .iter()
             .map(|part| format!("{}: {} ({}) {}", part.name, part.measured, part.samples, part.verdict));
-        let detail = detail.chain([format!("source: {}", row.source)]).collect::<Vec<_>>().join("\n");
+        let source = row.has_limit.then(|| format!("source: {}", row.source));
+        let detail = detail.chain(source).collect::<Vec<_>>().join("\n");
         suite.add_test_case(case(&name, &row.id, row.gating, row.verdict, &text, &detail));
     }
     for row in result_rows::invariants(result) {

@@ -7,6 +7,7 @@ pub fn title(id: &str) -> &str {
     match Criterion::find(id) {
         Some(criterion) => criterion.title,
         None if id == ACTIONS_ROW => "Every action succeeds",
+        None if id == vaultquake_model::ALERTED_ROW => "Outages and lost nodes raise an alert",
         None => id,
     }
 }

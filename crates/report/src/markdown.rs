@@ -77,7 +77,7 @@ fn promises(text: &mut String, result: &RunResult) {
                 escape(&row.promised),
                 escape(&row.measured),
                 escape(row.samples.split(' ').next().unwrap_or_default()),
-                row.verdict,
+                row.verdict_word,
             ),
         );
     }
@@ -223,6 +223,12 @@ fn alert_rows(text: &mut String, result: &RunResult) {
     if !rows.is_empty() {
         push(text, format_args!("\n**Alerts** in a Prometheus that scraped every node\n"));
         table(text, &alerts::HEADINGS, &rows);
+    }
+    let incidents = alerts::incident_rows(result, ROWS_MAX);
+    if !incidents.is_empty() {
+        push(text, format_args!("\n**Incidents** and the alerts that reported them\n"));
+        table(text, &alerts::INCIDENT_HEADINGS, &incidents);
+        push_more(text, alerts::incidents(result).len(), ROWS_MAX, "incidents");
     }
 }
 

@@ -21,6 +21,9 @@ pub struct Row {
     /// For example `12,000 samples`.
     pub samples: String,
     pub verdict: Verdict,
+    pub has_limit: bool,
+    /// The name of the verdict, unless there is no limit.
+    pub verdict_word: &'static str,
     pub note: String,
     pub parts: Vec<Part>,
 }
@@ -49,8 +52,15 @@ pub fn objectives(result: &RunResult) -> Vec<Row> {
 
 /// The objectives that the scenario does not exercise: the id, and why there is no data.
 pub fn unexercised(result: &RunResult) -> Vec<(String, String)> {
-    let rows = result.objectives.iter().filter(|row| is_unexercised(row));
+    let rows = result.objectives.iter().filter(|row| is_unexercised(row) && row.has_limit());
     rows.map(|row| (row.id.clone(), row.note.clone())).collect()
+}
+
+/// Explains the rows without a limit, if there are any.
+pub fn without_limits(result: &RunResult) -> Option<&'static str> {
+    let why = "This run used your files, so the limits of the built-in blueprint do not apply. To set your own, add \
+               `objectives` to a copy of the scenario.";
+    result.objectives.iter().any(|row| !row.has_limit()).then_some(why)
 }
 
 fn is_unexercised(row: &ObjectiveRow) -> bool {
@@ -76,6 +86,8 @@ pub fn objective(row: &ObjectiveRow) -> Row {
         interval: interval(row.measured, row.interval, &row.unit),
         samples: samples(row.samples),
         verdict: row.verdict,
+        has_limit: row.has_limit(),
+        verdict_word: if row.has_limit() { row.verdict.name() } else { "not judged" },
         note: row.note.clone(),
         parts: match &row.breakdown[..] {
             [only] if only.measured == row.measured && only.samples == row.samples => vec![],
@@ -120,7 +132,8 @@ pub fn objective_line(row: &Row) -> String {
     } else {
         format!("{}, {}", row.interval, row.samples)
     };
-    format!("promised {}, measured {} ({around})", row.promised, row.measured)
+    let limit = if row.has_limit { format!("promised {}", row.promised) } else { "no limit".to_owned() };
+    format!("{limit}, measured {} ({around})", row.measured)
 }
 
 /// What an invariant found in one line: `1,234 checked, 2 violations, 1 known finding`.

@@ -9,6 +9,7 @@ use vaultquake_model::{
 pub fn title(id: &str) -> String {
     let known = match id {
         vaultquake_model::TRAFFIC_ROW => "Share of the audit log that was sent",
+        vaultquake_model::ERROR_BUDGET_ROW => "Availability of a month",
         QUOTA_ROW => "Requests that a quota refused",
         CONNECTION_LIMIT_ROW => "Requests that got no connection",
         vaultquake_model::OVERLOAD_BY_LOAD_ROW => "Share of the overloaded machine that the load used",

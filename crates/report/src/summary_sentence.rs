@@ -4,10 +4,11 @@ use crate::notable::length_ms;
 use crate::{labels, network, number_format, violations};
 use vaultquake_model::{
     CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW,
-    ObjectiveId, QUOTA_ROW, RunResult, Verdict,
+    ObjectiveId, Outage, QUOTA_ROW, RunResult, Verdict,
 };
 
 const NAMED_FAULTS_MAX: usize = 3;
+const ROUTES_DIFFER_MS: f64 = 2_000.0;
 
 /// For example `OpenBao 2.7.2, 3 nodes, leader n2 killed: writes stopped for 11.3 s, reads did not stop; none of
 /// 1,234 acknowledged writes was lost.` `nodes` is the number of watched nodes, if known.
@@ -30,6 +31,7 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     if has_operations(result) {
         findings.push(service(result));
     }
+    findings.extend(crate::alerts::headline(result));
     findings.extend(limited(result));
     findings.extend(latency(result));
     findings.extend(network::stale_phrase(result));
@@ -138,7 +140,9 @@ fn service(result: &RunResult) -> String {
         any_failed |= failed > 0;
         phrases.push(match worst {
             Some(outage) => {
-                format!("{noun} stopped for {up_to}{}", number_format::duration(length_ms(outage)))
+                let (length, routes) =
+                    (number_format::duration(length_ms(outage)), by_route(result, outage, asked));
+                format!("{noun} stopped for {up_to}{length}{routes}")
             }
             None if failed > 0 => {
                 let share = number_format::percent(failed as f64 * 100.0 / attempted as f64);
@@ -165,6 +169,21 @@ fn service(result: &RunResult) -> String {
         0 => "no outage could be measured".to_owned(),
         _ if result.outages.is_empty() && !any_failed => "no outage was seen".to_owned(),
         _ => phrases.join(", "),
+    }
+}
+
+/// Names the route of the worst outage and the best route, if that did much better.
+fn by_route(result: &RunResult, worst: &Outage, is_of_kind: impl Fn(&str) -> bool) -> String {
+    let longest_ms = |route: &str| {
+        let outages = result.outages.iter().filter(|it| is_of_kind(&it.operation) && it.route == route);
+        outages.map(length_ms).fold(0.0, f64::max)
+    };
+    let served = result.load.iter().filter(|row| is_of_kind(&row.operation) && row.ok > 0);
+    let best = served.map(|row| (&row.route, longest_ms(&row.route))).min_by(|a, b| a.1.total_cmp(&b.1));
+    match best.filter(|(_, best_ms)| length_ms(worst) - best_ms >= ROUTES_DIFFER_MS) {
+        Some((route, 0.0)) => format!(" via {} but not via {route}", worst.route),
+        Some((route, ms)) => format!(" via {} and {} via {route}", worst.route, number_format::duration(ms)),
+        None => String::new(),
     }
 }
 

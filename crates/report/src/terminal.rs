@@ -170,6 +170,9 @@ fn table(out: &mut Lines, result: &RunResult, ink: Colours) {
         }
     }
     out.line(ink.dim("  * decides the verdict; the other rows are shown for information"));
+    if let Some(why) = result_rows::without_limits(result) {
+        out.wrapped(why, "  ", "  ", |text| ink.dim(text));
+    }
     let unexercised = result_rows::unexercised(result);
     if !unexercised.is_empty() {
         out.line(ink.dim("  not tested by this scenario:"));
@@ -203,7 +206,7 @@ fn cells(result: &RunResult) -> Vec<([String; 7], bool, String)> {
             row.measured,
             row.interval,
             samples,
-            row.verdict.name().to_owned(),
+            row.verdict_word.to_owned(),
         ];
         cells.push((line, row.gating, note));
     }
@@ -245,8 +248,12 @@ fn joined(cells: &[String; 7], widths: &[usize; 7]) -> String {
     text.trim_end().to_owned()
 }
 
+/// Without those of incidents, which the note of `alerts` has.
 fn violations(out: &mut Lines, result: &RunResult, ink: Colours) {
-    for row in result_rows::invariants(result).into_iter().filter(|row| !row.violations.is_empty()) {
+    for row in result_rows::invariants(result)
+        .into_iter()
+        .filter(|row| !row.violations.is_empty() && row.id != vaultquake_model::ALERTED_ROW)
+    {
         out.line(String::new());
         let heading = format!("{}: {}", row.id, result_rows::invariant_line(row));
         out.wrapped(&heading, "  ", "    ", |text| ink.bold(text));

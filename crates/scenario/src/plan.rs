@@ -4,16 +4,16 @@ use crate::validate::timeline;
 use crate::{overrides, random_timeline};
 use std::fmt::Write;
 use vaultquake_model::{
-    ACTIONS_ROW, Action, ActionKind, Actor, Arrivals, Assertion, BackendKind, Blueprint, Connections,
-    Criterion, FaultKind, HandOver, InvariantId, LoadOptions, ObjectiveId, Quorum, RandomFaults, RatePlan,
-    Scenario, Seal, SealKind, Span, SpanRange, Step, Target, When, is_exercised, is_invalidated_by_restore,
+    ACTIONS_ROW, Action, ActionKind, Actor, Arrivals, Assertion, BackendKind, Connections, Criterion,
+    FaultKind, HandOver, InvariantId, LoadOptions, ObjectiveId, Quorum, RandomFaults, RatePlan, Scenario,
+    Seal, SealKind, Span, SpanRange, Step, Target, When, is_exercised, is_invalidated_by_restore,
 };
 
 /// Several lines of plain text, each with a line break at the end. Times count from the moment at which the cluster is
 /// ready.
 pub fn describe(scenario: &Scenario) -> String {
     let mut text = format!("{}: {}\n", scenario.name, scenario.summary);
-    section(&mut text, "cluster", cluster(&scenario.blueprint));
+    section(&mut text, "cluster", cluster(scenario));
     let paths = scenario.deployment().config.iter().flat_map(|config| &config.paths);
     section(&mut text, "server configuration", paths.map(|path| path.display().to_string()).collect());
     section(&mut text, "phases", phases(scenario));
@@ -30,7 +30,7 @@ pub fn describe(scenario: &Scenario) -> String {
     section(&mut text, "expected (decides the verdict)", gating);
     section(&mut text, "also judged and shown", shown);
     section(&mut text, "overrides", overrides(scenario));
-    let deviations = scenario.blueprint.deviations.iter();
+    let deviations = scenario.deviations_that_apply().into_iter();
     let deviations =
         deviations.map(|d| format!("{}\n  tested: {}\n  why: {}", d.documented, d.tested, d.why));
     section(&mut text, "differences from the document", deviations.collect());
@@ -48,7 +48,12 @@ fn section(text: &mut String, heading: &str, entries: Vec<String>) {
     }
 }
 
-fn cluster(blueprint: &Blueprint) -> Vec<String> {
+fn cluster(scenario: &Scenario) -> Vec<String> {
+    let blueprint = &scenario.blueprint;
+    let source = match scenario.deployment().borrows_blueprint {
+        true => "without its promises, because the scenario has your files",
+        false => &blueprint.source,
+    };
     let tls = match (blueprint.tls.enabled, blueprint.tls.min_version.as_str()) {
         (false, _) => "without TLS",
         (true, "tls13") => "TLS 1.3 only",
@@ -60,7 +65,7 @@ fn cluster(blueprint: &Blueprint) -> Vec<String> {
         kind => format!("{} seal ({threshold} of {shares} recovery key shares)", kind.name()),
     };
     vec![
-        format!("blueprint {} ({})", blueprint.name, blueprint.source),
+        format!("blueprint {} ({source})", blueprint.name),
         format!("{} nodes, {seal}, {tls}, {} tenants", blueprint.nodes, blueprint.tenants),
     ]
 }
@@ -304,9 +309,12 @@ pub fn also_judged(scenario: &Scenario) -> Vec<String> {
 }
 
 fn promise(scenario: &Scenario, id: &str) -> String {
-    if let Some(objective) = scenario.blueprint.objectives.iter().find(|objective| objective.id == id) {
-        let words = objective.words.as_ref().map(|words| format!(": \"{words}\"")).unwrap_or_default();
-        return format!("{id:<19} {:<11} {}{words}", objective.target.to_string(), objective.source);
+    let objective = scenario.blueprint.objectives.iter().find(|objective| objective.id == id);
+    if let Some(objective) = objective.filter(|_| !scenario.is_unpromised(id)) {
+        let source = scenario.source_of_limit(objective);
+        let words = objective.words.as_ref().filter(|_| source == objective.source);
+        let words = words.map(|words| format!(": \"{words}\"")).unwrap_or_default();
+        return format!("{id:<19} {:<11} {source}{words}", objective.target.to_string());
     }
     let meaning = Criterion::find(id).map_or("", |criterion| criterion.meaning);
     match ObjectiveId::from_name(id) {

@@ -70,6 +70,7 @@ fn resolve(
     if rules.is_some() {
         alert::let_them_decide(&mut scenario);
     }
+    scenario.note_own_files();
     Ok(scenario)
 }
 

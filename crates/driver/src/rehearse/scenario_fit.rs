@@ -39,6 +39,7 @@ impl CheckedSnapshot {
         fitted.map_err(|why| format!("it cannot run on the copy of a snapshot: {why}"))?;
         scenario.deployment_mut().from_snapshot = true;
         scenario.deployment_mut().traffic.clone_from(&self.traffic);
+        scenario.note_own_files();
         scenario.blueprint.audit.clear();
         // Vaultquake starts no KMS. That of `--seal` is no part of the scenario.
         scenario.blueprint.seal.kind = SealKind::Shamir;

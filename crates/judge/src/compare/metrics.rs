@@ -1,6 +1,9 @@
 //! The metrics of results: their names, whether higher or lower is better, and the range of several of them.
 
-use vaultquake_model::{Bound, Comparison, Direction, ObjectiveRow, RunResult, Sample, Verdict};
+use vaultquake_model::{
+    Bound, Comparison, Direction, LevelFigure, ObjectiveId, ObjectiveRow, RunResult, Sample, ServiceLevel,
+    Unit, Verdict,
+};
 
 /// A measured metric of a run.
 pub struct Metric<'r> {
@@ -19,12 +22,32 @@ pub fn of(result: &RunResult) -> impl Iterator<Item = Metric<'_>> {
         Some(Metric {
             id: &row.id,
             unit: &row.unit,
-            direction: direction(&row.target),
+            direction: if row.has_limit() { direction(&row.target) } else { direction_without_limit(row) },
             value: row.measured.filter(|value| value.is_finite())?,
-            counts: row.verdict != Verdict::Inconclusive || is_only_close(row),
+            counts: counts(row),
             verdict: row.verdict,
         })
     })
+}
+
+/// Whether the value of a row says something about the server.
+pub(crate) fn counts(row: &ObjectiveRow) -> bool {
+    match row.has_limit() {
+        true => row.verdict != Verdict::Inconclusive || is_only_close(row),
+        false => row.note.is_empty(),
+    }
+}
+
+fn direction_without_limit(row: &ObjectiveRow) -> Direction {
+    use ObjectiveId::{DbTtl, PkiTtl, Quorum, TlsMin, TokenTtl};
+    let is_errors = ServiceLevel::of(&row.id).is_some_and(|level| level.figure == LevelFigure::Errors);
+    let is_amount = [Unit::Percent, Unit::PerSecond].iter().any(|unit| unit.name() == row.unit);
+    match ObjectiveId::of(&row.id) {
+        Some(TokenTtl | DbTtl | PkiTtl) => Direction::Neither,
+        Some(TlsMin | Quorum) => Direction::Higher,
+        _ if is_amount && !is_errors => Direction::Higher,
+        _ => Direction::Lower,
+    }
 }
 
 /// Whether the row is inconclusive only because the promise lies within its interval. Such a metric is as good as any

@@ -12,7 +12,7 @@
 
 mod comparable_runs;
 mod metric_ranges;
-mod metrics;
+pub(crate) mod metrics;
 mod trends;
 mod two_sample;
 

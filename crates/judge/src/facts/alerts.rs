@@ -1,7 +1,8 @@
-//! What each alert did.
+//! What each alert did after the warm-up, for each instance.
 
 use super::Facts;
-use vaultquake_model::{AlertRow, AlertState, Event, LoadedRule};
+use std::collections::BTreeMap;
+use vaultquake_model::{AlertRow, AlertState, Event, Firing, LoadedRule, Selector};
 
 /// How the alerts were watched.
 pub struct AlertsSeen {
@@ -13,11 +14,94 @@ pub struct AlertsSeen {
 /// An alert can fire and end unseen in a longer gap.
 const GAP_MAX_MS: f64 = 5_000.0;
 
-impl Facts<'_> {
+/// One rule, and what it did.
+pub(crate) struct RuleSeen<'a> {
+    pub loaded: &'a LoadedRule,
+    /// False for a documented expression that has a working one beside it.
+    pub is_judged: bool,
+    /// Sorted by start.
+    pub activations: Vec<Activation<'a>>,
+    pub lookback_ms: f64,
+    selectors: Vec<Selector>,
+    /// The metrics and selectors that never had a series.
+    missing: Vec<String>,
+}
+
+/// A time in which an alert was pending for one instance, and then perhaps firing.
+pub(crate) struct Activation<'a> {
+    pub instance: &'a str,
+    pub start_ms: f64,
+    pub firing_ms: Option<f64>,
+    pub resolved_ms: Option<f64>,
+}
+
+impl Activation<'_> {
+    pub fn end_ms(&self) -> f64 {
+        self.resolved_ms.unwrap_or(f64::INFINITY)
+    }
+}
+
+impl RuleSeen<'_> {
+    /// The longest time for which its condition may have to hold.
+    pub fn slowest_ms(&self) -> f64 {
+        self.loaded.wait_ms + self.lookback_ms
+    }
+
+    /// Whether the condition held before `t_ms`. An instance can have several series, so a firing one counts from its wait.
+    pub fn held_before(&self, activation: &Activation, t_ms: f64) -> bool {
+        let waited_from_ms = activation.firing_ms.map_or(0.0, |firing_ms| firing_ms - self.loaded.wait_ms);
+        activation.start_ms.max(waited_from_ms) < t_ms
+    }
+
+    /// Whether the name of one of its metrics contains one of the words.
+    pub fn reads(&self, words: &[&str]) -> bool {
+        self.selectors.iter().any(|selector| words.iter().any(|word| selector.metric.contains(word)))
+    }
+
+    /// Whether it reads what one node reports about the others.
+    pub fn is_about_peers(&self) -> bool {
+        self.reads(&["autopilot", "raft_peers", "raft_leader", "raft_replication"])
+    }
+
+    /// Whether it lacks series that the user's Prometheus may have: those of other exporters, or with other labels.
+    pub fn lacks_foreign_data(&self) -> bool {
+        self.missing.iter().any(|name| !name.starts_with("vault_") || name.contains('{'))
+    }
+
+    pub fn name_for(&self, instance: &str) -> String {
+        let alert = &self.loaded.alert;
+        if instance.is_empty() { alert.clone() } else { format!("{alert} for {instance}") }
+    }
+
+    pub fn firing(&self, activation: &Activation) -> Option<Firing> {
+        Some(Firing {
+            alert: self.loaded.alert.clone(),
+            form: self.loaded.form,
+            instance: activation.instance.to_owned(),
+            firing_ms: activation.firing_ms?,
+            resolved_ms: activation.resolved_ms,
+        })
+    }
+
+    /// The activations that fired, the earliest first.
+    pub fn fired(&self) -> Vec<(f64, &Activation<'_>)> {
+        let mut fired: Vec<_> = self.activations.iter().filter_map(|it| Some((it.firing_ms?, it))).collect();
+        fired.sort_by(|a, b| a.0.total_cmp(&b.0));
+        fired
+    }
+}
+
+impl<'a> Facts<'a> {
     /// `None` if no alerts were watched.
     pub fn alerts(&self) -> Option<AlertsSeen> {
-        let rules = self.events().find_map(|(_, event)| match event {
-            Event::AlertRules { rules, .. } => Some(rules),
+        let (rules, doubts) = self.rules_seen()?;
+        Some(AlertsSeen { rows: rules.iter().map(|rule| self.alert_row(rule)).collect(), doubts })
+    }
+
+    /// The rules, and the reasons why an alert may have fired unseen.
+    pub(crate) fn rules_seen(&self) -> Option<(Vec<RuleSeen<'a>>, Vec<String>)> {
+        let (loaded_ms, scale, scrape_ms, rules) = self.events().find_map(|(t_ms, event)| match event {
+            Event::AlertRules { rules, scale, scrape_ms } => Some((t_ms, *scale, *scrape_ms, rules)),
             _ => None,
         })?;
         let mut doubts = Vec::new();
@@ -41,50 +125,79 @@ impl Facts<'_> {
                 Some(missing)
             }
         };
-        let no_names = Vec::new();
-        let missing = missing.unwrap_or(&no_names);
-        let fault_ms = self.faults.iter().filter_map(|fault| fault.applied_ms()).reduce(f64::min);
-        let rows = rules.iter().map(|rule| self.alert_row(rule, fault_ms, missing)).collect();
-        Some(AlertsSeen { rows, doubts })
+        // Prometheus evaluates its rules before it has scraped anything, also in a run without a warm-up.
+        let from_ms = self.judged_from_ms().max(loaded_ms + 3.0 * scrape_ms);
+        let scenario = &self.run.info.scenario;
+        let seen = |loaded: &'a LoadedRule| {
+            let extras = &scenario.deployment().rules;
+            let selectors = extras.selectors_behind(&loaded.expr);
+            let is_needed =
+                |name: &&String| selectors.iter().any(|it| it.metric == **name || it.text == **name);
+            let mut rules = scenario.blueprint.alerts.iter();
+            RuleSeen {
+                loaded,
+                is_judged: rules.any(|rule| rule.name == loaded.alert && rule.judged_form() == loaded.form),
+                activations: self
+                    .activations(loaded)
+                    .into_iter()
+                    .filter(|it| it.end_ms() > from_ms)
+                    .collect(),
+                lookback_ms: extras.lookback_ms(&loaded.expr, scale),
+                missing: missing.into_iter().flatten().filter(is_needed).cloned().collect(),
+                selectors,
+            }
+        };
+        Some((rules.iter().map(seen).collect(), doubts))
     }
 
-    fn alert_row(&self, rule: &LoadedRule, fault_ms: Option<f64>, missing: &[String]) -> AlertRow {
-        let changes: Vec<_> = self
-            .events()
-            .filter_map(|(t_ms, event)| match event {
-                Event::AlertChanged { alert, form, instance, state, .. }
-                    if *alert == rule.alert && *form == rule.form =>
-                {
-                    Some((t_ms, instance, *state))
-                }
-                _ => None,
-            })
-            .collect();
-        let first = |wanted: AlertState| changes.iter().find(|(_, _, state)| *state == wanted);
-        let firing = first(AlertState::Firing);
-        // Only the same node counts, because the alert of another node may have ended earlier.
-        let resolved = firing.and_then(|(fired_ms, node, _)| {
-            changes.iter().find(|(t_ms, instance, state)| {
-                t_ms > fired_ms && instance == node && *state == AlertState::Inactive
-            })
-        });
+    fn activations(&self, rule: &LoadedRule) -> Vec<Activation<'a>> {
+        let mut all: Vec<Activation> = Vec::new();
+        let mut open: BTreeMap<&str, usize> = BTreeMap::new();
+        for (t_ms, event) in self.events() {
+            let Event::AlertChanged { alert, form, instance, state, .. } = event else { continue };
+            if (alert, *form) != (&rule.alert, rule.form) {
+                continue;
+            }
+            // An instance with several series can go from firing to pending.
+            let ends = |place: &usize| {
+                *state == AlertState::Inactive
+                    || (*state == AlertState::Pending && all[*place].firing_ms.is_some())
+            };
+            if let Some(place) = open.get(instance.as_str()).copied().filter(ends) {
+                all[place].resolved_ms = Some(t_ms);
+                open.remove(instance.as_str());
+            }
+            if *state != AlertState::Inactive {
+                let place = *open.entry(instance).or_insert_with(|| {
+                    all.push(Activation { instance, start_ms: t_ms, firing_ms: None, resolved_ms: None });
+                    all.len() - 1
+                });
+                all[place].firing_ms =
+                    all[place].firing_ms.or((*state == AlertState::Firing).then_some(t_ms));
+            }
+        }
+        all
+    }
+
+    pub(crate) fn alert_row(&self, rule: &RuleSeen) -> AlertRow {
+        let LoadedRule { alert, form, expr, wait_ms, documented_wait_ms } = rule.loaded.clone();
         let watch = self.run.info.scenario.alerts.as_ref();
-        let expected = watch.and_then(|watch| watch.fires.iter().find(|fires| fires.alert == rule.alert));
-        let selectors = self.run.info.scenario.deployment().rules.selectors_behind(&rule.expr);
-        let is_needed = |name: &&String| selectors.iter().any(|it| it.metric == **name || it.text == **name);
+        let expected = watch.and_then(|watch| watch.fires.iter().find(|fires| fires.alert == alert));
+        let first = rule.fired().first().map(|(_, it)| *it);
+        let pending = rule.activations.iter().find(|it| it.firing_ms != Some(it.start_ms));
         AlertRow {
-            alert: rule.alert.clone(),
-            form: rule.form,
-            expr: rule.expr.clone(),
-            wait_ms: rule.wait_ms,
-            documented_wait_ms: rule.documented_wait_ms,
+            alert,
+            form,
+            expr,
+            wait_ms,
+            documented_wait_ms,
             within_ms: expected.map(|expected| expected.within.as_ms()),
-            fault_ms,
-            pending_ms: first(AlertState::Pending).map(|(t_ms, ..)| *t_ms),
-            firing_ms: firing.map(|(t_ms, ..)| *t_ms),
-            resolved_ms: resolved.map(|(t_ms, ..)| *t_ms),
-            instance: firing.map(|(_, instance, _)| (*instance).clone()).unwrap_or_default(),
-            missing_metrics: missing.iter().filter(is_needed).cloned().collect(),
+            fault_ms: self.faults.iter().filter_map(|fault| fault.applied_ms()).reduce(f64::min),
+            pending_ms: pending.map(|it| it.start_ms),
+            firing_ms: first.and_then(|it| it.firing_ms),
+            resolved_ms: first.and_then(|it| it.resolved_ms),
+            instance: first.map(|it| it.instance.to_owned()).unwrap_or_default(),
+            missing_metrics: rule.missing.clone(),
         }
     }
 }

@@ -23,6 +23,7 @@ mod faults;
 mod file_scan;
 mod forwarding;
 mod history_by_load;
+mod incidents;
 mod indexed_run;
 mod latency;
 mod leadership;
@@ -55,6 +56,7 @@ mod whole_history;
 
 pub use crate::history::{KeyOp, Sizes};
 pub use alerts::AlertsSeen;
+pub(crate) use alerts::{Activation, RuleSeen};
 pub use control_probe::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
 pub use deliveries::{Deliveries, deliveries};
 pub use faults::FaultFact;

@@ -1,72 +1,104 @@
-//! Whether the alerts fire when their condition occurs, and only then.
+//! Whether every incident raised an alert, and whether each rule fired when it should and only then.
 
+use super::incident_alerts::{concerns, judge_incidents, seconds, sentence};
 use super::measurement::{Judged, Measurement};
-use crate::facts::{AlertsSeen, CONTAMINATED_SHARE_MAX, Contamination, DEFAULT_CONTAMINATION_MS, Facts};
-use vaultquake_model::{AlertForm, AlertRow, Bound, Unit, Verdict};
+use crate::facts::{
+    Activation, CONTAMINATED_SHARE_MAX, Contamination, DEFAULT_CONTAMINATION_MS, Facts, RuleSeen,
+};
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use vaultquake_model::{Account, AlertRow, Bound, IncidentRow, Unit, Verdict};
 
-/// The share of alerts that did what they should in this scenario. If the documented expression of an alert is known
-/// not to work, the working one is judged, and the note mentions the documented one.
+/// The note names so many findings. The parts of the row have all.
+const NOTES_MAX: usize = 6;
+
+/// The share of the rules and incidents that were shown harmless. An incident that was missed fails the row, whatever
+/// the share.
 pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     if bound.unit != Unit::Percent {
         return Measurement::unknown(format!("the promise `{bound}` is not a percentage")).into();
     }
-    let Some(AlertsSeen { rows, doubts }) = facts.alerts() else {
+    let Some((rules, doubts)) = facts.rules_seen() else {
         return Measurement::unknown("no alert data: Prometheus did not monitor this run").into();
     };
-    let rules = &facts.run.info.scenario.blueprint.alerts;
-    let mut breakdown = Vec::new();
-    let (mut notes, mut asides) = (Vec::new(), Vec::new());
-    let mut kept = 0;
-    let mut undecided = false;
-    for rule in rules {
-        let form = |form: AlertForm| rows.iter().find(|row| row.alert == rule.name && row.form == form);
-        let Some(row) = form(rule.judged_form()) else { continue };
-        let (mut verdict, mut told) = one(row, facts.run.info.scenario.deployment().rules.any_may_fire);
-        if verdict == Verdict::Fail
-            && let Some(why) = the_machines(facts, row)
-        {
-            verdict = Verdict::Inconclusive;
-            told += &format!(" ({why})");
-        }
-        // An alert that was seen is proof. One that was not seen may have been missed.
-        if !doubts.is_empty() && row.firing_ms.is_none() {
-            verdict = Verdict::Inconclusive;
-        }
-        let documented = form(AlertForm::Documented).filter(|_| rule.judged_form() == AlertForm::Working);
-        if let Some(documented) = documented
-            && let Some(aside) = beside(documented, row)
-        {
-            // The load can only excuse an alert that should not have fired.
-            let excuse = the_machines(facts, documented).filter(|_| row.within_ms.is_none());
-            if aside.contradicts && doubts.is_empty() && excuse.is_none() {
-                verdict = Verdict::Fail;
-                told = aside.text;
-            } else {
-                asides.push(excuse.map_or(aside.text.clone(), |why| format!("{} ({why})", aside.text)));
-            }
-        }
-        kept += u64::from(verdict == Verdict::Pass);
-        undecided |= verdict == Verdict::Inconclusive;
-        let share = if verdict == Verdict::Pass { 100.0 } else { 0.0 };
-        breakdown.push(Measurement { verdict, ..Measurement::exact(&bound, share) }.breakdown(&told));
-        if verdict != Verdict::Pass || row.firing_ms.is_some() {
-            notes.push(told);
-        }
-    }
-    if breakdown.is_empty() {
+    if !rules.iter().any(|rule| rule.is_judged) {
         return Measurement::unknown("no rule of the blueprint was loaded").into();
     }
-    let samples = breakdown.len() as u64;
-    let mut figure =
-        Measurement { samples, ..Measurement::exact(&bound, kept as f64 * 100.0 / samples as f64) };
-    let failed = breakdown.iter().any(|part| part.verdict == Verdict::Fail);
-    if undecided && !failed {
-        figure.verdict = Verdict::Inconclusive;
-        notes.extend(doubts);
+    let incidents = judge_incidents(facts, &rules, &doubts);
+    let mut scope: Vec<_> = incidents.iter().map(|row| (row.verdict, sentence(row))).collect();
+    let mut notes: Vec<_> = scope.iter().filter(|(verdict, _)| *verdict != Verdict::Pass).cloned().collect();
+    let mut asides = Vec::new();
+    for rule in rules.iter().filter(|rule| rule.is_judged) {
+        let documented =
+            rules.iter().find(|other| other.loaded.alert == rule.loaded.alert && !other.is_judged);
+        let judged = judge_rule(facts, (rule, documented), &incidents, doubts.is_empty(), &mut asides);
+        if judged.0 != Verdict::Pass || !rule.fired().is_empty() {
+            notes.push(judged.clone());
+        }
+        scope.push(judged);
     }
-    notes.extend(asides);
-    figure.note = notes.join("; ");
-    Judged { figure, breakdown }
+    let account: Account = scope.iter().map(|(verdict, _)| *verdict).collect();
+    let share = |count: u64| count as f64 * 100.0 / account.total() as f64;
+    let is_missed = incidents.iter().any(|row| row.verdict == Verdict::Fail);
+    let verdict = match account.undecided {
+        _ if is_missed || !bound.holds(share(account.harmless + account.undecided)) => Verdict::Fail,
+        0 => Verdict::Pass,
+        _ => Verdict::Inconclusive,
+    };
+    notes.sort_by_key(|(verdict, _)| Reverse(*verdict));
+    let more = notes.drain(NOTES_MAX.min(notes.len())..).count();
+    let of_incidents: Account = incidents.iter().map(|row| row.verdict).collect();
+    let notes = (of_incidents.undecided_clause("incident").into_iter())
+        .chain(notes.into_iter().map(|(_, text)| text))
+        .chain((more > 0).then(|| format!("{more} more in the report")))
+        .chain(doubts.into_iter().filter(|_| verdict == Verdict::Inconclusive))
+        .chain(asides);
+    let note = notes.collect::<Vec<_>>().join("; ");
+    let part = |(verdict, text): &(Verdict, String)| {
+        let share = if *verdict == Verdict::Pass { 100.0 } else { 0.0 };
+        Measurement { verdict: *verdict, ..Measurement::exact(&bound, share) }.breakdown(text)
+    };
+    let (of_incidents, of_rules) = scope.split_at(incidents.len());
+    let measured = Some(share(account.harmless));
+    Judged {
+        figure: Measurement { measured, interval: None, samples: account.total(), verdict, note },
+        breakdown: of_rules.iter().chain(of_incidents).map(part).collect(),
+    }
+}
+
+/// If the documented expression of an alert is known not to work, the working one is judged, and `asides` gets what the
+/// documented one did. `is_complete` says whether Prometheus was watched without a gap.
+fn judge_rule(
+    facts: &Facts,
+    (rule, documented): (&RuleSeen, Option<&RuleSeen>),
+    incidents: &[IncidentRow],
+    is_complete: bool,
+    asides: &mut Vec<String>,
+) -> (Verdict, String) {
+    let row = &facts.alert_row(rule);
+    let (mut verdict, mut text) =
+        if row.firing_ms.is_some() { fired(facts, rule, row, incidents) } else { silent(row) };
+    if verdict == Verdict::Fail
+        && let Some(why) = the_machines(facts, row)
+    {
+        verdict = Verdict::Inconclusive;
+        text += &format!(" ({why})");
+    }
+    // An alert that was seen is proof. One that was not seen may have been missed.
+    if !is_complete && row.firing_ms.is_none() {
+        verdict = Verdict::Inconclusive;
+    }
+    if let Some(documented) = documented.map(|rule| facts.alert_row(rule))
+        && let Some(aside) = beside(&documented, row)
+    {
+        // The load can only excuse an alert that should not have fired.
+        let excuse = the_machines(facts, &documented).filter(|_| row.within_ms.is_none());
+        if aside.contradicts && is_complete && excuse.is_none() {
+            return (Verdict::Fail, aside.text);
+        }
+        asides.push(excuse.map_or(aside.text.clone(), |why| format!("{} ({why})", aside.text)));
+    }
+    (verdict, text)
 }
 
 /// Why this machine may be the reason that an alert fired. A busy machine delays servers, so scrapes time out and
@@ -90,44 +122,77 @@ fn was_busy(facts: &Facts) -> bool {
     seen.bad_ms > seen.covered_ms * CONTAMINATED_SHARE_MAX
 }
 
-/// Compares what an alert did with what it should do.
-fn one(row: &AlertRow, any_may_fire: bool) -> (Verdict, String) {
-    let seconds = |ms: f64| format!("{:.1} s", ms / 1e3);
+fn silent(row: &AlertRow) -> (Verdict, String) {
     let name = &row.alert;
-    let about = if row.instance.is_empty() { String::new() } else { format!(" for {}", row.instance) };
-    let Some(firing_ms) = row.firing_ms else {
-        return match (row.within_ms, row.fault_ms) {
-            (None, _) if row.missing_metrics.is_empty() => (Verdict::Pass, format!("{name} stayed silent")),
-            // No failure, because a server exports some metrics only after their event.
-            (None, _) => (Verdict::Inconclusive, format!("{name} had no data{}", because(row))),
-            (Some(_), None) => {
-                (Verdict::Inconclusive, format!("{name} had no reason to fire: no fault took effect"))
-            }
-            (Some(within_ms), Some(_)) => {
-                let why = because(row);
-                (
-                    Verdict::Fail,
-                    format!("{name} never fired, but should have fired within {}{why}", seconds(within_ms)),
-                )
-            }
+    match (row.within_ms, row.fault_ms) {
+        (None, _) if row.missing_metrics.is_empty() => (Verdict::Pass, format!("{name} stayed silent")),
+        // No failure, because a server exports some metrics only after their event.
+        (None, _) => (Verdict::Inconclusive, format!("{name} had no data{}", because(row))),
+        (Some(_), None) => {
+            (Verdict::Inconclusive, format!("{name} had no reason to fire: no fault took effect"))
+        }
+        (Some(within_ms), Some(_)) => {
+            let why = because(row);
+            (
+                Verdict::Fail,
+                format!("{name} never fired, but should have fired within {}{why}", seconds(within_ms)),
+            )
+        }
+    }
+}
+
+/// Compares what an alert did with what it should do. Only a firing that a fault can have caused meets `fires`.
+fn fired(facts: &Facts, rule: &RuleSeen, row: &AlertRow, incidents: &[IncidentRow]) -> (Verdict, String) {
+    let (name, all) = (&row.alert, rule.fired());
+    let applied = || facts.faults.iter().filter(|fault| fault.applied.is_some());
+    let onset_ms = applied().map(|fault| fault.requested_ms).fold(f64::INFINITY, f64::min);
+    let early: Vec<_> = all.iter().copied().filter(|(firing_ms, _)| *firing_ms < onset_ms).collect();
+    let Some(fault_ms) = row.fault_ms.filter(|_| early.is_empty()) else {
+        return (Verdict::Fail, format!("{name} fired{} before anything had happened", instances(&early)));
+    };
+    let when = |firings: &[(f64, &Activation)]| {
+        let (firing_ms, first) = firings[0];
+        let lasted = first
+            .resolved_ms
+            .filter(|_| firings.len() == 1)
+            .map(|t_ms| format!(" for {}", seconds(t_ms - firing_ms)));
+        let took = seconds((firing_ms - fault_ms).max(0.0));
+        format!("{name} fired{} {took} after the fault{}", instances(firings), lasted.unwrap_or_default())
+    };
+    let Some(within_ms) = row.within_ms else {
+        return match facts.run.info.scenario.deployment().rules.any_may_fire {
+            true => (Verdict::Pass, when(&all)),
+            false => (Verdict::Fail, format!("{}, although it was not expected", when(&all))),
         };
     };
-    let Some(took_ms) = row.fault_ms.map(|fault_ms| firing_ms - fault_ms).filter(|took_ms| *took_ms >= 0.0)
-    else {
-        return (Verdict::Fail, format!("{name} fired{about} before anything had happened"));
+    // A fault that takes no node down, such as a delay or a storm, can affect any node.
+    let is_affected = |(_, it): &(f64, &Activation)| {
+        !facts.roles.iter().any(|track| track.node.as_str() == it.instance)
+            || applied().any(|fault| {
+                fault.down().is_empty() || fault.nodes.iter().any(|node| node.as_str() == it.instance)
+            })
+            || incidents.iter().any(|row| {
+                row.incident.start_ms < it.end_ms() && concerns(facts, &row.incident, rule, it.instance)
+            })
     };
-    let mut told = format!("{name} fired{about} {} after the fault", seconds(took_ms));
-    if let Some(resolved_ms) = row.resolved_ms {
-        told += &format!(" for {}", seconds(resolved_ms - firing_ms));
-    }
-    match row.within_ms {
-        None if any_may_fire => (Verdict::Pass, told),
-        None => (Verdict::Fail, format!("{told}, although it was not expected")),
-        Some(within_ms) if took_ms > within_ms => {
-            (Verdict::Fail, format!("{told}, later than {}", seconds(within_ms)))
+    let (affected, healthy): (Vec<_>, Vec<_>) = all.into_iter().partition(is_affected);
+    let (since_setup, hits): (Vec<_>, Vec<_>) =
+        affected.into_iter().partition(|(_, it)| rule.held_before(it, onset_ms));
+    match hits.first() {
+        Some((firing_ms, _)) if firing_ms - fault_ms <= within_ms => (Verdict::Pass, when(&hits)),
+        _ if !since_setup.is_empty() => {
+            (Verdict::Inconclusive, format!("{}, but was pending since the setup", when(&since_setup)))
         }
-        Some(_) => (Verdict::Pass, told),
+        Some(_) => (Verdict::Fail, format!("{}, later than {}", when(&hits), seconds(within_ms))),
+        None => (Verdict::Fail, format!("{name} fired only{}, which no fault had hit", instances(&healthy))),
     }
+}
+
+/// For example ` for n1, n2`.
+fn instances(firings: &[(f64, &Activation)]) -> String {
+    let names: BTreeSet<_> =
+        firings.iter().map(|(_, it)| it.instance).filter(|name| !name.is_empty()).collect();
+    if names.is_empty() { String::new() } else { format!(" for {}", Vec::from_iter(names).join(", ")) }
 }
 
 fn because(row: &AlertRow) -> String {
@@ -208,7 +273,10 @@ mod tests {
             rule.forms().map(form).collect()
         };
         let all = rules.iter().flat_map(loaded).collect();
-        let mut run = kill_run().event(1.0, Event::AlertRules { scale: 0.1, scrape_ms: 1e3, rules: all });
+        // The rules are judged here, so the fault causes no incident.
+        let quiet =
+            steady_run().requested(12e3, "f1", FaultKind::Kill, "leader", &["n1"]).applied(12_001.0, "f1");
+        let mut run = quiet.event(1.0, Event::AlertRules { scale: 0.1, scrape_ms: 1e3, rules: all });
         for (alert, form, t_ms) in seen {
             for (t_ms, state) in [(t_ms - 6e3, AlertState::Pending), (*t_ms, AlertState::Firing)] {
                 let (alert, instance) = ((*alert).to_owned(), "n1".to_owned());

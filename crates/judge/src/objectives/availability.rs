@@ -1,15 +1,11 @@
-//! Ratios of served or failed to attempted requests, and the error budget that they use.
+//! Ratios of served or failed to attempted requests.
 
 use super::measurement::{Judged, Measurement, via};
 use super::{undecided, verdict_of};
 use crate::facts::confidence_interval::{samples_for_ratio, wilson};
 use crate::facts::{Facts, Part};
 use crate::history::Counts;
-use vaultquake_model::{
-    Bound, Budget, LevelFigure, ObjectiveId, Phase, Route, ServiceLevel, Unit, Verdict, Workload,
-};
-
-const MONTH_MS: f64 = 30.0 * 86.4e6;
+use vaultquake_model::{Bound, LevelFigure, Phase, Route, ServiceLevel, Unit, Verdict, Workload};
 
 /// How many of the requests belong to the share.
 type Counted = fn(&Counts) -> u64;
@@ -105,53 +101,4 @@ fn share(ops: Counts, bound: &Bound, counts: Counted, seconds: f64) -> Measureme
         _ => String::new(),
     };
     Measurement { measured: Some(ratio * 100.0), interval: Some(interval), samples, verdict, note }
-}
-
-/// What the faults of this run cost, and what that means for the promised month. `None` without a fault, because an
-/// undisturbed run says nothing about failures.
-pub fn budget(facts: &Facts) -> Option<Budget> {
-    let blueprint = &facts.run.info.scenario.blueprint;
-    let objective = blueprint.objective(ObjectiveId::Availability)?;
-    if objective.target.unit != Unit::Percent || facts.parts.is_empty() {
-        return None;
-    }
-    let target_percent = objective.target.value;
-    let month_budget_ms = MONTH_MS * (1.0 - target_percent / 100.0);
-    let faults = facts.disturbing_faults().count();
-    if faults == 0 {
-        return None;
-    }
-    let burned_ms = facts.parts.iter().map(|part| burned_ms(facts, part)).fold(0.0, f64::max);
-    let assumed_failures_per_month = blueprint.assumed_failures_per_month;
-    let burned_share_percent = match burned_ms {
-        0.0 => 0.0,
-        // A promise of 100 % has no budget, so any failure uses all of it.
-        _ if month_budget_ms <= 0.0 => 100.0,
-        _ => burned_ms * 100.0 / month_budget_ms,
-    };
-    let lost_share = burned_ms / faults as f64 * assumed_failures_per_month / MONTH_MS;
-    Some(Budget {
-        target_percent,
-        month_budget_ms,
-        burned_ms,
-        burned_share_percent,
-        assumed_failures_per_month,
-        projected_month_percent: (100.0 * (1.0 - lost_share)).max(0.0),
-    })
-}
-
-/// The time without service that one operation and route lost to the faults. For the time from each fault to the next
-/// one, or to the end of the run: the share of requests that failed, times the length.
-fn burned_ms(facts: &Facts, part: &Part) -> f64 {
-    let mut starts_ms: Vec<f64> = facts.disturbing_faults().map(|fault| fault.requested_ms).collect();
-    starts_ms.sort_by(f64::total_cmp);
-    starts_ms.push(facts.watched_until_ms());
-    let windows = starts_ms.windows(2).map(|pair| (pair[0], pair[1]));
-    let ops = facts.of_part(part);
-    windows
-        .map(|(start_ms, end_ms)| {
-            let Counts { all, unserved, .. } = ops.counts_within(start_ms, end_ms);
-            unserved as f64 / all.max(1) as f64 * (end_ms - start_ms).max(0.0)
-        })
-        .sum()
 }

@@ -15,7 +15,9 @@ mod availability;
 mod clients;
 mod cluster;
 mod credential_lifetimes;
+mod error_budget;
 mod failover;
+mod incident_alerts;
 mod latency;
 mod measurement;
 mod pod_startup;
@@ -29,9 +31,11 @@ mod throughput;
 mod unseal;
 mod write_recovery;
 
-pub use availability::budget;
+pub use error_budget::budget;
+pub(crate) use error_budget::error_budget_row;
 pub use failover::LostWrites;
 pub(crate) use latency::OPERATIONS_MIN;
+pub(crate) use incident_alerts::incidents_row;
 pub use measurement::Measurement;
 pub(crate) use measurement::ms_in;
 pub(crate) use write_recovery::had_no_failover;
@@ -65,10 +69,10 @@ pub fn promises(facts: &Facts) -> Vec<Promise> {
         .blueprint
         .objectives
         .iter()
-        .map(|Objective { id, target, source, words }| Promise {
+        .map(|objective @ Objective { id, target, words, .. }| Promise {
             id: id.clone(),
             gating: expected(id),
-            source: source.clone(),
+            source: scenario.source_of_limit(objective).to_owned(),
             target: Some(*target),
             shown: target.to_string(),
             words: words.clone().unwrap_or_default(),

@@ -20,19 +20,29 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
             continue;
         }
         let routes = by_fault.get(failover.fault.as_str()).map_or(&[][..], Vec::as_slice);
-        let of_routes: Vec<_> =
-            routes.iter().filter(|it| route.map_or(it.differs, |route| *route == it.route)).collect();
+        // Without a write through a survivor, the cluster's figure stands for no route.
+        let is_split =
+            failover.phases_ms.first_write.is_none() && routes.iter().any(|it| it.first_write_ms.is_some());
+        let of_routes: Vec<_> = routes
+            .iter()
+            .filter(|it| route.map_or(it.differs || is_split, |route| *route == it.route))
+            .collect();
         has_routes |= !of_routes.is_empty();
-        if route.is_none() {
+        if route.is_none() && !is_split {
             let through = if of_routes.is_empty() { "" } else { ", via a surviving node" };
             parts.push((
                 format!("{}{through}", failover.fault),
                 of_cluster(facts, &bound, failover, routes, unit),
             ));
         }
-        parts.extend(
-            of_routes.iter().map(|it| (format!("{}, {}", it.fault, it.load), of_route(&bound, it, unit))),
-        );
+        let by_route = |it: &&&RouteRecovery| {
+            let mut figure = of_route(&bound, it, unit);
+            if it.first_write_ms.is_none() {
+                figure.note += &other_routes(routes);
+            }
+            (format!("{}, {}", it.fault, it.load), figure)
+        };
+        parts.extend(of_routes.iter().map(by_route));
     }
     let none = match facts.failovers.is_empty() {
         true => "no applied fault hit the leader".to_owned(),
@@ -42,6 +52,14 @@ pub fn mttr(facts: &Facts, bound: Bound, route: Option<&Route>) -> Judged {
     let mut judged = worst(&bound, parts, &none);
     judged.figure.samples = facts.failovers.len() as u64;
     judged
+}
+
+/// The end of the note of a route whose writes never worked again.
+fn other_routes(routes: &[&RouteRecovery]) -> String {
+    let worked = |it: &&RouteRecovery| {
+        Some(format!("; {} worked {:.1} s after the fault", it.load, it.first_write_ms? / 1e3))
+    };
+    routes.iter().filter_map(worked).collect()
 }
 
 /// Without a quorum no node can take over. The time until writes work again is then the scenario's `heal_after`, and says

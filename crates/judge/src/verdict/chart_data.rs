@@ -47,7 +47,11 @@ pub(super) fn of(facts: &Facts) -> ChartData {
         contaminated_ms: contaminated.map(|window| (window.start_ms, window.end_ms)).collect(),
         terms: terms.collect(),
         ramp: ramp.collect(),
-        deviations: facts.run.info.scenario.blueprint.deviations.clone(),
+        // They describe a cluster that Vaultquake has set up.
+        deviations: match facts.run.info.backend_kind().owns_nodes() {
+            true => facts.run.info.scenario.deviations_that_apply(),
+            false => Vec::new(),
+        },
         machine: Some(facts.run.info.machine.clone()),
     }
 }

@@ -19,6 +19,7 @@ mod load_rows;
 mod logged_traffic;
 mod missed_shares;
 mod noisy_host;
+mod own_files;
 mod own_requests;
 mod run_validity;
 mod stand_ins;
@@ -122,6 +123,9 @@ fn result(facts: &Facts) -> RunResult {
     noisy_host::excuse_for_busy_machine(facts, &mut objectives, &mut invariants);
     noisy_host::excuse_for_small_machine(facts, &mut objectives);
     limited_load::excuse_for_connection_limit(facts, &mut objectives);
+    own_files::remove_borrowed_limits(&facts.run.info.scenario, &mut objectives);
+    objectives.extend(objectives::error_budget_row(facts, &invariants, validity.is_empty()));
+    invariants.extend(objectives::incidents_row(facts));
     objectives.extend(limited_load::rows(facts));
     objectives.extend(logged_traffic::row(facts));
     upgrade_gate::apply(facts, &mut invariants);
@@ -155,7 +159,10 @@ fn result(facts: &Facts) -> RunResult {
         budget: objectives::budget(facts),
         control: control(facts),
         phases: facts.phases.iter().map(|span| span.row()).collect::<Vec<PhaseRow>>(),
-        overrides: info.overrides.iter().cloned().chain(run_validity::faults_left_out(facts)).collect(),
+        overrides: (own_files::what_ran(facts).into_iter())
+            .chain(info.overrides.iter().cloned())
+            .chain(run_validity::faults_left_out(facts))
+            .collect(),
         command: info.command.clone(),
         failovers: facts.failovers.clone(),
         outages: facts.outages.clone(),

@@ -4,6 +4,7 @@ pub(crate) mod chart_data;
 pub(crate) mod comparison;
 pub(crate) mod conformance;
 pub(crate) mod growth;
+pub(crate) mod incident;
 pub(crate) mod upgrade_steps;
 pub(crate) mod violation_code;
 
@@ -20,6 +21,8 @@ pub const CONNECTION_LIMIT_ROW: &str = "connections.cut-off";
 pub const OVERLOAD_BY_LOAD_ROW: &str = "overload.load";
 /// The same for other processes.
 pub const OVERLOAD_BY_OTHERS_ROW: &str = "overload.others";
+/// The id of the row that says why the month of a [`Budget`] cannot be projected. Absent where it can.
+pub const ERROR_BUDGET_ROW: &str = "error-budget";
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunResult {
@@ -83,6 +86,16 @@ pub struct ObjectiveRow {
     pub exercised: bool,
 }
 
+impl ObjectiveRow {
+    /// The `target` of a metric that nobody has promised. Its verdict is inconclusive, and it has a note only if its value
+    /// is uncertain.
+    pub const NO_LIMIT: &'static str = "none";
+
+    pub fn has_limit(&self) -> bool {
+        self.target != Self::NO_LIMIT
+    }
+}
+
 fn yes() -> bool {
     true
 }
@@ -132,6 +145,9 @@ pub struct InvariantMetrics {
     /// For `no-leak`: what each node used over time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub growth: Option<Box<crate::Growth>>,
+    /// For `incidents-alerted`: each incident, and each time that an alert fired.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alerts: Option<Box<crate::AlertCoverage>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -336,7 +352,7 @@ pub struct Budget {
     pub burned_share_percent: f64,
     pub assumed_failures_per_month: f64,
     /// The used share of the budget with this many failures per month, each as costly as this run's were on
-    /// average.
+    /// average. It is only an upper bound if the result has the row [`ERROR_BUDGET_ROW`].
     pub projected_month_percent: f64,
 }
 

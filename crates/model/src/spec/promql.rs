@@ -51,6 +51,12 @@ pub fn scaled_expression(expr: &str, scale: f64, shortest: Span) -> Result<Strin
     Ok(scaled + &expr[copied..])
 }
 
+/// The longest window or offset of an expression.
+pub(super) fn lookback(expr: &str) -> Span {
+    let times = parse(expr).map(|parsed| parsed.times).unwrap_or_default();
+    times.into_iter().map(|time| time.length).max().unwrap_or_default()
+}
+
 /// Empty if the expression has a syntax error.
 pub(super) fn selectors_of(expr: &str) -> Vec<Selector> {
     parse(expr).map(|parsed| parsed.selectors).unwrap_or_default()

@@ -1,6 +1,6 @@
 //! What rules for Prometheus can say beyond an `AlertRule`, and which series an alert depends on.
 
-use super::promql::{Selector, selectors_of};
+use super::promql::{Selector, lookback, selectors_of};
 use crate::Span;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -44,6 +44,14 @@ impl RuleExtras {
     pub fn is_derived(&self, metric: &str) -> bool {
         matches!(metric, "ALERTS" | "ALERTS_FOR_STATE")
             || self.recordings.iter().any(|rule| rule.record == metric)
+    }
+
+    /// How far an expression looks back, also through recording rules, whose windows `scale` shortens.
+    pub fn lookback_ms(&self, expr: &str, scale: f64) -> f64 {
+        let selectors = self.selectors_behind(expr);
+        let behind =
+            self.recordings.iter().filter(|rule| selectors.iter().any(|it| it.metric == rule.record));
+        lookback(expr).as_ms() + behind.map(|rule| lookback(&rule.expr).as_ms() * scale).fold(0.0, f64::max)
     }
 
     /// The selectors of an expression, and those of the recording rules behind it.

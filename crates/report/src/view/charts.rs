@@ -5,7 +5,9 @@ use crate::chart::{self, Size};
 use crate::{labels, number_format};
 use minijinja::Value;
 use serde::Serialize;
-use vaultquake_model::{ChartData, Failover, ObjectiveId, Operation, RampStage, RunResult, Violation};
+use vaultquake_model::{
+    ChartData, ERROR_BUDGET_ROW, Failover, ObjectiveId, Operation, RampStage, RunResult, Violation,
+};
 
 /// A chart in both widths.
 #[derive(Serialize)]
@@ -46,6 +48,8 @@ pub struct BudgetView {
     failures: String,
     projected: String,
     kept: bool,
+    /// Why the cost of the faults is not known.
+    open: Option<String>,
     /// Availability was missed although the faults used none of the budget.
     outside: bool,
 }
@@ -151,6 +155,7 @@ pub fn budget(result: &RunResult) -> Option<BudgetView> {
         },
         projected: number_format::percent(budget.projected_month_percent),
         kept: budget.projected_month_percent >= budget.target_percent && !(budget.burned_ms == 0.0 && missed),
+        open: result.objectives.iter().find(|row| row.id == ERROR_BUDGET_ROW).map(|row| row.note.clone()),
         outside: budget.burned_ms == 0.0 && missed,
     })
 }

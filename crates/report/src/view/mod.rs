@@ -56,6 +56,7 @@ pub struct View {
     nothing_judged: bool,
     objectives: Vec<Objective>,
     unexercised: Vec<(String, String)>,
+    without_limits: Option<&'static str>,
     sources: Vec<String>,
     invariants: Vec<Invariant>,
     timeline: Option<Chart>,
@@ -104,6 +105,8 @@ struct Objective {
 struct AlertsView {
     headings: [&'static str; 6],
     rows: Vec<Vec<String>>,
+    incident_headings: [&'static str; 5],
+    incidents: Table,
 }
 
 #[derive(Serialize)]
@@ -149,6 +152,7 @@ pub fn view(result: &RunResult, picture: &ChartData, detail: Detail) -> View {
     let joins = result.faults.iter().filter(|fault| fault.kind == FaultKind::Join).count();
     let nodes = (!picture.lanes.is_empty()).then_some(picture.lanes.len().saturating_sub(joins));
     let mut sources: Vec<String> = result.objectives.iter().map(|row| row.source.clone()).collect();
+    sources.retain(|source| !source.is_empty());
     sources.sort();
     sources.dedup();
     let drawn = &ChartData {
@@ -167,6 +171,7 @@ pub fn view(result: &RunResult, picture: &ChartData, detail: Detail) -> View {
         nothing_judged: result_rows::nothing_was_judged(result),
         objectives: result_rows::objectives(result).into_iter().map(|row| objective(row, detail)).collect(),
         unexercised: result_rows::unexercised(result),
+        without_limits: result_rows::without_limits(result),
         sources,
         invariants: result_rows::invariants(result).into_iter().map(|row| invariant(row, detail)).collect(),
         timeline: charts::both(|size| chart::timeline(result, drawn, size)),
@@ -182,7 +187,16 @@ pub fn view(result: &RunResult, picture: &ChartData, detail: Detail) -> View {
             errors: upgrade_steps::errors(upgrade),
             changes: upgrade_steps::changes(upgrade),
         }),
-        alerts: AlertsView { headings: alerts::HEADINGS, rows: alerts::rows(result) },
+        alerts: AlertsView {
+            headings: alerts::HEADINGS,
+            rows: alerts::rows(result),
+            incident_headings: alerts::INCIDENT_HEADINGS,
+            incidents: table_of(
+                alerts::incident_rows(result, detail.rows),
+                alerts::incidents(result).len(),
+                |row| row,
+            ),
+        },
         growth: growth::growth(result),
         faults: table_of(notable::faults(result, detail.rows), result.faults.len(), fault_row),
         action_headings: actions::HEADINGS,

@@ -183,7 +183,8 @@ impl Tally {
     fn new(scenario: &Scenario, length: Duration) -> Self {
         let before_faults = if scenario.random.is_some() { scenario.steady.0 } else { Duration::ZERO };
         let target = scenario.blueprint.objective(ObjectiveId::Availability).map(|it| it.target);
-        let target = target.filter(|target| target.unit == Unit::Percent);
+        let is_promised = !scenario.is_unpromised(ObjectiveId::Availability.name());
+        let target = target.filter(|target| is_promised && target.unit == Unit::Percent);
         Self {
             planned: scenario.warm_up.0 + before_faults + length + scenario.recovery.hold.0,
             month_budget: target.map(|target| MONTH.mul_f64((1.0 - target.value / 100.0).clamp(0.0, 1.0))),

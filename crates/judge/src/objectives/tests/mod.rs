@@ -1,6 +1,9 @@
 //! Each objective in three ways: kept, broken for the expected reason, and undecided.
 
+mod error_budget_tests;
+mod incident_tests;
 mod notice_tests;
+mod own_files_tests;
 mod ramp_tests;
 mod route_tests;
 

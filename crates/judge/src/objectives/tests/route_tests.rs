@@ -76,3 +76,24 @@ fn a_route_to_nodes_counts_where_a_survivor_fails_its_writes() {
     // This is the node that was killed.
     check(with_route("n1", 10.0, until(32e3)), MTTR, Pass, Some(11.001), "");
 }
+
+#[test]
+fn writes_that_work_only_through_a_balancer_are_reported_by_route() {
+    let failing = |back_ms: f64| {
+        move |t_ms| if (12e3..back_ms).contains(&t_ms) { Response::refused(1.0) } else { Response::ok(2.0) }
+    };
+    let run = RunBuilder::new()
+        .load("kv2.write", "leader", 10.0)
+        .load("kv2.write", "service:haproxy", 10.0)
+        .phases(2e3, 12e3, 27e3, 40e3)
+        .promise(MTTR, "< 15 s")
+        .requested(12_000.0, "f1", FaultKind::Kill, "leader", &["n1"])
+        .applied(12_001.0, "f1")
+        .traffic(0, 0.0, 40e3, failing(50e3))
+        .traffic(1, 0.0, 40e3, failing(16e3));
+    let row = row(&run.build(), MTTR);
+    let parts: Vec<_> = row.breakdown.iter().map(|part| (part.part.as_str(), part.verdict)).collect();
+    assert_eq!(parts, [("f1, kv2.write via leader", Fail), (THROUGH, Pass)]);
+    assert!(row.note.starts_with("f1, kv2.write via leader: no write was acknowledged"), "{row:?}");
+    assert!(row.note.ends_with("kv2.write via service:haproxy worked 4.0 s after the fault"), "{row:?}");
+}

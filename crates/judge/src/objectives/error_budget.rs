@@ -1,0 +1,144 @@
+//! The error budget of a month: what the faults cost, and whether that cost is known. It is known only if every route
+//! and every client came back.
+
+use super::measurement::Measurement;
+use crate::facts::{Facts, Part};
+use crate::history::Counts;
+use vaultquake_model::{
+    Account, Bound, Budget, ERROR_BUDGET_ROW, InvariantId, InvariantRow, ObjectiveId, ObjectiveRow, Unit,
+    Verdict,
+};
+
+const MONTH_MS: f64 = 30.0 * 86.4e6;
+/// A route is back if none of its requests failed for this long before its last one.
+const BACK_FOR_MS: f64 = 2_000.0;
+
+/// What the faults of this run cost, and what that means for the promised month. `None` without a fault, because an
+/// undisturbed run says nothing about failures.
+pub fn budget(facts: &Facts) -> Option<Budget> {
+    let blueprint = &facts.run.info.scenario.blueprint;
+    let objective = blueprint.objective(ObjectiveId::Availability)?;
+    let is_unpromised = facts.run.info.scenario.is_unpromised(&objective.id);
+    if is_unpromised || objective.target.unit != Unit::Percent || facts.parts.is_empty() {
+        return None;
+    }
+    let target_percent = objective.target.value;
+    let month_budget_ms = MONTH_MS * (1.0 - target_percent / 100.0);
+    let faults = facts.disturbing_faults().count();
+    if faults == 0 {
+        return None;
+    }
+    let burned_ms = facts.parts.iter().map(|part| burned_ms(facts, part)).fold(0.0, f64::max);
+    let assumed_failures_per_month = blueprint.assumed_failures_per_month;
+    let burned_share_percent = match burned_ms {
+        0.0 => 0.0,
+        // A promise of 100 % has no budget, so any failure uses all of it.
+        _ if month_budget_ms <= 0.0 => 100.0,
+        _ => burned_ms * 100.0 / month_budget_ms,
+    };
+    let lost_share = burned_ms / faults as f64 * assumed_failures_per_month / MONTH_MS;
+    Some(Budget {
+        target_percent,
+        month_budget_ms,
+        burned_ms,
+        burned_share_percent,
+        assumed_failures_per_month,
+        projected_month_percent: (100.0 * (1.0 - lost_share)).max(0.0),
+    })
+}
+
+/// The time without service that one operation and route lost to the faults. For the time from each fault to the next
+/// one, or to the end of the run: the share of requests that failed, times the length.
+fn burned_ms(facts: &Facts, part: &Part) -> f64 {
+    let mut starts_ms: Vec<f64> = facts.disturbing_faults().map(|fault| fault.requested_ms).collect();
+    starts_ms.sort_by(f64::total_cmp);
+    starts_ms.push(facts.watched_until_ms());
+    let windows = starts_ms.windows(2).map(|pair| (pair[0], pair[1]));
+    let ops = facts.of_part(part);
+    windows
+        .map(|(start_ms, end_ms)| {
+            let Counts { all, unserved, .. } = ops.counts_within(start_ms, end_ms);
+            unserved as f64 / all.max(1) as f64 * (end_ms - start_ms).max(0.0)
+        })
+        .sum()
+}
+
+/// Why the projected month of [`budget`] does not show that the promise is kept; `None` if nothing speaks against it.
+/// `is_valid` says whether the run can have a verdict.
+pub(crate) fn error_budget_row(
+    facts: &Facts,
+    invariants: &[InvariantRow],
+    is_valid: bool,
+) -> Option<ObjectiveRow> {
+    let budget = budget(facts)?;
+    let scenario = &facts.run.info.scenario;
+    let objective = scenario.blueprint.objective(ObjectiveId::Availability)?;
+    let routes = facts.parts.iter().map(|part| (part.name.as_str(), route(facts, part, &objective.target)));
+    let clients = invariants.iter().find(|row| row.id == InvariantId::ClientsRecover.name());
+    let run = if is_valid { decided(Verdict::Pass, "") } else { Measurement::unknown("it is not valid") };
+    let scope: Vec<_> = clients
+        .map(|row| ("clients", recovery(row)))
+        .into_iter()
+        .chain(routes)
+        .chain([("the run", run)])
+        .collect();
+    let account: Account = scope.iter().map(|(_, item)| item.verdict).collect();
+    if account.verdict() == Verdict::Pass {
+        return None;
+    }
+    // The cost that was seen can only grow.
+    let is_spent = budget.projected_month_percent < budget.target_percent;
+    let open = scope.iter().filter(|(_, item)| item.verdict != Verdict::Pass);
+    Some(ObjectiveRow {
+        id: ERROR_BUDGET_ROW.into(),
+        gating: false,
+        source: scenario.source_of_limit(objective).to_owned(),
+        target: objective.target.to_string(),
+        measured: None,
+        unit: Unit::Percent.name().into(),
+        interval: None,
+        samples: account.total(),
+        verdict: if is_spent { Verdict::Fail } else { account.verdict() },
+        note: open.map(|(name, item)| format!("{name}: {}", item.note)).collect::<Vec<_>>().join("; "),
+        breakdown: scope.iter().map(|(name, item)| item.breakdown(name)).collect(),
+        exercised: true,
+    })
+}
+
+fn decided(verdict: Verdict, note: &str) -> Measurement {
+    Measurement { verdict, samples: 1, ..Measurement::unknown(note) }
+}
+
+/// A known finding excuses the server, but does not bring the client back.
+fn recovery(clients: &InvariantRow) -> Measurement {
+    match clients.violations.first() {
+        Some(violation) if clients.verdict != Verdict::Inconclusive => {
+            decided(Verdict::Fail, &violation.summary)
+        }
+        Some(violation) => Measurement::unknown(&violation.summary),
+        None => decided(clients.verdict, &clients.note),
+    }
+}
+
+fn route(facts: &Facts, part: &Part, promised: &Bound) -> Measurement {
+    let ops = facts.of_part(part);
+    let faults_ms = || facts.disturbing_faults().map(|fault| fault.requested_ms);
+    let last_sent_ms = ops.last_ms(|_| true, |total| total.last_sent_us);
+    let Some(last_ms) = last_sent_ms.filter(|last_ms| faults_ms().all(|fault_ms| fault_ms < *last_ms)) else {
+        return Measurement::unknown("no request was sent after the last fault");
+    };
+    if ops.sent_within(last_ms - BACK_FOR_MS, f64::INFINITY).any(|op| !op.is_served) {
+        return Measurement::unknown("requests still failed when the run ended");
+    }
+    let first_ms = faults_ms().fold(f64::INFINITY, f64::min);
+    // The fault itself can hit a request that was under way.
+    let failed = ops
+        .within(facts.judged_from_ms(), first_ms)
+        .filter(|op| !op.is_served && op.done_ms() < first_ms)
+        .count();
+    let all = ops.counts_within(facts.judged_from_ms(), first_ms).all;
+    if failed > 0 && !promised.holds(100.0 - failed as f64 * 100.0 / all as f64) {
+        return Measurement::unknown(format!("{failed} of {all} requests failed before the first fault"));
+    }
+    decided(Verdict::Pass, "")
+}
