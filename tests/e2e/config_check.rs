@@ -1,5 +1,5 @@
 //! `check` agrees with real servers on every case of its rules: there is an error exactly if the server does not come
-//! up, and an ignored option wherever the server warns of one.
+//! up, and an ignored option wherever the server warns of one. What no rule knows, the server refuses in the sandbox.
 
 #[path = "../../crates/configcheck/src/tests/cases.rs"]
 mod cases;
@@ -25,20 +25,21 @@ pub fn run_all(group: &mut Group) {
     let trials = vec![
         group.trial("agrees_with_openbao", default_server, |server| agrees("openbao", &server.path)),
         group.trial("agrees_with_vault", vault, |program| agrees("vault", &program)),
+        group.trial("the_server_judges_what_no_rule_knows", default_server, |server| judges(&server.path)),
     ];
     group.run(trials);
 }
 
-fn check(config: &Path, server: &str) -> Result<Value, Failed> {
+fn check(config: &Path, server: &str, more: &[&str]) -> Result<Value, Failed> {
     let output =
-        vaultquake().arg("check").arg(config).args(["--server", server, "--format", "json"]).output()?;
+        vaultquake().arg("check").arg(config).args(["--server", server, "--format", "json"]).args(more).output()?;
     serde_json::from_slice(&output.stdout).map_err(|_| Failed::from(format!("{output:?}")))
 }
 
 fn agrees(product: &str, program: &Path) -> Result<(), Failed> {
     let sound = tempfile::NamedTempFile::new()?;
     fs::write(&sound, cases::SOUND)?;
-    let report = check(sound.path(), &format!("{product}={}", program.display()))?;
+    let report = check(sound.path(), &format!("{product}={}", program.display()), &["--text-only"])?;
     let release = report["server"].as_str().ok_or("no server is named")?;
     let mut wrong = Vec::new();
     for case in cases::cases(release).iter().filter(|case| !case.text.contains("example.com")) {
@@ -48,12 +49,32 @@ fn agrees(product: &str, program: &Path) -> Result<(), Failed> {
     if wrong.is_empty() { Ok(()) } else { Err(Failed::from(wrong.join("\n\n"))) }
 }
 
+fn judges(program: &Path) -> Result<(), Failed> {
+    let (config, server) = (tempfile::NamedTempFile::new()?, format!("openbao={}", program.display()));
+    for (old, new, headline, line) in [
+        ("#top", "", "No problem found", None),
+        ("#top", "seal \"transit\" { address = \"http://127.0.0.1:1\" }", "1 of 10 values is not verified", None),
+        ("#top", "cluster_cipher_suites = \"hunter2\"", "1 problem", Some(4)),
+        ("#raft", "snapshot_interval = \"1ms\"", "1 problem", Some(9)),
+    ] {
+        fs::write(&config, cases::SOUND.replace(old, new))?;
+        let report = check(config.path(), &server, &[])?;
+        let is_right = report["headline"].as_str().is_some_and(|text| text.contains(headline))
+            && report["start"]["result"] == if line.is_some() { "refused" } else { "accepted" }
+            && report["findings"][0]["line"].as_u64() == line;
+        if !is_right || report.to_string().contains("hunter2") {
+            return Err(Failed::from(format!("{new}: {report:#}")));
+        }
+    }
+    Ok(())
+}
+
 fn try_case(case: &Case, release: &str, program: &Path) -> Result<(), Failed> {
     let (folder, ports) = (tempfile::tempdir()?, ports::reserve(2)?);
     let (config, log) = (folder.path().join("server.hcl"), folder.path().join("log"));
     let [api, cluster] = [0, 1].map(|index| format!(":{}\"", ports[index].port()));
     fs::write(&config, case.text.replace(":8200\"", &api).replace(":8201\"", &cluster))?;
-    let report = check(&config, release)?;
+    let report = check(&config, release, &["--text-only"])?;
     let findings = report["findings"].as_array().ok_or("there is no list of findings")?;
     let has_error = findings.iter().any(|finding| finding["severity"] == "error");
 

@@ -12,6 +12,8 @@ fn check(content: impl AsRef<[u8]>, arguments: &[&str]) -> (Output, String) {
     fs::create_dir(folder.path().join("my conf")).unwrap();
     fs::write(folder.path().join("my conf/vault.hcl"), content).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_vaultquake"));
+    // No server is at hand.
+    command.env("VAULTQUAKE_CACHE", folder.path().join("cache")).env("PATH", "");
     let output = command.current_dir(&folder).args(["check", "my conf"]).args(arguments).output().unwrap();
     let said = String::from_utf8_lossy(&output.stdout).into_owned();
     (output, said)
@@ -21,10 +23,12 @@ fn check(content: impl AsRef<[u8]>, arguments: &[&str]) -> (Output, String) {
 fn only_errors_and_warnings_that_are_not_allowed_fail() {
     let (slow, slower) = (SOUND.replace("multiplier = 1", "multiplier = 5"), SOUND.replace("= 1\n", "= 9\n"));
     for (text, arguments, code, words) in [
-        (SOUND, &[][..], 0, "No problem found for Vault 2.0.1. That server is a guess"),
+        (SOUND, &[][..], 0, "for Vault 2.0.1, but 1 of 9 values is not verified. That server is a guess"),
+        (SOUND, &[], 0, "not verified: `path` (my conf/vault.hcl:6): only a start of the server can verify it\n"),
+        (SOUND, &["--server", "openbao@2.7"], 0, "server: not started, because OpenBao 2.7.2 is not on this machine"),
         (&slow, &[], 0, "my conf/vault.hcl:7: note[slow-failover]"),
         (&slower, &[], 1, "see it: vaultquake run leader-kill --config 'my conf' --server vault@2.0.1\n"),
-        (&slower, &["--allow", "slow-failover", "--server", "openbao@2.7"], 0, "found for OpenBao 2.7.2.\n"),
+        (&slower, &["--allow", "slow-failover", "--server", "openbao@2.7"], 0, "Only allowed problems for OpenBao 2.7.2"),
     ] {
         let (output, said) = check(text, arguments);
         assert_exit(&output, code, &[]);

@@ -1,5 +1,6 @@
 //! What will go wrong with a server configuration. The rules are a pure function of the parsed files and the server's
-//! version, so they work on a ConfigMap as well as on files. They quote names, never values.
+//! version, so they work on a ConfigMap as well as on files. They quote names, never values. [`verify`] also lets
+//! a server judge the files, through a [`host::Host`] that the caller provides.
 //!
 //! Internal: the library is the crate `vaultquake`.
 
@@ -9,13 +10,20 @@ mod release;
 mod rules;
 mod stanza;
 mod surroundings;
+mod syntax;
+mod text_coverage;
+mod trial;
 
-pub use finding::{Checked, Code, Finding, Place, Severity};
+pub use finding::{Checked, Code, Doubt, Finding, Place, Severity, Unverified};
 pub use release::Release;
 pub use rules::Address;
 pub use stanza::{Config, Setting, Stanza, nearest};
 pub use surroundings::Surroundings;
+pub use trial::{Trial, host};
 
+use options::Section;
+use trial::Judged;
+use vaultquake_model::Verdict;
 use vaultquake_model::input::{ConfigFile, ConfigText, Hcl};
 
 /// Applies every rule to the files of one server, given in the order in which it reads them.
@@ -73,9 +81,65 @@ pub fn check_texts_in(
     if let Some(why) = other_kind(&files) {
         return Err(why);
     }
-    let Checked { findings, unknown } = apply_rules(&Config::of(&files, release, surroundings));
-    checked.findings.extend(findings);
-    Ok(Checked { unknown, ..checked })
+    let mut by_rules = apply_rules(&Config::of(&files, release, surroundings));
+    by_rules.findings.splice(..0, checked.findings);
+    Ok(by_rules)
+}
+
+/// Like [`check_texts`], and accounts for every value. With a host, the server itself is started with the files.
+///
+/// # Errors
+/// As there.
+pub fn verify(
+    texts: &[ConfigText],
+    release: &Release,
+    host: Option<&dyn host::Host>,
+) -> Result<(Checked, Trial), &'static str> {
+    let mut checked = check_texts(texts, release)?;
+    let parse =
+        |file: &ConfigText| Some(ConfigFile { path: file.path.clone(), hcl: Hcl::parse(&file.text).ok()? });
+    let files: Vec<_> = texts.iter().filter_map(parse).collect();
+    let config = Config::of(&files, release, Surroundings::default());
+    // The trial disables mlock through the environment, as the real server may.
+    let is_fatal =
+        |finding: &Finding| finding.severity == Severity::Error && finding.code != Code::MlockUnset;
+    let tried = match host {
+        _ if checked.findings.iter().any(is_fatal) => Err(Trial::Skipped),
+        None => Err(Trial::NoServer),
+        Some(host) => trial::run(&config, texts, host, &mut checked).map_err(Trial::Undecided),
+    };
+    let (trial, values) = tried.unwrap_or_else(|trial| (trial, judge_by_text(&config)));
+    checked.values.add(Verdict::Inconclusive, checked.unverified.len() as u64);
+    for (at, name, doubt) in values {
+        let is_about_it =
+            |it: &Finding| it.severity != Severity::Note && it.file == at.path && it.line == at.line;
+        let verdict = match (checked.findings.iter().any(is_about_it), doubt) {
+            (true, _) => Verdict::Fail,
+            (false, None) => Verdict::Pass,
+            (false, Some(doubt)) => {
+                checked.doubt(at, name, doubt);
+                Verdict::Inconclusive
+            }
+        };
+        checked.values.add(verdict, 1);
+    }
+    checked.findings.sort_by_key(|finding| finding.severity);
+    checked.unverified.sort_by(|a, b| (a.doubt, &a.file, a.line).cmp(&(b.doubt, &b.file, b.line)));
+    Ok((checked, trial))
+}
+
+fn judge_by_text<'c>(config: &Config<'c>) -> Vec<Judged<'c>> {
+    let mut values = Vec::new();
+    for stanza in &config.stanzas {
+        if matches!(stanza.section, Section::Unlisted | Section::Consul | Section::Postgres | Section::Audit)
+        {
+            values.push((stanza.at, stanza.name, Some(Doubt::NeedsServer)));
+        } else {
+            let judge = |it: Setting<'c>| (it.at, it.key, text_coverage::doubt(config, stanza, it));
+            values.extend(config.values(stanza).into_iter().map(judge));
+        }
+    }
+    values
 }
 
 fn other_kind(files: &[ConfigFile]) -> Option<&'static str> {

@@ -51,6 +51,10 @@ pub enum Kind {
     Number,
     Duration,
     Text,
+    /// Addresses and networks, as a list or with commas.
+    Networks,
+    /// The names of cipher suites, with commas.
+    Ciphers,
     Word(&'static [&'static str]),
     /// A block, a list, or a value that is not checked.
     Any,
@@ -156,15 +160,16 @@ const OPTIONS: &[(Section, Servers, Kind, &str)] = &[
     (Top, OpenBaoAfter([2, 6, 2]), Any, "disable_ssct_tokens"),
 
     (Listener, Both, Any, "type purpose role telemetry profiling inflight_requests_logging custom_response_headers \
-        agent_api proxy_api cors_enabled cors_allowed_headers cors_allowed_origins proxy_protocol_authorized_addrs \
-        x_forwarded_for_authorized_addrs"),
+        agent_api proxy_api cors_enabled cors_allowed_headers cors_allowed_origins"),
+    (Listener, Both, Networks, "proxy_protocol_authorized_addrs x_forwarded_for_authorized_addrs"),
+    (Listener, Both, Ciphers, "tls_cipher_suites"),
     (Listener, Both, Flag, "tls_disable tls_disable_client_certs tls_require_and_verify_client_cert require_request_header \
         x_forwarded_for_reject_not_authorized x_forwarded_for_reject_not_present"),
     (Listener, Both, Number, "max_request_size x_forwarded_for_hop_skips"),
     (Listener, Both, Duration, "max_request_duration http_idle_timeout http_read_header_timeout http_read_timeout \
         http_write_timeout"),
     (Listener, Both, Text, "address cluster_address proxy_protocol_behavior socket_group socket_mode socket_user \
-        tls_cert_file tls_key_file tls_client_ca_file tls_cipher_suites x_forwarded_for_client_cert_header"),
+        tls_cert_file tls_key_file tls_client_ca_file x_forwarded_for_client_cert_header"),
     (Listener, Both, Word(&["tls10", "tls11", "tls12", "tls13"]), "tls_min_version tls_max_version"),
     (Listener, Vault, Any, "chroot_namespace x_forwarded_for_client_cert_header_decoders"),
     (Listener, Vault, Flag, "disable_replication_status_endpoints disable_request_limiter redact_addresses \
@@ -187,8 +192,8 @@ const OPTIONS: &[(Section, Servers, Kind, &str)] = &[
     (Telemetry, Both, BareFlag, "disable_hostname enable_hostname_label add_lease_metrics_namespace_labels filter_default \
         stackdriver_debug_logs"),
     (Telemetry, Both, Number, "maximum_gauge_cardinality num_lease_metrics_buckets"),
-    (Telemetry, Both, Duration, "prometheus_retention_time lease_metrics_epsilon"),
-    (Telemetry, Both, Any, "usage_gauge_period metrics_prefix prefix_filter statsd_address statsite_address dogstatsd_addr \
+    (Telemetry, Both, Duration, "prometheus_retention_time lease_metrics_epsilon usage_gauge_period"),
+    (Telemetry, Both, Any, "metrics_prefix prefix_filter statsd_address statsite_address dogstatsd_addr \
         dogstatsd_tags stackdriver_location stackdriver_namespace stackdriver_project_id circonus_api_app \
         circonus_api_token circonus_api_url circonus_broker_id circonus_broker_select_tag circonus_check_display_name \
         circonus_check_force_metric_activation circonus_check_id circonus_check_instance_id circonus_check_search_tag \

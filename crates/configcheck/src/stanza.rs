@@ -23,6 +23,8 @@ pub struct Stanza<'c> {
     pub section: Section,
     pub at: Place<'c>,
     pub body: &'c Hcl,
+    /// The attribute whose key is its last label.
+    pub(crate) label: Option<&'c Attribute>,
 }
 
 /// An option with its value.
@@ -31,6 +33,7 @@ pub struct Setting<'c> {
     pub at: Place<'c>,
     pub key: &'c str,
     pub value: &'c Hcl,
+    pub(crate) written: &'c Attribute,
 }
 
 impl<'c> Config<'c> {
@@ -38,7 +41,14 @@ impl<'c> Config<'c> {
         let mut config = Self { release, surroundings, stanzas: Vec::new() };
         for ConfigFile { path, hcl } in files {
             let at = Place { path, line: 1 };
-            config.add(Stanza { name: "", labels: Vec::new(), section: Section::Top, at, body: hcl });
+            config.add(Stanza {
+                name: "",
+                labels: Vec::new(),
+                section: Section::Top,
+                at,
+                body: hcl,
+                label: None,
+            });
         }
         config
     }
@@ -60,13 +70,15 @@ impl<'c> Config<'c> {
                 _ => continue,
             };
             for (labels, at, body) in blocks(parent.at.path, entry) {
+                let label = labels.last().copied();
+                let labels: Vec<_> = labels.iter().map(|label| label.key.as_str()).collect();
                 let section = match (name, labels.first().map(|label| label.to_lowercase()).as_deref()) {
                     ("storage" | "ha_storage", Some("raft")) => Section::Raft,
                     ("storage" | "ha_storage", Some("postgresql")) => Section::Postgres,
                     ("storage" | "ha_storage", Some("consul")) if self.release.is_vault => Section::Consul,
                     _ => section,
                 };
-                self.add(Stanza { name, labels, section, at, body });
+                self.add(Stanza { name, labels, section, at, body, label });
             }
         }
     }
@@ -85,14 +97,30 @@ impl<'c> Config<'c> {
         self.last("ha_storage").or(self.last("storage")).filter(|stanza| stanza.section == Section::Raft)
     }
 
+    /// The settings of a stanza that are no stanzas themselves.
+    pub(crate) fn values(&self, stanza: &Stanza<'c>) -> Vec<Setting<'c>> {
+        let is_stanza = |block: &Hcl| self.stanzas.iter().any(|it| std::ptr::eq(it.body, block));
+        stanza.settings().filter(|setting| !nested(setting.value).into_iter().any(is_stanza)).collect()
+    }
+
     /// An option of the top level.
     pub fn get(&self, key: &str) -> Option<Setting<'c>> {
         self.all("").filter_map(|top| top.get(key)).last()
     }
 }
 
+/// A value with all lists, blocks and scalars in it.
+pub(crate) fn nested(value: &Hcl) -> Vec<&Hcl> {
+    let inner: Vec<_> = match value {
+        Hcl::Scalar(_) => Vec::new(),
+        Hcl::List(values) => values.iter().flat_map(nested).collect(),
+        Hcl::Block(entries) => entries.iter().flat_map(|entry| nested(&entry.value)).collect(),
+    };
+    [vec![value], inner].concat()
+}
+
 /// The blocks under a key, each with its labels. In JSON, the keys of an object that holds only objects are labels.
-fn blocks<'c>(path: &'c Path, entry: &'c Attribute) -> Vec<(Vec<&'c str>, Place<'c>, &'c Hcl)> {
+fn blocks<'c>(path: &'c Path, entry: &'c Attribute) -> Vec<(Vec<&'c Attribute>, Place<'c>, &'c Hcl)> {
     let bodies = match &entry.value {
         Hcl::List(bodies) => bodies.iter().collect(),
         body => vec![body],
@@ -105,7 +133,7 @@ fn blocks<'c>(path: &'c Path, entry: &'c Attribute) -> Vec<(Vec<&'c str>, Place<
         let has_options = inner.iter().any(|it| it.key == "options");
         if entry.form == Form::Labelled || entry.form == Form::Json && holds_objects && !has_options {
             for label in inner {
-                let labelled = |(labels, at, body)| ([vec![label.key.as_str()], labels].concat(), at, body);
+                let labelled = |(labels, at, body)| ([vec![label], labels].concat(), at, body);
                 found.extend(blocks(path, label).into_iter().map(labelled));
             }
         } else {
@@ -118,10 +146,11 @@ fn blocks<'c>(path: &'c Path, entry: &'c Attribute) -> Vec<(Vec<&'c str>, Place<
 impl<'c> Stanza<'c> {
     pub fn settings(&self) -> impl Iterator<Item = Setting<'c>> + use<'c> {
         let path = self.at.path;
-        let setting = move |Attribute { key, value, line, .. }: &'c Attribute| Setting {
-            at: Place { path, line: *line },
-            key,
-            value,
+        let setting = move |written: &'c Attribute| Setting {
+            at: Place { path, line: written.line },
+            key: &written.key,
+            value: &written.value,
+            written,
         };
         self.body.entries().into_iter().map(setting)
     }
@@ -159,6 +188,11 @@ impl Setting<'_> {
             text.contains("${") || text.contains("{{") || text.starts_with('$') || is_marker(text)
         };
         matches!(self.value, Hcl::Scalar(Value::String(text)) if is_one(text))
+    }
+
+    /// Whether it is a template, or a list or a block with one.
+    pub(crate) fn has_template(self) -> bool {
+        nested(self.value).into_iter().any(|value| Setting { value, ..self }.is_template())
     }
 
     /// A value that is there, and no template, list or block.
@@ -206,16 +240,6 @@ impl Setting<'_> {
             rest = &after[unit.len()..];
         }
         Some(total)
-    }
-}
-
-/// A key or a label for a message. What does not look like the name of an option may be a pasted secret.
-pub fn quoted(name: &str) -> String {
-    let is_word = |word: &str| word.len() <= 20 && word.bytes().filter(u8::is_ascii_digit).count() <= 3;
-    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
-    match is_plain && name.len() <= 64 && name.split(['_', '-']).all(is_word) {
-        true => format!("`{name}`"),
-        false => "this name".to_owned(),
     }
 }
 

@@ -4,8 +4,8 @@ use super::path_parser;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use std::path::PathBuf;
-use vaultquake_driver::check_config::{CheckOptions, Code};
-use vaultquake_driver::options::CheckFormat;
+use vaultquake_driver::check_config::Code;
+use vaultquake_driver::options::{CheckFormat, CheckOptions};
 
 #[derive(Args)]
 #[command(after_help = "Exit codes: 0 no error or warning · 1 an error or a warning · 64 invalid arguments")]
@@ -13,7 +13,7 @@ pub struct CheckArgs {
     /// The HCL or JSON files and the folders of one server, as it is given them with `-config`
     #[arg(value_parser = path_parser(), required = true)]
     paths: Vec<PathBuf>,
-    /// Server to check for: PRODUCT@VERSION, which needs no program, PRODUCT for the program on PATH, or
+    /// Server to check for: PRODUCT@VERSION, which is never downloaded, PRODUCT for the program on PATH, or
     /// PRODUCT=/path/to/binary [default: the newest known version of the product that the files mention]
     #[arg(long)]
     server: Option<String>,
@@ -24,11 +24,14 @@ pub struct CheckArgs {
     /// Output format
     #[arg(long, value_parser = format_parser(), default_value = "text")]
     format: CheckFormat,
+    /// Judge only the text, and do not start the server in a sandbox
+    #[arg(long)]
+    text_only: bool,
 }
 
 impl From<CheckArgs> for CheckOptions {
-    fn from(CheckArgs { paths, server, allow, format }: CheckArgs) -> Self {
-        Self { paths, server, allow, format }
+    fn from(CheckArgs { paths, server, allow, format, text_only }: CheckArgs) -> Self {
+        Self { paths, server, allow, format, text_only }
     }
 }
 

@@ -44,7 +44,7 @@ pub enum Command {
     Run(Box<RunArgs>),
     /// Rehearse an upgrade or a change on a copy of your own cluster, in a sandbox without a network
     Rehearse(Box<RehearseArgs>),
-    /// Say what will go wrong with a server configuration, without starting a server
+    /// Say what will go wrong with a server configuration; a server at hand is tried with it in a sandbox
     Check(check::CheckArgs),
     /// Check scenarios and other files, and show their plans without running them
     Validate(ValidateArgs),
@@ -144,6 +144,13 @@ pub enum Command {
     /// Holds the copy of a cluster apart from everything else, as its standard input says; started by `rehearse`
     #[command(hide = true)]
     Sandbox {
+        /// Run as the process inside
+        #[arg(long)]
+        inside: bool,
+    },
+    /// Starts a server with the configuration on its standard input; started by `check`
+    #[command(hide = true)]
+    CheckSandbox {
         /// Run as the process inside
         #[arg(long)]
         inside: bool,

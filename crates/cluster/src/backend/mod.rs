@@ -23,7 +23,7 @@ mod health_source;
 mod hosts_trait;
 mod ignored_stop;
 mod interface;
-mod licence;
+pub mod licence;
 mod links_trait;
 mod log_file;
 pub mod node_config;

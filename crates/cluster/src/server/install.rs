@@ -87,6 +87,23 @@ pub(super) fn from_cache(
     Ok(ServerBinary { product, version: version.to_owned(), path, sha256, origin })
 }
 
+/// The program of this version, if it can be had without a download.
+pub(super) fn installed(product: Product, version: &str, options: &ProvisionOptions) -> Option<ServerBinary> {
+    let expected = Expected::of(product, version, None, options).ok()?;
+    let slot = Slot::new(&options.cache, product, version);
+    let bundled = match expected {
+        Expected::Pinned(pin) => {
+            bundled::verified(product, version, pin, &mut |_| {}).zip(Some(pin.to_owned()))
+        }
+        Expected::AsFetched { .. } => None,
+    };
+    let (path, sha256) = bundled.or_else(|| match kept(&slot, expected) {
+        Ok(Kept::Sound(sha256)) => Some((slot.binary(), sha256)),
+        _ => None,
+    })?;
+    Some(ServerBinary { product, version: version.to_owned(), path, sha256, origin: Origin::Cache })
+}
+
 /// Looks again and then downloads. The caller holds the lock.
 fn locked(
     slot: &Slot,

@@ -31,7 +31,7 @@ pub use parse_spec::{Product, ServerSpec, SpecError};
 pub use pinned_hashes::needed_mib;
 pub use pinned_hashes::{OFFICIAL, Pin, platform};
 pub use pip::{DownloadTrouble, Pip, download_wheel, find_pip};
-pub use provision::{on_path, provision};
+pub use provision::{at_hand, on_path, provision};
 pub use release_error::ReleaseError;
 
 /// The free space that a download of OpenBao needs.

@@ -4,7 +4,7 @@
 use super::binary::{Origin, ServerBinary};
 use super::cache::sha256_of;
 use super::find_in_path::{find_in_path, is_program, query_version};
-use super::install::from_cache;
+use super::install::{from_cache, installed};
 use super::options::ProvisionOptions;
 use super::strip_capabilities::unmarked;
 use super::{Product, ServerError, ServerSpec};
@@ -20,6 +20,17 @@ pub fn provision(
 ) -> Result<ServerBinary, ServerError> {
     tracing::info!("looking for the server on PATH and in {}", options.cache.display());
     unmarked(find(spec, options, progress)?, &options.cache, progress)
+}
+
+/// The server of this version on PATH, in the release or in the cache. Never downloads.
+pub fn at_hand(product: Product, version: &str, options: &ProvisionOptions) -> Option<ServerBinary> {
+    let found = match on_path(product, &options.search_path) {
+        Some((path, found)) if found == version => {
+            use_own(product, version, &path, Origin::Path, options, &mut |_| {}).ok()
+        }
+        _ => installed(product, version, options),
+    };
+    unmarked(found?, &options.cache, &mut |_| {}).ok()
 }
 
 fn find(

@@ -2,6 +2,7 @@
 
 use crate::finding::{Checked, Code, Severity};
 use crate::stanza::{Config, Setting, Stanza};
+use crate::syntax;
 use core::net::IpAddr;
 
 pub struct Address {
@@ -56,15 +57,20 @@ pub fn listeners(config: &Config, checked: &mut Checked) {
         let Some(address) = Address::of_listener(listener) else { continue };
         let written = listener.get("address");
         let at = written.map_or(listener.at, |setting| setting.at);
-        let has_colon = written.and_then(Setting::text).is_none_or(|text| text.contains(':'));
+        let is_bad = written.and_then(Setting::text).is_some_and(|text| syntax::is_bad_socket_address(&text));
         let overlaps = |other: &Address| {
             let is_same_host =
                 other.host == address.host || other.host == "0.0.0.0" && address.host.starts_with("127.");
             other.port == address.port && address.port.is_some_and(|port| port > 0) && is_same_host
         };
-        if address.scheme.is_some() || !has_colon {
+        if address.scheme.is_some() || is_bad {
             let what = "the server cannot listen on this `address`, and does not start";
-            checked.error(Code::BadAddress, at, what, "write HOST:PORT, without a scheme");
+            checked.error(
+                Code::BadAddress,
+                at,
+                what,
+                "write HOST:PORT, with a port up to 65535 and without a scheme or a space",
+            );
         } else if let Some((first, _)) = bound.iter().find(|(_, other)| overlaps(other)) {
             let what =
                 format!("the listener in {} has this address too, so the server does not start", first.at);
@@ -75,9 +81,9 @@ pub fn listeners(config: &Config, checked: &mut Checked) {
 }
 
 pub fn advertised(config: &Config, checked: &mut Checked) {
-    if config.raft().is_none() {
-        return;
-    }
+    let storage = config.last("ha_storage").or(config.last("storage"));
+    let clustering = config.get("disable_clustering").or(storage.and_then(|it| it.get("disable_clustering")));
+    let has_clustering = clustering.is_none_or(|setting| setting.flag() == Some(false));
     let is_remote = |join: &Stanza| {
         let leader = join.get("leader_api_addr").and_then(Address::of);
         join.get("auto_join").is_some() || leader.is_some_and(|it| !it.is_loopback())
@@ -90,9 +96,14 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
     for (setting, key, is_cluster) in [(api, "api_addr", false), (cluster, "cluster_addr", true)] {
         let Some((setting, address)) = setting.and_then(|it| Some((it, Address::of(it)?))) else { continue };
         let own = "write the address at which the other nodes and clients reach this node";
-        let (is_fatal, what, mend) = if address.scheme.is_none() {
-            let is_ip = address.host.parse::<IpAddr>().is_ok() && address.port.is_some();
-            (is_cluster || is_ip, "is no URL", "write a URL such as https://HOST:PORT")
+        let url = "write a URL such as https://HOST:PORT, without a space";
+        let is_bad = setting.text().is_some_and(|text| syntax::is_bad_url(&text));
+        let (is_fatal, what, mend) = if is_bad && (has_clustering || !is_cluster) {
+            (true, "is no URL", url)
+        } else if config.raft().is_none() {
+            continue;
+        } else if address.scheme.is_none() {
+            (is_cluster, "is no URL", url)
         } else if is_cluster && address.is_unspecified() {
             (true, "stands for every interface, which Raft refuses when the node is unsealed", own)
         } else if has_remote_peers && (address.is_loopback() || address.is_unspecified()) {
@@ -132,7 +143,8 @@ pub fn joins(config: &Config, checked: &mut Checked) {
             checked.error(Code::Conflict, join.at, what, "give each its own `retry_join`");
         }
         let Some((setting, address)) = leader.and_then(|it| Some((it, Address::of(it)?))) else { continue };
-        let (what, mend) = if address.scheme.is_none() {
+        let is_bad = setting.text().is_some_and(|text| syntax::is_bad_url(&text));
+        let (what, mend) = if address.scheme.is_none() || is_bad {
             ("is no URL", "write a URL such as https://HOST:8200")
         } else if address.has_wrong_scheme(config) {
             ("has another scheme than the listener on that port", "write https:// for TLS, otherwise http://")

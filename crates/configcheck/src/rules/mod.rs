@@ -13,13 +13,14 @@ pub use addresses::Address;
 use crate::finding::Checked;
 use crate::stanza::Config;
 
-pub const ALL: [fn(&Config, &mut Checked); 17] = [
+pub const ALL: [fn(&Config, &mut Checked); 18] = [
     repeats::options,
     repeats::stanzas,
     repeats::across_files,
     names::options,
     names::types,
     values::kinds,
+    values::pem,
     values::lease_ttls,
     startup::storage,
     startup::listeners,

@@ -1,9 +1,9 @@
 //! Options that the server ignores, and types that it does not have.
 
-use crate::finding::{Checked, Code, Severity};
+use crate::finding::{Checked, Code, Severity, quoted};
 use crate::options::{self, Known, OF_EVERY_STORAGE, Section};
 use crate::release::Release;
-use crate::stanza::{Config, Setting, Stanza, nearest, quoted};
+use crate::stanza::{Config, Setting, Stanza, nearest};
 
 /// No storage, seal or registration has an option of these names.
 const NEVER_UNLISTED: [&str; 11] = [

@@ -1,8 +1,8 @@
 //! What is set twice.
 
-use crate::finding::{Checked, Code, Place, Severity};
+use crate::finding::{Checked, Code, Place, Severity, quoted};
 use crate::options;
-use crate::stanza::{Config, Setting, quoted};
+use crate::stanza::{Config, Setting};
 use std::collections::HashMap;
 use std::path::Path;
 use vaultquake_model::input::{Form, Hcl};

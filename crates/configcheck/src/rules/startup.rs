@@ -1,6 +1,6 @@
 //! What a server needs in order to start, and what must not be combined.
 
-use crate::finding::{Checked, Code};
+use crate::finding::{Checked, Code, Doubt};
 use crate::options::Section;
 use crate::stanza::{Config, Setting};
 
@@ -55,9 +55,12 @@ pub fn storage(config: &Config, checked: &mut Checked) {
                 let what = format!("neither `{option}` nor {variable} is set, so the server does not start");
                 checked.error(Code::Missing, storage.at, what, format!("add `{option}`"));
             }
-            _ => checked.unknown.push(format!(
-                "whether {variable} is set: the storage needs it, because there is no `{option}`"
-            )),
+            _ => {
+                checked.doubt(storage.at, option, Doubt::Environment);
+                checked.unknown.push(format!(
+                    "whether {variable} is set: the storage needs it, because there is no `{option}`"
+                ));
+            }
         }
     }
 }
@@ -75,6 +78,7 @@ pub fn listeners(config: &Config, checked: &mut Checked) {
             ["tls_cert_file", "tls_key_file"].into_iter().filter(|key| listener.get(key).is_none()).collect();
         // Without a certificate, OpenBao gets one by ACME.
         if !config.release.is_vault && listener.get("tls_cert_file").is_none() {
+            checked.doubt(listener.at, "tls_cert_file", Doubt::Service);
             checked
                 .unknown
                 .push(format!("whether the listener in {} gets a certificate by ACME", listener.at));

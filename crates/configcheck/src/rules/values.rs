@@ -1,8 +1,9 @@
 //! Values that the server refuses.
 
-use crate::finding::{Checked, Code};
+use crate::finding::{Checked, Code, Severity};
 use crate::options::{self, Kind, Section};
 use crate::stanza::{Config, Setting, Stanza};
+use crate::syntax;
 use serde_json::Value;
 use std::collections::HashMap;
 use vaultquake_model::input::Hcl;
@@ -22,7 +23,7 @@ pub fn kinds(config: &Config, checked: &mut Checked) {
                 placeholders.push(setting.at);
             }
             let Some(known) = options::find(stanza.section, setting.key, config.release) else { continue };
-            if let Some(wanted) = wanted(known.kind, stanza, setting).filter(|_| !setting.is_template()) {
+            if let Some(wanted) = wanted(known.kind, stanza, setting).filter(|_| !setting.has_template()) {
                 let what = format!("the server refuses this value of `{}`", known.name);
                 checked.error(Code::BadValue, setting.at, what, format!("write {wanted}"));
             }
@@ -43,7 +44,10 @@ fn wanted(kind: Kind, stanza: &Stanza, setting: Setting) -> Option<String> {
     let (fits, wanted) = match kind {
         Kind::Any if setting.key == "retry_join" => {
             let has_blocks = setting.value.scalars().is_empty() && *setting.value != Hcl::List(Vec::new());
-            (has_blocks, "one block for each node: `retry_join { leader_api_addr = \"https://HOST:8200\" }`")
+            (
+                has_blocks || syntax::joins_in_string(setting).is_some(),
+                "one block for each node: `retry_join { leader_api_addr = \"https://HOST:8200\" }`",
+            )
         }
         Kind::BareFlag => {
             (matches!(setting.value, Hcl::Scalar(Value::Bool(_))), "`true` or `false`, without quotes")
@@ -59,6 +63,18 @@ fn wanted(kind: Kind, stanza: &Stanza, setting: Setting) -> Option<String> {
         Kind::Number => (
             setting.number().is_some() || is_number && stanza.section != Section::Raft,
             "a whole number, without a unit",
+        ),
+        Kind::Duration if setting.key == "usage_gauge_period" && text.as_deref() == Some("none") => {
+            return None;
+        }
+        Kind::Networks => (
+            !syntax::items(setting).iter().any(|item| syntax::is_bad_network(item)),
+            "IP addresses or networks, such as \"10.0.0.1, 10.1.0.0/16\"",
+        ),
+        Kind::Ciphers => (
+            is_scalar
+                && syntax::items(setting).iter().all(|name| name.is_empty() || name.starts_with("TLS_")),
+            "one string of IANA names with commas, such as \"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256\"",
         ),
         Kind::Duration => (setting.seconds().is_some(), "a duration such as \"90s\", \"1h30m\" or \"30d\""),
         Kind::Text => (is_scalar, "one string"),
@@ -76,6 +92,28 @@ fn wanted(kind: Kind, stanza: &Stanza, setting: Setting) -> Option<String> {
         }
     };
     (!fits).then(|| wanted.to_owned())
+}
+
+/// These options take the content of a file, and have siblings that take its path.
+pub fn pem(config: &Config, checked: &mut Checked) {
+    for join in config.all("retry_join") {
+        let text = |key: &str| join.get(key).and_then(Setting::text);
+        let keys = ["leader_ca_cert", "leader_client_cert", "leader_client_key"];
+        // The files take precedence.
+        if keys.iter().any(|key| text(&format!("{key}_file")).is_some()) {
+            continue;
+        }
+        let has_pair = keys[1..].iter().all(|key| text(key).is_some());
+        for key in keys.into_iter().filter(|key| text(key).is_some_and(|text| !text.contains("-----BEGIN"))) {
+            let (severity, effect) = match has_pair && key != keys[0] {
+                true => (Severity::Error, "the server does not start"),
+                false => (Severity::Warning, "it has no effect on the join"),
+            };
+            let (at, mend) =
+                (join.get(key).map_or(join.at, |it| it.at), format!("for a path, write `{key}_file`"));
+            checked.add(severity, Code::BadValue, at, format!("`{key}` is not PEM text, so {effect}"), mend);
+        }
+    }
 }
 
 pub fn lease_ttls(config: &Config, checked: &mut Checked) {

@@ -1,6 +1,7 @@
 //! Every rule on edits of a sound configuration.
 
 mod cases;
+mod trial;
 
 use crate::{Checked, Code, Release, check_texts};
 use cases::{SOUND, cases};

@@ -10,6 +10,17 @@ pub enum CheckFormat {
     Sarif,
 }
 
+pub struct CheckOptions {
+    pub paths: Vec<PathBuf>,
+    /// Without one, the product is guessed from the files.
+    pub server: Option<String>,
+    /// The names of the codes that do not count.
+    pub allow: Vec<String>,
+    pub format: CheckFormat,
+    /// Starts no server, even if one is at hand.
+    pub text_only: bool,
+}
+
 pub struct KubeCheckOptions {
     pub place: KubeLocation,
     pub file: Option<PathBuf>,

@@ -5,7 +5,7 @@ mod conform;
 mod kubernetes;
 mod rehearse;
 
-pub use check::{CheckFormat, KubeCheckOptions};
+pub use check::{CheckFormat, CheckOptions, KubeCheckOptions};
 pub use conform::{ConformFormat, ConformOptions, LocalBackend, ServiceOptions};
 pub use kubernetes::{KubeFeatures, KubeHookOptions, KubeLocation, KubeOptions, LoadFrom};
 pub use rehearse::{CopyOptions, RehearseOptions, SnapshotOptions};

@@ -5,6 +5,7 @@
 //! silently read a part.
 
 use serde_json::Value;
+use std::ops::Range;
 
 /// Far more than any policy or configuration has. The limit protects the stack.
 const DEPTH_MAX: usize = 32;
@@ -26,6 +27,10 @@ pub struct Attribute {
     /// The line of the key, counted from 1.
     pub line: usize,
     pub form: Form,
+    /// The bytes of the key in the text, with its quotes.
+    pub key_span: Range<usize>,
+    /// The bytes of the value, or of the labels and their block.
+    pub value_span: Range<usize>,
 }
 
 /// How an attribute is written. Servers differ in which forms they allow twice.
@@ -53,9 +58,9 @@ pub struct HclError {
 
 impl Hcl {
     pub fn parse(text: &str) -> Result<Self, HclError> {
-        let text = text.trim_start_matches('\u{feff}');
+        let (length, text) = (text.len(), text.trim_start_matches('\u{feff}'));
         let is_json = text.trim_start().starts_with('{');
-        let mut parser = Parser { rest: text, is_json, counted: text, line: 1 };
+        let mut parser = Parser { length, rest: text, is_json, counted: text, line: 1 };
         parser.document().map_err(|why| HclError { line: parser.line(), why })
     }
 
@@ -92,6 +97,8 @@ impl Hcl {
 type Parsed<T> = Result<T, &'static str>;
 
 struct Parser<'t> {
+    /// Of the whole text, in bytes.
+    length: usize,
     rest: &'t str,
     is_json: bool,
     /// What was left when `line` was last counted.
@@ -104,6 +111,10 @@ impl<'t> Parser<'t> {
         self.line += self.counted[..self.counted.len() - self.rest.len()].matches('\n').count();
         self.counted = self.rest;
         self.line
+    }
+
+    fn offset(&self) -> usize {
+        self.length - self.rest.len()
     }
 
     fn document(&mut self) -> Parsed<Hcl> {
@@ -137,8 +148,9 @@ impl<'t> Parser<'t> {
         if depth > DEPTH_MAX {
             return Err("blocks are nested too deeply");
         }
-        let (line, is_quoted) = (self.line(), self.take('"')?);
+        let (line, start, is_quoted) = (self.line(), self.offset(), self.take('"')?);
         let key = if is_quoted { self.string()? } else { self.name()?.to_owned() };
+        let key_span = start..self.offset();
         let form = if self.is_json {
             self.take(':')?.then_some(Form::Json).ok_or("a colon is expected")?
         } else if self.take('=')? {
@@ -151,11 +163,13 @@ impl<'t> Parser<'t> {
         } else {
             Form::Labelled
         };
+        self.skip_comments()?;
+        let value_start = self.offset();
         let value = match form {
             Form::Labelled => Hcl::Block(vec![self.attribute(depth + 1, true)?]),
             _ => self.value(depth + 1)?,
         };
-        Ok(Attribute { key, value, line, form })
+        Ok(Attribute { key, value, line, form, key_span, value_span: value_start..self.offset() })
     }
 
     fn value(&mut self, depth: usize) -> Parsed<Hcl> {

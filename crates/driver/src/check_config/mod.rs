@@ -1,0 +1,75 @@
+//! `vaultquake check`: reads a server's configuration, applies the rules, lets the server judge it, and prints the findings.
+
+mod report;
+mod sandboxed_server;
+mod server_output;
+
+use crate::error::{CommandError, usage};
+use crate::exit::Exit;
+use crate::frontend::outln;
+use crate::options::{CheckFormat, CheckOptions, ServerChoice};
+use crate::server_under_test::server_binary;
+use report::Report;
+use sandboxed_server::SandboxedServer;
+use std::path::PathBuf;
+use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, at_hand};
+use vaultquake_configcheck::host::Host;
+use vaultquake_configcheck::{Release, verify};
+use vaultquake_model::Server;
+use vaultquake_model::input::{ConfigText, read_server_config_texts};
+
+pub use sandboxed_server::sandbox;
+pub use vaultquake_configcheck::Code;
+
+/// # Errors
+/// The server or a file cannot be used.
+pub fn check(options: &CheckOptions) -> Result<Exit, CommandError> {
+    let texts = read_server_config_texts(&options.paths).map_err(usage)?;
+    let (release, named) = options.server.as_deref().map_or_else(|| Ok((guess(&texts), None)), release_of)?;
+    let program = if options.text_only { None } else { named.or_else(|| program_at_hand(&release)) };
+    let server = program.map(|program| SandboxedServer { program });
+    let host = server.as_ref().map(|server| server as &dyn Host);
+    let (checked, trial) = verify(&texts, &release, host).map_err(usage)?;
+    let report = Report { options, release, checked, trial };
+    match options.format {
+        CheckFormat::Text => outln!("{}", report.in_words()),
+        CheckFormat::Json => outln!("{:#}", report.as_json(&texts)),
+        CheckFormat::Sarif => outln!("{:#}", report.as_sarif()),
+    }
+    Ok(if report.problems() == 0 { Exit::Pass } else { Exit::Failed })
+}
+
+/// The release, and its program if `server` names one.
+fn release_of(server: &str) -> Result<(Release, Option<PathBuf>), CommandError> {
+    let (product, version, program) =
+        match server.parse().map_err(|error| usage(format!("--server: {error}")))? {
+            ServerSpec::Version { product, version } => (product, version, None),
+            ServerSpec::Image { .. } => {
+                return Err(usage("--server: name the image's version, such as vault@1.21.4"));
+            }
+            ServerSpec::OnPath { .. } | ServerSpec::Binary { .. } => {
+                let choice = ServerChoice { server: server.to_owned(), allow_unpinned: false };
+                let binary = server_binary(&choice, &mut |_| {})?;
+                (binary.product, binary.version, Some(binary.path))
+            }
+        };
+    let release = Release::of(&Server { product: product.to_string(), version: version.clone() });
+    let release =
+        release.ok_or_else(|| usage(format!("--server: `{version}` is not a version such as 1.21.4")))?;
+    Ok((release, program))
+}
+
+fn program_at_hand(release: &Release) -> Option<PathBuf> {
+    let ServerSpec::Version { product, version } = release.spec().parse().ok()? else { return None };
+    Some(at_hand(product, &version, &ProvisionOptions::from_env().ok()?)?.path)
+}
+
+/// The newest Vault, unless the files mention OpenBao or do not mention Vault.
+fn guess(texts: &[ConfigText]) -> Release {
+    let mentions = |word: &str| {
+        let name =
+            |file: &ConfigText| file.path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+        texts.iter().any(|file| name(file).contains(word) || file.text.contains(word))
+    };
+    Release::newest(!mentions("bao") && mentions("vault"))
+}

@@ -1,0 +1,186 @@
+//! Starts a server with a configuration in a sandbox of its own, which ends with that start and leaves nothing on disk.
+
+use super::server_output::refusal;
+use crate::exit::Exit;
+use crate::frontend::outln;
+use crate::runtime::runtime;
+use rustix::process::Signal;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::error::Error;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+use vaultquake_client::certificates::RunCa;
+use vaultquake_client::{Client, ClientError, Endpoint};
+use vaultquake_cluster::backend::licence::{Licence, licence};
+use vaultquake_cluster::machine::children::die_with_parent;
+use vaultquake_cluster::machine::{ChildProcess, describe};
+use vaultquake_cluster::sandbox::{SandboxSpec, enter, keep_no_dumps, sealed_off, set_up_rootfs_with};
+use vaultquake_cluster::server::NO_CALLS_OUT;
+use vaultquake_configcheck::host::{CERTIFICATE, CONTROL_ADDRESS, FOLDER, Host, KEY, Outcome, Start};
+
+const COMMAND: &str = "check-sandbox";
+const START_WITHIN: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+const PEM_BYTES_MAX: u64 = 1 << 20;
+
+/// A failure of the sandbox or of the machine, of which only the message is used.
+type Failure = Box<dyn Error>;
+
+pub struct SandboxedServer {
+    pub program: PathBuf,
+}
+
+/// What the program in the sandbox reads from its standard input.
+#[derive(Serialize, Deserialize)]
+struct Job {
+    program: PathBuf,
+    /// An empty folder for the sandbox.
+    at: PathBuf,
+    start: Start,
+}
+
+impl Host for SandboxedServer {
+    fn start(&self, start: &Start) -> Outcome {
+        tracing::info!("starting the server in a sandbox");
+        self.launch(start).unwrap_or_else(|error| Outcome::Undecided(format!("the sandbox failed: {error}")))
+    }
+
+    fn has_folder(&self, path: &Path) -> bool {
+        path.is_dir()
+    }
+
+    fn has_file(&self, path: &Path) -> bool {
+        path.metadata().is_ok_and(|about| about.is_file() && about.len() <= PEM_BYTES_MAX)
+            && fs::read(path).is_ok_and(|bytes| !String::from_utf8_lossy(&bytes).contains("ENCRYPTED"))
+    }
+}
+
+impl SandboxedServer {
+    fn launch(&self, start: &Start) -> Result<Outcome, Failure> {
+        let at = tempfile::tempdir()?;
+        let job = Job { program: self.program.clone(), at: at.path().canonicalize()?, start: start.clone() };
+        let mut command = Command::new(std::env::current_exe()?);
+        command.arg(COMMAND).stdin(Stdio::piped()).stdout(Stdio::piped());
+        die_with_parent(&mut command);
+        let mut child = command.spawn()?;
+        let job = serde_json::to_vec(&job)?;
+        // If the sandbox has already ended, its output says why.
+        let _ = child.stdin.take().map(|mut pipe| pipe.write_all(&job));
+        let output = child.wait_with_output()?;
+        serde_json::from_slice(&output.stdout).map_err(|_| describe(output.status).into())
+    }
+}
+
+/// The hidden subcommand, which prints an [`Outcome`]. Without `inside` it only leaves the machine's namespaces and starts
+/// itself again.
+pub fn sandbox(inside: bool) -> Exit {
+    let outcome = if inside { run_job().map(Some) } else { enter_and_wait().map(|()| None) };
+    if let Some(outcome) = outcome.unwrap_or_else(|error| Some(Outcome::Undecided(error.to_string()))) {
+        outln!("{}", json!(outcome));
+    }
+    Exit::Pass
+}
+
+fn enter_and_wait() -> Result<(), Failure> {
+    let mut command = Command::new(std::env::current_exe()?);
+    command.args([COMMAND, "--inside"]);
+    let status = enter(command)?;
+    if status.success() {
+        Ok(())
+    } else {
+        Err(format!("the sandbox broke down: {}", describe(status)).into())
+    }
+}
+
+fn run_job() -> Result<Outcome, Failure> {
+    // The first process of the new namespaces. Any other would change the mounts of the machine.
+    let job = (std::process::id() == 1).then(|| serde_json::from_reader(io::stdin().lock()).ok()).flatten();
+    let Job { program, at, start } =
+        job.ok_or("this command is started by `vaultquake check`, not by people")?;
+    keep_no_dumps();
+    let (mut command, mut readable) = (Command::new(&program), vec![program]);
+    command
+        .arg("server")
+        .env_clear()
+        .envs(NO_CALLS_OUT)
+        .envs(start.variables)
+        .env("HOME", FOLDER)
+        .current_dir(FOLDER);
+    match licence() {
+        Some(Licence::Text(text)) => drop(command.env(Licence::TEXT, text)),
+        Some(Licence::File(path)) if path.is_file() => {
+            command.env(Licence::FILE, &path);
+            readable.push(path);
+        }
+        _ => {}
+    }
+    set_up_rootfs_with(&SandboxSpec { at, writable: Vec::new(), readable }, &start.shown)?;
+    sealed_off()?;
+
+    let issued = RunCa::create(Path::new(FOLDER))?.issue("issued", Ipv4Addr::LOCALHOST.into())?;
+    fs::rename(issued.cert_file, CERTIFICATE)?;
+    fs::rename(issued.key_file, KEY)?;
+    for (path, text) in &start.files {
+        fs::write(path, text)?;
+        command.arg(format!("-config={path}"));
+    }
+    let log = Path::new(FOLDER).join("output");
+    let out = File::options().create(true).append(true).open(&log)?;
+    command.stdout(out.try_clone()?).stderr(out);
+    let server = ChildProcess::spawn(command, Signal::KILL);
+    observe(
+        server.map_err(|error| format!("its program does not run in the sandbox: {error}"))?,
+        &log,
+        start.unseals,
+    )
+}
+
+fn observe(mut server: ChildProcess, log: &Path, unseals: bool) -> Result<Outcome, Failure> {
+    let output = || String::from_utf8_lossy(&fs::read(log).unwrap_or_default()).into_owned();
+    let ended = |status: ExitStatus, has_started| match status.code() {
+        Some(_) => Ok(Outcome::Refused { has_started, message: refusal(&output()) }),
+        None => Err(format!("it was ended from outside: {}", describe(status)).into()),
+    };
+    let began = Instant::now();
+    while !output().contains("server started!") {
+        if let Some(status) = server.ended() {
+            return ended(status, false);
+        } else if began.elapsed() > START_WITHIN {
+            return Err(format!("it did not start within {} s", START_WITHIN.as_secs()).into());
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    if !unseals {
+        return Ok(Outcome::Accepted);
+    }
+    match runtime()?.block_on(initialise_and_unseal()) {
+        Ok(()) => Ok(Outcome::Accepted),
+        // A time-out may be the machine's.
+        Err(ClientError::Refused { errors, .. })
+            if !["deadline", "timeout", "timed out"].iter().any(|it| errors.contains(it)) =>
+        {
+            Ok(Outcome::Refused { has_started: true, message: errors })
+        }
+        Err(_) => {
+            // A server that has crashed needs a moment to end.
+            std::thread::sleep(Duration::from_millis(500));
+            server
+                .ended()
+                .map_or(Err("it started, but was not initialised and unsealed in time".into()), |status| {
+                    ended(status, true)
+                })
+        }
+    }
+}
+
+async fn initialise_and_unseal() -> Result<(), ClientError> {
+    let endpoint = Endpoint::new(&format!("http://{CONTROL_ADDRESS}"), None).expect("the address is valid");
+    let client = Client::new(&endpoint)?;
+    let keys = client.post("sys/init", json!({ "secret_shares": 1, "secret_threshold": 1 })).await?;
+    client.post("sys/unseal", json!({ "key": keys.body["keys"][0] })).await.map(drop)
+}
