@@ -205,6 +205,11 @@ fn only_a_failure_in_the_same_row_counts() {
     let verdict = |result: &mut vaultquake_model::RunResult, id: &str, verdict| {
         result.invariants.iter_mut().filter(|row| row.id == id).for_each(|row| row.verdict = verdict);
     };
+    // A row that passes proves nothing in a run that could not be judged.
+    result.verdict = Verdict::Inconclusive;
+    verdict(&mut result, "no-lost-writes", Verdict::Pass);
+    assert_eq!(outcome(&result, &rows()), Outcome::Unclear);
+    result.verdict = Verdict::Pass;
     for (is, becomes) in [
         (Verdict::Fail, Outcome::Fails),
         (Verdict::Pass, Outcome::Holds),
