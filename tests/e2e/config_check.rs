@@ -31,8 +31,12 @@ pub fn run_all(group: &mut Group) {
 }
 
 fn check(config: &Path, server: &str, more: &[&str]) -> Result<Value, Failed> {
-    let output =
-        vaultquake().arg("check").arg(config).args(["--server", server, "--format", "json"]).args(more).output()?;
+    let output = vaultquake()
+        .arg("check")
+        .arg(config)
+        .args(["--server", server, "--format", "json"])
+        .args(more)
+        .output()?;
     serde_json::from_slice(&output.stdout).map_err(|_| Failed::from(format!("{output:?}")))
 }
 
@@ -53,7 +57,12 @@ fn judges(program: &Path) -> Result<(), Failed> {
     let (config, server) = (tempfile::NamedTempFile::new()?, format!("openbao={}", program.display()));
     for (old, new, headline, line) in [
         ("#top", "", "No problem found", None),
-        ("#top", "seal \"transit\" { address = \"http://127.0.0.1:1\" }", "1 of 10 values is not verified", None),
+        (
+            "#top",
+            "seal \"transit\" { address = \"http://127.0.0.1:1\" }",
+            "1 of 10 values is not verified",
+            None,
+        ),
         ("#top", "cluster_cipher_suites = \"hunter2\"", "1 problem", Some(4)),
         ("#raft", "snapshot_interval = \"1ms\"", "1 problem", Some(9)),
     ] {

@@ -24,11 +24,26 @@ fn only_errors_and_warnings_that_are_not_allowed_fail() {
     let (slow, slower) = (SOUND.replace("multiplier = 1", "multiplier = 5"), SOUND.replace("= 1\n", "= 9\n"));
     for (text, arguments, code, words) in [
         (SOUND, &[][..], 0, "for Vault 2.0.1, but 1 of 9 values is not verified. That server is a guess"),
-        (SOUND, &[], 0, "not verified: `path` (my conf/vault.hcl:6): only a start of the server can verify it\n"),
-        (SOUND, &["--server", "openbao@2.7"], 0, "server: not started, because OpenBao 2.7.2 is not on this machine"),
+        (
+            SOUND,
+            &[],
+            0,
+            "not verified: `path` (my conf/vault.hcl:6): only a start of the server can verify it\n",
+        ),
+        (
+            SOUND,
+            &["--server", "openbao@2.7"],
+            0,
+            "server: not started, because OpenBao 2.7.2 is not on this machine",
+        ),
         (&slow, &[], 0, "my conf/vault.hcl:7: note[slow-failover]"),
         (&slower, &[], 1, "see it: vaultquake run leader-kill --config 'my conf' --server vault@2.0.1\n"),
-        (&slower, &["--allow", "slow-failover", "--server", "openbao@2.7"], 0, "Only allowed problems for OpenBao 2.7.2"),
+        (
+            &slower,
+            &["--allow", "slow-failover", "--server", "openbao@2.7"],
+            0,
+            "Only allowed problems for OpenBao 2.7.2",
+        ),
     ] {
         let (output, said) = check(text, arguments);
         assert_exit(&output, code, &[]);

@@ -70,8 +70,14 @@ fn nothing_outside_is_tried_and_lines_stay() {
     for text in [hcl, json] {
         let host = Scripted(|tried: &str| {
             let parsed = Hcl::parse(tried).unwrap();
-            assert!(parsed.all("seal").is_empty() && !parsed.all("storage")[0].all("inmem_ha").is_empty(), "{tried}");
-            assert!(!format!("{:?}", [parsed.all("listener"), parsed.all("telemetry")]).contains("outside"), "{tried}");
+            assert!(
+                parsed.all("seal").is_empty() && !parsed.all("storage")[0].all("inmem_ha").is_empty(),
+                "{tried}"
+            );
+            assert!(
+                !format!("{:?}", [parsed.all("listener"), parsed.all("telemetry")]).contains("outside"),
+                "{tried}"
+            );
             assert_eq!(tried.lines().count(), text.lines().count());
             Outcome::Accepted
         });
