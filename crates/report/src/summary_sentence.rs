@@ -60,7 +60,7 @@ fn violated_beside_the_verdict(result: &RunResult) -> impl Iterator<Item = Strin
         // Lost writes have their own phrase.
         let rows = result.invariants.iter().filter(|row| row.id != InvariantId::NoLostWrites.name());
         let ids: Vec<&str> = rows.filter(|row| is_wanted(row)).map(|row| row.id.as_str()).collect();
-        (!ids.is_empty()).then(|| format!("{} violated ({remark})", ids.join(", ")))
+        (!ids.is_empty()).then(|| format!("a violation of {} ({remark})", ids.join(", ")))
     };
     let not_deciding = named(|row| !row.gating && row.verdict == Verdict::Fail, "not part of the verdict");
     let known = named(|row| row.verdict == Verdict::Pass && !row.violations.is_empty(), "a known finding");

@@ -8,6 +8,7 @@ pub(crate) mod attach;
 pub(crate) mod attach_switches;
 pub(crate) mod blueprint;
 pub(crate) mod blueprint_overrides;
+mod borrowed_blueprint;
 pub(crate) mod client_path;
 pub(crate) mod deployment;
 pub(crate) mod fill;

@@ -207,7 +207,7 @@ mod tests {
 
     #[test]
     fn a_write_that_made_two_versions_is_the_agents() {
-        let words = "the Agent `agent` repeated the write to key 7 that was sent at 0.1 s and took 1.4 s: it made versions 2 and 3";
+        let words = "the Agent `agent` seems to have repeated the write to key 7 that was sent at 0.1 s and took 1.4 s: it made versions 2 and 3";
         judged(&[slow(3), write(4, 4_000, 4_010)], Inconclusive, words);
         judged(&[slow(3), valued(read(2, 500, 510), 99)], Inconclusive, words);
         judged(&[slow(4), write(3, 700, 710)], Inconclusive, "versions 2 and 4");
@@ -239,7 +239,7 @@ mod tests {
         judged(&[slow(3), write(5, 4_000, 4_010)], Fail, "");
         judged(&[slow(3), valued(read(4, 4_000, 4_010), 99)], Fail, "");
         judged(&[slow(3), valued(read(2, 4_000, 4_010), 99)], Fail, "stale read");
-        judged(&[slow(3), valued(read(2, 500, 510), 55)], Fail, "no request sent");
+        judged(&[slow(3), valued(read(2, 500, 510), 55)], Fail, "more than all its writes");
         judged(&[slow(4), write(3, 50, 60)], Fail, "");
     }
 
@@ -250,7 +250,7 @@ mod tests {
                 [valued(read(0, 200, 210), 99), read(3, 720, 730), valued(read(0, at_ms, at_ms + 10), 99)];
             [&reads[..], &[slow(0), write(3, 700, 710), write(4, 3_000, 3_010)]].concat()
         };
-        assert_judged(of_version_1, &back(2_000), Inconclusive, "the Agent `agent` repeated");
+        assert_judged(of_version_1, &back(2_000), Inconclusive, "the Agent `agent` seems to have repeated");
         assert_judged(of_version_1, &back(4_000), Fail, "stale read");
     }
 }
