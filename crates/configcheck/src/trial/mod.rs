@@ -22,7 +22,7 @@ pub type Judged<'c> = (Place<'c>, &'c str, Option<Doubt>);
 /// What became of the server's start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Trial {
-    /// It started, and was initialised and unsealed.
+    /// It started, was initialised and unsealed, and became active.
     Accepted,
     Refused,
     NoServer,
@@ -46,7 +46,7 @@ pub fn run<'c>(
             let shown = redact(&message, config);
             let cause = cause(&plan, host, has_started, &message);
             let cause = cause.map_err(|why| format!("it refused (`{shown}`), but {why}"))?;
-            let effect = if has_started { "cannot be initialised or unsealed" } else { "does not start" };
+            let effect = if has_started { "does not become active" } else { "does not start" };
             let (at, name, mend) = match cause {
                 Some(Item { setting, .. }) => {
                     let mend = "correct this value, or a setting that it depends on; then check again";

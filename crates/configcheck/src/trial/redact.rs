@@ -31,8 +31,10 @@ pub fn redact(message: &str, config: &Config) -> String {
     let message =
         message.rsplit_once(".hcl: ").filter(|(start, _)| start.contains(FOLDER)).map_or(message, |it| it.1);
     let parts = message.split('"').enumerate();
+    // The server quotes its own errors too.
+    let is_kept = |part: &str| is_option(part) || part.starts_with("failed to ");
     let parts: Vec<_> =
-        parts.map(|(index, part)| if index % 2 == 0 || is_option(part) { part } else { "…" }).collect();
+        parts.map(|(index, part)| if index % 2 == 0 || is_kept(part) { part } else { "…" }).collect();
     let unquoted = parts.join("\"");
     let is_hidden = |token: &str| words(token).any(|word| hidden.contains(&word) && !is_option(&word));
     let mut tokens: Vec<_> =

@@ -65,7 +65,9 @@ impl Report<'_> {
 
     fn trial_in_words(&self) -> String {
         match &self.trial {
-            Trial::Accepted => "started in a sandbox, and was initialised and unsealed".to_owned(),
+            Trial::Accepted => {
+                "started in a sandbox, was initialised and unsealed, and became active".to_owned()
+            }
             Trial::Refused => "refused the configuration in a sandbox".to_owned(),
             Trial::Skipped => "not started, because the text already shows an error".to_owned(),
             Trial::NoServer if self.options.text_only => "not started, because of --text-only".to_owned(),

@@ -25,6 +25,9 @@ use vaultquake_configcheck::host::{CERTIFICATE, CONTROL_ADDRESS, FOLDER, Host, K
 
 const COMMAND: &str = "check-sandbox";
 const START_WITHIN: Duration = Duration::from_secs(60);
+const ACTIVE_WITHIN: Duration = Duration::from_secs(30);
+/// Some settings crash a server as soon as it is active, and it needs a moment to end.
+const CRASH_WITHIN: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 const PEM_BYTES_MAX: u64 = 1 << 20;
 
@@ -158,29 +161,36 @@ fn observe(mut server: ChildProcess, log: &Path, unseals: bool) -> Result<Outcom
     if !unseals {
         return Ok(Outcome::Accepted);
     }
-    match runtime()?.block_on(initialise_and_unseal()) {
-        Ok(()) => Ok(Outcome::Accepted),
+    let is_active = match runtime()?.block_on(bring_up()) {
         // A time-out may be the machine's.
         Err(ClientError::Refused { errors, .. })
             if !["deadline", "timeout", "timed out"].iter().any(|it| errors.contains(it)) =>
         {
-            Ok(Outcome::Refused { has_started: true, message: errors })
+            return Ok(Outcome::Refused { has_started: true, message: errors });
         }
-        Err(_) => {
-            // A server that has crashed needs a moment to end.
-            std::thread::sleep(Duration::from_millis(500));
-            server
-                .ended()
-                .map_or(Err("it started, but was not initialised and unsealed in time".into()), |status| {
-                    ended(status, true)
-                })
-        }
+        is_active => is_active.unwrap_or(false),
+    };
+    std::thread::sleep(CRASH_WITHIN);
+    match server.ended() {
+        Some(status) => ended(status, true),
+        None if is_active => Ok(Outcome::Accepted),
+        None => Err("it started, but was not initialised, unsealed and active in time".into()),
     }
 }
 
-async fn initialise_and_unseal() -> Result<(), ClientError> {
+/// Initialises and unseals the server, and says whether it has become active.
+async fn bring_up() -> Result<bool, ClientError> {
     let endpoint = Endpoint::new(&format!("http://{CONTROL_ADDRESS}"), None).expect("the address is valid");
     let client = Client::new(&endpoint)?;
     let keys = client.post("sys/init", json!({ "secret_shares": 1, "secret_threshold": 1 })).await?;
-    client.post("sys/unseal", json!({ "key": keys.body["keys"][0] })).await.map(drop)
+    client.post("sys/unseal", json!({ "key": keys.body["keys"][0] })).await?;
+    let began = Instant::now();
+    while began.elapsed() < ACTIVE_WITHIN {
+        match client.get("sys/health").await {
+            Ok(_) => return Ok(true),
+            Err(ClientError::Refused { .. }) => tokio::time::sleep(POLL_INTERVAL).await,
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(false)
 }
