@@ -2,6 +2,7 @@
 
 use crate::arrivals::ARRIVALS_MAX;
 use crate::entry_fields::Entry;
+use std::net::IpAddr;
 
 #[derive(Debug, Clone, Copy)]
 pub struct Sighting {
@@ -10,7 +11,7 @@ pub struct Sighting {
     pub request: u32,
     /// An index in [`Sightings::tokens`]. A login has the token that it made.
     pub token: Option<u32>,
-    /// The same for all requests from one address.
+    /// An index in [`Sightings::addresses`].
     pub address: u32,
 }
 
@@ -26,10 +27,12 @@ pub struct Sightings {
     /// In the order of time.
     pub all: Vec<Sighting>,
     pub tokens: Vec<SightedToken>,
+    /// `None` for what is no IP address.
+    pub addresses: Vec<Option<IpAddr>>,
     /// Some requests are missing, because they have no time or are too many.
     pub is_partial: bool,
     token_places: foldhash::HashMap<String, u32>,
-    addresses: foldhash::HashMap<String, u32>,
+    address_places: foldhash::HashMap<String, u32>,
 }
 
 impl Sightings {
@@ -48,7 +51,10 @@ impl Sightings {
             })
         });
         let next = self.addresses.len() as u32;
-        let address = *self.addresses.entry(entry.address().to_owned()).or_insert(next);
+        let address = *self.address_places.entry(entry.address().to_owned()).or_insert_with(|| {
+            self.addresses.push(entry.address().parse().ok());
+            next
+        });
         self.all.push(Sighting { at_us: time.as_microsecond(), request: request as u32, token, address });
     }
 

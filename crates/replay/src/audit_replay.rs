@@ -73,8 +73,12 @@ pub async fn salts(server: &Server) -> Vec<hmac::Key> {
 }
 
 pub fn hash(salt: &hmac::Key, name: &str) -> String {
-    let tag = hmac::sign(salt, name.as_bytes());
-    tag.as_ref().iter().fold("hmac-sha256:".to_owned(), |text, byte| text + &format!("{byte:02x}"))
+    format!("hmac-sha256:{}", hex_hmac(salt, name))
+}
+
+pub fn hex_hmac(key: &hmac::Key, name: &str) -> String {
+    let tag = hmac::sign(key, name.as_bytes());
+    tag.as_ref().iter().fold(String::new(), |text, byte| text + &format!("{byte:02x}"))
 }
 
 fn names(survey: &Survey, objects: &Objects) -> BTreeSet<String> {

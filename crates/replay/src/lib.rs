@@ -19,6 +19,7 @@ mod client_identity;
 mod compared_server;
 mod engine_requests;
 mod logins;
+mod networks;
 mod paired_request;
 mod parameter_limit_requests;
 mod playlist;
@@ -133,7 +134,7 @@ impl Clients {
         new: &Server,
         progress: &dyn Progress,
     ) -> Result<ClientFacts, String> {
-        let Self { mut survey, objects, logins, mut clients, log, change } = self;
+        let Self { mut survey, objects, mut logins, mut clients, log, change } = self;
         let after = Survey::take(new).await?;
         // Without it, nobody would try the rules that a change has added.
         after
@@ -179,6 +180,9 @@ impl Clients {
         lacking.await.iter().flatten().for_each(|name| survey.note(Gap::NoToken, name));
 
         logins.trust_again(new).await;
+        if change.is_some() {
+            logins.follow_networks(&survey, &after);
+        }
 
         let rules = Rules::new(&survey, &after, &objects);
         let (has_log, (log, mut share)) = (log.is_some(), log.unwrap_or_default());

@@ -136,6 +136,13 @@ impl Role {
     }
 }
 
+/// Where the API has the namespace with this path.
+pub fn namespace_path(namespace: &str) -> String {
+    let path = namespace.trim_end_matches('/');
+    let (above, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
+    format!("{above}sys/namespaces/{name}")
+}
+
 impl Survey {
     /// Fails only if the server does not list its mounts.
     pub async fn take(server: &Server) -> Result<Self, String> {
@@ -146,9 +153,7 @@ impl Survey {
                 if namespace.is_empty() {
                     return Err("the server does not list its mounts".to_owned());
                 }
-                let path = namespace.trim_end_matches('/');
-                let (above, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
-                let status = server.read(&format!("{above}sys/namespaces/{name}/seal-status")).await;
+                let status = server.read(&format!("{}/seal-status", namespace_path(&namespace))).await;
                 let is_sealed = status.is_some_and(|status| status["sealed"] == true);
                 survey.note(if is_sealed { Gap::SealedNamespace } else { Gap::NotRead }, &namespace);
                 continue;

@@ -58,8 +58,7 @@ impl<'c> Causes<'c> {
                     .filter_map(|side| side.policies.get(policy))
                     .flat_map(|it| &it.rules)
                     .any(|rule| rule.is_templated());
-                if let Some(at) =
-                    causes.giver(client, policy).filter(|_| is_templated && !policy.ends_with("default"))
+                if let Some(at) = causes.giver(client, policy).filter(|_| is_templated && !is_default(policy))
                 {
                     let reason = Phrase::new("The templates of the policy % could not be tried", &[policy]);
                     causes.edits[at].impacts.push(Impact::new(Undecided, reason).fallback());
@@ -73,6 +72,12 @@ impl<'c> Causes<'c> {
         self.change.objects.iter().position(fits)
     }
 
+    fn role_of(&self, client: &Client) -> Option<usize> {
+        self.find(|object| {
+            matches!(object.subject, Subject::Role) && client.role.as_ref() == Some(&object.path)
+        })
+    }
+
     /// Whether the difference only repeats an edit, which is judged by what the store holds.
     pub fn is_repetition(&self, client: &Client, request: &Request, [before, after]: [&Response; 2]) -> bool {
         let is_logged = request.purpose == Purpose::Logged;
@@ -80,7 +85,7 @@ impl<'c> Causes<'c> {
         let is_refused = before.outcome() == Denied || after.outcome() == Denied;
         let is_look = matches!(request.operation, Operation::Read | Operation::List) && !is_refused;
         let is_own_entity = request.path.contains("identity/entity/")
-            && self.rules.behind(client, &request.path).is_some_and(|held| held.policy.ends_with("default"));
+            && self.rules.behind(client, &request.path).is_some_and(|held| is_default(held.policy));
         self.change.is_idle(client)
             || is_secret
                 && is_look
@@ -96,11 +101,7 @@ impl<'c> Causes<'c> {
         [before, after]: [&Response; 2],
         is_login: bool,
     ) -> Option<usize> {
-        let role = || {
-            self.find(|object| {
-                matches!(object.subject, Subject::Role) && client.role.as_ref() == Some(&object.path)
-            })
-        };
+        let role = || self.role_of(client);
         let entity = || self.find(|object| self.is_entity_of(object, client));
         let (path, mount) =
             (&request.path, self.rules.old.mount_of(&request.path).map(|(mount, _)| &mount.path));
@@ -153,9 +154,7 @@ impl<'c> Causes<'c> {
         let sides = [self.rules.old, self.rules.new];
         let name = policy.rsplit('/').next().unwrap_or(policy);
         let of_token = sides.map(|side| client.token_policies_in(side).contains(name));
-        let role = self.find(|object| {
-            matches!(object.subject, Subject::Role) && client.role.as_ref() == Some(&object.path)
-        });
+        let role = self.role_of(client);
         // The ids of what is new differ between two runs of the change, so groups are found by their names.
         let group = self.find(|object| {
             let Subject::Group(id) = &object.subject else { return false };
@@ -211,4 +210,9 @@ impl<'c> Causes<'c> {
         facts.differences.retain(|found| found.effect == Effect::Lost || !harmless.contains(&found.client));
         facts.change = Some(ChangeFacts { entries: self.change.entries, edits: self.edits });
     }
+}
+
+/// The name has its namespace before it.
+fn is_default(policy: &str) -> bool {
+    policy.rsplit('/').next() == Some("default")
 }

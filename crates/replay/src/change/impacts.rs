@@ -5,6 +5,7 @@ use super::object::{Object, Subject};
 use super::settings::{Setting, differing};
 use super::store::Change;
 use crate::client_identity::Client;
+use crate::networks::Networks;
 use crate::policy_parser::{Rule, covers};
 use crate::policy_requests::Rules;
 use crate::read_access_config::{Mount, Survey};
@@ -16,6 +17,10 @@ use vaultquake_model::{Edit, Impact, Phrase, SettingChange, SettingValue};
 
 const TRIED: &str = "The requests of the clients get the same responses";
 const NEW: &str = "It is new, and gives nobody access to what exists";
+/// The default of the provider's `max_lease_ttl_seconds`.
+const TERRAFORM_TTL_NS: u64 = 1_200_000_000_000;
+/// The folders in which engines hand out what a role describes.
+const USES: [&str; 5] = ["creds", "static-creds", "issue", "sign", "sts"];
 /// What requests with a token try.
 const POLICIES: [&str; 4] = ["token_policies", "policies", "value", "token_no_default_policy"];
 const LIFETIMES: [&str; 8] = [
@@ -158,6 +163,9 @@ impl Evidence<'_> {
                 (Subject::Role, name) if POLICIES.contains(&name) => Impact::new(Harmless, TRIED),
                 (Subject::Role, name) if has_logins && LIFETIMES.contains(&name) => continue,
                 (Subject::Mount(_), "default_lease_ttl" | "max_lease_ttl") if has_logins => continue,
+                (Subject::Role, name) if has_logins && name.ends_with("bound_cidrs") => {
+                    self.networks(&object.path, setting)
+                }
                 (Subject::Mount(_), "path") => removal(users()),
                 (Subject::Role, "password_hash") => match self.users(|used| used.is_login && is_own(used)) {
                     Some(users) if !users.is_empty() => {
@@ -193,25 +201,54 @@ impl Evidence<'_> {
         }
     }
 
+    fn networks(&self, role: &str, setting: &Setting) -> Impact {
+        let [Some(old), Some(new)] = setting.values.each_ref().map(Networks::parse) else {
+            return Impact::new(Undecided, "One of its items is no network");
+        };
+        let narrowed = (!new.includes(&old)).then(|| match self.log {
+            Some(log) => log.narrower_networks(role, &new, !setting.name.starts_with("secret_id")),
+            None => Impact::new(Undecided, "Only --audit-log shows where its clients are"),
+        });
+        match narrowed {
+            Some(impact) if impact.kind == Lost || old.includes(&new) => impact,
+            _ if old.includes(&new) => Impact::new(Harmless, "It admits the same addresses"),
+            _ => Impact::new(Gained, "More addresses are admitted than before"),
+        }
+    }
+
     /// Rules with a wildcard may cover it. Whoever may write it could have made it before.
     fn new_in_engine(&self, mount: &Mount, name: &str, object: &Object) -> Impact {
-        if object.path.contains("/keys/") {
+        if mount.plugin == "transit" {
             return Impact::new(Harmless, NEW);
         }
-        let gaining =
-            self.clients.iter().filter(|client| !client.is_newcomer(self.rules.old)).filter(|client| {
+        let gaining = |is_use: &dyn Fn(&str) -> bool| -> Users {
+            let existing = self.clients.iter().filter(|client| !client.is_newcomer(self.rules.old));
+            let gaining = existing.filter(|client| {
                 let held = self.rules.held_by(client);
                 let mut held = held.iter().filter(|held| !held.rule.grants("deny"));
-                let uses = ["creds", "static-creds", "issue", "sign", "sts"]
-                    .map(|folder| format!("{}{folder}/{name}", mount.path));
-                held.clone().any(|held| uses.iter().any(|path| covers(&held.pattern, path)))
+                held.clone().any(|held| is_use(&held.pattern))
                     && !held.any(|held| held.rule.grants_writes() && covers(&held.pattern, &object.path))
             });
-        match gaining.map(|client| (client.name.clone(), 0)).collect::<Users>() {
-            gaining if gaining.is_empty() => {
-                Impact::new(Harmless, "Only those who could have made it may use it")
+            gaining.map(|client| (client.name.clone(), 0)).collect()
+        };
+        let in_folder = |folder: &str| format!("{}{folder}/{name}", mount.path);
+        let certain = gaining(&|pattern| USES.iter().any(|folder| covers(pattern, &in_folder(folder))));
+        // Another engine may have any folder for that. A rule names it, or has a wildcard in its place.
+        let possible = gaining(&|pattern| {
+            let folder = pattern.split('/').nth(mount.path.matches('/').count()).unwrap_or("+");
+            let path = in_folder(folder.trim_end_matches('*'));
+            !["pki", "ssh", "database"].contains(&mount.plugin.as_str())
+                && path != object.path
+                && covers(pattern, &path)
+        });
+        match () {
+            () if !certain.is_empty() => {
+                Impact::new(Gained, "Their policies let these use it").concerning(certain)
             }
-            gaining => Impact::new(Gained, "Their policies let these use it").concerning(gaining),
+            () if !possible.is_empty() => {
+                Impact::new(Undecided, "Their policies may let these use it").concerning(possible)
+            }
+            () => Impact::new(Harmless, "Only those who could have made it may use it"),
         }
     }
 
@@ -318,7 +355,7 @@ impl Evidence<'_> {
             side["alias_metadata"] = aliases
                 .clone()
                 .map(|it| &it["custom_metadata"])
-                .filter(|it| it.is_object())
+                .filter(|it| it.as_object().is_some_and(|fields| !fields.is_empty()))
                 .cloned()
                 .collect();
             (side["aliases"], side["alias"]) = (aliases.map(login).collect(), json!(null));
@@ -388,10 +425,14 @@ impl Evidence<'_> {
                 }
                 _ => Impact::new(Undecided, "It loses a field"),
             },
-            () if old.iter().any(|(field, value)| new[field] != *value) => {
-                Impact::new(Undecided, "A value is another one, and the copy does not show whether it works")
+            () if old.iter().any(|(field, value)| !is_same_shape(value, &new[field])) => {
+                Impact::new(Undecided, "A field is empty now, or has another type")
                     .concerning(readers(false).unwrap_or_default())
             }
+            () if old.iter().any(|(field, value)| new[field] != *value) => Impact::new(
+                Harmless,
+                "Its readers get all its fields. Whether a new value works where they use it was not tried",
+            ),
             () if old.is_empty() => Impact::new(Undecided, "It could not be read before"),
             () => Impact::new(Harmless, "Each of its fields keeps its value"),
         });
@@ -444,8 +485,12 @@ impl Evidence<'_> {
             () if policies == "default" && token["entity_id"].as_str().is_none_or(str::is_empty) => {
                 Impact::new(Harmless, NEW)
             }
-            () if token["display_name"] == "token-terraform" => {
-                Impact::new(Harmless, "Terraform makes it for its own run")
+            () if token["display_name"] == "token-terraform"
+                && token["explicit_max_ttl"]
+                    .as_u64()
+                    .is_some_and(|ns| (1..=TERRAFORM_TTL_NS).contains(&ns)) =>
+            {
+                Impact::new(Harmless, "Terraform makes it for its own run, and it ends within 20 min")
             }
             () => Impact::new(Gained, "Whoever gets it has these policies"),
         });
@@ -467,6 +512,18 @@ impl Evidence<'_> {
             }
             users => removal(users),
         }
+    }
+}
+
+/// Whether a program that reads the old value of a field can read the new one.
+fn is_same_shape(old: &Value, new: &Value) -> bool {
+    match (old, new) {
+        (Value::Object(old), Value::Object(_)) => {
+            old.iter().all(|(field, old)| is_same_shape(old, &new[field]))
+        }
+        (Value::String(old), Value::String(new)) => old == new || !new.trim().is_empty(),
+        (Value::Array(old), Value::Array(new)) => old.is_empty() || !new.is_empty(),
+        _ => std::mem::discriminant(old) == std::mem::discriminant(new),
     }
 }
 

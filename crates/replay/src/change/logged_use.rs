@@ -1,7 +1,9 @@
-//! What the audit logs say about an edit: who uses something, how long tokens are used, and how fast requests come.
+//! What the audit logs say about an edit: who uses something and from where, how long tokens are used, and how fast
+//! requests come.
 
 use crate::audit_replay::{Logged, Sender, hash};
 use crate::client_identity::Client;
+use crate::networks::Networks;
 use crate::read_access_config::{Role, Survey};
 use crate::request::text;
 use ring::hmac;
@@ -138,6 +140,7 @@ impl LoggedUse {
         tokens.retain(|_, uses| request(uses[0]).role.as_deref() == Some(role));
         let in_us = |seconds: u64| (seconds.min(u32::MAX.into()) as i64) * SECOND_US;
         let (mut late, mut oldest_us, mut renews_late, mut lives) = (Vec::new(), 0, false, Vec::new());
+        let mut is_used_up = false;
         for (token, uses) in &tokens {
             let has_login = request(uses[0]).is_login;
             // Other entries cut the time of issue off after its second.
@@ -153,6 +156,7 @@ impl LoggedUse {
                     oldest_us = oldest_us.max(used.at_us - issued);
                     late.push(*used);
                 }
+                is_used_up |= count > new.uses;
                 renews_late |= used.at_us > ends;
                 ends = if renews(used) { used.at_us + in_us(new.ttl) } else { ends };
             }
@@ -168,8 +172,11 @@ impl LoggedUse {
         let logs_in_again = lives.len() > 1 && lives.windows(2).all(|pair| pair[0].1 <= pair[1].0);
         match () {
             () if !late.is_empty() => {
-                let age = lifetime_words((oldest_us / SECOND_US) as u64);
-                Impact::new(Lost, format!("A token that the log shows in use after {age} would have ended"))
+                let used = match is_used_up {
+                    true => "more often".to_owned(),
+                    false => format!("after {}", lifetime_words((oldest_us / SECOND_US) as u64)),
+                };
+                Impact::new(Lost, format!("A token that the log shows in use {used} would have ended"))
                     .concerning(self.senders(late))
             }
             () if renews_late => {
@@ -182,6 +189,30 @@ impl LoggedUse {
                 Undecided,
                 "The log does not cover the life of one of its tokens; pass a longer one",
             ),
+        }
+    }
+
+    /// `networks` are those that the role is bound to now: its logins, and with `binds_tokens` all its requests.
+    pub fn narrower_networks(&self, role: &str, networks: &Networks, binds_tokens: bool) -> Impact {
+        let request = |sighting: &Sighting| &self.requests[sighting.request as usize];
+        let own = self.sightings.all.iter().filter(|it| request(it).succeeded > 0);
+        let own: Vec<_> = own.filter(|it| request(it).role.as_deref() == Some(role)).collect();
+        let is_admitted =
+            |it: &Sighting| Some(networks.admits(self.sightings.addresses[it.address as usize]?));
+        let is_refused =
+            |it: &&Sighting| is_admitted(it) == Some(false) && (binds_tokens || request(it).is_login);
+        let refused = self.senders(own.iter().copied().filter(is_refused));
+        match () {
+            () if !refused.is_empty() => {
+                Impact::new(Lost, "The log has requests from other networks").concerning(refused)
+            }
+            () if own.is_empty() || self.sightings.is_partial => {
+                Impact::new(Undecided, "The log does not show where all its clients are")
+            }
+            () if own.iter().all(|it| is_admitted(it) == Some(true)) => {
+                Impact::new(Harmless, "All its requests in the log come from these networks")
+            }
+            () => Impact::new(Undecided, "Its tokens are used in other networks, which could not log in"),
         }
     }
 
@@ -234,4 +265,77 @@ fn sum<'u>(uses: impl Iterator<Item = (&'u Use, u64)>) -> Users {
     let mut users: Users = sums.into_iter().collect();
     users.sort_by_key(|(_, times)| Reverse(*times));
     users
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+    use vaultquake_auditlog::SightedToken;
+
+    const LOGIN: u32 = 0;
+    const READ: u32 = 1;
+    const DAY: Lifetime = Lifetime { ttl: 86_400, max: 86_400, uses: u64::MAX };
+
+    /// The requests of one token of the role `app`: the second, the kind, and whether it comes from 10.0.0.1 or 10.9.0.1.
+    fn log(seen: &[(i64, u32, u32)]) -> LoggedUse {
+        let used = |path: &str, is_login| Use {
+            path: path.to_owned(),
+            role: Some("app".to_owned()),
+            is_login,
+            succeeded: 1,
+            ..Use::default()
+        };
+        let mut sightings = Sightings::default();
+        sightings.tokens.push(SightedToken { accessor: "accessor".to_owned(), issued_us: None });
+        sightings.addresses = ["10.0.0.1", "10.9.0.1"].map(|text| text.parse().ok()).to_vec();
+        let sighting = |&(at_s, request, address)| Sighting {
+            at_us: at_s * SECOND_US,
+            request,
+            token: Some(0),
+            address,
+        };
+        sightings.all = seen.iter().map(sighting).collect();
+        let requests = vec![used("auth/approle/login", true), used("kv/app", false)];
+        LoggedUse { requests, sightings, salts: Vec::new() }
+    }
+
+    #[test]
+    fn a_token_that_is_used_after_65_s_does_not_survive_a_ttl_of_60() {
+        let kind = |new, last_s| {
+            DAY.impact(new, "app", Some(&log(&[(0, LOGIN, 0), (1, READ, 0), (last_s, READ, 0)]))).kind
+        };
+        assert_eq!(kind(Lifetime { ttl: 60, ..DAY }, 65), Lost);
+        assert_eq!(kind(Lifetime { uses: 1, ..DAY }, 2), Lost);
+        assert_eq!(kind(Lifetime { uses: 2, ..DAY }, 2), Harmless);
+        // The log ends before the token would.
+        assert_eq!(kind(Lifetime { ttl: 60, ..DAY }, 30), Undecided);
+        assert_eq!(DAY.impact(Lifetime { ttl: 60, ..DAY }, "app", None).kind, Undecided);
+    }
+
+    #[test]
+    fn a_quota_counts_each_address_by_itself() {
+        let quota = json!({ "path": "kv/", "rate": 2, "interval": 10 });
+        let quotas = [BTreeMap::new(), BTreeMap::from([("limit".to_owned(), quota)])];
+        let kind = |third| log(&[(0, READ, 0), (1, READ, 0), third]).quota("limit", &quotas).kind;
+        assert_eq!([(2, READ, 0), (2, READ, 1), (12, READ, 0)].map(kind), [Lost, Harmless, Harmless]);
+    }
+
+    #[test]
+    fn a_network_must_hold_every_address_of_the_role() {
+        let networks = Networks::parse(&json!(["10.0.0.0/24"])).unwrap();
+        let kind =
+            |seen: &[_], binds_tokens| log(seen).narrower_networks("app", &networks, binds_tokens).kind;
+        assert_eq!(kind(&[(0, LOGIN, 0), (1, READ, 0)], true), Harmless);
+        assert_eq!(kind(&[(0, LOGIN, 0), (1, LOGIN, 1)], false), Lost);
+        assert_eq!(kind(&[(0, LOGIN, 0), (1, READ, 1)], true), Lost);
+        assert_eq!(kind(&[(0, LOGIN, 0), (1, READ, 1)], false), Undecided);
+        assert_eq!(kind(&[], false), Undecided);
+    }
+
+    #[test]
+    fn a_token_is_found_by_its_accessor() {
+        let log = log(&[(0, LOGIN, 0), (1, READ, 0)]);
+        assert_eq!(["accessor", "other"].map(|accessor| log.users_of_token(accessor).len()), [1, 0]);
+    }
 }

@@ -1,8 +1,9 @@
 //! Sorts the entries that a change has touched into objects, and reads both sides of each through `sys/raw`.
 
 use super::object::{Object, Subject};
+use crate::audit_replay::hex_hmac;
 use crate::compared_server::{Server, for_each};
-use crate::read_access_config::{Mount, Survey};
+use crate::read_access_config::{Mount, Survey, namespace_path};
 use crate::request::{Operation, Request, text};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use ring::hmac;
@@ -182,10 +183,7 @@ impl<'r> Reader<'r> {
                 let key = format!("{prefix}auth/{}/role/{}", role.mount.uuid, role.name);
                 let stored = parsed(raw(self.servers[side], &key).await.as_deref());
                 let key = hmac::Key::new(hmac::HMAC_SHA256, text(&stored["hmac_key"]).as_bytes());
-                let hash = hmac::sign(&key, role.name.as_bytes());
-                let hash =
-                    hash.as_ref().iter().fold(String::new(), |text, byte| text + &format!("{byte:02x}"));
-                self.approles.insert(hash, role.path.clone());
+                self.approles.insert(hex_hmac(&key, &role.name), role.path.clone());
             }
         }
     }
@@ -295,8 +293,9 @@ impl<'r> Reader<'r> {
                 unknown.subject = Subject::Other(Some(mount.clone()));
             }
             unknown.path = format!("{}{rest}", mount.path);
+            // Any entry of a new auth method may let somebody log in.
             owners.extend(
-                old.is_none().then(|| mount.uuid.clone()).filter(|_| !mount.is_auth || rest != "config"),
+                old.is_none().then(|| mount.uuid.clone()).filter(|_| !mount.is_auth || rest == "salt"),
             );
             let (folder, name) = rest.split_once('/').unwrap_or((rest, ""));
             let renamed = FOLDERS.iter().find(|(stored, _)| *stored == folder).map_or(folder, |(_, api)| api);
@@ -490,13 +489,6 @@ impl<'r> Reader<'r> {
         .await;
         objects
     }
-}
-
-/// Where the API has the namespace with this path.
-fn namespace_path(namespace: &str) -> String {
-    let path = namespace.trim_end_matches('/');
-    let name = path.rfind('/').map_or(0, |slash| slash + 1);
-    format!("{}sys/namespaces/{}", &path[..name], &path[name..])
 }
 
 #[cfg(test)]

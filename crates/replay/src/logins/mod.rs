@@ -7,10 +7,10 @@ mod certificate;
 mod jwt;
 
 use crate::compared_server::{Server, for_each};
+use crate::networks::Networks;
 use crate::read_access_config::{Mount, Role, Survey};
 use crate::request::{MADE_UP, Operation, Purpose, Request, first_filled, strings};
 use certificate::Authority;
-use ipnet::IpNet;
 use jwt::Issuer;
 use serde_json::{Value, json};
 use std::cell::RefCell;
@@ -90,6 +90,22 @@ impl Logins {
         })
         .await;
     }
+
+    /// The logins of a role whose networks a change alters come from an address that both sides admit. The audit log
+    /// decides about all other addresses.
+    pub fn follow_networks(&mut self, old: &Survey, new: &Survey) {
+        for (path, logins) in &mut self.of_role {
+            let [mut before, after] =
+                [old, new].map(|side| side.roles.get(path).map(bound_networks).unwrap_or_default());
+            if before != after {
+                before.extend(after);
+                if let Some(inside) = Networks::common_address(&before) {
+                    logins.retain(|login| login.forwarded_for != Some(FOREIGN_ADDRESS));
+                    send_from(logins, inside);
+                }
+            }
+        }
+    }
 }
 
 /// The settings with ours in place of their own. Servers reset what a write leaves out.
@@ -114,17 +130,25 @@ fn within_limit(mount: &Mount, mut roles: Vec<Role>) -> (Vec<Role>, Vec<Role>) {
     (roles, left_out)
 }
 
+fn bound_networks(role: &Role) -> Vec<Networks> {
+    let settings = ["secret_id_bound_cidrs", "token_bound_cidrs"].map(|key| &role.settings[key]);
+    settings.into_iter().filter_map(Networks::parse).collect()
+}
+
+fn send_from(logins: &mut [Request], address: IpAddr) {
+    for login in logins {
+        login.forwarded_for = Some(address);
+        login.before.iter_mut().for_each(|before| before.forwarded_for = Some(address));
+    }
+}
+
 /// Lets the logins come from a network that the role is bound to, and adds one from elsewhere.
 fn from_bound_network(role: &Role, mut logins: Vec<Request>) -> Vec<Request> {
-    let bound = ["secret_id_bound_cidrs", "token_bound_cidrs"].map(|key| &role.settings[key]);
-    let address = |cidr: &str| cidr.parse().ok().or_else(|| cidr.parse::<IpNet>().ok()?.hosts().next());
-    let Some(inside) = bound.into_iter().flat_map(strings).find_map(|cidr| address(&cidr)) else {
-        return logins;
-    };
-    for login in &mut logins {
-        login.forwarded_for = Some(inside);
-        login.before.iter_mut().for_each(|before| before.forwarded_for = Some(inside));
-    }
+    let bound = bound_networks(role);
+    // A secret id may be used in one network, and its token in another.
+    let inside = Networks::common_address(&bound).or_else(|| Networks::common_address(bound.get(..1)?));
+    let Some(inside) = inside else { return logins };
+    send_from(&mut logins, inside);
     let outside = logins[0].varied("from another network", Value::Null);
     logins.push(Request { forwarded_for: Some(FOREIGN_ADDRESS), ..outside });
     logins
