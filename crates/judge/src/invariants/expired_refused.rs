@@ -40,8 +40,16 @@ pub fn check(facts: &Facts) -> Checked {
     let mut found =
         no_ack_window::check(facts, &silenced(facts), &Sent::over(facts, Connections::Fresh), &WORDS);
     found.violations.extend(refused_without_cause(facts));
-    found.violations.extend(expired(facts).flat_map(|(fault, from_ms)| lost_others(facts, fault, from_ms)));
-    let thin: Vec<_> = expired(facts).flat_map(|(fault, _)| not_served_again(facts, fault)).collect();
+    let mut thin = Vec::new();
+    for (fault, from_ms) in expired(facts) {
+        match facts.others_felt_in(fault, from_ms, until_ms(facts, fault)).next() {
+            Some(other) => {
+                thin.push(format!("{} overlaps {}, so the other nodes were not judged", other.id, fault.id))
+            }
+            None => found.violations.extend(lost_others(facts, fault, from_ms)),
+        }
+        thin.extend(not_served_again(facts, fault));
+    }
     if !thin.is_empty() {
         found.coverage = Verdict::Inconclusive;
         found.note = sentences([found.note].into_iter().chain(thin));
@@ -96,9 +104,6 @@ fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
 /// all clients. The node with the expired certificate must serve the clients that were already connected.
 fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation> {
     let until_ms = until_ms(facts, fault);
-    if facts.others_felt_in(fault, from_ms, until_ms).next().is_some() {
-        return Vec::new();
-    }
     let mut asked: BTreeMap<(&NodeId, Workload), Service> = BTreeMap::new();
     let (kept, fresh) = (Sent::over(facts, Connections::Kept), Sent::over(facts, Connections::Fresh));
     let mut last_served: BTreeMap<_, u64> = BTreeMap::new();
@@ -239,7 +244,7 @@ mod tests {
         for (t_ms, event) in [(14e3, asked), (14_001.0, took)] {
             killed.journal.push(vaultquake_model::Entry { t_ms, event });
         }
-        assert_eq!(verdict(check, &killed).0, Verdict::Pass);
+        assert_eq!(verdict(check, &killed).0, Verdict::Inconclusive);
     }
 
     #[test]

@@ -11,6 +11,8 @@ use vaultquake_model::{ErrorKind, Outcome};
 pub struct History {
     /// The number of responses that came from the leader: reads, and refused check-and-sets.
     pub observations: u64,
+    /// When the last of these requests was sent.
+    pub last_observed_us: u64,
     /// The number of reads from nodes that did not certainly lead all the time.
     pub reads_left_out: u64,
     /// The number of acknowledged writes.
@@ -60,9 +62,17 @@ impl History {
     /// Whether the response to a read counts, because the leader gave it.
     fn counts(&mut self, op: &KeyOp) -> bool {
         let counts = op.is_by_leader();
-        let tally = if counts { &mut self.observations } else { &mut self.reads_left_out };
-        *tally += 1;
+        if counts {
+            self.observe(op);
+        } else {
+            self.reads_left_out += 1;
+        }
         counts
+    }
+
+    fn observe(&mut self, op: &KeyOp) {
+        self.observations += 1;
+        self.last_observed_us = self.last_observed_us.max(op.sent_us);
     }
 
     #[inline(always)]
@@ -82,7 +92,9 @@ impl History {
             (Write, Outcome::Failed) => {
                 // A standby refuses a check-and-set by its own, perhaps old, data.
                 let is_conflict = op.error == Some(ErrorKind::CasConflict) && op.is_by_leader();
-                self.observations += u64::from(is_conflict);
+                if is_conflict {
+                    self.observe(op);
+                }
                 let conflict = op.expected().filter(|_| is_conflict);
                 Some(Kind::Refused { value: digest?, conflict })
             }

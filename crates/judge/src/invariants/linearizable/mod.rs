@@ -135,6 +135,7 @@ impl Found {
 
     fn merge(mut self, other: Self) -> Self {
         self.history.observations += other.history.observations;
+        self.history.last_observed_us = self.history.last_observed_us.max(other.history.last_observed_us);
         self.history.reads_left_out += other.history.reads_left_out;
         self.history.writes += other.history.writes;
         self.gave_up += other.gave_up;
@@ -167,12 +168,20 @@ pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
         found.into_iter().fold(Found::default(), Found::merge);
     let violations = listed(violations, |_, violation| violation);
     let when = |condition: bool, text: String| if condition { text } else { String::new() };
+    let last_observed_ms = history.last_observed_us as f64 / 1e3;
+    let first_fault_ms = facts.disturbing_faults().map(|fault| fault.requested_ms).reduce(f64::min);
+    let missed_the_faults =
+        history.observations > 0 && first_fault_ms.is_some_and(|t_ms| last_observed_ms < t_ms);
     let first_retry = retries.iter().min_by_key(|(key, retry)| (retry.op.sent_us, *key));
     let note = sentences([
         first_retry.map_or_else(String::new, |(key, it)| facts.describe_retry(*key, &it.op, &it.effect)),
         when(retries.len() > 1, format!("retries explain {} keys in all", retries.len())),
         when(history.writes == 0, "no write was acknowledged".into()),
         when(history.observations == 0, "no read was certainly answered by the leader".into()),
+        when(
+            missed_the_faults,
+            "no read reached the leader after the first fault; read with `route: leader`".into(),
+        ),
         when(gave_up > 0, format!("the search for an order gave up on {gave_up} keys")),
         when(
             unclear > 0,
@@ -189,8 +198,12 @@ pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
             ),
         ),
     ]);
-    let enough =
-        history.observations > 0 && history.writes > 0 && gave_up == 0 && unclear == 0 && retries.is_empty();
+    let enough = history.observations > 0
+        && !missed_the_faults
+        && history.writes > 0
+        && gave_up == 0
+        && unclear == 0
+        && retries.is_empty();
     let coverage = if enough { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked: history.observations + history.writes, coverage, note, violations }
 }

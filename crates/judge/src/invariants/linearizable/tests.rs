@@ -153,6 +153,19 @@ fn reads_of_others_and_of_a_leader_in_doubt_tell_nothing() {
 }
 
 #[test]
+fn reads_from_before_the_first_fault_say_nothing_about_it() {
+    let with_last_read = |last| {
+        let faulty = vaultquake_model::testing::RunBuilder::new().phases(0.0, 1e3, 2e3, 5e3);
+        let faulty = faulty.requested(1e3, "f1", vaultquake_model::FaultKind::Kill, "follower", &["n3"]);
+        let history = run_of(vec![write(1, 10, 20), read(1, 30, 40), write(2, 3_000, 3_010), last]).history;
+        verdict(&SavedRun { history, ..faulty.applied(1_001.0, "f1").build() })
+    };
+    assert_eq!(with_last_read(read(2, 4_000, 4_010)).0, Verdict::Pass);
+    let (verdict, found) = with_last_read(via("n2", read(2, 4_000, 4_010)));
+    assert!(verdict == Verdict::Inconclusive && found.note.contains("after the first fault"), "{found:?}");
+}
+
+#[test]
 fn deletions_count_when_the_leader_answered_them() {
     let delete = |sent_ms, done_ms| Operation {
         op: Workload::Kv2Delete,
