@@ -63,7 +63,7 @@ fn judges(program: &Path) -> Result<(), Failed> {
             "1 of 10 values is not verified",
             None,
         ),
-        ("#top", "cluster_cipher_suites = \"hunter2\"", "1 problem", Some(4)),
+        ("#top", "plugin_file_permissions = \"hunter2\"", "1 problem", Some(4)),
         ("#raft", "snapshot_interval = \"1ms\"", "1 problem", Some(9)),
     ] {
         fs::write(&config, cases::SOUND.replace(old, new))?;
