@@ -57,8 +57,8 @@ fn broke_down(result: &RunResult) -> Option<String> {
 /// What a pass would hide: invariants that failed without deciding, and those that known findings excuse.
 fn violated_beside_the_verdict(result: &RunResult) -> impl Iterator<Item = String> {
     let named = |is_wanted: fn(&InvariantRow) -> bool, remark: &str| {
-        // Lost writes have their own phrase.
-        let rows = result.invariants.iter().filter(|row| row.id != InvariantId::NoLostWrites.name());
+        let with_own_phrase = [InvariantId::NoLostWrites.name(), vaultquake_model::ALERTED_ROW];
+        let rows = result.invariants.iter().filter(|row| !with_own_phrase.contains(&row.id.as_str()));
         let ids: Vec<&str> = rows.filter(|row| is_wanted(row)).map(|row| row.id.as_str()).collect();
         (!ids.is_empty()).then(|| format!("a violation of {} ({remark})", ids.join(", ")))
     };
