@@ -7,10 +7,11 @@ use super::{FileLock, LockError};
 use rustix::fs::{Mode, mkdir};
 use std::fs::{self, Permissions};
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
+use tokio::net::TcpSocket;
 
 const FOLDER: &str = "/tmp/vaultquake-ports";
 
@@ -74,11 +75,20 @@ fn reserve_among(folder: &Path, candidates: &[u16], count: usize) -> Result<Vec<
             break;
         }
         let Some(lock) = FileLock::try_acquire(&folder.join(port.to_string()))? else { continue };
-        if TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok() {
+        if probe(port).is_ok() {
             reserved.push(ReservedPort { port, _lock: lock });
         }
     }
     Ok(reserved)
+}
+
+/// Binds the port without listening on it. A child that another thread forks meanwhile holds the socket until it executes its
+/// program, and a listening socket would block the port for that long.
+fn probe(port: u16) -> io::Result<TcpSocket> {
+    let socket = TcpSocket::new_v4()?;
+    socket.set_reuseaddr(true)?;
+    socket.bind((Ipv4Addr::LOCALHOST, port).into())?;
+    Ok(socket)
 }
 
 /// Every user of the machine reserves ports in this folder. So everybody may write to it, as in the temporary folder.
@@ -100,6 +110,14 @@ fn parse_port_range(text: &str) -> Option<RangeInclusive<u16>> {
 mod tests {
     use super::*;
     use std::collections::HashSet;
+    use std::net::TcpListener;
+
+    #[test]
+    fn a_probe_that_a_child_still_holds_does_not_block_the_port() {
+        let port = reserve(1).unwrap().remove(0);
+        let _inherited = probe(port.port()).unwrap();
+        TcpListener::bind(port.addr()).unwrap();
+    }
 
     #[test]
     fn reads_the_kernel_range() {
@@ -145,7 +163,8 @@ mod tests {
         let somebody = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let taken = somebody.local_addr().unwrap().port();
         assert!(reserve_among(folder.path(), &[taken], 1).unwrap().is_empty());
-        drop(somebody);
+        // Unlike closing, this also ends the copy that the child of another test may hold.
+        rustix::net::shutdown(&somebody, rustix::net::Shutdown::Both).unwrap();
         assert_eq!(reserve_among(folder.path(), &[taken], 1).unwrap()[0].port(), taken);
     }
 
