@@ -7,6 +7,7 @@
 mod account;
 mod code_field;
 mod criteria;
+pub mod error;
 mod evidence;
 mod fault;
 mod inheritance;
