@@ -5,7 +5,7 @@
 #![allow(deprecated)]
 
 pub mod analyse {
-    pub use vaultquake_judge::verdict::{harness_failed, judge, judge_and_picture, picture};
+    pub use crate::released::results::{harness_failed, judge, judge_and_picture, picture};
 }
 
 pub mod bootstrap {
@@ -19,17 +19,16 @@ pub mod bootstrap {
 }
 
 pub mod check {
-    pub use vaultquake_judge::invariants::{
-        CHECKERS, Checked, Checker, KnownFindings, KnownFindings as Knowledge, SERVER_SOUND,
-        invalidated_by_restore, invalidated_by_restore as is_spoilt_by_a_restore, judged, of_the_scenario,
-        unjudged,
+    pub use crate::released::checkers::{
+        CHECKERS, Checked, Checker, KnownFindings, KnownFindings as Knowledge, invalidated_by_restore,
+        invalidated_by_restore as is_spoilt_by_a_restore, judged, of_the_scenario, unjudged,
     };
+    pub use vaultquake_judge::invariants::SERVER_SOUND;
 }
 
 pub mod cleaning {
-    pub use vaultquake_run::cleanup::{
-        CleanError, Cleaned, clean_cluster, clean_engine, clean_out, clean_run,
-    };
+    pub use crate::released::attach::clean_cluster;
+    pub use vaultquake_run::cleanup::{CleanError, Cleaned, clean_engine, clean_out, clean_run};
 }
 
 pub mod cluster {
@@ -41,14 +40,16 @@ pub mod cluster {
     };
 
     pub mod attach {
+        pub use crate::released::attach::{nodes_of, services_of};
         pub use vaultquake_cluster::backend::attach::{
             AttachCluster, Consent, Consent as Standing, HOOK_WITHIN, HookProcess, Intent, IntentLog,
-            OpenFault, OpenFault as Harm, OpenIntent, intents_file, judge, nodes_of, open_intents,
-            product_of, read_cluster_ids, read_cluster_ids as ask_cluster_ids, services_of, unready,
+            OpenFault, OpenFault as Harm, OpenIntent, intents_file, judge, open_intents, product_of,
+            read_cluster_ids, read_cluster_ids as ask_cluster_ids, unready,
         };
 
         pub mod testing {
-            pub use vaultquake_cluster::backend::attach::testing::{CLUSTER_ID, FakeCluster};
+            pub use crate::released::attach::FakeCluster;
+            pub use vaultquake_cluster::backend::attach::testing::CLUSTER_ID;
         }
     }
 
@@ -61,26 +62,29 @@ pub mod cluster {
     }
 
     pub mod docker {
+        pub use crate::released::clusters::DockerOptions;
         pub use vaultquake_cluster::backend::docker::{
-            DockerCluster, DockerClusterError, DockerOptions, LinkOptions, NodeContainer,
+            DockerCluster, DockerClusterError, LinkOptions, NodeContainer,
         };
     }
 
     pub mod node_config {
+        pub use crate::released::clusters::render;
         pub use vaultquake_cluster::backend::node_config::{
-            MLOCK, NodeAddresses, NodePlan, audit_file, audit_option, render,
+            MLOCK, NodeAddresses, NodePlan, audit_file, audit_option,
         };
     }
 
     pub mod process {
+        pub use crate::released::clusters::ProcessOptions;
         pub use vaultquake_cluster::backend::process::{
-            CANNOT_LOSE, ProcessCluster, ProcessOptions, StartGuard, spawn_server, spawn_server_with_run,
+            CANNOT_LOSE, ProcessCluster, StartGuard, spawn_server, spawn_server_with_run,
         };
     }
 }
 
 pub mod compare {
-    pub use vaultquake_judge::compare::{compare, spreads, trends};
+    pub use crate::released::results::{compare, spreads, trends};
 }
 
 pub mod compose {
@@ -123,13 +127,17 @@ pub mod docker {
 }
 
 pub mod facts {
+    pub use crate::released::facts::timing::{
+        Timing, due_within, is_served, sent_too_late, sent_too_late_at, timings_within,
+    };
+    pub use crate::released::facts::whole_history::{Duplicate, Secret, Sessions, StaleRead, Value, Values};
+    pub use crate::released::facts::{Facts, Leadership, LoadOps, Part, audit_doubts, stale_reads};
     pub use vaultquake_judge::facts::{
         Age, AlertsSeen, AppliedIndex, AppliedIndex as Followed, CONTAMINATED_SHARE_MAX, Contamination,
-        ControlWindow, DEFAULT_CONTAMINATION_MS, Duplicate, Facts, FaultFact, KeyOp, LISTED_OUTAGE_MS,
-        Latencies, Leadership, LoadOps, MIN_ACHIEVED_SHARE, NetworkFact, Part, PhaseSpan, QuietPeriod,
-        QuietPeriod as Rest, Redundancy, RoleSegment, RoleTrack, STAGE_ERROR_PERCENT_MAX, Secret, Sessions,
-        StageFact, StaleRead, Timing, Value, Values, audit_doubts, due_within, is_served, longest_outage_ms,
-        not_read, search_doubts, sent_too_late, sent_too_late_at, stale_reads, timings_within,
+        ControlWindow, DEFAULT_CONTAMINATION_MS, FaultFact, KeyOp, LISTED_OUTAGE_MS, Latencies,
+        MIN_ACHIEVED_SHARE, NetworkFact, PhaseSpan, QuietPeriod, QuietPeriod as Rest, Redundancy,
+        RoleSegment, RoleTrack, STAGE_ERROR_PERCENT_MAX, StageFact, longest_outage_ms, not_read,
+        search_doubts,
     };
 
     pub mod interval {
@@ -140,9 +148,10 @@ pub mod facts {
 }
 
 pub mod fault {
+    pub use crate::released::scenario::{disk_needs, link_needs, of_step};
     pub use vaultquake_run::fault::{
         Applied, BACK_WITHIN, Fault, FaultContext, FaultError, Injected, JointFault, KeepKeys,
-        STANDBYS_CANNOT, TargetError, disk_needs, link_needs, of_step, resolve,
+        STANDBYS_CANNOT, TargetError, resolve,
     };
 }
 
@@ -232,12 +241,15 @@ pub mod machine {
 }
 
 pub mod model {
+    pub use crate::released::attach::AttachFile;
+    pub use crate::released::results::{InvariantRow, KnownFinding, PastRun, RunInfo, RunResult, Violation};
+    pub use crate::released::scenario::{Scenario, ServerTuning, Step};
     pub use vaultquake_model::{
         ACTIONS_ROW, AbortWhen, Aborted, Aborted as BrokenOff, Action, ActionEnded, ActionKind,
         ActionKind as Deed, ActionRow, Actor, AlertForm, AlertRow, AlertRule, AlertState, AlertWatch,
         AllowedTargets, AllowedTargets as Aims, AppRole, Arrivals, Assertion, Assertion as OwnExpectation,
-        AttachFile, AttachNode, AttachPostgres, AttachService, AttemptRow, AuditDevice, AuditFileRead,
-        AuditKind, AuditRead, Band, Between, Blueprint, Bound, Breakdown, Budget, ByteCount, ByteRate,
+        AttachNode, AttachPostgres, AttachService, AttemptRow, AuditDevice, AuditFileRead, AuditKind,
+        AuditRead, Band, Between, Blueprint, Bound, Breakdown, Budget, ByteCount, ByteRate,
         COPY_FACTS_VERSION, COPY_SHEET_VERSION, CaseOutcome, CaseResult, CaseStatus, CaseStatus as Standing,
         Cause, CauseEffect, Certificate, Change, ChartData, ChartData as Picture, Comparison,
         ComparisonDetails, ConfigurationChange, ConformanceResult, Connections, Control, CopyFacts,
@@ -248,26 +260,25 @@ pub mod model {
         FailedRequests, FailedRequests as InVain, Failover, FailoverPhases, FaultKind, FaultRow,
         FieldCondition, FigureComparison, FigureSpread, FigureTrend, FindingConditions,
         FindingConditions as Circumstances, Group, Grudge, HandOver, HeaderText, HookName, INVARIANT_IDS,
-        INVENTORY_VERSION, Impairment, InvariantRow, Inventory, IsolationProof, KeyShares, KnownCause,
-        KnownFinding, Kv, LATENCY_OBJECTIVES, LackingField, Lane, LateAgreement, LatencySummary, LeftOut,
-        LeftOutFor, LevelFigure, LinkFault, LinkMap, LinkRow, Load, LoadRow, LoadedRule, LogGroup, LogLevel,
-        LogRow, LogsRead, Machine, Mount, MountSecrets, NetworkRow, NodeAnswer, NodeAnswered, NodeDifference,
+        INVENTORY_VERSION, Impairment, Inventory, IsolationProof, KeyShares, KnownCause, Kv,
+        LATENCY_OBJECTIVES, LackingField, Lane, LateAgreement, LatencySummary, LeftOut, LeftOutFor,
+        LevelFigure, LinkFault, LinkMap, LinkRow, Load, LoadRow, LoadedRule, LogGroup, LogLevel, LogRow,
+        LogsRead, Machine, Mount, MountSecrets, NetworkRow, NodeAnswer, NodeAnswered, NodeDifference,
         NodeEnded, NodeId, NodeIds, NodeInfo, NodeRoleFilter, NodeRoleFilter as NodePart, NodeSelector,
         NodeSelector as Whom, NotAsked, NotRead, NotTested, OBJECTIVE_IDS, Objective, ObjectiveRow,
-        Operation, Outage, Outcome, PRODUCTS, Party, PastRun, PercentileCurve, Phase, PhaseRow, Pki,
-        PlaceKind, PlaintextHit, PlaintextSearch, Policy, Probe, ProbeRow, ProbeWhen, Program, QuantityError,
-        Quorum, RampStage, RandomFaults, Rate, RatePlan, Recovery, RecoveryFailure,
-        RecoveryFailure as NotBack, Rehearsal, Replaced, Requester, Requester as Asker, Requirement,
-        Resource, Resource as Thing, ResourceFault, ResourceFault as Strain, ResourceKind,
-        ResourceKind as ThingKind, RestRow, RestoreInto, RevocationList, Role, RollbackResult,
-        RollbackResult as WayBack, Route, RunComparison, RunInfo, RunResult, SUCCESSES_MIN, Sample, Scenario,
-        ScenarioComparison, ScenarioSpread, ScenarioTrend, Seal, SealKind, SearchedPlace, Second,
-        SecretDigest, SecretsRow, Seen, SeenField, Series, Server, ServerConformance, ServerDefect,
-        ServerTuning, Servers, ServiceLevel, SettingsAnswer, SettingsChange, SettingsRead, SettingsStep,
-        Shape, Share, ShortList, SnapshotFacts, SnapshotFirst, Span, SpanRange, StageLogs, StaleReads, Step,
-        Suite, SuiteBackend, SuiteEnd, SuiteItem, SuiteReport, SuiteRun, Target, ThingRow, ThingState, Tls,
+        Operation, Outage, Outcome, PRODUCTS, Party, PercentileCurve, Phase, PhaseRow, Pki, PlaceKind,
+        PlaintextHit, PlaintextSearch, Policy, Probe, ProbeRow, ProbeWhen, Program, QuantityError, Quorum,
+        RampStage, RandomFaults, Rate, RatePlan, Recovery, RecoveryFailure, RecoveryFailure as NotBack,
+        Rehearsal, Replaced, Requester, Requester as Asker, Requirement, Resource, Resource as Thing,
+        ResourceFault, ResourceFault as Strain, ResourceKind, ResourceKind as ThingKind, RestRow,
+        RestoreInto, RevocationList, Role, RollbackResult, RollbackResult as WayBack, Route, RunComparison,
+        SUCCESSES_MIN, Sample, ScenarioComparison, ScenarioSpread, ScenarioTrend, Seal, SealKind,
+        SearchedPlace, Second, SecretDigest, SecretsRow, Seen, SeenField, Series, Server, ServerConformance,
+        ServerDefect, Servers, ServiceLevel, SettingsAnswer, SettingsChange, SettingsRead, SettingsStep,
+        Shape, Share, ShortList, SnapshotFacts, SnapshotFirst, Span, SpanRange, StageLogs, StaleReads, Suite,
+        SuiteBackend, SuiteEnd, SuiteItem, SuiteReport, SuiteRun, Target, ThingRow, ThingState, Tls,
         TrendPoint, Unaudited, Unit, Unread, UpgradePair, UpgradeReport, UpgradeReport as CopySheet,
-        UpgradeSide, UpgradeSide as Edition, UpgradeStep, ValueCondition, Verb, Verdict, Versions, Violation,
+        UpgradeSide, UpgradeSide as Edition, UpgradeStep, ValueCondition, Verb, Verdict, Versions,
         WayBackRow, When, WorkingExpression, Workload, Writer, WrongSetting, defects, exit_reason,
         exit_reason as gist, log_tail, log_tail as last_words, metrics_of, needs_the_whole_machine,
         scaled_expression,
@@ -282,7 +293,7 @@ pub mod netns {
 }
 
 pub mod observe {
-    pub use crate::deprecated::{compare_nodes, read_back, read_restored};
+    pub use crate::released::observe::{compare_nodes, read_back, read_restored};
     pub use vaultquake_run::observe::{
         AlertObserver, Configuration, Listed, NodeRemains, Observers, ReadSource, ReadSource as Holder,
         RequiredScans, RequiredScans as Asked, RunFiles, RunFiles as Remains,
@@ -300,16 +311,19 @@ pub mod proxy {
 }
 
 pub mod record {
+    pub use crate::released::results::{SavedRun, find_past_runs, read_run};
     pub use vaultquake_model::record::{
         BLUEPRINT, DurableLines, HistoryWriter, Journal, PRIVATE_DIR, ReadError, RecordError, RunFolder,
-        SUITE_JSON, SavedRun, find_past_runs, find_run_folders, put_whole, read_run, read_suite,
+        SUITE_JSON, find_run_folders, put_whole, read_suite,
     };
 }
 
 pub mod report {
+    pub use crate::released::results::{
+        html, index, junit, markdown, said, spreads, terminal, terminal_many, trends,
+    };
     pub use vaultquake_report::{
-        comparison, copy_html, copy_markdown, copy_terminal, html, index, junit, markdown, said, spreads,
-        suite_markdown, suite_terminal, terminal, terminal_many, trends,
+        comparison, copy_html, copy_markdown, copy_terminal, suite_markdown, suite_terminal,
     };
 
     pub mod conformance {
@@ -318,25 +332,31 @@ pub mod report {
 }
 
 pub mod runner {
+    pub use crate::released::runner::{
+        BackendChoice, RunRequest, inventory_of_snapshot, inventory_of_snapshot as look_into_copy, run,
+    };
     pub use vaultquake_run::runner::{
-        BackendChoice, Front, ParallelRuns, ParallelRuns as Siblings, Progress, RunEnd, RunError, RunRequest,
-        Stop, StopReason, Testbed, Testbed as Ground, inventory_of_snapshot,
-        inventory_of_snapshot as look_into_copy, run,
+        Front, ParallelRuns, ParallelRuns as Siblings, Progress, RunEnd, RunError, Stop, StopReason, Testbed,
+        Testbed as Ground,
     };
 }
 
 pub mod scenario {
+    pub use crate::released::attach::{attach_file_from_text, load_attach_file};
+    pub use crate::released::results::{known_findings_from_text, load_known_findings};
+    pub use crate::released::scenario::{
+        as_file, estimated_duration, estimated_duration as about, load_scenario, overrides,
+        scenario_from_text, with_faults_drawn,
+    };
     pub use vaultquake_scenario::{
-        Copied, Diagnostic, FileErrors, Notes, ScenarioErrors, as_file, as_typed, attach_file_from_text,
-        blueprint_from_text, built_in_blueprints, copy_to_edit, estimated_duration,
-        estimated_duration as about, find_blueprint, find_known_findings, find_named, find_scenarios,
-        fits_into_a_command, is_suite, known_findings_from_text, load_attach_file, load_known_findings,
-        load_scenario, load_suite, overrides, scenario_from_text, schema, shipped_files, shipped_name,
-        shipped_scenarios, shipped_suites, suite_from_text, with_faults_drawn, write_blueprint,
+        Copied, Diagnostic, FileErrors, Notes, ScenarioErrors, as_typed, blueprint_from_text,
+        built_in_blueprints, copy_to_edit, find_blueprint, find_known_findings, find_named, find_scenarios,
+        fits_into_a_command, is_suite, load_suite, schema, shipped_files, shipped_name, shipped_scenarios,
+        shipped_suites, suite_from_text, write_blueprint,
     };
 
     pub mod plan {
-        pub use vaultquake_scenario::plan::describe;
+        pub use crate::released::scenario::describe;
     }
 }
 
@@ -360,23 +380,20 @@ pub mod sheet {
 }
 
 pub mod slo {
-    pub use vaultquake_judge::objectives::{
-        LostWrites, Measurement, Measurement as Figure, Promise, budget, exercises, judge, promises,
-        recovery, unjudged,
-    };
+    pub use crate::released::checkers::{LostWrites, budget, exercises, judge, promises, recovery};
+    pub use vaultquake_judge::objectives::{Measurement, Measurement as Figure, Promise, unjudged};
 }
 
 pub mod soak {
-    pub use vaultquake_scenario::shrink::{
-        Outcome, Rate, SCHEDULE, SMALLEST, Schedule, Shrunk, Smallest, failed_rows, happened, outcome,
-        save_schedule, save_smallest, shrink,
+    pub use crate::released::results::{
+        Schedule, Shrunk, Smallest, failed_rows, happened, outcome, save_schedule, save_smallest, shrink,
     };
+    pub use vaultquake_scenario::shrink::{Outcome, Rate, SCHEDULE, SMALLEST};
 }
 
 pub mod up {
-    pub use vaultquake_driver::local::up::{
-        Down, UpCluster, UpError, UpFolder, UpRequest, UpState, detach, down, own, run, state_root,
-    };
+    pub use crate::released::clusters::{UpFolder, UpRequest, detach, own, run};
+    pub use vaultquake_driver::local::up::{Down, UpCluster, UpError, UpState, down, state_root};
 }
 
 pub mod vault {
@@ -397,8 +414,9 @@ pub mod vault {
 }
 
 pub mod watchdog {
+    pub use crate::released::attach::AttachRecord;
     pub use vaultquake_run::watchdog::{
-        AttachRecord, CleanupReport, CleanupReport as Undone, Watchdog, WatchdogError, active_node, main,
+        CleanupReport, CleanupReport as Undone, Watchdog, WatchdogError, active_node, main,
         possible_leftovers, possible_leftovers as perhaps_left, spawn, undo,
     };
 }

@@ -4,6 +4,6 @@
 
 mod api;
 pub mod cli;
-mod deprecated;
+mod released;
 
 pub use api::*;

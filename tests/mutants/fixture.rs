@@ -33,7 +33,12 @@ impl Ground {
         let up = UpFolder::at(folder.path(), "ground").map_err(|error| error.to_string())?;
         let blueprint = crate::live::scenario("contended")?.blueprint;
         // The server's default timing: no bug is planted in elections, and a stall of this machine must not cause one.
-        let request = UpRequest { blueprint, tuning: ServerTuning::default(), binary: binary.to_owned() };
+        let request = UpRequest {
+            blueprint,
+            tuning: ServerTuning::default(),
+            deployment: Default::default(),
+            binary: binary.to_owned(),
+        };
         let stop = Stop::default();
         let (sender, receiver) = mpsc::channel();
         let owner = std::thread::spawn({

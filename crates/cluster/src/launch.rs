@@ -11,12 +11,13 @@ use crate::machine::ports::{self, ReservedPort};
 use std::net::SocketAddr;
 use std::path::Path;
 use vaultquake_client::Client;
-use vaultquake_model::{Blueprint, Disk, ServerTuning};
+use vaultquake_model::{Blueprint, Deployment, Disk, ServerTuning};
 
 /// What nodes need on any backend. The paths are absolute.
 pub struct NodeSetup<'a> {
     pub blueprint: &'a Blueprint,
     pub tuning: &'a ServerTuning,
+    pub deployment: Deployment,
     /// Its folder `nodes` gets the nodes' data, certificates, configuration and audit files.
     pub private: &'a Path,
     pub logs: &'a Path,
@@ -34,7 +35,8 @@ impl<'a> NodeSetup<'a> {
         private: &'a Path,
         logs: &'a Path,
     ) -> Self {
-        Self { blueprint, tuning, private, logs, disks: &[], seal: None, collector_port: None }
+        let deployment = Deployment::default();
+        Self { blueprint, tuning, deployment, private, logs, disks: &[], seal: None, collector_port: None }
     }
 
     /// Child processes. Keep the ports for as long as the nodes may run.
@@ -44,14 +46,15 @@ impl<'a> NodeSetup<'a> {
         upgrade_to: Option<&Path>,
         links: LinkNeeds,
     ) -> Result<(ProcessCluster, Vec<ReservedPort>), ClusterError> {
-        let nodes = usize::from(self.blueprint.nodes) + self.tuning.deployment.membership.spare_nodes;
+        let nodes = usize::from(self.blueprint.nodes) + self.deployment.membership.spare_nodes;
         let ports = ports::reserve(nodes * 2).map_err(|error| ClusterError::Failed(error.to_string()))?;
         let pairs: Vec<_> = ports.chunks(2).map(|pair| (pair[0].port(), pair[1].port())).collect();
         let cluster = ProcessCluster::prepare(ProcessOptions {
             binary: binary.to_owned(),
             upgrade_to: upgrade_to.map(Path::to_owned),
             blueprint: self.blueprint,
-            tuning: self.tuning,
+            tuning: self.tuning.clone(),
+            deployment: &self.deployment,
             folder: &self.private.join("nodes"),
             logs: self.logs,
             ports: &pairs,
@@ -71,14 +74,15 @@ impl<'a> NodeSetup<'a> {
         (image, program): (&str, &str),
         upgrade_to: Option<(&str, &str)>,
     ) -> Result<DockerCluster, ClusterError> {
-        let Self { blueprint, tuning, private, logs, disks, seal, collector_port: collector } = *self;
+        let Self { blueprint, tuning, private, logs, disks, seal, collector_port: collector, .. } = *self;
         let options = DockerOptions {
             owner,
             image,
             upgrade_to,
             program,
             blueprint,
-            tuning,
+            tuning: tuning.clone(),
+            deployment: &self.deployment,
             private,
             logs,
             disks,

@@ -63,7 +63,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     snapshot.iter().try_for_each(|snapshot| snapshot.fit_all(&mut planned))?;
     let servers = find_requirements(options, &mut planned, &terminal)?;
     // An audit log adds requests of its own.
-    for planned in planned.iter().filter(|planned| planned.scenario.deployment().traffic.is_none()) {
+    for planned in planned.iter().filter(|planned| planned.scenario.deployment.traffic.is_none()) {
         planned.warnings(planned.scenario.seed.unwrap_or(first_seed)).iter().for_each(|it| terminal.line(it));
     }
     let rounds = rounds(jobs(&planned, options.repeat, first_seed), options.jobs);

@@ -11,7 +11,7 @@ use vaultquake_cluster::backend::attach::{connection_remarks, nodes_of, services
 use vaultquake_cluster::machine::own_program;
 use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
 use vaultquake_cluster::services::{self, Installation, PostgresError};
-use vaultquake_model::{AttachSwitch, Server};
+use vaultquake_model::{AttachFile, Server};
 use vaultquake_run::runner::BackendChoice;
 use vaultquake_scenario::load_attach_file;
 
@@ -65,7 +65,7 @@ pub fn resolve_server(
                 Some(path) => load_attach_file(path).map_err(usage)?,
                 None => from_environment(progress)?,
             };
-            let file = file.with(AttachSwitch::FromFlags, args.kube.is_named());
+            let file = AttachFile { from_flags: args.kube.is_named(), ..file };
             let exe = own_program().map_err(|error| {
                 CommandError::setup(format!("cannot find this program for the watchdog: {error}"))
             })?;

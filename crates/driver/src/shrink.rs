@@ -92,7 +92,7 @@ fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), Command
     if rows.is_empty() {
         return Err(usage(format!("nothing failed in this run, which is {}", past.result.verdict)));
     }
-    if past.info.scenario.deployment().from_snapshot {
+    if past.info.scenario.deployment.from_snapshot {
         let way = "run its schedule.yaml with --snapshot, and remove faults from it by hand";
         return Err(usage(format!("{shown}: a run on the copy of a snapshot cannot be shrunk; {way}")));
     }

@@ -22,7 +22,7 @@ pub fn apply(
     let Some(storage) = options.storage.filter(|storage| *storage != scenario.storage()) else {
         return Ok(());
     };
-    if scenario.deployment().config.is_some() {
+    if scenario.deployment.config.is_some() {
         return Err(format!("your configuration decides the storage of {}: remove --storage", scenario.name));
     }
     if scenario.use_storage(storage) {

@@ -17,7 +17,7 @@ use vaultquake_conformance::Divergences;
 use vaultquake_model::input::{
     Hcl, is_token, read_password, read_text, read_token, read_unseal_keys, read_unseal_or_recovery_keys,
 };
-use vaultquake_model::{AttachFile, AttachSwitch, TLS_NOT_VERIFIED};
+use vaultquake_model::{AttachFile, TLS_NOT_VERIFIED};
 use vaultquake_run::snapshot_copy::look_into;
 use vaultquake_scenario::{self as scenario, FileKind};
 
@@ -150,7 +150,7 @@ fn check_attach(path: &Path, file: &AttachFile) -> Checked {
     if !tls.map(|(key, named)| named.as_ref().is_none_or(|named| is_there(key, named))).contains(&false) {
         errors.extend(tls_of(file).err().map(|why| why.to_string()));
     }
-    if file.is_on(AttachSwitch::TlsSkipVerify) {
+    if file.tls_skip_verify {
         errln!("warning: {}: {TLS_NOT_VERIFIED}", path.display());
     }
     if !errors.is_empty() {

@@ -5,7 +5,6 @@
 //! Internal: the library is the crate `vaultquake`.
 
 mod account;
-mod code_field;
 mod criteria;
 pub mod error;
 mod evidence;
@@ -21,6 +20,7 @@ mod result;
 pub mod secret_scan;
 mod spec;
 pub mod testing;
+mod to_inner;
 mod upgrade_check;
 mod verdict;
 
@@ -64,7 +64,6 @@ pub use spec::alert::*;
 pub use spec::application_pods::*;
 pub use spec::assertion::*;
 pub use spec::attach::*;
-pub use spec::attach_switches::{AttachSource, AttachSwitch, HeaderText, TLS_NOT_VERIFIED};
 pub use spec::blueprint::*;
 pub use spec::blueprint_overrides::*;
 pub use spec::client_path::*;
@@ -86,6 +85,7 @@ pub use spec::step::*;
 pub use spec::storage::*;
 pub use spec::suite::*;
 pub use spec::workload::*;
+pub use to_inner::*;
 pub use upgrade_check::change_account::*;
 pub use upgrade_check::client_name::*;
 pub use upgrade_check::client_observations::*;

@@ -128,11 +128,9 @@ fn violations(row: &InvariantRow) -> String {
             lines.push(format!("- {}{known}", kind.sentence));
         }
         lines.extend(violation.code().map(|code| format!("    code: {code}")));
-        lines.extend(
-            violation.evidence_lines().iter().take(EVIDENCE_LINES_MAX).map(|line| format!("    {line}")),
-        );
-        if violation.evidence_lines().len() > EVIDENCE_LINES_MAX {
-            let more = violation.evidence_lines().len() - EVIDENCE_LINES_MAX;
+        lines.extend(violation.evidence.iter().take(EVIDENCE_LINES_MAX).map(|line| format!("    {line}")));
+        if violation.evidence.len() > EVIDENCE_LINES_MAX {
+            let more = violation.evidence.len() - EVIDENCE_LINES_MAX;
             lines.push(format!("    … {more} more lines of evidence in result.json"));
         }
     }

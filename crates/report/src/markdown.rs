@@ -135,10 +135,10 @@ fn invariants(text: &mut String, result: &RunResult) {
             if let Some(name) = violation.code() {
                 push(text, format_args!("{indent}- code: `{}`", code(name)));
             }
-            for line in violation.evidence_lines().iter().take(EVIDENCE_LINES_MAX) {
+            for line in violation.evidence.iter().take(EVIDENCE_LINES_MAX) {
                 push(text, format_args!("{indent}- `{}`", code(line)));
             }
-            let more = violation.evidence_lines().len().saturating_sub(EVIDENCE_LINES_MAX);
+            let more = violation.evidence.len().saturating_sub(EVIDENCE_LINES_MAX);
             if more > 0 {
                 push(text, format_args!("{indent}- … {more} more lines of evidence in result.json"));
             }

@@ -193,7 +193,7 @@ mod tests {
 
     fn row(verdict: Verdict, known: Option<&str>) -> InvariantRow {
         let summary = "n1 was deposed and went on".to_owned();
-        let violation = Violation { summary, known: known.map(str::to_owned), evidence: vec![] };
+        let violation = Violation { summary, known: known.map(str::to_owned), code: None, evidence: vec![] };
         InvariantRow {
             id: "single-leader".into(),
             gating: true,

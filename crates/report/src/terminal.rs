@@ -267,10 +267,10 @@ fn violations(out: &mut Lines, result: &RunResult, ink: Colours) {
             if let Some(code) = violation.code() {
                 out.line(format!("      code: {}", clean(code)));
             }
-            for line in violation.evidence_lines().iter().take(EVIDENCE_LINES_MAX) {
+            for line in violation.evidence.iter().take(EVIDENCE_LINES_MAX) {
                 out.line(format!("      {}", ink.dim(&fit(&clean(line), COLUMNS - 6))));
             }
-            let more = violation.evidence_lines().len().saturating_sub(EVIDENCE_LINES_MAX);
+            let more = violation.evidence.len().saturating_sub(EVIDENCE_LINES_MAX);
             if more > 0 {
                 out.line(format!("      … {more} more lines of evidence in the report"));
             }

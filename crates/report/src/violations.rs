@@ -174,7 +174,7 @@ struct Occasion {
 }
 
 fn occasions(violation: &Violation) -> impl DoubleEndedIterator<Item = Occasion> {
-    violation.evidence_lines().iter().filter_map(|line| serde_json::from_str::<Occasion>(line).ok())
+    violation.evidence.iter().filter_map(|line| serde_json::from_str::<Occasion>(line).ok())
 }
 
 /// The time of the last piece of evidence. Data that was read after the load only shows what had happened before.
@@ -191,7 +191,7 @@ mod tests {
 
     fn violation(summary: &str, node: &str, sent_ms: u64) -> Violation {
         let evidence = vec![format!(r#"{{"op":"kv2.read","node":"{node}","sent_us":{sent_ms}000}}"#)];
-        Violation { summary: summary.into(), known: None, evidence }
+        Violation { summary: summary.into(), known: None, code: None, evidence }
     }
 
     fn known(summary: &str) -> Violation {

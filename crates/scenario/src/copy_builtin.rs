@@ -74,7 +74,7 @@ fn file(path: &Path, text: &str) -> (String, String) {
 fn programs(scenario: &Scenario, path: &Path) -> Vec<PathBuf> {
     let of_actions = scenario.actions.iter().filter_map(|action| action.program());
     let programs = scenario.load.iter().filter_map(|load| load.program.as_ref()).chain(of_actions);
-    let programs = programs.chain(scenario.deployment().client_path.programs());
+    let programs = programs.chain(scenario.deployment.client_path.programs());
     let commands = programs.flat_map(|program| {
         program.command.iter().chain(program.requires.iter().flat_map(|requires| &requires.command))
     });

@@ -26,7 +26,7 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
             "the storage is {storage}, not Raft: health is taken from sys/health and sys/ha-status"
         ));
     }
-    if scenario.deployment().asynchronous_commit {
+    if scenario.deployment.asynchronous_commit {
         overrides.push("synchronous_commit off, the default of PostgreSQL is on".to_owned());
     }
     if let Some(documented) = scenario.replaced.nodes {
@@ -62,23 +62,23 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
     {
         overrides.push(format!("credentials of the database TTL {}, tested at {ttl}", database.default_ttl));
     }
-    overrides.extend(scenario.deployment().load.iter().filter_map(|line| {
+    overrides.extend(scenario.deployment.load.iter().filter_map(|line| {
         let ttl = line.token_ttl?;
         Some(format!("the tokens of {} have a TTL of {ttl}", scenario.load_name(line.load)))
     }));
-    if let Some(fill) = &scenario.deployment().fill {
+    if let Some(fill) = &scenario.deployment.fill {
         overrides.push(format!("the store is filled with {} before the load", fill.words()));
     }
     overrides.extend(crate::validate::client_path::differences(scenario));
     overrides.extend(
-        scenario.deployment().membership.autopilot.words().map(|words| format!("autopilot with {words}")),
+        scenario.deployment.membership.autopilot.words().map(|words| format!("autopilot with {words}")),
     );
     if scenario.server.open_metrics {
         let told = "metrics are given to everybody (unauthenticated_metrics_access), the server's default asks for a token";
         overrides.push(told.to_owned());
     }
     if let Some(watch) = &scenario.alerts {
-        let rules = &scenario.deployment().rules;
+        let rules = &scenario.deployment.rules;
         overrides.extend(rules.files.iter().map(|file| format!("rules from {file}")));
         overrides
             .extend(rules.target_labels.iter().map(|(name, value)| format!("scraped with {name}={value:?}")));

@@ -53,7 +53,7 @@ pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
     ];
     let leases: u32 = scenario.timeline.iter().filter_map(|step| step.count).sum();
     let filled = scenario
-        .deployment()
+        .deployment
         .fill
         .map_or(Duration::ZERO, |fill| SET_UP + FILLED * (fill.secrets + fill.leases));
     let many = filled + LEASE * leases + SECRET * scenario.keys.unwrap_or(0);

@@ -126,7 +126,7 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
     let versions: Vec<Option<String>> =
         raw.versions.value.iter().map(|text| version(checker, text)).collect();
     let invariant = row(checker, &raw.invariant);
-    let matches = pattern(checker, raw, invariant.as_deref());
+    let pattern = pattern(checker, raw, invariant.as_deref());
     let command = checker.not_blank(&raw.command, "command");
     let scenarios: Vec<Option<String>> =
         raw.scenarios.iter().flatten().map(|text| checker.kebab_case(text, "scenario's name")).collect();
@@ -145,12 +145,14 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
         let help = "name the scenarios in which it must be seen, such as `scenarios: [leader-kill]`";
         checker.error(&raw.always, "`always: true` without `scenarios`", help);
     }
+    let (code, matches) = pattern?;
     Some(KnownFinding {
         id: id?,
         server: server?.to_string(),
         versions: versions.into_iter().collect::<Option<_>>()?,
         invariant: invariant?,
-        matches: matches?,
+        code,
+        matches,
         command: command?,
         scenarios: scenarios.into_iter().collect::<Option<_>>()?,
         always: raw.always.value,
@@ -163,18 +165,22 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
 }
 
 /// The code and the text by which the finding recognises its violations.
-fn pattern(checker: &mut ErrorCollector, raw: &RawFinding, row: Option<&str>) -> Option<String> {
+fn pattern(
+    checker: &mut ErrorCollector,
+    raw: &RawFinding,
+    row: Option<&str>,
+) -> Option<(Option<String>, Option<String>)> {
     if raw.code.is_none() && raw.matches.is_none() {
         let help = "add the `code` that the report shows for the violation";
         checker.error(&raw.id, "the finding has neither `code` nor `match`", help);
         return None;
     }
-    let text = raw.matches.as_ref().map_or(Some(String::new()), |text| checker.not_blank(text, "match"));
+    let text = raw.matches.as_ref().map_or(Some(None), |text| checker.not_blank(text, "match").map(Some));
     let code = match &raw.code {
-        Some(code) => Some(violation_code(checker, code, row?)?),
+        Some(code) => Some(violation_code(checker, code, row?)?.name().into()),
         None => None,
     };
-    Some(KnownFinding::pattern(code, &text?))
+    Some((code, text?))
 }
 
 /// A code of another row would never match.
@@ -240,7 +246,7 @@ mod tests {
     fn all_keys_of_a_finding_are_read() {
         let findings = parse(STALE).unwrap();
         assert_eq!(findings.len(), 1);
-        assert_eq!(findings[0].matches, "two nodes answered health 200");
+        assert_eq!(findings[0].matches.as_deref(), Some("two nodes answered health 200"));
         assert_eq!(findings[0].versions, ["2.6.2", "2.7.2"]);
         assert!(findings[0].always);
         assert_eq!(findings[0].when, FindingConditions::default(), "older files name no circumstances");
@@ -254,10 +260,11 @@ mod tests {
     #[test]
     fn a_finding_names_a_code_of_its_invariant_a_text_or_both() {
         let with = |keys: &str| parse(&STALE.replace("match: \"two nodes answered health 200\"", keys));
-        let code = Some(ViolationCode::TwoLeadersActive);
-        assert_eq!(with("code: two-leaders-active").unwrap()[0].matches, KnownFinding::pattern(code, ""));
+        let code = Some(ViolationCode::TwoLeadersActive.name());
+        let alone = with("code: two-leaders-active").unwrap();
+        assert_eq!((alone[0].code.as_deref(), &alone[0].matches), (code, &None));
         let both = with("code: two-leaders-active\n    match: n1").unwrap();
-        assert_eq!(both[0].matches, KnownFinding::pattern(code, "n1"));
+        assert_eq!((both[0].code.as_deref(), both[0].matches.as_deref()), (code, Some("n1")));
         for (keys, words) in [
             ("", "neither `code` nor `match`"),
             ("code: two-leader-active", "did you mean `two-leaders-active`"),

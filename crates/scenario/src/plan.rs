@@ -14,13 +14,13 @@ use vaultquake_model::{
 pub fn describe(scenario: &Scenario) -> String {
     let mut text = format!("{}: {}\n", scenario.name, scenario.summary);
     section(&mut text, "cluster", cluster(scenario));
-    let paths = scenario.deployment().config.iter().flat_map(|config| &config.paths);
+    let paths = scenario.deployment.config.iter().flat_map(|config| &config.paths);
     section(&mut text, "server configuration", paths.map(|path| path.display().to_string()).collect());
     section(&mut text, "phases", phases(scenario));
     let mut loads: Vec<String> = (0..scenario.load.len()).map(|index| load(scenario, index)).collect();
     loads.extend(scenario.keys.map(|keys| format!("all loads share {keys} secrets")));
     section(&mut text, "load", loads);
-    let path = &scenario.deployment().client_path;
+    let path = &scenario.deployment.client_path;
     section(&mut text, "balancers", crate::emit::client_path::balancers(path));
     section(&mut text, "clients", crate::emit::client_path::clients(path));
     section(&mut text, "timeline", timeline(scenario));
@@ -50,7 +50,7 @@ fn section(text: &mut String, heading: &str, entries: Vec<String>) {
 
 fn cluster(scenario: &Scenario) -> Vec<String> {
     let blueprint = &scenario.blueprint;
-    let source = match scenario.deployment().borrows_blueprint {
+    let source = match scenario.deployment.borrows_blueprint {
         true => "without its promises, because the scenario has your files",
         false => &blueprint.source,
     };
@@ -241,7 +241,7 @@ fn describe_step(step: &Step) -> String {
 }
 
 fn alerts(scenario: &Scenario) -> Vec<String> {
-    let extras = &scenario.deployment().rules;
+    let extras = &scenario.deployment.rules;
     let Some(watch) = &scenario.alerts else { return Vec::new() };
     let line = |rule: &vaultquake_model::AlertRule| match watch.fires.iter().find(|it| it.alert == rule.name)
     {

@@ -18,8 +18,8 @@ use crate::{detect_server_config, random_timeline, server_config, yaml};
 use serde_saphyr::Spanned;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
-    AbortWhen, Action, ActionKind, Blueprint, InvariantId, Load, RandomFaults, Recovery, RestoreInto,
-    Scenario, ScenarioFeatures, ServerConfig, ServerTuning, Span, Step,
+    AbortWhen, Action, ActionKind, Blueprint, Deployment, InvariantId, Load, Membership, RandomFaults,
+    Recovery, RestoreInto, Scenario, ScenarioFeatures, ServerConfig, ServerTuning, Span, Step,
 };
 
 const WARM_UP_DEFAULT: Span = Span::from_secs(3);
@@ -170,11 +170,16 @@ fn check(
     let tags = tags(checker, raw);
     let client_path = client_path::check(checker, raw, tested, recovery.as_ref().map(|it| it.within));
     let (alerts, mut server) = (alerts?, sealed.and(audited).and(server)?);
-    server.deployment.client_path = client_path?;
     server.metrics_retention = alerts.as_ref().map(|watch| Span(RETENTION.0.mul_f64(watch.scale)));
-    (server.deployment.rules, server.deployment.membership.autopilot) = (extras, autopilot);
-    server.deployment.fill = fill?;
-    server.deployment.load = load_options?;
+    let (client_path, membership) = (client_path?, Membership { autopilot, spare_nodes: 0 });
+    let deployment = Deployment {
+        client_path,
+        membership,
+        rules: extras,
+        fill: fill?,
+        load: load_options?,
+        ..Deployment::default()
+    };
     let mut scenario = Scenario {
         name: name?,
         summary: summary?,
@@ -183,6 +188,7 @@ fn check(
         blueprint_file: blueprint_file(checker, &raw.blueprint),
         seed: seed?,
         server,
+        deployment,
         load: load?,
         keys: keys?,
         lease_ttl: lease_ttl?,

@@ -27,7 +27,7 @@ pub fn stretch(scenario: &mut Scenario, length: Span) -> Result<Vec<String>, Str
             "the steady phase lasts"
         }
     };
-    scenario.deployment_mut().stretched_to = Some(length);
+    scenario.deployment.stretched_to = Some(length);
     let mut changes = vec![format!("a long run: {what} for {length}")];
     let recovery = scenario.recovery.within.0 + scenario.recovery.hold.0;
     let steady = if scenario.random.is_some() { scenario.steady.0 } else { Duration::ZERO };

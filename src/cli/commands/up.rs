@@ -57,7 +57,7 @@ fn request(args: &UpArgs, terminal: &TaskConsole) -> Result<UpRequest, Exit> {
         })?;
     let tuning =
         ServerTuning { performance_multiplier: args.performance_multiplier, ..ServerTuning::default() };
-    Ok(UpRequest { blueprint, tuning, binary: server.path })
+    Ok(UpRequest { blueprint, tuning, deployment: Default::default(), binary: server.path })
 }
 
 fn in_the_foreground(

@@ -64,7 +64,7 @@ path "secret/metadata/tenants/{tenant_id}/*" { capabilities = ["read", "list"] }
 
 pub fn up_request(binary: &Path) -> UpRequest {
     let tuning = ServerTuning { performance_multiplier: Some(1), ..ServerTuning::default() };
-    UpRequest { blueprint: blueprint(), tuning, binary: binary.to_owned() }
+    UpRequest { blueprint: blueprint(), tuning, deployment: Default::default(), binary: binary.to_owned() }
 }
 
 /// A fault on the leader.
@@ -88,6 +88,7 @@ pub fn scenario(fault: FaultKind, heal_after: u64) -> Scenario {
         blueprint: blueprint(),
         replaced: Replaced::default(),
         server: ServerTuning::default(),
+        deployment: Default::default(),
         load: vec![
             load(Workload::Kv2Write, 10.0),
             load(Workload::Kv2Read, 10.0),

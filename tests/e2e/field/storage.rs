@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use tokio::runtime::Runtime;
 use vaultquake_cluster::backend::storage_stanza;
 use vaultquake_cluster::services::{StoragePlan, StorageServer};
-use vaultquake_model::{Event, ServerTuning, Storage, Verdict};
+use vaultquake_model::{Deployment, Event, ServerTuning, Storage, Verdict};
 
 fn on_storage(
     name: &str,
@@ -17,9 +17,8 @@ fn on_storage(
     test: impl Fn(&Servers) -> Result<(), Failed>,
 ) -> Result<(), Failed> {
     let (place, runtime, mut tuning) = (place(name), Runtime::new()?, ServerTuning::default());
-    tuning.deployment.storage = storage;
     let plan = StoragePlan {
-        deployment: &tuning.deployment,
+        deployment: &Deployment { storage, ..Deployment::default() },
         nodes: 3,
         is_vault: true,
         has_links: false,
@@ -27,7 +26,7 @@ fn on_storage(
     };
     let server = runtime.block_on(StorageServer::start(&plan))?.ok_or("Raft has no server")?;
     tuning.storage_addresses = server.addresses();
-    test(&Servers::start(&place, &vault, |id, _| storage_stanza::render(&tuning, id, &place))?)
+    test(&Servers::start(&place, &vault, |id, _| storage_stanza::render(storage, &tuning, id, &place))?)
 }
 
 pub fn killed_leader(programs: (PathBuf, Storage)) -> Result<(), Failed> {

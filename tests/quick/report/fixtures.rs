@@ -226,6 +226,7 @@ pub fn lost_writes() -> (RunResult, ChartData) {
             "key {key}: version {version} was acknowledged at 27.19 s and is not there after recovery"
         ),
         known: known.map(str::to_owned),
+        code: None,
         evidence: vec![
             format!(
                 "history 5127: kv2.write key {key} version {version} ok, sent 27.188 s, done 27.194 s by n2"
@@ -302,6 +303,7 @@ pub fn stale_read() -> (RunResult, ChartData) {
                   acknowledged"
             .into(),
         known: None,
+        code: None,
         evidence: operations.iter().map(|op| serde_json::to_string(op).unwrap()).collect(),
     };
     result.reasons = vec![format!("linearizable fail: {}", violation.summary)];

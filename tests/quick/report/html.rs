@@ -104,6 +104,7 @@ fn no_text_from_outside_becomes_markup() {
     result.invariants[1].violations.push(Violation {
         summary: evil.into(),
         known: Some(evil.into()),
+        code: None,
         evidence: vec![evil.into()],
     });
     for text in [&mut result.scenario, &mut result.summary, &mut result.backend, &mut result.command] {

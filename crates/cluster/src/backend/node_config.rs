@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::net::SocketAddr;
 use std::path::Path;
 use vaultquake_client::certificates::NodeCertificate;
-use vaultquake_model::{AuditDevice, AuditKind, Blueprint, Disk, ServerTuning, Span};
+use vaultquake_model::{AuditDevice, AuditKind, Blueprint, Deployment, Disk, ServerTuning, Span};
 
 /// The addresses of a node's API and of its Raft traffic.
 #[derive(Clone, Debug)]
@@ -78,15 +78,23 @@ pub fn for_comparison(config: &str) -> String {
     lines.chain(["raw_storage_endpoint = true\n"]).collect::<Vec<_>>().join("\n")
 }
 
-pub fn render(blueprint: &Blueprint, tuning: &ServerTuning, node: &NodePlan) -> String {
-    let ours = render_ours(blueprint, tuning, node);
-    match &tuning.deployment.config {
+/// What the configurations of all nodes have in common.
+#[derive(Clone, Copy)]
+pub struct ServerSettings<'a> {
+    pub blueprint: &'a Blueprint,
+    pub tuning: &'a ServerTuning,
+    pub deployment: &'a Deployment,
+}
+
+pub fn render(settings: ServerSettings, node: &NodePlan) -> String {
+    let ours = render_ours(settings, node);
+    match &settings.deployment.config {
         Some(config) => super::overlay_config::overlay(config, &ours),
         None => ours,
     }
 }
 
-fn render_ours(blueprint: &Blueprint, tuning: &ServerTuning, node: &NodePlan) -> String {
+fn render_ours(ServerSettings { blueprint, tuning, deployment }: ServerSettings, node: &NodePlan) -> String {
     let quoted = |path: &Path| format!("{:?}", path.display().to_string());
     let scheme = if node.certificate.is_some() { "https" } else { "http" };
     let mut text = String::new();
@@ -101,7 +109,7 @@ fn render_ours(blueprint: &Blueprint, tuning: &ServerTuning, node: &NodePlan) ->
     if let Some(plugins) = &tuning.plugins {
         line(format_args!("plugin_directory = {}", quoted(plugins)));
     }
-    line(format_args!("{}", super::storage_stanza::render(tuning, node.id, node.folder)));
+    line(format_args!("{}", super::storage_stanza::render(deployment.storage, tuning, node.id, node.folder)));
     line(format_args!("listener \"tcp\" {{"));
     line(format_args!("  address = \"{api}\""));
     line(format_args!("  cluster_address = \"{cluster}\""));
@@ -162,7 +170,11 @@ mod tests {
                 seal: None,
                 collector,
             };
-            render(&blueprint, &ServerTuning { audit_by_api, ..ServerTuning::default() }, &plan)
+            let tuning = &ServerTuning { audit_by_api, ..ServerTuning::default() };
+            render(
+                ServerSettings { blueprint: &blueprint, tuning, deployment: &Deployment::default() },
+                &plan,
+            )
         };
         let with = of(Some("172.30.0.1:9".parse().unwrap()), false);
         assert!(

@@ -1,6 +1,6 @@
 //! Prepares everything that our own nodes need before they start: folders, certificates and configurations.
 
-use super::node_config::{FILE, NodeAddresses, NodePlan, audit_file, render};
+use super::node_config::{FILE, NodeAddresses, NodePlan, ServerSettings, audit_file, render};
 use super::seal_stanza::SealStanza;
 use super::{ClusterError, DataDir, FaultEvidence, Node, NodeFiles};
 use crate::machine::{SmallDisk, blocking};
@@ -12,7 +12,7 @@ use std::time::Instant;
 use vaultquake_client::certificates::{NodeCertificate, RunCa, Validity};
 use vaultquake_client::{Endpoint, TlsMaterial};
 use vaultquake_model::record::put_whole;
-use vaultquake_model::{Blueprint, Disk, NodeId, ServerTuning};
+use vaultquake_model::{Disk, NodeId};
 
 /// The files of one node. The server runs in `root`.
 pub struct NodeFolder {
@@ -118,14 +118,14 @@ pub struct PreparedNodes {
 /// Writes folders, certificates and configurations below `folder`, with `n1` for the first of `addresses` and so on.
 /// If we are root, each node gets its own `disks`.
 pub fn prepare(
-    blueprint: &Blueprint,
-    tuning: &ServerTuning,
+    settings: ServerSettings,
     folder: &Path,
     logs: &Path,
     addresses: &[NodeAddresses],
     disks: &[Disk],
     beside: &NodeServices,
 ) -> io::Result<PreparedNodes> {
+    let blueprint = settings.blueprint;
     let ca = match blueprint.tls.enabled {
         true => Some(RunCa::create(&folder.join("tls"))?),
         false => None,
@@ -159,7 +159,7 @@ pub fn prepare(
         let (certificate_of, seal) = (certificate.as_ref(), seal.as_deref());
         let plan =
             NodePlan { id: &id, folder: &root, addresses, certificate: certificate_of, seal, collector };
-        let config = render(blueprint, tuning, &plan);
+        let config = render(settings, &plan);
         let (log, raft_addr) = (logs.join(format!("{id}.log")), addresses.known_cluster.clone());
         let audit_files = blueprint.audit_files().map(|device| root.join(audit_file(device))).collect();
         let node_folder = NodeFolder { root, certificate, log, raft_addr, audit_files, disks };

@@ -12,8 +12,7 @@ pub const TABLE: &str = "vault_kv_store";
 pub const HA_TABLE: &str = "vault_ha_locks";
 
 /// The stanza of the node `id`, whose files are in `folder`.
-pub fn render(tuning: &ServerTuning, id: &str, folder: &Path) -> String {
-    let storage = tuning.deployment.storage;
+pub fn render(storage: Storage, tuning: &ServerTuning, id: &str, folder: &Path) -> String {
     // An empty address would mean the default one, at which somebody's own server may listen.
     let address = || tuning.storage_addresses.get(id).map_or("no address", String::as_str);
     let options = match storage {

@@ -40,7 +40,7 @@ pub fn load_the_balancer(scenario: &mut Scenario, file: &AttachFile) -> Option<S
     for original in reads.into_iter().chain(writes) {
         let (load, added) = (scenario.load.len(), through(&scenario.load[original]));
         let options = scenario.load_options(original).map(|options| LoadOptions { load, ..options.clone() });
-        scenario.deployment_mut().load.extend(options);
+        scenario.deployment.load.extend(options);
         let rate = Rate(added.rate.highest());
         scenario.load.push(added);
         names.push(format!("{} at {rate}", scenario.load_name(load)));

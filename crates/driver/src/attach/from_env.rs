@@ -7,7 +7,7 @@ use super::discover::{DiscoveredNode, discover};
 use crate::error::{CommandError, usage};
 use std::path::Path;
 use vaultquake_model::input::read_token;
-use vaultquake_model::{AttachFile, AttachNode, AttachService, AttachSwitch, HeaderText, NodeId, Route};
+use vaultquake_model::{AttachFile, AttachNode, AttachService, HeaderText, NodeId, Route};
 
 /// Queries the cluster for its nodes. `notify` reports which variables are used.
 pub fn from_environment(notify: &mut dyn FnMut(&str)) -> Result<AttachFile, CommandError> {
@@ -62,10 +62,10 @@ async fn described(
         tls_server_name: connection.tls.server_name,
         namespace: connection.namespace,
         token: Some(HeaderText(token)),
+        use_proxy: true,
+        tls_skip_verify: connection.tls.skip_verify,
         ..AttachFile::default()
-    }
-    .with(AttachSwitch::UseProxy, true)
-    .with(AttachSwitch::TlsSkipVerify, connection.tls.skip_verify))
+    })
 }
 
 fn measured(found: DiscoveredNode) -> AttachNode {

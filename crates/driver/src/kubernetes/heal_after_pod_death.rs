@@ -15,7 +15,6 @@ use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::hook::{Order, run};
 use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::runner::remove_cuts;
-use vaultquake_model::AttachSwitch;
 use vaultquake_run::cleanup::clean_runs_on_cluster;
 use vaultquake_scenario::attach_file_from_text;
 
@@ -79,9 +78,9 @@ async fn open_and_clean(
     if let Some(id) = &options.disposable {
         file["disposable"] = Value::from(id.as_str());
     }
-    let file = attach_file_from_text(Path::new("cluster.yaml"), &file.to_string())
-        .map_err(|errors| text(&errors))?
-        .with(AttachSwitch::FromFlags, true);
+    let mut file = attach_file_from_text(Path::new("cluster.yaml"), &file.to_string())
+        .map_err(|errors| text(&errors))?;
+    file.from_flags = true;
     for node in vaultquake_cluster::backend::attach::nodes_of(&file).map_err(|error| text(&error))? {
         let client = Client::new(&node.endpoint).map_err(|error| text(&error))?;
         let what = format!("{} answers", node.id);

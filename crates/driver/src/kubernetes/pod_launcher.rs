@@ -39,7 +39,7 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
     if planned.is_empty() {
         return Err((Exit::Inconclusive, "no scenario was found".to_owned()));
     }
-    if planned.iter().any(|planned| planned.scenario.deployment().config.is_some()) {
+    if planned.iter().any(|planned| planned.scenario.deployment.config.is_some()) {
         return Err(usage(
             "a cluster in Kubernetes keeps its configuration: remove `config` from the scenario",
         ));

@@ -247,7 +247,7 @@ async fn bring(runner: &Runner, path: &Path) -> Result<String, KubeFailure> {
 
 /// The scenario names them relative to its folder.
 async fn bring_client_configs(runner: &Runner, planned: &LoadedScenario) -> Result<(), KubeFailure> {
-    for config in planned.scenario.deployment().client_path.clients.iter().flat_map(|client| &client.config) {
+    for config in planned.scenario.deployment.client_path.clients.iter().flat_map(|client| &client.config) {
         let folder =
             std::path::absolute(&planned.path).and_then(|path| path.with_file_name("").canonicalize());
         let Ok(name) = config.path.strip_prefix(folder.map_err(trouble)?) else {

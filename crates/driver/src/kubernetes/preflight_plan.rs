@@ -95,7 +95,7 @@ pub async fn plan(
         services: services.map(|name| (name.clone(), names_of_service(servers, &name))).collect(),
         configured: configured_names(servers),
         load_uses_services: loads.any(|load| matches!(load.route, Route::Service(_)))
-            || planned.iter().any(|planned| !planned.scenario.deployment().client_path.clients.is_empty()),
+            || planned.iter().any(|planned| !planned.scenario.deployment.client_path.clients.is_empty()),
     });
     Ok(preflight)
 }

@@ -91,7 +91,7 @@ pub fn required_api_actions(planned: &[LoadedScenario], features: &KubeFeatures)
     if needs.contains(&Ability::Drain) {
         needs.push(Ability::Evict);
     }
-    let clients = planned.iter().map(|planned| planned.scenario.deployment().client_path.clients.len() as u8);
+    let clients = planned.iter().map(|planned| planned.scenario.deployment.client_path.clients.len() as u8);
     needs
         .into_iter()
         .filter_map(kind)

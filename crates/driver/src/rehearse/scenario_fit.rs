@@ -37,8 +37,8 @@ impl CheckedSnapshot {
         };
         let fitted = refused.map_or_else(|| fit_config_to_copy(scenario), Err);
         fitted.map_err(|why| format!("it cannot run on the copy of a snapshot: {why}"))?;
-        scenario.deployment_mut().from_snapshot = true;
-        scenario.deployment_mut().traffic.clone_from(&self.traffic);
+        scenario.deployment.from_snapshot = true;
+        scenario.deployment.traffic.clone_from(&self.traffic);
         scenario.note_own_files();
         scenario.blueprint.audit.clear();
         // Vaultquake starts no KMS. That of `--seal` is no part of the scenario.
@@ -110,7 +110,7 @@ fn refusal(scenario: &Scenario, has_auto_unseal: bool, is_root: bool) -> Option<
         let why = "it needs a PostgreSQL, which only root can start in the sandbox";
         (scenario.uses_a_database() && !is_root).then(|| why.to_owned())
     };
-    if scenario.deployment().fill.is_some() {
+    if scenario.deployment.fill.is_some() {
         return Some("the snapshot decides what the store holds; remove `fill`".to_owned());
     }
     if !scenario.storage().is_raft() {

@@ -29,7 +29,7 @@ pub fn upgrade(
     let lines = Arc::new(Console::new().part(None));
     let mut seen = compare(job, rehearsal, folder, copied, lines.as_ref(), stop)?;
     // Each node would refuse the user's configuration again, minutes later.
-    let has_config = job.scenario.deployment().config.is_some() && seen.rehearsed == Rehearsed::Upgrade;
+    let has_config = job.scenario.deployment.config.is_some() && seen.rehearsed == Rehearsed::Upgrade;
     if let Some(end) = seen.not_compared.take_if(|end| has_config && end.by == Cause::Server) {
         copied.broke_off(end.stage, end.by, end.why);
     }
@@ -44,7 +44,7 @@ pub fn upgrade(
         None
     };
     lines.finish();
-    seen.config_changes = job.scenario.deployment().config.as_ref().map(|config| config.changes_by_reason());
+    seen.config_changes = job.scenario.deployment.config.as_ref().map(|config| config.changes_by_reason());
     seen.kms_opening = copied.kms_opening();
     seen.usage = result.as_ref().and_then(|result| result.growth()?.versions.clone());
     copied.with_facts(|facts| facts.took_ms = began.elapsed().as_secs_f64() * 1e3);

@@ -28,7 +28,7 @@ impl Unstored {
             swap(found, &mut program.found);
             swap(server, &mut program.server);
         }
-        let path = &mut scenario.deployment_mut().client_path;
+        let path = &mut scenario.deployment.client_path;
         let of_balancers = path.balancers.iter_mut().filter_map(|balancer| match &mut balancer.kind {
             BalancerKind::HaproxyConfig { config, .. } => Some(config),
             _ => None,
@@ -57,7 +57,7 @@ pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Scenario, D::Er
 /// A run without a part of the user's deployment could pass although the deployment fails.
 pub fn check_arrives(scenario: &Scenario) -> Result<(), &'static str> {
     match serialize(scenario, serde_json::value::Serializer).and_then(deserialize) {
-        Ok(arrived) if arrived.deployment() == scenario.deployment() => Ok(()),
+        Ok(arrived) if &arrived.deployment == &scenario.deployment => Ok(()),
         _ => Err("this is a bug in Vaultquake: a part of the scenario would not reach the sandbox"),
     }
 }
@@ -75,7 +75,7 @@ pub fn move_files(scenario: &mut Scenario) -> Result<Vec<(PathBuf, PathBuf)>, St
     for program in scenario.programs_mut() {
         files.extend(move_program(program)?);
     }
-    for log in scenario.deployment_mut().traffic.iter_mut().flat_map(|traffic| &mut traffic.files) {
+    for log in scenario.deployment.traffic.iter_mut().flat_map(|traffic| &mut traffic.files) {
         let inside = super::logged_traffic::inside(log);
         files.push((std::mem::replace(log, inside.clone()), inside));
     }
@@ -139,7 +139,7 @@ mod tests {
         let mut client = vaultquake_model::testing::running_client("app");
         client.config =
             Some(vaultquake_model::ConfigFile { path: "agent.hcl".into(), text: "cache {}".into() });
-        scenario.deployment_mut().client_path.clients.push(client);
+        scenario.deployment.client_path.clients.push(client);
         assert_eq!(check_arrives(&scenario), Ok(()));
     }
 

@@ -54,7 +54,7 @@ fn what_it_does(info: &RunInfo) -> String {
     scenario.summary.clear();
     // The blueprint already has the scenario's values. `overrides` shows what they replaced.
     scenario.replaced = Replaced::default();
-    scenario.deployment_mut().borrows_blueprint = false;
+    scenario.deployment.borrows_blueprint = false;
     let blueprint = &mut scenario.blueprint;
     blueprint.summary.clear();
     blueprint.source.clear();

@@ -129,7 +129,7 @@ impl<'a> Facts<'a> {
         let from_ms = self.judged_from_ms().max(loaded_ms + 3.0 * scrape_ms);
         let scenario = &self.run.info.scenario;
         let seen = |loaded: &'a LoadedRule| {
-            let extras = &scenario.deployment().rules;
+            let extras = &scenario.deployment.rules;
             let selectors = extras.selectors_behind(&loaded.expr);
             let is_needed =
                 |name: &&String| selectors.iter().any(|it| it.metric == **name || it.text == **name);

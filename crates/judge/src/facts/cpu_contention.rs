@@ -20,19 +20,9 @@ impl Facts<'_> {
         self.shared_cores().filter(|cores| *cores as usize <= self.nodes())
     }
 
-    #[deprecated = "use `too_few_cores`"]
-    pub fn cramped_on(&self) -> Option<u32> {
-        self.too_few_cores()
-    }
-
     /// Whether other processes used enough CPU time in this time to be the reason for a missed latency.
     pub fn others_can_delay(&self, start_ms: f64, end_ms: f64) -> bool {
         self.shared_cores().is_some() && others_cores(self.run, start_ms, end_ms) > OTHERS_CORES_MAX
-    }
-
-    #[deprecated = "use `host_overload`"]
-    pub fn others_had_the_machine(&self) -> Option<String> {
-        self.host_overload()
     }
 }
 

@@ -1,56 +1,25 @@
 //! The history by load, and by operation and route. The harness's own failover probe belongs to no load.
 
-use super::Timing;
 use crate::history::History;
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use vaultquake_model::record::SavedRun;
-use vaultquake_model::{Load, Operation, Route, TrafficSource, Workload};
+use vaultquake_model::{Load, Route, TrafficSource, Workload};
 
 pub struct LoadOps<'a> {
     pub load: &'a Load,
     pub name: String,
-    /// Sorted by planned send time. Only [`super::Facts::of`] fills it.
-    pub ops: Vec<&'a Operation>,
-    /// One for each operation, in the same order.
-    pub timings: Arc<Vec<Timing>>,
 }
 
 /// All operations of one kind through one route.
-pub struct Part<'a> {
+pub struct Part {
     pub op: Workload,
     pub route: Route,
     pub name: String,
-    /// Sorted by planned send time. Only [`super::Facts::of`] fills it.
-    pub ops: Vec<&'a Operation>,
-    /// One for each operation, in the same order.
-    pub timings: Arc<Vec<Timing>>,
-}
-
-/// The operations whose planned send time is in `[start_ms, end_ms)`. `ops` must be sorted by it.
-pub fn due_within<'s, 'a>(ops: &'s [&'a Operation], start_ms: f64, end_ms: f64) -> &'s [&'a Operation] {
-    within(ops, |op| op.due_us, start_ms, end_ms)
-}
-
-/// The same for their timings.
-pub fn timings_within(timings: &[Timing], start_ms: f64, end_ms: f64) -> &[Timing] {
-    within(timings, |timing| timing.due_us, start_ms, end_ms)
-}
-
-fn within<T>(ops: &[T], due_us: impl Fn(&T) -> u64, start_ms: f64, end_ms: f64) -> &[T] {
-    let before = |t_ms: f64| ops.partition_point(|op| (due_us(op) as f64 / 1e3) < t_ms);
-    let start = before(start_ms);
-    &ops[start..before(end_ms).max(start)]
 }
 
 pub(super) fn loads(run: &SavedRun) -> Vec<LoadOps<'_>> {
     let scenario = &run.info.scenario;
-    let of = |(index, load)| LoadOps {
-        load,
-        name: scenario.load_name(index),
-        ops: Vec::new(),
-        timings: Arc::default(),
-    };
+    let of = |(index, load)| LoadOps { load, name: scenario.load_name(index) };
     scenario.load.iter().enumerate().map(of).collect()
 }
 
@@ -60,7 +29,7 @@ impl LoadOps<'_> {
     }
 }
 
-impl Part<'_> {
+impl Part {
     pub(super) fn has(&self, load: &LoadOps) -> bool {
         (self.op, &self.route, &self.name) == (load.load.workload, &load.load.route, &load.name)
     }
@@ -80,7 +49,7 @@ fn operation_in(name: &str) -> &str {
     name.rsplit_once(" via ").map_or(name, |(operation, _)| operation)
 }
 
-pub(super) fn parts<'a>(loads: &[LoadOps], history: &History) -> Vec<Part<'a>> {
+pub(super) fn parts(loads: &[LoadOps], history: &History) -> Vec<Part> {
     // A run may end before the first login of an audit log is due.
     let counts = |(index, load): &(usize, &LoadOps)| {
         !is_logged(&load.name) || history.of_loads([*index]).has(|_| true)
@@ -91,8 +60,6 @@ pub(super) fn parts<'a>(loads: &[LoadOps], history: &History) -> Vec<Part<'a>> {
         op,
         route: route.clone(),
         name: name.clone(),
-        ops: Vec::new(),
-        timings: Arc::default(),
     };
     alike.into_iter().map(part).collect()
 }

@@ -1,6 +1,6 @@
 //! When each node certainly led, and therefore which responses came from the leader.
 
-use super::{Facts, RoleTrack, Spans};
+use super::{RoleTrack, Spans};
 use crate::history::Terms;
 use vaultquake_model::{Operation, Role};
 
@@ -15,11 +15,7 @@ pub struct Leadership {
 }
 
 impl Leadership {
-    pub fn of(facts: &Facts) -> Self {
-        Self::of_roles(&facts.roles)
-    }
-
-    pub(super) fn of_roles(roles: &[RoleTrack]) -> Self {
+    pub fn of_roles(roles: &[RoleTrack]) -> Self {
         let led = roles.iter().enumerate().map(|(index, track)| {
             let others = roles.iter().enumerate().filter(|(other, _)| *other != index);
             let claims = others.flat_map(|(_, other)| other.may_be_active());
@@ -54,6 +50,7 @@ fn without((start_ms, end_ms): (f64, f64), from_ms: f64, to_ms: f64) -> impl Ite
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::facts::Facts;
     use vaultquake_model::testing::*;
 
     fn read_from(name: &str, sent_ms: f64, done_ms: f64) -> Operation {
@@ -66,7 +63,7 @@ mod tests {
     fn only_the_time_that_polls_vouch_for_is_led() {
         let run = kill_run().build();
         let facts = Facts::of(&run);
-        let leadership = Leadership::of(&facts);
+        let leadership = facts.leadership();
         for (node, sent_ms, done_ms, led) in [
             ("n1", 5_000.0, 5_001.0, true),
             ("n2", 5_000.0, 5_001.0, false),
@@ -92,7 +89,7 @@ mod tests {
             .role("n2", 3_020.0, Role::Standby, 3_000.0)
             .build();
         let facts = Facts::of(&run);
-        let leadership = Leadership::of(&facts);
+        let leadership = facts.leadership();
         for (node, sent_ms, led) in [
             ("n1", 1_970.0, true),
             ("n1", 1_979.5, false),

@@ -33,6 +33,7 @@ mod network_faults;
 mod outages;
 mod overload;
 mod phases;
+mod places;
 mod pod_starts;
 #[cfg(test)]
 pub(crate) mod pod_testing;
@@ -41,7 +42,6 @@ mod quiet_periods;
 mod ramp;
 mod redundancy;
 mod removed_members;
-mod request_timing;
 mod retries;
 mod roles;
 mod route_recovery;
@@ -52,9 +52,8 @@ mod stale_sessions;
 mod upgrade_steps;
 mod version_order;
 mod voters;
-mod whole_history;
 
-pub use crate::history::{KeyOp, Sizes};
+pub use crate::history::{KeyOp, Shape, Sizes, value_of};
 pub use alerts::AlertsSeen;
 pub(crate) use alerts::{Activation, RuleSeen};
 pub use control_probe::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
@@ -62,7 +61,7 @@ pub use deliveries::{Deliveries, deliveries};
 pub use faults::FaultFact;
 pub use file_scan::{audit_doubts, not_read, search_doubts};
 pub use forwarding::AppliedIndex;
-pub use history_by_load::{LoadOps, Part, due_within, timings_within};
+pub use history_by_load::{LoadOps, Part};
 pub use indexed_run::IndexedRun;
 pub use latency::Latencies;
 pub(crate) use latency::Recorder;
@@ -74,17 +73,15 @@ pub use phases::PhaseSpan;
 pub use pod_starts::{PodEnd, PodStart};
 pub(crate) use polls::{HealthCheck, POLL_GAP_MIN_MS};
 pub use quiet_periods::QuietPeriod;
-pub(crate) use ramp::harness_delay;
-pub use ramp::{MIN_ACHIEVED_SHARE, STAGE_ERROR_PERCENT_MAX, StageFact, sent_too_late, sent_too_late_at};
+pub use ramp::{MIN_ACHIEVED_SHARE, STAGE_ERROR_PERCENT_MAX, StageFact, harness_delay};
 pub use redundancy::Redundancy;
-pub use request_timing::{Timing, is_served};
 pub use roles::{RoleSegment, RoleTrack};
 pub use route_recovery::RouteRecovery;
 pub(crate) use secrets::ReusedVersions;
 pub(crate) use spans::Spans;
 pub use stale_reads::stale_reads;
-pub use version_order::Age;
-pub use whole_history::{Duplicate, Secret, Sessions, StaleRead, Value, Values};
+pub use stale_sessions::{Anomaly, Staleness};
+pub use version_order::{Age, age_of};
 
 use crate::growth::Assessment;
 use crate::history::{History, Requests};
@@ -112,10 +109,7 @@ pub struct Facts<'a> {
     /// One for each load, in the order of the scenario.
     pub loads: Vec<LoadOps<'a>>,
     /// One for each operation and route.
-    pub parts: Vec<Part<'a>>,
-    /// All writes and check-and-sets of the loads and the failover probe, by the time at which they were sent. Only
-    /// [`Self::of`] fills it.
-    pub writes: Vec<&'a Operation>,
+    pub parts: Vec<Part>,
     /// Sorted by start. Only outages of at least [`LISTED_OUTAGE_MS`].
     pub outages: Vec<Outage>,
     /// One for each applied fault that hit the leader.
@@ -132,15 +126,13 @@ pub struct Facts<'a> {
     voters: Vec<voters::Voters<'a>>,
     survey: OnceLock<secrets::Survey>,
     pub(crate) growth: OnceLock<Assessment>,
-    lists: whole_history::Lists<'a>,
 }
 
 impl<'a> Facts<'a> {
     pub fn of(run: &'a SavedRun) -> Self {
-        Self::in_memory(run, Sizes::default()).with_lists()
+        Self::in_memory(run, Sizes::default())
     }
 
-    /// Without the lists of operations, like the facts of a folder.
     pub(crate) fn in_memory(run: &'a SavedRun, sizes: Sizes) -> Self {
         Self::new(run, Index::of(run, sizes))
     }
@@ -166,7 +158,6 @@ impl<'a> Facts<'a> {
             control: control_probe::windows(run),
             parts: history_by_load::parts(&loads, &index.history),
             loads,
-            writes: Vec::new(),
             outages: Vec::new(),
             failovers: Vec::new(),
             route_recoveries: Vec::new(),
@@ -177,7 +168,6 @@ impl<'a> Facts<'a> {
             voters,
             survey: OnceLock::new(),
             growth: OnceLock::new(),
-            lists: Default::default(),
         };
         (facts.outages, facts.stages) = rayon::join(|| outages::outages(&facts), || ramp::stages(&facts));
         (facts.failovers, facts.route_recoveries) = failovers::failovers(&facts, &facts.outages);
@@ -229,7 +219,7 @@ impl<'a> Facts<'a> {
     }
 
     /// The parts of one route, or all of them.
-    pub fn parts_via(&self, route: Option<&Route>) -> impl Iterator<Item = &Part<'a>> {
+    pub fn parts_via(&self, route: Option<&Route>) -> impl Iterator<Item = &Part> {
         self.parts.iter().filter(move |part| route.is_none_or(|route| part.route == *route))
     }
 

@@ -22,7 +22,7 @@ pub fn with_pods(during_the_fault: &[Start]) -> SavedRun {
         .applied(12_001.0, "f1")
         .healed(22e3, "f1");
     let mut run = with_client(killed.build(), |_| true, true);
-    run.info.scenario.deployment_mut().client_path.clients[0].in_pod = true;
+    run.info.scenario.deployment.client_path.clients[0].in_pod = true;
     for (pod, start) in (0..).zip([&[Start::Served(0.0, 0.5)], during_the_fault].concat()) {
         let mut add = |second: f64, step| {
             let event = Event::Client { client: "app".into(), seen: ClientSeen::Pod { pod, step } };

@@ -2,9 +2,9 @@
 
 use super::confidence_interval::quantile_ranks;
 use super::cpu_contention::{OTHERS_CORES_MAX, others_cores, shared_cores, stolen_share};
-use super::{CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies, Timing};
+use super::{CONTAMINATED_SHARE_MAX, Contamination, Facts, Latencies};
 use std::collections::BTreeSet;
-use vaultquake_model::{Bound, Event, Operation, Phase};
+use vaultquake_model::{Bound, Event, Phase};
 
 /// A stage with a higher share of errors fails.
 pub const STAGE_ERROR_PERCENT_MAX: f64 = 1.0;
@@ -17,20 +17,12 @@ const STOLEN: &str = "the hypervisor stalled the machine";
 const STOLEN_SHARE_MAX: f64 = 0.01;
 const TOO_FEW: &str = "there were too few samples for a verdict";
 
-/// Whether the harness caused a 99th percentile above `bound_us`. Latency counts from the planned send time, so it
-/// includes the delay of requests that were sent late. If the latency from the real send time would have kept the
-/// bound, the result says nothing about the server. A bound that was kept in spite of the delay is kept.
-pub fn sent_too_late(ops: &[&Operation], bound_us: f64, kept: bool) -> Option<String> {
-    sent_too_late_at(99.0, &Vec::from_iter(ops.iter().copied().map(Timing::of)), bound_us, kept)
-}
-
-/// The same for another percentile.
-pub fn sent_too_late_at(percent: f64, ops: &[Timing], bound_us: f64, kept: bool) -> Option<String> {
-    harness_delay(percent, || ops.iter().map(|op| (op.latency_us(), op.lag_us())), bound_us, kept)
-}
-
+/// Whether the harness caused a percentile above `bound_us`. Latency counts from the planned send time, so it includes the
+/// delay of requests that were sent late. If the latency from the real send time would have kept the bound, the result says
+/// nothing about the server. A bound that was kept in spite of the delay is kept.
+///
 /// `ops` gives the latency of each request, and how much later than planned it was sent.
-pub(crate) fn harness_delay<I: Iterator<Item = (u64, u64)>>(
+pub fn harness_delay<I: Iterator<Item = (u64, u64)>>(
     percent: f64,
     ops: impl Fn() -> I,
     bound_us: f64,

@@ -25,7 +25,7 @@ impl Facts<'_> {
 
     /// `None` for a service that only copies bytes.
     fn retrying_program(&self, id: &str) -> Option<&'static str> {
-        let path = &self.run.info.scenario.deployment().client_path;
+        let path = &self.run.info.scenario.deployment.client_path;
         if let Some(client) = path.clients.iter().find(|client| client.id == id) {
             return Some(if client.kind == ClientKind::Agent { "Agent" } else { "Proxy" });
         }

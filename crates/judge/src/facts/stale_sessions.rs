@@ -30,7 +30,7 @@ impl Stale {
     }
 }
 
-pub(super) enum Anomaly {
+pub enum Anomaly {
     /// Also if the leader served it.
     Stale(Stale),
     /// Two writes of one client, where the later write got the older version.
@@ -168,7 +168,7 @@ impl Staleness {
         }
     }
 
-    pub(super) fn count(&mut self, by_us: u64, missed: Option<Workload>) {
+    pub fn count(&mut self, by_us: u64, missed: Option<Workload>) {
         self.ages.record(by_us);
         self.noticed += u64::from(missed.is_some());
         self.own_writes += u64::from(missed.is_some_and(Workload::stores_a_version));

@@ -34,7 +34,7 @@ pub type VersionedOp<'a> = (Age, &'a KeyOp);
 
 /// The place of what an operation stored or found. `None` if its response does not show it.
 #[inline(always)]
-pub(super) fn age_of(op: &KeyOp, of_value: impl FnOnce(u64) -> Option<Age>) -> Option<Age> {
+pub fn age_of(op: &KeyOp, of_value: impl FnOnce(u64) -> Option<Age>) -> Option<Age> {
     // Without a branch between reads and writes, which no processor can predict.
     let reads = op.op.reads_a_secret();
     if op.error == Some(ErrorKind::NotFound) && reads {

@@ -71,14 +71,14 @@ fn a_leak_has_a_date_and_decides_a_long_run_once_it_has_lasted() {
     let leak = |minutes| run(reads(), minutes, |t_s, usage| add(usage, "n2", Gauge::OpenFiles, t_s));
     let stretched = |minutes| {
         let mut run = leak(minutes);
-        run.info.scenario.deployment_mut().stretched_to = Some(run.info.scenario.steady);
+        run.info.scenario.deployment.stretched_to = Some(run.info.scenario.steady);
         run
     };
     let (short, long) = (row(&stretched(5)), row(&stretched(15)));
     assert!(!row(&leak(15)).gating);
     assert_eq!((short.verdict, short.gating, long.gating), (Verdict::Fail, false, true));
     let [violation] = &long.violations[..] else { panic!("{long:?}") };
-    assert_eq!((violation.code(), violation.evidence_lines().len()), (Some("open-file-leak"), 2));
+    assert_eq!((violation.code(), violation.evidence.len()), (Some("open-file-leak"), 2));
     let said = "the number of open files on n2 grows by 3,600 an hour and reaches the limit of open files (20,000) in 5 h, on ";
     assert!(violation.summary.starts_with(said), "{}", violation.summary);
     let date = series(&long, Gauge::OpenFiles).reaches_limit_at.unwrap();
@@ -108,7 +108,7 @@ fn connections_that_faults_make_the_load_open_are_no_leak() {
 fn a_long_run_adds_no_data_even_without_keys() {
     let writes = reads().load("kv2.write", "leader", 20.0);
     let mut run = run(writes, 60, |t_s, usage| add(usage, "n1", Gauge::Store, t_s * 20e3));
-    run.info.scenario.deployment_mut().stretched_to = Some(Span::from_secs(3_600));
+    run.info.scenario.deployment.stretched_to = Some(Span::from_secs(3_600));
     assert_eq!(series(&row(&run), Gauge::Store).trend, Trend::Leak);
 }
 

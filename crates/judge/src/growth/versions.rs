@@ -20,7 +20,7 @@ pub fn compare(info: &RunInfo, samples: &Samples) -> Option<VersionUsage> {
     info.upgraded_to.as_ref()?;
     // The active node of a copy has read the whole store before the load.
     let roles =
-        [Role::Active, Role::Standby].into_iter().skip(usize::from(info.scenario.deployment().from_snapshot));
+        [Role::Active, Role::Standby].into_iter().skip(usize::from(info.scenario.deployment.from_snapshot));
     let mut rows = Vec::new();
     for gauge in [Gauge::Memory, Gauge::Goroutines] {
         let stretches = samples.stretches(gauge, None);

@@ -32,7 +32,7 @@ pub(super) const COLUMNS: usize = 10;
 
 impl KeyOp {
     /// It has no shape.
-    pub(crate) fn of(operation: &Operation, at: u32, by_leader: bool) -> Self {
+    pub fn of(operation: &Operation, at: u32, by_leader: bool) -> Self {
         OperationRef::with(operation, |it| Self::new(it, it.expected, at, 0, by_leader))
     }
 
@@ -127,7 +127,7 @@ impl KeyOp {
         self.outcome == Outcome::Ok
     }
 
-    pub(crate) fn is_acknowledged_write(&self) -> bool {
+    pub fn is_acknowledged_write(&self) -> bool {
         self.is_ok() && self.op.stores_a_version()
     }
 

@@ -17,7 +17,7 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 fn has_running_clients(facts: &Facts) -> bool {
-    !facts.run.info.scenario.deployment().client_path.clients.is_empty()
+    !facts.run.info.scenario.deployment.client_path.clients.is_empty()
 }
 
 fn has_disturbed_programs(facts: &Facts) -> bool {
@@ -153,7 +153,7 @@ mod tests {
         let (failed, found) = verdict(check, &killed(|_| Response::refused(300.0)));
         assert_eq!(failed, Verdict::Fail);
         assert!(found.violations[0].summary.contains("never served again"), "{:?}", found.violations);
-        assert_eq!(found.violations[0].evidence_lines().len(), EVIDENCE_MAX);
+        assert_eq!(found.violations[0].evidence.len(), EVIDENCE_MAX);
     }
 
     #[test]

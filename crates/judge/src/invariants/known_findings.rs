@@ -34,13 +34,7 @@ impl<'a> KnownFindings<'a> {
         })
     }
 
-    /// Findings that need certain circumstances excuse nothing here.
-    #[deprecated = "use `in_run`, which knows the circumstances of a violation"]
-    pub fn of(info: &'a RunInfo, valid: bool) -> Self {
-        Self::new(info, valid, |when, _| *when == FindingConditions::default())
-    }
-
-    fn new(
+    pub fn new(
         info: &'a RunInfo,
         valid: bool,
         fits: impl Fn(&FindingConditions, &Violation) -> bool + 'a,
@@ -74,7 +68,12 @@ const MORE: &str = " more violations";
 
 /// Stands for violations that were only counted. It has neither code nor evidence.
 pub(super) fn standing_for(count: u64) -> Option<Violation> {
-    (count > 0).then(|| Violation { summary: format!("{count}{MORE}"), known: None, evidence: Vec::new() })
+    (count > 0).then(|| Violation {
+        summary: format!("{count}{MORE}"),
+        known: None,
+        code: None,
+        evidence: Vec::new(),
+    })
 }
 
 fn stands_for(violation: &Violation) -> Option<usize> {
@@ -227,7 +226,8 @@ mod tests {
             (Code::TwoLeadersActive, "", Verdict::Fail),
             (Code::TwoLeadersActive, "n1", Verdict::Fail),
         ] {
-            let finding = KnownFinding { matches: KnownFinding::pattern(Some(code), text), ..finding(false) };
+            let finding =
+                KnownFinding { code: Some(code.name().into()), matches: Some(text.into()), ..finding(false) };
             assert_eq!(row(&["n1, reworded"], finding, Verdict::Pass).0.verdict, verdict, "{code:?} {text}");
         }
     }

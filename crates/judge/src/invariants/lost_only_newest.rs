@@ -70,7 +70,7 @@ fn from_the_middle(facts: &Facts, loss: &Loss, newer: &KeyOp) -> Violation {
         lost.summary
     );
     let mut evidence = vec![line_at(facts, newer.at)];
-    evidence.extend(lost.evidence_lines().iter().cloned());
+    evidence.extend(lost.evidence.iter().cloned());
     violation(Code::OlderWriteLost, summary, evidence)
 }
 
@@ -149,7 +149,7 @@ mod tests {
             summary.ends_with("but a write that was sent 98 ms after its acknowledgement still exists"),
             "{summary}"
         );
-        assert_eq!(found.violations[0].evidence_lines().len(), 3);
+        assert_eq!(found.violations[0].evidence.len(), 3);
     }
 
     #[test]

@@ -76,7 +76,7 @@ mod tests {
         assert_eq!(failed, Verdict::Fail);
         let summary = &found.violations[0].summary;
         assert_eq!(summary, "n1 acknowledged a write 8100 ms after f1 had cut it off");
-        assert_eq!(found.violations[0].evidence_lines().len(), 1);
+        assert_eq!(found.violations[0].evidence.len(), 1);
         // Sent before the cut, and acknowledged after the heal was requested.
         for (sent_ms, done_ms) in [(11_940.0, 12_100.0), (22_900.0, 39_995.0)] {
             assert_eq!(verdict(check, &acknowledged(sent_ms, done_ms)).0, Verdict::Pass);

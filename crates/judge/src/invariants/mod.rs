@@ -128,16 +128,6 @@ checkers! {
 /// A violation of this invariant fails every run, whatever the scenario tests.
 pub const SERVER_SOUND: &str = InvariantId::ServerSound.name();
 
-/// The length is part of the type, so the checkers of newer invariants are only available from [`Checker::new`].
-pub const CHECKERS: [Checker; 26] = {
-    let (mut checkers, mut index) = ([const { Checker::new(InvariantId::ServerSound) }; 26], 0);
-    while index < checkers.len() {
-        checkers[index] = Checker::new(InvariantId::ALL[index]);
-        index += 1;
-    }
-    checkers
-};
-
 /// Whether an action restored a snapshot, so that the invariant says nothing about this run.
 pub fn invalidated_by_restore(facts: &Facts, id: &str) -> bool {
     is_invalidated_by_restore(&facts.run.info.scenario, id)

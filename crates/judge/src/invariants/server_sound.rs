@@ -284,7 +284,7 @@ mod tests {
             violation.summary,
             "n2 exited on its own 60 ms after it became a follower: panic: failed to store data"
         );
-        assert_eq!(violation.evidence_lines().len(), 3, "{:?}", violation.evidence);
+        assert_eq!(violation.evidence.len(), 3, "{:?}", violation.evidence);
         let silent = only(stepped_down().event(31_000.0, ended(false)));
         assert_eq!(silent.summary, "n2 exited on its own 60 ms after it became a follower: exit status 2");
     }

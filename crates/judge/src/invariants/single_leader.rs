@@ -279,7 +279,7 @@ mod tests {
         assert_eq!((verdict, found.violations.len()), (Verdict::Fail, 1));
         let summary = &found.violations[0].summary;
         assert_eq!(summary, "n1 and n2 both claimed to lead for 3.9 s from 1.0 s on");
-        assert_eq!(found.violations[0].evidence_lines().len(), 2);
+        assert_eq!(found.violations[0].evidence.len(), 2);
     }
 
     #[test]

@@ -160,7 +160,7 @@ fn fired(facts: &Facts, rule: &RuleSeen, row: &AlertRow, incidents: &[IncidentRo
         format!("{name} fired{} {took} after the fault{}", instances(firings), lasted.unwrap_or_default())
     };
     let Some(within_ms) = row.within_ms else {
-        return match facts.run.info.scenario.deployment().rules.any_may_fire {
+        return match facts.run.info.scenario.deployment.rules.any_may_fire {
             true => (Verdict::Pass, when(&all)),
             false => (Verdict::Fail, format!("{}, although it was not expected", when(&all))),
         };
@@ -291,7 +291,7 @@ mod tests {
             .map(|alert| ExpectedAlert { alert: (*alert).to_owned(), within: Span::from_secs(20) });
         run.info.scenario.alerts = Some(AlertWatch { scale: 0.1, fires: fires.collect() });
         run.info.scenario.blueprint.alerts = rules;
-        run.info.scenario.deployment_mut().rules = extras;
+        run.info.scenario.deployment.rules = extras;
         let figure = judge(&Facts::of(&run), ">= 100 %".parse().unwrap()).figure;
         (figure.verdict, figure.measured, figure.note)
     }

@@ -26,7 +26,7 @@ pub fn init(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
     let figure = Measurement::polled(&bound, took_ms * unit, VOTERS_POLL_MS * unit);
     if reused_state {
-        let by = if facts.run.info.scenario.deployment().fill.is_some() { "`fill`" } else { "--reuse" };
+        let by = if facts.run.info.scenario.deployment.fill.is_some() { "`fill`" } else { "--reuse" };
         let why = format!("the first node started with saved storage ({by}), so nothing was initialised");
         return figure.doubted(why).into();
     }

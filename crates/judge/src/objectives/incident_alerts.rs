@@ -22,8 +22,9 @@ pub(crate) fn incidents_row(facts: &Facts) -> Option<InvariantRow> {
     }
     let account: Account = incidents.iter().map(|row| row.verdict).collect();
     let missed = incidents.iter().filter(|row| row.verdict == Verdict::Fail);
-    let violations =
-        missed.map(|row| Violation { summary: sentence(row), known: None, evidence: Vec::new() }).collect();
+    let violations = missed
+        .map(|row| Violation { summary: sentence(row), known: None, code: None, evidence: Vec::new() })
+        .collect();
     let mut metrics = InvariantMetrics::default();
     metrics.alerts = Some(Box::new(AlertCoverage { incidents, firings }));
     let none =
@@ -161,7 +162,7 @@ impl<'c, 'f> Case<'c, 'f> {
     fn unreported(&self) -> (Verdict, String) {
         let watch = self.facts.run.info.scenario.alerts.as_ref();
         let must_be_silent = watch.is_some_and(|watch| watch.fires.is_empty())
-            && !self.facts.run.info.scenario.deployment().rules.any_may_fire;
+            && !self.facts.run.info.scenario.deployment.rules.any_may_fire;
         if must_be_silent && self.incident.node().is_some() {
             return (Verdict::Pass, "no alert fired, as the scenario expects".to_owned());
         }

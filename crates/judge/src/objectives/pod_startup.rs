@@ -10,7 +10,7 @@ use vaultquake_model::{Bound, Verdict, counted};
 
 pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
-    if !facts.run.info.scenario.deployment().client_path.has_pods() {
+    if !facts.run.info.scenario.deployment.client_path.has_pods() {
         return Measurement::unknown("pods start only with `--backend kubernetes`").into();
     }
     let (mut parts, mut baselines) = (Vec::new(), Vec::new());

@@ -23,7 +23,7 @@ fn sent(facts: &Facts) -> u64 {
 
 /// Why the run says nothing about the traffic of its log.
 pub(super) fn too_little(facts: &Facts) -> Option<String> {
-    facts.run.info.scenario.deployment().traffic.as_ref()?;
+    facts.run.info.scenario.deployment.traffic.as_ref()?;
     let Some(share) = share(facts) else { return Some("no request of the audit log was sent".into()) };
     let succeeded =
         share.considered.saturating_sub(share.left_out.get(&Omission::FailedInLog).map_or(0, |it| *it));
@@ -45,7 +45,7 @@ fn percent(part: u64, whole: u64) -> f64 {
 
 /// Measures the share of the whole log that was sent at least once. It does not decide the verdict.
 pub(super) fn row(facts: &Facts) -> Option<ObjectiveRow> {
-    let (share, source) = (share(facts)?, facts.run.info.scenario.deployment().traffic.as_ref()?);
+    let (share, source) = (share(facts)?, facts.run.info.scenario.deployment.traffic.as_ref()?);
     let (playable, sent) = (share.playable(), sent(facts));
     let time = |seconds: f64| Span(Duration::from_secs(seconds.round() as u64));
     let mut note = format!(
@@ -93,7 +93,7 @@ mod tests {
 
     fn run(left_out: &[(Omission, u64)]) -> SavedRun {
         let mut run = kill_run().build();
-        let deployment = run.info.scenario.deployment_mut();
+        let deployment = &mut run.info.scenario.deployment;
         deployment.traffic = Some(TrafficSource { files: Vec::new(), speed: 1.0 });
         deployment.load.push(LoadOptions { name: Some("audit-log".into()), ..LoadOptions::default() });
         let left_out = left_out.iter().copied().collect();

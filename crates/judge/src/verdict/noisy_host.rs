@@ -123,7 +123,7 @@ fn is_certain(facts: &Facts, violation: &Violation) -> bool {
         let certain = if is(Code::ExpectationNoLongerMet) { 200..500 } else { 300..400 };
         response.status.is_some_and(|status| certain.contains(&status))
     };
-    let evidence = violation.evidence_lines();
+    let evidence = &violation.evidence;
     !evidence.is_empty() && evidence.iter().all(shows_it)
 }
 

@@ -35,7 +35,7 @@ mod tests {
         for (at, name) in ["works", "refused"].into_iter().enumerate() {
             (scenario.load[at].workload, scenario.load[at].route) = (Workload::RequestRead, route.clone());
             let options = LoadOptions { load: at, name: Some(name.into()), ..LoadOptions::default() };
-            scenario.deployment_mut().load.push(options);
+            scenario.deployment.load.push(options);
         }
         assert_eq!(rejected(&Facts::of(&run)), [""; 0]);
         for op in run.history.iter_mut().filter(|op| op.load == Some(1)) {

@@ -6,7 +6,7 @@ const BUILT_INTO_OPENBAO: [&str; 3] = ["kmip", "static", "transit"];
 
 /// Why the run cannot pass; empty without a configuration of the user.
 pub fn doubts(info: &RunInfo) -> Vec<String> {
-    let Some(config) = &info.scenario.deployment().config else { return Vec::new() };
+    let Some(config) = &info.scenario.deployment.config else { return Vec::new() };
     let storage = config.untested_storage.as_ref().map(|storage| {
         format!(
             "your configuration has {storage}, which was not tested; to judge the rest of it, add a last --config file with \
@@ -36,7 +36,7 @@ mod tests {
         let openbao = |version: &str| Server { product: "openbao".into(), version: version.into() };
         let mut run = steady_run().build();
         (run.info.server, run.info.upgraded_to) = (openbao(from), Some(openbao(to)));
-        run.info.scenario.deployment_mut().config = Some(config);
+        run.info.scenario.deployment.config = Some(config);
         let result = judge(&run);
         (result.verdict, result.reasons.join("; "))
     }

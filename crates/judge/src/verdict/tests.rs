@@ -415,7 +415,7 @@ fn only_a_long_run_may_leave_out_faults_and_it_says_so() {
     let scenario = &mut run.info.scenario;
     scenario.timeline.push(scenario.timeline[0].clone());
     inconclusive(&run, "planned 2 times but started 1 times");
-    run.info.scenario.deployment_mut().stretched_to = Some(vaultquake_model::Span::from_secs(30));
+    run.info.scenario.deployment.stretched_to = Some(vaultquake_model::Span::from_secs(30));
     let result = judge(&run);
     assert_eq!(result.verdict, Verdict::Pass);
     assert!(result.overrides.iter().any(|text| text.starts_with("only 1 of 2 drawn faults")));

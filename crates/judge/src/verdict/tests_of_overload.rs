@@ -52,7 +52,7 @@ fn each_cause_is_named_and_an_idle_machine_excuses_nothing() {
 #[test]
 fn the_rates_of_the_scenario_and_of_the_traffic_are_told_apart() {
     let mut run = with_cpu(slow_failover(), |_| LOADED);
-    let deployment = run.info.scenario.deployment_mut();
+    let deployment = &mut run.info.scenario.deployment;
     deployment.traffic = Some(TrafficSource { files: Vec::new(), speed: 1.0 });
     let name = Some(TrafficSource::LOAD_NAME.into());
     deployment.load.push(LoadOptions { load: 1, name, ..LoadOptions::default() });

@@ -72,7 +72,7 @@ impl Criterion {
     pub fn is_exercised(&self, scenario: &Scenario, backend: BackendKind) -> bool {
         let has = |preconditions| first_missing(preconditions, &ScenarioFeatures::new(scenario)).is_none();
         match self.applies {
-            _ if self.not_on_a_copy.is_some() && scenario.deployment().from_snapshot => false,
+            _ if self.not_on_a_copy.is_some() && scenario.deployment.from_snapshot => false,
             Applies::IfPossible => has(self.requires),
             Applies::With(preconditions) => has(preconditions),
             Applies::When(applies) => applies(scenario, backend),

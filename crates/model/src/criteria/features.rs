@@ -33,7 +33,7 @@ impl<'a> ScenarioFeatures<'a> {
             scales_leases: scenario.lease_ttl.is_some(),
             watches_alerts: scenario.alerts.is_some(),
             changes_settings: scenario.actions.iter().any(changes_settings),
-            runs_clients: !scenario.deployment().client_path.clients.is_empty(),
+            runs_clients: !scenario.deployment.client_path.clients.is_empty(),
         }
     }
 

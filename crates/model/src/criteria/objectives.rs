@@ -292,7 +292,7 @@ criteria! {
         units: &Unit::TIMES,
         requires: &[WRITE_LOAD, NODE_FAULT, LEADER_FAULT],
         applies: Applies::When(|scenario, _| {
-            let has_data = scenario.deployment().from_snapshot || scenario.deployment().fill.is_some();
+            let has_data = scenario.deployment.from_snapshot || scenario.deployment.fill.is_some();
             let writes = scenario.load.iter().any(|load| load.workload.stores_a_version());
             has_data && writes && scenario.timeline.iter().any(takes_the_leader_away)
         }),
@@ -329,7 +329,7 @@ criteria! {
 }
 
 fn starts_pods(scenario: &Scenario, _: BackendKind) -> bool {
-    scenario.deployment().client_path.has_pods()
+    scenario.deployment.client_path.has_pods()
         && scenario.timeline.iter().any(|step| !step.fault.is_non_disruptive())
 }
 

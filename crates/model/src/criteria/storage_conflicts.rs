@@ -80,12 +80,12 @@ impl Action {
 
 impl Scenario {
     pub fn storage(&self) -> Storage {
-        self.deployment().storage
+        self.deployment.storage
     }
 
     /// Puts the scenario on a storage. Returns whether it had settings of Raft, which it loses on any other.
     pub fn use_storage(&mut self, storage: Storage) -> bool {
-        self.deployment_mut().storage = storage;
+        self.deployment.storage = storage;
         let tuning = &mut self.server;
         !storage.is_raft()
             && (tuning.performance_multiplier.take().is_some() | tuning.trailing_logs.take().is_some())
@@ -95,7 +95,7 @@ impl Scenario {
     pub fn storage_conflicts(&self) -> Vec<StorageConflict> {
         let storage = self.storage();
         let mut conflicts = Vec::new();
-        if self.deployment().asynchronous_commit && storage != Storage::Postgresql {
+        if self.deployment.asynchronous_commit && storage != Storage::Postgresql {
             let problem =
                 format!("`synchronous_commit` is a setting of PostgreSQL, and the storage is {storage}");
             conflicts.push(StorageConflict { problem, help: "remove it, or use `storage: postgresql`" });

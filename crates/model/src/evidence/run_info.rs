@@ -1,6 +1,6 @@
 //! `run.json`: the settings of the run and the server under test. It is written before the cluster starts.
 
-use crate::{FaultKind, NodeId, Phase, Scenario, code_field};
+use crate::{FaultKind, NodeId, Phase, Scenario};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -156,9 +156,12 @@ pub struct KnownFinding {
     /// The versions on which it was seen. `1.21` means every release of that series.
     pub versions: Vec<String>,
     pub invariant: String,
-    /// A violation is this finding when its summary contains this text. [`Self::pattern`] adds a code.
-    #[serde(flatten, with = "code_field::pattern")]
-    pub matches: String,
+    /// The code that a violation must have.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
+    /// The text that its summary must contain.
+    #[serde(rename = "match", skip_serializing_if = "Option::is_none")]
+    pub matches: Option<String>,
     /// The command that reproduces it.
     pub command: String,
     /// The names of the scenarios in which an `always` finding must be seen.

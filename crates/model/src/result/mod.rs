@@ -8,9 +8,7 @@ pub(crate) mod incident;
 pub(crate) mod upgrade_steps;
 pub(crate) mod violation_code;
 
-use crate::{
-    AlertRow, DelayMs, FaultKind, Impairment, NodeId, Rehearsal, Servers, Target, Verdict, code_field,
-};
+use crate::{AlertRow, DelayMs, FaultKind, Impairment, NodeId, Rehearsal, Servers, Target, Verdict};
 use serde::{Deserialize, Serialize};
 
 /// The id of the row that counts the requests of the load that a quota refused.
@@ -155,8 +153,10 @@ pub struct Violation {
     pub summary: String,
     /// The id of the known finding that matches.
     pub known: Option<String>,
-    /// Lines of the journal or history that prove it. A last line may hold the code: see [`Self::evidence_lines`].
-    #[serde(flatten, with = "code_field::evidence")]
+    /// The name of its [`crate::ViolationCode`]. Older results have none, and newer ones may have an unknown one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
+    /// Lines of the journal or history that prove it.
     pub evidence: Vec<String>,
 }
 

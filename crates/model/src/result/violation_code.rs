@@ -1,7 +1,6 @@
 //! The stable code of each kind of violation. Known findings name codes, so that a summary can be reworded. A code is
 //! never renamed, removed or given to another kind.
 
-use crate::code_field::{split_evidence, split_tag, tag};
 use crate::{ACTIONS_ROW, Assertion, InvariantId, KnownFinding, Violation};
 
 /// Stands for the rows of a scenario's own expectations, which are named by their sentences.
@@ -290,32 +289,23 @@ impl ViolationCode {
 }
 
 impl Violation {
-    pub fn new(code: ViolationCode, summary: String, mut evidence: Vec<String>) -> Self {
-        evidence.push(tag(code.name()));
-        Self { summary, known: None, evidence }
+    pub fn new(code: ViolationCode, summary: String, evidence: Vec<String>) -> Self {
+        Self { summary, known: None, code: Some(code.name().into()), evidence }
     }
 
-    /// The name of its [`ViolationCode`]. Results of older versions have none.
     pub fn code(&self) -> Option<&str> {
-        split_evidence(&self.evidence).0
-    }
-
-    /// The evidence without the code.
-    pub fn evidence_lines(&self) -> &[String] {
-        split_evidence(&self.evidence).1
+        self.code.as_deref()
     }
 }
 
 impl KnownFinding {
-    /// The value of [`Self::matches`] for violations with this code whose summary contains this text.
-    pub fn pattern(code: Option<ViolationCode>, text: &str) -> String {
-        code.map(|code| tag(code.name())).unwrap_or_default() + text
-    }
-
-    /// Whether the violation has the code and the text that the finding names. Circumstances are not compared.
+    /// Whether the violation has the code and the text that the finding names. One that names neither describes nothing.
     pub fn describes(&self, violation: &Violation) -> bool {
-        let (code, text) = split_tag(&self.matches);
-        code.is_none_or(|code| violation.code() == Some(code)) && violation.summary.contains(text)
+        let has_text = |text: &String| violation.summary.contains(text);
+        match self.code {
+            Some(_) => self.code == violation.code && self.matches.as_ref().is_none_or(has_text),
+            None => self.matches.as_ref().is_some_and(has_text),
+        }
     }
 }
 

@@ -1,10 +1,42 @@
 //! A cluster that already runs: where it is, how to reach it, and what Vaultquake may do to it.
 
-use super::attach_switches::{AttachSource, AttachSwitch, HeaderText};
 use crate::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::fmt;
 use std::path::{Path, PathBuf};
+
+/// The value of a header. It may be a secret, so `Debug` does not print it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct HeaderText(pub String);
+
+impl fmt::Debug for HeaderText {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("HeaderText(…)")
+    }
+}
+
+/// Among the `overrides` of a run that accepted every certificate. Reports show it with the verdict.
+pub const TLS_NOT_VERIFIED: &str = "TLS certificates are NOT verified (VAULT_SKIP_VERIFY or tls_skip_verify): any server \
+                                    could get the token, and a wrong or expired certificate goes unnoticed";
+
+/// What the user has described the cluster with. A way out in a message has to name that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AttachSource {
+    File,
+    /// The options of `--backend kubernetes`, from which a file is made that the user never sees.
+    Flags,
+}
+
+impl AttachSource {
+    pub fn pick<T>(self, of_file: T, of_flags: T) -> T {
+        match self {
+            Self::File => of_file,
+            Self::Flags => of_flags,
+        }
+    }
+}
 
 /// The content of an attach file, with resolved paths. It serialises to the format of the attach file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -32,9 +64,18 @@ pub struct AttachFile {
     /// The namespace in which Vaultquake creates and uses everything; `None` for the root namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace: Option<String>,
-    /// Sent with every request, for a proxy in front of the nodes. See [`Self::http_headers`].
-    #[serde(flatten, with = "super::attach_switches")]
+    /// Sent with every request, for a proxy in front of the nodes.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, HeaderText>,
+    /// Accept every certificate.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub tls_skip_verify: bool,
+    /// Connect through the proxies that the environment names.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub use_proxy: bool,
+    /// See [`AttachSource::Flags`]. Only the records of a run have this key.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub from_flags: bool,
     /// The file contains a token and nothing else.
     pub token_file: PathBuf,
     /// The token itself, if it came from the environment. Then there is no file with it.
@@ -61,23 +102,8 @@ impl AttachFile {
     /// The most runners of a run, its own included. It has to record the requests of all of them.
     pub const RUNNERS_MAX: u8 = 32;
 
-    pub fn is_on(&self, switch: AttachSwitch) -> bool {
-        self.headers.contains_key(switch.entry())
-    }
-
-    pub fn with(mut self, switch: AttachSwitch, on: bool) -> Self {
-        switch.set(&mut self.headers, on);
-        self
-    }
-
     pub fn source(&self) -> AttachSource {
-        if self.is_on(AttachSwitch::FromFlags) { AttachSource::Flags } else { AttachSource::File }
-    }
-
-    /// The headers to send.
-    pub fn http_headers(&self) -> impl Iterator<Item = (&str, &str)> {
-        let all = self.headers.iter().map(|(name, value)| (name.as_str(), value.0.as_str()));
-        all.filter(|(name, _)| AttachSwitch::ALL.iter().all(|switch| switch.entry() != *name))
+        if self.from_flags { AttachSource::Flags } else { AttachSource::File }
     }
 
     /// Resolves every relative path against `folder`.
@@ -197,19 +223,6 @@ impl HookName {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn a_switch_is_a_key_in_files_and_never_a_header() {
-        let headers = BTreeMap::from([("x-team".to_owned(), HeaderText("a".to_owned()))]);
-        let file = AttachFile { headers, ..AttachFile::default() }.with(AttachSwitch::TlsSkipVerify, true);
-        assert!(file.is_on(AttachSwitch::TlsSkipVerify) && !file.is_on(AttachSwitch::UseProxy));
-        assert_eq!(file.http_headers().collect::<Vec<_>>(), [("x-team", "a")]);
-        let written =
-            json!({ "nodes": [], "headers": { "x-team": "a" }, "tls_skip_verify": true, "token_file": "" });
-        assert_eq!(json!(file), written);
-        assert_eq!(serde_json::from_value::<AttachFile>(written).unwrap(), file);
-    }
 
     #[test]
     fn every_relative_path_becomes_absolute() {

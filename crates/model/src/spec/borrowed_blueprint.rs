@@ -6,14 +6,14 @@ use crate::{Deployment, Deviation, Objective, Scenario};
 impl Scenario {
     /// Call it after the scenario has got a configuration, a snapshot or rules.
     pub fn note_own_files(&mut self) {
-        let Deployment { config, from_snapshot, rules, .. } = self.deployment();
+        let Deployment { config, from_snapshot, rules, .. } = &self.deployment;
         let has_own_files = config.is_some() || *from_snapshot || !rules.files.is_empty();
-        self.deployment_mut().borrows_blueprint = has_own_files && self.blueprint_file.is_none();
+        self.deployment.borrows_blueprint = has_own_files && self.blueprint_file.is_none();
     }
 
     /// Whether only a borrowed blueprint has this objective.
     fn is_borrowed(&self, id: &str) -> bool {
-        self.deployment().borrows_blueprint
+        self.deployment.borrows_blueprint
             && !self.replaced.objectives.contains_key(id)
             && self.blueprint.objectives.iter().any(|objective| objective.id == id)
     }
@@ -30,7 +30,7 @@ impl Scenario {
 
     /// The blueprint's differences from its document, without those about what the user's files decide.
     pub fn deviations_that_apply(&self) -> Vec<Deviation> {
-        let deployment = self.deployment();
+        let deployment = &self.deployment;
         let decided: &[&str] = match (deployment.from_snapshot, &deployment.config) {
             _ if deployment.borrows_blueprint => return Vec::new(),
             (true, None) => &["seal", "audit"],

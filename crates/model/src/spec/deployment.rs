@@ -1,7 +1,6 @@
 //! What a scenario takes from the user's own deployment, beyond its blueprint.
 //!
-//! Callers of the library build `Scenario`, `Load`, `Step` and `Blueprint` by literal, so those cannot get new fields. They
-//! build `ServerTuning` from its default, so it carries this struct. It is stored in `run.json` and must hold no secret.
+//! It is stored in `run.json` and must hold no secret.
 //! A field that serde skips must be added to `driver::rehearse::whole_scenario`, or it would not reach the sandbox.
 
 use crate::{ClientPath, Fill, LoadOptions, Membership, RuleExtras, ServerConfig, Span, Storage};

@@ -5,7 +5,6 @@ pub(crate) mod alert;
 pub(crate) mod application_pods;
 pub(crate) mod assertion;
 pub(crate) mod attach;
-pub(crate) mod attach_switches;
 pub(crate) mod blueprint;
 pub(crate) mod blueprint_overrides;
 mod borrowed_blueprint;

@@ -4,11 +4,13 @@ use crate::{
     Action, ActionKind, AlertWatch, Assertion, Blueprint, ByteCount, Deployment, FaultKind, LoadOptions,
     Objective, Program, RandomFaults, Rate, Replaced, RequestSpec, Route, Span, Step, Target, Workload,
 };
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
+use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(remote = "Self")]
 pub struct Scenario {
     pub name: String,
     pub summary: String,
@@ -24,6 +26,8 @@ pub struct Scenario {
     pub seed: Option<u64>,
     /// Overrides of the server's own defaults.
     pub server: ServerTuning,
+    #[serde(default, skip_serializing_if = "Deployment::is_empty")]
+    pub deployment: Deployment,
     pub load: Vec<Load>,
     /// The number of secrets that all loads share. `None` means as many as are needed to keep every version
     /// for the read-back.
@@ -56,18 +60,31 @@ pub struct Scenario {
     pub tags: Vec<String>,
 }
 
+/// Format 1 of the run folder has the key `deployment` below `server`.
+impl Serialize for Scenario {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut json = Self::serialize(self, serde_json::value::Serializer).map_err(ser::Error::custom)?;
+        if let Some(deployment) = json.as_object_mut().and_then(|keys| keys.remove("deployment")) {
+            json["server"]["deployment"] = deployment;
+        }
+        json.serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Scenario {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let mut json = Value::deserialize(deserializer)?;
+        if let Some(deployment) = json.pointer_mut("/server/deployment").map(Value::take) {
+            json["deployment"] = deployment;
+        }
+        Self::deserialize(json).map_err(de::Error::custom)
+    }
+}
+
 impl Scenario {
-    pub fn deployment(&self) -> &Deployment {
-        &self.server.deployment
-    }
-
-    pub fn deployment_mut(&mut self) -> &mut Deployment {
-        &mut self.server.deployment
-    }
-
     /// The length of a long run; `None` for any other.
     pub fn stretched_to(&self) -> Option<Span> {
-        self.deployment().stretched_to
+        self.deployment.stretched_to
     }
 
     /// The blueprint with its own number of nodes and its own objectives.
@@ -123,12 +140,7 @@ impl Scenario {
 
     /// The external programs of its loads, actions, balancers and clients.
     pub fn programs_mut(&mut self) -> impl Iterator<Item = &mut Program> {
-        let of_actions = self.actions.iter_mut().filter_map(|action| match &mut action.deed {
-            ActionKind::Run(program) => Some(program),
-            _ => None,
-        });
-        let of_loads = self.load.iter_mut().filter_map(|load| load.program.as_mut());
-        of_loads.chain(of_actions).chain(self.server.deployment.client_path.programs_mut())
+        programs_in(&mut self.load, &mut self.actions, &mut self.deployment)
     }
 
     /// Whether it runs a program of another author.
@@ -136,7 +148,7 @@ impl Scenario {
         self.load.iter().any(|load| load.program.is_some())
             || self.actions.iter().any(|action| action.program().is_some())
             || self
-                .deployment()
+                .deployment
                 .client_path
                 .clients
                 .iter()
@@ -163,12 +175,12 @@ impl Scenario {
     }
 
     pub fn load_options(&self, load: usize) -> Option<&LoadOptions> {
-        self.deployment().load.iter().find(|options| options.load == load)
+        self.deployment.load.iter().find(|options| options.load == load)
     }
 
     /// The lines that describe a request of their own.
     pub fn requests(&self) -> impl Iterator<Item = (&Load, &RequestSpec)> {
-        let options = self.deployment().load.iter();
+        let options = self.deployment.load.iter();
         options.filter_map(|options| self.load.get(options.load).zip(options.request.as_ref()))
     }
 
@@ -188,8 +200,21 @@ impl Scenario {
 
     /// The size of the load's own secrets, if a line sets one.
     pub fn secret_size(&self) -> Option<ByteCount> {
-        self.deployment().load.iter().filter(|options| options.request.is_none()).find_map(|it| it.size)
+        self.deployment.load.iter().filter(|options| options.request.is_none()).find_map(|it| it.size)
     }
+}
+
+pub fn programs_in<'a>(
+    load: &'a mut [Load],
+    actions: &'a mut [Action],
+    deployment: &'a mut Deployment,
+) -> impl Iterator<Item = &'a mut Program> {
+    let of_actions = actions.iter_mut().filter_map(|action| match &mut action.deed {
+        ActionKind::Run(program) => Some(program),
+        _ => None,
+    });
+    let of_loads = load.iter_mut().filter_map(|load| load.program.as_mut());
+    of_loads.chain(of_actions).chain(deployment.client_path.programs_mut())
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -219,8 +244,6 @@ pub struct ServerTuning {
     /// By node id, where the node reaches a storage other than Raft. It may contain a password.
     #[serde(skip)]
     pub storage_addresses: BTreeMap<String, String>,
-    #[serde(default, skip_serializing_if = "Deployment::is_empty")]
-    pub deployment: Deployment,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -22,7 +22,7 @@ pub fn running_client(id: &str) -> RunningClient {
 /// Adds the client `app`, whose secret is written every second and awaited from 30 to 40 s. It delivers the values of
 /// the seconds that `delivers` names, 200 ms after their acknowledgement.
 pub fn with_client(mut run: SavedRun, delivers: impl Fn(u32) -> bool, token_valid: bool) -> SavedRun {
-    run.info.scenario.deployment_mut().client_path.clients.push(running_client("app"));
+    run.info.scenario.deployment.client_path.clients.push(running_client("app"));
     let mut add =
         |t_ms, seen| run.journal.push(Entry { t_ms, event: Event::Client { client: "app".into(), seen } });
     add(0.0, ClientSeen::NewToken);

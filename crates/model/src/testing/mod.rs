@@ -517,6 +517,7 @@ fn tested_scenario() -> Scenario {
         blueprint: tested_blueprint(),
         replaced: Replaced::default(),
         server: ServerTuning::default(),
+        deployment: Default::default(),
         load: vec![],
         keys: None,
         lease_ttl: None,

@@ -101,7 +101,7 @@ pub fn failover(result: &RunResult, failover: &Failover, index: usize) -> Failov
 
 /// A chart of the operations in the evidence, if there are several on one secret.
 pub fn violation(violation: &Violation, id: &str) -> Option<Chart> {
-    let lines = violation.evidence_lines().iter();
+    let lines = violation.evidence.iter();
     let operations: Vec<Operation> = lines.filter_map(|line| serde_json::from_str(line).ok()).collect();
     let first = operations.first()?.key?;
     let one_secret = operations.iter().all(|op| op.key == Some(first));

@@ -314,8 +314,8 @@ fn invariant(row: &InvariantRow, detail: Detail) -> Invariant {
         chart: (i < detail.drawn_kinds)
             .then(|| charts::violation(kind.example, &format!("{}-{i}", row.id)))
             .flatten(),
-        evidence: kind.example.evidence_lines().iter().take(detail.evidence_lines).cloned().collect(),
-        more: kind.example.evidence_lines().len().saturating_sub(detail.evidence_lines),
+        evidence: kind.example.evidence.iter().take(detail.evidence_lines).cloned().collect(),
+        more: kind.example.evidence.len().saturating_sub(detail.evidence_lines),
     });
     Invariant {
         id: row.id.clone(),

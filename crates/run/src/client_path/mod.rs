@@ -52,7 +52,7 @@ pub struct RunningPath {
 
 impl RunningPath {
     pub async fn start(setting: &Setting<'_>) -> Result<Self, String> {
-        let (wanted, mut path) = (&setting.scenario.deployment().client_path, Self::default());
+        let (wanted, mut path) = (&setting.scenario.deployment.client_path, Self::default());
         if wanted.is_empty() {
             return Ok(path);
         }
@@ -91,7 +91,7 @@ impl RunningPath {
             PodSetup::start(setting).await.map_err(|why| format!("no pod of a client can start: {why}"))?;
         self.pod_hook = Some(setup.hook.clone());
         setup.enable_auth(setting).await?;
-        for wanted in &setting.scenario.deployment().client_path.clients {
+        for wanted in &setting.scenario.deployment.client_path.clients {
             let began = Instant::now();
             let failed = |why| format!("the pod of the client {} did not start: {why}", wanted.id);
             let (watch, pods) = setup.start_client(wanted, setting).await.map_err(failed)?;

@@ -13,7 +13,7 @@ use vaultquake_client::ClientError;
 use vaultquake_cluster::bootstrap::CreatedResource;
 use vaultquake_model::input::client_path::{AgentAddresses, CA_FILE, agent_config};
 use vaultquake_model::input::read_text;
-use vaultquake_model::{AttachFile, AttachSwitch, ClientKind, HookName, Route, RunningClient, Scenario};
+use vaultquake_model::{AttachFile, ClientKind, HookName, Route, RunningClient, Scenario};
 
 /// Only the containers of the pod reach it.
 const LISTENER: &str = "127.0.0.1:8100";
@@ -28,7 +28,7 @@ pub fn pod_command(file: &AttachFile) -> Option<&str> {
 
 /// Makes every client a pod that uses a service. The error says what cannot be one.
 pub fn place_clients_in_pods(scenario: &mut Scenario) -> Result<(), String> {
-    let path = &scenario.deployment().client_path;
+    let path = &scenario.deployment.client_path;
     if !path.balancers.is_empty() {
         return Err(
             "`balancers` need `--backend process`; on Kubernetes, use the route `service:active`".to_owned()
@@ -40,7 +40,7 @@ pub fn place_clients_in_pods(scenario: &mut Scenario) -> Result<(), String> {
             load.route
         ));
     }
-    for client in &mut scenario.deployment_mut().client_path.clients {
+    for client in &mut scenario.deployment.client_path.clients {
         let refused = |why: &str| Err(format!("on Kubernetes the client {} is a pod, {why}", client.id));
         if client.kind != ClientKind::Agent {
             return refused("which needs `program: agent`");
@@ -85,8 +85,7 @@ impl PodSetup {
             files.push((name.to_owned(), read_text(path).map_err(|error| error.to_string())?));
             connection.push((option, json!(format!("../tls/{name}"))));
         }
-        connection
-            .extend(file.is_on(AttachSwitch::TlsSkipVerify).then_some(("tls_skip_verify", json!(true))));
+        connection.extend(file.tls_skip_verify.then_some(("tls_skip_verify", json!(true))));
         connection.extend(file.namespace.as_ref().map(|name| ("namespace", json!(name))));
         let log = setting.private.join("applications.log");
         let (hook, account) = PodHook::start(command, program, log, files).await?;
@@ -107,7 +106,7 @@ impl PodSetup {
         };
         let failed = |error: ClientError| format!("the auth method kubernetes cannot be set up: {error}");
         enabled.await.map_err(failed)?;
-        let mut clients = setting.scenario.deployment().client_path.clients.iter();
+        let mut clients = setting.scenario.deployment.client_path.clients.iter();
         if clients.any(|client| client.route != Route::Service("active".to_owned())) {
             let seconds = STANDBYS_KNOW_AFTER.as_secs();
             setting
@@ -167,8 +166,8 @@ mod tests {
     fn placed(change: impl FnOnce(&mut RunningClient)) -> Result<RunningClient, String> {
         let (mut scenario, mut client) = (steady_run().build().info.scenario, running_client("app"));
         change(&mut client);
-        scenario.deployment_mut().client_path.clients.push(client);
-        place_clients_in_pods(&mut scenario).map(|()| scenario.deployment().client_path.clients[0].clone())
+        scenario.deployment.client_path.clients.push(client);
+        place_clients_in_pods(&mut scenario).map(|()| scenario.deployment.client_path.clients[0].clone())
     }
 
     #[test]

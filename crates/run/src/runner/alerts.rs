@@ -17,7 +17,7 @@ const WINDOW_MIN: Span = Span(SCRAPE_EVERY.0.saturating_mul(4));
 pub(super) fn check_rules(scenario: &Scenario) -> Result<(), RunError> {
     let Some(expected) = &scenario.alerts else { return Ok(()) };
     scenario.blueprint.alerts.iter().try_for_each(|rule| loaded(rule, expected.scale).map(drop))?;
-    scaled(&scenario.deployment().rules, expected.scale).map(drop)
+    scaled(&scenario.deployment.rules, expected.scale).map(drop)
 }
 
 pub(super) async fn watch(
@@ -34,7 +34,7 @@ pub(super) async fn watch(
     let program = request.prometheus.as_deref().ok_or_else(none)?;
     let rules = scenario.blueprint.alerts.iter().map(|rule| loaded(rule, expected.scale));
     let rules: Vec<_> = rules.collect::<Result<Vec<_>, _>>()?.concat();
-    let extras = scaled(&scenario.deployment().rules, expected.scale)?;
+    let extras = scaled(&scenario.deployment.rules, expected.scale)?;
     let nodes = testbed.cluster.nodes().iter();
     let nodes: Vec<_> = nodes.map(|node| (node.id.as_str().to_owned(), node.endpoint.url.clone())).collect();
     if let Some(remark) = connection_remarks(testbed.cluster.nodes()).first() {

@@ -47,7 +47,7 @@ pub(super) async fn choose_logins(
 
 /// Logins by other auth methods share no entity with earlier runs.
 fn announce_other_logins(scenario: &Scenario, steps: &dyn Progress) {
-    if scenario.deployment().client_path.has_pods() {
+    if scenario.deployment.client_path.has_pods() {
         steps.step(
             "the pods of `clients` add 1 to Vault's count of clients for the month, in every run",
             Duration::ZERO,

@@ -18,7 +18,7 @@ pub(super) async fn check_services(
 ) -> Result<(), RunError> {
     for service in cluster.services() {
         let (began, route) = (Instant::now(), Route::Service(service.id.to_string()));
-        let of_clients = scenario.deployment().client_path.clients.iter().map(|client| &client.route);
+        let of_clients = scenario.deployment.client_path.clients.iter().map(|client| &client.route);
         let is_used =
             scenario.load.iter().map(|load| &load.route).chain(of_clients).any(|used| *used == route);
         let patience = if is_used { HEALTHY_WITHIN } else { Duration::ZERO };

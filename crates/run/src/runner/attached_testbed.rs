@@ -20,7 +20,7 @@ use vaultquake_cluster::bootstrap::{
 };
 use vaultquake_cluster::services::Database;
 use vaultquake_model::record::{RecordError, RunFolder};
-use vaultquake_model::{AttachFile, AttachSwitch, Scenario, Server, is_active};
+use vaultquake_model::{AttachFile, Scenario, Server, is_active};
 
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
 const REDUNDANCY_WITHIN: Duration = Duration::from_secs(20);
@@ -51,7 +51,7 @@ impl Attached {
         let multiplier =
             scenario.server.performance_multiplier.map(|it| format!("performance_multiplier {it}"));
         let trailing = scenario.server.trailing_logs.map(|count| format!("trailing_logs {count}"));
-        let config = scenario.deployment().config.as_ref().map(|_| "a server configuration".to_owned());
+        let config = scenario.deployment.config.as_ref().map(|_| "a server configuration".to_owned());
         if let Some(setting) = config.or(multiplier).or(trailing) {
             let what = format!(
                 "the scenario sets {setting}, but the settings of an attached cluster cannot be changed"
@@ -102,7 +102,7 @@ impl Attached {
         let said = [("NAMESPACE", namespace), ("TLS_SERVER_NAME", tls_server_name)];
         let mut said: Vec<_> =
             said.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))).collect();
-        if self.file.is_on(AttachSwitch::TlsSkipVerify) {
+        if self.file.tls_skip_verify {
             said.push(("SKIP_VERIFY", "true".to_owned()));
         }
         let folder = self.file.ca_cert.as_ref().filter(|path| path.is_dir());

@@ -25,7 +25,7 @@ pub(super) async fn prepare(
     progress: Arc<dyn Progress>,
     stop: Stop,
 ) -> Result<Option<Playlist>, RunError> {
-    let Some(TrafficSource { files, speed }) = scenario.deployment().traffic.clone() else { return Ok(None) };
+    let Some(TrafficSource { files, speed }) = scenario.deployment.traffic.clone() else { return Ok(None) };
     let usual = scenario.warm_up.0 + steady_for(scenario) + faults_for(scenario).unwrap_or_default();
     let usual = usual + scenario.recovery.hold.0;
     let reach = Reach { usual: usual.mul_f64(speed), longest: longest(scenario).max(usual).mul_f64(speed) };
@@ -74,7 +74,7 @@ pub(super) fn add_loads(
         let arrivals = track.arrivals.iter().map(|(at, request)| (at.div_f64(speed), *request)).collect();
         let (index, name) = (plan.loads.len(), Some(TrafficSource::LOAD_NAME.to_owned()));
         engine.set_recording(index, track.requests, Rhythm { arrivals, period });
-        info.scenario.deployment_mut().load.push(LoadOptions { load: index, name, ..LoadOptions::default() });
+        info.scenario.deployment.load.push(LoadOptions { load: index, name, ..LoadOptions::default() });
         info.scenario.load.push(load.clone());
         plan.loads.push(load);
     }

@@ -18,7 +18,7 @@ fn first_change(scenario: &Scenario) -> Option<String> {
         true => format!("`{}: {}` without `heal_after`", step.fault, step.target),
         false => format!("`{}`", step.fault),
     });
-    of_step.or(scenario.deployment().membership.autopilot.words().map(|_| "`autopilot`".to_owned()))
+    of_step.or(scenario.deployment.membership.autopilot.words().map(|_| "`autopilot`".to_owned()))
 }
 
 /// Why the scenario cannot run on a cluster that Vaultquake did not start.
@@ -47,7 +47,7 @@ pub(super) fn first_view(scenario: &Scenario, cluster: &dyn Cluster) -> ClusterV
 }
 
 pub(super) async fn configure_autopilot(scenario: &Scenario, operator: &Client) -> Result<(), RunError> {
-    let options = scenario.deployment().membership.autopilot.options();
+    let options = scenario.deployment.membership.autopilot.options();
     if !options.is_empty() {
         let set =
             operator.post("sys/storage/raft/autopilot/configuration", options.into_iter().collect()).await;
@@ -120,7 +120,7 @@ mod tests {
     fn an_attached_cluster_keeps_its_members_and_its_autopilot() {
         let mut scenario = kill_run().build().info.scenario;
         assert_eq!(refusal_if_attached(&scenario), None);
-        scenario.deployment_mut().membership.autopilot.min_quorum = Some(3);
+        scenario.deployment.membership.autopilot.min_quorum = Some(3);
         assert!(refusal_if_attached(&scenario).unwrap().starts_with("`autopilot`"));
         scenario.timeline[0].heal_after = None;
         assert!(refusal_if_attached(&scenario).unwrap().starts_with("`kill: leader` without `heal_after`"));

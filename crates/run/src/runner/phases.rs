@@ -200,7 +200,7 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
         let ids = ids.join(", ");
         return Err(RunError::SetUp(format!("{what} needs node {id}, but this cluster has {ids}")));
     }
-    let path = &scenario.deployment().client_path;
+    let path = &scenario.deployment.client_path;
     let through = scenario.load.iter().find_map(|load| match &load.route {
         route if path.provides(route) => None,
         Route::Service(name) if cluster.services().iter().all(|service| service.id.as_str() != name) => {
@@ -235,7 +235,7 @@ fn check_abilities(scenario: &Scenario, cluster: &dyn Cluster) -> Result<(), Run
 }
 
 fn check_client_path(scenario: &Scenario, backend: &BackendChoice) -> Result<(), RunError> {
-    let path = &scenario.deployment().client_path;
+    let path = &scenario.deployment.client_path;
     let has_flags =
         matches!(backend, BackendChoice::Attach { file, .. } if file.source() == AttachSource::Flags);
     let backend = match backend {
@@ -267,7 +267,7 @@ fn describe(request: &RunRequest, run_id: String, started_at: jiff::Timestamp, t
             *data = serde_json::json!({});
         }
     }
-    let lines = scenario.deployment_mut().load.iter_mut();
+    let lines = scenario.deployment.load.iter_mut();
     lines.filter_map(|line| line.request.as_mut()).for_each(vaultquake_model::RequestSpec::redact);
     RunInfo {
         version: 1,

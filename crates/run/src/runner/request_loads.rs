@@ -28,7 +28,7 @@ fn names(scenario: &Scenario, testbed: &Testbed) -> Names {
 pub(super) fn check(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunError> {
     let backend = testbed.cluster.backend();
     let reviews_tokens = scenario.load.iter().any(|load| load.workload == Workload::KubernetesLogin);
-    let refusal = if scenario.deployment().traffic.is_some() && testbed.copied.is_none() {
+    let refusal = if scenario.deployment.traffic.is_some() && testbed.copied.is_none() {
         Some(
             "the requests of an audit log overwrite secrets, so they are sent only to the copy of a snapshot"
                 .into(),

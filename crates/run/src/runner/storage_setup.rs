@@ -31,7 +31,7 @@ pub(super) fn refuse_unsupported(scenario: &Scenario, server: &Server, nodes: No
         }
         Nodes::Containers => ("docker", Some(format!("{storage} as the storage needs --backend process"))),
         Nodes::Attached => {
-            let is_changed = scenario.deployment().asynchronous_commit
+            let is_changed = scenario.deployment.asynchronous_commit
                 || scenario.timeline.iter().any(|step| step.disturbs_storage());
             let why =
                 "the storage of an attached cluster is never changed or disturbed: use --backend process";
@@ -52,7 +52,7 @@ pub(super) async fn start(
     private: &Path,
 ) -> Result<Option<StorageServer>, RunError> {
     let plan = StoragePlan {
-        deployment: scenario.deployment(),
+        deployment: &scenario.deployment,
         nodes: scenario.blueprint.nodes.into(),
         is_vault: server.product == "vault",
         has_links: scenario.timeline.iter().any(|step| step.disturbs_storage() && step.fault.is_of_links()),

@@ -23,7 +23,9 @@ use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::services::{Collector, Database, Installation, SealKms, StorageServer};
 use vaultquake_load::Mounts;
 use vaultquake_model::record::{Journal, RecordError, RunFolder};
-use vaultquake_model::{AttachFile, Blueprint, Event, Scenario, Seal, Server, ServerTuning};
+use vaultquake_model::{
+    AttachFile, Blueprint, Deployment, Event, Scenario, Seal, Server, ServerTuning, ToInner,
+};
 
 /// The time to find the leader of a cluster that nothing has disturbed.
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
@@ -45,6 +47,12 @@ pub enum BackendChoice {
     Copied { binary: PathBuf, upgrade_to: Option<PathBuf>, copied: Arc<CopiedCluster> },
     /// Another backend, with `front` between the harness and its nodes.
     Behind { backend: Box<BackendChoice>, front: Front },
+}
+
+impl ToInner<Self> for BackendChoice {
+    fn to_inner(&self) -> Self {
+        self.clone()
+    }
 }
 
 impl BackendChoice {
@@ -125,20 +133,26 @@ pub struct Testbed {
     _ports: Vec<ReservedPort>,
 }
 
+fn with_spare_nodes(scenario: &Scenario) -> Deployment {
+    let mut deployment = scenario.deployment.clone();
+    deployment.membership.spare_nodes = scenario.joining_nodes();
+    deployment
+}
+
 impl Testbed {
     /// Creates folders and configurations, but starts no node. An attached cluster is only inspected.
     pub async fn prepare(
-        choice: &BackendChoice,
+        choice: &dyn ToInner<BackendChoice>,
         server: &Server,
-        scenario: &Scenario,
+        scenario: &dyn ToInner<Scenario>,
         folder: &RunFolder,
         run_id: &str,
     ) -> Result<Self, RunError> {
+        let (choice, scenario) = (&choice.to_inner(), &scenario.to_inner());
         storage_setup::refuse_unsupported(scenario, server, choice.nodes())?;
         membership::check_storage(scenario)?;
         let audit_by_api = server.product == "vault";
-        let mut tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
-        tuning.deployment.membership.spare_nodes = scenario.joining_nodes();
+        let tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
         match choice {
             BackendChoice::Behind { backend, front } => {
                 let mut testbed = Box::pin(Self::prepare(backend, server, scenario, folder, run_id)).await?;
@@ -220,6 +234,7 @@ impl Testbed {
             disks: &disk_needs(&scenario.timeline),
             seal: seal.stanza.as_ref(),
             collector_port: collector.as_ref().map(Collector::port),
+            deployment: with_spare_nodes(scenario),
             ..NodeSetup::new(&scenario.blueprint, tuning, &private, &logs)
         };
         let owner = Owner { run_id: run_id.to_owned(), lock: absolute(folder.lock())? };
@@ -258,6 +273,7 @@ impl Testbed {
             disks: &disk_needs(&scenario.timeline),
             seal: seal.stanza.as_ref(),
             collector_port: collector.as_ref().map(Collector::port),
+            deployment: with_spare_nodes(scenario),
             ..NodeSetup::new(&scenario.blueprint, tuning, &private, &logs)
         };
         let (cluster, ports) =
@@ -282,22 +298,24 @@ impl Testbed {
     pub fn with_saved_states(
         mut self,
         root: &Path,
-        choice: &BackendChoice,
+        choice: &dyn ToInner<BackendChoice>,
         server: &Server,
         blueprint: &Blueprint,
     ) -> Self {
-        self.saved = choice.store_key(server).map(|server| SavedState::of(root, &server, blueprint));
+        self.saved =
+            choice.to_inner().store_key(server).map(|server| SavedState::of(root, &server, blueprint));
         self
     }
 
     /// Starts the cluster and sets up the blueprint, with a database if the scenario needs one.
     pub async fn bring_up(
         &self,
-        scenario: &Scenario,
+        scenario: &dyn ToInner<Scenario>,
         postgres: Option<&Installation>,
         journal: &Journal,
         progress: &dyn Progress,
     ) -> Result<(Credentials, Option<Arc<Database>>), RunError> {
+        let scenario = &scenario.to_inner();
         let steps = JournalledSteps { journal, progress };
         let access = self.bring_cluster_up(scenario, journal, &steps).await?;
         if !scenario.uses_a_database() {

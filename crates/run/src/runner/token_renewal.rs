@@ -112,7 +112,7 @@ mod tests {
     async fn a_long_run_that_a_token_would_not_survive_is_refused() {
         let mut scenario = vaultquake_model::testing::steady_run().build().info.scenario;
         scenario.steady = Span::from_secs(8 * 3600);
-        scenario.deployment_mut().stretched_to = Some(scenario.steady);
+        scenario.deployment.stretched_to = Some(scenario.steady);
         for (own_s, most_s, why) in [
             (0, 90_000, ""),
             (90_000, 90_000, ""),

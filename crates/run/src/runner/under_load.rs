@@ -287,7 +287,7 @@ impl Run<'_> {
         let (scenario, token) = (&request.scenario, &access.root_token);
         let mut playlist =
             logged_traffic::prepare(scenario, leader, token, progress.clone(), stop.clone()).await?;
-        if let Some((playlist, source)) = playlist.as_mut().zip(scenario.deployment().traffic.as_ref()) {
+        if let Some((playlist, source)) = playlist.as_mut().zip(scenario.deployment.traffic.as_ref()) {
             logged_traffic::add_loads(playlist, source.speed, plan, engine, folder)?;
         }
         // Not cut off by a stop: a request that is under way could create something after the cleanup.

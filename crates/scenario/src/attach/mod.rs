@@ -16,7 +16,7 @@ use reqwest::Url;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use vaultquake_model::input::{at_home, kind_of};
-use vaultquake_model::{AttachFile, AttachNode, AttachPostgres, AttachService, AttachSwitch, NodeId};
+use vaultquake_model::{AttachFile, AttachNode, AttachPostgres, AttachService, NodeId};
 
 const PEM: &str = "a PEM file";
 const SECRET_HELP: &str = "store it in a separate file with mode 0600. If it is a secret, replace it, because this file does \
@@ -42,10 +42,7 @@ fn resolve(source: Source) -> Result<AttachFile, FileErrors> {
 fn parse_and_check(source: &Source) -> Result<AttachFile, FileErrors> {
     let raw: RawAttach = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
-    let file = check(&mut checker, &raw).map(|file| {
-        file.with(AttachSwitch::TlsSkipVerify, raw.tls_skip_verify)
-            .with(AttachSwitch::UseProxy, raw.use_proxy)
-    });
+    let file = check(&mut checker, &raw);
     checker.finish(file)
 }
 
@@ -117,6 +114,9 @@ fn check(checker: &mut ErrorCollector, raw: &RawAttach) -> Option<AttachFile> {
         postgres: postgres?,
         audit_dir: raw.audit_dir.as_ref().map(|text| file(checker, "audit_dir", "a folder", text)),
         disposable: disposable?,
+        tls_skip_verify: raw.tls_skip_verify,
+        use_proxy: raw.use_proxy,
+        from_flags: false,
         allow_move: raw.allow_move,
     })
 }

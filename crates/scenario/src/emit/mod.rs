@@ -32,22 +32,22 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     if scenario.runs_programs() {
         return Err("it runs programs of its own folder".into());
     }
-    let config = scenario.deployment().config.as_ref();
+    let config = scenario.deployment.config.as_ref();
     if scenario.blueprint.seal.kind != config.map_or(SealKind::Shamir, crate::server_config::seal_kind) {
         return Err("it has a seal of its own".into());
     }
     if scenario.alerts.is_some() || scenario.server.open_metrics && config.is_none() {
         return Err("its alerts are watched".into());
     }
-    if scenario.deployment().traffic.is_some() {
+    if scenario.deployment.traffic.is_some() {
         return Err("it sends the requests of an audit log".into());
     }
-    if !scenario.deployment().rules.files.is_empty() {
+    if !scenario.deployment.rules.files.is_empty() {
         return Err("its blueprint names files of rules".into());
     }
     let mut text: String = notes.head.iter().map(|line| format!("# {line}\n")).collect();
     text += &cluster_keys(scenario, blueprint_beside);
-    text += &client_path::keys(&scenario.deployment().client_path);
+    text += &client_path::keys(&scenario.deployment.client_path);
     text += "load:\n";
     for (index, load) in scenario.load.iter().enumerate() {
         let options = scenario.load_options(index).map(request::keys).transpose()?;
@@ -86,7 +86,7 @@ fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
     let blueprint = &scenario.blueprint;
     // The scenario may have replaced parts of its blueprint.
     let documented = scenario.documented_blueprint();
-    let config = scenario.deployment().config.as_ref();
+    let config = scenario.deployment.config.as_ref();
     let of_built_in = find_blueprint(&blueprint.name).ok().and_then(|mut built_in| {
         if config.is_some() {
             let Blueprint { tls, seal, deviations, .. } = blueprint.clone();
@@ -118,13 +118,13 @@ fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
         let devices: Vec<_> = blueprint.audit.iter().map(device).collect();
         line("audit", &format!("[{}]", devices.join(", ")));
     }
-    if let Some(fill) = &scenario.deployment().fill {
+    if let Some(fill) = &scenario.deployment.fill {
         line("fill", &crate::validate::fill::as_written(fill));
     }
     if !scenario.storage().is_raft() {
         line("storage", &scenario.storage().name());
     }
-    if scenario.deployment().asynchronous_commit {
+    if scenario.deployment.asynchronous_commit {
         line("postgresql", &"{ synchronous_commit: off }");
     }
     if let Some(seed) = scenario.seed {
@@ -140,7 +140,7 @@ fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
     if !settings.is_empty() {
         line("server", &format!("{{ {} }}", settings.join(", ")));
     }
-    if let Some(options) = scenario.deployment().membership.autopilot.words() {
+    if let Some(options) = scenario.deployment.membership.autopilot.words() {
         line("autopilot", &format!("{{ {options} }}"));
     }
     text

@@ -5,7 +5,7 @@ use vaultquake_model::{ConfigChange, ConfigOption, ConfigValue, Scenario};
 /// Lines for the terminal and for reports; empty without a configuration. They show the values that were kept, so runs with
 /// different configurations have different lines.
 pub fn describe_config(scenario: &Scenario) -> Vec<String> {
-    let Some(config) = &scenario.deployment().config else { return Vec::new() };
+    let Some(config) = &scenario.deployment.config else { return Vec::new() };
     let kept = kept("", &config.options);
     let kept = if kept.is_empty() { "only its defaults".to_owned() } else { kept.join(", ") };
     let change = |ConfigChange { kind, option, why }| format!("configuration, {kind}: {option} ({why})");

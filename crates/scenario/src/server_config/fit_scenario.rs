@@ -85,8 +85,8 @@ pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
         }
     }
     (tuning.performance_multiplier, tuning.open_metrics) = (multiplier, open_metrics);
-    tuning.deployment.storage = storage;
-    tuning.deployment.config = Some(config);
+    scenario.deployment.storage = storage;
+    scenario.deployment.config = Some(config);
 }
 
 /// Changes what the copy of a cluster needs differently. Does nothing to a scenario without a configuration.
@@ -95,7 +95,7 @@ pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
 /// The configuration is not that of a cluster with Raft storage.
 pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<(), String> {
     const OF_UPLOAD: &str = "the snapshot is uploaded, and a root token is made from your keys";
-    let (blueprint, deployment) = (&mut scenario.blueprint, &mut scenario.server.deployment);
+    let (blueprint, deployment) = (&mut scenario.blueprint, &mut scenario.deployment);
     let Some(config) = &mut deployment.config else { return Ok(()) };
     if !deployment.storage.is_raft() || config.untested_storage.is_some() {
         let why = "a snapshot comes from Raft storage, and this configuration has another storage; name the \

@@ -67,7 +67,7 @@ fn a_seal_gets_a_stand_in_only_where_a_server_would_read_it() {
 fn the_file_selects_the_storage_and_another_one_is_marked_as_untested() {
     let of = |storage: &str| {
         let scenario = fast(&[LISTENER, storage]).0;
-        (scenario.storage(), scenario.deployment().config.as_ref().unwrap().untested_storage.is_some())
+        (scenario.storage(), scenario.deployment.config.as_ref().unwrap().untested_storage.is_some())
     };
     assert_eq!(of("backend \"consul\" { }"), (Storage::Consul, false));
     assert_eq!(of("storage \"postgresql\" { ha_enabled = \"true\" }"), (Storage::Postgresql, false));

@@ -60,7 +60,7 @@ pub fn happened(run: &SavedRun) -> Option<Schedule> {
         tags: Vec::new(),
         ..run.info.scenario.clone()
     };
-    scenario.deployment_mut().stretched_to = None;
+    scenario.deployment.stretched_to = None;
     Some(Schedule { scenario, notes: Notes { head, steps } })
 }
 

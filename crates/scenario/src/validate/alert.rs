@@ -127,13 +127,13 @@ mod tests {
     #[test]
     fn the_nearest_rules_are_watched() {
         let of_blueprint = load("./own.yaml", "alerts: { fires: [] }", None).unwrap();
-        let rules = &of_blueprint.deployment().rules;
+        let rules = &of_blueprint.deployment.rules;
         assert_eq!(
             (names(&of_blueprint), rules.recordings.len(), rules.any_may_fire),
             (vec!["C", "A"], 1, false)
         );
         let of_scenario = load("./own.yaml", "alerts: { rule_files: [b.yml] }", None).unwrap();
-        let rules = &of_scenario.deployment().rules;
+        let rules = &of_scenario.deployment.rules;
         assert_eq!((names(&of_scenario), rules.recordings.len(), rules.any_may_fire), (vec!["B"], 0, true));
         let more = "alerts: { rule_files: [a.yml], fires: [{ alert: B, within: 9s }] }";
         assert_eq!(names(&load("voicecore", more, Some("b.yml")).unwrap()), ["B"]);
@@ -144,9 +144,7 @@ mod tests {
     fn rules_of_the_command_line_decide_the_verdict_of_any_scenario() {
         let scenario = load("./own.yaml", "", Some("b.yml")).unwrap();
         assert!(
-            scenario.alerts.is_some()
-                && scenario.expects("alerts")
-                && scenario.deployment().rules.any_may_fire
+            scenario.alerts.is_some() && scenario.expects("alerts") && scenario.deployment.rules.any_may_fire
         );
         assert!(scenario.blueprint.objective(vaultquake_model::ObjectiveId::Alerts).is_some());
     }

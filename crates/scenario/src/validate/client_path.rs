@@ -71,7 +71,7 @@ pub(crate) fn check(
 
 /// How the configurations that run differ from the user's files, one sentence for each file.
 pub(crate) fn differences(scenario: &Scenario) -> Vec<String> {
-    let path = &scenario.deployment().client_path;
+    let path = &scenario.deployment.client_path;
     let of_balancers = path.balancers.iter().map(|it| {
         (
             &it.id,

@@ -73,7 +73,7 @@ mod tests {
     fn a_fill_is_written_as_it_was_read() {
         for fill in ["{ secrets: 1000000, leases: 200000, ttl: 768h }", "{ secrets: 5 }", "{ leases: 5 }"] {
             let scenario = parse(&format!("fill: {fill}")).unwrap();
-            assert!(scenario.deployment().fill.is_some());
+            assert!(scenario.deployment.fill.is_some());
             let text = as_file(&scenario, "", &Notes::default()).unwrap();
             assert_eq!(scenario_from_text(Path::new("x.yaml"), &text).unwrap(), scenario);
         }

@@ -253,7 +253,7 @@ mod tests {
         assert!(plan.contains("POST auth/up/login/a") && !plan.contains("hunter2"), "{plan}");
         let written = as_file(&scenario, "", &Notes::default()).unwrap();
         assert_eq!(scenario_from_text(Path::new("x.yaml"), &written).unwrap(), scenario, "{written}");
-        scenario.deployment_mut().load[3].request.as_mut().unwrap().redact();
+        scenario.deployment.load[3].request.as_mut().unwrap().redact();
         assert!(as_file(&scenario, "", &Notes::default()).is_err());
     }
 

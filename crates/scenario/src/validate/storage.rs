@@ -14,12 +14,12 @@ pub(crate) fn put_in_place(
     scenario: &mut Scenario,
 ) -> Option<()> {
     if let Some(text) = &raw.storage {
-        scenario.deployment_mut().storage =
+        scenario.deployment.storage =
             checker.one_of(text, "storage", Storage::ALL.map(|it| (it.name(), it)))?;
     }
     if let Some(text) = commit(raw) {
         let words = [("on", false), ("off", true)];
-        scenario.deployment_mut().asynchronous_commit = checker.one_of(text, "value", words)?;
+        scenario.deployment.asynchronous_commit = checker.one_of(text, "value", words)?;
     }
     Some(())
 }
@@ -107,7 +107,7 @@ mod tests {
             let text =
                 on_consul(step).replace("consul", "postgresql\npostgresql: { synchronous_commit: off }");
             let scenario = parse(&text).unwrap();
-            assert!(scenario.timeline[0].disturbs_storage() && scenario.deployment().asynchronous_commit);
+            assert!(scenario.timeline[0].disturbs_storage() && scenario.deployment.asynchronous_commit);
             let written = as_file(&scenario, "", &Notes::default()).unwrap();
             assert_eq!(scenario_from_text(Path::new("x.yaml"), &written).unwrap(), scenario, "{written}");
         }

@@ -48,7 +48,7 @@ pub(super) fn one_for_each_workload(
 /// The tenants' roles, as `token_ttl` on `approle.login` changes them. Their maximum is lifted, because the tenants' own
 /// tokens must last for the run.
 pub(crate) fn applied_to(approle: AppRole, scenario: &Scenario) -> AppRole {
-    let mut lines = scenario.deployment().load.iter();
+    let mut lines = scenario.deployment.load.iter();
     let line = lines.find(|line| scenario.load[line.load].workload == Workload::ApproleLogin);
     match line.and_then(|line| line.token_ttl) {
         Some(token_ttl) => AppRole { token_ttl, token_max_ttl: None, ..approle },

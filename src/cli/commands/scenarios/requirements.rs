@@ -10,7 +10,7 @@ pub fn requirements(scenario: &Scenario) -> (SuiteBackend, Vec<String>) {
     let steps: Vec<Step> = scenario.possible_steps().collect();
     let needs: Vec<Ability> = steps.iter().flat_map(|step| of_step(step).needs()).collect();
     let in_pods = [Ability::Evict, Ability::Drain].iter().any(|ability| needs.contains(ability));
-    let path = &scenario.deployment().client_path;
+    let path = &scenario.deployment.client_path;
     if in_pods
         || path.has_pods()
         || scenario.load.iter().any(|load| load.route.is_service() && !path.provides(&load.route))
@@ -57,7 +57,7 @@ pub fn server<'a>(path: &Path, suites: &'a [Suite]) -> Option<&'a str> {
 /// Commands of third-party programs that must succeed.
 fn clients(scenario: &Scenario) -> Vec<String> {
     let programs = scenario.load.iter().filter_map(|load| load.program.as_ref());
-    let programs = programs.chain(scenario.deployment().client_path.programs());
+    let programs = programs.chain(scenario.deployment.client_path.programs());
     let required = programs.filter_map(|program| program.requires.as_ref());
     let mut commands: Vec<String> =
         required.map(|requires| format!("`{}`", requires.command.join(" "))).collect();

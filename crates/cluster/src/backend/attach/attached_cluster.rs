@@ -14,7 +14,7 @@ use std::sync::OnceLock;
 use vaultquake_client::Client;
 use vaultquake_model::input::{read_token, read_unseal_keys};
 use vaultquake_model::record::RecordError;
-use vaultquake_model::{AttachFile, AttachNode, AttachSource, HookName, NodeId, UpgradeSide};
+use vaultquake_model::{AttachFile, AttachNode, AttachSource, HookName, NodeId, ToInner, UpgradeSide};
 
 const NOT_FOR_PODS: &str = "this cannot be done to pods";
 
@@ -61,11 +61,12 @@ impl AttachCluster {
     /// hooks run in `hooks_in`. `recorded` is the cluster's id when the run began, for a process that cleans up after
     /// that run.
     pub async fn attach(
-        file: &AttachFile,
+        file: &dyn ToInner<AttachFile>,
         private: &Path,
         hooks_in: &Path,
         recorded: Option<String>,
     ) -> Result<Self, ClusterError> {
+        let file = &file.to_inner();
         let failed = |error: &dyn std::fmt::Display| ClusterError::Failed(error.to_string());
         let nodes = nodes_of(file).map_err(|error| failed(&error))?;
         let services = services_of(file).map_err(|error| failed(&error))?;
@@ -390,13 +391,11 @@ pub(super) fn unrecorded(error: RecordError) -> ClusterError {
 mod tests {
     use super::super::testing::{CLUSTER_ID, FakeCluster};
     use super::*;
-    use vaultquake_model::AttachSwitch;
 
     #[tokio::test]
     async fn what_a_cluster_from_flags_lacks_is_named_by_its_flag() {
         let fake = FakeCluster::start();
-        let mut file =
-            AttachFile { unseal_keys_file: None, ..fake.file.clone() }.with(AttachSwitch::FromFlags, true);
+        let mut file = AttachFile { unseal_keys_file: None, from_flags: true, ..fake.file.clone() };
         file.nodes.iter_mut().for_each(|node| node.hooks.clear());
         // The watchdog reads it from the run's records.
         file = serde_json::from_value(serde_json::json!(file)).unwrap();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use vaultquake_client::{DefaultHeaders, Endpoint, EndpointError, ProxySettings, TlsMaterial};
-use vaultquake_model::{AttachFile, AttachNode, AttachService, AttachSwitch, NodeId, TLS_NOT_VERIFIED};
+use vaultquake_model::{AttachFile, AttachNode, AttachService, NodeId, TLS_NOT_VERIFIED};
 
 /// The nodes of an attach file, with the TLS files and headers that we need to reach them.
 pub fn nodes_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
@@ -29,7 +29,7 @@ pub fn services_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
 
 /// The proxies of the environment, if the file asks for them. No proxy knows the addresses of nodes that move.
 pub fn proxies_of(file: &AttachFile) -> ProxySettings {
-    match file.is_on(AttachSwitch::UseProxy) && file.addresses.is_none() {
+    match file.use_proxy && file.addresses.is_none() {
         true => ProxySettings::of_this_process(),
         false => ProxySettings::default(),
     }
@@ -38,7 +38,7 @@ pub fn proxies_of(file: &AttachFile) -> ProxySettings {
 /// The certificates of an attach file; `None` if it names none.
 pub fn tls_of(file: &AttachFile) -> Result<Option<TlsMaterial>, EndpointError> {
     let identity = file.client_cert.as_deref().zip(file.client_key.as_deref());
-    match file.is_on(AttachSwitch::TlsSkipVerify) {
+    match file.tls_skip_verify {
         true => TlsMaterial::unverified(identity).map(Some),
         false => file.ca_cert.as_ref().map(|ca| TlsMaterial::from_files(ca, identity)).transpose(),
     }
@@ -71,7 +71,8 @@ struct Reach {
 
 impl Reach {
     fn of(file: &AttachFile) -> Result<Self, EndpointError> {
-        let carried = Arc::new(DefaultHeaders::new(file.namespace.as_deref(), file.http_headers())?);
+        let headers = file.headers.iter().map(|(name, value)| (name.as_str(), value.0.as_str()));
+        let carried = Arc::new(DefaultHeaders::new(file.namespace.as_deref(), headers)?);
         Ok(Self { tls: tls_of(file)?, carried, proxies: proxies_of(file) })
     }
 

@@ -38,22 +38,9 @@ impl FakeCluster {
         };
         let file = AttachFile {
             nodes: vec![node],
-            ca_cert: None,
-            client_cert: None,
-            client_key: None,
-            tls_server_name: None,
-            namespace: None,
-            headers: Default::default(),
             token_file: folder.path().join("no-token"),
-            token: None,
-            unseal_keys_file: None,
-            postgres: None,
-            audit_dir: None,
-            services: Vec::new(),
-            addresses: None,
             disposable: Some(CLUSTER_ID.into()),
-            allow_move: false,
-            runners: Vec::new(),
+            ..AttachFile::default()
         };
         // The thread ends with the process of the tests.
         std::thread::spawn(move || listener.incoming().flatten().for_each(|stream| answer(stream, &down)));

@@ -5,7 +5,7 @@ use super::describe_container::{CONNECT_WITHIN, connecting, describe_state, visi
 use super::link_agents::{LinkOptions, NodeLinks};
 use crate::backend::ignored_stop::kill_after_ignored_stop;
 use crate::backend::licence::{Licence, licence};
-use crate::backend::node_config::NodeAddresses;
+use crate::backend::node_config::{NodeAddresses, ServerSettings};
 use crate::backend::node_folders::{self, NodeFolder, NodeServices};
 use crate::backend::{
     Ability, Cluster, ClusterError, DataDir, FaultEvidence, Links, Node, NodeFiles, SealStanza, Signal,
@@ -26,7 +26,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::certificates::{RunCa, Validity};
 use vaultquake_client::{Client, ClientError, wait_until};
 use vaultquake_model::record::RecordError;
-use vaultquake_model::{Blueprint, Disk, NodeId, ResourceFault, ServerTuning, UpgradeSide};
+use vaultquake_model::{Blueprint, Deployment, Disk, NodeId, ResourceFault, ServerTuning, UpgradeSide};
 
 pub struct DockerOptions<'a> {
     pub owner: Owner,
@@ -38,7 +38,8 @@ pub struct DockerOptions<'a> {
     /// The name of the server's program in the image.
     pub program: &'a str,
     pub blueprint: &'a Blueprint,
-    pub tuning: &'a ServerTuning,
+    pub tuning: ServerTuning,
+    pub deployment: &'a Deployment,
     /// The run's private folder, as an absolute path. It contains the list of what is created. Its folder `nodes`
     /// contains the nodes' data, certificates, configuration and audit files.
     pub private: &'a Path,
@@ -126,7 +127,8 @@ impl From<DockerError> for ClusterError {
 impl DockerCluster {
     /// Creates the network, folders, certificates, configurations and containers, but starts nothing. If it fails, it
     /// removes everything again.
-    pub async fn prepare(options: DockerOptions<'_>) -> Result<Self, DockerClusterError> {
+    pub async fn prepare<'a>(options: impl Into<DockerOptions<'a>>) -> Result<Self, DockerClusterError> {
+        let options = options.into();
         let engine = Engine::connect().await?;
         engine.check()?;
         let made = MadeList::open(&made_file(options.private))?;
@@ -164,7 +166,7 @@ impl DockerCluster {
         let subnet = self.engine.create_network(&self.owner, &self.network, &candidates(seed)).await?;
         self.gateway = subnet.gateway();
         self.founders = usize::from(options.blueprint.nodes);
-        let all = self.founders + options.tuning.deployment.membership.spare_nodes;
+        let all = self.founders + options.deployment.membership.spare_nodes;
         let addresses = (0..all).map(|index| NodeAddresses {
             api: (subnet.node(index), API_PORT).into(),
             cluster: (subnet.node(index), CLUSTER_PORT).into(),
@@ -174,8 +176,11 @@ impl DockerCluster {
         let addresses: Vec<_> = addresses.collect();
         let nodes = options.private.join("nodes");
         let prepared = node_folders::prepare(
-            options.blueprint,
-            options.tuning,
+            ServerSettings {
+                blueprint: options.blueprint,
+                tuning: &options.tuning,
+                deployment: options.deployment,
+            },
             &nodes,
             options.logs,
             &addresses,

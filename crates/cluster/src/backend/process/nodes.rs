@@ -4,7 +4,7 @@ use super::child::{spawn_server, spawn_server_piped};
 use super::link_proxies::{FrontPorts, NodeLinks};
 use crate::backend::ignored_stop::kill_after_ignored_stop;
 use crate::backend::log_file::PipedLog;
-use crate::backend::node_config::NodeAddresses;
+use crate::backend::node_config::{NodeAddresses, ServerSettings};
 use crate::backend::node_folders::{self, NodeFolder, NodeServices, PreparedNodes};
 use crate::backend::{
     Ability, Cluster, ClusterError, DataDir, FaultEvidence, LinkNeeds, Links, Node, NodeFiles, SealStanza,
@@ -24,14 +24,15 @@ use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
 use vaultquake_client::certificates::{RunCa, Validity};
 use vaultquake_client::{Client, wait_until};
-use vaultquake_model::{Blueprint, Disk, NodeId, ResourceFault, ServerTuning, UpgradeSide};
+use vaultquake_model::{Blueprint, Deployment, Disk, NodeId, ResourceFault, ServerTuning, UpgradeSide};
 
 pub struct ProcessOptions<'a> {
     pub binary: PathBuf,
     /// The program of the version to which nodes are upgraded; `None` if there is no upgrade.
     pub upgrade_to: Option<PathBuf>,
     pub blueprint: &'a Blueprint,
-    pub tuning: &'a ServerTuning,
+    pub tuning: ServerTuning,
+    pub deployment: &'a Deployment,
     /// The private folder for data, certificates, configuration and audit files.
     pub folder: &'a Path,
     /// The folder for the servers' output.
@@ -86,7 +87,8 @@ const GUARDED_WITHIN: Duration = Duration::from_secs(5 * 60);
 
 impl ProcessCluster {
     /// Writes folders, certificates and configurations; starts nothing yet.
-    pub fn prepare(options: ProcessOptions) -> io::Result<Self> {
+    pub fn prepare<'a>(options: impl Into<ProcessOptions<'a>>) -> io::Result<Self> {
+        let options = options.into();
         let fronts = FrontPorts::reserve(options.links, options.ports.len())?;
         let loopback = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let addresses = options.ports.iter().copied().enumerate().map(|(index, (api_port, cluster_port))| {
@@ -100,8 +102,11 @@ impl ProcessCluster {
         });
         let addresses: Vec<_> = addresses.collect();
         let PreparedNodes { nodes, folders, ca_file, ca } = node_folders::prepare(
-            options.blueprint,
-            options.tuning,
+            ServerSettings {
+                blueprint: options.blueprint,
+                tuning: &options.tuning,
+                deployment: options.deployment,
+            },
             options.folder,
             options.logs,
             &addresses,
@@ -122,8 +127,8 @@ impl ProcessCluster {
         let running = move |(id, slot): (&NodeId, &Slot)| Some((id.clone(), slot.pid()?));
         let pids = Arc::new(move || ids.iter().zip(held.iter()).filter_map(running).collect());
         let links = NodeLinks::start(fronts, &own_ports, pids)?;
-        let spare_nodes = options.tuning.deployment.membership.spare_nodes;
-        let pipes_logs = options.tuning.deployment.stretched_to.is_some();
+        let spare_nodes = options.deployment.membership.spare_nodes;
+        let pipes_logs = options.deployment.stretched_to.is_some();
         let ProcessOptions { binary, upgrade_to, .. } = options;
         Ok(Self {
             nodes,

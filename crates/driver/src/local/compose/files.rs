@@ -109,7 +109,9 @@ pub fn write_cluster_at(
             seal: None,
             collector: None,
         };
-        let config = node_config::render(blueprint, &ServerTuning::default(), &plan);
+        let (tuning, deployment) = (&ServerTuning::default(), &Default::default());
+        let config =
+            node_config::render(node_config::ServerSettings { blueprint, tuning, deployment }, &plan);
         let path = folder.join("server.hcl");
         fs::write(&path, config).map_err(|error| io("cannot write", &path, error))?;
     }

@@ -139,7 +139,12 @@ mod tests {
             assumed_failures_per_month: 1.0,
             deviations: vec![],
         };
-        UpRequest { blueprint, tuning: ServerTuning::default(), binary: "bao".into() }
+        UpRequest {
+            blueprint,
+            tuning: ServerTuning::default(),
+            deployment: Default::default(),
+            binary: "bao".into(),
+        }
     }
 
     #[test]

@@ -19,13 +19,15 @@ use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::{fmt, io};
 use vaultquake_cluster::bootstrap::BootstrapError;
-use vaultquake_model::{Blueprint, NodeId, ServerTuning};
+use vaultquake_model::{Blueprint, Deployment, NodeId, ServerTuning};
 
 /// The cluster to start.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct UpRequest {
     pub blueprint: Blueprint,
     pub tuning: ServerTuning,
+    #[serde(default)]
+    pub deployment: Deployment,
     /// The server binary.
     pub binary: PathBuf,
 }

@@ -195,7 +195,7 @@ mod tests {
             [write(1, 10, 20), read(1, 30, 40)].iter().chain(ops).cloned().map(form).collect();
         ops.sort_by_key(|op| op.done_us);
         let mut run = run_of(ops);
-        run.info.scenario.deployment_mut().client_path.clients.push(running_client("agent"));
+        run.info.scenario.deployment.client_path.clients.push(running_client("agent"));
         let (verdict, found) = verdict(check, &run);
         assert!(verdict == expected && format!("{found:?}").contains(words), "{found:?}");
     }

@@ -22,7 +22,7 @@ fn verdict(run: &SavedRun) -> (Verdict, Checked) {
 fn broken(operations: Vec<Operation>) -> (String, Vec<Operation>) {
     let (verdict, found) = verdict(&run_of(operations));
     assert_eq!((verdict, found.violations.len()), (Verdict::Fail, 1), "{}", found.note);
-    let evidence = found.violations[0].evidence_lines();
+    let evidence = &found.violations[0].evidence;
     let operations = evidence.iter().map(|line| serde_json::from_str(line).unwrap()).collect();
     (found.violations[0].summary.clone(), operations)
 }

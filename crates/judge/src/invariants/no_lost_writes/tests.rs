@@ -63,7 +63,7 @@ fn a_version_that_one_node_trimmed_is_still_checked_on_another() {
         edit(versions, others);
         run.journal.insert(place, second);
         let [lost] = &verdict(&run).1.violations[..] else { panic!("not one violation: {why}") };
-        assert!(lost.summary.contains(why) && lost.evidence_lines().len() == 2, "{}", lost.summary);
+        assert!(lost.summary.contains(why) && lost.evidence.len() == 2, "{}", lost.summary);
     }
 }
 
@@ -81,7 +81,7 @@ fn fails_for_each_way_to_lose_a_write() {
         let (verdict, found) = verdict(&run);
         assert_eq!(verdict, Verdict::Fail, "{why}");
         assert!(found.violations[0].summary.contains(why), "{}", found.violations[0].summary);
-        assert_eq!(found.violations[0].evidence_lines().len(), 2);
+        assert_eq!(found.violations[0].evidence.len(), 2);
     }
 }
 

@@ -74,7 +74,7 @@ fn watched(mut run: RunBuilder, rules: &[Rule], conditions: &[Condition]) -> Sav
         .build();
     let scenario = &mut run.info.scenario;
     scenario.alerts = Some(AlertWatch { scale: 1.0, fires: vec![] });
-    scenario.deployment_mut().rules.any_may_fire = true;
+    scenario.deployment.rules.any_may_fire = true;
     let documented = rules.iter().map(|(name, expr, wait)| AlertRule {
         name: (*name).into(),
         documented: Some((*expr).into()),

@@ -12,7 +12,7 @@ fn with_rules(has_own_blueprint: bool) -> SavedRun {
     let (documented, tested, why) = ("awskms".into(), "Shamir's seal".into(), "no account".into());
     scenario.blueprint.deviations = vec![Deviation { documented, tested, why }];
     scenario.replaced.objectives.insert("failover.rto".into(), None);
-    scenario.deployment_mut().rules.files.push("rules.yml".into());
+    scenario.deployment.rules.files.push("rules.yml".into());
     scenario.blueprint_file = has_own_blueprint.then(|| "own.yaml".into());
     scenario.note_own_files();
     run
@@ -38,6 +38,6 @@ fn a_blueprint_of_the_user_keeps_its_promises() {
     assert_eq!(row(&run, "availability").verdict, Fail);
     assert!(judge(&run).budget.is_some());
     assert_eq!(picture(&run).deviations.len(), 1);
-    run.info.scenario.deployment_mut().from_snapshot = true;
+    run.info.scenario.deployment.from_snapshot = true;
     assert_eq!(picture(&run).deviations, [], "a snapshot brings its own seal");
 }

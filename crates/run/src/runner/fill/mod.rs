@@ -32,7 +32,7 @@ const BYTES_EACH: u64 = 4096;
 /// Where the filled store of this run is saved, or will be. `None` without `fill`, or if no store can be saved.
 pub(super) fn saved_store(request: &RunRequest, testbed: &Testbed) -> Option<SavedState> {
     let scenario = &request.scenario;
-    let fill = scenario.deployment().fill.as_ref()?;
+    let fill = scenario.deployment.fill.as_ref()?;
     if scenario.blueprint.seal.kind.opens_itself() || scenario.expects(ObjectiveId::ClusterInit.name()) {
         return None;
     }
@@ -44,7 +44,7 @@ pub(super) fn saved_store(request: &RunRequest, testbed: &Testbed) -> Option<Sav
 /// Refuses a fill that would harm a cluster, or not fit on the disk.
 pub(super) fn check(run: &Run<'_>) -> Result<(), RunError> {
     let scenario = &run.request.scenario;
-    let Some(fill) = scenario.deployment().fill else { return Ok(()) };
+    let Some(fill) = scenario.deployment.fill else { return Ok(()) };
     if run.ground.is_attached() {
         let what = "`fill` would leave so much in a cluster that it could not be removed in time".to_owned();
         return Err(RunError::Unsupported { backend: "attach", what });
@@ -63,7 +63,7 @@ pub(super) fn check(run: &Run<'_>) -> Result<(), RunError> {
 
 /// Refuses leases that would end during the run.
 pub(super) fn check_ttl(scenario: &Scenario) -> Result<(), RunError> {
-    let fill = scenario.deployment().fill.filter(|fill| fill.leases > 0);
+    let fill = scenario.deployment.fill.filter(|fill| fill.leases > 0);
     check_life(scenario, fill.map(|fill| Timestamp::now() + fill.ttl.0))
 }
 
@@ -80,7 +80,7 @@ fn check_life(scenario: &Scenario, expires: Option<Timestamp>) -> Result<(), Run
 pub(super) async fn save_store(run: &Run<'_>) -> Result<(), RunError> {
     let Run { request, folder, ground, stop, .. } = *run;
     let saved = ground.saved.as_ref().filter(|saved| saved.is_filled());
-    let Some((saved, fill)) = saved.zip(request.scenario.deployment().fill) else { return Ok(()) };
+    let Some((saved, fill)) = saved.zip(request.scenario.deployment.fill) else { return Ok(()) };
     let ends_before = |saved: &SavedState, time| saved.expires().is_some_and(|expires| expires < time);
     let all = saved.folder().parent().map(SavedState::all).unwrap_or_default();
     all.iter().filter(|other| ends_before(other, Timestamp::now())).for_each(SavedState::remove);
@@ -112,6 +112,7 @@ fn of_one_node(scenario: &Scenario) -> Scenario {
     scenario.blueprint.tls.enabled = false;
     scenario.blueprint.audit.clear();
     scenario.timeline.clear();
+    scenario.deployment = Default::default();
     // A short log keeps the saved store small.
     scenario.server = ServerTuning {
         performance_multiplier: Some(1),
@@ -144,7 +145,7 @@ async fn fill_and_save(
 /// Fills the cluster unless it started with a filled store, and counts what it holds.
 pub(super) async fn complete(run: &Run<'_>, access: &Credentials) -> Result<(), RunError> {
     let Run { request, ground, progress, .. } = *run;
-    let Some(fill) = &request.scenario.deployment().fill else { return Ok(()) };
+    let Some(fill) = &request.scenario.deployment.fill else { return Ok(()) };
     let leader = active_node(ground.cluster.founders(), LEADER_WITHIN).await?;
     let contents = Contents::new(leader, &access.root_token, &request.scenario.blueprint, fill)?;
     let saved = ground.saved.as_ref().filter(|saved| saved.is_filled());

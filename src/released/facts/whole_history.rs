@@ -1,19 +1,17 @@
-//! Lists of whole operations, for callers of the library who have a run in memory. The judge uses none of them: for a run
-//! that it reads from a folder they are empty.
+//! Lists of whole operations, for a run in memory.
 
-use super::stale_sessions::{self, Anomaly, Staleness};
-use super::version_order::{Age, age_of};
-use super::{Facts, KeyOp, Timing};
-use crate::history::value_of;
-use foldhash::HashMap;
-use std::collections::BTreeMap;
-use std::sync::{Arc, OnceLock};
+use super::Facts;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::OnceLock;
+use vaultquake_judge::facts::{Age, Anomaly, KeyOp, Staleness, age_of, value_of};
 use vaultquake_model::{Operation, Workload};
+
+type ByKey = BTreeMap<u32, (Vec<KeyOp>, u64, Vec<Anomaly>)>;
 
 /// Each is made on first use.
 #[derive(Default)]
 pub(super) struct Lists<'a> {
-    secrets: OnceLock<BTreeMap<u32, Vec<KeyOp>>>,
+    secrets: OnceLock<ByKey>,
     duplicates: OnceLock<Vec<Duplicate<'a>>>,
     sessions: OnceLock<Sessions<'a>>,
     values: OnceLock<Values<'a>>,
@@ -71,15 +69,10 @@ pub struct StaleRead<'a> {
 
 impl<'a> Sessions<'a> {
     pub fn of(facts: &Facts<'a>) -> Self {
-        let found = facts.history().by_secret(|found: &mut Vec<_>, secret| {
-            let mut anomalies = Vec::new();
-            let reads = stale_sessions::find(secret, |anomaly| anomalies.push(anomaly));
-            found.push((secret.key, (reads, anomalies)));
-        });
         let forwarded = !facts.forwarding().is_empty();
         let mut sessions = Self { reads: 0, stale: Vec::new(), backwards: Vec::new(), forwarded };
         let whole = |op: KeyOp| facts.whole(&op);
-        for (reads, anomalies) in found.into_iter().flatten().collect::<BTreeMap<_, _>>().into_values() {
+        for (_, reads, anomalies) in facts.by_key().values() {
             sessions.reads += reads;
             for anomaly in anomalies {
                 match anomaly {
@@ -103,7 +96,8 @@ impl<'a> Sessions<'a> {
     }
 
     pub fn in_words(&self) -> String {
-        let mut staleness = Staleness { reads: self.reads, ..Staleness::default() };
+        let mut staleness = Staleness::default();
+        staleness.reads = self.reads;
         self.stale.iter().for_each(|read| staleness.count(read.by_us, read.missed.map(|op| op.op)));
         staleness.in_words(self.forwarded)
     }
@@ -148,45 +142,22 @@ impl<'a> Values<'a> {
 }
 
 impl<'a> Facts<'a> {
-    /// Fills the public fields that list operations.
-    pub(super) fn with_lists(mut self) -> Self {
-        let history = &self.run.history;
-        let list = |requests: crate::history::Requests| -> (Vec<&'a Operation>, Arc<Vec<Timing>>) {
-            let ops: Vec<_> = requests.iter().map(|op| &history[op.at as usize]).collect();
-            let timings = ops.iter().copied().map(Timing::of).collect();
-            (ops, Arc::new(timings))
-        };
-        for index in 0..self.loads.len() {
-            (self.loads[index].ops, self.loads[index].timings) = list(self.of_load(&self.loads[index]));
-        }
-        for index in 0..self.parts.len() {
-            (self.parts[index].ops, self.parts[index].timings) = list(self.of_part(&self.parts[index]));
-        }
-        self.writes = list(self.history().writes()).0;
-        self
-    }
-
     /// All operations of the wanted kinds, in the order of the history.
     pub fn operations(&self, is_wanted: impl Fn(Workload) -> bool) -> Vec<&'a Operation> {
         self.run.history.iter().filter(|op| is_wanted(op.op)).collect()
     }
 
-    fn by_key(&self) -> &BTreeMap<u32, Vec<KeyOp>> {
-        once(&self.lists.secrets, || {
-            let found = self.history().by_secret(|found: &mut BTreeMap<u32, Vec<KeyOp>>, secret| {
-                secret.each(|op| found.entry(secret.key).or_default().push(*op));
-            });
-            found.into_iter().flatten().collect()
-        })
+    fn by_key(&self) -> &ByKey {
+        once(&self.lists.secrets, || self.inner().all_by_key())
     }
 
     /// All that have operations, sorted by key.
     pub fn secrets(&self) -> impl Iterator<Item = Secret<'_>> {
-        self.by_key().iter().map(|(&key, ops)| Secret { key, ops })
+        self.by_key().iter().map(|(&key, (ops, ..))| Secret { key, ops })
     }
 
     pub fn secret(&self, key: u32) -> Secret<'_> {
-        Secret { key, ops: self.by_key().get(&key).map_or(&[], Vec::as_slice) }
+        Secret { key, ops: self.by_key().get(&key).map_or(&[], |(ops, ..)| ops) }
     }
 
     /// The operation as the history has it.
@@ -196,7 +167,7 @@ impl<'a> Facts<'a> {
 
     /// Sorted by key and version.
     pub fn duplicates(&self) -> &[Duplicate<'a>] {
-        let reused = self.survey().reused_versions.iter();
+        let reused = self.inner().all_reused_versions().iter();
         self.lists.duplicates.get_or_init(|| {
             let whole = |writes: &[KeyOp]| writes.iter().map(|op| self.whole(op)).collect();
             reused
@@ -217,12 +188,13 @@ impl<'a> Facts<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::released::{results::SavedRun, twin::Twin};
     use vaultquake_model::Outcome;
     use vaultquake_model::testing::*;
 
     #[test]
     fn every_secret_has_what_its_own_operations_say() {
-        let mut run = kill_run().build();
+        let mut run = SavedRun::from_inner(&kill_run().build());
         for op in &mut run.history {
             let number = op.id.wrapping_mul(0x9e37_79b9_7f4a_7c15);
             op.key = (op.id % 7 > 0).then_some((number % 300) as u32);
@@ -250,7 +222,7 @@ mod tests {
 
     #[test]
     fn operations_keep_the_order_of_the_history() {
-        let run = kill_run().build();
+        let run = SavedRun::from_inner(&kill_run().build());
         let facts = Facts::of(&run);
         let all: Vec<&Operation> = run.history.iter().collect();
         assert_eq!(facts.operations(|_| true), all);

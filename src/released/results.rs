@@ -1,0 +1,168 @@
+//! Saved runs and their results. The released structs hold a code as a line of JSON: the last of a violation's evidence, or the
+//! beginning of the text that a known finding matches.
+
+use super::scenario::{Scenario, Step};
+use super::twin::*;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use vaultquake_judge::{compare, verdict};
+use vaultquake_model::record::{self, ReadError, RecordError, RunFolder};
+use vaultquake_model::{self as model, *};
+use vaultquake_report as report;
+use vaultquake_scenario::{self as files, FileErrors, Notes, shrink};
+
+twin! {
+    #[derive(Clone, Debug, PartialEq)]
+    Violation = model::Violation { summary: String, known: Option<String>, evidence: Vec<String>; } inner { code: None } by NewerFields;
+
+    #[derive(Clone, Debug, Default, PartialEq)]
+    KnownFinding = model::KnownFinding {
+        id: String, server: String, versions: Vec<String>, invariant: String, command: String, scenarios: Vec<String>,
+        always: bool, when: FindingConditions;; matches: String
+    } inner { code: None, matches: None } by NewerFields;
+
+    #[derive(Clone, Debug, PartialEq)]
+    InvariantRow = model::InvariantRow {
+        id: String, gating: bool, verdict: Verdict, checked: u64, note: String, metrics: Option<InvariantMetrics>;
+        violations: Vec<Violation>
+    };
+
+    #[derive(Clone, Debug, PartialEq)]
+    RunResult = model::RunResult {
+        version: u32, scenario: String, summary: String, backend: String, server: Servers, seed: u64, started_at: jiff::Timestamp,
+        duration_ms: f64, verdict: Verdict, reasons: Vec<String>, objectives: Vec<ObjectiveRow>, faults: Vec<FaultRow>,
+        actions: Vec<ActionRow>, failovers: Vec<Failover>, outages: Vec<Outage>, stale_reads: Vec<StaleReads>,
+        rehearsal: Option<Rehearsal>, alerts: Vec<AlertRow>, load: Vec<LoadRow>, budget: Option<Budget>, control: Control,
+        phases: Vec<PhaseRow>, overrides: Vec<String>, command: String; invariants: Vec<InvariantRow>
+    };
+
+    #[derive(Clone, Debug, PartialEq)]
+    RunInfo = model::RunInfo {
+        version: u32, run_id: String, seed: u64, backend: String, server: Server, upgraded_to: Option<Server>,
+        nodes: Vec<NodeInfo>, started_at: jiff::Timestamp, machine: Machine, command: String, vaultquake: String,
+        overrides: Vec<String>, side_by_side: u16; scenario: Scenario, known_findings: Vec<KnownFinding>
+    };
+
+    #[derive(Debug)]
+    SavedRun = record::SavedRun {
+        journal: Vec<Entry>, history: Vec<Operation>, damage: Vec<String>, logs: Vec<(NodeId, String)>; info: RunInfo
+    };
+
+    #[derive(Clone, Debug)]
+    PastRun = model::PastRun { folder: String; info: RunInfo, result: RunResult };
+
+    #[derive(Clone, Debug, PartialEq)]
+    Smallest = shrink::Smallest { rate: shrink::Rate; steps: Vec<Step> };
+}
+serde_as_inner!(Violation, KnownFinding, InvariantRow, RunResult, RunInfo);
+
+fn tag(code: &str) -> String { format!(r#"{{"code":"{code}"}}"#) }
+
+/// The code with which a text begins, and the rest.
+fn split_tag(text: &str) -> Option<(&str, &str)> { text.strip_prefix(r#"{"code":""#)?.split_once(r#""}"#) }
+
+impl NewerFields for Violation {
+    fn pack(&mut self, inner: &model::Violation) { self.evidence.extend(inner.code().map(tag)) }
+    fn unpack(&self, inner: &mut model::Violation) {
+        (inner.code, inner.evidence) = (self.code().map(Into::into), self.evidence_lines().into());
+    }
+}
+
+impl Violation {
+    pub fn new(code: ViolationCode, summary: String, evidence: Vec<String>) -> Self { released(model::Violation::new(code, summary, evidence)) }
+    /// Results of older versions have none.
+    pub fn code(&self) -> Option<&str> { split_tag(self.evidence.last()?).and_then(|(code, rest)| rest.is_empty().then_some(code)) }
+    /// The evidence without the code.
+    pub fn evidence_lines(&self) -> &[String] { &self.evidence[..self.evidence.len() - usize::from(self.code().is_some())] }
+}
+
+impl NewerFields for KnownFinding {
+    fn pack(&mut self, inner: &model::KnownFinding) {
+        // An empty text would excuse every violation, and no violation has an empty code.
+        let code = inner.code.as_deref().or(inner.matches.is_none().then_some(""));
+        self.matches = code.map(tag).unwrap_or_default() + inner.matches.as_deref().unwrap_or_default();
+    }
+
+    fn unpack(&self, inner: &mut model::KnownFinding) {
+        (inner.code, inner.matches) = match split_tag(&self.matches) {
+            Some((code, text)) => (Some(code.into()), (!text.is_empty()).then(|| text.into())),
+            None => (None, Some(self.matches.clone())),
+        };
+    }
+}
+
+impl KnownFinding {
+    pub fn concerns(&self, server: &Server) -> bool { self.inner().concerns(server) }
+    pub fn describes(&self, violation: &Violation) -> bool { self.inner().describes(&violation.inner()) }
+    pub fn pattern(code: Option<ViolationCode>, text: &str) -> String { code.map(|it| tag(it.name())).unwrap_or_default() + text }
+}
+
+impl RunResult {
+    pub fn growth(&self) -> Option<&Growth> { self.invariants.iter().find_map(|row| row.metrics.as_ref()?.growth.as_deref()) }
+}
+
+impl RunInfo {
+    forward! { backend_kind() -> BackendKind; servers() -> Servers; }
+}
+
+impl SavedRun {
+    pub fn ended(&self) -> bool { self.journal.iter().any(|entry| matches!(entry.event, Event::Ended)) }
+}
+
+/// Reads all of a run into memory. That takes about 300 bytes for each request, and twice as much while it is judged.
+pub fn read_run(folder: &RunFolder) -> Result<SavedRun, ReadError> { record::read_run(folder).map(released) }
+pub fn find_past_runs(path: &Path) -> (Vec<PastRun>, Vec<String>) {
+    let (runs, unreadable) = record::find_past_runs(path);
+    (released(runs), unreadable)
+}
+pub fn load_known_findings(path: &Path) -> Result<Vec<KnownFinding>, FileErrors> { files::load_known_findings(path).map(released) }
+pub fn known_findings_from_text(path: &Path, text: &str) -> Result<Vec<KnownFinding>, FileErrors> {
+    files::known_findings_from_text(path, text).map(released)
+}
+
+/// The verdict of a run, with a row for each objective and invariant. The same run always gives the same result.
+pub fn judge(run: &SavedRun) -> RunResult { released(verdict::judge(&run.inner())) }
+/// The data of the charts in the HTML report.
+pub fn picture(run: &SavedRun) -> ChartData { verdict::picture(&run.inner()) }
+pub fn judge_and_picture(run: &SavedRun) -> (RunResult, ChartData) {
+    let (result, charts) = verdict::judge_and_picture(&run.inner());
+    (released(result), charts)
+}
+pub fn harness_failed(run: &SavedRun) -> Option<String> { verdict::harness_failed(&run.inner()) }
+/// Which figures differ between two sets of runs by more than their spread.
+pub fn compare(a: &[PastRun], b: &[PastRun]) -> RunComparison { compare::compare(&all_inner(a), &all_inner(b)) }
+pub fn spreads(results: &[RunResult]) -> Vec<ScenarioSpread> { compare::spreads(&all_inner(results)) }
+pub fn trends(runs: &[PastRun]) -> Vec<ScenarioTrend> { compare::trends(&all_inner(runs)) }
+
+/// The report as one page that needs no other file.
+pub fn html(result: &RunResult, picture: &ChartData) -> String { report::html(&result.inner(), picture) }
+pub fn junit(result: &RunResult) -> String { report::junit(&result.inner()) }
+pub fn markdown(result: &RunResult) -> String { report::markdown(&result.inner()) }
+pub fn said(result: &RunResult) -> String { report::said(&result.inner()) }
+pub fn terminal(result: &RunResult, colour: bool) -> String { report::terminal(&result.inner(), colour) }
+pub fn terminal_many(results: &[RunResult], colour: bool) -> String { report::terminal_many(&all_inner(results), colour) }
+pub fn index(runs: &[PastRun], trends: &[ScenarioTrend], suite: Option<&SuiteReport>) -> String { report::index(&all_inner(runs), trends, suite) }
+
+pub struct Schedule { pub scenario: Scenario, pub notes: Notes }
+pub struct Shrunk { pub smallest: Option<Smallest>, pub runs: u32, pub finished: bool }
+
+pub fn failed_rows(result: &RunResult) -> BTreeSet<String> { shrink::failed_rows(&result.inner()) }
+pub fn outcome(result: &RunResult, rows: &BTreeSet<String>) -> shrink::Outcome { shrink::outcome(&result.inner(), rows) }
+pub fn happened(run: &SavedRun) -> Option<Schedule> {
+    shrink::happened(&run.inner()).map(|it| Schedule { scenario: released(it.scenario), notes: it.notes })
+}
+pub fn save_schedule(folder: &RunFolder, run: &SavedRun) -> Result<Option<PathBuf>, RecordError> { shrink::save_schedule(folder, &run.inner()) }
+pub fn save_smallest(
+    folder: &RunFolder, schedule: &Scenario, smallest: &Smallest, rows: &BTreeSet<String>, shrunk: Option<&Shrunk>,
+) -> Result<PathBuf, RecordError> {
+    let shrunk = shrunk.map(|it| shrink::Shrunk { smallest: it.smallest.as_ref().map(Twin::inner), runs: it.runs, finished: it.finished });
+    shrink::save_smallest(folder, &schedule.inner(), &smallest.inner(), rows, shrunk.as_ref())
+}
+#[allow(clippy::type_complexity)]
+pub fn shrink(
+    steps: &[Step], tries: u32, run: &mut dyn FnMut(&[Step]) -> Option<shrink::Outcome>, found: &mut dyn FnMut(&Smallest, &str),
+) -> Shrunk {
+    let mut run = |steps: &[model::Step]| run(&released::<Vec<_>>(steps.to_vec()));
+    let shrunk = shrink::shrink(&all_inner(steps), tries, &mut run, &mut |smallest, how| found(&Twin::from_inner(smallest), how));
+    Shrunk { smallest: shrunk.smallest.map(released), runs: shrunk.runs, finished: shrunk.finished }
+}
