@@ -110,7 +110,7 @@ struct Usage {
 
 impl Usage {
     /// `times` are the fields of `/proc/self/stat` with the CPU time of the work, counted from the one after the name.
-    fn of(times: std::ops::Range<usize>, work: impl FnOnce() -> Option<u64>) -> Self {
+    fn measure(times: std::ops::Range<usize>, work: impl FnOnce() -> Option<u64>) -> Self {
         let cpu_s = || {
             let stat = std::fs::read_to_string("/proc/self/stat").expect("Linux");
             let fields: Vec<&str> = stat.rsplit(") ").next().unwrap().split(' ').collect();
@@ -129,7 +129,7 @@ impl Usage {
 
 /// On one thread, and decompressed if need be.
 fn read_once(history: &Path) -> Usage {
-    Usage::of(11..13, || {
+    Usage::measure(11..13, || {
         let (mut text, mut buffer) = (open_text(history).unwrap(), vec![0; 1 << 18]);
         while text.read(&mut buffer).unwrap() > 0 {}
         None
@@ -137,7 +137,7 @@ fn read_once(history: &Path) -> Usage {
 }
 
 fn recheck(program: &Path, folder: &RunFolder) -> Usage {
-    Usage::of(13..15, || {
+    Usage::measure(13..15, || {
         let mut command = Command::new(program);
         let mut child = command.arg("recheck").arg(folder.root()).stdout(Stdio::null()).spawn().unwrap();
         let mut peak_kb = None;

@@ -28,10 +28,10 @@ fn main() {
     let mut server = Server::start();
     let address = server.address();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let mut rows = ["wire", "wrk", "reqwest"].map(|name| (name, None::<Row>));
+    let mut rows = ["LoadClient", "wrk", "reqwest"].map(|name| (name, None::<Row>));
     for _ in 0..ROUNDS {
         let round = [
-            Some(runtime.block_on(wire(&address))),
+            Some(runtime.block_on(load_client(&address))),
             wrk(&address),
             Some(runtime.block_on(plain_reqwest(&address))),
         ];
@@ -95,13 +95,14 @@ where
     Row { requests: done.load(Ordering::Relaxed), cpu_s: cpu::own().unwrap() - before }
 }
 
-async fn wire(address: &str) -> Row {
+async fn load_client(address: &str) -> Row {
     let endpoint = Endpoint::new(&format!("http://{address}"), None).unwrap();
-    let wire = Arc::new(LoadClient::new(&endpoint).unwrap());
+    let client = Arc::new(LoadClient::new(&endpoint).unwrap());
     closed_loop(move || {
-        let wire = wire.clone();
+        let client = client.clone();
         async move {
-            wire.get(PATH, Some("token"), Duration::from_secs(5))
+            client
+                .get(PATH, Some("token"), Duration::from_secs(5))
                 .await
                 .is_ok_and(|response| response.status == 200)
         }
@@ -133,7 +134,7 @@ async fn plain_reqwest(address: &str) -> Row {
 
 /// `None` when wrk is not installed.
 fn wrk(address: &str) -> Option<Row> {
-    let (told, cpu_s) = run_to_end(
+    let (output, cpu_s) = run_to_end(
         Command::new("wrk")
             .args([
                 "-t1",
@@ -144,7 +145,7 @@ fn wrk(address: &str) -> Option<Row> {
             ])
             .arg(format!("http://{address}/v1/{PATH}")),
     )?;
-    let requests = told.lines().find_map(|line| line.trim().split_once(" requests in ")?.0.parse().ok())?;
+    let requests = output.lines().find_map(|line| line.trim().split_once(" requests in ")?.0.parse().ok())?;
     Some(Row { requests, cpu_s })
 }
 

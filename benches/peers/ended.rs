@@ -8,8 +8,8 @@ use vaultquake_cluster::machine::cpu;
 /// The standard output of the program and its CPU time in seconds. `None` if it cannot be started.
 pub fn run_to_end(command: &mut Command) -> Option<(String, f64)> {
     let mut child = command.stdout(Stdio::piped()).spawn().ok()?;
-    let mut told = String::new();
-    child.stdout.take()?.read_to_string(&mut told).ok()?;
+    let mut output = String::new();
+    child.stdout.take()?.read_to_string(&mut output).ok()?;
     // Its output is closed, so it has ended or is about to. The kernel keeps its CPU times until the process is waited for.
     let until = Instant::now() + Duration::from_secs(5);
     let state = || std::fs::read_to_string(format!("/proc/{}/stat", child.id())).unwrap_or_default();
@@ -18,5 +18,5 @@ pub fn run_to_end(command: &mut Command) -> Option<(String, f64)> {
     }
     let cpu_s = cpu::process(child.id()).ok()?;
     child.wait().ok()?;
-    Some((told, cpu_s))
+    Some((output, cpu_s))
 }

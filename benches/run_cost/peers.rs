@@ -24,8 +24,8 @@ fn wrk2(leader: &Leader, rate: u32) -> Option<Row> {
         &format!("-R{rate}"),
     ]);
     attack.args(["-H", &format!("X-Vault-Token: {}", leader.token), &format!("{}/v1/{SECRET}", leader.url)]);
-    let (told, cpu_s) = run_to_end(&mut attack).filter(|(told, _)| !told.contains("Non-2xx"))?;
-    let lines = || told.lines().map(str::trim);
+    let (output, cpu_s) = run_to_end(&mut attack).filter(|(output, _)| !output.contains("Non-2xx"))?;
+    let lines = || output.lines().map(str::trim);
     let ms = |percentile: &str| {
         let time = lines().find_map(|line| line.strip_prefix(percentile))?.trim();
         let mut units = [("us", 1e-3), ("ms", 1.0), ("s", 1e3)].into_iter();
@@ -45,8 +45,8 @@ fn vegeta(leader: &Leader, rate: u32) -> Option<Row> {
     attack.arg(format!("-max-connections={CLIENTS}"));
     attack.arg(format!("-targets={}", targets.display())).arg(format!("-output={}", results.display()));
     let (_, cpu_s) = run_to_end(&mut attack)?;
-    let (told, _) = run_to_end(Command::new("vegeta").args(["report", "-type=json"]).arg(&results))?;
-    let report: Value = serde_json::from_str(&told).ok()?;
+    let (output, _) = run_to_end(Command::new("vegeta").args(["report", "-type=json"]).arg(&results))?;
+    let report: Value = serde_json::from_str(&output).ok()?;
     let ms = |name: &str| report["latencies"][name].as_f64().map(|ns| ns / 1e6);
     let requests = report["status_codes"]["200"].as_u64()?;
     Some(Row { requests, seconds: LASTS_S.into(), cpu_s, p50_ms: ms("50th")?, p99_ms: ms("99th")? })
@@ -57,8 +57,8 @@ fn oha(leader: &Leader, rate: u32) -> Option<Row> {
     attack.args(["--no-tui", "--latency-correction", "--output-format", "json", "-c", &CLIENTS.to_string()]);
     attack.args(["-q", &rate.to_string(), "-z", &format!("{LASTS_S}s"), "--cacert", &leader.ca]);
     attack.args(["-H", &format!("X-Vault-Token: {}", leader.token), &format!("{}/v1/{SECRET}", leader.url)]);
-    let (told, cpu_s) = run_to_end(&mut attack)?;
-    let report: Value = serde_json::from_str(&told).ok()?;
+    let (output, cpu_s) = run_to_end(&mut attack)?;
+    let report: Value = serde_json::from_str(&output).ok()?;
     let ms = |name: &str| report["latencyPercentiles"][name].as_f64().map(|s| s * 1e3);
     let requests = report["statusCodeDistribution"]["200"].as_u64()?;
     Some(Row { requests, seconds: LASTS_S.into(), cpu_s, p50_ms: ms("p50")?, p99_ms: ms("p99")? })

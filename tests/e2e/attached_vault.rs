@@ -1,7 +1,7 @@
 //! Runs on an attached HashiCorp Vault: behind a real HAProxy, and what they add to its count of clients. The tests need
 //! `VAULTQUAKE_VAULT=/path/to/vault`.
 
-use crate::attach::fixture::{Ground, check, events, run, runtime, scenario};
+use crate::attach::fixture::{Testbed, check, events, run, runtime, scenario};
 use crate::group::Group;
 use crate::harness::{vaultquake, wait_for};
 use libtest_mimic::Failed;
@@ -20,7 +20,7 @@ use vaultquake_test_support::Unmet;
 const VAULT: &str = "VAULTQUAKE_VAULT";
 const WITHIN: Duration = Duration::from_secs(60);
 
-type Test = fn(&Ground) -> Result<(), Failed>;
+type Test = fn(&Testbed) -> Result<(), Failed>;
 
 pub fn run_all(group: &mut Group) {
     let tests: [(&str, Test); 2] = [
@@ -28,13 +28,13 @@ pub fn run_all(group: &mut Group) {
         ("the_clients_of_a_balancer_decide", clients_of_a_balancer_decide),
     ];
     group.require_one_thread();
-    let shared: Arc<Mutex<Option<Ground>>> = Arc::default();
+    let shared: Arc<Mutex<Option<Testbed>>> = Arc::default();
     let trials = tests.map(|(name, test)| {
         let shared = shared.clone();
         group.trial(name, vault, move |vault| {
             let mut cluster = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
             if cluster.is_none() {
-                *cluster = Some(Ground::up(&vault)?);
+                *cluster = Some(Testbed::up(&vault)?);
             }
             cluster.as_ref().map_or(Ok(()), test)
         })
@@ -67,7 +67,7 @@ fn judged(file: &AttachFile, scenario: Scenario, folder: &RunFolder) -> Result<R
 }
 
 /// The runs use a token with the printed policy. It is one client, and so is each of the two tenants.
-fn second_run_adds_no_client(cluster: &Ground) -> Result<(), Failed> {
+fn second_run_adds_no_client(cluster: &Testbed) -> Result<(), Failed> {
     let root = |path: &str, body| request(&cluster.file, path, body);
     root("sys/internal/counters/config", Some(json!({ "enabled": "enable" })))?;
     root("sys/policies/acl/runs", Some(json!({ "policy": vaultquake_driver::attach::POLICY })))?;
@@ -144,7 +144,7 @@ impl Drop for Haproxy {
     }
 }
 
-fn clients_of_a_balancer_decide(cluster: &Ground) -> Result<(), Failed> {
+fn clients_of_a_balancer_decide(cluster: &Testbed) -> Result<(), Failed> {
     let (_haproxy, services) = Haproxy::start(&cluster.file, cluster.private_file("haproxy.cfg"))?;
     let file = AttachFile { services, ..cluster.file.clone() };
     let mut kill = scenario(FaultKind::Kill, 6);

@@ -88,10 +88,10 @@ fn try_case(case: &Case, release: &str, program: &Path) -> Result<(), Failed> {
     let has_error = findings.iter().any(|finding| finding["severity"] == "error");
 
     let mut server = spawn_server(program, &config, &log)?;
-    let said = || fs::read_to_string(&log).unwrap_or_default();
+    let logs = || fs::read_to_string(&log).unwrap_or_default();
     let mut is_up = wait_for("the server to start or end", Duration::from_secs(60), || {
         let has_ended = server.ended().is_some();
-        said().contains("server started!").then_some(true).or(has_ended.then_some(false))
+        logs().contains("server started!").then_some(true).or(has_ended.then_some(false))
     });
     // Initialising takes seconds, so it is left to the errors and to the sound cases.
     if is_up && (has_error || case.findings.is_empty()) {
@@ -99,13 +99,13 @@ fn try_case(case: &Case, release: &str, program: &Path) -> Result<(), Failed> {
     }
     server.destroy();
 
-    let said = said();
-    let ignored = said.split("unsupported field ").skip(1).filter_map(|rest| rest.split(' ').next());
+    let logs = logs();
+    let ignored = logs.split("unsupported field ").skip(1).filter_map(|rest| rest.split(' ').next());
     // OpenBao warns of `disable_mlock = true`, although it does what that says.
     let is_reported = |name: &str| name == "disable_mlock" || report["findings"].to_string().contains(name);
     match is_up != has_error && (has_error || ignored.into_iter().all(is_reported)) {
         true => Ok(()),
-        false => Err(Failed::from(format!("the server came up: {is_up}\n{}\n{said}", report["findings"]))),
+        false => Err(Failed::from(format!("the server came up: {is_up}\n{}\n{logs}", report["findings"]))),
     }
 }
 

@@ -92,7 +92,7 @@ impl Bench {
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
         let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("conformance");
         let folder = RunFolder::create(&out, jiff::Timestamp::now(), "conform", 0)?;
-        let blueprint = scenario::find_blueprint("alphapulse").map_err(|error| error.to_string())?;
+        let blueprint = scenario::find_blueprint("alphapulse")?;
         let options = ProvisionOptions::from_env()?;
         let postgres = services::fetch_or_find(&options, &mut |_| {}).map_err(|error| error.to_string());
         let about = Server { product: server.product.to_string(), version: server.version };

@@ -53,6 +53,6 @@ fn run(file: &Path, more: &[&str]) -> Result<(), Failed> {
     if output.status.success() {
         return Ok(());
     }
-    let [told, progress] = [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text));
-    Err(Failed::from(format!("{}\n{progress}\n{told}", output.status)))
+    let [report, progress] = [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text));
+    Err(Failed::from(format!("{}\n{progress}\n{report}", output.status)))
 }

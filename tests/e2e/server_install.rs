@@ -14,7 +14,7 @@ struct Installed {
     _cache: TempDir,
     spec: ServerSpec,
     options: ProvisionOptions,
-    said: Vec<String>,
+    lines: Vec<String>,
     first: ServerBinary,
 }
 
@@ -32,18 +32,18 @@ fn install() -> Result<Installed, Unmet> {
     let search_path = std::env::join_paths(without_bao).expect("folders of a PATH");
     let from_env = ProvisionOptions::from_env()?;
     let options = ProvisionOptions { cache: cache.path().to_owned(), search_path, ..from_env };
-    let mut said = Vec::new();
-    let first = provision(&spec, &options, &mut |line| said.push(line.to_owned()))?;
-    Ok(Installed { _cache: cache, spec, options, said, first })
+    let mut lines = Vec::new();
+    let first = provision(&spec, &options, &mut |line| lines.push(line.to_owned()))?;
+    Ok(Installed { _cache: cache, spec, options, lines, first })
 }
 
 fn is_the_official_one(installed: Installed) -> Result<(), Failed> {
-    let Installed { first, said, .. } = &installed;
+    let Installed { first, lines, .. } = &installed;
     let platform = platform();
     let pin = OFFICIAL.iter().find(|pin| pin.version == "2.7.2" && pin.platform == platform);
     assert_eq!(Some(first.sha256.as_str()), pin.map(|pin| pin.sha256));
     assert_eq!(first.origin, Origin::Installed);
-    assert!(said.iter().any(|line| line.starts_with("downloading openbao 2.7.2")), "{said:?}");
+    assert!(lines.iter().any(|line| line.starts_with("downloading openbao 2.7.2")), "{lines:?}");
 
     let output = Command::new(&first.path).arg("version").output()?;
     let version = String::from_utf8(output.stdout)?;

@@ -108,19 +108,19 @@ fn text(output: &Output) -> String {
 }
 
 fn leader_kill(vault: &Vault) -> Result<(), Failed> {
-    let said = vault.succeeds(&["run", "scenarios/failover/leader-kill-fast.yaml"])?;
-    let row = |name: &str| said.lines().find(|line| line.trim_start().starts_with(name)).unwrap_or_default();
+    let out = vault.succeeds(&["run", "scenarios/failover/leader-kill-fast.yaml"])?;
+    let row = |name: &str| out.lines().find(|line| line.trim_start().starts_with(name)).unwrap_or_default();
     let decided = ["audit.coverage", "audit.fields", "audit-complete", "no-plaintext"];
-    if decided.iter().all(|name| row(name).ends_with("pass")) { Ok(()) } else { Err(Failed::from(said)) }
+    if decided.iter().all(|name| row(name).ends_with("pass")) { Ok(()) } else { Err(Failed::from(out)) }
 }
 
 fn lost_by_postgresql(vault: &Vault) -> Result<(), Failed> {
     let output = vault.vaultquake(&["run", "examples/asynchronous-commit.yaml"])?;
-    let said = text(&output);
-    if output.status.code() == Some(1) && said.contains("no-lost-writes fail") {
+    let out = text(&output);
+    if output.status.code() == Some(1) && out.contains("no-lost-writes fail") {
         Ok(())
     } else {
-        Err(Failed::from(said))
+        Err(Failed::from(out))
     }
 }
 
@@ -137,10 +137,10 @@ fn faults_of_consul(vault: &Vault) -> Result<(), Failed> {
 }
 
 fn conform(vault: &Vault) -> Result<(), Failed> {
-    let said = vault.succeeds(&["conform"])?;
+    let out = vault.succeeds(&["conform"])?;
     // The terminal names only the cases that do not conform.
     let naming_other_systems = ["seals/gcpckms/", "seals/azurekeyvault/", "storage/consul/"];
-    if naming_other_systems.iter().any(|case| said.contains(case)) { Err(Failed::from(said)) } else { Ok(()) }
+    if naming_other_systems.iter().any(|case| out.contains(case)) { Err(Failed::from(out)) } else { Ok(()) }
 }
 
 fn every_setting(vault: &Vault) -> Result<(), Failed> {
@@ -148,15 +148,12 @@ fn every_setting(vault: &Vault) -> Result<(), Failed> {
 }
 
 fn own_configuration(vault: &Vault) -> Result<(), Failed> {
-    let said = vault.succeeds(&["run", "tests/server-configs/limits.yaml"])?;
-    if Path::new("/outside.d").exists() { Err(Failed::from(said)) } else { Ok(()) }
+    let out = vault.succeeds(&["run", "tests/server-configs/limits.yaml"])?;
+    if Path::new("/outside.d").exists() { Err(Failed::from(out)) } else { Ok(()) }
 }
 
 fn refused(vault: &Vault) -> Result<(), Failed> {
     let output = vault.vaultquake(&["run", "scenarios/seals/static-restart.yaml"])?;
-    let said = text(&output);
-    match said.contains("static") && said.contains("unsupported") {
-        true => Ok(()),
-        false => Err(Failed::from(said)),
-    }
+    let out = text(&output);
+    if out.contains("static") && out.contains("unsupported") { Ok(()) } else { Err(Failed::from(out)) }
 }

@@ -1,6 +1,6 @@
 //! Copies the nodes' audit files line by line during a run, and plants a bug in the copies.
 
-use crate::lab::Lab;
+use crate::state::State;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Changes a line.
-pub type Line = fn(&str, &Lab) -> String;
+pub type Line = fn(&str, &State) -> String;
 
 const EVERY: Duration = Duration::from_millis(20);
 
 /// Copies everything that is written from now on, until the runtime ends.
-pub fn copy(from: &Path, to: &Path, line: Line, ctx: Arc<Lab>) -> io::Result<()> {
+pub fn copy(from: &Path, to: &Path, line: Line, ctx: Arc<State>) -> io::Result<()> {
     let mut from = File::open(from)?;
     from.seek(SeekFrom::End(0))?;
     // The copy contains the same confidential data as the audit files.
@@ -29,7 +29,7 @@ pub fn copy(from: &Path, to: &Path, line: Line, ctx: Arc<Lab>) -> io::Result<()>
 }
 
 /// Copies complete lines; `rest` keeps the start of the next one.
-fn pass_on(from: &mut File, rest: &mut Vec<u8>, to: &mut File, line: Line, ctx: &Lab) -> io::Result<()> {
+fn pass_on(from: &mut File, rest: &mut Vec<u8>, to: &mut File, line: Line, ctx: &State) -> io::Result<()> {
     from.read_to_end(rest)?;
     let whole = rest.iter().rposition(|&byte| byte == b'\n').map_or(0, |last| last + 1);
     let lines: Vec<u8> = rest.drain(..whole).collect();
@@ -37,13 +37,13 @@ fn pass_on(from: &mut File, rest: &mut Vec<u8>, to: &mut File, line: Line, ctx: 
     to.write_all(changed.as_bytes())
 }
 
-pub fn one_dropped(text: &str, ctx: &Lab) -> String {
+pub fn one_dropped(text: &str, ctx: &State) -> String {
     let is_hit = ctx.is_armed() && text.contains("/data/tenants/") && ctx.one_in(10);
     if is_hit { String::new() } else { format!("{text}\n") }
 }
 
 /// Adds the plaintext value to the entry.
-pub fn value_in_plain(text: &str, ctx: &Lab) -> String {
+pub fn value_in_plain(text: &str, ctx: &State) -> String {
     match ctx.last_value().filter(|_| ctx.one_in(20)) {
         Some(value) => format!("{{\"type\":\"debug\",\"value\":\"{value}\"}}\n{text}\n"),
         None => format!("{text}\n"),
@@ -51,6 +51,6 @@ pub fn value_in_plain(text: &str, ctx: &Lab) -> String {
 }
 
 /// The entry was written again after a failure.
-pub fn each_twice(text: &str, _: &Lab) -> String {
+pub fn each_twice(text: &str, _: &State) -> String {
     format!("{text}\n{text}\n")
 }

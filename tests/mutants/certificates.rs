@@ -15,7 +15,7 @@ use vaultquake_client::certificates::{NodeCertificate, RunCa, Validity};
 /// The certificate that a proxy shows while the current one has expired: the current one or the previous one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Which {
-    AsTold,
+    Current,
     Before,
 }
 
@@ -39,7 +39,7 @@ struct OfNode {
 }
 
 impl Certificates {
-    pub fn of(nodes: impl Iterator<Item = String>) -> io::Result<Self> {
+    pub fn new(nodes: impl Iterator<Item = String>) -> io::Result<Self> {
         let folder = tempfile::tempdir()?;
         let ca = RunCa::create(folder.path())?;
         let of_node = |name: String| {

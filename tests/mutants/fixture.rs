@@ -10,14 +10,15 @@ use tempfile::TempDir;
 use vaultquake_cluster::bootstrap::Quiet;
 use vaultquake_cluster::services::{Database, Installation};
 use vaultquake_driver::local::up::{UpFolder, UpRequest};
+use vaultquake_model::error::Result;
 use vaultquake_model::{AttachFile, AttachPostgres, ServerTuning};
 use vaultquake_run::runner::{Stop, StopReason};
 
-pub struct Ground {
+pub struct Testbed {
     pub file: AttachFile,
     folder: TempDir,
     stop: Stop,
-    owner: Option<JoinHandle<Result<(), String>>>,
+    owner: Option<JoinHandle<Result<()>>>,
     // Dropped last, because the servers remove expired credentials from it.
     _database: Database,
 }
@@ -26,11 +27,11 @@ pub fn runtime() -> std::io::Result<tokio::runtime::Runtime> {
     tokio::runtime::Builder::new_multi_thread().enable_all().build()
 }
 
-impl Ground {
-    pub fn up(binary: &Path, postgres: &Installation) -> Result<Self, String> {
-        let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
+impl Testbed {
+    pub fn up(binary: &Path, postgres: &Installation) -> Result<Self> {
+        let folder = tempfile::tempdir()?;
         let (database, access) = database(postgres, folder.path())?;
-        let up = UpFolder::at(folder.path(), "ground").map_err(|error| error.to_string())?;
+        let up = UpFolder::at(folder.path(), "testbed")?;
         let blueprint = crate::live::scenario("contended")?.blueprint;
         // The server's default timing: no bug is planted in elections, and a stall of this machine must not cause one.
         let request = UpRequest {
@@ -49,18 +50,15 @@ impl Ground {
                     let _ = sender.lock().unwrap().send(());
                 };
                 let up = vaultquake_driver::local::up::run(&request, &up, &Quiet, &ready, &stop);
-                runtime().map_err(|error| error.to_string())?.block_on(up).map_err(|error| error.to_string())
+                Ok(runtime()?.block_on(up)?)
             }
         });
         if receiver.recv().is_err() {
             let ended = owner.join().unwrap_or_else(|_| Err("starting the cluster panicked".into()));
             return Err(ended.err().unwrap_or_else(|| "the cluster ended by itself".into()));
         }
-        let text = std::fs::read_to_string(folder.path().join("ground/attach.yaml"));
-        let file = text.map_err(|error| error.to_string()).and_then(|text| {
-            serde_saphyr::from_str::<AttachFile>(&text).map_err(|error| error.to_string())
-        })?;
-        let file = AttachFile { postgres: Some(access), ..file };
+        let text = std::fs::read_to_string(folder.path().join("testbed/attach.yaml"));
+        let file = AttachFile { postgres: Some(access), ..serde_saphyr::from_str(&text?)? };
         Ok(Self { file, folder, stop, owner: Some(owner), _database: database })
     }
 
@@ -78,16 +76,14 @@ impl Ground {
 }
 
 /// A database, and its entry in an attach file. The user in it is the server's, who sees all roles and may create some.
-fn database(installation: &Installation, folder: &Path) -> Result<(Database, AttachPostgres), String> {
-    let starting = Database::start(installation, folder, None);
-    let runtime = runtime().map_err(|error| error.to_string())?;
-    let database = runtime.block_on(starting).map_err(|error| error.to_string())?;
+fn database(installation: &Installation, folder: &Path) -> Result<(Database, AttachPostgres)> {
+    let runtime = runtime()?;
+    let database = runtime.block_on(Database::start(installation, folder, None))?;
     let access = database.server_access();
     let password_file = folder.join("database-password");
     let mut options = OpenOptions::new();
     let file = options.write(true).create_new(true).mode(0o600).open(&password_file);
-    let written = file.and_then(|mut file| file.write_all(access.password.as_bytes()));
-    written.map_err(|error| error.to_string())?;
+    file.and_then(|mut file| file.write_all(access.password.as_bytes()))?;
     let url = access.connection_url.replace("{{username}}:{{password}}", &access.username);
     let access = AttachPostgres { url: url.clone(), server_url: url, password_file };
     Ok((database, access))

@@ -2,8 +2,8 @@
 
 use crate::catalogue::Mutant;
 use crate::certificates::Certificates;
-use crate::lab::Lab;
 use crate::proxy;
+use crate::state::State;
 use async_trait::async_trait;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -17,22 +17,22 @@ use vaultquake_run::runner::Front;
 
 /// Proxies for the nodes of the run's cluster, and for the cluster into which its snapshot is restored.
 pub fn front(mutant: &'static Mutant) -> Front {
-    let first: Arc<OnceLock<Arc<Lab>>> = Arc::default();
+    let first: Arc<OnceLock<Arc<State>>> = Arc::default();
     Arc::new(move |cluster| {
         let first = first.clone();
         Box::pin(async move {
-            let lab = Lab::new(cluster.nodes()).map_err(|error| error.to_string())?;
+            let ctx = State::new(cluster.nodes()).map_err(|error| error.to_string())?;
             // The restored cluster has the unseal keys and tokens of the first one.
-            let lab = match first.get() {
-                Some(first) => lab.of_operator(&first.operator_token()).restored(),
-                None => lab,
+            let ctx = match first.get() {
+                Some(first) => ctx.of_operator(&first.operator_token()).restored(),
+                None => ctx,
             };
-            let lab = Arc::new(lab.owning(cluster.clone()));
-            first.get_or_init(|| lab.clone());
+            let ctx = Arc::new(ctx.owning(cluster.clone()));
+            first.get_or_init(|| ctx.clone());
             let certificates = match mutant.shows {
                 Some(_) => {
                     let names = cluster.nodes().iter().map(|node| node.id.to_string());
-                    Some(Arc::new(Certificates::of(names).map_err(|error| error.to_string())?))
+                    Some(Arc::new(Certificates::new(names).map_err(|error| error.to_string())?))
                 }
                 None => None,
             };
@@ -43,15 +43,15 @@ pub fn front(mutant: &'static Mutant) -> Front {
             for (index, node) in cluster.nodes().iter().enumerate() {
                 let url = match (&certificates, mutant.shows) {
                     (Some(certificates), Some(shows)) => {
-                        proxy::start_with(certificates.clone(), shows, index, lab.clone(), mutant.play).await
+                        proxy::start_with(certificates.clone(), shows, index, ctx.clone(), mutant.play).await
                     }
-                    _ => proxy::start(index, lab.clone(), mutant.play).await,
+                    _ => proxy::start(index, ctx.clone(), mutant.play).await,
                 };
                 let url = url.map_err(|error| error.to_string())?;
                 let endpoint = Endpoint::new(&url, tls.as_ref()).map_err(|error| error.to_string())?;
                 nodes.push(Node { id: node.id.clone(), endpoint });
             }
-            Ok(Arc::new(Behind { cluster, nodes, lab, certificates, ca_file }) as Arc<dyn Cluster>)
+            Ok(Arc::new(Behind { cluster, nodes, ctx, certificates, ca_file }) as Arc<dyn Cluster>)
         })
     })
 }
@@ -60,7 +60,7 @@ struct Behind {
     cluster: Arc<dyn Cluster>,
     /// The same nodes, at the addresses of their proxies.
     nodes: Vec<Node>,
-    lab: Arc<Lab>,
+    ctx: Arc<State>,
     /// Only for runs that replace certificates.
     certificates: Option<Arc<Certificates>>,
     ca_file: Option<PathBuf>,
@@ -88,7 +88,7 @@ impl Cluster for Behind {
 
     async fn signal(&self, node: &NodeId, signal: Signal) -> Result<FaultEvidence, ClusterError> {
         let index = self.index_of(node);
-        self.lab.note_signal(index, signal);
+        self.ctx.note_signal(index, signal);
         if let (Some(certificates), Some(index), Signal::Reopen) = (&self.certificates, index, signal) {
             let reopened = certificates.reopen(index);
             reopened.map_err(|error| ClusterError::Failed(error.to_string()))?;
@@ -105,7 +105,7 @@ impl Cluster for Behind {
         let (Some(certificates), Some(index)) = (&self.certificates, self.index_of(node)) else {
             return self.cluster.certify(node, validity).await;
         };
-        self.lab.note_certificate(index, validity == Validity::Now);
+        self.ctx.note_certificate(index, validity == Validity::Now);
         certificates.renew(index, validity).map_err(|error| ClusterError::Failed(error.to_string()))
     }
 

@@ -1,9 +1,9 @@
 //! Runs one mutant live: proxies with its bug in front of the real nodes.
 
 use crate::catalogue::Mutant;
-use crate::fixture::{Ground, runtime};
+use crate::fixture::{Testbed, runtime};
 use crate::front::front;
-use crate::lab::Lab;
+use crate::state::State;
 use crate::{audit, proxy};
 use jiff::Timestamp;
 use std::path::{Path, PathBuf};
@@ -13,6 +13,7 @@ use vaultquake_cluster::backend::attach::nodes_of;
 use vaultquake_cluster::backend::capabilities::{Capability, of_attach};
 use vaultquake_cluster::bootstrap::Quiet;
 use vaultquake_cluster::server::ServerBinary;
+use vaultquake_model::error::Result;
 use vaultquake_model::record::{RunFolder, SavedRun, read_run};
 use vaultquake_model::{ActionKind, AttachFile, KnownFinding, Scenario, Server};
 use vaultquake_run::fault::of_step;
@@ -23,9 +24,9 @@ pub fn here() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/mutants")
 }
 
-pub fn scenario(name: &str) -> Result<Scenario, String> {
+pub fn scenario(name: &str) -> Result<Scenario> {
     let path = here().join("scenarios").join(format!("{name}.yaml"));
-    let mut scenario = load_scenario(&path).map_err(|error| error.to_string())?;
+    let mut scenario = load_scenario(&path)?;
     // The promise for standbys applies to an undisturbed cluster. A node that was sealed comes back with old data.
     if !scenario.timeline.is_empty() || scenario.random.is_some() {
         scenario.blueprint.objectives.clear();
@@ -38,13 +39,13 @@ pub fn scenario(name: &str) -> Result<Scenario, String> {
 }
 
 /// The known findings of the server.
-fn known_findings() -> Result<Vec<KnownFinding>, String> {
+fn known_findings() -> Result<Vec<KnownFinding>> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios/known-findings.yaml");
-    load_known_findings(&path).map_err(|error| error.to_string())
+    Ok(load_known_findings(&path)?)
 }
 
 /// Whether the run needs its own cluster, because it does something that attached clusters do not support.
-pub fn takes_its_own(mutant: &Mutant) -> Result<bool, String> {
+pub fn takes_its_own(mutant: &Mutant) -> Result<bool> {
     let scenario = scenario(mutant.scenario)?;
     let is_beyond = |ability| matches!(of_attach(ability), Capability::No(_));
     let needs = scenario.timeline.iter().flat_map(|step| of_step(step).needs());
@@ -59,10 +60,10 @@ pub fn takes_its_own(mutant: &Mutant) -> Result<bool, String> {
 }
 
 /// Runs the mutant on the shared cluster and reads the run folder back.
-pub fn run(testbed: &Ground, mutant: &Mutant) -> Result<(RunFolder, SavedRun), String> {
+pub fn run(testbed: &Testbed, mutant: &Mutant) -> Result<(RunFolder, SavedRun)> {
     let server = Server { product: "openbao".into(), version: "unknown".into() };
     run_with(mutant, &testbed.runs(), server, None, async |folder| {
-        let exe = std::env::current_exe().map_err(|error| error.to_string())?;
+        let exe = std::env::current_exe()?;
         let file = behind_proxies(&testbed.file, mutant, &folder.private()).await?;
         Ok(BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None })
     })
@@ -74,7 +75,7 @@ pub fn run_alone(
     before: &ServerBinary,
     mutant: &'static Mutant,
     out: &Path,
-) -> Result<(RunFolder, SavedRun), String> {
+) -> Result<(RunFolder, SavedRun)> {
     let is_upgraded = scenario(mutant.scenario)?.replaces_versions();
     let (binary, upgrade_to) = match is_upgraded {
         true => (before.path.clone(), Some(server.path.clone())),
@@ -97,13 +98,12 @@ fn run_with(
     out: &Path,
     server: Server,
     upgraded_to: Option<Server>,
-    backend: impl AsyncFnOnce(&RunFolder) -> Result<BackendChoice, String>,
-) -> Result<(RunFolder, SavedRun), String> {
+    backend: impl AsyncFnOnce(&RunFolder) -> Result<BackendChoice>,
+) -> Result<(RunFolder, SavedRun)> {
     let scenario = scenario(mutant.scenario)?;
-    let folder =
-        RunFolder::create(out, Timestamp::now(), mutant.name, 1).map_err(|error| error.to_string())?;
-    let runtime = runtime().map_err(|error| error.to_string())?;
-    let ended = runtime.block_on(async {
+    let folder = RunFolder::create(out, Timestamp::now(), mutant.name, 1)?;
+    let runtime = runtime()?;
+    let ended: Result<_> = runtime.block_on(async {
         let request = RunRequest {
             scenario,
             overrides: vec![],
@@ -121,26 +121,24 @@ fn run_with(
         };
         let (now, zero) = (Timestamp::now(), Instant::now());
         let run = runner::run(request, folder.clone(), now, zero, Arc::new(Quiet), Stop::default());
-        run.await.map_err(|error| error.to_string())
+        Ok(run.await?)
     });
     ended?;
-    let saved = read_run(&folder).map_err(|error| error.to_string())?;
+    let saved = read_run(&folder)?;
     Ok((folder, saved))
 }
 
 /// The attach file with the addresses of the proxies.
-async fn behind_proxies(file: &AttachFile, mutant: &Mutant, private: &Path) -> Result<AttachFile, String> {
-    let nodes = nodes_of(file).map_err(|error| error.to_string())?;
-    let token = std::fs::read_to_string(&file.token_file).map_err(|error| error.to_string())?;
-    let ctx = Lab::new(&nodes).map_err(|error| error.to_string())?;
-    let ctx = Arc::new(ctx.of_operator(token.trim()));
+async fn behind_proxies(file: &AttachFile, mutant: &Mutant, private: &Path) -> Result<AttachFile> {
+    let nodes = nodes_of(file)?;
+    let token = std::fs::read_to_string(&file.token_file)?;
+    let ctx = Arc::new(State::new(&nodes)?.of_operator(token.trim()));
     let mut behind = AttachFile { ca_cert: None, ..file.clone() };
     for (index, node) in behind.nodes.iter_mut().enumerate() {
-        let url = proxy::start(index, ctx.clone(), mutant.play).await;
-        node.api_addr = url.map_err(|error| error.to_string())?;
+        node.api_addr = proxy::start(index, ctx.clone(), mutant.play).await?;
         if let (Some(line), Some(original)) = (mutant.audit, &node.audit_file) {
             let copy = private.join(format!("audit-{}.log", node.id));
-            audit::copy(original, &copy, line, ctx.clone()).map_err(|error| error.to_string())?;
+            audit::copy(original, &copy, line, ctx.clone())?;
             node.audit_file = Some(copy);
         }
     }

@@ -8,7 +8,6 @@ mod catalogue;
 mod certificates;
 mod fixture;
 mod front;
-mod lab;
 mod live;
 mod machine_lock;
 mod matrix;
@@ -16,10 +15,11 @@ mod proxy;
 mod request;
 mod saved;
 mod soak;
+mod state;
 mod wording;
 
 use catalogue::{Mutant, mutants};
-use fixture::Ground;
+use fixture::Testbed;
 use libtest_mimic::{Arguments, Failed, Trial};
 use machine_lock::Turn;
 use matrix::Verdicts;
@@ -30,6 +30,7 @@ use std::sync::{Arc, Mutex};
 use tempfile::TempDir;
 use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
 use vaultquake_cluster::services::Installation;
+use vaultquake_model::error::Result;
 use vaultquake_model::record::{RunFolder, SavedRun};
 use vaultquake_run::watchdog;
 use vaultquake_test_support::{Unmet, default_postgres, default_server};
@@ -81,7 +82,7 @@ fn main() -> ExitCode {
     let shared: Shared = Arc::default();
     let conclusion = libtest_mimic::run(&arguments, live(&shared, mode));
     let bench = std::mem::take(&mut *shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner()));
-    if let Some(mut testbed) = bench.ground {
+    if let Some(mut testbed) = bench.testbed {
         testbed.down();
     }
     conclusion.exit_code()
@@ -108,7 +109,7 @@ fn means() -> Result<Means, Unmet> {
 #[derive(Default)]
 struct Bench {
     /// The first test that needs the cluster starts it.
-    ground: Option<Ground>,
+    testbed: Option<Testbed>,
     turn: Option<Turn>,
 }
 
@@ -126,7 +127,7 @@ fn shake(shared: &Shared, means: &Means, mutant: &'static Mutant, mode: Mode) ->
     let mut bench = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
     bench.turn = Some(Turn::again(bench.turn.take())?);
     let place = tempfile::tempdir()?;
-    let slot = &mut bench.ground;
+    let slot = &mut bench.testbed;
     let (folder, mut run) = match run_on(slot, means, mutant, &place) {
         Ok(ran) => ran,
         // On a busy machine, a node once hung forever.
@@ -153,16 +154,16 @@ fn shake(shared: &Shared, means: &Means, mutant: &'static Mutant, mode: Mode) ->
 }
 
 fn run_on(
-    slot: &mut Option<Ground>,
+    slot: &mut Option<Testbed>,
     Means { server, before, postgres }: &Means,
     mutant: &'static Mutant,
     place: &TempDir,
-) -> Result<(RunFolder, SavedRun), String> {
+) -> Result<(RunFolder, SavedRun)> {
     if live::takes_its_own(mutant)? {
         return live::run_alone(server, before, mutant, place.path());
     }
     if slot.is_none() {
-        *slot = Some(Ground::up(&server.path, postgres)?);
+        *slot = Some(Testbed::up(&server.path, postgres)?);
     }
     slot.as_ref().map_or(Err("there is no cluster".into()), |testbed| live::run(testbed, mutant))
 }
@@ -187,9 +188,9 @@ fn judging(judged: &Judged) -> Vec<Trial> {
     let upgrade = Trial::test("an_upgrade_is_no_go_if_one_node_forwards_nothing", || {
         for (name, go) in [("upgraded-forwards-nothing", false), ("clean-upgraded", true)] {
             let (_, result) = matrix::verdicts(&saved::read(name)?);
-            let said = result.rehearsal.map(|upgrade| upgrade.go);
-            if said != Some(go) {
-                return Err(format!("{name}: go is {said:?}").into());
+            let actual = result.rehearsal.map(|upgrade| upgrade.go);
+            if actual != Some(go) {
+                return Err(format!("{name}: go is {actual:?}").into());
             }
         }
         Ok(())

@@ -3,8 +3,8 @@
 
 use crate::catalogue::Play;
 use crate::certificates::{Certificates, Shows};
-use crate::lab::{Answer, Lab};
 use crate::request::{Asked, Kind};
+use crate::state::{Answer, State};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
@@ -19,7 +19,7 @@ use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
 /// Starts a proxy for a node and returns its address. It stops with the runtime.
-pub async fn start(node: usize, ctx: Arc<Lab>, play: Play) -> io::Result<String> {
+pub async fn start(node: usize, ctx: Arc<State>, play: Play) -> io::Result<String> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let url = format!("http://{}", listener.local_addr()?);
     tokio::spawn(async move {
@@ -37,7 +37,7 @@ pub async fn start_with(
     certificates: Arc<Certificates>,
     shows: Shows,
     node: usize,
-    ctx: Arc<Lab>,
+    ctx: Arc<State>,
     play: Play,
 ) -> io::Result<String> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
@@ -61,7 +61,7 @@ pub async fn start_with(
 async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     node: usize,
-    ctx: Arc<Lab>,
+    ctx: Arc<State>,
     play: Play,
 ) {
     let service = service_fn(|request| answer(request, node, ctx.clone(), play));
@@ -73,7 +73,7 @@ async fn serve(
 async fn answer(
     request: Request<Incoming>,
     node: usize,
-    ctx: Arc<Lab>,
+    ctx: Arc<State>,
     play: Play,
 ) -> Result<Response<Full<Bytes>>, io::Error> {
     let (head, body) = request.into_parts();

@@ -5,9 +5,10 @@ use std::io::{self, Read, Write};
 use std::path::PathBuf;
 use vaultquake_judge::facts::Sizes;
 use vaultquake_judge::verdict::FolderJudge;
+use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::record::{RunFolder, RunSource, SavedRun, read_run};
 use vaultquake_model::testing::{save, without_choice_of_proof};
-use vaultquake_model::{Machine, Operation, RunInfo, RunResult};
+use vaultquake_model::{Machine, Operation, RunInfo, RunResult, bail};
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
 
@@ -18,26 +19,26 @@ fn path(name: &str) -> PathBuf {
 }
 
 /// Saves a run without the data about the machine that it ran on.
-pub fn keep(name: &str, folder: &RunFolder) -> Result<(), String> {
-    let told = |error: &dyn std::fmt::Display| format!("{name}: cannot be packed: {error}");
-    std::fs::create_dir_all(crate::live::here().join("saved")).map_err(|error| told(&error))?;
-    let mut zip = ZipWriter::new(File::create(path(name)).map_err(|error| told(&error))?);
+pub fn keep(name: &str, folder: &RunFolder) -> Result<()> {
+    let failed = |error: &Error| format!("{name}: cannot be packed: {error}");
+    std::fs::create_dir_all(crate::live::here().join("saved")).explain(failed)?;
+    let mut zip = ZipWriter::new(File::create(path(name)).explain(failed)?);
     let options = SimpleFileOptions::default().compression_level(Some(9));
     for file in FILES {
-        let mut content = std::fs::read(folder.root().join(file)).map_err(|error| told(&error))?;
+        let mut content = std::fs::read(folder.root().join(file)).explain(failed)?;
         if file == "history.jsonl" {
-            content = without_requests(&content).map_err(|error| told(&error))?;
+            content = without_requests(&content).explain(failed)?;
         }
         if file == "run.json" {
-            let info: RunInfo = serde_json::from_slice(&content).map_err(|error| told(&error))?;
+            let info: RunInfo = serde_json::from_slice(&content).explain(failed)?;
             let [os, kernel, cpu] = ["linux", "", ""].map(str::to_owned);
             let info = RunInfo { machine: Machine { os, kernel, cpu, cores: 0, memory_mib: 0 }, ..info };
-            content = serde_json::to_vec(&info).map_err(|error| told(&error))?;
+            content = serde_json::to_vec(&info).explain(failed)?;
         }
-        zip.start_file(file, options).map_err(|error| told(&error))?;
-        zip.write_all(&content).map_err(|error| told(&error))?;
+        zip.start_file(file, options).explain(failed)?;
+        zip.write_all(&content).explain(failed)?;
     }
-    zip.finish().map_err(|error| told(&error))?;
+    zip.finish().explain(failed)?;
     Ok(())
 }
 
@@ -52,7 +53,7 @@ fn without_requests(history: &[u8]) -> serde_json::Result<Vec<u8>> {
     Ok(kept)
 }
 
-pub fn read(name: &str) -> Result<SavedRun, String> {
+pub fn read(name: &str) -> Result<SavedRun> {
     let path = path(name);
     let unpacked = || -> io::Result<_> {
         let folder = tempfile::tempdir()?;
@@ -64,19 +65,19 @@ pub fn read(name: &str) -> Result<SavedRun, String> {
         }
         Ok(folder)
     };
-    let folder = unpacked().map_err(|error| {
+    let folder = unpacked().explain(|error| {
         format!("{}: {error}; `VQ_MUTANTS=save cargo test --test mutants` makes it", path.display())
     })?;
-    read_run(&RunFolder::at(folder.path())).map_err(|error| error.to_string())
+    Ok(read_run(&RunFolder::at(folder.path()))?)
 }
 
 /// Judges the run as if it were very long: from a folder, and with its history in many blocks and chunks.
-pub fn check_in_tiny_pieces(run: &SavedRun, whole: &RunResult) -> Result<(), String> {
-    let place = tempfile::tempdir().map_err(|error| error.to_string())?;
-    let folder = RunFolder::make(place.path()).map_err(|error| error.to_string())?;
+pub fn check_in_tiny_pieces(run: &SavedRun, whole: &RunResult) -> Result<()> {
+    let place = tempfile::tempdir()?;
+    let folder = RunFolder::make(place.path())?;
     save(run, &folder);
-    let source = RunSource::open(&folder).map_err(|error| error.to_string())?;
+    let source = RunSource::open(&folder)?;
     let found = FolderJudge::read(source, Sizes { block: 13, chunk: 4, memory_bytes: 0 }, &|_| {}).result();
     let [found, whole] = [found, whole.clone()].map(without_choice_of_proof);
-    if found == whole { Ok(()) } else { Err(format!("in tiny pieces: {found:#?}\nin one piece: {whole:#?}")) }
+    if found == whole { Ok(()) } else { bail!("in tiny pieces: {found:#?}\nin one piece: {whole:#?}") }
 }

@@ -17,6 +17,7 @@ use vaultquake_cluster::bootstrap::Quiet;
 use vaultquake_cluster::machine::lock;
 use vaultquake_cluster::server::ServerBinary;
 use vaultquake_judge::verdict::judge;
+use vaultquake_model::error::Result;
 use vaultquake_model::record::{RunFolder, SavedRun, read_run};
 use vaultquake_model::{FaultKind, RunResult, Scenario, Server, Step, Target};
 use vaultquake_run::runner::{self, BackendChoice, ParallelRuns, RunRequest, Stop};
@@ -27,8 +28,8 @@ const SEEDS: std::ops::RangeInclusive<u64> = 1..=20;
 const TRIES: u32 = 3;
 
 static PAUSE_THEN_KILL: Mutant =
-    mutant("soaked", |asked, lab| Box::pin(random_faults::dropped_after_pause_then_kill(asked, lab)));
-static SOUND: Mutant = mutant("soaked-clean", |asked, lab| Box::pin(legal::clean(asked, lab)));
+    mutant("soaked", |asked, ctx| Box::pin(random_faults::dropped_after_pause_then_kill(asked, ctx)));
+static SOUND: Mutant = mutant("soaked-clean", |asked, ctx| Box::pin(legal::clean(asked, ctx)));
 
 const fn mutant(name: &'static str, play: Play) -> Mutant {
     Mutant {
@@ -83,7 +84,7 @@ pub fn found_shrunk_and_repeated(server: &ServerBinary) -> Result<(), Failed> {
     }
     let (seed, folder, run, rows) = found.ok_or("no seed found it")?;
     let path = save_schedule(&folder, &run)?.ok_or("the run has no schedule")?;
-    let schedule = load_scenario(&path).map_err(|errors| errors.to_string())?;
+    let schedule = load_scenario(&path)?;
     let again = |mutant, steps: &[Step]| {
         let scenario = Scenario { timeline: steps.to_vec(), ..schedule.clone() };
         once(server, mutant, &scenario, seed, out)
@@ -114,7 +115,7 @@ pub fn found_shrunk_and_repeated(server: &ServerBinary) -> Result<(), Failed> {
 
     let path = save_smallest(&folder, &schedule, smallest, &rows, Some(&shrunk))?;
     eprintln!("{}", std::fs::read_to_string(&path)?);
-    let read = load_scenario(&path).map_err(|errors| errors.to_string())?;
+    let read = load_scenario(&path)?;
     assert_eq!(read.timeline, smallest.steps);
     let (_, _, repeated) = once(server, &PAUSE_THEN_KILL, &read, seed, out)?;
     assert_eq!(failed_rows(&repeated), rows, "the written file does not repeat it");
@@ -135,9 +136,9 @@ fn once(
     scenario: &Scenario,
     seed: u64,
     out: &Path,
-) -> Result<(RunFolder, SavedRun, RunResult), String> {
+) -> Result<(RunFolder, SavedRun, RunResult)> {
     let (now, zero) = (Timestamp::now(), Instant::now());
-    let folder = RunFolder::create(out, now, &scenario.name, seed).map_err(|error| error.to_string())?;
+    let folder = RunFolder::create(out, now, &scenario.name, seed)?;
     let backend = BackendChoice::Process { binary: server.path.clone(), upgrade_to: None };
     let request = RunRequest {
         scenario: scenario.clone(),
@@ -154,11 +155,9 @@ fn once(
         postgres: None,
         prometheus: None,
     };
-    let runtime = runtime().map_err(|error| error.to_string())?;
-    let ended =
-        runtime.block_on(runner::run(request, folder.clone(), now, zero, Arc::new(Quiet), Stop::default()));
-    ended.map_err(|error| error.to_string())?;
-    let run = read_run(&folder).map_err(|error| error.to_string())?;
+    let runtime = runtime()?;
+    runtime.block_on(runner::run(request, folder.clone(), now, zero, Arc::new(Quiet), Stop::default()))?;
+    let run = read_run(&folder)?;
     let result = judge(&run);
     Ok((folder, run, result))
 }

@@ -44,11 +44,11 @@ fn assert_snapshot(folder: &str, name: String, text: &str) {
 }
 
 /// Compares the error message of every file in a folder with its snapshot. A file without an error fails the test.
-fn check_bad_files(folder: &str, files_min: usize, parse: impl Fn(&Path) -> Result<(), String>) {
+fn check_bad_files<E: ToString>(folder: &str, files_min: usize, parse: impl Fn(&Path) -> Result<(), E>) {
     let files = files(folder);
     assert!(files.len() >= files_min, "{folder} holds only {} files", files.len());
     for path in files {
-        let message = parse(&path).expect_err(&format!("{} was accepted", path.display()));
+        let message = parse(&path).expect_err(&format!("{} was accepted", path.display())).to_string();
         for word in ["Raw", "serde", "Spanned", "Option<", "struct ", "enum ", "u8", "u64", "::"] {
             assert!(!message.contains(word), "`{word}` is no word for people:\n{message}");
         }
@@ -58,16 +58,14 @@ fn check_bad_files(folder: &str, files_min: usize, parse: impl Fn(&Path) -> Resu
 
 #[test]
 fn every_bad_scenario_is_answered_with_its_message() {
-    check_bad_files("tests/bad-scenarios", 40, |path| {
-        load_scenario(path).map(drop).map_err(|errors| errors.to_string())
-    });
+    check_bad_files("tests/bad-scenarios", 40, |path| load_scenario(path).map(drop));
 }
 
 #[test]
 fn every_bad_blueprint_is_answered_with_its_message() {
     check_bad_files("tests/bad-blueprints", 5, |path| {
         let text = fs::read_to_string(path).unwrap();
-        blueprint_from_text(path, &text).map(drop).map_err(|errors| errors.to_string())
+        blueprint_from_text(path, &text).map(drop)
     });
 }
 
@@ -75,18 +73,15 @@ fn every_bad_blueprint_is_answered_with_its_message() {
 fn every_bad_attach_file_is_answered_with_its_message_and_no_secret() {
     check_bad_files("tests/bad-attach-files", 5, |path| {
         let text = fs::read_to_string(path).unwrap();
-        let message = attach_file_from_text(path, &text).map(drop).map_err(|errors| errors.to_string());
+        let parsed = attach_file_from_text(path, &text).map(drop);
         // Every secret in these files has this value.
-        assert!(!format!("{message:?}").contains("hunter2"), "{message:?}");
-        message
+        parsed.inspect_err(|errors| assert!(!errors.to_string().contains("hunter2"), "{errors}"))
     });
 }
 
 #[test]
 fn every_bad_suite_is_answered_with_its_message() {
-    check_bad_files("tests/bad-suites", 10, |path| {
-        load_suite(path).map(drop).map_err(|errors| errors.to_string())
-    });
+    check_bad_files("tests/bad-suites", 10, |path| load_suite(path).map(drop));
 }
 
 /// All commands of a workflow, at any depth.

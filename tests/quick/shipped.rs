@@ -20,7 +20,7 @@ fn vaultquake(folder: &Path, words: &[&str]) -> Ended {
 }
 
 #[track_caller]
-fn told(folder: &Path, words: &[&str]) -> String {
+fn stdout(folder: &Path, words: &[&str]) -> String {
     let ended = vaultquake(folder, words);
     assert_eq!(ended.code, 0, "{words:?}\n{}", ended.stderr);
     ended.stdout
@@ -38,7 +38,7 @@ fn refused(folder: &Path, words: &[&str], code: i32, with: &[&str]) {
 #[test]
 fn every_name_of_a_scenario_finds_the_same_file() {
     let empty = tempfile::tempdir().unwrap();
-    let plan = |word: &str| told(empty.path(), &["validate", word]);
+    let plan = |word: &str| stdout(empty.path(), &["validate", word]);
     let by_name = plan("leader-kill");
     assert!(by_name.starts_with("leader-kill: ") && by_name.contains("blueprint alphapulse"), "{by_name}");
     assert_eq!(plan("failover/leader-kill"), by_name);
@@ -66,8 +66,8 @@ fn a_copy_runs_on_the_blueprint_of_a_cluster() {
     let elsewhere = empty.path().join("c").display().to_string();
     for folder in [".", "a/b", &elsewhere] {
         let copy =
-            told(empty.path(), &["scenarios", "copy", "leader-kill", folder, "--blueprint", "my #1.yaml"]);
-        assert!(told(empty.path(), &["validate", copy.trim()]).contains("blueprint my-cluster"));
+            stdout(empty.path(), &["scenarios", "copy", "leader-kill", folder, "--blueprint", "my #1.yaml"]);
+        assert!(stdout(empty.path(), &["validate", copy.trim()]).contains("blueprint my-cluster"));
     }
     refused(
         empty.path(),
@@ -81,25 +81,25 @@ fn a_copy_runs_on_the_blueprint_of_a_cluster() {
 fn a_copy_is_never_overwritten_and_takes_precedence() {
     let empty = tempfile::tempdir().unwrap();
     let copy = ["scenarios", "copy", "failover/leader-kill", "--with-blueprint"];
-    assert_eq!(told(empty.path(), &copy), "./leader-kill.yaml\n./alphapulse.yaml\n");
+    assert_eq!(stdout(empty.path(), &copy), "./leader-kill.yaml\n./alphapulse.yaml\n");
     let path = empty.path().join("leader-kill.yaml");
     let text = fs::read_to_string(&path).unwrap();
     assert!(text.contains("\nblueprint: ./alphapulse.yaml\n"), "{text}");
     let edited = text.replace("The leader is killed", "The cat sits on the leader");
     fs::write(&path, &edited).unwrap();
-    assert!(told(empty.path(), &["validate", "leader-kill"]).contains("The cat sits"));
+    assert!(stdout(empty.path(), &["validate", "leader-kill"]).contains("The cat sits"));
     refused(empty.path(), &copy, 64, &["leader-kill.yaml already exists"]);
     assert_eq!(fs::read_to_string(&path).unwrap(), edited);
-    told(empty.path(), &["scenarios", "copy", "nightly", "mine"]);
-    assert!(told(empty.path(), &["validate", "mine/nightly.yaml"]).contains("leader-kill on process"));
+    stdout(empty.path(), &["scenarios", "copy", "nightly", "mine"]);
+    assert!(stdout(empty.path(), &["validate", "mine/nightly.yaml"]).contains("leader-kill on process"));
 }
 
 #[test]
 fn the_list_can_be_filtered_and_shows_requirements() {
     let empty = tempfile::tempdir().unwrap();
-    let all = told(empty.path(), &["scenarios"]);
+    let all = stdout(empty.path(), &["scenarios"]);
     assert!(all.starts_with("alerts\n") && all.contains("\nsuites\n  nightly"), "{all}");
-    let some = told(empty.path(), &["scenarios", "postgres", "--tag", "leases"]);
+    let some = stdout(empty.path(), &["scenarios", "postgres", "--tag", "leases"]);
     assert!(some.lines().count() < all.lines().count() / 2 && some.contains("[needs PostgreSQL"), "{some}");
     refused(empty.path(), &["scenarios", "--tag", "zookeeper"], 64, &["possible tags: ", " ci,"]);
 }
@@ -116,7 +116,7 @@ fn the_program_alone_shows_the_first_steps() {
 fn the_completion_scripts_are_valid() {
     let empty = tempfile::tempdir().unwrap();
     for shell in ["bash", "zsh", "fish"] {
-        let script = told(empty.path(), &["completions", shell]);
+        let script = stdout(empty.path(), &["completions", shell]);
         assert!(script.contains("scenarios") && !script.contains("link-agent"), "{shell}");
         let path = empty.path().join(shell);
         fs::write(&path, script).unwrap();

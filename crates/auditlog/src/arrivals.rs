@@ -68,8 +68,8 @@ mod tests {
         std::fs::write(&file, [(5, "rare"), (2, "often"), (7, "often")].map(line).concat()).unwrap();
         let (traffic, arrivals) =
             crate::read_timed(&[file.path().to_owned()], &Default::default(), &mut |_, _| ()).unwrap();
-        let told =
+        let pair =
             |it: &Arrival| (it.at.as_secs(), traffic.requests[it.request.unwrap() as usize].path.as_str());
-        assert_eq!(arrivals.iter().map(told).collect::<Vec<_>>(), [(0, "often"), (3, "rare"), (5, "often")]);
+        assert_eq!(arrivals.iter().map(pair).collect::<Vec<_>>(), [(0, "often"), (3, "rare"), (5, "often")]);
     }
 }

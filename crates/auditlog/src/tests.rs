@@ -166,7 +166,7 @@ fn what_is_over_a_limit_is_counted() {
 }
 
 #[test]
-fn damaged_lines_are_told_from_other_lines() {
+fn damaged_lines_are_distinguished_from_other_lines() {
     let whole = at("a");
     let other =
         "==> Vault server started!\n{\"@level\":\"info\"}\n{\"request\":\"GET /\"}\n{\"log\":\"text\\n\"}\n";

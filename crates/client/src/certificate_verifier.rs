@@ -41,7 +41,7 @@ impl Trusted {
         between: &[CertificateDer],
         now: UnixTime,
     ) -> Result<(), Error> {
-        let copy = WithoutCaFlag::of(shown);
+        let copy = WithoutCaFlag::parse(shown);
         let parsed = ParsedCertificate::try_from(copy.as_ref().map_or(shown, |copy| &copy.certificate))?;
         if self.certificates.iter().any(|trusted| trusted == shown) {
             // The library checks dates and purposes before it looks for an issuer.
@@ -75,7 +75,7 @@ struct WithoutCaFlag<'c> {
 
 impl<'c> WithoutCaFlag<'c> {
     /// `None` unless the certificate says `CA:TRUE`.
-    fn of(original: &'c [u8]) -> Option<Self> {
+    fn parse(original: &'c [u8]) -> Option<Self> {
         const SEQUENCE: u8 = 0x30;
         const BOOLEAN: u8 = 1;
         let offset = |part: &[u8]| part.as_ptr().addr() - original.as_ptr().addr();
@@ -209,12 +209,10 @@ mod tests {
     /// In 2070. The certificates are valid for a hundred years.
     const VALID: u64 = 100 * YEAR;
 
-    fn check(trusted: &str, shown: &CertificateDer, name: &str, at: u64) -> Result<(), String> {
+    fn check(trusted: &str, shown: &CertificateDer, name: &str, at: u64) -> Result<(), rustls::Error> {
         let trusted = Some(Arc::new(Trusted::new(vec![certificate(trusted)])));
         let (name, at) = (name.try_into().unwrap(), UnixTime::since_unix_epoch(Duration::from_secs(at)));
-        let checked =
-            Verifier { trusted, ..Verifier::default() }.verify_server_cert(shown, &[], &name, &[], at);
-        checked.map(drop).map_err(|error| format!("{error:?}"))
+        Verifier { trusted, ..Verifier::default() }.verify_server_cert(shown, &[], &name, &[], at).map(drop)
     }
 
     const ACCEPTED_BY_GO: [(&str, &str); 6] = [
@@ -237,7 +235,7 @@ mod tests {
                 (trusted, "vault.test", YEAR, "NotValidYet"),
             ] {
                 let error = check(trusted, &shown, host, at).unwrap_err();
-                assert!(error.contains(why), "{name}: {error}");
+                assert!(format!("{error:?}").contains(why), "{name}: {error}");
             }
         }
     }
@@ -251,7 +249,7 @@ mod tests {
             ("p521-ca-foreign", "issued-with-ca-flag"),
         ] {
             let error = check(trusted, &certificate(shown), "vault.test", VALID).unwrap_err();
-            assert!(error.contains("BadSignature"), "{shown}: {error}");
+            assert!(format!("{error:?}").contains("BadSignature"), "{shown}: {error}");
         }
         for (trusted, name) in ACCEPTED_BY_GO {
             let mut bytes = certificate(name).to_vec();
@@ -282,6 +280,6 @@ mod tests {
     #[test]
     fn a_trusted_certificate_for_clients_is_not_one_for_a_server() {
         let error = check("for-clients", &certificate("for-clients"), "vault.test", VALID).unwrap_err();
-        assert!(error.contains("InvalidPurpose"), "{error}");
+        assert!(format!("{error:?}").contains("InvalidPurpose"), "{error}");
     }
 }

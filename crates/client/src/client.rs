@@ -282,6 +282,13 @@ fn through(
     Ok(if tunnels { builder } else { builder.pool_max_idle_per_host(0) }.proxy(setting))
 }
 
+/// Lets a probe of [`wait_until`] report a failed request as its status, with `?`.
+impl From<ClientError> for String {
+    fn from(error: ClientError) -> Self {
+        error.to_string()
+    }
+}
+
 /// Calls `probe` until it returns `Ok(value)`, with a pause of `every` in between and for at most `within`.
 /// Until then, `probe` returns `Err(status)` with what it saw. The error contains the last status.
 pub async fn wait_until<T, F, P>(

@@ -5,14 +5,14 @@ use rustls::client::ResolvesClientCert;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use std::error::Error;
 use std::sync::Arc;
+use vaultquake_model::error::Result;
 
 #[derive(Clone)]
 pub struct ClientCertificate(Arc<SingleCertAndKey>);
 
 impl ClientCertificate {
-    pub fn from_pem(certificate: &[u8], key: &[u8]) -> Result<Self, Box<dyn Error>> {
+    pub fn from_pem(certificate: &[u8], key: &[u8]) -> Result<Self> {
         let (chain, key) =
             (vec![CertificateDer::from_pem_slice(certificate)?], PrivateKeyDer::from_pem_slice(key)?);
         let certified = CertifiedKey::from_der(chain, key, &rustls::crypto::ring::default_provider())?;
@@ -20,7 +20,7 @@ impl ClientCertificate {
     }
 
     /// A new one, and its PEM for the server that is to trust it.
-    pub fn self_signed(name: &str) -> Result<(Self, String), Box<dyn Error>> {
+    pub fn self_signed(name: &str) -> Result<(Self, String)> {
         let mut params = CertificateParams::new([name.to_owned()])?;
         params.distinguished_name.push(DnType::CommonName, name);
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];

@@ -308,7 +308,7 @@ mod tests {
 
     const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
-    async fn said(endpoint: &Endpoint) -> String {
+    async fn message(endpoint: &Endpoint) -> String {
         diagnose(endpoint).await.map_or("nothing".into(), |error| error.of("n1", &endpoint.url, "ca_cert"))
     }
 
@@ -330,15 +330,15 @@ mod tests {
         let address = node.endpoint.address;
         let ours = node.endpoint.tls.clone().unwrap();
         // This server responds to everything with `{}`, which no real server does.
-        assert!(said(&node.endpoint).await.contains("neither Vault nor OpenBao"));
+        assert!(message(&node.endpoint).await.contains("neither Vault nor OpenBao"));
 
         let other = TlsMaterial::from_files(&foreign.ca_file(), None).unwrap();
         let with_other = Endpoint::new(&format!("https://{address}"), Some(&other)).unwrap();
-        assert_eq!(said(&with_other).await, "n1's certificate is not signed by ca_cert");
+        assert_eq!(message(&with_other).await, "n1's certificate is not signed by ca_cert");
         let plain = Endpoint::new(&format!("http://{address}"), None).unwrap();
-        assert!(said(&plain).await.starts_with("n1 speaks https"));
+        assert!(message(&plain).await.starts_with("n1 speaks https"));
         let elsewhere = node.endpoint.clone().known_as("vault.example.com").unwrap();
-        let named = said(&elsewhere).await;
+        let named = message(&elsewhere).await;
         assert!(
             named.contains("not for vault.example.com") && named.contains("`tls_server_name: localhost`"),
             "{named}"
@@ -347,15 +347,15 @@ mod tests {
         assert!(without_a_file.ends_with("set VAULT_TLS_SERVER_NAME=localhost"), "{without_a_file}");
         ca.renew(&files, "n1", HERE, Validity::Over).unwrap();
         node.show(&files.cert_file, &files.key_file);
-        assert_eq!(said(&node.endpoint).await, "n1's certificate has expired");
+        assert_eq!(message(&node.endpoint).await, "n1's certificate has expired");
 
         let server = Scripted::start(|_, _| Some((200, json!({ "sealed": true })))).await;
         assert_eq!(diagnose(&server.endpoint).await, None);
         let url = server.endpoint.url.replace("http:", "https:");
-        assert!(said(&Endpoint::new(&url, Some(&ours)).unwrap()).await.starts_with("n1 speaks http,"));
+        assert!(message(&Endpoint::new(&url, Some(&ours)).unwrap()).await.starts_with("n1 speaks http,"));
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let gone = Endpoint::new(&format!("http://{}", listener.local_addr().unwrap()), None).unwrap();
         drop(listener);
-        assert!(said(&gone).await.starts_with("n1 refuses connections at http://127.0.0.1:"));
+        assert!(message(&gone).await.starts_with("n1 refuses connections at http://127.0.0.1:"));
     }
 }

@@ -85,7 +85,7 @@ mod tests {
     #[test]
     fn the_namespace_is_sent_only_for_paths_that_accept_one() {
         let carried = DefaultHeaders::new(Some("eu/team-a"), [("x-team", "a")]).unwrap();
-        let of = |path: &str| {
+        let header = |path: &str| {
             let mut headers = HeaderMap::new();
             carried.add_to(&mut headers, path);
             assert_eq!(headers["x-team"], "a");
@@ -98,12 +98,12 @@ mod tests {
             "auth/token/lookup-self",
             "sys/leases/renew",
         ] {
-            assert_eq!(of(path).unwrap(), "eu/team-a", "{path}");
+            assert_eq!(header(path).unwrap(), "eu/team-a", "{path}");
         }
         for path in
             ["sys/health?standbyok=true", "sys/storage/raft/autopilot/state", "sys/seal", "sys/seal-status"]
         {
-            assert_eq!(of(path), None, "{path}");
+            assert_eq!(header(path), None, "{path}");
         }
     }
 

@@ -91,9 +91,10 @@ impl Endpoint {
         let proxy = proxies.proxy_to(tls.is_some(), &host, port)?.map(Arc::new);
         let address = match &addresses {
             // The other nodes are needed even while this one moves, above all to heal it.
-            Some(addresses) => {
-                addresses.find().map_err(unresolved)?.unwrap_or(SocketAddr::new(NOWHERE.ip(), port))
-            }
+            Some(addresses) => addresses
+                .find()
+                .map_err(|why| unresolved(why.into()))?
+                .unwrap_or(SocketAddr::new(NOWHERE.ip(), port)),
             None if proxy.is_some() => {
                 SocketAddr::new(host.parse().unwrap_or_else(|_| placeholder(&host)), port)
             }

@@ -6,6 +6,7 @@ use std::error::Error;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use vaultquake_model::error::{Context, Result};
 
 /// One host in a file with the format of `/etc/hosts`.
 pub struct Addresses {
@@ -20,14 +21,14 @@ impl Addresses {
     }
 
     /// The file is read each time. It is small, and only new connections need it.
-    pub fn now(&self) -> Result<SocketAddr, String> {
-        self.find()?.ok_or_else(|| format!("{} has no address for it", self.file.display()))
+    pub fn now(&self) -> Result<SocketAddr> {
+        self.find()?.ok_or_else(|| format!("{} has no address for it", self.file.display()).into())
     }
 
     /// `None` while the node has no address, because it is moving.
-    pub fn find(&self) -> Result<Option<SocketAddr>, String> {
+    pub fn find(&self) -> Result<Option<SocketAddr>> {
         let text = std::fs::read_to_string(&self.file)
-            .map_err(|error| format!("cannot read {}: {error}", self.file.display()))?;
+            .explain(|error| format!("cannot read {}: {error}", self.file.display()))?;
         let address = text.lines().find_map(|line| {
             let mut words = line.split_whitespace();
             let address: IpAddr = words.next()?.parse().ok()?;
@@ -44,7 +45,7 @@ impl Resolve for Resolver {
     fn resolve(&self, _name: Name) -> Resolving {
         let found: Result<Addrs, Box<dyn Error + Send + Sync>> = match self.0.now() {
             Ok(address) => Ok(Box::new(std::iter::once(address))),
-            Err(why) => Err(why.into()),
+            Err(why) => Err(why.to_string().into()),
         };
         Box::pin(std::future::ready(found))
     }
@@ -70,14 +71,14 @@ mod tests {
         // Nothing listens at the first address.
         std::fs::write(&file, "127.0.0.9 bao-0.bao-internal\n127.0.0.1 bao-1.bao-internal\n").unwrap();
         let endpoint = Endpoint::found_in(&file, &url, None).unwrap();
-        let (client, wire) = (Client::new(&endpoint).unwrap(), LoadClient::new(&endpoint).unwrap());
+        let (client, load) = (Client::new(&endpoint).unwrap(), LoadClient::new(&endpoint).unwrap());
         assert!(client.get("sys/health").await.is_err());
         std::fs::write(&file, "127.0.0.1 bao-0.bao-internal\n").unwrap();
         assert_eq!(client.get("sys/health").await.unwrap().body["here"], true);
-        let sent = wire.send(request("GET", "sys/health", None, Bytes::new()), Duration::from_secs(5)).await;
+        let sent = load.send(request("GET", "sys/health", None, Bytes::new()), Duration::from_secs(5)).await;
         assert!(sent.is_ok_and(|response| response.status == 200));
         std::fs::write(&file, "127.0.0.1 bao-1.bao-internal\n").unwrap();
-        let fresh = wire.without_keep_alive();
+        let fresh = load.without_keep_alive();
         let sent = fresh.send(request("GET", "sys/health", None, Bytes::new()), Duration::from_secs(5));
         assert_eq!(sent.await.err(), Some(Failure::Connect), "nobody else is taken for the node");
         let moving = Endpoint::found_in(&file, &url, None).expect("a moving node can be named");

@@ -13,6 +13,8 @@ use std::sync::OnceLock;
 use std::{fmt, io};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
+use vaultquake_model::bail;
+use vaultquake_model::error::{Context, Result};
 
 const HEAD_BYTES_MAX: usize = 16 << 10;
 
@@ -64,7 +66,7 @@ impl fmt::Display for Proxy {
 
 impl Proxy {
     /// `value` is what `variable` says, and `way_around` how to do without the proxy.
-    pub fn new(variable: &'static str, value: &str, way_around: String) -> Result<Self, String> {
+    pub fn new(variable: &'static str, value: &str, way_around: String) -> Result<Self> {
         let value = value.trim();
         let url =
             Url::parse(&if value.contains("://") { value.to_owned() } else { format!("http://{value}") });
@@ -72,14 +74,14 @@ impl Proxy {
         let url = url.ok().filter(|url| !url.as_str().splitn(4, '/').nth(3).is_some_and(|rest| rest.contains('@'))).ok_or(
             "write http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, with special characters percent-encoded",
         )?;
-        let unsupported = |what| Err(format!("{what} not supported; name an http:// proxy, or {way_around}"));
+        let unsupported = |what| bail!("{what} not supported; name an http:// proxy, or {way_around}");
         match url.scheme() {
             "http" => {}
             "https" => return unsupported("TLS to the proxy itself is"),
             _ => return unsupported("SOCKS and other kinds of proxies are"),
         }
         let authority = format!("{}:{}", url.host_str().unwrap_or_default(), url.port().unwrap_or(80));
-        let addresses = url.socket_addrs(|| None).map_err(|error| format!("{authority}: {error}"))?;
+        let addresses = url.socket_addrs(|| None).explain(|error| format!("{authority}: {error}"))?;
         // `localhost` is both, and proxies often listen on IPv4 alone.
         let address = addresses.into_iter().min_by_key(SocketAddr::is_ipv6).ok_or("it has no address")?;
         let credentials = format!("{}:{}", url.username(), url.password().unwrap_or_default());

@@ -59,7 +59,7 @@ impl ProxySettings {
                 false => format!("add {host} to NO_PROXY"),
             };
             Proxy::new(variable, value, way_around)
-                .map_err(|why| EndpointError::Unresolved((*variable).to_owned(), why))
+                .map_err(|why| EndpointError::Unresolved((*variable).to_owned(), why.into()))
         };
         self.chosen(https, host, port).map(proxy).transpose()
     }

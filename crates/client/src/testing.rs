@@ -124,7 +124,8 @@ async fn serve(
         asked.lock().unwrap().push(what.clone());
         let (status, response) = (script.lock().unwrap())(&what, &body)?;
         let response = response.to_string();
-        let head = format!("HTTP/1.1 {status} told\r\ncontent-length: {}\r\n\r\n{response}", response.len());
+        let head =
+            format!("HTTP/1.1 {status} Scripted\r\ncontent-length: {}\r\n\r\n{response}", response.len());
         stream.write_all(head.as_bytes()).await.ok()?;
     }
 }

@@ -7,32 +7,35 @@ use ring::signature::{
     self, ECDSA_P256_SHA256_FIXED_SIGNING as ES256, EcdsaKeyPair, KeyPair, UnparsedPublicKey,
 };
 use serde_json::{Value, json};
+use vaultquake_model::error::{Error, Result};
 
 pub struct JwtKey(EcdsaKeyPair);
 
+/// Without its feature `std`, the errors of `ring` can only be printed.
+fn from_ring(error: impl ToString) -> Error {
+    error.to_string().into()
+}
+
 impl JwtKey {
-    pub fn generate() -> Result<Self, String> {
-        let key =
-            EcdsaKeyPair::generate_pkcs8(&ES256, &SystemRandom::new()).map_err(|error| error.to_string())?;
+    pub fn generate() -> Result<Self> {
+        let key = EcdsaKeyPair::generate_pkcs8(&ES256, &SystemRandom::new()).map_err(from_ring)?;
         Self::from_pkcs8(key.as_ref())
     }
 
     /// A new key, and its public half as PEM.
     pub fn with_public_pem() -> Result<(Self, String), String> {
-        let pair = rcgen::KeyPair::generate().map_err(|error| error.to_string())?;
+        // FORWARDER
+        let pair = rcgen::KeyPair::generate().map_err(vaultquake_model::error::Error::from)?; // FORWARDER
         Ok((Self::from_pkcs8(pair.serialized_der())?, pair.public_key_pem()))
     }
 
-    pub fn from_pkcs8(der: &[u8]) -> Result<Self, String> {
-        EcdsaKeyPair::from_pkcs8(&ES256, der, &SystemRandom::new())
-            .map(Self)
-            .map_err(|error| error.to_string())
+    pub fn from_pkcs8(der: &[u8]) -> Result<Self> {
+        EcdsaKeyPair::from_pkcs8(&ES256, der, &SystemRandom::new()).map(Self).map_err(from_ring)
     }
 
-    pub fn sign(&self, claims: &Value) -> Result<String, String> {
+    pub fn sign(&self, claims: &Value) -> Result<String> {
         let signed = format!("{}.{}", encode(&json!({ "alg": "ES256", "typ": "JWT" })), encode(claims));
-        let signature =
-            self.0.sign(&SystemRandom::new(), signed.as_bytes()).map_err(|error| error.to_string())?;
+        let signature = self.0.sign(&SystemRandom::new(), signed.as_bytes()).map_err(from_ring)?;
         Ok(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature)))
     }
 

@@ -248,7 +248,7 @@ impl CaseContext {
 
     /// The PostgreSQL that all cases share.
     pub async fn database(&self) -> Checked<Arc<Database>> {
-        self.subject.database().await.map_err(CaseError::NotJudged)
+        self.subject.database().await
     }
 
     /// Creates a database for this case in the shared PostgreSQL, with an owner and a table.
@@ -284,7 +284,7 @@ impl CaseContext {
 
     /// The URL of the KMS that all cases share.
     pub async fn kms(&self) -> Checked<String> {
-        self.subject.kms().await.map(|kms| format!("http://{}", kms.address())).map_err(CaseError::NotJudged)
+        self.subject.kms().await.map(|kms| format!("http://{}", kms.address()))
     }
 
     /// The CA of the cluster's certificates, if Vaultquake started the cluster.
@@ -300,7 +300,7 @@ impl CaseContext {
     }
 
     fn about_to_make(&self, made: CreatedResource) -> Checked {
-        self.subject.about_to_make(&made).map_err(CaseError::Broken)?;
+        self.subject.about_to_make(&made)?;
         self.made.lock().unwrap().push(made);
         Ok(())
     }

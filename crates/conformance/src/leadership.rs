@@ -12,7 +12,7 @@ pub(crate) enum Leadership {
 
 impl Leadership {
     /// `body` is that of `sys/leader`.
-    pub fn of(body: &Value) -> Self {
+    pub fn parse(body: &Value) -> Self {
         match body["is_self"].as_bool() {
             Some(true) => Self::Since(body["active_time"].clone()),
             Some(false) => Self::Lost,
@@ -37,9 +37,9 @@ mod tests {
 
     #[test]
     fn a_leadership_that_came_back_was_interrupted() {
-        let said = |is_self, time| Leadership::of(&json!({ "is_self": is_self, "active_time": time }));
-        let (first, again) = (said(true, "2026-01-01T00:00:00Z"), said(true, "2026-01-01T00:00:09Z"));
-        let (lost, unknown) = (said(false, "0001-01-01T00:00:00Z"), Leadership::of(&Value::Null));
+        let parse = |is_self, time| Leadership::parse(&json!({ "is_self": is_self, "active_time": time }));
+        let (first, again) = (parse(true, "2026-01-01T00:00:00Z"), parse(true, "2026-01-01T00:00:09Z"));
+        let (lost, unknown) = (parse(false, "0001-01-01T00:00:00Z"), Leadership::parse(&Value::Null));
         for (before, after) in [(&first, &again), (&first, &lost), (&lost, &again), (&unknown, &lost)] {
             assert!(after.was_interrupted_since(before), "{before:?}, {after:?}");
         }

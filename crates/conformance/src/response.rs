@@ -300,7 +300,7 @@ mod tests {
 
     #[test]
     fn values_for_later_use_are_never_shown() {
-        let told = observed(answer().number("/data/token"));
-        assert!(told.contains("a string at /data/token") && !told.contains("secret"), "{told}");
+        let text = observed(answer().number("/data/token"));
+        assert!(text.contains("a string at /data/token") && !text.contains("secret"), "{text}");
     }
 }

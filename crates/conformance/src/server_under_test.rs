@@ -61,13 +61,13 @@ pub struct ServerUnderTest {
     pub(super) service: Option<Arc<ServiceUnderTest>>,
     /// For a cluster that Vaultquake started.
     access: Option<Credentials>,
-    database: OnceCell<Result<Arc<Database>, String>>,
+    database: OnceCell<Checked<Arc<Database>>>,
     kubernetes: OnceCell<Result<Arc<Kubernetes>, String>>,
-    kms: OnceCell<Result<Arc<AwsKms>, String>>,
+    kms: OnceCell<Checked<Arc<AwsKms>>>,
     prefix: String,
     made: ResourceLog,
     private: PathBuf,
-    labs: AtomicUsize,
+    contexts: AtomicUsize,
     docker: Option<Arc<DockerCluster>>,
     /// Reserved until the servers are gone.
     ports: Vec<ReservedPort>,
@@ -224,7 +224,7 @@ impl ServerUnderTest {
             prefix: prefix_of(run_id),
             made,
             private,
-            labs: AtomicUsize::new(0),
+            contexts: AtomicUsize::new(0),
             docker: None,
             ports: Vec::new(),
         }
@@ -280,7 +280,7 @@ impl ServerUnderTest {
     async fn wait_until_active(&self) -> Result<(), SubjectError> {
         let operator = self.operator();
         wait_until("an active node answers", LEADER_WITHIN, ASK_EVERY, || async {
-            operator.get("auth/token/lookup-self").await.map(drop).map_err(|error| error.to_string())
+            operator.get("auth/token/lookup-self").await.map(drop).map_err(String::from)
         })
         .await
         .map_err(failed)
@@ -291,7 +291,7 @@ impl ServerUnderTest {
         if self.cluster.is_none() {
             return Leadership::Unknown;
         }
-        self.clients[0].get("sys/leader").await.map_or(Leadership::Unknown, |it| Leadership::of(&it.body))
+        self.clients[0].get("sys/leader").await.map_or(Leadership::Unknown, |it| Leadership::parse(&it.body))
     }
 
     pub(super) fn operator(&self) -> Client {
@@ -300,12 +300,12 @@ impl ServerUnderTest {
 
     /// The prefix for all names in one run of a case.
     pub(super) fn next_name(&self) -> String {
-        format!("{}{}-", self.prefix, self.labs.fetch_add(1, Ordering::Relaxed))
+        format!("{}{}-", self.prefix, self.contexts.fetch_add(1, Ordering::Relaxed))
     }
 
     /// Writes it to the list on disk before it is created, so that it is removed whatever happens.
-    pub(super) fn about_to_make(&self, made: &CreatedResource) -> Result<(), String> {
-        self.made.append(made).map_err(|error| error.to_string())
+    pub(super) fn about_to_make(&self, made: &CreatedResource) -> Checked {
+        self.made.append(made).map_err(CaseError::broken)
     }
 
     /// The private folder of this run.
@@ -314,14 +314,10 @@ impl ServerUnderTest {
     }
 
     /// The PostgreSQL for all cases. The first case that needs it starts it.
-    pub(super) async fn database(&self) -> Result<Arc<Database>, String> {
+    pub(super) async fn database(&self) -> Checked<Arc<Database>> {
         let started = self.database.get_or_init(|| async {
-            let installation = self.postgres.as_ref().map_err(Clone::clone)?;
-            if self.cluster.is_none() {
-                return Err("a PostgreSQL that the server can reach".to_owned());
-            }
-            let database = Database::start(installation, &self.private, self.gateway).await;
-            database.map(Arc::new).map_err(|error| error.to_string())
+            let database = Database::start(self.installation()?, &self.private, self.gateway).await;
+            database.map(Arc::new).map_err(|error| CaseError::NotJudged(error.to_string()))
         });
         started.await.clone()
     }
@@ -338,18 +334,22 @@ impl ServerUnderTest {
 
     /// A PostgreSQL for one case. It ends when it is dropped.
     pub(super) async fn own_database(&self, folder: &Path) -> Checked<Database> {
+        Database::start(self.installation()?, folder, self.gateway).await.map_err(CaseError::broken)
+    }
+
+    fn installation(&self) -> Checked<&Installation> {
         let installation = self.postgres.as_ref().map_err(|why| CaseError::NotJudged(why.clone()))?;
         if self.cluster.is_none() {
             return Err(CaseError::NotJudged("a PostgreSQL that the server can reach".to_owned()));
         }
-        Database::start(installation, folder, self.gateway).await.map_err(CaseError::broken)
+        Ok(installation)
     }
 
     /// The KMS for all cases, with the documents' key. The first case that needs it starts it.
-    pub(super) async fn kms(&self) -> Result<Arc<AwsKms>, String> {
+    pub(super) async fn kms(&self) -> Checked<Arc<AwsKms>> {
         let started = self.kms.get_or_init(|| async {
             let kms = AwsKms::start(&self.private).await;
-            kms.map(Arc::new).map_err(|error| error.to_string())
+            kms.map(Arc::new).map_err(|error| CaseError::NotJudged(error.to_string()))
         });
         started.await.clone()
     }

@@ -19,8 +19,9 @@ use vaultquake_cluster::backend::{Cluster, Credentials};
 use vaultquake_cluster::machine::ports::{self, ReservedPort};
 use vaultquake_cluster::machine::{ChildProcess, describe};
 use vaultquake_cluster::services::{Redis, RedisAddress};
-use vaultquake_model::Server;
+use vaultquake_model::error::Result;
 use vaultquake_model::record::put_whole;
+use vaultquake_model::{Server, bail};
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(45);
 const CONNECT_WITHIN: Duration = Duration::from_secs(2);
@@ -64,8 +65,8 @@ pub struct ServiceUnderTest {
     /// Held during an outage, so that there is only one at a time.
     pub(super) disturbing: Mutex<()>,
     /// Each happens once, when the first case needs it, and all cases use its record.
-    pub(super) outage: OnceCell<Result<Outage, String>>,
-    pub(super) leader_loss: OnceCell<Result<LeaderLoss, String>>,
+    pub(super) outage: OnceCell<Result<Outage>>,
+    pub(super) leader_loss: OnceCell<Result<LeaderLoss>>,
     // The order matters: fields are dropped from top to bottom, and the process needs the ones below it.
     process: Option<ChildProcess>,
     _redis: Option<Redis>,
@@ -103,13 +104,12 @@ impl ServiceUnderTest {
         redis: Option<RedisAddress>,
         kv_mount: Option<String>,
         events_in_redis: bool,
-    ) -> Result<Self, String> {
+    ) -> Result<Self> {
         let url = url.trim_end_matches('/').to_owned();
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         // These services use plain HTTP, so no certificate is trusted.
         let tls = rustls::ClientConfig::builder_with_provider(provider)
-            .with_safe_default_protocol_versions()
-            .map_err(|error| error.to_string())?
+            .with_safe_default_protocol_versions()?
             .with_root_certificates(rustls::RootCertStore::empty())
             .with_no_client_auth();
         let http = reqwest::Client::builder()
@@ -118,8 +118,7 @@ impl ServiceUnderTest {
             .connect_timeout(CONNECT_WITHIN)
             .timeout(ANSWER_WITHIN)
             .tls_backend_preconfigured(tls)
-            .build()
-            .map_err(|error| error.to_string())?;
+            .build()?;
         Ok(Self {
             server: Server { product: UNNAMED.to_owned(), version: "unknown".to_owned() },
             url,
@@ -143,27 +142,22 @@ impl ServiceUnderTest {
         behind: BackingCluster,
         ca_file: Option<&Path>,
         private: &Path,
-    ) -> Result<Self, String> {
-        let in_words = |error: &dyn std::fmt::Display| error.to_string();
+    ) -> Result<Self> {
         let nodes = behind.cluster.nodes();
         let first = nodes.first().ok_or("the cluster has no node")?;
-        let operator = Client::new(&first.endpoint).map_err(|error| in_words(&error))?;
-        let operator = operator.with_token(&behind.access.root_token);
+        let operator = Client::new(&first.endpoint)?.with_token(&behind.access.root_token);
         let engine = json!({ "type": "kv", "options": { "version": "2" } });
-        operator.post(&format!("sys/mounts/{MOUNT}"), engine).await.map_err(|error| in_words(&error))?;
-        let redis = Redis::start(redis, private).await.map_err(|error| in_words(&error))?;
-        let port = ports::reserve(1).map_err(|error| in_words(&error))?.into_iter().next();
-        let port = port.ok_or("no port is free")?;
+        operator.post(&format!("sys/mounts/{MOUNT}"), engine).await?;
+        let redis = Redis::start(redis, private).await?;
+        let port = ports::reserve(1)?.into_iter().next().ok_or("no port is free")?;
         let token_file = private.join("config-service-token");
-        put_whole(&token_file, behind.access.root_token.as_bytes(), 0o600)
-            .map_err(|error| in_words(&error))?;
+        put_whole(&token_file, behind.access.root_token.as_bytes(), 0o600)?;
         let log = OpenOptions::new()
             .create(true)
             .append(true)
             .mode(0o600)
-            .open(private.join("config-service.log"))
-            .map_err(|error| in_words(&error))?;
-        let errors = log.try_clone().map_err(|error| in_words(&error))?;
+            .open(private.join("config-service.log"))?;
+        let errors = log.try_clone()?;
         let addresses: Vec<_> = nodes.iter().map(|node| node.endpoint.url.as_str()).collect();
         let mut started = Command::new("sh");
         started
@@ -181,7 +175,7 @@ impl ServiceUnderTest {
         if let Some(ca) = ca_file {
             started.env("VAULT_CACERT", ca);
         }
-        let process = ChildProcess::spawn(started, Signal::KILL).map_err(|error| in_words(&error))?;
+        let process = ChildProcess::spawn(started, Signal::KILL)?;
         let url = format!("http://{}", port.addr());
         let service = Self::at(&url, Some(redis.address().clone()), Some(MOUNT.to_owned()), true)?;
         Ok(Self {
@@ -198,7 +192,7 @@ impl ServiceUnderTest {
         &self.url
     }
 
-    async fn wait_until_it_answers(&mut self) -> Result<Value, String> {
+    async fn wait_until_it_answers(&mut self) -> Result<Value> {
         let began = Instant::now();
         loop {
             let why = match self.ask(Method::GET, "/status", None).await {
@@ -207,10 +201,10 @@ impl ServiceUnderTest {
                 Err(why) => why,
             };
             if let Some(status) = self.process.as_mut().and_then(ChildProcess::ended) {
-                return Err(format!("the service exited with {}; see config-service.log", describe(status)));
+                bail!("the service exited with {}; see config-service.log", describe(status));
             }
             if began.elapsed() >= LISTENS_WITHIN {
-                return Err(format!("the service does not answer: {why}"));
+                bail!("the service does not answer: {why}");
             }
             tokio::time::sleep(EVERY).await;
         }

@@ -16,7 +16,7 @@ const UNKNOWN: [&str; 5] = [
 
 impl StandaloneServer {
     /// Access to the server. `token` may be empty.
-    pub(super) fn lab(&self, ctx: &CaseContext, token: &str) -> CaseContext {
+    pub(super) fn context(&self, ctx: &CaseContext, token: &str) -> CaseContext {
         let node = Node { id: NodeId::new(self.name.as_str()), endpoint: self.endpoint.clone() };
         ctx.at(node, self.client.clone(), token, "spare ")
     }
@@ -78,7 +78,7 @@ impl CaseContext {
 
     /// Access to a standalone server, without a token.
     pub fn of(&self, server: &StandaloneServer) -> CaseContext {
-        server.lab(self, "")
+        server.context(self, "")
     }
 
     /// Initialises and unseals a standalone server with one key, waits until it is active, and returns access with
@@ -102,7 +102,7 @@ impl CaseContext {
             Ok((vec![server], keyed.root_token))
         };
         let (spares, token) = self.common_of(name, start).await?;
-        let ctx = spares[0].lab(self, &token);
+        let ctx = spares[0].context(self, &token);
         Ok((spares[0].clone(), ctx))
     }
 

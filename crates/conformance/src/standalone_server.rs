@@ -190,7 +190,7 @@ impl StandaloneServer {
                 "root or user namespaces, to start a server without a network ({error})"
             ))
         })?;
-        let mut attempts = ConnectionAttempts::of(process.pid()).map_err(CaseError::broken)?;
+        let mut attempts = ConnectionAttempts::watch(process.pid()).map_err(CaseError::broken)?;
         let began = Instant::now();
         while began.elapsed() < CONNECTS_WITHIN {
             // In this order, so that an attempt just before the exit counts.

@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_slow_node_is_told_apart_from_a_silent_one() {
+    async fn a_slow_node_is_distinguished_from_a_silent_one() {
         let (limit, now) = (ConnectionLimit::new(1.0), Instant::now());
         let first_queued = (0..).find_map(|_| limit.enter_or_queue(now));
         assert_eq!(first_queued.map(|(why, _)| why), Some(CutOff::NodeSilent));

@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_undecided_is_said() {
+    fn what_is_undecided_is_reported() {
         let clause = |verdicts: &[_]| Account::from_iter(verdicts.to_vec()).undecided_clause("outage");
         assert_eq!(clause(&[Pass, Fail]), None);
         assert_eq!(clause(&[Fail, Inconclusive]).unwrap(), "1 of 2 outages is undecided");

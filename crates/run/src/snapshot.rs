@@ -2,16 +2,17 @@
 
 use reqwest::Method;
 use vaultquake_client::{Body, Client, Exchange, Response};
+use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 
 pub const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
 /// Downloads a snapshot and saves it as `name`. If the server refuses, nothing is saved, and the response says why.
-pub async fn save(client: &Client, folder: &RunFolder, name: &str) -> Result<(Response, Vec<u8>), String> {
+pub async fn save(client: &Client, folder: &RunFolder, name: &str) -> Result<(Response, Vec<u8>)> {
     let download = Exchange { method: Method::GET, path: SNAPSHOT, headers: &[], body: Body::None };
-    let (response, bytes) = client.exchange(download).await.map_err(|error| error.to_string())?;
+    let (response, bytes) = client.exchange(download).await?;
     if response.is_success() {
-        folder.write_snapshot(name, &bytes).map_err(|error| error.to_string())?;
+        folder.write_snapshot(name, &bytes)?;
     }
     Ok((response, bytes))
 }

@@ -82,7 +82,7 @@ impl From<JsonRejection> for Refusal {
 }
 
 impl Refusal {
-    fn of(failure: Failure, doing: &str) -> Self {
+    fn new(failure: Failure, doing: &str) -> Self {
         let (status, detail) = match failure {
             Failure::NotFound => (StatusCode::NOT_FOUND, "Configuration not found".to_owned()),
             Failure::Exists => (StatusCode::CONFLICT, "Configuration already exists".to_owned()),
@@ -129,7 +129,7 @@ async fn create(
     let Json(Creation { key, value, environment, service_name, is_encrypted }) = body?;
     let place = place(environment, service_name, key)?;
     let created = service.create(&place, &value, is_encrypted).await;
-    created.map(|it| (StatusCode::CREATED, Json(it))).map_err(|failure| Refusal::of(failure, "create"))
+    created.map(|it| (StatusCode::CREATED, Json(it))).map_err(|failure| Refusal::new(failure, "create"))
 }
 
 async fn read(
@@ -139,7 +139,7 @@ async fn read(
 ) -> Result<Json<Configuration>, Refusal> {
     let Query(Owner { environment, service_name }) = owner?;
     let place = place(environment, service_name, key)?;
-    service.get(&place).await.map(Json).map_err(|failure| Refusal::of(failure, "read"))
+    service.get(&place).await.map(Json).map_err(|failure| Refusal::new(failure, "read"))
 }
 
 async fn update(
@@ -152,7 +152,7 @@ async fn update(
     let Json(Change { value, is_encrypted }) = body?;
     let place = place(environment, service_name, key)?;
     let updated = service.update(&place, &value, is_encrypted).await;
-    updated.map(Json).map_err(|failure| Refusal::of(failure, "update"))
+    updated.map(Json).map_err(|failure| Refusal::new(failure, "update"))
 }
 
 async fn delete(
@@ -163,7 +163,7 @@ async fn delete(
     let Query(Owner { environment, service_name }) = owner?;
     let place = place(environment, service_name, key)?;
     let deleted = service.delete(&place).await;
-    deleted.map(|()| StatusCode::NO_CONTENT).map_err(|failure| Refusal::of(failure, "delete"))
+    deleted.map(|()| StatusCode::NO_CONTENT).map_err(|failure| Refusal::new(failure, "delete"))
 }
 
 async fn list(
@@ -176,7 +176,7 @@ async fn list(
     let limit = limit.unwrap_or(LIMIT).min(LIMIT_AT_MOST);
     let offset = offset.unwrap_or(0);
     let listed = service.list(&owner.environment, service_name.as_deref(), limit, offset).await;
-    let (items, total) = listed.map_err(|failure| Refusal::of(failure, "list"))?;
+    let (items, total) = listed.map_err(|failure| Refusal::new(failure, "list"))?;
     Ok(Json(json!({ "items": items, "total": total, "limit": limit, "offset": offset })))
 }
 

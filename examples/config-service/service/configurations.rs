@@ -92,7 +92,7 @@ impl Place {
 }
 
 impl Configurations {
-    pub fn new(settings: &Settings, broken: Option<Broken>) -> Result<Self, String> {
+    pub fn new(settings: &Settings, broken: Option<Broken>) -> Result<Self, Box<dyn std::error::Error>> {
         let store = Store::new(&settings.redis_url, settings.redis_password.as_deref());
         let store = store.map_err(|error| format!("REDIS_URL: {error}"))?;
         let nodes = Nodes::new(settings)?;
@@ -308,8 +308,8 @@ impl Configurations {
     async fn announce(&self, path: &str) -> Result<Announced, Failure> {
         let announced = Announced { path: path.to_owned(), writer: fresh_id() };
         if !self.is(Broken::StaleAfterPut) && !self.is(Broken::HalfWritten) {
-            let told = self.cache.announce(path, &announced.writer).await;
-            told.map_err(|_| Failure::CacheAway)?;
+            let sent = self.cache.announce(path, &announced.writer).await;
+            sent.map_err(|_| Failure::CacheAway)?;
         }
         Ok(announced)
     }

@@ -156,8 +156,8 @@ impl Kv {
                 _ => Written::Unknown,
             },
             status => {
-                let said = answer.text().await.unwrap_or_default();
-                if status == StatusCode::BAD_REQUEST && said.contains("check-and-set") {
+                let text = answer.text().await.unwrap_or_default();
+                if status == StatusCode::BAD_REQUEST && text.contains("check-and-set") {
                     return Written::Conflict;
                 }
                 self.refused(status).await
@@ -194,10 +194,10 @@ impl Kv {
 /// `X-Vault-Index`: base64 of `{"cluster":"…","value":"32"}`.
 fn mark_of(answer: &Response) -> Option<Mark> {
     let header = answer.headers().get("X-Vault-Index")?.to_str().ok()?;
-    let told: Value = serde_json::from_slice(&BASE64_STANDARD.decode(header).ok()?).ok()?;
+    let state: Value = serde_json::from_slice(&BASE64_STANDARD.decode(header).ok()?).ok()?;
     Some(Mark {
-        index: told["value"].as_str()?.parse().ok()?,
-        cluster: told["cluster"].as_str()?.to_owned(),
+        index: state["value"].as_str()?.parse().ok()?,
+        cluster: state["cluster"].as_str()?.to_owned(),
         header: header.to_owned(),
     })
 }

@@ -48,7 +48,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let ended = match runtime {
         Ok(runtime) => runtime.block_on(serve(arguments)),
-        Err(error) => Err(error.to_string()),
+        Err(error) => Err(error.into()),
     };
     match ended {
         Ok(()) => ExitCode::SUCCESS,
@@ -59,12 +59,12 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     }
 }
 
-async fn serve(arguments: Arguments) -> Result<(), String> {
+async fn serve(arguments: Arguments) -> Result<(), Box<dyn std::error::Error>> {
     let settings = Settings::from_env()?;
     let configurations = Arc::new(Configurations::new(&settings, arguments.broken)?);
     let listener = tokio::net::TcpListener::bind(arguments.listen).await;
     let listener = listener.map_err(|error| format!("cannot listen on {}: {error}", arguments.listen))?;
-    let address = listener.local_addr().map_err(|error| error.to_string())?;
+    let address = listener.local_addr()?;
     println!("listening on http://{address}");
-    axum::serve(listener, api::router(configurations)).await.map_err(|error| error.to_string())
+    Ok(axum::serve(listener, api::router(configurations)).await?)
 }

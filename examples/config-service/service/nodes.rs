@@ -27,7 +27,7 @@ pub struct Nodes {
 
 impl Nodes {
     /// Starts to follow the leader. Needs a runtime.
-    pub fn new(settings: &Settings) -> Result<Self, String> {
+    pub fn new(settings: &Settings) -> Result<Self, Box<dyn std::error::Error>> {
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         // Another part of the program may have installed a provider already, which works too.
         let _ = rustls::crypto::CryptoProvider::install_default((*provider).clone());
@@ -43,7 +43,7 @@ impl Nodes {
             None => Vec::new(),
         };
         builder = builder.tls_certs_only(roots);
-        let http = builder.build().map_err(|error| error.to_string())?;
+        let http = builder.build()?;
         let nodes = Self {
             http,
             token: settings.token.clone(),

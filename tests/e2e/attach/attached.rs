@@ -1,6 +1,6 @@
 //! Runs on the attached cluster: some end normally, others are killed.
 
-use super::fixture::{Ground, check, events, run, runtime, scenario, step};
+use super::fixture::{Testbed, check, events, run, runtime, scenario, step};
 use libtest_mimic::Failed;
 use rustix::process::{Pid, Signal, kill_process};
 use std::process::{Child, Command, Stdio};
@@ -10,20 +10,20 @@ use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Event, FaultKind, HookName, Step, When};
 use vaultquake_run::cleanup::clean_run;
 
-pub fn disturbed_leader(testbed: &Ground) -> Result<(), Failed> {
+pub fn disturbed_leader(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let mut scenario = scenario(FaultKind::Kill, 4);
     // Each fault waits until the cluster has recovered from the one before.
     let next = [FaultKind::Pause, FaultKind::Seal].map(|fault| Step { when: When::Whole, ..step(fault, 4) });
     scenario.timeline.extend(next);
     let folder = testbed.run_folder();
-    run(&testbed.file, scenario, folder.clone()).map_err(|error| error.to_string())?;
+    run(&testbed.file, scenario, folder.clone())?;
     let seen = events(&folder);
     let count = |fits: fn(&Event) -> bool| seen.iter().filter(|event| fits(event)).count();
     let applied = count(|event| matches!(event, Event::FaultApplied { .. }));
     let healed = count(|event| matches!(event, Event::Healed { .. }));
     let lost = count(|event| matches!(event, Event::HarnessError { .. }));
-    check((applied, healed, lost) == (3, 3, 0), || format!("{:?}", told(&seen)))?;
+    check((applied, healed, lost) == (3, 3, 0), || format!("{:?}", notable(&seen)))?;
     // The harness did not start this cluster.
     let made = |event: &Event| matches!(event, Event::ClusterReady { .. } | Event::NodeJoined { .. });
     check(!seen.iter().any(made), || "the run says that it made the cluster".into())?;
@@ -34,7 +34,7 @@ pub fn disturbed_leader(testbed: &Ground) -> Result<(), Failed> {
     check(log.is_empty(), || format!("the watchdog did something after an orderly end: {log}"))
 }
 
-pub fn idle_hook(testbed: &Ground) -> Result<(), Failed> {
+pub fn idle_hook(testbed: &Testbed) -> Result<(), Failed> {
     let mut file = testbed.file.clone();
     for node in &mut file.nodes {
         node.hooks.insert(HookName::Kill, "true".into());
@@ -54,7 +54,7 @@ pub fn idle_hook(testbed: &Ground) -> Result<(), Failed> {
 }
 
 /// Starts a harness in its own process and waits until its fault is active.
-fn harness_in_fault(testbed: &Ground, target: &str, folder: &RunFolder) -> Result<Child, Failed> {
+fn harness_in_fault(testbed: &Testbed, target: &str, folder: &RunFolder) -> Result<Child, Failed> {
     let file = testbed.private_file("attach.json");
     std::fs::write(&file, serde_json::to_string(&testbed.file).unwrap())?;
     let mut harness = Command::new(std::env::current_exe()?)
@@ -72,14 +72,14 @@ fn harness_in_fault(testbed: &Ground, target: &str, folder: &RunFolder) -> Resul
             return Ok(harness);
         }
         let ended = harness.try_wait()?;
-        check(ended.is_none() && Instant::now() < until, || format!("{ended:?}: {:?}", told(&seen)))?;
+        check(ended.is_none() && Instant::now() < until, || format!("{ended:?}: {:?}", notable(&seen)))?;
         std::thread::sleep(Duration::from_millis(20));
     }
 }
 
 /// Kills the harness with SIGKILL while the leader is down. The watchdog starts the leader again and removes what the run
 /// created.
-pub fn killed_harness(testbed: &Ground) -> Result<(), Failed> {
+pub fn killed_harness(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let folder = testbed.run_folder();
     let mut harness = harness_in_fault(testbed, "leader", &folder)?;
@@ -89,20 +89,20 @@ pub fn killed_harness(testbed: &Ground) -> Result<(), Failed> {
     harness.wait()?;
     testbed.is_whole()?;
     let log = folder.private().join("watchdog.log");
-    let said = || std::fs::read_to_string(&log).unwrap_or_default();
+    let logged = || std::fs::read_to_string(&log).unwrap_or_default();
     let until = Instant::now() + Duration::from_secs(120);
-    while !said().contains("nothing is left to undo") {
-        check(Instant::now() < until && !said().contains("something is left"), said)?;
+    while !logged().contains("nothing is left to undo") {
+        check(Instant::now() < until && !logged().contains("something is left"), logged)?;
         std::thread::sleep(Duration::from_millis(100));
     }
-    check(said().contains("healed kill of") && said().contains("removed vq-"), said)?;
+    check(logged().contains("healed kill of") && logged().contains("removed vq-"), logged)?;
     let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))
 }
 
 /// Kills the harness and the watchdog while every node is down. No node can tell which cluster it belongs to, so
 /// `clean` uses the id that the run recorded.
-pub fn killed_watchdog(testbed: &Ground) -> Result<(), Failed> {
+pub fn killed_watchdog(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let folder = testbed.run_folder();
     let mut harness = harness_in_fault(testbed, "all", &folder)?;
@@ -112,12 +112,12 @@ pub fn killed_watchdog(testbed: &Ground) -> Result<(), Failed> {
     kill_process(watchdog, Signal::KILL)?;
     harness.kill()?;
     harness.wait()?;
-    let mut said = Vec::new();
-    let cleaned = runtime().block_on(clean_run(&folder, &mut |text| said.push(text.to_owned())))?;
+    let mut lines = Vec::new();
+    let cleaned = runtime().block_on(clean_run(&folder, &mut |text| lines.push(text.to_owned())))?;
     check(cleaned.trouble.is_empty(), || format!("{cleaned:?}"))?;
     let healed = cleaned.did.iter().filter(|did| did.contains("healed kill of")).count();
     check(healed == 3, || format!("{cleaned:?}"))?;
-    check(said.iter().any(|text| text.contains("using the id that the run recorded")), || said.join("; "))?;
+    check(lines.iter().any(|text| text.contains("using the id that the run recorded")), || lines.join("; "))?;
     testbed.is_whole()?;
     let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))?;
@@ -138,7 +138,7 @@ fn watchdog_of(harness: u32) -> Option<Pid> {
     Pid::from_raw(children.find(is_one)?)
 }
 
-pub fn clean_cluster(testbed: &Ground) -> Result<(), Failed> {
+pub fn clean_cluster(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     testbed.make_policies(&["vq-0a1b2c-left", "vq-notes", "team-vq-0a1b2c-x"])?;
     let cleaned = runtime().block_on(vaultquake_run::cleanup::clean_cluster(&testbed.file))?;
@@ -152,7 +152,7 @@ pub fn clean_cluster(testbed: &Ground) -> Result<(), Failed> {
 }
 
 /// The events that help to understand a failed test.
-fn told(seen: &[Event]) -> Vec<&Event> {
+fn notable(seen: &[Event]) -> Vec<&Event> {
     let quiet = |event: &&Event| {
         !matches!(
             event,

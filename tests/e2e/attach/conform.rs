@@ -1,6 +1,6 @@
 //! The conformance suite on an existing cluster. It leaves nothing behind, however it ends.
 
-use super::fixture::{Ground, check};
+use super::fixture::{Testbed, check};
 use libtest_mimic::Failed;
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 /// Enough cases that some are active when the signal arrives.
 const CASES: &str = "kv2";
 
-fn conform(testbed: &Ground, addr: &str, out: &Path) -> Command {
+fn conform(testbed: &Testbed, addr: &str, out: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_vaultquake"));
     command.args(["conform", CASES, "--addr", addr]);
     command.arg("--token-file").arg(&testbed.file.token_file).arg("--out").arg(out);
@@ -19,28 +19,28 @@ fn conform(testbed: &Ground, addr: &str, out: &Path) -> Command {
     command
 }
 
-fn told(output: &Output) -> String {
+fn text(output: &Output) -> String {
     format!("{}\n{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
 /// A full run through the address of a standby, which has older data than the active node. No file that
 /// can be shared contains the token.
-pub fn leaves_nothing(testbed: &Ground) -> Result<(), Failed> {
+pub fn leaves_nothing(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let out = tempfile::tempdir()?;
     let output = conform(testbed, &testbed.standby()?, out.path()).args(["--format", "json"]).output()?;
-    check(output.status.code() == Some(0), || told(&output))?;
+    check(output.status.code() == Some(0), || text(&output))?;
     let result: serde_json::Value = serde_json::from_slice(&output.stdout)?;
     let asked = result["servers"][0]["cases"].as_array().map_or(0, Vec::len);
-    check(asked >= 4, || told(&output))?;
+    check(asked >= 4, || text(&output))?;
     let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))?;
     let token = std::fs::read_to_string(&testbed.file.token_file)?;
-    check(!told(&output).contains(token.trim()), || "the token was printed".into())
+    check(!text(&output).contains(token.trim()), || "the token was printed".into())
 }
 
 /// Sends SIGINT while cases are active: exit code 130, and nothing is left behind.
-pub fn interrupted(testbed: &Ground) -> Result<(), Failed> {
+pub fn interrupted(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let out = tempfile::tempdir()?;
     let addr = testbed.file.nodes[0].api_addr.as_str();
@@ -70,7 +70,7 @@ fn interrupt(child: &Child) -> Result<(), Failed> {
 }
 
 /// Invalid arguments are reported before any request is sent.
-pub fn invalid_arguments(testbed: &Ground) -> Result<(), Failed> {
+pub fn invalid_arguments(testbed: &Testbed) -> Result<(), Failed> {
     let program = env!("CARGO_BIN_EXE_vaultquake");
     let addr = testbed.file.nodes[0].api_addr.as_str();
     for (words, why) in [
@@ -80,11 +80,11 @@ pub fn invalid_arguments(testbed: &Ground) -> Result<(), Failed> {
         (vec!["--server", "opnbao@2.7.2"], "openbao@2.7.2"),
     ] {
         let output = Command::new(program).arg("conform").args(&words).output()?;
-        let right = output.status.code() == Some(64) && told(&output).contains(why);
-        check(right, || format!("{words:?}: {} {}", output.status, told(&output)))?;
+        let right = output.status.code() == Some(64) && text(&output).contains(why);
+        check(right, || format!("{words:?}: {} {}", output.status, text(&output)))?;
     }
     let mut command = Command::new(program);
     command.args(["conform", "--addr", addr, "--token-file", "/nowhere/token", "--ca-cert"]);
     let output = command.arg(testbed.file.ca_cert.as_deref().unwrap_or(Path::new(""))).output()?;
-    check(output.status.code() == Some(64) && told(&output).contains("/nowhere"), || told(&output))
+    check(output.status.code() == Some(64) && text(&output).contains("/nowhere"), || text(&output))
 }

@@ -12,6 +12,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::attach::nodes_of;
 use vaultquake_cluster::bootstrap::Quiet;
 use vaultquake_driver::local::up::{UpFolder, UpRequest};
+use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::*;
 use vaultquake_run::runner::{
@@ -19,11 +20,11 @@ use vaultquake_run::runner::{
 };
 use vaultquake_run::watchdog::active_node;
 
-pub struct Ground {
+pub struct Testbed {
     pub file: AttachFile,
     folder: tempfile::TempDir,
     stop: Stop,
-    owner: Option<JoinHandle<Result<(), String>>>,
+    owner: Option<JoinHandle<Result<()>>>,
 }
 
 pub fn runtime() -> tokio::runtime::Runtime {
@@ -151,29 +152,28 @@ pub fn run_upgrading(
     runtime().block_on(runner::run(request, folder, now, zero, Arc::new(Quiet), Stop::default()))
 }
 
-impl Ground {
-    pub fn up(binary: &Path) -> Result<Self, String> {
-        let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
+impl Testbed {
+    pub fn up(binary: &Path) -> Result<Self> {
+        let folder = tempfile::tempdir()?;
         let stop = Stop::default();
         let (sender, receiver) = mpsc::channel();
         let owner = std::thread::spawn({
             let (stop, request) = (stop.clone(), up_request(binary));
-            let up = UpFolder::at(folder.path(), "ground").map_err(|error| error.to_string())?;
+            let up = UpFolder::at(folder.path(), "testbed")?;
             move || {
                 let sender = Mutex::new(sender);
                 let ready = |_: &_| {
                     let _ = sender.lock().unwrap().send(());
                 };
-                runtime()
-                    .block_on(vaultquake_driver::local::up::run(&request, &up, &Quiet, &ready, &stop))
-                    .map_err(|error| error.to_string())
+                Ok(runtime()
+                    .block_on(vaultquake_driver::local::up::run(&request, &up, &Quiet, &ready, &stop))?)
             }
         });
         if receiver.recv().is_err() {
-            return Err(owner.join().unwrap().err().unwrap_or_default());
+            return Err(owner.join().unwrap().err().unwrap_or_else(|| "the cluster ended by itself".into()));
         }
-        let text = std::fs::read_to_string(folder.path().join("ground/attach.yaml")).unwrap();
-        let file: AttachFile = serde_saphyr::from_str(&text).map_err(|error| error.to_string())?;
+        let text = std::fs::read_to_string(folder.path().join("testbed/attach.yaml")).unwrap();
+        let file: AttachFile = serde_saphyr::from_str(&text)?;
         Ok(Self { file, folder, stop, owner: Some(owner) })
     }
 
@@ -182,7 +182,7 @@ impl Ground {
         if let Some(owner) = self.owner.take() {
             owner.join().unwrap().unwrap();
         }
-        assert!(!self.folder.path().join("ground").exists(), "the stopped cluster left nothing behind");
+        assert!(!self.folder.path().join("testbed").exists(), "the stopped cluster left nothing behind");
     }
 
     pub fn run_folder(&self) -> RunFolder {
@@ -195,7 +195,7 @@ impl Ground {
 
     /// Every mount, auth mount, policy and identity entity, and the autopilot configuration.
     pub fn snapshot(&self) -> Result<BTreeSet<String>, Failed> {
-        let nodes = nodes_of(&self.file).map_err(|error| error.to_string())?;
+        let nodes = nodes_of(&self.file)?;
         let token = std::fs::read_to_string(&self.file.token_file)?;
         runtime().block_on(async {
             let leader = active_node(&nodes, Duration::from_secs(30)).await?;
@@ -220,7 +220,7 @@ impl Ground {
 
     /// The address of a standby.
     pub fn standby(&self) -> Result<String, Failed> {
-        let nodes = nodes_of(&self.file).map_err(|error| error.to_string())?;
+        let nodes = nodes_of(&self.file)?;
         runtime().block_on(async {
             for node in &nodes {
                 let response =
@@ -234,7 +234,7 @@ impl Ground {
     }
 
     pub fn make_policies(&self, names: &[&str]) -> Result<(), Failed> {
-        let nodes = nodes_of(&self.file).map_err(|error| error.to_string())?;
+        let nodes = nodes_of(&self.file)?;
         let token = std::fs::read_to_string(&self.file.token_file)?;
         runtime().block_on(async {
             let operator = Client::new(&nodes[0].endpoint)?.with_token(token.trim());
@@ -248,7 +248,7 @@ impl Ground {
 
     /// Waits until every node is unsealed and answers.
     pub fn is_whole(&self) -> Result<(), Failed> {
-        let nodes = nodes_of(&self.file).map_err(|error| error.to_string())?;
+        let nodes = nodes_of(&self.file)?;
         let until = Instant::now() + Duration::from_secs(60);
         runtime().block_on(async {
             for node in &nodes {

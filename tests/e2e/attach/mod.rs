@@ -9,14 +9,14 @@ pub mod roles;
 mod upgraded;
 
 use crate::group::Group;
-use fixture::Ground;
+use fixture::Testbed;
 use libtest_mimic::Failed;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
 use vaultquake_test_support::{Unmet, default_server};
 
-type Test = fn(&fixture::Ground) -> Result<(), Failed>;
+type Test = fn(&fixture::Testbed) -> Result<(), Failed>;
 
 pub fn run_all(group: &mut Group) {
     let tests: [(&str, Test); 10] = [
@@ -33,18 +33,18 @@ pub fn run_all(group: &mut Group) {
     ];
     // The tests share one cluster, and each of them disturbs it.
     group.require_one_thread();
-    let shared: Arc<Mutex<Option<Ground>>> = Arc::default();
+    let shared: Arc<Mutex<Option<Testbed>>> = Arc::default();
     let trial = |(name, test): (&'static str, Test)| {
         let shared = shared.clone();
         // The first test starts the cluster.
-        let on_ground = move |binary: PathBuf| {
+        let on_testbed = move |binary: PathBuf| {
             let mut testbed = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
             if testbed.is_none() {
-                *testbed = Some(Ground::up(&binary)?);
+                *testbed = Some(Testbed::up(&binary)?);
             }
             testbed.as_ref().map_or(Ok(()), test)
         };
-        group.trial(name, server, on_ground)
+        group.trial(name, server, on_testbed)
     };
     let detached = |binary: PathBuf| roles::detached_starts_and_stops(&binary);
     let upgraded = |(from, to): (ServerBinary, ServerBinary)| upgraded::by_their_hook(&from, &to);

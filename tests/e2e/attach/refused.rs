@@ -1,6 +1,6 @@
 //! What the safety guard prevents.
 
-use super::fixture::{Ground, check, events, run, runtime, scenario};
+use super::fixture::{Testbed, check, events, run, runtime, scenario};
 use libtest_mimic::Failed;
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::backend::{Ability, Cluster, Signal};
@@ -12,7 +12,7 @@ const ABILITIES: [Ability; 6] =
     [Ability::Kill, Ability::Stop, Ability::Pause, Ability::Start, Ability::Unseal, Ability::Operate];
 
 /// The guard grants no ability and runs no hook, even if called directly, and nothing changes.
-fn nothing_destructive(testbed: &Ground, file: &AttachFile, word: &str) -> Result<(), Failed> {
+fn nothing_destructive(testbed: &Testbed, file: &AttachFile, word: &str) -> Result<(), Failed> {
     let folder = testbed.run_folder();
     let node = file.nodes[0].id.clone();
     runtime().block_on(async {
@@ -35,7 +35,7 @@ fn nothing_destructive(testbed: &Ground, file: &AttachFile, word: &str) -> Resul
     }
 }
 
-pub fn without_disposable(testbed: &Ground) -> Result<(), Failed> {
+pub fn without_disposable(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let file = AttachFile { disposable: None, ..testbed.file.clone() };
     let id = testbed.file.disposable.clone().unwrap();
@@ -50,13 +50,13 @@ pub fn without_disposable(testbed: &Ground) -> Result<(), Failed> {
     let mut harmless = scenario(FaultKind::Kill, 1);
     harmless.timeline.clear();
     let folder = testbed.run_folder();
-    run(&file, harmless, folder.clone()).map_err(|error| error.to_string())?;
+    run(&file, harmless, folder.clone())?;
     check(events(&folder).len() > 10, || "the run without a fault did nothing".into())?;
     let after = testbed.snapshot()?;
     check(before == after, || format!("left: {:?}", after.symmetric_difference(&before)))
 }
 
-pub fn with_another_id(testbed: &Ground) -> Result<(), Failed> {
+pub fn with_another_id(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let right = testbed.file.disposable.clone().unwrap();
     // A difference in upper and lower case is enough.

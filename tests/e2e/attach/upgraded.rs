@@ -1,6 +1,6 @@
 //! Attached nodes that are upgraded by a hook.
 
-use super::fixture::{Ground, check, events, run_upgrading, runtime, scenario};
+use super::fixture::{Testbed, check, events, run_upgrading, runtime, scenario};
 use libtest_mimic::Failed;
 use std::collections::BTreeSet;
 use std::os::unix::fs::symlink;
@@ -13,7 +13,7 @@ pub fn by_their_hook(from: &ServerBinary, to: &ServerBinary) -> Result<(), Faile
     let place = tempfile::tempdir()?;
     let program = place.path().join("server");
     symlink(&from.path, &program)?;
-    let mut testbed = Ground::up(&program)?;
+    let mut testbed = Testbed::up(&program)?;
     let upgraded = || {
         let mut file = testbed.file.clone();
         for node in &mut file.nodes {
@@ -33,7 +33,7 @@ pub fn by_their_hook(from: &ServerBinary, to: &ServerBinary) -> Result<(), Faile
         (step.target, step.rest) = (Target::Each, Some(Span::from_secs(1)));
         let folder = testbed.run_folder();
         let to_server = Server { product: to.product.to_string(), version: to.version.clone() };
-        run_upgrading(&file, scenario, folder.clone(), Some(to_server)).map_err(|error| error.to_string())?;
+        run_upgrading(&file, scenario, folder.clone(), Some(to_server))?;
         let seen = events(&folder);
         let count = |fits: fn(&Event) -> bool| seen.iter().filter(|event| fits(event)).count();
         let applied = count(|event| matches!(event, Event::FaultApplied { .. }));
@@ -53,8 +53,8 @@ pub fn by_their_hook(from: &ServerBinary, to: &ServerBinary) -> Result<(), Faile
 }
 
 /// The versions that the nodes report.
-fn versions(testbed: &Ground) -> Result<BTreeSet<String>, Failed> {
-    let nodes = nodes_of(&testbed.file).map_err(|error| error.to_string())?;
+fn versions(testbed: &Testbed) -> Result<BTreeSet<String>, Failed> {
+    let nodes = nodes_of(&testbed.file)?;
     runtime().block_on(async {
         let mut versions = BTreeSet::new();
         for node in &nodes {

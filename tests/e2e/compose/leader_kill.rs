@@ -7,6 +7,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
+use vaultquake_model::error::Result;
 use vaultquake_model::record::find_run_folders;
 use vaultquake_model::{RunResult, Verdict};
 use vaultquake_test_support::Unmet;
@@ -28,12 +29,9 @@ recovery: { within: 60s, hold: 3s }
 expect: [no-lost-writes, failover.mttr]
 ";
 
-fn answers(command: &mut Command) -> Result<(), String> {
-    match command.output() {
-        Ok(output) if output.status.success() => Ok(()),
-        Ok(output) => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
-        Err(error) => Err(error.to_string()),
-    }
+fn answers(command: &mut Command) -> Result<()> {
+    let output = command.output()?;
+    if output.status.success() { Ok(()) } else { Err(String::from_utf8_lossy(&output.stderr).trim().into()) }
 }
 
 pub fn docker_compose() -> Result<(), Unmet> {
@@ -92,17 +90,17 @@ fn build(image: &str, binary: &Path, folder: &Path) -> Result<(), Failed> {
 pub fn started_attached_to_and_disturbed(binary: &Path) -> Result<(), Failed> {
     let folder = tempfile::tempdir()?;
     let out = folder.path().join("alphapulse");
-    let said = out.to_str().ok_or("a path")?;
+    let dir = out.to_str().ok_or("a path")?;
     let vaultquake = |arguments: &[&str]| {
         Command::new(env!("CARGO_BIN_EXE_vaultquake")).args(arguments).current_dir(folder.path()).output()
     };
-    printed(vaultquake(&["compose", "alphapulse", "--out", said])?, "compose")?;
+    printed(vaultquake(&["compose", "alphapulse", "--out", dir])?, "compose")?;
     let up = Up { out: out.clone(), image: format!("vq-compose-{}", std::process::id()) };
     build(&up.image, binary, folder.path())?;
     printed(up.docker_compose(&["up", "-d"])?, "docker-compose up")?;
-    let bootstrap = ["compose", "alphapulse", "--out", said, "--bootstrap"];
-    let told = printed(vaultquake(&bootstrap)?, "bootstrap")?;
-    check(told.contains("cluster.yaml") && told.contains("https://127.0.0.1:8204"), || told.clone())?;
+    let bootstrap = ["compose", "alphapulse", "--out", dir, "--bootstrap"];
+    let text = printed(vaultquake(&bootstrap)?, "bootstrap")?;
+    check(text.contains("cluster.yaml") && text.contains("https://127.0.0.1:8204"), || text.clone())?;
     for secret in ["token", "unseal-keys", "cluster.yaml"] {
         let mode = fs::metadata(out.join(secret))?.permissions().mode() & 0o777;
         check(mode == 0o600, || format!("{secret} has mode {mode:o}"))?;

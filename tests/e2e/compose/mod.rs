@@ -35,8 +35,8 @@ fn compose(arguments: &[&str]) -> Output {
 
 /// The standard output of a command. An error contains its whole output.
 pub fn printed(output: Output, what: &str) -> Result<String, Failed> {
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    check(output.status.success(), || format!("{what}: {}: {said}", output.status))?;
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    check(output.status.success(), || format!("{what}: {}: {stderr}", output.status))?;
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 

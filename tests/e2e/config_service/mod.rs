@@ -29,10 +29,10 @@ pub fn run_all(group: &mut Group) {
     let variants = variants::ALL.iter().map(|variant| {
         let judge = move |testbed| variants::judge(variant, testbed);
         group
-            .trial(format!("variants::{}", variant.name), variants::ground, judge)
+            .trial(format!("variants::{}", variant.name), variants::testbed, judge)
             .with_ignored_flag(variant.name != ALWAYS)
     });
-    let proof = group.trial("proof::every_case_can_fail", variants::ground, variants::prove);
+    let proof = group.trial("proof::every_case_can_fail", variants::testbed, variants::prove);
     let trials: Vec<Trial> = variants.chain([proof.with_ignored_flag(true)]).collect();
     group.run(trials);
 }

@@ -94,27 +94,27 @@ pub const ALL: &[Variant] = &[
 ];
 
 /// What every test needs.
-pub struct Ground {
+pub struct Testbed {
     server: ServerBinary,
     redis: PathBuf,
 }
 
-pub fn ground() -> Result<Ground, Unmet> {
+pub fn testbed() -> Result<Testbed, Unmet> {
     let server = default_server()?;
     let options = ProvisionOptions::from_env()?;
     let redis = find_redis(&options.search_path).map_err(|error| match error {
         RedisError::Missing => Unmet::Missing(error.to_string()),
         RedisError::Failed(_) => Unmet::Broken(error.to_string()),
     })?;
-    Ok(Ground { server, redis })
+    Ok(Testbed { server, redis })
 }
 
 const LIMITS: Limits = Limits { at_once: 8, case_within: Duration::from_secs(300) };
 
-pub fn judge(variant: &Variant, ground: Ground) -> Result<(), Failed> {
+pub fn judge(variant: &Variant, testbed: Testbed) -> Result<(), Failed> {
     let divergences = Divergences::committed()?;
     let cases = config_service::cases();
-    let results = in_front_of_a_cluster(variant.name, ground, async |subject| {
+    let results = in_front_of_a_cluster(variant.name, testbed, async |subject| {
         conformance::run(subject, &cases, &divergences, LIMITS, &|_| {}).await
     })?;
     let mut failed = BTreeSet::new();
@@ -143,10 +143,10 @@ pub fn judge(variant: &Variant, ground: Ground) -> Result<(), Failed> {
 }
 
 /// Changes one answer that a case reads in each run. The case must then fail.
-pub fn prove(ground: Ground) -> Result<(), Failed> {
+pub fn prove(testbed: Testbed) -> Result<(), Failed> {
     let cases: Vec<Case> = config_service::cases();
     let limits = Limits { at_once: 4, ..LIMITS };
-    let proofs = in_front_of_a_cluster("proof", ground, async |subject| {
+    let proofs = in_front_of_a_cluster("proof", testbed, async |subject| {
         let (alone, beside): (Vec<_>, Vec<_>) =
             cases.iter().cloned().partition(|case| case.company == Concurrency::Alone);
         let mut proofs = conformance::prove(subject, &beside, limits, &|_| {}).await;
@@ -168,23 +168,23 @@ pub fn prove(ground: Ground) -> Result<(), Failed> {
 /// Starts a cluster, a Redis and the service, calls `ask`, and stops everything.
 fn in_front_of_a_cluster<T>(
     name: &str,
-    ground: Ground,
+    testbed: Testbed,
     ask: impl AsyncFnOnce(&Arc<ServerUnderTest>) -> T,
 ) -> Result<T, Failed> {
     let _machine = machine::lock::exclusive(&mut |_| {})?;
     let runtime = Runtime::new()?;
     let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join("config-service");
     let folder = RunFolder::create(&out, jiff::Timestamp::now(), name, u64::from(std::process::id()))?;
-    let blueprint = scenario::find_blueprint("alphapulse").map_err(|error| error.to_string())?;
-    let about = Server { product: ground.server.product.to_string(), version: ground.server.version };
-    let choice = SubjectChoice::Process { binary: ground.server.path };
+    let blueprint = scenario::find_blueprint("alphapulse")?;
+    let about = Server { product: testbed.server.product.to_string(), version: testbed.server.version };
+    let choice = SubjectChoice::Process { binary: testbed.server.path };
     let broken = match name {
         "reference" | "proof" => String::new(),
         name => format!(" --broken {name}"),
     };
     let own = std::env::current_exe()?;
     let command = format!("'{}' {AS_SERVICE} --listen \"$VQ_LISTEN\"{broken}", own.display());
-    let service = ServiceChoice::Command { command, redis: ground.redis };
+    let service = ServiceChoice::Command { command, redis: testbed.redis };
     let answered: Result<T, Failed> = runtime.block_on(async {
         let no_database = Err("a case that needs one".to_owned());
         let subject = ServerUnderTest::prepare(

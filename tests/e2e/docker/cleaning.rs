@@ -59,8 +59,8 @@ pub fn sigkill_leaves_what_clean_removes(binary: &ServerBinary) {
     signal(run.pid(), "KILL");
     assert_eq!(run.end(Duration::from_secs(5)).signal, Some(9));
     assert_eq!(of_run().len(), 4, "containers do not end with the harness");
-    let said = clean(&crate::harness::place("clean-dead"), folder.root());
-    assert!(said.contains(&format!("container vq-{run_id}-n1")), "{said}");
+    let output = clean(&crate::harness::place("clean-dead"), folder.root());
+    assert!(output.contains(&format!("container vq-{run_id}-n1")), "{output}");
     assert_eq!(of_run(), [""; 0]);
     assert!(!folder.private().join("nodes").exists());
     assert_eq!(runtime.block_on(everything("")), before);

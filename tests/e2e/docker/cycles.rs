@@ -44,9 +44,9 @@ pub fn leave_the_machine_as_it_was(_: &ServerBinary) {
         let (fault, on_processes) = FAULTS[rng.random_range(0..FAULTS.len())];
         let backend = if on_processes && rng.random() { "process" } else { "docker" };
         let after = KILLED_WITHIN.mul_f64(rng.random());
-        let told =
+        let summary =
             format!("cycle {cycle}: {fault} on {backend}, killed {} ms after the request", after.as_millis());
-        eprintln!("{told}");
+        eprintln!("{summary}");
         let place = place(&format!("cycle-{cycle}"));
         inject_and_kill(&place, fault, backend, after);
         let clean = Running::start(&place, vaultquake().arg("clean").arg(place.join("out")));
@@ -58,7 +58,7 @@ pub fn leave_the_machine_as_it_was(_: &ServerBinary) {
         }
         let (more, less) = (now.difference(&before), before.difference(&now));
         let (more, less): (Vec<_>, Vec<_>) = (more.collect(), less.collect());
-        assert!(now == before, "{told}: more {more:#?}, less {less:#?}");
+        assert!(now == before, "{summary}: more {more:#?}, less {less:#?}");
     }
 }
 

@@ -27,7 +27,7 @@ pub fn source(binary: &ServerBinary) -> ImageSource {
 
 pub async fn image(binary: &ServerBinary) -> Image {
     let engine = Engine::connect().await.unwrap();
-    engine.build_image(&source(binary), &mut |said| eprintln!("{said}")).await.unwrap()
+    engine.build_image(&source(binary), &mut |line| eprintln!("{line}")).await.unwrap()
 }
 
 /// The owner of a test run; `place` contains its lock file.

@@ -47,8 +47,8 @@ pub fn says_by_name_which_server_it_holds(binary: &ServerBinary) {
         let place = tempfile::tempdir().unwrap();
         let owner = owner(place.path().to_owned());
         let program = binary.product.binary();
-        let said = engine.ask_image(&owner, &named, program, "version").await.unwrap().unwrap();
-        assert_eq!(read_version(&said), Some((binary.product, binary.version.clone())), "{said}");
+        let output = engine.ask_image(&owner, &named, program, "version").await.unwrap().unwrap();
+        assert_eq!(read_version(&output), Some((binary.product, binary.version.clone())), "{output}");
         assert_eq!(engine.ask_image(&owner, &named, "not-there", "version").await.unwrap(), None);
         assert_eq!(super::fixture::of_run(&owner.run_id).await, [""; 0]);
     });
@@ -91,12 +91,12 @@ pub fn starts_a_program_marked_to_lock_memory(_: &ServerBinary) {
         let named = engine.named_image(&name, &mut |_| panic!("it is here")).await.unwrap();
         let place = tempfile::tempdir().unwrap();
         let owner = owner(place.path().to_owned());
-        let mut said = Vec::new();
+        let mut outputs = Vec::new();
         for product in Product::ALL {
-            said.push(engine.ask_image(&owner, &named, product.binary(), "version").await);
+            outputs.push(engine.ask_image(&owner, &named, product.binary(), "version").await);
         }
         client().remove_image(&name, None::<RemoveImageOptions>, None).await.unwrap();
-        let [bao, vault] = said.try_into().unwrap();
+        let [bao, vault] = outputs.try_into().unwrap();
         assert_eq!(bao.unwrap(), None);
         let vault = vault.unwrap().unwrap();
         assert_eq!(read_version(&vault), Some((Product::Vault, "1.21.1".to_owned())), "{vault}");

@@ -1,12 +1,12 @@
 //! Clients as pods with an Agent sidecar, and the pods that start during a fault.
 
-use super::fixture::{Ground, Layout};
+use super::fixture::{Layout, Testbed};
 use crate::harness::{RUN_WITHIN, Running, find_runs, place, result, wait_for};
 use std::fs;
 use std::path::Path;
 use vaultquake_model::{ObjectiveRow, Verdict};
 
-fn run(testbed: &Ground, place: &Path, limit: &str, step: &str) -> Running {
+fn run(testbed: &Testbed, place: &Path, limit: &str, step: &str) -> Running {
     let text = format!(
         "name: pods\nsummary: Pods start during a fault.\nblueprint: alphapulse\n\
          objectives: [{{ id: client.startup, target: \"{limit}\" }}]\n\
@@ -26,7 +26,7 @@ fn startup(place: &Path) -> ObjectiveRow {
     rows.into_iter().find(|row| row.id == "client.startup").expect("the row")
 }
 
-pub fn pods_wait_as_long_as_the_outage(testbed: &mut Ground) {
+pub fn pods_wait_as_long_as_the_outage(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     let short = place("pods-leader-kill");
@@ -44,7 +44,7 @@ pub fn pods_wait_as_long_as_the_outage(testbed: &mut Ground) {
     testbed.wait_until_as(&before);
 }
 
-pub fn a_full_quota_is_inconclusive(testbed: &mut Ground) {
+pub fn a_full_quota_is_inconclusive(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     // The servers, two runners and the client's own pod.
@@ -58,7 +58,7 @@ pub fn a_full_quota_is_inconclusive(testbed: &mut Ground) {
     testbed.wait_until_as(&before);
 }
 
-pub fn a_lost_runner_leaves_no_pods(testbed: &mut Ground) {
+pub fn a_lost_runner_leaves_no_pods(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     let run =

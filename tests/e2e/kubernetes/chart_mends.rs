@@ -10,6 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 const CASES: &str = include_str!("chart_mends.yaml");
 
@@ -103,7 +105,7 @@ impl Chart<'_> {
         }
     }
 
-    fn mend(&self, case: &Value, mut values: Value) -> Result<(), String> {
+    fn mend(&self, case: &Value, mut values: Value) -> Result<()> {
         let before = self.render(&values, &case["namespace"]);
         let found = before.findings.iter().filter(|it| it["code"] == case["code"]);
         let changes: Vec<&Value> = found.flat_map(|it| it["changes"].as_array().unwrap()).collect();
@@ -131,14 +133,10 @@ impl Chart<'_> {
         lost.extend(texts(&case["kept"]).into_iter().filter(|text| !text_of(&after, "").contains(text)));
         let is_left = after.findings.iter().any(|it| it["code"] == case["code"]);
         match () {
-            () if changes.is_empty() => {
-                Err(format!("no such finding with changes: {}", json!(before.findings)))
-            }
-            () if is_left || after.exit != Some(0) => {
-                Err(format!("after the mend: {}", json!(after.findings)))
-            }
-            () if !unnamed.is_empty() => Err(format!("the mend also changes {unnamed:?}")),
-            () if !lost.is_empty() => Err(format!("the mend loses {lost:?}")),
+            () if changes.is_empty() => bail!("no such finding with changes: {}", json!(before.findings)),
+            () if is_left || after.exit != Some(0) => bail!("after the mend: {}", json!(after.findings)),
+            () if !unnamed.is_empty() => Err(format!("the mend also changes {unnamed:?}").into()),
+            () if !lost.is_empty() => Err(format!("the mend loses {lost:?}").into()),
             () => Ok(()),
         }
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
+use vaultquake_model::error::Result;
 
 const NAMESPACE: &str = "openbao";
 const LOCATION: [&str; 4] = ["--context", "vaultquake-test", "--namespace", NAMESPACE];
@@ -28,13 +29,13 @@ pub enum Layout {
 }
 
 /// Ends the cluster when dropped, unless it was up before the tests.
-pub struct Ground {
+pub struct Testbed {
     bao: PathBuf,
     was_up: bool,
     installed: Option<Layout>,
 }
 
-impl Ground {
+impl Testbed {
     pub fn up(bao: &Path) -> Self {
         let was_up = output(Command::new(SCRIPT).arg("env")).is_ok();
         succeed(Command::new(SCRIPT).arg("up"));
@@ -119,14 +120,14 @@ impl Ground {
     }
 
     /// Runs a script in the first pod, as root of OpenBao. The token is in no command line.
-    fn in_openbao(&self, script: &str) -> Result<String, String> {
+    fn in_openbao(&self, script: &str) -> Result<String> {
         let piped = "{ printf 'export BAO_TOKEN='; cat \"$0\"; echo \"$1\"; } | kubectl -n openbao exec -i openbao-0 -- sh -e";
         output(in_cluster("sh").args(["-c", piped]).arg(self.file("token")).arg(script))
     }
 
     /// The names of all objects, which nodes take pods, and what is mounted in OpenBao. An error until all servers are ready
     /// and vote.
-    fn everything(&self) -> Result<BTreeSet<String>, String> {
+    fn everything(&self) -> Result<BTreeSet<String>> {
         let kubectl = |arguments: &[&str]| {
             output(in_cluster("kubectl").args(["--namespace", NAMESPACE]).args(arguments))
         };
@@ -178,7 +179,7 @@ impl Ground {
     }
 }
 
-impl Drop for Ground {
+impl Drop for Testbed {
     fn drop(&mut self) {
         if !self.was_up {
             succeed(Command::new(SCRIPT).arg("down"));
@@ -199,11 +200,11 @@ fn in_cluster(program: &str) -> Command {
 }
 
 /// What the program printed, or why it failed.
-fn output(command: &mut Command) -> Result<String, String> {
+fn output(command: &mut Command) -> Result<String> {
     let output = command.output().unwrap();
     match output.status.success() {
         true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
-        false => Err(format!("{command:?}: {}", String::from_utf8_lossy(&output.stderr))),
+        false => Err(format!("{command:?}: {}", String::from_utf8_lossy(&output.stderr)).into()),
     }
 }
 

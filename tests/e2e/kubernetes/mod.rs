@@ -11,7 +11,7 @@ mod no_harm;
 
 use crate::group::Group;
 use crate::harness::{RUN_WITHIN, Running, fast, find_runs, place, result, signal, wait_for};
-use fixture::{Ground, Layout};
+use fixture::{Layout, Testbed};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -19,7 +19,7 @@ use vaultquake_model::Verdict;
 use vaultquake_model::record::read_run;
 use vaultquake_test_support::default_server;
 
-type Test = fn(&mut Ground);
+type Test = fn(&mut Testbed);
 
 pub fn run_all(group: &mut Group) {
     // The tests share one cluster, and each of them disturbs it.
@@ -48,13 +48,13 @@ pub fn run_all(group: &mut Group) {
         ("a_server_without_its_volume_joins_by_itself", |testbed| lost_volume(testbed, Layout::Mended)),
         ("check_is_quiet_once_its_advice_is_followed", the_mended_chart_is_checked),
     ];
-    let shared: Arc<Mutex<Option<Ground>>> = Arc::default();
+    let shared: Arc<Mutex<Option<Testbed>>> = Arc::default();
     let trials = tests.iter().enumerate().map(|(number, &(name, test))| {
         let shared = shared.clone();
         group
             .trial(name, default_server, move |server| {
                 let mut testbed = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
-                test(testbed.get_or_insert_with(|| Ground::up(&server.path)));
+                test(testbed.get_or_insert_with(|| Testbed::up(&server.path)));
                 Ok(())
             })
             .with_ignored_flag(number >= wanted)
@@ -63,7 +63,7 @@ pub fn run_all(group: &mut Group) {
     drop(shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).take());
 }
 
-fn the_chart_is_checked(testbed: &mut Ground) {
+fn the_chart_is_checked(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let checked =
         Running::start(&place("check"), &mut testbed.vaultquake(&["kube", "check"])).end(RUN_WITHIN);
@@ -75,7 +75,7 @@ fn the_chart_is_checked(testbed: &mut Ground) {
     }
 }
 
-fn the_mended_chart_is_checked(testbed: &mut Ground) {
+fn the_mended_chart_is_checked(testbed: &mut Testbed) {
     testbed.install(Layout::Mended);
     let checked =
         Running::start(&place("check-mended"), &mut testbed.vaultquake(&["kube", "check"])).end(RUN_WITHIN);
@@ -84,7 +84,7 @@ fn the_mended_chart_is_checked(testbed: &mut Ground) {
     assert!(is_quiet, "{}", checked.all());
 }
 
-fn leader_kill(testbed: &mut Ground) {
+fn leader_kill(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     let place = place("leader-kill");
@@ -102,7 +102,7 @@ fn leader_kill(testbed: &mut Ground) {
     testbed.wait_until_as(&before);
 }
 
-fn killed_harness(testbed: &mut Ground) {
+fn killed_harness(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     let run = run_until_fault(testbed, &place("killed"), 120);
@@ -110,7 +110,7 @@ fn killed_harness(testbed: &mut Ground) {
     testbed.wait_until_as(&before);
 }
 
-fn killed_runner(testbed: &mut Ground) {
+fn killed_runner(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     let run = run_until_fault(testbed, &place("runner-killed"), 120);
@@ -119,7 +119,7 @@ fn killed_runner(testbed: &mut Ground) {
     testbed.wait_until_as(&before);
 }
 
-fn lost_further_runner(testbed: &mut Ground) {
+fn lost_further_runner(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     let place = place("further-runner-lost");
@@ -132,7 +132,7 @@ fn lost_further_runner(testbed: &mut Ground) {
     testbed.wait_until_as(&before);
 }
 
-fn lost_volume(testbed: &mut Ground, layout: Layout) {
+fn lost_volume(testbed: &mut Testbed, layout: Layout) {
     testbed.install(layout);
     let before = testbed.before();
     let ended = run(
@@ -145,7 +145,7 @@ fn lost_volume(testbed: &mut Ground, layout: Layout) {
     testbed.wait_until_as(&before);
 }
 
-fn run(testbed: &Ground, place: &Path, timeline: &str) -> Running {
+fn run(testbed: &Testbed, place: &Path, timeline: &str) -> Running {
     Running::start(place, &mut testbed.run(&scenario(place, timeline), &place.join("out")))
 }
 
@@ -159,11 +159,11 @@ fn scenario(place: &Path, timeline: &str) -> PathBuf {
 }
 
 /// Cuts the leader off for so many seconds.
-fn run_until_fault(testbed: &Ground, place: &Path, seconds: u32) -> Running {
+fn run_until_fault(testbed: &Testbed, place: &Path, seconds: u32) -> Running {
     let run = run(testbed, place, &format!("{{ at: 0s, isolate: leader, heal_after: {seconds}s }}"));
     wait_for("the fault", RUN_WITHIN, || {
-        let said = fs::read_to_string(place.join("stdout")).unwrap() + &run.stderr();
-        said.contains(" f1: ").then_some(())
+        let printed = fs::read_to_string(place.join("stdout")).unwrap() + &run.stderr();
+        printed.contains(" f1: ").then_some(())
     });
     run
 }

@@ -1,20 +1,20 @@
 //! Drains and upgrades that must be refused before anything changes, and a drain with no more than the printed rights.
 
-use super::fixture::{Ground, Layout};
+use super::fixture::{Layout, Testbed};
 use super::scenario;
 use crate::harness::{Ended, RUN_WITHIN, Running, find_runs, place, result};
 
 const DRAIN: &str = "{ at: 0s, drain: leader, heal_after: 10s }";
 const IMAGE: &str = "k get statefulset openbao --output 'jsonpath={.spec.template.spec.containers[0].image}'";
 
-fn node_of(testbed: &Ground, is_active: bool) -> String {
+fn node_of(testbed: &Testbed, is_active: bool) -> String {
     testbed.shell(&format!(
         "k get pods --selector openbao-active={is_active} --output 'jsonpath={{.items[0].spec.nodeName}}'"
     ))
 }
 
 /// Runs what must end as a wrong command line, with these words, and leave the servers and the nodes as they are.
-fn expect_refusal(testbed: &Ground, timeline: &str, options: &[&str], words: &[&str]) -> Ended {
+fn expect_refusal(testbed: &Testbed, timeline: &str, options: &[&str], words: &[&str]) -> Ended {
     let state = "k get statefulsets,pods,nodes --output \
                  custom-columns=:.metadata.uid,:.metadata.generation,:.metadata.deletionTimestamp,:.spec.unschedulable";
     let (place, before) = (place("refused"), testbed.shell(state));
@@ -26,7 +26,7 @@ fn expect_refusal(testbed: &Ground, timeline: &str, options: &[&str], words: &[&
     ended
 }
 
-pub fn refused_drains(testbed: &mut Ground) {
+pub fn refused_drains(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     let (leader, follower) = (node_of(testbed, true), node_of(testbed, false));
@@ -47,7 +47,7 @@ pub fn refused_drains(testbed: &mut Ground) {
     testbed.wait_until_as(&before);
 }
 
-pub fn refused_images(testbed: &mut Ground) {
+pub fn refused_images(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let (before, present) = (testbed.before(), testbed.shell(IMAGE));
     for (image, why) in [
@@ -63,7 +63,7 @@ pub fn refused_images(testbed: &mut Ground) {
     testbed.wait_until_as(&before);
 }
 
-pub fn drain_by_an_operator(testbed: &mut Ground) {
+pub fn drain_by_an_operator(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let (before, node, place) = (testbed.before(), node_of(testbed, true), place("operator"));
     let (scenario, kubeconfig) = (scenario(&place, DRAIN), place.join("kubeconfig"));

@@ -1,6 +1,6 @@
 //! The behaviour of the servers when their network is cut.
 
-use super::fixture::{Ground, multiplier, node};
+use super::fixture::{Testbed, multiplier, node};
 use std::time::Duration;
 use vaultquake_client::wait_until;
 use vaultquake_cluster::backend::{Cluster, Signal};
@@ -25,7 +25,7 @@ fn cut(deaf_and_silenced: &[(&NodeId, &NodeId)]) -> LinkMap {
 }
 
 /// Cuts off the leader in the given way, and waits for a new leader and for the recovery of all nodes.
-fn replaced(testbed: &Ground, what: &str, map: impl Fn(&NodeId, &[NodeId]) -> LinkMap) {
+fn replaced(testbed: &Testbed, what: &str, map: impl Fn(&NodeId, &[NodeId]) -> LinkMap) {
     let (old, others) = testbed.roles();
     testbed.runtime.block_on(async {
         let all = [std::slice::from_ref(&old), &others[..]].concat();
@@ -61,26 +61,26 @@ fn replaced(testbed: &Ground, what: &str, map: impl Fn(&NodeId, &[NodeId]) -> Li
     });
 }
 
-pub fn isolated_leader(testbed: &Ground) {
+pub fn isolated_leader(testbed: &Testbed) {
     replaced(testbed, "isolated", |old, others| {
         cut(&others.iter().flat_map(|other| [(old, other), (other, old)]).collect::<Vec<_>>())
     });
 }
 
-pub fn deaf_leader(testbed: &Ground) {
+pub fn deaf_leader(testbed: &Testbed) {
     replaced(testbed, "cannot hear", |old, others| {
         cut(&others.iter().map(|other| (old, other)).collect::<Vec<_>>())
     });
 }
 
-pub fn mute_leader(testbed: &Ground) {
+pub fn mute_leader(testbed: &Testbed) {
     replaced(testbed, "cannot speak", |old, others| {
         cut(&others.iter().map(|other| (other, old)).collect::<Vec<_>>())
     });
 }
 
 /// The restarted node has a new process, but the links still treat it as the same node.
-pub fn restarted_while_cut(testbed: &Ground) {
+pub fn restarted_while_cut(testbed: &Testbed) {
     let (leader, followers) = testbed.roles();
     testbed.runtime.block_on(async {
         let follower = followers[1].clone();
@@ -98,8 +98,7 @@ pub fn restarted_while_cut(testbed: &Ground) {
         // Autopilot marks a silent node as unhealthy after a while, but not a node that has just restarted.
         let operator = testbed.client(&others[0]);
         wait_until("it is given up", GIVEN_UP_WITHIN, Duration::from_millis(100), || async {
-            let state =
-                operator.get("sys/storage/raft/autopilot/state").await.map_err(|error| error.to_string())?;
+            let state = operator.get("sys/storage/raft/autopilot/state").await?;
             match &state.body["data"]["servers"][follower.as_str()]["healthy"] {
                 healthy if *healthy == false => Ok(()),
                 healthy => Err(format!("healthy: {healthy}")),
@@ -112,7 +111,7 @@ pub fn restarted_while_cut(testbed: &Ground) {
 }
 
 /// Cutting off the clients does not disturb the cluster.
-pub fn clients(testbed: &Ground) {
+pub fn clients(testbed: &Testbed) {
     let (leader, others) = testbed.roles();
     testbed.runtime.block_on(async {
         let cut = Impairment { cut: Some(Cut::Reject), ..Impairment::default() };

@@ -13,7 +13,7 @@ use vaultquake_cluster::machine::ports::{self, ReservedPort};
 use vaultquake_model::{LinkMap, NodeId, Party, ServerTuning};
 use vaultquake_scenario::find_blueprint;
 
-pub struct Ground {
+pub struct Testbed {
     pub runtime: Runtime,
     pub cluster: ProcessCluster,
     pub access: Credentials,
@@ -27,7 +27,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_millis(500);
 const WRITE_EVERY: Duration = Duration::from_millis(50);
 const WRITE_WITHIN: Duration = Duration::from_secs(2);
 
-impl Ground {
+impl Testbed {
     /// Three healthy voters at multiplier 1, or at `VAULTQUAKE_TEST_MULTIPLIER`.
     pub fn up(binary: &Path) -> Self {
         let machine = lock::exclusive(&mut |who| eprintln!("waiting for the machine: {who}")).unwrap();
@@ -110,10 +110,7 @@ impl Ground {
     pub async fn steps_down(&self, id: &NodeId, within: Duration) -> Duration {
         let began = Instant::now();
         let left = wait_until("it leads no more", within, EVERY, || async {
-            match self.leads(id).await? {
-                true => Err("it does".to_owned()),
-                false => Ok(()),
-            }
+            if self.leads(id).await? { Err("it does".to_owned()) } else { Ok(()) }
         });
         left.await.unwrap();
         began.elapsed()
@@ -168,7 +165,7 @@ impl Ground {
     }
 }
 
-impl Drop for Ground {
+impl Drop for Testbed {
     fn drop(&mut self) {
         self.runtime.block_on(self.cluster.shut_down());
     }

@@ -5,7 +5,7 @@ mod cut;
 mod fixture;
 
 use crate::group::Group;
-use fixture::Ground;
+use fixture::Testbed;
 use libtest_mimic::Trial;
 use std::sync::{Arc, Mutex};
 use vaultquake_test_support::default_server;
@@ -13,13 +13,13 @@ use vaultquake_test_support::default_server;
 pub fn run_all(group: &mut Group) {
     // The tests share one cluster, and each of them disturbs it.
     group.require_one_thread();
-    let shared: Arc<Mutex<Option<Ground>>> = Arc::default();
-    let trial = |name: &'static str, test: fn(&Ground)| {
+    let shared: Arc<Mutex<Option<Testbed>>> = Arc::default();
+    let trial = |name: &'static str, test: fn(&Testbed)| {
         let shared = shared.clone();
         group.trial(name, default_server, move |server| {
             // A test returns the cluster only if it succeeded, and then all links are healed.
             let kept = shared.lock().unwrap().take();
-            let testbed = kept.unwrap_or_else(|| Ground::up(&server.path));
+            let testbed = kept.unwrap_or_else(|| Testbed::up(&server.path));
             test(&testbed);
             *shared.lock().unwrap() = Some(testbed);
             Ok(())

@@ -144,7 +144,7 @@ pub fn send_their_requests_as_load() {
     }
 }
 
-pub fn are_told_what_a_change_does_to_them() {
+pub fn learn_what_a_change_does_to_them() {
     let place = place("copied-clients");
     let machine = lock::exclusive(&mut |who| eprintln!("waiting for the machine: {who}")).unwrap();
     Runtime::new().unwrap().block_on(original(&place));

@@ -59,8 +59,8 @@ pub fn run_all(group: &mut Group) {
         ("audit::entries_that_were_taken_away", audit::entries_that_were_taken_away),
         ("copied::reaches_nothing_and_leaves_nothing", copied::reaches_nothing_and_leaves_nothing),
         (
-            "copied_clients::are_told_what_a_change_does_to_them",
-            copied_clients::are_told_what_a_change_does_to_them,
+            "copied_clients::learn_what_a_change_does_to_them",
+            copied_clients::learn_what_a_change_does_to_them,
         ),
         ("copied_seal::reaches_its_kms_and_nothing_else", copied_seal::reaches_its_kms_and_nothing_else),
         ("own_data::a_copy_has_the_data", own_data::a_copy_has_the_data_and_reaches_nothing),

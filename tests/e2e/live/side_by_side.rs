@@ -32,7 +32,7 @@ fn info(folder: &RunFolder) -> RunInfo {
     read_run(folder).unwrap().info
 }
 
-fn of<'f>(runs: &'f [RunFolder], name: &str) -> &'f RunFolder {
+fn run_named<'f>(runs: &'f [RunFolder], name: &str) -> &'f RunFolder {
     runs.iter().find(|folder| info(folder).scenario.name == name).expect(name)
 }
 
@@ -59,7 +59,7 @@ pub fn share_the_machine_but_for_latency() {
     let ended = start(&place, &three).end(MACHINE_WITHIN);
     let runs = find_runs(&place);
     assert_eq!(runs.len(), 3, "{}", ended.all());
-    let [latency, plain, kill] = ["latency", "plain", "kill"].map(|name| of(&runs, name));
+    let [latency, plain, kill] = ["latency", "plain", "kill"].map(|name| run_named(&runs, name));
 
     for (folder, at_once) in [(latency, 1), (plain, 2), (kill, 2)] {
         assert_eq!(info(folder).side_by_side, at_once);

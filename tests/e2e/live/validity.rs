@@ -30,11 +30,11 @@ pub fn too_few_operations() {
     let result = result(&run.folder);
     assert_eq!(result.verdict, Verdict::Inconclusive);
     for kind in ["reads or logins", "writes"] {
-        let said = result.reasons.iter().any(|reason| {
+        let is_named = result.reasons.iter().any(|reason| {
             reason.contains(&format!("{kind} succeeded before the first fault"))
                 && reason.contains("are needed")
         });
-        assert!(said, "{kind}: {:?}", result.reasons);
+        assert!(is_named, "{kind}: {:?}", result.reasons);
     }
 }
 

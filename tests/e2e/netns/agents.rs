@@ -1,6 +1,6 @@
 //! Start and end of the agents, and what they leave behind.
 
-use super::lab::{Lab, NODES, eventually, printed};
+use super::fixture::{NODES, Testbed, eventually, printed};
 use super::links::on_runtime;
 use libtest_mimic::Failed;
 use std::collections::BTreeSet;
@@ -21,7 +21,7 @@ async fn hears(controller: &vaultquake_cluster::netns::Controller) -> Result<boo
     Ok(controller.probe(&NodeId::new("n2"), &NodeId::new("n1")).await?.arrived > 0)
 }
 
-pub fn killed(ctx: Lab) -> Result<(), Failed> {
+pub fn killed(ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let controller = ctx.controller().await?;
         controller.set(&deaf()).await?;
@@ -44,7 +44,7 @@ pub fn killed(ctx: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn gone(ctx: Lab) -> Result<(), Failed> {
+pub fn gone(ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let rules = |name: &str| ctx.at(name).run("nft list ruleset");
         // Other programs may change the rules of the host meanwhile, but only Vaultquake creates this table.
@@ -75,7 +75,7 @@ pub fn gone(ctx: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn restarted(mut ctx: Lab) -> Result<(), Failed> {
+pub fn restarted(mut ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let controller = ctx.controller().await?;
         controller.set(&deaf()).await?;

@@ -1,6 +1,6 @@
 //! The effect of each kind of network fault on real connections and on probe packets.
 
-use super::lab::{CLIENT, Lab, Place};
+use super::fixture::{CLIENT, Place, Testbed};
 use libtest_mimic::Failed;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -63,7 +63,7 @@ async fn arrived(controller: &Controller, from: &str, to: &str) -> Result<u32, F
     Ok(controller.probe(&id(from), &id(to)).await?.arrived)
 }
 
-pub fn black_hole(ctx: Lab) -> Result<(), Failed> {
+pub fn black_hole(ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let controller = ctx.controller().await?;
         let (mut one, mut two) = connection(ctx.at("n1"), ctx.at("n2"));
@@ -91,7 +91,7 @@ pub fn black_hole(ctx: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn refusal(ctx: Lab) -> Result<(), Failed> {
+pub fn refusal(ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let controller = ctx.controller().await?;
         let (mut one, _two) = connection(ctx.at("n1"), ctx.at("n2"));
@@ -110,7 +110,7 @@ pub fn refusal(ctx: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn clients(ctx: Lab) -> Result<(), Failed> {
+pub fn clients(ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let controller = ctx.controller().await?;
         let (mut client, mut served) = connection(ctx.at(CLIENT), ctx.at("n1"));
@@ -138,7 +138,7 @@ pub fn clients(ctx: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn clients_refused(ctx: Lab) -> Result<(), Failed> {
+pub fn clients_refused(ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let controller = ctx.controller().await?;
         let (mut client, _served) = connection(ctx.at(CLIENT), ctx.at("n1"));
@@ -157,7 +157,7 @@ pub fn clients_refused(ctx: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn loss(ctx: Lab) -> Result<(), Failed> {
+pub fn loss(ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let controller = ctx.controller().await?;
         for slow in [Span::default(), Span::from_ms(5)] {
@@ -178,7 +178,7 @@ pub fn loss(ctx: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn delay(ctx: Lab) -> Result<(), Failed> {
+pub fn delay(ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let controller = ctx.controller().await?;
         eprintln!("packets are held back by {}", controller.holds().await?);
@@ -216,7 +216,7 @@ pub fn delay(ctx: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn delay_to_clients(ctx: Lab) -> Result<(), Failed> {
+pub fn delay_to_clients(ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let controller = ctx.controller().await?;
         let (mut client, mut served) = connection(ctx.at(CLIENT), ctx.at("n1"));
@@ -239,7 +239,7 @@ pub fn delay_to_clients(ctx: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn bandwidth(ctx: Lab) -> Result<(), Failed> {
+pub fn bandwidth(ctx: Testbed) -> Result<(), Failed> {
     const BYTES: usize = 600_000;
     const PER_S: u64 = 400_000;
     on_runtime(async {
@@ -262,7 +262,7 @@ pub fn bandwidth(ctx: Lab) -> Result<(), Failed> {
     })
 }
 
-pub fn effect(ctx: Lab) -> Result<(), Failed> {
+pub fn effect(ctx: Testbed) -> Result<(), Failed> {
     on_runtime(async {
         let controller = ctx.controller().await?;
         let isolated = Grudge::from([

@@ -1,16 +1,16 @@
 //! Filters packets between real network namespaces. The tests are skipped if the machine or the user lacks a requirement.
 
 mod agents;
-mod lab;
+mod fixture;
 mod links;
 
 use crate::group::Group;
-use lab::Lab;
+use fixture::Testbed;
 use libtest_mimic::Failed;
 use std::process::Command;
 use vaultquake_test_support::Unmet;
 
-type Test = fn(Lab) -> Result<(), Failed>;
+type Test = fn(Testbed) -> Result<(), Failed>;
 
 pub fn run_all(group: &mut Group) {
     // The tests measure short times.
@@ -29,7 +29,7 @@ pub fn run_all(group: &mut Group) {
         ("agents::go_with_their_controller_and_leave_others_rules_alone", agents::gone),
         ("agents::a_node_with_a_new_namespace_gets_the_map", agents::restarted),
     ];
-    let trials = tests.map(|(name, test)| group.trial(name, needs, move |()| test(Lab::new()?)));
+    let trials = tests.map(|(name, test)| group.trial(name, needs, move |()| test(Testbed::new()?)));
     group.run(trials.into());
 }
 

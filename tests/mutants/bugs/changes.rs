@@ -1,7 +1,7 @@
 //! Bugs in what an operator's own actions change.
 
-use crate::lab::{Answer, Lab, no_content, refused};
 use crate::request::Asked;
+use crate::state::{Answer, State, no_content, refused};
 use hyper::Method;
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ fn reads(asked: &Asked, path: &str) -> bool {
 }
 
 /// Nodes are busy from time to time. They must be asked again.
-pub async fn sometimes_busy(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn sometimes_busy(asked: Asked, ctx: Arc<State>) -> Answer {
     if reads(&asked, SECRET) && ctx.one_in(3) {
         return Some(refused(503, "not now"));
     }
@@ -21,7 +21,7 @@ pub async fn sometimes_busy(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// A deletion is acknowledged but not done.
-pub async fn deletion_forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn deletion_forgotten(asked: Asked, ctx: Arc<State>) -> Answer {
     if asked.method == Method::DELETE && asked.path.ends_with(SECRET) {
         return Some(no_content());
     }

@@ -1,7 +1,7 @@
 //! Bugs in a mount of KV version 1, whose answers have no version numbers.
 
-use crate::lab::{Answer, Lab, no_content};
 use crate::request::{Asked, Kind};
+use crate::state::{Answer, State, no_content};
 use hyper::Method;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use std::time::Duration;
 /// Old enough that the secret was written again since.
 const AGE: Duration = Duration::from_secs(2);
 
-pub async fn dropped(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn dropped(asked: Asked, ctx: Arc<State>) -> Answer {
     if asked.is_write() && ctx.one_in(5) {
         return Some(no_content());
     }
@@ -17,7 +17,7 @@ pub async fn dropped(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// The read-back finds an older value, as after restoring a slightly older state.
-pub async fn undone(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn undone(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     let is_read_back = asked.kind == Kind::Operator && asked.method == Method::GET;
     match is_read_back && asked.is_of_key(2) {

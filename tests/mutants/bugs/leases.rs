@@ -1,17 +1,17 @@
 //! Bugs in the expiry of leases. The lease in the scenario lasts five seconds.
 
-use crate::lab::{Answer, Lab, no_content, refused};
 use crate::request::{Asked, Kind};
+use crate::state::{Answer, State, no_content, refused};
 use std::sync::Arc;
 use std::time::Duration;
 
 /// The lease in the request, if the request goes to the faulty node.
-fn asked_of_culprit(asked: &Asked, ctx: &Lab) -> Option<String> {
+fn asked_of_culprit(asked: &Asked, ctx: &State) -> Option<String> {
     let is_it = asked.kind == Kind::LookUpLease && asked.node == ctx.culprit();
     is_it.then(|| asked.json()["lease_id"].as_str().map(str::to_owned)).flatten()
 }
 
-pub async fn forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn forgotten(asked: Asked, ctx: Arc<State>) -> Answer {
     let answer = ctx.forward(&asked).await?;
     let Some(lease) = asked_of_culprit(&asked, &ctx) else { return Some(answer) };
     if answer.status == 200 {
@@ -24,7 +24,7 @@ pub async fn forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
     Some(if is_over { answer } else { alive })
 }
 
-pub async fn dropped(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn dropped(asked: Asked, ctx: Arc<State>) -> Answer {
     if let Some(lease) = asked_of_culprit(&asked, &ctx)
         && ctx.since(&lease) > Duration::from_millis(2_500)
     {
@@ -34,6 +34,6 @@ pub async fn dropped(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// The revocation is acknowledged, but the lease continues.
-pub async fn revocation_forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn revocation_forgotten(asked: Asked, ctx: Arc<State>) -> Answer {
     if asked.kind == Kind::RevokeLease { Some(no_content()) } else { ctx.forward(&asked).await }
 }

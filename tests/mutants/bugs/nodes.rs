@@ -1,13 +1,13 @@
 //! Bugs between nodes: leadership, seals and replication.
 
-use crate::lab::{Answer, Lab, changed, refused, stored};
 use crate::request::{Asked, Kind};
+use crate::state::{Answer, State, changed, refused, stored};
 use hyper::Method;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
 /// One standby claims to be the leader.
-async fn with_a_claim(asked: &Asked, ctx: &Lab) -> Answer {
+async fn with_a_claim(asked: &Asked, ctx: &State) -> Answer {
     let response = ctx.forward(asked).await?;
     if asked.kind == Kind::Leader && asked.node == ctx.culprit() && response.status == 200 {
         return Some(changed(&response, |body| body["is_self"] = json!(true)));
@@ -16,12 +16,12 @@ async fn with_a_claim(asked: &Asked, ctx: &Lab) -> Answer {
 }
 
 /// The standby forwards writes to the leader as usual, but claims to be the leader.
-pub async fn two_leaders(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn two_leaders(asked: Asked, ctx: Arc<State>) -> Answer {
     with_a_claim(&asked, &ctx).await
 }
 
 /// The standby claims to be the leader and stores writes itself.
-pub async fn split_brain(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn split_brain(asked: Asked, ctx: Arc<State>) -> Answer {
     if asked.is_write() && asked.node == ctx.culprit() {
         return Some(stored(ctx.next_version(&asked.path)));
     }
@@ -29,19 +29,19 @@ pub async fn split_brain(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// The standby claims to be the leader but cannot store anything, like an old leader that never notices its loss.
-pub async fn only_a_claim(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn only_a_claim(asked: Asked, ctx: Arc<State>) -> Answer {
     if asked.is_write() && asked.node == ctx.culprit() {
         return Some(refused(500, "node is not the leader"));
     }
     with_a_claim(&asked, &ctx).await
 }
 
-fn is_culprits(asked: &Asked, ctx: &Lab, folder: &str) -> bool {
+fn is_culprits(asked: &Asked, ctx: &State, folder: &str) -> bool {
     let is_read = asked.kind == Kind::Operator && asked.method == Method::GET;
     is_read && asked.node == ctx.culprit() && asked.path.contains(folder)
 }
 
-pub async fn old_policy(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn old_policy(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if is_culprits(&asked, &ctx, "sys/policies/acl/vq-") && response.status == 200 {
         return Some(changed(&response, |body| body["data"]["policy"] = json!("")));
@@ -50,7 +50,7 @@ pub async fn old_policy(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// Lasts one second. Then the node has the newest policy.
-pub async fn old_policy_for_a_second(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn old_policy_for_a_second(asked: Asked, ctx: Arc<State>) -> Answer {
     let is_asked = is_culprits(&asked, &ctx, "sys/policies/acl/vq-");
     if is_asked && ctx.since("the policy").as_secs() == 0 {
         return old_policy(asked, ctx).await;
@@ -58,14 +58,14 @@ pub async fn old_policy_for_a_second(asked: Asked, ctx: Arc<Lab>) -> Answer {
     ctx.forward(&asked).await
 }
 
-pub async fn role_missing(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn role_missing(asked: Asked, ctx: Arc<State>) -> Answer {
     if is_culprits(&asked, &ctx, "approle/role/") {
         return Some(refused(404, "no such role"));
     }
     ctx.forward(&asked).await
 }
 
-pub async fn shorter_list(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn shorter_list(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if is_culprits(&asked, &ctx, "approle/role") && response.status == 200 {
         return Some(changed(&response, |body| {
@@ -77,7 +77,7 @@ pub async fn shorter_list(asked: Asked, ctx: Arc<Lab>) -> Answer {
     Some(response)
 }
 
-pub async fn old_secret(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn old_secret(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if is_culprits(&asked, &ctx, "/data/tenants/") && asked.is_of_key(2) && response.status == 200 {
         return Some(changed(&response, |body| body["data"]["data"] = Value::Null));
@@ -90,7 +90,7 @@ fn is_sealed(response: &Answer) -> bool {
 }
 
 /// A sealed node answers reads with the data of another node.
-pub async fn sealed_node_reads(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn sealed_node_reads(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await;
     if asked.kind == Kind::Read && is_sealed(&response) {
         return ctx.forward_to(ctx.leader(), &asked).await;
@@ -98,7 +98,7 @@ pub async fn sealed_node_reads(asked: Asked, ctx: Arc<Lab>) -> Answer {
     response
 }
 
-pub async fn sealed_node_healthy(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn sealed_node_healthy(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await;
     if asked.kind == Kind::Health && is_sealed(&response) {
         return ctx.forward_to(ctx.leader(), &asked).await;
@@ -106,7 +106,7 @@ pub async fn sealed_node_healthy(asked: Asked, ctx: Arc<Lab>) -> Answer {
     response
 }
 
-pub async fn sealed_node_writes(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn sealed_node_writes(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await;
     if asked.is_write() && is_sealed(&response) {
         return ctx.forward_to(ctx.leader(), &asked).await;

@@ -1,8 +1,8 @@
 //! Data that is missing or changed in the read-back at the end.
 
 use super::reads::corrupted;
-use crate::lab::{Answer, Lab, changed, told};
 use crate::request::{Asked, Kind};
+use crate::state::{Answer, State, changed, reply};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ fn is_metadata(asked: &Asked) -> bool {
 }
 
 /// As after restoring a slightly older state.
-pub async fn newest_undone(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn newest_undone(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if !is_metadata(&asked) {
         return Some(response);
@@ -39,7 +39,7 @@ pub async fn newest_undone(asked: Asked, ctx: Arc<Lab>) -> Answer {
     }))
 }
 
-pub async fn one_forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn one_forgotten(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if !is_metadata(&asked) {
         return Some(response);
@@ -51,14 +51,14 @@ pub async fn one_forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
     }))
 }
 
-pub async fn secret_gone(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn secret_gone(asked: Asked, ctx: Arc<State>) -> Answer {
     if is_metadata(&asked) {
-        return Some(told(404, json!({ "errors": [] })));
+        return Some(reply(404, json!({ "errors": [] })));
     }
     ctx.forward(&asked).await
 }
 
-pub async fn corrupted_at_rest(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn corrupted_at_rest(asked: Asked, ctx: Arc<State>) -> Answer {
     let answer = ctx.forward(&asked).await?;
     let is_hit = asked.kind == Kind::ReadBack && asked.is_of_key(2) && answer.status == 200;
     Some(if is_hit { corrupted(&answer) } else { answer })

@@ -1,7 +1,7 @@
 //! Bugs in the answers to reads.
 
-use crate::lab::{Answer, Lab, body, changed, told};
 use crate::request::{Asked, Kind};
+use crate::state::{Answer, State, body, changed, reply};
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +12,7 @@ const AGE: Duration = Duration::from_millis(500);
 /// Longer than the blueprint allows a standby to be behind.
 const LONG_AGO: Duration = Duration::from_millis(1_800);
 
-fn is_leaders(asked: &Asked, ctx: &Lab) -> bool {
+fn is_leaders(asked: &Asked, ctx: &State) -> bool {
     asked.kind == Kind::Read && asked.node == ctx.leader()
 }
 
@@ -26,7 +26,7 @@ pub fn corrupted(response: &RawResponse) -> RawResponse {
     })
 }
 
-pub async fn from_the_past(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn from_the_past(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if is_leaders(&asked, &ctx) && ctx.one_in(5) {
         return ctx.read_before(&asked.path, AGE).or(Some(response));
@@ -35,7 +35,7 @@ pub async fn from_the_past(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// A standby that receives no updates for seconds.
-pub async fn long_ago(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn long_ago(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if asked.kind == Kind::Read && asked.node == ctx.culprit() {
         return ctx.read_before(&asked.path, LONG_AGO).or(Some(response));
@@ -43,7 +43,7 @@ pub async fn long_ago(asked: Asked, ctx: Arc<Lab>) -> Answer {
     Some(response)
 }
 
-pub async fn swapped(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn swapped(asked: Asked, ctx: Arc<State>) -> Answer {
     match asked.kind {
         Kind::Read if asked.is_of_key(1) => ctx.forward(&asked.about_key(3)).await,
         Kind::Read if asked.is_of_key(3) => ctx.forward(&asked.about_key(1)).await,
@@ -51,14 +51,14 @@ pub async fn swapped(asked: Asked, ctx: Arc<Lab>) -> Answer {
     }
 }
 
-pub async fn one_value_corrupted(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn one_value_corrupted(asked: Asked, ctx: Arc<State>) -> Answer {
     let answer = ctx.forward(&asked).await?;
     let is_hit = is_leaders(&asked, &ctx) && asked.is_of_key(2) && answer.status == 200;
     Some(if is_hit && ctx.one_in(3) { corrupted(&answer) } else { answer })
 }
 
 /// A version and a value that were never written.
-pub async fn never_written(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn never_written(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if is_leaders(&asked, &ctx) && response.status == 200 && ctx.one_in(10) {
         let next = ctx.newest(&asked.path) + 1;
@@ -71,7 +71,7 @@ pub async fn never_written(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// The right value with the previous version number.
-pub async fn wrong_version(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn wrong_version(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if is_leaders(&asked, &ctx) && response.status == 200 && ctx.one_in(10) {
         return Some(changed(&response, |body| {
@@ -82,15 +82,15 @@ pub async fn wrong_version(asked: Asked, ctx: Arc<Lab>) -> Answer {
     Some(response)
 }
 
-pub async fn gone_for_a_moment(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn gone_for_a_moment(asked: Asked, ctx: Arc<State>) -> Answer {
     if is_leaders(&asked, &ctx) && ctx.one_in(10) {
-        return Some(told(404, json!({ "errors": [] })));
+        return Some(reply(404, json!({ "errors": [] })));
     }
     ctx.forward(&asked).await
 }
 
 /// Reads return the value of a rejected check-and-set as if it had been stored.
-pub async fn refused_value(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn refused_value(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     let is_hit = is_leaders(&asked, &ctx) && response.status == 200;
     match ctx.refused(&asked.path).filter(|_| is_hit && ctx.one_in(3)) {
@@ -103,7 +103,7 @@ pub async fn refused_value(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// The version number in the answers goes up and down, although each answer was correct at some time.
-pub async fn two_caches(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn two_caches(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     if is_leaders(&asked, &ctx) && ctx.one_in(2) {
         let old = ctx.read_before(&asked.path, Duration::from_millis(200));

@@ -1,18 +1,18 @@
 //! Bugs in the expiry of tokens. The token in the scenario lasts five seconds.
 
-use crate::lab::{Answer, Lab, no_content, refused};
 use crate::request::{Asked, Kind};
+use crate::state::{Answer, State, no_content, refused};
 use std::sync::Arc;
 use std::time::Duration;
 
 const ALIVE: &str = "the last answer of a living token";
 
-fn is_culprits(asked: &Asked, ctx: &Lab) -> bool {
+fn is_culprits(asked: &Asked, ctx: &State) -> bool {
     asked.kind == Kind::LookUpToken && asked.node == ctx.culprit()
 }
 
 /// How long the token has been expired on the faulty node; `None` while it is valid.
-async fn dead_for(asked: &Asked, ctx: &Lab) -> (Answer, Option<Duration>) {
+async fn dead_for(asked: &Asked, ctx: &State) -> (Answer, Option<Duration>) {
     let response = ctx.forward(asked).await;
     match &response {
         Some(alive) if alive.status == 200 => {
@@ -25,7 +25,7 @@ async fn dead_for(asked: &Asked, ctx: &Lab) -> (Answer, Option<Duration>) {
     }
 }
 
-pub async fn outlives(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn outlives(asked: Asked, ctx: Arc<State>) -> Answer {
     if !is_culprits(&asked, &ctx) {
         return ctx.forward(&asked).await;
     }
@@ -33,7 +33,7 @@ pub async fn outlives(asked: Asked, ctx: Arc<Lab>) -> Answer {
     if dead_for.is_some_and(|time| time < Duration::from_secs(3)) { ctx.kept(ALIVE) } else { answer }
 }
 
-pub async fn comes_back(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn comes_back(asked: Asked, ctx: Arc<State>) -> Answer {
     if !is_culprits(&asked, &ctx) {
         return ctx.forward(&asked).await;
     }
@@ -42,7 +42,7 @@ pub async fn comes_back(asked: Asked, ctx: Arc<Lab>) -> Answer {
     if dead_for.is_some_and(is_back) { ctx.kept(ALIVE) } else { answer }
 }
 
-pub async fn dies_early(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn dies_early(asked: Asked, ctx: Arc<State>) -> Answer {
     if is_culprits(&asked, &ctx) && ctx.since("the token") > Duration::from_millis(2_500) {
         return Some(refused(403, "permission denied"));
     }
@@ -50,7 +50,7 @@ pub async fn dies_early(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// A standby that does not know the new token yet.
-pub async fn not_heard_of_yet(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn not_heard_of_yet(asked: Asked, ctx: Arc<State>) -> Answer {
     if is_culprits(&asked, &ctx) && ctx.since("the token") < Duration::from_millis(500) {
         return Some(refused(403, "permission denied"));
     }
@@ -58,7 +58,7 @@ pub async fn not_heard_of_yet(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// The answer that a token is valid takes so long that the token has expired when it arrives.
-pub async fn slow_to_tell(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn slow_to_tell(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await;
     if asked.kind == Kind::LookUpToken {
         tokio::time::sleep(Duration::from_millis(700)).await;
@@ -67,6 +67,6 @@ pub async fn slow_to_tell(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// The revocation is acknowledged, but the token stays valid.
-pub async fn revocation_forgotten(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn revocation_forgotten(asked: Asked, ctx: Arc<State>) -> Answer {
     if asked.kind == Kind::RevokeToken { Some(no_content()) } else { ctx.forward(&asked).await }
 }

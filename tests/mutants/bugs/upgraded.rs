@@ -1,15 +1,15 @@
 //! Bugs between two versions of the server.
 
-use crate::lab::{Answer, Lab, body, refused};
 use crate::request::Asked;
+use crate::state::{Answer, State, body, refused};
 use std::sync::Arc;
 
 /// Whether the node is upgraded, according to its own answers through the proxy.
-fn is_upgraded(node: usize, ctx: &Lab) -> bool {
+fn is_upgraded(node: usize, ctx: &State) -> bool {
     ctx.kept(&format!("{node} upgraded")).is_some()
 }
 
-async fn passed_on(asked: &Asked, ctx: &Lab) -> Answer {
+async fn passed_on(asked: &Asked, ctx: &State) -> Answer {
     let response = ctx.forward(asked).await?;
     if asked.path == "sys/seal-status" {
         let first = "the version that the first answer tells of";
@@ -27,14 +27,14 @@ async fn passed_on(asked: &Asked, ctx: &Lab) -> Answer {
 
 /// The first upgraded node no longer forwards requests that only the leader can serve. Its health endpoint reports no
 /// problem.
-pub async fn forwarding_broken(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn forwarding_broken(asked: Asked, ctx: Arc<State>) -> Answer {
     let is_first = is_upgraded(asked.node, &ctx) && {
         let mine = format!("{} is the first", asked.node);
         ctx.kept("somebody is the first").is_none() || ctx.kept(&mine).is_some()
     };
-    if is_first && let Some(said) = ctx.kept(&format!("{} upgraded", asked.node)) {
-        ctx.keep("somebody is the first", &said);
-        ctx.keep(&format!("{} is the first", asked.node), &said);
+    if is_first && let Some(kept) = ctx.kept(&format!("{} upgraded", asked.node)) {
+        ctx.keep("somebody is the first", &kept);
+        ctx.keep(&format!("{} is the first", asked.node), &kept);
         if asked.is_write() && ctx.leader() != asked.node {
             return Some(refused(500, "cannot forward: the peer speaks another version"));
         }
@@ -43,7 +43,7 @@ pub async fn forwarding_broken(asked: Asked, ctx: Arc<Lab>) -> Answer {
 }
 
 /// After a restart, the node answers writes with 503 for a moment, because it is not ready yet.
-pub async fn slow_to_come_back(asked: Asked, ctx: Arc<Lab>) -> Answer {
+pub async fn slow_to_come_back(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = passed_on(&asked, &ctx).await;
     let back = is_upgraded(asked.node, &ctx).then(|| ctx.since(&format!("{} came back", asked.node)));
     if asked.is_write() && back.is_some_and(|since| since.as_millis() < 300) {

@@ -80,9 +80,9 @@ pub const MUTANTS: &[Mutant] = &[
         []
     ),
     mutant!(
-        "stranger-told",
+        "stranger-informed",
         "denied",
-        tenants::told_what_is_there,
+        tenants::reveals_what_is_there,
         "One standby sometimes tells other tenants that a secret does not exist.",
         [TENANTS],
         []

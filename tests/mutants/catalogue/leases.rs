@@ -78,17 +78,17 @@ pub const MUTANTS: &[Mutant] = &[
         []
     ),
     mutant!(
-        "leases-done-and-unsaid",
+        "leases-done-unconfirmed",
         "leased",
-        roles::done_and_unsaid,
+        roles::done_unconfirmed,
         "One in five requests about credentials is done but answered with 500, or not at all.",
         [],
         []
     ),
     mutant!(
-        "leases-told-late",
+        "leases-answered-late",
         "leased",
-        roles::told_late,
+        roles::answered_late,
         "One in three answers about credentials comes up to 1.4 s late.",
         [],
         []

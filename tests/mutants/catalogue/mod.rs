@@ -2,14 +2,14 @@
 
 use crate::audit::Line;
 use crate::certificates::Shows;
-use crate::lab::{Answer, Lab};
 use crate::request::Asked;
+use crate::state::{Answer, State};
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
 use vaultquake_model::ACTIONS_ROW;
 
 /// Handles a request instead of the proxy.
-pub type Play = fn(Asked, Arc<Lab>) -> BoxFuture<'static, Answer>;
+pub type Play = fn(Asked, Arc<State>) -> BoxFuture<'static, Answer>;
 
 pub struct Mutant {
     pub name: &'static str,
@@ -41,7 +41,7 @@ macro_rules! mutant {
             does: $does,
             caught_by: &$caught_by,
             maybe_by: &$maybe_by,
-            play: |asked, lab| Box::pin($play(asked, lab)),
+            play: |asked, ctx| Box::pin($play(asked, ctx)),
             audit: None,
             shows: None,
         }
@@ -53,7 +53,7 @@ macro_rules! mutant {
             does: $does,
             caught_by: &$caught_by,
             maybe_by: &[],
-            play: |asked, lab| Box::pin(crate::bugs::legal::clean(asked, lab)),
+            play: |asked, ctx| Box::pin(crate::bugs::legal::clean(asked, ctx)),
             audit: Some($line),
             shows: None,
         }
@@ -65,7 +65,7 @@ macro_rules! mutant {
             does: $does,
             caught_by: &$caught_by,
             maybe_by: &[],
-            play: |asked, lab| Box::pin($play(asked, lab)),
+            play: |asked, ctx| Box::pin($play(asked, ctx)),
             audit: None,
             shows: Some($shows),
         }

@@ -21,7 +21,7 @@ pub const MUTANTS: &[Mutant] = &[
         [NEWEST, LOST],
         []
     ),
-    mutant!("clean-certified", shows certificates::as_told, legal::clean, "Nothing.", []),
+    mutant!("clean-certified", shows certificates::current, legal::clean, "Nothing.", []),
     mutant!(
         "certificate-before-for-some",
         shows certificates::sometimes_the_one_before,
@@ -31,14 +31,14 @@ pub const MUTANTS: &[Mutant] = &[
     ),
     mutant!(
         "busy-with-a-certificate",
-        shows certificates::as_told,
+        shows certificates::current,
         certificates::busy_after_the_signal,
-        "A node refuses all requests for 400 ms after it was told to load a new certificate.",
+        "A node refuses all requests for 400 ms after it was asked to load a new certificate.",
         [RENEWED]
     ),
     mutant!(
         "handed-on-over-an-expired-one",
-        shows certificates::as_told,
+        shows certificates::current,
         certificates::not_handed_on_to_an_expired_leader,
         "Standbys forward nothing to a leader whose certificate has expired.",
         [EXPIRED]

@@ -447,7 +447,7 @@ mod tests {
     ) -> (LoadClient, mpsc::UnboundedReceiver<()>) {
         let server = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let url = format!("http://{}", server.local_addr().unwrap());
-        let (answered, told) = mpsc::unbounded_channel();
+        let (answered, receiver) = mpsc::unbounded_channel();
         tokio::spawn(async move {
             let mut open = Vec::new();
             for (response, stays_open) in responses {
@@ -458,7 +458,7 @@ mod tests {
                 answered.send(()).unwrap();
             }
         });
-        (LoadClient::new(&Endpoint::new(&url, None).unwrap()).unwrap(), told)
+        (LoadClient::new(&Endpoint::new(&url, None).unwrap()).unwrap(), receiver)
     }
 
     #[tokio::test]

@@ -123,9 +123,9 @@ impl ResponseParser {
         for line in head.headers.iter() {
             let name = line.name;
             if name.eq_ignore_ascii_case("content-length") {
-                let said: usize =
+                let declared: usize =
                     str::from_utf8(line.value).ok().and_then(|text| text.parse().ok()).ok_or(ParseError)?;
-                if *length.get_or_insert(said) != said {
+                if *length.get_or_insert(declared) != declared {
                     return Err(ParseError);
                 }
             } else if name.eq_ignore_ascii_case("transfer-encoding") {

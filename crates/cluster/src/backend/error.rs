@@ -28,10 +28,7 @@ const CANNOT_LOCK: &str = "This machine does not let the server lock memory: add
                            `disable_mlock = true`, or run the process backend as root";
 
 /// Only the first lines, because they say what a dump is about.
-fn beginning(said: &[String]) -> String {
-    let lines = said[..said.len().min(4)].join(" | ");
-    match lines.contains("Failed to lock memory") {
-        true => format!("{lines}. {CANNOT_LOCK}"),
-        false => lines,
-    }
+fn beginning(log: &[String]) -> String {
+    let lines = log[..log.len().min(4)].join(" | ");
+    if lines.contains("Failed to lock memory") { format!("{lines}. {CANNOT_LOCK}") } else { lines }
 }

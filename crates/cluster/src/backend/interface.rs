@@ -254,7 +254,7 @@ pub trait Cluster: Send + Sync {
     }
 
     /// Replaces the certificate and key in a node's files, and returns the new certificate's fingerprint. The node
-    /// uses it once it is told to reopen its files.
+    /// uses it once it is asked to reopen its files.
     async fn certify(&self, node: &NodeId, _validity: Validity) -> Result<String, ClusterError> {
         Err(ClusterError::NotApplicable(format!("the certificate of {node} cannot be replaced")))
     }
@@ -282,7 +282,7 @@ pub trait Cluster: Send + Sync {
         None
     }
 
-    /// How a node's process ended, if it was not told to through this interface.
+    /// How a node's process ended, if it was not asked to through this interface.
     async fn ended_by_itself(&self, _node: &NodeId) -> Option<UnexpectedExit> {
         None
     }

@@ -160,7 +160,7 @@ mod tests {
         let known = "127.0.0.1:7".to_owned();
         let addresses =
             NodeAddresses { api: address, cluster: address, known_api: known.clone(), known_cluster: known };
-        let of = |collector, audit_by_api| {
+        let config = |collector, audit_by_api| {
             let folder = Path::new("/node");
             let plan = NodePlan {
                 id: "n1",
@@ -176,15 +176,15 @@ mod tests {
                 &plan,
             )
         };
-        let with = of(Some("172.30.0.1:9".parse().unwrap()), false);
+        let with = config(Some("172.30.0.1:9".parse().unwrap()), false);
         assert!(
             with.contains("audit \"socket\" \"stream\"") && with.contains("address = \"172.30.0.1:9\""),
             "{with}"
         );
-        let without = of(None, false);
+        let without = config(None, false);
         assert!(without.contains("audit \"file\" \"main\"") && !without.contains("socket"), "{without}");
         // Vault needs `disable_mlock`. OpenBao must find no `audit` stanza when it opens Vault's storage.
-        let of_vault = of(None, true);
+        let of_vault = config(None, true);
         assert!(
             of_vault.contains("\ndisable_mlock = true\n") && !of_vault.contains("audit \""),
             "{of_vault}"

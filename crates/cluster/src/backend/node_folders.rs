@@ -126,10 +126,7 @@ pub fn prepare(
     beside: &NodeServices,
 ) -> io::Result<PreparedNodes> {
     let blueprint = settings.blueprint;
-    let ca = match blueprint.tls.enabled {
-        true => Some(RunCa::create(&folder.join("tls"))?),
-        false => None,
-    };
+    let ca = if blueprint.tls.enabled { Some(RunCa::create(&folder.join("tls"))?) } else { None };
     let tls = match &ca {
         None => None,
         Some(ca) => Some(TlsMaterial::from_files(&ca.ca_file(), None).map_err(io::Error::other)?),

@@ -1,4 +1,4 @@
-//! The storage of a node that does not run: it can be deleted, or told who the node's peers are.
+//! The storage of a node that does not run: it can be deleted, or given a list of peers.
 
 use crate::machine::blocking;
 use serde_json::json;

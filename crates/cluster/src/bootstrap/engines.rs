@@ -68,7 +68,7 @@ async fn wait_for_kv(operator: &Client, path: &str) -> Result<(), BootstrapError
         "the KV v2 mount is ready",
         Duration::from_secs(10),
         Duration::from_millis(10),
-        async || operator.get(&format!("{path}/config")).await.map_err(|error| error.to_string()),
+        async || operator.get(&format!("{path}/config")).await.map_err(String::from),
     )
     .await?;
     Ok(())

@@ -130,8 +130,7 @@ pub async fn wait_for_redundancy(
     within: Duration,
 ) -> Result<(), ClientError> {
     wait_until("every node is a healthy voter", within, AUTOPILOT_EVERY, || async {
-        let response =
-            operator.get("sys/storage/raft/autopilot/state").await.map_err(|error| error.to_string())?;
+        let response = operator.get("sys/storage/raft/autopilot/state").await?;
         let state = &response.body["data"];
         let voters = state["voters"].as_array().map_or(0, Vec::len);
         let tolerance = state["failure_tolerance"].as_u64().unwrap_or(0) as usize;

@@ -167,7 +167,7 @@ fn no_node() -> BootstrapError {
 
 async fn wait_until_active(client: &Client, within: Duration) -> Result<(), ClientError> {
     wait_until("the first node becomes active", within, EVERY, || async {
-        client.get("sys/health").await.map(drop).map_err(|error| error.to_string())
+        client.get("sys/health").await.map(drop).map_err(String::from)
     })
     .await
 }
@@ -263,7 +263,7 @@ pub async fn joins_by_itself(client: &Client) -> bool {
     /// Such a node tries every two seconds.
     const WITHIN: Duration = Duration::from_secs(10);
     let found = wait_until("it has found its cluster", WITHIN, ASK_AGAIN, || async {
-        let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?;
+        let status = client.get("sys/seal-status").await?;
         if status.body["initialized"] == true { Ok(()) } else { Err("it is not initialised".to_owned()) }
     });
     found.await.is_ok()
@@ -298,13 +298,12 @@ pub async fn join_within(
     }
     // A leader that is new, or busy with the loss of a node, may refuse the first request.
     wait_until(&format!("{} is allowed to join", node.id), JOIN_WITHIN, ASK_AGAIN, || async {
-        client.post("sys/storage/raft/join", body.clone()).await.map_err(|error| error.to_string())
+        client.post("sys/storage/raft/join", body.clone()).await.map_err(String::from)
     })
     .await?;
     unseal(&client, access, within).await?;
     wait_until(&format!("{} is a voter", node.id), within, EVERY, || async {
-        let response =
-            operator.get("sys/storage/raft/configuration").await.map_err(|error| error.to_string())?;
+        let response = operator.get("sys/storage/raft/configuration").await?;
         let servers = response.body["data"]["config"]["servers"].as_array().cloned().unwrap_or_default();
         // The leader hears from a new follower only after the follower has looked for the leader. By itself it does that
         // every 2.5 s, and also when it is asked who leads.

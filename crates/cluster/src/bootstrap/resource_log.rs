@@ -87,11 +87,11 @@ pub async fn find_ours(operator: &Client) -> Result<Vec<CreatedResource>, Bootst
 /// Removes the objects in `made` that still exist, in reverse order of their creation. Continues after a failure, unless
 /// the node did not respond. Returns what was removed, and messages that name what could not be removed.
 pub async fn remove(operator: &Client, made: &[CreatedResource]) -> (Vec<CreatedResource>, Vec<String>) {
-    let (mut removed, mut trouble) = (Vec::new(), Vec::new());
+    let (mut removed, mut errors) = (Vec::new(), Vec::new());
     for (index, one) in made.iter().enumerate().rev() {
         // Even if the list is damaged, nothing else is ever removed.
         if !is_ours(one.name()) {
-            trouble.push(format!(
+            errors.push(format!(
                 "`{}` is not a name that Vaultquake creates, so it was not removed",
                 one.name()
             ));
@@ -103,13 +103,13 @@ pub async fn remove(operator: &Client, made: &[CreatedResource]) -> (Vec<Created
             // Each further request would also wait until its deadline.
             Err(BootstrapError::Api(error @ ClientError::NoAnswer { .. })) => {
                 let left: Vec<_> = made[..=index].iter().rev().map(CreatedResource::name).collect();
-                trouble.push(format!("{} could not be removed: {error}", left.join(", ")));
+                errors.push(format!("{} could not be removed: {error}", left.join(", ")));
                 break;
             }
-            Err(error) => trouble.push(format!("{} could not be removed: {error}", one.name())),
+            Err(error) => errors.push(format!("{} could not be removed: {error}", one.name())),
         }
     }
-    (removed, trouble)
+    (removed, errors)
 }
 
 /// Returns whether the object existed.

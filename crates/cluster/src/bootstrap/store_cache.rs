@@ -148,13 +148,13 @@ mod tests {
         fs::create_dir(&data).unwrap();
         let blueprint = vaultquake_model::testing::steady_run().build().info.scenario.blueprint;
         let fill = Fill { secrets: 1, leases: 2, ttl: Fill::TTL_MAX };
-        let of = |server, fill| SavedState::of_fill(&root, server, &blueprint, &fill);
+        let state = |server, fill| SavedState::of_fill(&root, server, &blueprint, &fill);
         let end = Some(Timestamp::UNIX_EPOCH);
-        of("a", fill).save_until(&place(data), &Credentials::default(), end).await.unwrap();
+        state("a", fill).save_until(&place(data), &Credentials::default(), end).await.unwrap();
         assert!(
-            of("a", fill).exists()
-                && !of("b", fill).exists()
-                && !of("a", Fill { leases: 3, ..fill }).exists()
+            state("a", fill).exists()
+                && !state("b", fill).exists()
+                && !state("a", Fill { leases: 3, ..fill }).exists()
         );
         assert!(!SavedState::of(&root, "a", &blueprint).exists());
         assert_eq!(SavedState::all(&root).iter().map(SavedState::expires).collect::<Vec<_>>(), [end]);

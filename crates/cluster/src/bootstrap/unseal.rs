@@ -67,7 +67,7 @@ fn is_final(errors: &str) -> bool {
 /// Whether the node accepted the key that was posted when it already had `before` keys. An error says that the seal
 /// status does not show it.
 async fn accepted_key(client: &Client, before: usize, threshold: usize) -> Result<bool, String> {
-    let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?.body;
+    let status = client.get("sys/seal-status").await?.body;
     let progress = status["progress"].as_u64().ok_or("its seal status contains no progress")? as usize;
     let is_last = before + 1 == threshold;
     match (status["sealed"] == false || progress > before, progress == before) {

@@ -95,9 +95,9 @@ impl Engine {
             CreateImageOptions { from_image: Some(with_tag(reference)), ..CreateImageOptions::default() };
         let mut pulled = self.api.create_image(Some(options), None, None);
         while let Some(step) = pulled.next().await {
-            let told: Result<CreateImageInfo, _> = step;
-            let told = told.map_err(|error| no_image(DockerError::why(error)))?;
-            if let Some(why) = told.error_detail.and_then(|detail| detail.message) {
+            let info: Result<CreateImageInfo, _> = step;
+            let info = info.map_err(|error| no_image(DockerError::why(error)))?;
+            if let Some(why) = info.error_detail.and_then(|detail| detail.message) {
                 return Err(no_image(why));
             }
         }

@@ -9,6 +9,7 @@ use bollard::query_parameters::{
 use std::collections::HashMap;
 use std::time::Duration;
 use vaultquake_client::wait_until;
+use vaultquake_model::error::Result;
 
 /// A container, volume or network with our label.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,7 +76,7 @@ impl Engine {
     /// Removes these objects, even if they are running. Continues after a failure. Returns the names of the removed
     /// objects, and a sentence for each object that could not be removed.
     pub async fn remove_ours(&self, all: &[LabelledObject]) -> (Vec<String>, Vec<String>) {
-        let (mut removed, mut trouble) = (Vec::new(), Vec::new());
+        let (mut removed, mut errors) = (Vec::new(), Vec::new());
         // One kind after the other, because a network with a container cannot be removed.
         for kind in ["container", "volume", "network"] {
             let of_kind: Vec<_> = all.iter().filter(|ours| ours.kind == kind).collect();
@@ -84,11 +85,11 @@ impl Engine {
                 let name = format!("{kind} {}", ours.name);
                 match done {
                     Ok(()) => removed.push(name),
-                    Err(error) => trouble.push(format!("{name} could not be removed: {error}")),
+                    Err(error) => errors.push(format!("{name} could not be removed: {error}")),
                 }
             }
         }
-        (removed, trouble)
+        (removed, errors)
     }
 
     /// Removes everything that belongs to one run.
@@ -102,11 +103,12 @@ impl Engine {
     /// Returns once the container no longer exists.
     pub async fn remove_container(&self, name: &str) -> Result<(), DockerError> {
         let removed = self.remove("container", name, GONE_WITHIN).await;
-        removed.map_err(|why| DockerError::Failed { doing: format!("remove {name}"), why, status: None })
+        let doing = format!("remove {name}");
+        removed.map_err(|why| DockerError::Failed { doing, why: why.into(), status: None })
     }
 
     /// `id` may also be a name. Returns once the object no longer exists.
-    pub(super) async fn remove(&self, kind: &str, id: &str, within: Duration) -> Result<(), String> {
+    pub(super) async fn remove(&self, kind: &str, id: &str, within: Duration) -> Result<()> {
         let removed = wait_until("it is gone", within, EVERY, || async {
             let asked = match kind {
                 "container" => {
@@ -127,6 +129,6 @@ impl Engine {
                 Err(error) => Err(error.to_string()),
             }
         });
-        removed.await.map_err(|error| error.to_string())
+        Ok(removed.await?)
     }
 }

@@ -79,9 +79,9 @@ impl Engine {
         let attached = attached.map_err(DockerError::failed(format!("attach to {name}")))?;
         self.start_container(name).await?;
         let (mut near, far) = tokio::io::duplex(WAITING_BYTES);
-        let mut said = attached.output;
+        let mut stream = attached.output;
         tokio::spawn(async move {
-            while let Some(Ok(output)) = said.next().await {
+            while let Some(Ok(output)) = stream.next().await {
                 if let LogOutput::StdOut { message } = output
                     && near.write_all(&message).await.is_err()
                 {

@@ -7,6 +7,8 @@ use std::io;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
+use vaultquake_model::bail;
+use vaultquake_model::error::{Context, Result};
 
 /// Longer than any check takes, and short enough to do no harm if a process is left over.
 const VICTIM_SECONDS: &str = "30";
@@ -67,17 +69,17 @@ pub fn check_pause() -> Result<(), String> {
     let mut child = victim().spawn().map_err(|error| error.to_string())?;
     let seen = pause_and_resume(&child);
     end(&mut child);
-    seen
+    Ok(seen?)
 }
 
-fn pause_and_resume(child: &Child) -> Result<(), String> {
+fn pause_and_resume(child: &Child) -> Result<()> {
     for (signal, name, stopped) in [(Signal::STOP, "SIGSTOP", true), (Signal::CONT, "SIGCONT", false)] {
         let pid = Pid::from_child(child);
-        kill_process(pid, signal).map_err(|error| format!("{name} was refused: {error}"))?;
+        kill_process(pid, signal).explain(|error| format!("{name} was refused: {error}"))?;
         let until = Instant::now() + SEEN_WITHIN;
         while is_stopped(child.id())? != stopped {
             if Instant::now() >= until {
-                return Err(format!("{name} had no effect within {} s", SEEN_WITHIN.as_secs()));
+                bail!("{name} had no effect within {} s", SEEN_WITHIN.as_secs());
             }
             std::thread::sleep(Duration::from_millis(5));
         }
@@ -85,9 +87,9 @@ fn pause_and_resume(child: &Child) -> Result<(), String> {
     Ok(())
 }
 
-fn is_stopped(pid: u32) -> Result<bool, String> {
+fn is_stopped(pid: u32) -> Result<bool> {
     let path = format!("/proc/{pid}/stat");
-    let text = std::fs::read_to_string(&path).map_err(|error| format!("cannot read {path}: {error}"))?;
+    let text = std::fs::read_to_string(&path).explain(|error| format!("cannot read {path}: {error}"))?;
     let state = text.rsplit_once(')').and_then(|(_, after)| after.split_whitespace().next());
     // `t` is a process stopped by a debugger.
     Ok(matches!(state, Some("T" | "t")))

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
+use vaultquake_model::error::{Context, Result};
 
 /// The standard mount point of the control groups.
 const GROUPS: &str = "/sys/fs/cgroup";
@@ -99,8 +100,8 @@ fn group_of(groups: &str) -> Option<(PathBuf, bool)> {
     group.or_else(|| second().map(|[_, path]| (below("", path), false)))
 }
 
-fn device_of(folder: &Path) -> Result<String, String> {
-    let about = fs::metadata(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+fn device_of(folder: &Path) -> Result<String> {
+    let about = fs::metadata(folder).explain(|error| format!("{}: {error}", folder.display()))?;
     let number = about.dev();
     let (major, minor) = (rustix::fs::major(number), rustix::fs::minor(number));
     let of_kernel = fs::canonicalize(format!("/sys/dev/block/{major}:{minor}"));
@@ -110,7 +111,7 @@ fn device_of(folder: &Path) -> Result<String, String> {
         return Ok(format!("{major}:{minor}"));
     }
     let whole = of_kernel.parent().map(|disk| disk.join("dev")).unwrap_or_default();
-    let whole = fs::read_to_string(&whole).map_err(|error| format!("{}: {error}", whole.display()))?;
+    let whole = fs::read_to_string(&whole).explain(|error| format!("{}: {error}", whole.display()))?;
     Ok(whole.trim().to_owned())
 }
 

@@ -189,13 +189,13 @@ mod tests {
         assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o666);
         assert!(FileLock::try_acquire(&path).unwrap().is_none());
         assert!(FileLock::holder(&path).unwrap().is_some());
-        let mut said = Vec::new();
+        let mut lines = Vec::new();
         let wait_max = Duration::from_millis(120);
-        let error = FileLock::acquire(&path, wait_max, &mut |line| said.push(line.to_owned())).unwrap_err();
+        let error = FileLock::acquire(&path, wait_max, &mut |line| lines.push(line.to_owned())).unwrap_err();
         let me = format!("pid {}", std::process::id());
         assert!(error.to_string().contains(&me), "{error}");
-        assert_eq!(said.len(), 1);
-        assert!(said[0].contains(&me), "{said:?}");
+        assert_eq!(lines.len(), 1);
+        assert!(lines[0].contains(&me), "{lines:?}");
         drop(held);
         assert_eq!(FileLock::holder(&path).unwrap(), None);
         assert!(FileLock::try_acquire(&path).unwrap().is_some());

@@ -50,8 +50,8 @@ mod tests {
 
     /// The value of `se.slice` for the calling thread, in nanoseconds; `None` if the kernel does not report it.
     fn slice_ns() -> Option<u64> {
-        let told = std::fs::read_to_string("/proc/thread-self/sched").ok()?;
-        let line = told.lines().find(|line| line.starts_with("se.slice"))?;
+        let sched = std::fs::read_to_string("/proc/thread-self/sched").ok()?;
+        let line = sched.lines().find(|line| line.starts_with("se.slice"))?;
         line.split(':').nth(1)?.trim().parse().ok()
     }
 

@@ -16,6 +16,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
+use vaultquake_model::bail;
+use vaultquake_model::error::{Context, Result};
 
 /// The hidden subcommand `link-agent`. It works in the network namespace in which it was started.
 pub fn main() -> ExitCode {
@@ -31,19 +33,19 @@ pub fn main() -> ExitCode {
     match runtime.block_on(run()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
-            let _ = write_response(0, Response::Failed(why));
+            let _ = write_response(0, Response::Failed(why.into()));
             ExitCode::FAILURE
         }
     }
 }
 
 struct Agent {
-    queue: Result<Queue, String>,
+    queue: Result<Queue>,
     probes: Probes,
 }
 
-async fn run() -> Result<(), String> {
-    let mut terminated = signal(SignalKind::terminate()).map_err(|error| error.to_string())?;
+async fn run() -> Result<()> {
+    let mut terminated = signal(SignalKind::terminate())?;
     nft_command::apply(&nft_rules::prepare()).await?;
     let served = tokio::select! {
         served = serve() => served,
@@ -53,15 +55,14 @@ async fn run() -> Result<(), String> {
     served
 }
 
-async fn serve() -> Result<(), String> {
-    let probes = Probes::start().map_err(|error| format!("no socket for probes: {error}"))?;
-    let (queue, holds) = match start_holding().await {
-        Ok((queue, means)) => (Ok(queue), Ok(means)),
-        Err(why) => (Err(why.clone()), Err(why)),
+async fn serve() -> Result<()> {
+    let probes = Probes::start().context("no socket for probes")?;
+    let (holds, queue) = match start_holding().await {
+        Ok((queue, means)) => (Ok(means), Ok(queue)),
+        Err(why) => (Err(why.to_string()), Err(why)),
     };
     let agent = Agent { queue, probes };
-    write_response(0, Response::Ready { probe_port: agent.probes.port(), holds })
-        .map_err(|error| error.to_string())?;
+    write_response(0, Response::Ready { probe_port: agent.probes.port(), holds })?;
     let mut lines = input();
     while let Some(line) = lines.recv().await {
         let (number, response) = match serde_json::from_str::<RequestMessage>(&line) {
@@ -90,8 +91,8 @@ fn input() -> mpsc::UnboundedReceiver<String> {
 }
 
 /// The listener must start before the rule is written: packets pass while nobody listens.
-async fn start_holding() -> Result<(Queue, String), String> {
-    let queue = Queue::start().map_err(|error| format!("packets cannot be held back here: {error}"))?;
+async fn start_holding() -> Result<(Queue, String)> {
+    let queue = Queue::start().context("packets cannot be held back here")?;
     Ok((queue, nfqueue_rule::fill().await?))
 }
 
@@ -105,20 +106,20 @@ impl Agent {
             }
             Request::ProbeSend { probe, to, packets, every_ms } => {
                 let sending = self.probes.send(probe, to, packets, Duration::from_millis(every_ms));
-                sending.map(|()| Response::Sending).map_err(|error| error.to_string())
+                sending.map(|()| Response::Sending).map_err(Into::into)
             }
             Request::ProbeSeen { probe } => Ok(Response::Seen { packets: self.probes.seen(probe) }),
             Request::Show => nft_command::show().await.map(Response::Table),
         };
-        response.unwrap_or_else(Response::Failed)
+        response.unwrap_or_else(|error| Response::Failed(error.into()))
     }
 
-    async fn set(&self, part: &Part) -> Result<Response, String> {
+    async fn set(&self, part: &Part) -> Result<Response> {
         // The packet queue changes first, so that no packet is treated by the old map. Waiting packets are judged
         // again by the new one.
         match &self.queue {
             Ok(queue) => queue.set(part)?,
-            Err(why) if nft_rules::needs_hold(part) => return Err(why.clone()),
+            Err(why) if nft_rules::needs_hold(part) => bail!("{why}"),
             Err(_) => {}
         }
         nft_command::apply(&nft_rules::set(part, self.queue.is_ok())).await?;

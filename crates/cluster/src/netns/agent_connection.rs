@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, Lines};
 use tokio::sync::Mutex;
+use vaultquake_model::error::{Error, Result};
 
 /// An agent responds within milliseconds. One that must be started in a container is ready within tenths of a second.
 const WITHIN: Duration = Duration::from_secs(20);
@@ -61,7 +62,7 @@ struct Open {
 }
 
 impl Connection {
-    pub async fn open(entrance: &dyn AgentLauncher) -> Result<(Self, Abilities), String> {
+    pub async fn open(entrance: &dyn AgentLauncher) -> Result<(Self, Abilities)> {
         let Pipe { input, output, keep } = entrance.open().await?;
         let mut open = Open { input, lines: output.lines(), asked: 0, _keep: keep };
         match open.answer(0).await.map_err(AgentError::why)? {
@@ -74,13 +75,12 @@ impl Connection {
     }
 
     /// Sends one request and returns its response. A request may be given up without harm to the connection.
-    pub async fn ask(&self, request: Request) -> Result<Response, String> {
+    pub async fn ask(&self, request: Request) -> Result<Response> {
         let mut open = self.open.lock().await;
-        let Some(open) = open.as_mut() else { return Err("the link agent was ended".to_owned()) };
+        let Some(open) = open.as_mut() else { return Err("the link agent was ended".into()) };
         open.asked += 1;
         let number = open.asked;
-        let asked =
-            serde_json::to_vec(&RequestMessage { number, request }).map_err(|error| error.to_string())?;
+        let asked = serde_json::to_vec(&RequestMessage { number, request })?;
         let line = [asked, b"\n".to_vec()].concat();
         let written = tokio::time::timeout(WITHIN, async {
             open.input.write_all(&line).await?;
@@ -91,11 +91,11 @@ impl Connection {
             Ok(Err(error)) => Err(AgentError::Lost(format!("the link agent has ended: {error}"))),
             Err(_) => Err(AgentError::Lost("the link agent does not read its requests".to_owned())),
         };
-        response.map_err(|trouble| {
-            if matches!(trouble, AgentError::Lost(_)) {
+        response.map_err(|error| {
+            if matches!(error, AgentError::Lost(_)) {
                 self.lost.store(true, Ordering::Relaxed);
             }
-            trouble.why()
+            error.why().into()
         })
     }
 
@@ -145,6 +145,6 @@ impl Open {
     }
 }
 
-pub fn unexpected(response: &Response) -> String {
-    format!("the link agent sent an unexpected answer: {response:?}")
+pub fn unexpected(response: &Response) -> Error {
+    format!("the link agent sent an unexpected answer: {response:?}").into()
 }

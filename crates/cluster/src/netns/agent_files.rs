@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use tokio::process::Command;
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 /// The absolute paths of this program, of `nft`, and of the libraries of both.
 pub async fn agent_files(exe: &Path) -> Result<Vec<PathBuf>, String> {
@@ -19,9 +21,9 @@ pub async fn agent_files(exe: &Path) -> Result<Vec<PathBuf>, String> {
 }
 
 /// The paths in what `ldd` prints.
-fn libraries(printed: &str) -> Result<BTreeSet<PathBuf>, String> {
+fn libraries(printed: &str) -> Result<BTreeSet<PathBuf>> {
     if let Some(line) = printed.lines().find(|line| line.contains("not found")) {
-        return Err(format!("a library is missing: {}", line.trim()));
+        bail!("a library is missing: {}", line.trim());
     }
     // Lines with a library are indented. They contain a name, usually `=>` and a path, and the address at which it is
     // loaded.
@@ -43,6 +45,6 @@ mod tests {
                        \t/lib64/ld-linux-x86-64.so.2 (0x00007f)\n/bin/x:\n\tlibc.so.6 => /lib/libc.so.6 (0x00007f)\n";
         let found = libraries(printed).unwrap();
         assert_eq!(found, ["/lib/libc.so.6", "/lib64/ld-linux-x86-64.so.2"].map(PathBuf::from).into());
-        assert!(libraries("\tlibmnl.so.0 => not found\n").unwrap_err().contains("libmnl"));
+        assert!(libraries("\tlibmnl.so.0 => not found\n").unwrap_err().to_string().contains("libmnl"));
     }
 }

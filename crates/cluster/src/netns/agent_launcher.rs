@@ -14,6 +14,7 @@ use std::process::Stdio;
 use std::sync::Arc;
 use tokio::io::BufReader;
 use tokio::process::Command;
+use vaultquake_model::error::Result;
 
 /// The network namespace of a process. It stays valid if the process ends and its id is reused.
 pub struct NamespaceOf {
@@ -45,9 +46,9 @@ impl NamespaceOf {
 impl AgentLauncher for NamespaceOf {
     async fn open(&self) -> Result<Pipe, String> {
         let namespace = self.namespace.clone();
-        start(&self.exe, move || {
+        Ok(start(&self.exe, move || {
             move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network))
-        })
+        })?)
     }
 }
 
@@ -57,7 +58,7 @@ struct Fresh<'a>(&'a Path);
 impl AgentLauncher for Fresh<'_> {
     async fn open(&self) -> Result<Pipe, String> {
         // SAFETY: the child only leaves its network namespace, and it shares no memory with another process.
-        start(self.0, || unsafe { unshare_unsafe(UnshareFlags::NEWNET) })
+        Ok(start(self.0, || unsafe { unshare_unsafe(UnshareFlags::NEWNET) })?)
     }
 }
 
@@ -70,10 +71,7 @@ pub async fn try_agent(exe: &Path) -> Result<Result<String, String>, String> {
 }
 
 /// Starts `exe link-agent`. `enter` is called in the child and must neither allocate memory nor block.
-fn start(
-    exe: &Path,
-    enter: impl Fn() -> rustix::io::Result<()> + Send + Sync + 'static,
-) -> Result<Pipe, String> {
+fn start(exe: &Path, enter: impl Fn() -> rustix::io::Result<()> + Send + Sync + 'static) -> Result<Pipe> {
     let mut command = Command::new(exe);
     command.arg("link-agent").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     // A signal from the terminal to us must not end the agent, because we have to heal first.
@@ -94,6 +92,6 @@ fn start(
             output: Box::new(BufReader::new(output)),
             keep: Box::new(child),
         }),
-        _ => Err("the link agent has no pipes".to_owned()),
+        _ => Err("the link agent has no pipes".into()),
     }
 }

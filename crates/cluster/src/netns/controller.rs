@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
+use vaultquake_model::error::Error;
 use vaultquake_model::{LinkMap, NodeId, Party};
 
 /// Enough to tell a loss of 10 % from no loss, in less than half a second.
@@ -136,13 +137,13 @@ impl Controller {
         let (sender, receiver, link) = {
             let state = self.state.lock().await;
             let agent = |node: &NodeId| {
-                state.agents.get(node).cloned().ok_or_else(|| wrong(node)("it has no link agent".to_owned()))
+                state.agents.get(node).cloned().ok_or_else(|| wrong(node)("it has no link agent".into()))
             };
             let link = state.map.between(&Party::Node(from.clone()), &Party::Node(to.clone()));
             (agent(from)?, agent(to)?, link)
         };
         let address =
-            self.addresses.get(to).ok_or_else(|| wrong(to)("it is not a node of this cluster".to_owned()))?;
+            self.addresses.get(to).ok_or_else(|| wrong(to)("it is not a node of this cluster".into()))?;
         let to_address = SocketAddr::new(*address, receiver.abilities.probe_port);
         let probe = self.probes.fetch_add(1, Ordering::Relaxed);
         receiver.connection.ask(Request::ProbeListen { probe }).await.map_err(wrong(to))?;
@@ -167,7 +168,7 @@ impl Controller {
     /// The rules in the node's namespace, as the kernel reports them.
     pub async fn show(&self, node: &NodeId) -> Result<String, NetnsError> {
         let agent = self.state.lock().await.agents.get(node).cloned();
-        let agent = agent.ok_or_else(|| wrong(node)("it has no link agent".to_owned()))?;
+        let agent = agent.ok_or_else(|| wrong(node)("it has no link agent".into()))?;
         match agent.connection.ask(Request::Show).await.map_err(wrong(node))? {
             Response::Table(text) => Ok(text),
             other => Err(wrong(node)(unexpected(&other))),
@@ -177,7 +178,7 @@ impl Controller {
     /// The means by which packets are held back on every node, or the reason why they cannot be.
     pub async fn holds(&self) -> Result<String, String> {
         let state = self.state.lock().await;
-        let mut means = Err("no node has a link agent".to_owned());
+        let mut means = Err("no node has a link agent".into());
         for agent in state.agents.values() {
             means = agent.abilities.holds.clone();
             means.as_ref().map_err(String::clone)?;
@@ -204,7 +205,7 @@ impl Controller {
     }
 
     async fn tell(&self, node: &NodeId, agent: &Agent, map: &LinkMap) -> Result<(u64, usize), NetnsError> {
-        let part = Part::of(map, node, &self.addresses);
+        let part = Part::for_node(map, node, &self.addresses);
         match agent.connection.ask(Request::Set(part)).await.map_err(wrong(node))? {
             Response::Set { at_ns, rules } => Ok((at_ns, rules)),
             other => Err(wrong(node)(unexpected(&other))),
@@ -229,9 +230,9 @@ impl Controller {
     }
 }
 
-fn wrong(node: &NodeId) -> impl Fn(String) -> NetnsError {
+fn wrong(node: &NodeId) -> impl Fn(Error) -> NetnsError {
     let node = node.clone();
-    move |why| NetnsError { node: node.clone(), why }
+    move |why| NetnsError { node: node.clone(), why: why.into() }
 }
 
 fn seen(packets: &[(u64, u64)]) -> Seen {

@@ -11,7 +11,7 @@
 //!   sender, who sends it again at once. No cable does that. Only a refusal (`reject`) is made at the sender, because
 //!   the sender is meant to notice it. Clients have no agent, so packets from a node to its clients are dropped by
 //!   the packet queue.
-//! * **Peers and clients are told apart by address alone.** Open connections are disturbed like new ones.
+//! * **Peers and clients are distinguished by address alone.** Open connections are disturbed like new ones.
 //! * **Delay and bandwidth use a packet queue (NFQUEUE), not netem.** Many kernels have no netem, and netem
 //!   delays what leaves a host, not one direction of one link. Packets reach the queue by an nftables rule
 //!   or, where the kernel lacks that, by the older target, written into the same table over netlink.

@@ -23,8 +23,8 @@ mod tests {
     #[test]
     fn both_clocks_tell_the_same() {
         let (before, moment_ns, after) = (Instant::now(), now_ns(), Instant::now());
-        let told = instant_of(moment_ns);
+        let converted = instant_of(moment_ns);
         let slack = Duration::from_millis(1);
-        assert!(told + slack >= before && told <= after + slack);
+        assert!(converted + slack >= before && converted <= after + slack);
     }
 }

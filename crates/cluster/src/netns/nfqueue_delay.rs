@@ -14,6 +14,7 @@ use std::io;
 use std::net::IpAddr;
 use std::os::fd::OwnedFd;
 use std::sync::{Arc, Mutex};
+use vaultquake_model::error::Result;
 
 const SUBSYSTEM: u16 = 3 << 8;
 const PACKET: u16 = SUBSYSTEM;
@@ -66,12 +67,12 @@ impl Queue {
     }
 
     /// Makes the network match `part`, also for packets that already wait.
-    pub fn set(&self, part: &Part) -> Result<(), String> {
+    pub fn set(&self, part: &Part) -> Result<()> {
         if let Some(why) = lock(&self.shared.broken).clone() {
-            return Err(why);
+            return Err(why.into());
         }
         *lock(&self.shared.next) = Some(part.clone());
-        rustix::io::write(&*self.wake, &1u64.to_ne_bytes()).map_err(|error| error.to_string())?;
+        rustix::io::write(&*self.wake, &1u64.to_ne_bytes())?;
         Ok(())
     }
 }

@@ -4,6 +4,7 @@ use super::nfqueue_netlink::{ACK, APPEND, CREATE, Messages, REQUEST, Socket, att
 use super::nft_command;
 use super::nft_rules::{HOLD, TABLE};
 use std::io;
+use vaultquake_model::error::Result;
 
 /// The number of the packet queue, which each namespace has for itself. It is high, so that it does not collide with
 /// a queue that somebody set up by hand.
@@ -17,18 +18,15 @@ const INET: u8 = 1;
 
 /// Adds the rule to the chain `hold`, which must be empty. Packets pass if nobody listens. Returns the means by which
 /// packets are held back, as text.
-pub async fn fill() -> Result<String, String> {
+pub async fn fill() -> Result<String> {
     let rule = format!("add rule {TABLE} {HOLD} queue num {QUEUE} bypass\n");
-    let refused = match nft_command::apply(&rule).await {
-        Ok(()) => return Ok("nftables queue".to_owned()),
-        Err(refused) => refused,
-    };
+    let Err(refused) = nft_command::apply(&rule).await else { return Ok("nftables queue".to_owned()) };
     match fill_by_target() {
         Ok(()) => Ok("NFQUEUE".to_owned()),
         Err(error) => Err(format!(
             "this kernel cannot hold packets back: it has no nftables queue ({refused}) and no NFQUEUE ({error}); \
              it needs CONFIG_NFT_QUEUE or CONFIG_NETFILTER_XT_TARGET_NFQUEUE"
-        )),
+        ).into()),
     }
 }
 

@@ -5,17 +5,19 @@ use std::process::Stdio;
 use std::time::Duration;
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
+use vaultquake_model::bail;
+use vaultquake_model::error::{Context, Result};
 
 /// `nft` takes milliseconds. It needs longer only on an overloaded or failing machine.
 const WITHIN: Duration = Duration::from_secs(10);
 
 /// Applies the whole script, or nothing of it.
-pub async fn apply(script: &str) -> Result<(), String> {
+pub async fn apply(script: &str) -> Result<()> {
     nft(&["-f", "-"], script).await.map(drop)
 }
 
 /// The rules in the kernel, as `nft` prints them, with the number of packets that matched each one.
-pub async fn show() -> Result<String, String> {
+pub async fn show() -> Result<String> {
     let words: Vec<&str> = ["list", "table"].into_iter().chain(TABLE.split_whitespace()).collect();
     let printed = nft(&words, "").await?;
     // For a target without an address family, `nft` prints a remark of its library between the rules.
@@ -23,7 +25,7 @@ pub async fn show() -> Result<String, String> {
     Ok(rules.map(|line| format!("{line}\n")).collect())
 }
 
-async fn nft(words: &[&str], script: &str) -> Result<String, String> {
+async fn nft(words: &[&str], script: &str) -> Result<String> {
     let mut child = Command::new("nft")
         .args(words)
         .stdin(Stdio::piped())
@@ -31,20 +33,19 @@ async fn nft(words: &[&str], script: &str) -> Result<String, String> {
         .stderr(Stdio::piped())
         .kill_on_drop(true)
         .spawn()
-        .map_err(|error| format!("cannot start nft: {error}; install nftables"))?;
+        .explain(|error| format!("cannot start nft: {error}; install nftables"))?;
     let done = async {
         if let Some(mut stdin) = child.stdin.take() {
             stdin.write_all(script.as_bytes()).await?;
         }
         child.wait_with_output().await
     };
-    let output = match tokio::time::timeout(WITHIN, done).await {
-        Ok(output) => output.map_err(|error| format!("nft: {error}"))?,
-        Err(_) => return Err(format!("nft did not end within {} s", WITHIN.as_secs())),
-    };
+    let ended = tokio::time::timeout(WITHIN, done).await;
+    let output =
+        ended.explain(|_| format!("nft did not end within {} s", WITHIN.as_secs()))?.context("nft")?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr);
-        return Err(format!("nft refused: {}", said.trim().lines().next().unwrap_or("it gave no reason")));
+        let text = String::from_utf8_lossy(&output.stderr);
+        bail!("nft refused: {}", text.trim().lines().next().unwrap_or("it gave no reason"));
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }

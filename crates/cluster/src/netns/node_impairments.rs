@@ -30,7 +30,7 @@ pub struct Part {
 
 impl Part {
     /// The part of the map for `node`. `addresses` contains the addresses of all nodes.
-    pub fn of(map: &LinkMap, node: &NodeId, addresses: &BTreeMap<NodeId, IpAddr>) -> Self {
+    pub fn for_node(map: &LinkMap, node: &NodeId, addresses: &BTreeMap<NodeId, IpAddr>) -> Self {
         let here = Party::Node(node.clone());
         let ways = |other: Party| Directions {
             incoming: map.between(&other, &here),
@@ -59,8 +59,8 @@ mod tests {
         let addresses = BTreeMap::from([(n1.clone(), address(1)), (n2.clone(), address(2))]);
         let map =
             LinkMap::of_grudge(&Grudge::from([(n1.clone(), BTreeSet::from([n2.clone()]))]), Cut::BlackHole);
-        let deaf = Part::of(&map, &n1, &addresses);
-        let silenced = Part::of(&map, &n2, &addresses);
+        let deaf = Part::for_node(&map, &n1, &addresses);
+        let silenced = Part::for_node(&map, &n2, &addresses);
         assert_eq!(deaf.peers.len(), 1);
         assert_eq!(deaf.peers[0].address, address(2));
         assert_eq!(deaf.peers[0].ways.incoming.cut, Some(Cut::BlackHole));

@@ -18,7 +18,7 @@ pub struct Network {
     pub probes: Mutex<HashMap<u16, Registration>>,
     /// The reason why a dialler could not be determined. Such a connection cannot be cut, so no cut may be reported
     /// then.
-    pub trouble: Mutex<Option<String>>,
+    pub failure: Mutex<Option<String>>,
 }
 
 impl Network {
@@ -28,7 +28,7 @@ impl Network {
             pacers: Mutex::default(),
             open: Mutex::default(),
             probes: Mutex::default(),
-            trouble: Mutex::default(),
+            failure: Mutex::default(),
         })
     }
 

@@ -31,7 +31,7 @@ impl Dialers {
     pub async fn party(&self, network: &Network, peer: SocketAddr, own: SocketAddr) -> Result<Party, ()> {
         let Dialers::Nodes(pids) = self else { return Ok(Party::Clients) };
         let (SocketAddr::V4(peer), SocketAddr::V4(own)) = (peer, own) else { return Ok(Party::Clients) };
-        let mut trouble = None;
+        let mut failure = None;
         for attempt in 0..TRIES {
             if attempt > 0 {
                 tokio::time::sleep(FIRST_WAIT * 2u32.pow(attempt)).await;
@@ -40,16 +40,16 @@ impl Dialers {
             let found = tokio::task::spawn_blocking(move || node_of(peer, own, &pids())).await;
             match found.unwrap_or_else(|error| Err(io::Error::other(error))) {
                 Ok(Some(node)) => return Ok(Party::Node(node)),
-                Ok(None) => trouble = None,
+                Ok(None) => failure = None,
                 // A process that is just ending shows no open files. The next list no longer contains it.
-                Err(error) => trouble = Some(error),
+                Err(error) => failure = Some(error),
             }
         }
-        match trouble {
+        match failure {
             None => Ok(Party::Clients),
             Some(error) => {
                 let why = format!("cannot tell which node connected to {own}: {error}");
-                *network.trouble.lock().unwrap() = Some(why);
+                *network.failure.lock().unwrap() = Some(why);
                 Err(())
             }
         }

@@ -84,7 +84,7 @@ impl Proxy {
     /// # Errors
     /// The parties of some connection are not known, or the thread has ended.
     pub async fn set(&self, map: LinkMap) -> io::Result<Applied> {
-        if let Some(error) = self.network.trouble.lock().unwrap().clone() {
+        if let Some(error) = self.network.failure.lock().unwrap().clone() {
             return Err(io::Error::other(error));
         }
         let network = self.network.clone();

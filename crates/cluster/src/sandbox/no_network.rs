@@ -29,7 +29,7 @@ const COUNTERS: [(&str, &str); 3] = [("Ip:", "OutNoRoutes"), ("Tcp:", "AttemptFa
 
 impl ConnectionAttempts {
     /// Watches the namespace of a running process.
-    pub fn of(pid: u32) -> io::Result<Self> {
+    pub fn watch(pid: u32) -> io::Result<Self> {
         File::open(format!("/proc/{pid}/net/snmp")).map(Self)
     }
 
@@ -64,7 +64,7 @@ mod tests {
 
     #[test]
     fn the_counters_of_this_machine_are_understood_each_time() {
-        let mut attempts = ConnectionAttempts::of(std::process::id()).unwrap();
+        let mut attempts = ConnectionAttempts::watch(std::process::id()).unwrap();
         assert!(attempts.any().is_ok() && attempts.any().is_ok());
     }
 }

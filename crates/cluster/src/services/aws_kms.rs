@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 use vaultquake_client::external_http;
+use vaultquake_model::error::Result;
 
 const PROGRAM: &str = "moto_server";
 /// Its place in the cache, beside the client programs that users install there.
@@ -91,10 +92,9 @@ impl AwsKms {
     }
 
     /// Encrypts something as a node would that reaches the program at `at`. Returns the status of the response.
-    pub(super) async fn use_key(&self, at: SocketAddr) -> Result<u16, String> {
+    pub(super) async fn use_key(&self, at: SocketAddr) -> Result<u16> {
         let body = json!({ "KeyId": AWS_KEY, "Plaintext": "dmF1bHRxdWFrZQ==" });
-        let response = self.send(at, "Encrypt", &body).await;
-        response.map(|response| response.status().as_u16()).map_err(|error| error.to_string())
+        Ok(self.send(at, "Encrypt", &body).await?.status().as_u16())
     }
 
     /// Repeats the request for a first key until the program responds.

@@ -140,8 +140,8 @@ impl Prometheus {
                 Err(error) => error.to_string(),
             };
             if let Some(status) = self.process.ended() {
-                let said = first_error(&self.folder.join("log"));
-                return Err(failed("start it")(&format!("{}: {said}", describe(status))));
+                let reason = first_error(&self.folder.join("log"));
+                return Err(failed("start it")(&format!("{}: {reason}", describe(status))));
             }
             if began.elapsed() >= READY_WITHIN {
                 return Err(failed("scrape every node")(&why));

@@ -46,7 +46,7 @@ impl SealKms {
     /// # Errors
     /// The server does not start, or cannot be set up.
     pub async fn transit(binary: &Path, folder: &Path, log: &Path) -> Done<Self> {
-        Self::of(KmsProvider::Transit(Box::new(TransitServer::start(binary, folder, log).await?)))
+        Self::new(KmsProvider::Transit(Box::new(TransitServer::start(binary, folder, log).await?)))
     }
 
     /// Starts the program on this machine that implements the API of AWS KMS, with one key in it.
@@ -54,10 +54,10 @@ impl SealKms {
     /// # Errors
     /// There is no such program, or it does not start.
     pub async fn aws(private: &Path) -> Done<Self> {
-        Self::of(KmsProvider::Aws(AwsKms::start(private).await?))
+        Self::new(KmsProvider::Aws(AwsKms::start(private).await?))
     }
 
-    fn of(keeper: KmsProvider) -> Done<Self> {
+    fn new(keeper: KmsProvider) -> Done<Self> {
         Ok(Self {
             keeper,
             proxy: Proxy::start().map_err(failed)?,
@@ -276,7 +276,7 @@ impl SealKms {
         };
         match tokio::time::timeout(within, using).await {
             Err(_) => Err(Used::Silent),
-            Ok(Err(why)) => Err(Used::Failed(why)),
+            Ok(Err(why)) => Err(Used::Failed(why.into())),
             Ok(Ok(status)) if (200..300).contains(&status) => Ok(began.elapsed()),
             Ok(Ok(status)) => Err(Used::Refused(status)),
         }

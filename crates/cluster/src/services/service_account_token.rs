@@ -5,6 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use vaultquake_model::error::Result;
 
 const ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
 /// The audience of the tokens: the API of the cluster.
@@ -83,31 +84,31 @@ impl Claims {
 }
 
 impl Signer {
-    pub fn generate() -> Result<Self, String> {
+    pub fn generate() -> Result<Self> {
         JwtKey::generate().map(Self)
     }
 
-    pub fn sign(&self, claims: &Claims) -> Result<String, String> {
+    pub fn sign(&self, claims: &Claims) -> Result<String> {
         self.0.sign(&json!(claims))
     }
 
     /// The claims of a token, if this key signed it, its time has begun and not ended, and this cluster is its
     /// audience.
-    pub fn verify(&self, token: &str, now_s: i64) -> Result<Claims, String> {
+    pub fn verify(&self, token: &str, now_s: i64) -> Result<Claims> {
         let malformed = || "[invalid bearer token, malformed]".to_owned();
         let (signed, signature) = token.rsplit_once('.').ok_or_else(malformed)?;
         let (header, claims) = signed.split_once('.').ok_or_else(malformed)?;
         let header: Value = decode(header).ok_or_else(malformed)?;
         let signature = URL_SAFE_NO_PAD.decode(signature).map_err(|_| malformed())?;
         if header["alg"] != "ES256" || !self.0.has_signed(signed, &signature) {
-            return Err("[invalid bearer token, invalid signature]".to_owned());
+            return Err("[invalid bearer token, invalid signature]".into());
         }
         let claims: Claims = decode(claims).ok_or_else(malformed)?;
         if now_s < claims.nbf || now_s >= claims.exp {
-            return Err("[invalid bearer token, service account token has expired]".to_owned());
+            return Err("[invalid bearer token, service account token has expired]".into());
         }
         if claims.iss != ISSUER || !claims.is_for(AUDIENCE) {
-            return Err("[invalid bearer token, not meant for this cluster]".to_owned());
+            return Err("[invalid bearer token, not meant for this cluster]".into());
         }
         Ok(claims)
     }

@@ -19,6 +19,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
+use vaultquake_model::error::Result;
 
 const REVIEWS: &str = "/apis/authentication.k8s.io/v1/tokenreviews";
 /// The account that may review tokens. It is the one in the documented ClusterRoleBinding.
@@ -115,7 +116,7 @@ impl Kubernetes {
         name: &str,
         ends_in_s: i64,
     ) -> Result<String, String> {
-        self.cluster.signer.sign(&Claims::new(namespace, name, now_s(), ends_in_s).also_for(audience))
+        Ok(self.cluster.signer.sign(&Claims::new(namespace, name, now_s(), ends_in_s).also_for(audience))?)
     }
 
     /// The token with which the server under test requests reviews.
@@ -190,7 +191,7 @@ impl Cluster {
         let reviewed = self.review(token).and_then(|claims| {
             let for_whom: Vec<_> = wanted.iter().filter(|audience| claims.is_for(audience)).collect();
             if for_whom.is_empty() {
-                return Err("[invalid bearer token, meant for somebody else]".to_owned());
+                return Err("[invalid bearer token, meant for somebody else]".into());
             }
             Ok(json!({
                 "authenticated": true, "audiences": for_whom,
@@ -200,20 +201,21 @@ impl Cluster {
                 },
             }))
         });
-        let status = reviewed.unwrap_or_else(|why| json!({ "authenticated": false, "error": why }));
+        let status =
+            reviewed.unwrap_or_else(|why| json!({ "authenticated": false, "error": why.to_string() }));
         let review =
             json!({ "kind": "TokenReview", "apiVersion": "authentication.k8s.io/v1", "status": status });
         answer(StatusCode::CREATED, &review)
     }
 
     /// The claims of a token, if the token is valid.
-    fn review(&self, token: &str) -> Result<Claims, String> {
+    fn review(&self, token: &str) -> Result<Claims> {
         let claims = self.signer.verify(token, now_s())?;
         let account = (claims.namespace().to_owned(), claims.name().to_owned());
         if self.accounts.lock().unwrap().contains(&account) {
             return Ok(claims);
         }
-        Err("[invalid bearer token, service account has been deleted]".to_owned())
+        Err("[invalid bearer token, service account has been deleted]".into())
     }
 }
 

@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::Duration;
 use vaultquake_client::{Client, Endpoint, Response, wait_until};
+use vaultquake_model::error::Result;
 
 /// Dropping this ends the server.
 pub(super) struct TransitServer {
@@ -119,13 +120,11 @@ impl TransitServer {
     }
 
     /// Encrypts something as a node would that reaches the server at `at`. Returns the status of the response.
-    pub async fn use_key(&self, at: SocketAddr) -> Result<u16, String> {
-        let trouble = |error: &dyn std::fmt::Display| error.to_string();
-        let endpoint = Endpoint::new(&format!("http://{at}"), None).map_err(|error| trouble(&error))?;
-        let client = Client::new(&endpoint).map_err(|error| trouble(&error))?.with_token(&self.token);
+    pub async fn use_key(&self, at: SocketAddr) -> Result<u16> {
+        let endpoint = Endpoint::new(&format!("http://{at}"), None)?;
+        let client = Client::new(&endpoint)?.with_token(&self.token);
         let body = json!({ "plaintext": "dmF1bHRxdWFrZQ==" });
-        let response = client.call(Method::PUT, &format!("{MOUNT}/encrypt/{KEY}"), Some(&body)).await;
-        response.map(|response| response.status).map_err(|error| trouble(&error))
+        Ok(client.call(Method::PUT, &format!("{MOUNT}/encrypt/{KEY}"), Some(&body)).await?.status)
     }
 
     /// Starts the process and waits until it responds.
@@ -137,7 +136,7 @@ impl TransitServer {
             if let Some(status) = ended {
                 return Ok(Err(failed(format!("it ended with {}", describe(status)))));
             }
-            self.client.get("sys/seal-status").await.map(|_| Ok(())).map_err(|error| error.to_string())
+            self.client.get("sys/seal-status").await.map(|_| Ok(())).map_err(String::from)
         });
         listening.await.map_err(failed)?
     }
@@ -163,7 +162,7 @@ impl TransitServer {
             return Err(failed(format!("sys/unseal answered {}: {}", response.status, response.errors())));
         }
         let active = wait_until("it is active", BACK_WITHIN, EVERY, || async {
-            self.client.get("sys/health").await.map(drop).map_err(|error| error.to_string())
+            self.client.get("sys/health").await.map(drop).map_err(String::from)
         });
         active.await.map_err(failed)
     }

@@ -37,7 +37,7 @@ pub fn register(cases: &mut Cases) {
         quiet.delete("api_key").await?.succeeds()?;
         service.in_redis(&canary).await?.has("/holds", false)?;
         let heard = service.heard(watch, &canary).await?;
-        heard.has("/told", false)?.that("/bytes", "is above 0, so the recording worked", |bytes| {
+        heard.has("/sent", false)?.that("/bytes", "is above 0, so the recording worked", |bytes| {
             bytes.as_u64().is_some_and(|bytes| bytes > 0)
         })?;
         Ok(())
@@ -52,7 +52,7 @@ pub fn register(cases: &mut Cases) {
         service.in_redis(&before).await?.has("/holds", false)?;
         service.quietly().get("api_key").await?.succeeds()?;
         service.in_redis(&after).await?.has("/holds", false)?;
-        service.heard(watch, &after).await?.has("/told", false)?;
+        service.heard(watch, &after).await?.has("/sent", false)?;
         Ok(())
     });
     let meaning = "when a configuration is no longer encrypted, its value is in Redis after it was read";
@@ -104,7 +104,7 @@ pub fn register(cases: &mut Cases) {
 async fn cached(service: &Service, key: &str, value: &str) -> Checked {
     service.under_test.redis()?;
     service
-        .lab
+        .ctx
         .eventually(CACHED_WITHIN, async || {
             service.quietly().get(key).await?.succeeds()?;
             service.in_redis(value).await?.has("/holds", true)?;
@@ -117,7 +117,7 @@ async fn among_readers(service: Service, writes: Writes) -> Checked {
     let canary = value("raced");
     service.quietly().create("raced", &numbered(&canary, 1), false).await?.succeeds()?;
     let raced = race(&service, "raced", &canary, writes, READERS, ROUNDS).await?;
-    let seen = service.lab.seen("reads during writes", raced.facts());
+    let seen = service.ctx.seen("reads during writes", raced.facts());
     seen.that("/reads", "is at least three per write", |reads| {
         reads.as_u64().is_some_and(|reads| reads >= 3 * ROUNDS)
     })?;

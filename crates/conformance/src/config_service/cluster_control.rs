@@ -32,12 +32,11 @@ impl BackingCluster {
             self.cluster.start(&node.id).await.map_err(|error| error.to_string())?;
         }
         for node in nodes {
-            let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
+            let client = Client::new(&node.endpoint)?;
             unseal(&client, &self.access, UNSEALED_WITHIN).await.map_err(|error| error.to_string())?;
         }
         let leader = self.leader().await?;
-        let operator = Client::new(&leader.endpoint).map_err(|error| error.to_string())?;
-        let operator = operator.with_token(&self.access.root_token);
+        let operator = Client::new(&leader.endpoint)?.with_token(&self.access.root_token);
         let whole = wait_for_redundancy(&operator, self.cluster.nodes().len(), WHOLE_WITHIN);
         whole.await.map_err(|error| error.to_string())
     }
@@ -55,16 +54,14 @@ impl BackingCluster {
             }
             Err("there is no leader".to_owned())
         });
-        led.await.map_err(|error| error.to_string())
+        Ok(led.await?)
     }
 
     /// Sends a read to the cluster's leader, and returns status and body.
     pub async fn ask_leader(&self, path: &str) -> Done<(u16, serde_json::Value)> {
         let leader = self.leader().await?;
-        let client = Client::new(&leader.endpoint).map_err(|error| error.to_string())?;
-        let client = client.with_token(&self.access.root_token);
-        let response =
-            client.call(reqwest::Method::GET, path, None).await.map_err(|error| error.to_string())?;
+        let client = Client::new(&leader.endpoint)?.with_token(&self.access.root_token);
+        let response = client.call(reqwest::Method::GET, path, None).await?;
         Ok((response.status, response.body))
     }
 }

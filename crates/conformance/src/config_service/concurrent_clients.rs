@@ -44,7 +44,7 @@ pub struct Write {
     pub became: KeyState,
     pub is_encrypted: bool,
     pub fate: Fate,
-    pub said: String,
+    pub error: String,
 }
 
 #[derive(Clone, Debug)]
@@ -125,23 +125,23 @@ pub async fn race(
         became: KeyState::Number(1),
         is_encrypted: false,
         fate: Fate::Acknowledged,
-        said: String::new(),
+        error: String::new(),
     }];
     let mut failed = None;
     for round in 0..rounds {
         let began = Instant::now();
-        let (became, said) = write(service, key, &path, canary, writes, round).await;
-        let fate = if said.is_empty() { Fate::Acknowledged } else { Fate::Unknown };
+        let (became, error) = write(service, key, &path, canary, writes, round).await;
+        let fate = if error.is_empty() { Fate::Acknowledged } else { Fate::Unknown };
         done.push(Write {
             began,
             ended: Instant::now(),
             became,
             is_encrypted: false,
             fate,
-            said: said.clone(),
+            error: error.clone(),
         });
         if fate == Fate::Unknown {
-            failed = Some(said);
+            failed = Some(error);
             break;
         }
         // Gives the readers time to see the result of the write.
@@ -154,7 +154,7 @@ pub async fn race(
     let reads = std::mem::take(&mut *reads.lock().unwrap_or_else(PoisonError::into_inner));
     match failed {
         None => Ok(Traffic { writes: done, reads }),
-        Some(said) => Err(CaseError::differs("a write during reads is acknowledged", said)),
+        Some(error) => Err(CaseError::differs("a write during reads is acknowledged", error)),
     }
 }
 
@@ -180,12 +180,12 @@ async fn write(
             (KeyState::Number(round + 2), service.under_test.ask(Method::PUT, path, Some(&body)).await)
         }
     };
-    let said = match response {
+    let error = match response {
         Ok((200..300, _)) => String::new(),
         Ok((status, body)) => format!("status {status}: {body}"),
         Err(why) => why,
     };
-    (became, said)
+    (became, error)
 }
 
 impl Traffic {
@@ -270,7 +270,7 @@ mod tests {
             became: KeyState::Number(number),
             is_encrypted: number.is_multiple_of(2),
             fate,
-            said: String::new(),
+            error: String::new(),
         };
         let writes = vec![write(0, 1, 1, Fate::Acknowledged), write(10, 20, 2, fate)];
         Traffic { writes, reads: vec![Read { began: at(began, read_at), found }] }

@@ -48,9 +48,9 @@ pub fn register(cases: &mut Cases) {
         service.quietly().create("api_key", &value("secret"), true).await?.succeeds()?;
         let mount = service.kv_path("metadata", "")?;
         let of_environment = mount.trim_end_matches('/').rsplit_once('/').map_or("", |(start, _)| start);
-        let services = service.lab.list(of_environment).await?;
+        let services = service.ctx.list(of_environment).await?;
         services.is(200)?.has("/data/keys", json!([format!("{}/", service.service_name)]))?;
-        let keys = service.lab.list(mount.trim_end_matches('/')).await?;
+        let keys = service.ctx.list(mount.trim_end_matches('/')).await?;
         keys.is(200)?.has("/data/keys", json!(["api_key"]))?;
         service.stored_versions("api_key").await?.is(200)?.has("/data/current_version", 1)?;
         Ok(())

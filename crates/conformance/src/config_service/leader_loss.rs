@@ -12,6 +12,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::services::{RedisSession, RedisWatch};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 const SERVICE: &str = "loss-service";
 const BEFORE: Duration = Duration::from_secs(2);
@@ -74,13 +76,15 @@ pub fn register(cases: &mut Cases) {
     let meaning = "no encrypted value is sent to Redis while the cluster loses and replaces its leader";
     add_alone(cases, "config-service/leader-lost/encrypted-never-in-redis", meaning, |service| async move {
         let lost = seen(&service).await?;
-        lost.has("/told_secret", false)?.has("/holds_secret", false)?.has("/told_plain", true)?;
+        lost.has("/sent_secret", false)?.has("/holds_secret", false)?.has("/sent_plain", true)?;
         Ok(())
     });
     let meaning = "the status shows vault_enabled=false without a leader, and true before and afterwards";
     add_alone(cases, "config-service/leader-lost/status-tells", meaning, |service| async move {
         let lost = seen(&service).await?;
-        lost.has("/enabled_before", true)?.has("/told_while_lost", true)?.has("/enabled_afterwards", true)?;
+        lost.has("/enabled_before", true)?
+            .has("/disabled_while_lost", true)?
+            .has("/enabled_afterwards", true)?;
         Ok(())
     });
 }
@@ -94,7 +98,7 @@ async fn seen(service: &Service) -> Checked<Response> {
         .get_or_init(|| async { kill_leader_under_load(&under_test, &environment).await })
         .await;
     let lost = lost.as_ref().map_err(CaseError::broken)?;
-    Ok(service.lab.seen("the loss of the leader", lost.facts.clone()))
+    Ok(service.ctx.seen("the loss of the leader", lost.facts.clone()))
 }
 
 /// A key with one writer and several readers.
@@ -135,7 +139,7 @@ impl Clients {
             } else {
                 self.service.ask(Method::PUT, &self.path(key.name), Some(&change)).await
             };
-            let (fate, said) = match response {
+            let (fate, error) = match response {
                 Ok((200..300, _)) => (Fate::Acknowledged, String::new()),
                 Ok((503, body)) if body.to_string().contains("Vault is not available") => {
                     (Fate::Refused, String::new())
@@ -146,7 +150,7 @@ impl Clients {
                 Err(why) => (Fate::Unknown, why),
             };
             let became = KeyState::Number(number);
-            writes.push(Write { began, ended: Instant::now(), became, is_encrypted, fate, said });
+            writes.push(Write { began, ended: Instant::now(), became, is_encrypted, fate, error });
             number += 1;
             tokio::time::sleep(WRITES_EVERY).await;
         }
@@ -204,17 +208,14 @@ impl Key {
     }
 }
 
-async fn kill_leader_under_load(
-    service: &Arc<ServiceUnderTest>,
-    environment: &str,
-) -> Result<LeaderLoss, String> {
+async fn kill_leader_under_load(service: &Arc<ServiceUnderTest>, environment: &str) -> Result<LeaderLoss> {
     let in_words = |stop: CaseError| format!("{stop:?}");
     let behind = service.behind().map_err(in_words)?;
     let _alone = service.disturbing.lock().await;
     let address = service.redis().map_err(in_words)?.clone();
     let clients =
         Clients { service: service.clone(), environment: environment.to_owned(), is_over: Arc::default() };
-    let watch = RedisWatch::begin(&address).await.map_err(|error| error.to_string())?;
+    let watch = RedisWatch::begin(&address).await?;
     let canary = value("loss");
     let keys = [("plain", Kind::Plain), ("encrypted", Kind::Encrypted), ("flipping", Kind::Flipping)];
     let keys = keys.map(|(name, kind)| Arc::new(Key { name, kind, canary: canary.clone() }));
@@ -234,28 +235,27 @@ async fn kill_leader_under_load(
     };
     let again = match lost {
         Ok(()) => written_again(&clients).await,
-        Err(why) => Err(why),
+        Err(why) => Err(why.into()),
     };
     tokio::time::sleep(AFTER).await;
     clients.is_over.store(true, Ordering::Relaxed);
     let mut traffics = Vec::new();
     for (writer, readers) in writing.into_iter().zip(reading) {
-        let writes = writer.await.map_err(|error| error.to_string())?;
+        let writes = writer.await?;
         let mut reads = Vec::new();
         for reader in readers {
-            reads.extend(reader.await.map_err(|error| error.to_string())?);
+            reads.extend(reader.await?);
         }
         traffics.push(Traffic { writes, reads });
     }
-    let statuses = polling.await.map_err(|error| error.to_string())?;
+    let statuses = polling.await?;
     // Always restored, because later cases need the cluster.
     if let Ok(leader) = &leader {
         behind.give_back(std::slice::from_ref(leader)).await?;
     }
     again?;
-    let heard = watch.end().await.map_err(|error| error.to_string())?;
-    let mut session = RedisSession::open(&address).await.map_err(|error| error.to_string())?;
-    let stored = session.everything().await.map_err(|error| error.to_string())?;
+    let heard = watch.end().await?;
+    let stored = RedisSession::open(&address).await?.everything().await?;
     let stored: Vec<u8> = stored.into_iter().flat_map(|stored| stored.parts.join(&b'\n')).collect();
     let mut facts = judged(&traffics, &statuses, killed)?;
     let mut lost = Vec::new();
@@ -267,34 +267,34 @@ async fn kill_leader_under_load(
     let [secret, plain] = ["encrypted", "plain"].map(|kind| format!("{kind}-{canary}"));
     facts["lost"] = json!(lost);
     facts["keys"] = json!(keys.len());
-    facts["told_secret"] = json!(found(&secret, &heard.bytes).map_err(in_words)?);
+    facts["sent_secret"] = json!(found(&secret, &heard.bytes).map_err(in_words)?);
     facts["holds_secret"] = json!(found(&secret, &stored).map_err(in_words)?);
     // If no plain value was recorded, nothing was cached, and the missing encrypted values prove nothing.
-    facts["told_plain"] = json!(found(&plain, &heard.bytes).map_err(in_words)?);
+    facts["sent_plain"] = json!(found(&plain, &heard.bytes).map_err(in_words)?);
     Ok(LeaderLoss { facts })
 }
 
 /// Waits until the service accepts a write.
-async fn written_again(clients: &Clients) -> Result<(), String> {
+async fn written_again(clients: &Clients) -> Result<()> {
     let began = Instant::now();
     let body = json!({ "key": "probe", "value": "probe", "environment": clients.environment,
                        "service_name": SERVICE, "is_encrypted": true });
     loop {
-        let said = clients.service.ask(Method::POST, "", Some(&body)).await;
+        let response = clients.service.ask(Method::POST, "", Some(&body)).await;
         // 409 means that an earlier attempt took effect after all.
-        if matches!(said, Ok((200..300 | 409, _))) {
+        if matches!(response, Ok((200..300 | 409, _))) {
             let _ = clients.service.ask(Method::DELETE, &clients.path("probe"), None).await;
             return Ok(());
         }
         if began.elapsed() >= WRITTEN_AGAIN_WITHIN {
-            return Err(format!("the service accepted no write for {} s", WRITTEN_AGAIN_WITHIN.as_secs()));
+            bail!("the service accepted no write for {} s", WRITTEN_AGAIN_WITHIN.as_secs());
         }
         tokio::time::sleep(STATUS_EVERY).await;
     }
 }
 
 /// Derives the facts from the record alone.
-fn judged(traffics: &[Traffic], statuses: &[Status], killed: Instant) -> Result<Value, String> {
+fn judged(traffics: &[Traffic], statuses: &[Status], killed: Instant) -> Result<Value> {
     let writes = || traffics.iter().flat_map(|traffic| &traffic.writes);
     let acknowledged = || writes().filter(|write| write.fate == Fate::Acknowledged);
     let before = acknowledged().filter(|write| write.ended < killed).count();
@@ -302,29 +302,28 @@ fn judged(traffics: &[Traffic], statuses: &[Status], killed: Instant) -> Result<
     let led_again = acknowledged().filter(|write| write.began > killed).map(|write| write.ended).min();
     let after = acknowledged().filter(|write| write.began > killed).count();
     let Some(led_again) = led_again.filter(|_| before >= AT_LEAST && after >= AT_LEAST) else {
-        return Err(format!(
-            "{before} writes were acknowledged before the loss and {after} after it: too few"
-        ));
+        bail!("{before} writes were acknowledged before the loss and {after} after it: too few");
     };
-    let told = |from: Option<Instant>, to: Option<Instant>| {
+    let reported = |from: Option<Instant>, to: Option<Instant>| {
         // A status request during a change may return either value.
         let between = statuses.iter().filter(move |status| {
             from.is_none_or(|from| status.asked > from) && to.is_none_or(|to| status.answered < to)
         });
         between.map(|status| status.enabled).collect::<Vec<_>>()
     };
-    let all_enabled = |told: &[Option<bool>]| !told.is_empty() && told.iter().all(|one| *one == Some(true));
-    let lost = told(Some(killed), Some(led_again));
+    let all_enabled =
+        |flags: &[Option<bool>]| !flags.is_empty() && flags.iter().all(|one| *one == Some(true));
+    let lost = reported(Some(killed), Some(led_again));
     let unsettled = led_again + Duration::from_secs(1);
-    let others = writes().filter(|write| !write.said.is_empty()).map(|write| write.said.clone());
+    let others = writes().filter(|write| !write.error.is_empty()).map(|write| write.error.clone());
     Ok(json!({
         "reads": traffics.iter().map(|traffic| traffic.reads.len()).sum::<usize>(),
         "old": first(traffics.iter().flat_map(Traffic::old).collect()),
         "from_nowhere": first(traffics.iter().flat_map(Traffic::phantom_reads).collect()),
         "other_failures": first(others.collect()),
-        "enabled_before": all_enabled(&told(None, Some(killed))),
-        "told_while_lost": lost.contains(&Some(false)),
-        "enabled_afterwards": all_enabled(&told(Some(unsettled), None)),
+        "enabled_before": all_enabled(&reported(None, Some(killed))),
+        "disabled_while_lost": lost.contains(&Some(false)),
+        "enabled_afterwards": all_enabled(&reported(Some(unsettled), None)),
         "without_a_leader_ms": (led_again - killed).as_millis() as u64,
     }))
 }
@@ -368,7 +367,7 @@ mod tests {
                 became: KeyState::Number(number),
                 is_encrypted: false,
                 fate: Fate::Acknowledged,
-                said: String::new(),
+                error: String::new(),
             }
         });
         (Traffic { writes: writes.collect(), reads: Vec::new() }, killed)
@@ -378,25 +377,25 @@ mod tests {
     fn a_status_that_never_reports_the_loss_is_noticed() {
         let (traffic, killed) = record(1_500);
         let statuses = |lost: bool| -> Vec<_> {
-            let told = |asked: Instant, enabled| Status {
+            let status = |asked: Instant, enabled| Status {
                 asked,
                 answered: asked + Duration::from_millis(200),
                 enabled: Some(enabled),
             };
             let at = |ms| killed + Duration::from_millis(ms);
             vec![
-                told(killed - Duration::from_millis(500), true),
+                status(killed - Duration::from_millis(500), true),
                 // In progress when the leader was killed.
-                told(killed - Duration::from_millis(100), false),
-                told(at(700), !lost),
-                told(at(9_000), true),
+                status(killed - Duration::from_millis(100), false),
+                status(at(700), !lost),
+                status(at(9_000), true),
             ]
         };
         let facts = judged(std::slice::from_ref(&traffic), &statuses(true), killed).unwrap();
-        assert_eq!((&facts["told_while_lost"], &facts["enabled_before"]), (&json!(true), &json!(true)));
+        assert_eq!((&facts["disabled_while_lost"], &facts["enabled_before"]), (&json!(true), &json!(true)));
         assert_eq!(facts["enabled_afterwards"], true);
         let facts = judged(&[traffic], &statuses(false), killed).unwrap();
-        assert_eq!(facts["told_while_lost"], false);
+        assert_eq!(facts["disabled_while_lost"], false);
     }
 
     #[test]

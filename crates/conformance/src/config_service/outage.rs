@@ -11,9 +11,11 @@ use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::services::{RedisSession, RedisWatch};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 /// The document gives no time. A warning after a minute would be useless.
-const TOLD_WITHIN: Duration = Duration::from_secs(15);
+const STATUS_WITHIN: Duration = Duration::from_secs(15);
 const EVERY: Duration = Duration::from_millis(100);
 const REFUSAL: [&str; 1] = ["Vault is not available"];
 
@@ -101,7 +103,7 @@ pub fn register(cases: &mut Cases) {
     let meaning = "the values of writes that are refused during an outage are never sent to Redis";
     add_alone(cases, "config-service/unavailable/nothing-written-to-redis", meaning, |service| async move {
         let redis = seen(&service, "redis").await?;
-        redis.has("/told_refused", false)?.has("/holds_refused", false)?;
+        redis.has("/sent_refused", false)?.has("/holds_refused", false)?;
         redis.that("/bytes", "is above 0, so the recording worked", |bytes| {
             bytes.as_u64().is_some_and(|bytes| bytes > 0)
         })?;
@@ -109,7 +111,7 @@ pub fn register(cases: &mut Cases) {
     });
     let meaning = "no encrypted value is sent to Redis while the cluster is down or when it returns";
     add_alone(cases, "config-service/unavailable/encrypted-never-in-redis", meaning, |service| async move {
-        seen(&service, "redis").await?.has("/told_secret", false)?.has("/holds_secret", false)?;
+        seen(&service, "redis").await?.has("/sent_secret", false)?.has("/holds_secret", false)?;
         Ok(())
     });
     let meaning = "after an outage, each configuration is unchanged, and refused creations return 404";
@@ -142,7 +144,7 @@ async fn seen(service: &Service, name: &'static str) -> Checked<Response> {
     let outage = outage.as_ref().map_err(CaseError::broken)?;
     let received =
         outage.answers.get(name).ok_or_else(|| CaseError::broken(format!("`{name}` was not requested")))?;
-    Ok(Response::new(request_name("outage:", name, "\u{0}"), received.clone(), service.lab.recorder.clone()))
+    Ok(Response::new(request_name("outage:", name, "\u{0}"), received.clone(), service.ctx.recorder.clone()))
 }
 
 /// Sends the requests and records the responses.
@@ -189,7 +191,7 @@ impl Requester<'_> {
     }
 }
 
-async fn run_outage(service: &ServiceUnderTest, environment: &str) -> Result<Outage, String> {
+async fn run_outage(service: &ServiceUnderTest, environment: &str) -> Result<Outage> {
     let in_words = |stop: CaseError| format!("{stop:?}");
     let behind = service.behind().map_err(in_words)?;
     let _alone = service.disturbing.lock().await;
@@ -207,19 +209,18 @@ async fn run_outage(service: &ServiceUnderTest, environment: &str) -> Result<Out
         let body = asking.creation(key, value, is_encrypted);
         let made = asking.ask("prepare", Method::POST, key, Some(body)).await;
         if !(200..300).contains(&made.status) {
-            return Err(format!("before the outage, creating {key} returned {}", made.status));
+            bail!("before the outage, creating {key} returned {}", made.status);
         }
         for _ in 0..2 {
             asking.ask("prepare", Method::GET, key, None).await;
         }
     }
     asking.ask("status before", Method::GET, "status", None).await;
-    let watch = RedisWatch::begin(&address).await.map_err(|error| error.to_string())?;
+    let watch = RedisWatch::begin(&address).await?;
     behind.take_away().await?;
-    let during = requests_during_outage(&mut asking, &values).await;
+    requests_during_outage(&mut asking, &values).await;
     // Always restored, because later cases need the cluster.
     behind.give_back(behind.cluster.nodes()).await?;
-    during?;
     requests_after_outage(&mut asking, &values).await?;
     let redis = redis_facts(watch, &address, &values).await?;
     asking.keep("redis", 0, redis);
@@ -229,8 +230,8 @@ async fn run_outage(service: &ServiceUnderTest, environment: &str) -> Result<Out
     Ok(Outage { answers: asking.answers })
 }
 
-async fn requests_during_outage(asking: &mut Requester<'_>, values: &Values) -> Result<(), String> {
-    asking.await_status("status while away", false, TOLD_WITHIN).await;
+async fn requests_during_outage(asking: &mut Requester<'_>, values: &Values) {
+    asking.await_status("status while away", false, STATUS_WITHIN).await;
     let body = asking.creation("new", &values.refused, false);
     asking.ask("create while away", Method::POST, "new", Some(body)).await;
     let body = asking.creation("new-encrypted", &values.refused_secret, true);
@@ -243,11 +244,10 @@ async fn requests_during_outage(asking: &mut Requester<'_>, values: &Values) -> 
     asking.ask("get encrypted while away", Method::GET, "encrypted", None).await;
     asking.ask("get cached while away", Method::GET, "kept", None).await;
     asking.ask("delete while away", Method::DELETE, "kept", None).await;
-    Ok(())
 }
 
-async fn requests_after_outage(asking: &mut Requester<'_>, values: &Values) -> Result<(), String> {
-    asking.await_status("status afterwards", true, TOLD_WITHIN).await;
+async fn requests_after_outage(asking: &mut Requester<'_>, values: &Values) -> Result<()> {
+    asking.await_status("status afterwards", true, STATUS_WITHIN).await;
     for (name, key, was) in [
         ("get new afterwards", "new", None),
         ("get new encrypted afterwards", "new-encrypted", None),
@@ -284,17 +284,16 @@ async fn redis_facts(
     watch: RedisWatch,
     address: &vaultquake_cluster::services::RedisAddress,
     values: &Values,
-) -> Result<Value, String> {
+) -> Result<Value> {
     let in_words = |stop: CaseError| format!("{stop:?}");
-    let heard = watch.end().await.map_err(|error| error.to_string())?;
-    let mut session = RedisSession::open(address).await.map_err(|error| error.to_string())?;
-    let stored = session.everything().await.map_err(|error| error.to_string())?;
+    let heard = watch.end().await?;
+    let stored = RedisSession::open(address).await?.everything().await?;
     let mut bytes = Vec::new();
     for part in stored.into_iter().flat_map(|stored| stored.parts) {
         bytes.extend(part);
         bytes.push(b'\n');
     }
-    let any = |values: [&String; 2], bytes: &[u8]| -> Result<bool, String> {
+    let any = |values: [&String; 2], bytes: &[u8]| -> Result<bool> {
         let mut any = false;
         for value in values {
             any |= found(value, bytes).map_err(in_words)?;
@@ -304,9 +303,9 @@ async fn redis_facts(
     let refused = [&values.refused, &values.refused_secret];
     let secret = [&values.secret, &values.refused_secret];
     Ok(json!({
-        "told_refused": any(refused, &heard.bytes)?,
+        "sent_refused": any(refused, &heard.bytes)?,
         "holds_refused": any(refused, &bytes)?,
-        "told_secret": any(secret, &heard.bytes)?,
+        "sent_secret": any(secret, &heard.bytes)?,
         "holds_secret": any(secret, &bytes)?,
         "bytes": heard.bytes.len(),
     }))

@@ -81,7 +81,7 @@ async fn change_in_cluster(service: &Service, key: &str, before: &str, after: &s
     let quiet = service.quietly();
     let data = quiet.stored(key).await?.is(200)?.value("/data/data")?;
     let data = replaced(data, before, after);
-    quiet.lab.post(&quiet.kv_path("data", key)?, json!({ "data": data })).await?.succeeds()?;
+    quiet.ctx.post(&quiet.kv_path("data", key)?, json!({ "data": data })).await?.succeeds()?;
     Ok(())
 }
 
@@ -135,7 +135,7 @@ fn lists(cases: &mut Cases) {
             seen.extend(items.filter_map(|item| item["key"].as_str().map(str::to_owned)));
         }
         seen.sort();
-        service.lab.seen("keys of all pages", json!({ "keys": seen })).has("/keys", json!(keys))?;
+        service.ctx.seen("keys of all pages", json!({ "keys": seen })).has("/keys", json!(keys))?;
         Ok(())
     });
     let meaning = "a page beyond the end is empty and still has the total";

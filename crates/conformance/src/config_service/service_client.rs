@@ -12,7 +12,7 @@ use vaultquake_model::secret_scan::{Search, Secret};
 
 #[derive(Clone)]
 pub struct Service {
-    pub lab: CaseContext,
+    pub ctx: CaseContext,
     pub under_test: Arc<ServiceUnderTest>,
     pub environment: String,
     pub service_name: String,
@@ -27,14 +27,14 @@ pub fn value(what: &str) -> String {
 }
 
 impl Service {
-    pub fn new(lab: CaseContext) -> Checked<Self> {
+    pub fn new(ctx: CaseContext) -> Checked<Self> {
         let under_test =
-            lab.subject.service.clone().ok_or_else(|| {
+            ctx.subject.service.clone().ok_or_else(|| {
                 CaseError::NotJudged("a configuration service: --config-service URL".into())
             })?;
-        let environment = lab.name("env");
+        let environment = ctx.name("env");
         Ok(Self {
-            lab,
+            ctx,
             under_test,
             environment,
             service_name: "auth-service".to_owned(),
@@ -49,7 +49,7 @@ impl Service {
 
     /// The same service, for requests that prepare the case and are not checked.
     pub fn quietly(&self) -> Self {
-        Self { lab: self.lab.quietly(), ..self.clone() }
+        Self { ctx: self.ctx.quietly(), ..self.clone() }
     }
 
     fn owner(&self) -> String {
@@ -61,9 +61,9 @@ impl Service {
         let (status, body) = self.under_test.ask(method.clone(), path, body).await.map_err(|why| {
             CaseError::differs(format!("{method} /api/v1/config: a response"), format!("no response: {why}"))
         })?;
-        let name = request_name(method.as_str(), &format!("config{path}"), &self.lab.name(""));
+        let name = request_name(method.as_str(), &format!("config{path}"), &self.ctx.name(""));
         let received = Received { status, headers: Value::Null, body };
-        Ok(Response::new(name, received, self.lab.recorder.clone()))
+        Ok(Response::new(name, received, self.ctx.recorder.clone()))
     }
 
     /// The documented body of a creation.
@@ -117,16 +117,16 @@ impl Service {
 
     /// The secret, read directly from the cluster.
     pub async fn stored(&self, key: &str) -> Checked<Response> {
-        self.lab.get(&self.kv_path("data", key)?).await
+        self.ctx.get(&self.kv_path("data", key)?).await
     }
 
     /// The metadata of all its versions, without values.
     pub async fn stored_versions(&self, key: &str) -> Checked<Response> {
-        self.lab.get(&self.kv_path("metadata", key)?).await
+        self.ctx.get(&self.kv_path("metadata", key)?).await
     }
 
     pub async fn stored_version(&self, key: &str, version: u32) -> Checked<Response> {
-        self.lab.get(&format!("{}?version={version}", self.kv_path("data", key)?)).await
+        self.ctx.get(&format!("{}?version={version}", self.kv_path("data", key)?)).await
     }
 
     /// `kind` is `data` or `metadata`.
@@ -148,7 +148,7 @@ impl Service {
             bytes.extend(part);
             bytes.push(b'\n');
         }
-        Ok(self.lab.seen("Redis", json!({ "holds": found(value, &bytes)?, "keys": keys })))
+        Ok(self.ctx.seen("Redis", json!({ "holds": found(value, &bytes)?, "keys": keys })))
     }
 
     /// Starts to record the commands to Redis.
@@ -156,12 +156,12 @@ impl Service {
         RedisWatch::begin(self.under_test.redis()?).await.map_err(CaseError::broken)
     }
 
-    /// Stops the recording. `/told` shows whether any command contained the value, `/bytes` how much was
+    /// Stops the recording. `/sent` shows whether any command contained the value, `/bytes` how much was
     /// recorded.
     pub async fn heard(&self, watch: RedisWatch, value: &str) -> Checked<Response> {
         let heard = watch.end().await.map_err(CaseError::broken)?;
-        let told = found(value, &heard.bytes)?;
-        Ok(self.lab.seen("commands to Redis", json!({ "told": told, "bytes": heard.bytes.len() })))
+        let sent = found(value, &heard.bytes)?;
+        Ok(self.ctx.seen("commands to Redis", json!({ "sent": sent, "bytes": heard.bytes.len() })))
     }
 }
 

@@ -8,7 +8,7 @@ use serde_json::json;
 use std::time::Duration;
 
 /// An event must be published within this time.
-const TOLD_WITHIN: Duration = Duration::from_secs(5);
+const EVENT_WITHIN: Duration = Duration::from_secs(5);
 
 pub fn register(cases: &mut Cases) {
     updates(cases);
@@ -122,29 +122,30 @@ fn removals(cases: &mut Cases) {
                                they are published in its Redis";
             return Err(CaseError::NotJudged(missing.into()));
         }
-        let (value, key) = (value("value"), service.lab.name("event-key"));
+        let (value, key) = (value("value"), service.ctx.name("event-key"));
         service.quietly().create(&key, &value, false).await?.succeeds()?;
         let watch = service.listen().await?;
         service.delete(&key).await?.succeeds()?;
-        let told = service
-            .lab
-            .eventually(TOLD_WITHIN, async || {
+        let events = service
+            .ctx
+            .eventually(EVENT_WITHIN, async || {
                 let published = watch.published().into_iter();
-                let texts = published.map(|(_, told)| String::from_utf8_lossy(&told).into_owned());
+                let texts = published.map(|(_, payload)| String::from_utf8_lossy(&payload).into_owned());
                 let about: Vec<_> = texts.filter(|text| text.contains(&key)).collect();
-                let told = service.lab.seen("events", json!({ "about_the_key": about }));
-                told.that("/about_the_key", "reports a deletion", |about| {
+                let events = service.ctx.seen("events", json!({ "about_the_key": about }));
+                events.that("/about_the_key", "reports a deletion", |about| {
                     about.to_string().to_lowercase().contains("delete")
                 })?;
-                Ok(told)
+                Ok(events)
             })
             .await?;
-        without(&told, &value)
+        without(&events, &value)
     });
 }
 
-fn without(told: &Response, value: &str) -> Checked {
-    told.that("/about_the_key", "does not contain the value", |about| !about.to_string().contains(value))?;
-    says(told, &["about_the_key"])?;
+fn without(events: &Response, value: &str) -> Checked {
+    events
+        .that("/about_the_key", "does not contain the value", |about| !about.to_string().contains(value))?;
+    says(events, &["about_the_key"])?;
     Ok(())
 }

@@ -56,7 +56,7 @@ pub struct LoadEngine {
     pub certificates: Arc<Certificates>,
     pub journal: Journal,
     /// For everything but the loads.
-    wires: Vec<Arc<LoadClient>>,
+    clients: Vec<Arc<LoadClient>>,
     /// Clients of the same nodes for loads with `connections: kept`.
     kept: Vec<Arc<LoadClient>>,
     /// The same for `connections: fresh`.
@@ -113,7 +113,7 @@ impl Lane {
     async fn send(
         &self,
         node: usize,
-        wire: &LoadClient,
+        client: &LoadClient,
         draw: u64,
         due_at: Instant,
     ) -> Option<OperationResult> {
@@ -124,7 +124,7 @@ impl Lane {
             let unsent = OperationResult::new(Outcome::Failed, Some(ErrorKind::ConnectTimeout));
             return Some(OperationResult { subject: Some(cut_off.name().into()), ..unsent });
         }
-        let done = self.work.run(wire, draw, DEADLINE.saturating_sub(due_at.elapsed())).await;
+        let done = self.work.run(client, draw, DEADLINE.saturating_sub(due_at.elapsed())).await;
         if let Some(limit) = limit {
             limit.leave(done.as_ref().and_then(|done| done.error));
         }
@@ -137,7 +137,7 @@ impl LoadEngine {
         view: Arc<ClusterView>,
         keys: Arc<Keyspace>,
         journal: Journal,
-        wires: Vec<Arc<LoadClient>>,
+        clients: Vec<Arc<LoadClient>>,
         history: mpsc::Sender<Operation>,
     ) -> Arc<Self> {
         Arc::new(Self {
@@ -146,9 +146,9 @@ impl LoadEngine {
             ciphertexts: Arc::default(),
             certificates: Arc::default(),
             journal,
-            kept: wires.iter().map(|client| Arc::new(client.apart())).collect(),
-            fresh: wires.iter().map(|client| Arc::new(client.without_keep_alive())).collect(),
-            wires,
+            kept: clients.iter().map(|client| Arc::new(client.apart())).collect(),
+            fresh: clients.iter().map(|client| Arc::new(client.without_keep_alive())).collect(),
+            clients,
             requests: Mutex::default(),
             rhythms: Mutex::default(),
             history: Mutex::new(Some(history)),
@@ -217,12 +217,12 @@ impl LoadEngine {
     /// requests were not acknowledged.
     pub async fn seed_ciphertexts_and_certs(&self, plan: &LoadPlan, leader: usize) -> usize {
         let works = self.works(plan);
-        let (mut missing, client) = (0, self.wires[leader].waiting_for_quotas());
+        let (mut missing, client) = (0, self.clients[leader].waiting_for_quotas());
         if plan.loads.iter().any(|load| load.program.is_some()) {
             missing += program::seed(&self.keys, &client, DEADLINE).await;
         }
         for (op, count) in stock(&plan.loads) {
-            let work = works.of(op);
+            let work = works.driver(op);
             for number in 0..count {
                 let due = Instant::now();
                 let Some(done) = work.run(&client, number, DEADLINE).await else { continue };
@@ -254,7 +254,7 @@ impl LoadEngine {
     /// Writes one key without a load. The operation is recorded without a load, too.
     pub async fn write_directly(&self, node: usize, key: u32, deadline: Duration) -> Operation {
         let due = Instant::now();
-        let (keys, client) = (&self.keys, &self.wires[node]);
+        let (keys, client) = (&self.keys, &self.clients[node]);
         let (op, done) = match keys.keeps_versions() {
             true => (Workload::Kv2Write, kv2_write::write(keys, client, key, None, deadline).await),
             false => (Workload::Kv1Write, kv1_write::write(keys, client, key, deadline).await),
@@ -266,7 +266,7 @@ impl LoadEngine {
 
     fn lane(&self, index: u16, load: &Load, works: &WorkloadFactory, plan: &LoadPlan) -> Arc<Lane> {
         let is_ramp = matches!(load.rate, RatePlan::Ramp { .. });
-        let limited = self.wires.iter().filter(|_| !is_ramp);
+        let limited = self.clients.iter().filter(|_| !is_ramp);
         let request = self.requests.lock().unwrap().get(&usize::from(index)).cloned();
         Arc::new(Lane {
             index,
@@ -357,37 +357,37 @@ impl LoadEngine {
             None => None,
         };
         let picked = lane.router.pick();
-        let wires = match lane.connections {
+        let clients = match lane.connections {
             Connections::Kept => &self.kept,
             Connections::Fresh => &self.fresh,
         };
-        let (node, wire) = match &lane.service {
-            Some((service, wire)) => (Some(service), Some(wire)),
-            None => (picked.map(|index| self.view.id(index)), picked.map(|index| &wires[index])),
+        let (node, client) = match &lane.service {
+            Some((service, client)) => (Some(service), Some(client)),
+            None => (picked.map(|index| self.view.id(index)), picked.map(|index| &clients[index])),
         };
-        let mut done = match wire {
-            Some(wire) => lane.send(picked.unwrap_or(0), wire, draw, due_at).await,
+        let mut done = match client {
+            Some(client) => lane.send(picked.unwrap_or(0), client, draw, due_at).await,
             None => Some(OperationResult::new(Outcome::Failed, Some(ErrorKind::NoNode))),
         };
         let issued = done.as_mut().and_then(|done| done.token.take());
         if let Some(done) = done {
             // The upper half of the draw does not influence the choice of the key.
-            let client = ((draw >> 32) % CLIENTS) as u16;
+            let number = ((draw >> 32) % CLIENTS) as u16;
             let operation = Operation {
                 load: Some(lane.index),
-                client: Some(client),
+                client: Some(number),
                 route: lane.route.clone(),
                 ..self.operation(lane.op, node, due_at, sent, done)
             };
             self.record_of(&lane, operation);
-        } else if lane.work.is_trouble_to_leave_out() && !self.lacks_stock.swap(true, Ordering::Relaxed) {
+        } else if lane.work.reports_unsent() && !self.lacks_stock.swap(true, Ordering::Relaxed) {
             let reason = format!("{} was not sent: no free key, ciphertext or certificate was left", lane.op);
             self.journal.write(Event::HarnessError { reason });
         }
         self.in_flight.fetch_sub(1, Ordering::Relaxed);
-        if let Some((token, wire)) = issued.zip(wire).filter(|_| self.long_run.get().is_some()) {
+        if let Some((token, client)) = issued.zip(client).filter(|_| self.long_run.get().is_some()) {
             // A token that cannot be revoked expires. Boxed, so that the task of every other request stays small.
-            let _ = Box::pin(wire.post("auth/token/revoke-self", Some(&token), "{}", DEADLINE)).await;
+            let _ = Box::pin(client.post("auth/token/revoke-self", Some(&token), "{}", DEADLINE)).await;
         }
     }
 
@@ -452,7 +452,7 @@ impl LoadEngine {
             self.view.notify_activity();
         }
         if operation.error == Some(ErrorKind::Exhausted) && !self.exhausted.swap(true, Ordering::Relaxed) {
-            let of_proxy = self.wires.iter().find_map(|client| client.proxy_failure());
+            let of_proxy = self.clients.iter().find_map(|client| client.proxy_failure());
             let reason =
                 of_proxy.unwrap_or("this machine had no socket or port left for the load").to_owned();
             self.journal.write(Event::HarnessError { reason });

@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::{oneshot, watch};
 use vaultquake_client::LoadClient;
 use vaultquake_cluster::backend::{ClusterView, Node, TenantAccess};
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Arrivals, Operation, Rate, RatePlan, Route};
 
@@ -62,7 +63,7 @@ pub async fn serve_run(
         let is_last = engine.in_flight() == 0;
         channel.say(&runner.report()).await?;
         if is_last {
-            return channel.say(&WorkerMessage::Ended).await;
+            return Ok(channel.say(&WorkerMessage::Ended).await?);
         }
     }
 }
@@ -79,12 +80,14 @@ struct Runner {
 }
 
 impl Runner {
-    fn new(briefing: WorkerConfig, nodes: &[Node], services: &[Node]) -> Result<Self, String> {
+    fn new(briefing: WorkerConfig, nodes: &[Node], services: &[Node]) -> Result<Self> {
         let WorkerConfig { number, nodes: ids, loads, seed, ramp_objective_us, mount, keys, tenants } =
             briefing;
-        let wires = ids.iter().map(|id| wire(nodes, "node", id.as_str())).collect::<Result<_, _>>()?;
+        let clients = ids.iter().map(|id| client(nodes, "node", id.as_str())).collect::<Result<_, _>>()?;
         let services = loads.iter().filter_map(|load| match &load.route {
-            Route::Service(name) => Some(wire(services, "service", name).map(|wire| (name.clone(), wire))),
+            Route::Service(name) => {
+                Some(client(services, "service", name).map(|client| (name.clone(), client)))
+            }
             _ => None,
         });
         let plan = LoadPlan {
@@ -101,11 +104,10 @@ impl Runner {
         let tenants = tenants.into_iter().map(tenant).collect();
         let keys = Keyspace::new(KeyspacePlan { shared: keys, cas: 0 }, mount, tenants, String::new());
         // The run sees every error of a read in its operation, and writes it to its own journal.
-        let journal =
-            Journal::create(Path::new("/dev/null"), Instant::now()).map_err(|error| error.to_string())?;
+        let journal = Journal::create(Path::new("/dev/null"), Instant::now())?;
         let (recorded, history) = mpsc::channel();
         let engine =
-            LoadEngine::new(Arc::new(ClusterView::new(ids)), Arc::new(keys), journal, wires, recorded);
+            LoadEngine::new(Arc::new(ClusterView::new(ids)), Arc::new(keys), journal, clients, recorded);
         let works = engine.works(&plan);
         let reads = plan.loads.iter().zip(0..).filter(|(load, _)| load.workload.reads_a_secret());
         let lanes =
@@ -150,9 +152,9 @@ impl Runner {
     }
 }
 
-fn wire(known: &[Node], kind: &str, id: &str) -> Result<Arc<LoadClient>, String> {
+fn client(known: &[Node], kind: &str, id: &str) -> Result<Arc<LoadClient>> {
     let found = known.iter().find(|node| node.id.as_str() == id);
     let found =
         found.ok_or_else(|| format!("the run has the {kind} `{id}`; add it to this attach file too"))?;
-    LoadClient::new(&found.endpoint).map(Arc::new).map_err(|error| format!("TLS of {id}: {error}"))
+    LoadClient::new(&found.endpoint).map(Arc::new).explain(|error| format!("TLS of {id}: {error}"))
 }

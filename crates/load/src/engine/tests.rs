@@ -24,8 +24,8 @@ fn engine_at(endpoints: &[&Endpoint], plan: KeyspacePlan) -> Ready {
     let ids = (1..=endpoints.len()).map(|number| NodeId::new(format!("n{number}")));
     let view = Arc::new(ClusterView::new(ids.collect()));
     let (sender, receiver) = mpsc::channel();
-    let wires = endpoints.iter().map(|endpoint| Arc::new(LoadClient::new(endpoint).unwrap())).collect();
-    (LoadEngine::new(view, keys, journal, wires, sender), receiver, folder)
+    let clients = endpoints.iter().map(|endpoint| Arc::new(LoadClient::new(endpoint).unwrap())).collect();
+    (LoadEngine::new(view, keys, journal, clients, sender), receiver, folder)
 }
 
 fn plan_of(loads: Vec<Load>) -> LoadPlan {
@@ -172,9 +172,9 @@ async fn remote(
     id: &str,
     server: &Endpoint,
 ) -> (Result<RemoteRunner, String>, tokio::task::JoinHandle<Result<(), String>>) {
-    let ((orders, heard), (said, news)) = (tokio::io::duplex(1 << 16), tokio::io::duplex(1 << 16));
+    let ((orders, heard), (sent, news)) = (tokio::io::duplex(1 << 16), tokio::io::duplex(1 << 16));
     let nodes = [vaultquake_cluster::backend::Node { id: NodeId::new(id), endpoint: server.clone() }];
-    let serving = tokio::spawn(async move { serve_run(&nodes, &[], Box::pin(heard), Box::pin(said)).await });
+    let serving = tokio::spawn(async move { serve_run(&nodes, &[], Box::pin(heard), Box::pin(sent)).await });
     (RemoteRunner::join(2, engine.clone(), plan, Box::pin(news), Box::pin(orders)).await, serving)
 }
 

@@ -86,7 +86,7 @@ impl WorkloadDriver for DatabaseWork {
 
     /// The load has no leases before the first credentials are issued, or after an outage that was longer
     /// than their life.
-    fn is_trouble_to_leave_out(&self) -> bool {
+    fn reports_unsent(&self) -> bool {
         false
     }
 }

@@ -15,7 +15,7 @@ pub trait WorkloadDriver: Send + Sync {
     async fn run(&self, client: &LoadClient, draw: u64, deadline: Duration) -> Option<OperationResult>;
 
     /// Whether the journal must report operations that could not be sent.
-    fn is_trouble_to_leave_out(&self) -> bool {
+    fn reports_unsent(&self) -> bool {
         true
     }
 }

@@ -69,11 +69,11 @@ impl WorkloadFactory {
                 plan: plan.clone(),
                 journal: self.journal.clone(),
             }),
-            _ => self.of(load.workload),
+            _ => self.driver(load.workload),
         }
     }
 
-    pub fn of(&self, workload: Workload) -> Arc<dyn WorkloadDriver> {
+    pub fn driver(&self, workload: Workload) -> Arc<dyn WorkloadDriver> {
         let keys = self.keys.clone();
         match workload {
             Workload::Kv1Read => Arc::new(kv1_read::Kv1Read { keys }),

@@ -46,7 +46,7 @@ pub struct ProgramPlan {
     /// Further variables for clients, by the last part of their names.
     more: Vec<(&'static str, String)>,
     proxies: ProxySettings,
-    said: Arc<Mutex<ProgramOutput>>,
+    log: Arc<Mutex<ProgramOutput>>,
     home: PathBuf,
     /// Set once it is reported that a program could not be started.
     unstartable: Arc<AtomicBool>,
@@ -64,9 +64,9 @@ impl ProgramPlan {
         std::fs::create_dir_all(&home)?;
         let path = private.join("programs.log");
         let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path)?;
-        let said = Arc::new(Mutex::new(ProgramOutput { file, left: KEPT_BYTES_TOTAL }));
+        let log = Arc::new(Mutex::new(ProgramOutput { file, left: KEPT_BYTES_TOTAL }));
         let (more, proxies, unstartable) = Default::default();
-        Ok(Self { urls, ca: None, identity: None, more, proxies, said, home, unstartable })
+        Ok(Self { urls, ca: None, identity: None, more, proxies, log, home, unstartable })
     }
 
     pub fn trusting(self, ca: Option<PathBuf>, identity: Option<(PathBuf, PathBuf)>) -> Self {
@@ -111,16 +111,16 @@ impl ProgramPlan {
 
     /// Saves the output of a program, below a line that says how it ended.
     pub fn keep(&self, at_ms: f64, what: &str, how: &str, output: &[u8]) {
-        let mut said = self.said.lock().unwrap();
+        let mut log = self.log.lock().unwrap();
         let mut text = format!("--- {at_ms:.0} ms, {what}: {how}\n").into_bytes();
         text.extend_from_slice(output);
         if text.last() != Some(&b'\n') {
             text.push(b'\n');
         }
-        if text.len() <= said.left {
-            said.left -= text.len();
+        if text.len() <= log.left {
+            log.left -= text.len();
             // The output is only for people. Nothing is judged by it.
-            let _ = said.file.write_all(&text);
+            let _ = log.file.write_all(&text);
         }
     }
 }
@@ -209,17 +209,17 @@ fn conclude(end: &ProgramEnd, failed: &[u8]) -> (OperationResult, String) {
             "killed at its deadline".to_owned(),
         );
     };
-    let of = |outcome, error, status| OperationResult {
+    let result = |outcome, error, status| OperationResult {
         status: Some(status),
         ..OperationResult::new(outcome, Some(error))
     };
     let done = match (status.code(), status.signal()) {
         (Some(0), _) => OperationResult::new(Outcome::Ok, None),
         (Some(code), _) if failed.iter().any(|known| i32::from(*known) == code) => {
-            of(Outcome::Failed, ErrorKind::Exit, code as u16)
+            result(Outcome::Failed, ErrorKind::Exit, code as u16)
         }
-        (Some(code), _) => of(Outcome::Unknown, ErrorKind::Exit, code as u16),
-        (None, signal) => of(Outcome::Unknown, ErrorKind::Signal, signal.unwrap_or_default() as u16),
+        (Some(code), _) => result(Outcome::Unknown, ErrorKind::Exit, code as u16),
+        (None, signal) => result(Outcome::Unknown, ErrorKind::Signal, signal.unwrap_or_default() as u16),
     };
     (done, vaultquake_cluster::machine::describe(status))
 }
@@ -262,10 +262,10 @@ mod tests {
             [ "$0" = secret ] && [ "$1" = tenants/t1/exchanges/client-3 ] && [ "$VQ_PATH" = "$1" ] || exit 3
             grep -q '"api_secret":"canary-' || exit 4
             echo read"#;
-        let (done, said) = ran(check, vec![]).await;
-        assert_eq!((done.outcome, done.subject.as_deref()), (Outcome::Ok, Some("client-3")), "{said}");
-        assert!(said.contains("exit code 0") && said.ends_with("read\n"), "{said}");
-        assert!(!said.contains("s.secret"));
+        let (done, log) = ran(check, vec![]).await;
+        assert_eq!((done.outcome, done.subject.as_deref()), (Outcome::Ok, Some("client-3")), "{log}");
+        assert!(log.contains("exit code 0") && log.ends_with("read\n"), "{log}");
+        assert!(!log.contains("s.secret"));
     }
 
     #[tokio::test]
@@ -276,8 +276,8 @@ mod tests {
             ("kill -9 $$", vec![2], Outcome::Unknown, ErrorKind::Signal, Some(9)),
             ("sleep 60", vec![2], Outcome::Unknown, ErrorKind::Timeout, None),
         ] {
-            let (done, said) = ran(script, failed).await;
-            assert_eq!((done.outcome, done.error, done.status), (outcome, Some(error), status), "{said}");
+            let (done, log) = ran(script, failed).await;
+            assert_eq!((done.outcome, done.error, done.status), (outcome, Some(error), status), "{log}");
         }
     }
 }

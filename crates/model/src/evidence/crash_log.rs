@@ -181,11 +181,11 @@ fn is_startup_error(line: &str) -> bool {
 }
 
 /// The line of the last words that names the reason.
-pub fn exit_reason(said: &[String]) -> Option<&str> {
+pub fn exit_reason(tail: &[String]) -> Option<&str> {
     let names_it = |line: &&String| {
         is_startup_error(line) || matches!(heading(line), Some(Heading::Of(_) | Heading::Goroutine))
     };
-    said.iter().find(names_it).or(said.last()).map(String::as_str)
+    tail.iter().find(names_it).or(tail.last()).map(String::as_str)
 }
 
 enum Heading {
@@ -230,11 +230,11 @@ fn logged(line: &str) -> Option<(jiff::Timestamp, &str)> {
 /// A caught panic is logged after the name of the component that caught it. Text from clients is never at the
 /// beginning of a message.
 fn is_caught(message: &str) -> bool {
-    let said = match message.split_once(": ") {
-        Some((name, said)) if !name.contains(' ') && name != "panic" && name != "http" => said,
+    let text = match message.split_once(": ") {
+        Some((name, text)) if !name.contains(' ') && name != "panic" && name != "http" => text,
         _ => message,
     };
-    ["panic: ", "fatal error: ", "http: panic serving "].iter().any(|begins| said.starts_with(begins))
+    ["panic: ", "fatal error: ", "http: panic serving "].iter().any(|begins| text.starts_with(begins))
 }
 
 /// The same for two defects at the same place in the program, whatever their numbers and addresses.
@@ -352,9 +352,9 @@ created by github.com/hashicorp/raft.(*raftState).goFunc in goroutine 1
         let log = "2026-12-20T00:40:24.008Z [INFO]  core: before\n==> Vault server configuration:\n\
                    Error initializing core: disable_mlock must be set\n  one\n  two\n  three\n\
                    2026-12-20T00:41:24.008Z [INFO]  proxy environment: http_proxy=\"\"\n";
-        let said = log_tail(log);
-        assert_eq!((said.len(), said[0].as_str()), (4, "Error initializing core: disable_mlock must be set"));
-        assert_eq!(exit_reason(&said), Some("Error initializing core: disable_mlock must be set"));
+        let tail = log_tail(log);
+        assert_eq!((tail.len(), tail[0].as_str()), (4, "Error initializing core: disable_mlock must be set"));
+        assert_eq!(exit_reason(&tail), Some("Error initializing core: disable_mlock must be set"));
         assert_eq!(exit_reason(&log_tail(PANIC)), Some("panic: failed to store data"));
         assert_eq!((log_tail(""), exit_reason(&[])), (vec![], None));
         // The output of Vault 1.21 for an invalid configuration.

@@ -13,10 +13,10 @@ pub type Grudge = BTreeMap<NodeId, BTreeSet<NodeId>>;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Cut {
-    /// Packets are dropped and nobody is told, as when a cable is pulled.
+    /// Packets are dropped and nobody is notified, as when a cable is pulled.
     #[default]
     BlackHole,
-    /// The sender is told at once: connections are reset and refused, as by a firewall.
+    /// The sender is notified at once: connections are reset and refused, as by a firewall.
     Reject,
 }
 

@@ -68,7 +68,7 @@ pub static STEP_DOWN: Descriptor = Descriptor {
     name: "step-down",
     description: "Asks the leader to step down. Nothing to heal.",
     example: "step-down: leader",
-    done: "told to step down",
+    done: "asked to step down",
     targets: &allowed_targets::LEADER,
     effect: Effect::Disturbs,
     end: End::OneShot,

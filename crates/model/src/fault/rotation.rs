@@ -47,7 +47,7 @@ pub static REKEY: Descriptor = Descriptor {
         node that starts later is first tried with the old shares, which must not unseal it. Nothing to \
         heal.",
     example: "rekey: leader",
-    done: "told to replace the key shares",
+    done: "asked to replace the key shares",
     targets: &allowed_targets::LEADER,
     effect: Effect::Keys,
     end: End::OneShot,
@@ -60,7 +60,7 @@ pub static ROTATE_KEYRING: Descriptor = Descriptor {
         Rotates the encryption key through the leader; all later writes use the new key. Nothing to \
         heal.",
     example: "rotate-keyring: leader",
-    done: "told to replace the encryption key",
+    done: "asked to replace the encryption key",
     targets: &allowed_targets::LEADER,
     effect: Effect::Keys,
     end: End::OneShot,
@@ -73,7 +73,7 @@ pub static REVOKE_ROOT: Descriptor = Descriptor {
         Revokes the initial root token through the leader and then tries it on every node. The harness \
         continues with another operator's token. Nothing to heal.",
     example: "revoke-root: leader",
-    done: "told to revoke the root token",
+    done: "asked to revoke the root token",
     targets: &allowed_targets::LEADER,
     effect: Effect::Keys,
     end: End::OneShot,

@@ -56,12 +56,12 @@ struct JournalFile {
 
 struct JournalState {
     file: File,
-    trouble: Option<String>,
+    failure: Option<String>,
 }
 
 impl Journal {
     pub fn create(path: &Path, zero: Instant) -> Result<Self, RecordError> {
-        let state = Mutex::new(JournalState { file: append(path)?, trouble: None });
+        let state = Mutex::new(JournalState { file: append(path)?, failure: None });
         Ok(Self { shared: Arc::new(JournalFile { path: path.to_owned(), zero, state }) })
     }
 
@@ -92,14 +92,14 @@ impl Journal {
             // The next event would be part of the incomplete line, so a new line is begun if possible.
             let _ = state.file.write_all(b"\n");
             state
-                .trouble
+                .failure
                 .get_or_insert_with(|| format!("cannot write {}: {error}", self.shared.path.display()));
         }
     }
 
     /// The error of the first write that failed, if any.
     pub fn trouble(&self) -> Option<String> {
-        self.shared.state.lock().unwrap().trouble.clone()
+        self.shared.state.lock().unwrap().failure.clone()
     }
 }
 
@@ -123,7 +123,7 @@ impl HistoryWriter {
             .name("history".into())
             .spawn(move || {
                 let mut pending = Vec::new();
-                let mut trouble = None;
+                let mut failure = None;
                 loop {
                     // It does not wait for operations: waking up for each would cost more than writing it.
                     std::thread::park_timeout(FLUSH_EVERY);
@@ -134,11 +134,11 @@ impl HistoryWriter {
                         }
                     };
                     if let Err(error) = file.append(&pending) {
-                        trouble.get_or_insert_with(|| format!("cannot write {}: {error}", path.display()));
+                        failure.get_or_insert_with(|| format!("cannot write {}: {error}", path.display()));
                     }
                     pending.clear();
                     if closed {
-                        return trouble;
+                        return failure;
                     }
                 }
             })

@@ -60,10 +60,10 @@ impl RunSecrets {
         // The parser's own message may quote the file.
         let file: File = serde_json::from_slice(&text)
             .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "secrets.json cannot be read"))?;
-        Ok(Some(Self::of(file)))
+        Ok(Some(Self::from_file(file)))
     }
 
-    fn of(file: File) -> Self {
+    fn from_file(file: File) -> Self {
         let File { access, canary } = file;
         let mut secrets = Vec::new();
         let mut add = |name: String, bytes: Vec<u8>| {

@@ -202,14 +202,14 @@ pub struct ActionEnded {
 impl ActionEnded {
     /// What came, in words: `status 404 (no handler for route)`.
     pub fn words(&self) -> String {
-        let said = if self.said.is_empty() { String::new() } else { format!(" ({})", self.said.join("; ")) };
+        let text = if self.said.is_empty() { String::new() } else { format!(" ({})", self.said.join("; ")) };
         match (&self.unsent, &self.unanswered, self.exit_code, self.status) {
             (Some(why), ..) => format!("it was not sent: {why}"),
             (_, Some(why), _, Some(status)) => format!("status {status}, but {why}"),
             (_, Some(why), ..) => format!("no answer: {why}"),
-            (_, _, Some(code), _) => format!("exit code {code}{said}"),
-            (.., Some(status)) => format!("status {status}{said}"),
-            _ => format!("it did not end by itself{said}"),
+            (_, _, Some(code), _) => format!("exit code {code}{text}"),
+            (.., Some(status)) => format!("status {status}{text}"),
+            _ => format!("it did not end by itself{text}"),
         }
     }
 }

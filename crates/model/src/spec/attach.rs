@@ -230,14 +230,14 @@ mod tests {
             "data_dir": "/d"}], "ca_cert": "ca", "client_cert": "cc", "client_key": "ck", "token_file": "t",
             "unseal_keys_file": "u", "postgres": {"url": "", "server_url": "", "password_file": "p"}}"#;
         let file = serde_json::from_str::<AttachFile>(text).unwrap().absolute_from(Path::new("/from"));
-        let said = serde_json::to_value(&file).unwrap();
-        let node = &said["nodes"][0];
+        let json = serde_json::to_value(&file).unwrap();
+        let node = &json["nodes"][0];
         assert_eq!((&node["audit_file"], &node["log_file"]), (&"/from/a".into(), &"/from/l".into()));
         assert_eq!(node["data_dir"], "/d");
         for (field, path) in [("ca_cert", "ca"), ("client_cert", "cc"), ("client_key", "ck")] {
-            assert_eq!(said[field], format!("/from/{path}"));
+            assert_eq!(json[field], format!("/from/{path}"));
         }
-        assert_eq!((&said["token_file"], &said["unseal_keys_file"]), (&"/from/t".into(), &"/from/u".into()));
-        assert_eq!(said["postgres"]["password_file"], "/from/p");
+        assert_eq!((&json["token_file"], &json["unseal_keys_file"]), (&"/from/t".into(), &"/from/u".into()));
+        assert_eq!(json["postgres"]["password_file"], "/from/p");
     }
 }

@@ -58,9 +58,9 @@ mod tests {
 
     #[test]
     fn the_status_is_taken_from_the_error_of_the_command_line() {
-        let said = "Error moving secrets engine old/ to new/: Error making API request.\n\nURL: POST https://…\n\
+        let text = "Error moving secrets engine old/ to new/: Error making API request.\n\nURL: POST https://…\n\
                     Code: 400. Errors:\n\n* no matching mount at \"old/\"\n";
-        assert_eq!(status_in(said), Some(400));
+        assert_eq!(status_in(text), Some(400));
         assert_eq!(status_in("connection refused"), None);
     }
 }

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Body, Client, ClientError, Exchange, Response};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::machine::blocking;
+use vaultquake_model::error::Result;
 use vaultquake_model::{Action, ActionEnded, ActionKind, Event};
 
 /// A snapshot of the largest store that the harness writes takes a few seconds.
@@ -83,7 +84,7 @@ impl ActionContext {
                 warnings: self.texts(&response, "warnings"),
                 ..ActionEnded::default()
             },
-            Ok(Err(why)) => unanswered(why),
+            Ok(Err(why)) => unanswered(why.into()),
             Err(_) if node.endpoint.quota_refusals() > refusals => {
                 ActionEnded { unsent: Some(QUOTA_REFUSED.to_owned()), ..ActionEnded::default() }
             }
@@ -92,14 +93,8 @@ impl ActionContext {
     }
 
     /// The response, and why its body is incomplete. The error says why there is no response.
-    async fn request(
-        &self,
-        action: &Action,
-        node: &Node,
-        token: &str,
-    ) -> Result<(Response, Option<String>), String> {
-        let text = |error: ClientError| error.to_string();
-        let client = client_for(node, token, action.status).map_err(text)?;
+    async fn request(&self, action: &Action, node: &Node, token: &str) -> Result<(Response, Option<String>)> {
+        let client = client_for(node, token, action.status)?;
         let fill = |path: &str| self.names.fill(path);
         let response = match &action.deed {
             ActionKind::Read { path } => client.call(Method::GET, &fill(path), None).await,
@@ -118,8 +113,7 @@ impl ActionContext {
                 if !response.is_success() {
                     return Ok((response, None));
                 }
-                let checked = blocking(move || Ok((look_into(&bytes[..]).err(), bytes))).await;
-                let (damage, bytes) = checked.map_err(|error| error.to_string())?;
+                let (damage, bytes) = blocking(move || Ok((look_into(&bytes[..]).err(), bytes))).await?;
                 if damage.is_none() {
                     self.snapshots.lock().unwrap().insert(name.clone(), bytes);
                 }
@@ -133,10 +127,10 @@ impl ActionContext {
                 client.exchange(upload).await.map(|(response, _)| response)
             }
             ActionKind::Run(_) | ActionKind::Settings(_) => {
-                return Err("this is not a single request".to_owned());
+                return Err("this is not a single request".into());
             }
         };
-        response.map(|response| (response, None)).map_err(text)
+        Ok((response?, None))
     }
 
     /// The texts that a response lists under `key`, without secrets.

@@ -58,7 +58,7 @@ impl ActionContext {
         programs: Option<ProgramPlan>,
         folder: RunFolder,
     ) -> Self {
-        let unsecret = Redactor::of(&context.access);
+        let unsecret = Redactor::new(&context.access);
         let (snapshots, settings) = (Mutex::default(), tokio::sync::Mutex::default());
         Self { context, names, programs, folder, unsecret, snapshots, settings }
     }

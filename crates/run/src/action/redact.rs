@@ -15,7 +15,12 @@ pub struct Redactor {
 }
 
 impl Redactor {
+    // FORWARDER
     pub fn of(access: &Credentials) -> Self {
+        Self::new(access)
+    }
+
+    pub fn new(access: &Credentials) -> Self {
         let keys = access.unseal_keys.iter().chain(&access.recovery_keys).chain(&access.retired_keys);
         let tenants = access.tenants.iter().flat_map(|tenant| [&tenant.secret_id, &tenant.token]);
         let secrets = [&access.root_token, &access.initial_root].into_iter().chain(keys).chain(tenants);
@@ -62,16 +67,16 @@ mod tests {
     #[test]
     fn the_values_of_a_body_are_taken_out() {
         let body = serde_json::json!({ "user": { "passwords": ["hunter", "hunter 22"] }, "ttl": "1h" });
-        let redactor = Redactor::of(&Credentials::default()).with_values_of([&body].into_iter());
+        let redactor = Redactor::new(&Credentials::default()).with_values_of([&body].into_iter());
         assert_eq!(redactor.clean("\"hunter 22\" is not valid for 1h"), "\"(secret)\" is not valid for 1h");
     }
 
     #[test]
     fn secrets_of_the_run_and_new_tokens_are_taken_out() {
         let access = Credentials { root_token: "s.rootrootroot".into(), ..Credentials::default() };
-        let unsecret = Redactor::of(&access);
-        let said = "the token\ts.rootrootroot made token=hvs.CAESIJ0123456789abcdef for secret/data/x.y";
-        assert_eq!(unsecret.clean(said), "the token (secret) made (secret) for secret/data/x.y");
+        let unsecret = Redactor::new(&access);
+        let text = "the token\ts.rootrootroot made token=hvs.CAESIJ0123456789abcdef for secret/data/x.y";
+        assert_eq!(unsecret.clean(text), "the token (secret) made (secret) for secret/data/x.y");
         assert_eq!(unsecret.clean("no handler for route \"old/a\""), "no handler for route \"old/a\"");
     }
 }

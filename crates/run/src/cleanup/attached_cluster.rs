@@ -66,10 +66,10 @@ async fn remove_runs(cluster: &AttachCluster) -> Result<Cleaned, CleanError> {
             return Err(CleanError::Refused(why.clone()));
         }
         Consent::Silent => {
-            let trouble = unready_of(cluster.source(), cluster.nodes()).await;
-            return Err(CleanError::Failed(match trouble.is_empty() {
+            let reasons = unready_of(cluster.source(), cluster.nodes()).await;
+            return Err(CleanError::Failed(match reasons.is_empty() {
                 true => "no node reports its cluster id".to_owned(),
-                false => trouble.join("; "),
+                false => reasons.join("; "),
             }));
         }
     }

@@ -3,34 +3,32 @@
 use super::Cleaned;
 use std::collections::BTreeMap;
 use vaultquake_cluster::docker::{DockerError, Engine, LabelledObject, MadeList, OwnerState, made_file};
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 
 /// Removes what one dead run created on the engine, according to the list in its folder. Without such a list
 /// the engine is not queried.
 pub(super) async fn clean_made(folder: &RunFolder, cleaned: &mut Cleaned) {
     if let Err(problem) = try_clean_made(folder, cleaned).await {
-        cleaned.trouble.push(problem);
+        cleaned.trouble.push(problem.into());
     }
 }
 
-async fn try_clean_made(folder: &RunFolder, cleaned: &mut Cleaned) -> Result<(), String> {
+async fn try_clean_made(folder: &RunFolder, cleaned: &mut Cleaned) -> Result<()> {
     let list = made_file(&folder.private());
-    let made = MadeList::read(&list).map_err(|error| error.to_string())?;
+    let made = MadeList::read(&list)?;
     let Some(run_id) = made.first().map(|made| made.run_id.as_str()) else { return Ok(()) };
-    let engine = Engine::connect().await.map_err(|error| {
+    let engine = Engine::connect().await.explain(|error| {
         let names: Vec<_> = made.iter().map(|made| format!("{} {}", made.kind, made.name)).collect();
         format!("{} may be left: {error}", names.join(", "))
     })?;
-    let (removed, trouble) = engine.remove_run(run_id).await;
-    let is_clean = trouble.is_empty();
-    cleaned.trouble.extend(trouble);
+    let (removed, errors) = engine.remove_run(run_id).await;
+    let is_clean = errors.is_empty();
+    cleaned.trouble.extend(errors);
     if !removed.is_empty() {
         cleaned.did.push(format!("removed {}", removed.join(", ")));
     }
-    match is_clean {
-        true => MadeList::close(&list).map_err(|error| error.to_string()),
-        false => Ok(()),
-    }
+    if is_clean { Ok(MadeList::close(&list)?) } else { Ok(()) }
 }
 
 /// Removes what runs left whose folders are elsewhere or lost. Reports nothing when no engine responds,

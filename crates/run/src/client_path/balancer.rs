@@ -10,6 +10,7 @@ use tokio::net::TcpStream;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::machine::ports;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::input::client_path::{BalancerAddresses, balancer_config};
 use vaultquake_model::{Balancer, BalancerKind};
 
@@ -23,9 +24,9 @@ pub(super) async fn start(
     balancer: &Balancer,
     setting: &Setting<'_>,
     trust: &Trust,
-) -> Result<(Process, Node), String> {
+) -> Result<(Process, Node)> {
     tracing::info!("starting the balancer {}", balancer.id);
-    let ports = ports::reserve(2).map_err(|error| error.to_string())?;
+    let ports = ports::reserve(2)?;
     let (listen, stats) = (ports[0].addr().to_string(), ports[1].addr());
     // A file of the user does not know the nodes that join later.
     let known = match balancer.kind {
@@ -46,52 +47,51 @@ pub(super) async fn start(
         false => command.args(["-db", "-f", CONFIG]),
     };
     command.current_dir(&folder);
-    let mut process = Process::start(command, &folder, Some(Redactor::of(setting.access)), ports)?;
+    let mut process = Process::start(command, &folder, Some(Redactor::new(setting.access)), ports)?;
     if !is_nginx {
         wait(&mut process, CHECKED_WITHIN, || all_checked(stats)).await?;
     }
     let scheme = if config.has_tls { "https" } else { "http" };
     let service = trust.service(&balancer.id, &format!("{scheme}://{listen}"))?;
-    let client = Client::new(&service.endpoint).map_err(|error| error.to_string())?;
+    let client = Client::new(&service.endpoint)?;
     let serves = || async {
         let response = client.get("sys/seal-status").await;
-        response
-            .map(drop)
-            .map_err(|error| format!("no request gets through; does a node pass its health check? {error}"))
+        let help = "no request gets through; does a node pass its health check?";
+        response.map(drop).explain(|error| format!("{help} {error}"))
     };
     wait(&mut process, SERVES_WITHIN, serves).await?;
     Ok((process, service))
 }
 
-async fn wait<F>(process: &mut Process, within: Duration, probe: impl Fn() -> F) -> Result<(), String>
+async fn wait<F>(process: &mut Process, within: Duration, probe: impl Fn() -> F) -> Result<()>
 where
-    F: Future<Output = Result<(), String>>,
+    F: Future<Output = Result<()>>,
 {
     let began = Instant::now();
     loop {
         let probed = tokio::time::timeout(within, probe()).await;
-        let Err(why) = probed.unwrap_or_else(|_| Err("it does not respond".to_owned())) else {
+        let Err(why) = probed.unwrap_or_else(|_| Err("it does not respond".into())) else {
             return Ok(());
         };
         if let Some(ended) = process.why_ended() {
-            return Err(ended);
+            return Err(ended.into());
         }
         if began.elapsed() >= within {
-            return Err(process.explain(&why));
+            return Err(why.explain(|why| process.explain(&why.to_string())));
         }
         tokio::time::sleep(ASK_EVERY).await;
     }
 }
 
 /// Until its first check, HAProxy sends requests to every node, and clients would keep those connections.
-async fn all_checked(stats: SocketAddr) -> Result<(), String> {
+async fn all_checked(stats: SocketAddr) -> Result<()> {
     let ask = async {
         let (mut stream, mut table) = (TcpStream::connect(stats).await?, String::new());
         stream.write_all(b"show stat\n").await?;
         stream.read_to_string(&mut table).await.map(|_| table)
     };
-    let table = ask.await.map_err(|error| format!("it does not report its health checks: {error}"))?;
+    let table = ask.await.context("it does not report its health checks")?;
     let is_unchecked =
         table.is_empty() || table.split(',').any(|field| field.trim_start_matches("* ") == "INI");
-    if is_unchecked { Err("it has not checked every node; use a shorter `inter`".to_owned()) } else { Ok(()) }
+    if is_unchecked { Err("it has not checked every node; use a shorter `inter`".into()) } else { Ok(()) }
 }

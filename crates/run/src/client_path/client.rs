@@ -13,6 +13,7 @@ use vaultquake_cluster::backend::{Credentials, Node, TenantAccess};
 use vaultquake_cluster::bootstrap::{BootstrapError, login, policy_name};
 use vaultquake_cluster::machine::ports;
 use vaultquake_load::ProgramPlan;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::input::client_path::{
     AgentAddresses, CA_FILE, LOGIN_TOKEN_FILE, ROLE_ID_FILE, SECRET_FILE, SECRET_ID_FILE, TOKEN_FILE,
     agent_config,
@@ -27,13 +28,13 @@ pub(super) async fn start(
     setting: &Setting<'_>,
     trust: &Trust,
     services: &[Node],
-) -> Result<(Watch, Option<Node>), String> {
+) -> Result<(Watch, Option<Node>)> {
     tracing::info!("starting the client {}", client.id);
     let upstream = &upstream(&client.route, setting, services)?.endpoint.url;
     let name = secret_name(client);
     let secret_path = setting.keys.path_beside("data", 0, &name);
     let approle_mount = &format!("{}{}", setting.prefix, setting.scenario.blueprint.approle.mount);
-    let ports = ports::reserve(1).map_err(|error| error.to_string())?;
+    let ports = ports::reserve(1)?;
     let listen = &ports[0].addr().to_string();
     let connection = &Vec::from_iter(upstream.starts_with("https").then(|| ("ca_cert", json!(CA_FILE))));
     let at = AgentAddresses {
@@ -50,14 +51,14 @@ pub(super) async fn start(
     let nodes = nodes_with_token(setting)?;
     let leader = &nodes[setting.view.followed()];
     let own = create_login(client, setting, leader, approle_mount, is_own || config.needs_token).await;
-    let own = own.map_err(|error| format!("its login cannot be created: {error}"))?;
+    let own = own.context("its login cannot be created")?;
     let mut files = vec![(ROLE_ID_FILE, own.role_id.as_str()), (SECRET_ID_FILE, &own.secret_id)];
     files.extend(config.needs_token.then_some((LOGIN_TOKEN_FILE, own.token.as_str())));
     files.extend((!is_own).then_some((CONFIG, config.text.as_str())));
     let folder = setting.folder(&client.id, Some(trust), &files)?;
 
     let mut command = command_of(&client.program)?;
-    let plan = ProgramPlan::new(setting.private, Default::default()).map_err(|error| error.to_string())?;
+    let plan = ProgramPlan::new(setting.private, Default::default())?;
     plan.trusting(Some(trust.ca_file.clone()), None).set_client_env(&mut command, upstream, &own.token);
     if is_own {
         command.env("VQ_APPROLE_MOUNT", approle_mount);
@@ -69,19 +70,19 @@ pub(super) async fn start(
     let listener = (!is_own).then(|| trust.service(&client.id, &format!("http://{listen}"))).transpose()?;
     let delivery = match listener.as_ref().filter(|_| client.kind == ClientKind::Proxy) {
         Some(listener) => {
-            let proxy = Client::new(&listener.endpoint).map_err(|error| error.to_string())?;
+            let proxy = Client::new(&listener.endpoint)?;
             Delivery::Listener { proxy: Box::new(proxy), adds_token: config.adds_token }
         }
         None => Delivery::File,
     };
     let secrets =
         Credentials { tenants: [&setting.access.tenants[..], &[own]].concat(), ..setting.access.clone() };
-    let process = Process::start(command, &folder, (!is_own).then(|| Redactor::of(&secrets)), ports)?;
+    let process = Process::start(command, &folder, (!is_own).then(|| Redactor::new(&secrets)), ports)?;
     let subject = Subject::Process { process: Mutex::new(process), folder, delivery };
     Ok((Watch::new(&client.id, subject, secret_path, nodes, setting), listener))
 }
 
-fn upstream<'a>(route: &Route, setting: &Setting<'a>, services: &'a [Node]) -> Result<&'a Node, String> {
+fn upstream<'a>(route: &Route, setting: &Setting<'a>, services: &'a [Node]) -> Result<&'a Node> {
     let Setting { nodes, view, .. } = *setting;
     let found = match route {
         Route::Service(id) => services.iter().find(|service| service.id.as_str() == id),
@@ -91,7 +92,7 @@ fn upstream<'a>(route: &Route, setting: &Setting<'a>, services: &'a [Node]) -> R
         }
         Route::Leader | Route::Any | Route::Healthy => nodes.get(view.followed()),
     };
-    found.ok_or_else(|| format!("nothing fits its route `{route}`"))
+    found.ok_or_else(|| format!("nothing fits its route `{route}`").into())
 }
 
 fn own_program(command: &mut Command, client: &RunningClient, mount: &str, path: &str, folder: &Path) {
@@ -111,10 +112,9 @@ pub(super) fn secret_name(client: &RunningClient) -> String {
 }
 
 /// With the operator's token, in the order of the view.
-pub(super) fn nodes_with_token(setting: &Setting) -> Result<Vec<Client>, String> {
+pub(super) fn nodes_with_token(setting: &Setting) -> Result<Vec<Client>> {
     let nodes = setting.nodes.iter().map(|node| Client::new(&node.endpoint));
-    let nodes = nodes.map(|client| client.map(|client| client.with_token(&setting.access.root_token)));
-    nodes.collect::<Result<_, _>>().map_err(|error| error.to_string())
+    nodes.map(|client| Ok(client?.with_token(&setting.access.root_token))).collect()
 }
 
 /// The role has the policies of the first tenant. If load goes through the client, it has those of all tenants, because

@@ -33,6 +33,7 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use vaultquake_cluster::backend::Node;
 use vaultquake_model::Event;
+use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::record::Journal;
 use watch::Watch;
 
@@ -52,6 +53,7 @@ pub struct RunningPath {
 
 impl RunningPath {
     pub async fn start(setting: &Setting<'_>) -> Result<Self, String> {
+        // FORWARDER
         let (wanted, mut path) = (&setting.scenario.deployment.client_path, Self::default());
         if wanted.is_empty() {
             return Ok(path);
@@ -59,26 +61,26 @@ impl RunningPath {
         if wanted.has_pods() {
             if let Err(why) = path.start_pods(setting).await {
                 path.close(setting.journal).await;
-                return Err(why);
+                return Err(why.into()); // FORWARDER
             }
             return Ok(path);
         }
-        let trust = setting.trust().map_err(|error| format!("the certificates of the balancers: {error}"))?;
+        let trust = setting.trust().context("the certificates of the balancers")?;
         for wanted in &wanted.balancers {
             let (began, name) = (Instant::now(), format!("{} ({})", wanted.id, wanted.program.command[0]));
             let started = balancer::start(wanted, setting, &trust).await;
             let (process, service) =
-                started.map_err(|why| format!("the balancer {name} did not start: {why}"))?;
+                started.explain(|why| format!("the balancer {name} did not start: {why}"))?;
             path.balancers.push(process);
             path.services.push(service);
             setting.step(&format!("balancer {name}"), began);
         }
         for wanted in &wanted.clients {
             let (began, name) = (Instant::now(), format!("{} ({})", wanted.id, wanted.kind.name()));
-            let failed = |why| format!("the client {name} did not start: {why}");
+            let failed = |why: &Error| format!("the client {name} did not start: {why}");
             let (watch, service) =
-                client::start(wanted, setting, &trust, &path.services).await.map_err(failed)?;
-            path.watch(watch).await.map_err(failed)?;
+                client::start(wanted, setting, &trust, &path.services).await.explain(failed)?;
+            path.watch(watch).await.explain(failed)?;
             path.services.extend(service);
             setting.step(&format!("client {name} delivers its secret"), began);
         }
@@ -86,16 +88,15 @@ impl RunningPath {
         Ok(path)
     }
 
-    async fn start_pods(&mut self, setting: &Setting<'_>) -> Result<(), String> {
-        let setup =
-            PodSetup::start(setting).await.map_err(|why| format!("no pod of a client can start: {why}"))?;
+    async fn start_pods(&mut self, setting: &Setting<'_>) -> Result<()> {
+        let setup = PodSetup::start(setting).await.context("no pod of a client can start")?;
         self.pod_hook = Some(setup.hook.clone());
         setup.enable_auth(setting).await?;
         for wanted in &setting.scenario.deployment.client_path.clients {
             let began = Instant::now();
-            let failed = |why| format!("the pod of the client {} did not start: {why}", wanted.id);
-            let (watch, pods) = setup.start_client(wanted, setting).await.map_err(failed)?;
-            self.watch(watch).await.map_err(failed)?;
+            let failed = |why: &Error| format!("the pod of the client {} did not start: {why}", wanted.id);
+            let (watch, pods) = setup.start_client(wanted, setting).await.explain(failed)?;
+            self.watch(watch).await.explain(failed)?;
             self.pods.0.push(pods);
             setting.step(
                 &format!("the pod of client {} delivers its secret through {}", wanted.id, wanted.route),
@@ -106,7 +107,7 @@ impl RunningPath {
     }
 
     /// Returns once the client has delivered its secret.
-    async fn watch(&mut self, watch: Watch) -> Result<(), String> {
+    async fn watch(&mut self, watch: Watch) -> Result<()> {
         let watch = Arc::new(watch);
         self.watching.spawn(watch.clone().run());
         watch.first_delivery().await?;

@@ -9,11 +9,11 @@ use crate::action::Redactor;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use vaultquake_client::ClientError;
 use vaultquake_cluster::bootstrap::CreatedResource;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::input::client_path::{AgentAddresses, CA_FILE, agent_config};
 use vaultquake_model::input::read_text;
-use vaultquake_model::{AttachFile, ClientKind, HookName, Route, RunningClient, Scenario};
+use vaultquake_model::{AttachFile, ClientKind, HookName, Route, RunningClient, Scenario, bail};
 
 /// Only the containers of the pod reach it.
 const LISTENER: &str = "127.0.0.1:8100";
@@ -28,20 +28,16 @@ pub fn pod_command(file: &AttachFile) -> Option<&str> {
 
 /// Makes every client a pod that uses a service. The error says what cannot be one.
 pub fn place_clients_in_pods(scenario: &mut Scenario) -> Result<(), String> {
+    // FORWARDER
     let path = &scenario.deployment.client_path;
     if !path.balancers.is_empty() {
-        return Err(
-            "`balancers` need `--backend process`; on Kubernetes, use the route `service:active`".to_owned()
-        );
+        bail!("`balancers` need `--backend process`; on Kubernetes, use the route `service:active`");
     }
     if let Some(load) = scenario.load.iter().find(|load| path.provides(&load.route)) {
-        return Err(format!(
-            "no load can have the route `{}`: only its own pod reaches a sidecar",
-            load.route
-        ));
+        bail!("no load can have the route `{}`: only its own pod reaches a sidecar", load.route);
     }
     for client in &mut scenario.deployment.client_path.clients {
-        let refused = |why: &str| Err(format!("on Kubernetes the client {} is a pod, {why}", client.id));
+        let refused = |why: &str| bail!("on Kubernetes the client {} is a pod, {why}", client.id);
         if client.kind != ClientKind::Agent {
             return refused("which needs `program: agent`");
         }
@@ -71,7 +67,7 @@ pub(super) struct PodSetup {
 }
 
 impl PodSetup {
-    pub async fn start(setting: &Setting<'_>) -> Result<Self, String> {
+    pub async fn start(setting: &Setting<'_>) -> Result<Self> {
         let (file, program) = setting.attached.ok_or("the cluster is not in Kubernetes")?;
         let command = pod_command(file).ok_or("the cluster is not in Kubernetes")?;
         let (mut files, mut connection) = (Vec::new(), Vec::new());
@@ -82,7 +78,7 @@ impl PodSetup {
         ];
         for (option, name, path) in of_tls {
             let Some(path) = path else { continue };
-            files.push((name.to_owned(), read_text(path).map_err(|error| error.to_string())?));
+            files.push((name.to_owned(), read_text(path)?));
             connection.push((option, json!(format!("../tls/{name}"))));
         }
         connection.extend(file.tls_skip_verify.then_some(("tls_skip_verify", json!(true))));
@@ -93,10 +89,9 @@ impl PodSetup {
     }
 
     /// The servers review tokens with their own service account, as the charts intend.
-    pub async fn enable_auth(&self, setting: &Setting<'_>) -> Result<(), String> {
+    pub async fn enable_auth(&self, setting: &Setting<'_>) -> Result<()> {
         let (mount, operator) = (&self.mount, &nodes_with_token(setting)?[setting.view.followed()]);
-        (setting.about_to_make)(&CreatedResource::Auth { path: mount.clone() })
-            .map_err(|error| error.to_string())?;
+        (setting.about_to_make)(&CreatedResource::Auth { path: mount.clone() })?;
         let began = Instant::now();
         let enabled = async {
             operator.post(&format!("sys/auth/{mount}"), json!({ "type": "kubernetes" })).await?;
@@ -104,8 +99,7 @@ impl PodSetup {
                 .post(&format!("auth/{mount}/config"), json!({ "kubernetes_host": self.account.api_url }))
                 .await
         };
-        let failed = |error: ClientError| format!("the auth method kubernetes cannot be set up: {error}");
-        enabled.await.map_err(failed)?;
+        enabled.await.context("the auth method kubernetes cannot be set up")?;
         let mut clients = setting.scenario.deployment.client_path.clients.iter();
         if clients.any(|client| client.route != Route::Service("active".to_owned())) {
             let seconds = STANDBYS_KNOW_AFTER.as_secs();
@@ -120,7 +114,7 @@ impl PodSetup {
         &self,
         client: &RunningClient,
         setting: &Setting<'_>,
-    ) -> Result<(Watch, Arc<ClientPods>), String> {
+    ) -> Result<(Watch, Arc<ClientPods>)> {
         tracing::info!("starting the pod of the client {}", client.id);
         let is_its = |id: &str| matches!(&client.route, Route::Service(wanted) if wanted == id);
         let service = setting.services.iter().find(|service| is_its(service.id.as_str()));
@@ -137,8 +131,7 @@ impl PodSetup {
         role["bound_service_account_names"] = json!([self.account.name]);
         role["bound_service_account_namespaces"] = json!([self.account.namespace]);
         let path = format!("auth/{}/role/{}", self.mount, client.id);
-        let created = nodes[setting.view.followed()].post(&path, role).await;
-        created.map_err(|error| format!("its role cannot be created: {error}"))?;
+        nodes[setting.view.followed()].post(&path, role).await.context("its role cannot be created")?;
 
         let secret_path = setting.keys.path_beside("data", 0, &secret_name(client));
         let at = AgentAddresses {
@@ -151,7 +144,7 @@ impl PodSetup {
         };
         let config = agent_config(client, &at).map_err(|error| error.why)?.text;
         let folder = setting.folder(&client.id, None, &[("client.hcl", &config)])?;
-        let (redactor, journal) = (Redactor::of(setting.access), setting.journal.clone());
+        let (redactor, journal) = (Redactor::new(setting.access), setting.journal.clone());
         let pods =
             Arc::new(ClientPods::start(&client.id, config, folder, self.hook.clone(), redactor, journal));
         Ok((Watch::new(&client.id, Subject::Pod(pods.clone()), secret_path, nodes, setting), pods))
@@ -163,19 +156,21 @@ mod tests {
     use super::*;
     use vaultquake_model::testing::{running_client, steady_run};
 
-    fn placed(change: impl FnOnce(&mut RunningClient)) -> Result<RunningClient, String> {
+    fn placed(change: impl FnOnce(&mut RunningClient)) -> Result<RunningClient> {
         let (mut scenario, mut client) = (steady_run().build().info.scenario, running_client("app"));
         change(&mut client);
         scenario.deployment.client_path.clients.push(client);
-        place_clients_in_pods(&mut scenario).map(|()| scenario.deployment.client_path.clients[0].clone())
+        place_clients_in_pods(&mut scenario)?;
+        Ok(scenario.deployment.client_path.clients[0].clone())
     }
 
     #[test]
     fn an_agent_becomes_a_pod_behind_a_service_and_nothing_is_dropped_in_silence() {
         let client = placed(|_| {}).unwrap();
         assert!(client.in_pod && client.route == Route::Service("active".into()));
-        assert!(placed(|it| it.kind = ClientKind::Proxy).unwrap_err().contains("`program: agent`"));
-        assert!(placed(|it| it.route = Route::from("n1")).unwrap_err().contains("`service:all`"));
-        assert!(placed(|it| it.approle.secret_id_num_uses = Some(1)).unwrap_err().contains("secret id"));
+        let refusal = |change: fn(&mut RunningClient)| placed(change).unwrap_err().to_string();
+        assert!(refusal(|it| it.kind = ClientKind::Proxy).contains("`program: agent`"));
+        assert!(refusal(|it| it.route = Route::from("n1")).contains("`service:all`"));
+        assert!(refusal(|it| it.approle.secret_id_num_uses = Some(1)).contains("secret id"));
     }
 }

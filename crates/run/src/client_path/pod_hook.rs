@@ -12,6 +12,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::timeout;
+use vaultquake_model::error::Result;
 use vaultquake_model::input::read_text;
 use vaultquake_model::{PodCommand, PodReport, PodStatus};
 
@@ -46,13 +47,12 @@ impl PodHook {
         program: &Path,
         log: PathBuf,
         files: Vec<(String, String)>,
-    ) -> Result<(Self, Account), String> {
+    ) -> Result<(Self, Account)> {
         let mut shell = Command::new("sh");
         shell.args(["-c", command]).env("VQ_PROGRAM", program).stdin(Stdio::piped()).stdout(Stdio::piped());
         // A Ctrl-C must not end it before it has removed the pods.
         shell.process_group(0);
-        let child = File::create(&log).and_then(|log| shell.stderr(log).spawn());
-        let mut child = child.map_err(|error| error.to_string())?;
+        let mut child = shell.stderr(File::create(&log)?).spawn()?;
         let (input, output) = child.stdin.take().zip(child.stdout.take()).expect("both are pipes");
         let ((commands, queued), mut reports) = (unbounded_channel(), BufReader::new(output).lines());
         tokio::spawn(write_commands(queued, input));
@@ -61,7 +61,7 @@ impl PodHook {
         let Ok(Some(PodReport::Prepared { namespace, account, api_url })) =
             timeout(RESPONDS_WITHIN, next_report(&mut reports)).await
         else {
-            return Err(hook.close().await.err().unwrap_or_else(|| last_words(&hook.log)));
+            return Err(hook.close().await.err().unwrap_or_else(|| last_words(&hook.log).into()));
         };
         tokio::spawn(dispatch(reports, hook.slots.clone(), hook.log.clone()));
         Ok((hook, Account { namespace, name: account, api_url }))
@@ -89,13 +89,15 @@ impl PodHook {
     }
 
     /// Waits until the hook has removed everything.
-    pub async fn close(&self) -> Result<(), String> {
+    pub async fn close(&self) -> Result<()> {
         let _ = self.commands.send(None);
         let Some(mut child) = self.child.lock().unwrap().take() else { return Ok(()) };
         match timeout(RESPONDS_WITHIN, child.wait()).await {
             Ok(Ok(status)) if status.success() => Ok(()),
-            Ok(_) => Err(last_words(&self.log)),
-            Err(_) => Err(format!("Kubernetes did not respond within {} s", RESPONDS_WITHIN.as_secs())),
+            Ok(_) => Err(last_words(&self.log).into()),
+            Err(_) => {
+                Err(format!("Kubernetes did not respond within {} s", RESPONDS_WITHIN.as_secs()).into())
+            }
         }
     }
 
@@ -147,7 +149,7 @@ mod tests {
     use super::*;
     use vaultquake_model::record::Journal;
 
-    async fn hook(script: &str, folder: &Path) -> Result<PodHook, String> {
+    async fn hook(script: &str, folder: &Path) -> Result<PodHook> {
         PodHook::start(script, Path::new(""), folder.join("log"), Vec::new()).await.map(|(hook, _)| hook)
     }
 
@@ -155,7 +157,7 @@ mod tests {
     async fn a_hook_that_fails_gives_its_reason_and_its_pods_are_lost() {
         let folder = tempfile::tempdir().unwrap();
         let refused = hook("echo 'vaultquake: forbidden' >&2; exit 3", folder.path()).await;
-        assert_eq!(refused.err().unwrap(), "forbidden");
+        assert_eq!(refused.err().unwrap().to_string(), "forbidden");
 
         let script = r#"read -r _; echo '{"prepared":{"namespace":"n","account":"a","api_url":"u"}}'; read -r _
             echo '{"pod":{"slot":1,"status":{"started":{"ago_ms":0}}}}'; echo gone >&2"#;

@@ -11,8 +11,9 @@ use std::time::{Duration, Instant};
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
+use vaultquake_model::error::Result;
 use vaultquake_model::record::{Journal, put_whole};
-use vaultquake_model::{PODS_PER_CLIENT, PodStatus, PodStep};
+use vaultquake_model::{PODS_PER_CLIENT, PodStatus, PodStep, bail};
 
 const START_EVERY: Duration = Duration::from_secs(5);
 const STARTING_MAX: u8 = PODS_PER_CLIENT - 1;
@@ -77,17 +78,17 @@ impl ClientPods {
     }
 
     /// Waits for the init container of the client's own pod. The error says why no application would start.
-    pub async fn first_secret(&self, within: Duration) -> Result<(), String> {
+    pub async fn first_secret(&self, within: Duration) -> Result<()> {
         self.until_it_runs(&self.own, FIRST_RUNS_WITHIN).await;
         let began = Instant::now();
         while timeout(Duration::from_secs(1), self.own.until(|state| state.has_secret)).await.is_err() {
             if began.elapsed() >= within
                 || (began.elapsed() >= FAILS_FOR && !self.errors(&self.own).is_empty())
             {
-                return Err(self.explain("its init container got no secret from a healthy cluster").await);
+                bail!("{}", self.explain("its init container got no secret from a healthy cluster").await);
             }
         }
-        self.own.state().lost.clone().map_or(Ok(()), Err)
+        self.own.state().lost.clone().map_or(Ok(()), |why| Err(why.into()))
     }
 
     /// Removes the client's own pod, and adds the Agent's errors and the place of its log.

@@ -9,6 +9,7 @@ use std::process::Command;
 use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::machine::{ChildProcess, describe};
 use vaultquake_model::Program;
+use vaultquake_model::error::Result;
 
 const LOG: &str = "log";
 const TAIL_BYTES: u64 = 64 << 10;
@@ -23,7 +24,7 @@ pub(super) struct Process {
 }
 
 /// The program without arguments and without an environment.
-pub(super) fn command_of(program: &Program) -> Result<Command, String> {
+pub(super) fn command_of(program: &Program) -> Result<Command> {
     let mut command = Command::new(program.found.as_deref().ok_or("its program was not looked for")?);
     command.env_clear();
     Ok(command)
@@ -35,12 +36,10 @@ impl Process {
         folder: &Path,
         redactor: Option<Redactor>,
         ports: Vec<ReservedPort>,
-    ) -> Result<Self, String> {
-        let child = File::create(folder.join(LOG)).and_then(|log| {
-            command.stdout(log.try_clone()?).stderr(log);
-            ChildProcess::spawn(command, Signal::KILL)
-        });
-        let child = child.map_err(|error| error.to_string())?;
+    ) -> Result<Self> {
+        let log = File::create(folder.join(LOG))?;
+        command.stdout(log.try_clone()?).stderr(log);
+        let child = ChildProcess::spawn(command, Signal::KILL)?;
         Ok(Self { child, folder: folder.to_owned(), redactor, _ports: ports })
     }
 

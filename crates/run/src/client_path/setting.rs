@@ -12,6 +12,7 @@ use vaultquake_client::{Endpoint, TlsMaterial};
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::bootstrap::{CreatedResource, Progress};
 use vaultquake_load::Keyspace;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::input::client_path::{CA_FILE, CERTIFICATE_FILE};
 use vaultquake_model::record::{Journal, RecordError, put_whole};
 use vaultquake_model::{AttachFile, NodeId, Scenario};
@@ -46,10 +47,9 @@ pub(super) struct Trust {
 }
 
 impl Trust {
-    pub fn service(&self, id: &str, url: &str) -> Result<Node, String> {
-        let endpoint =
-            TlsMaterial::from_files(&self.ca_file, None).and_then(|tls| Endpoint::new(url, Some(&tls)));
-        Ok(Node { id: NodeId::new(id), endpoint: endpoint.map_err(|error| error.to_string())? })
+    pub fn service(&self, id: &str, url: &str) -> Result<Node> {
+        let tls = TlsMaterial::from_files(&self.ca_file, None)?;
+        Ok(Node { id: NodeId::new(id), endpoint: Endpoint::new(url, Some(&tls))? })
     }
 }
 
@@ -72,12 +72,7 @@ impl Setting<'_> {
     }
 
     /// Creates the folder of one program, with the certificates and these files.
-    pub(super) fn folder(
-        &self,
-        id: &str,
-        trust: Option<&Trust>,
-        files: &[(&str, &str)],
-    ) -> Result<PathBuf, String> {
+    pub(super) fn folder(&self, id: &str, trust: Option<&Trust>, files: &[(&str, &str)]) -> Result<PathBuf> {
         let folder = self.private.join("clients").join(id);
         let write = || {
             fs::create_dir_all(&folder)?;
@@ -87,7 +82,7 @@ impl Setting<'_> {
             }
             files.iter().try_for_each(|(name, text)| put_whole(&folder.join(name), text.as_bytes(), 0o600))
         };
-        write().map_err(|error| format!("cannot write in {}: {error}", folder.display()))?;
+        write().explain(|error| format!("cannot write in {}: {error}", folder.display()))?;
         Ok(folder)
     }
 

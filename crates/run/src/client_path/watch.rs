@@ -11,6 +11,7 @@ use tokio::time::{sleep, timeout};
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_load::Keyspace;
+use vaultquake_model::error::Result;
 use vaultquake_model::input::client_path::{SECRET_FILE, TOKEN_FILE};
 use vaultquake_model::input::{is_token, read_bytes};
 use vaultquake_model::record::Journal;
@@ -78,14 +79,14 @@ impl Watch {
         tokio::join!(self.keep_writing(), self.keep_looking());
     }
 
-    pub async fn first_delivery(&self) -> Result<(), String> {
+    pub async fn first_delivery(&self) -> Result<()> {
         if let Subject::Pod(pods) = &self.subject {
             pods.first_secret(DELIVERS_WITHIN).await?;
         }
         let began = Instant::now();
         while !self.has_begun() {
             let what = match (self.exit(), self.why_unwatched()) {
-                (_, Some(why)) => return Err(why),
+                (_, Some(why)) => return Err(why.into()),
                 (Some(how), _) => format!("it ended with {how}"),
                 _ if began.elapsed() >= DELIVERS_WITHIN => {
                     format!("it did not deliver its secret within {} s", DELIVERS_WITHIN.as_secs())
@@ -96,8 +97,8 @@ impl Watch {
                 }
             };
             return Err(match &self.subject {
-                Subject::Process { process, .. } => process.lock().unwrap().explain(&what),
-                Subject::Pod(pods) => pods.explain(&what).await,
+                Subject::Process { process, .. } => process.lock().unwrap().explain(&what).into(),
+                Subject::Pod(pods) => pods.explain(&what).await.into(),
             });
         }
         Ok(())

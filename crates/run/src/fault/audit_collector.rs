@@ -126,7 +126,7 @@ async fn wait_for_entries(
         let client = context.client(node)?.with_token(&context.access.root_token);
         let what = format!("an audit entry for a request through {node} arrives");
         wait_until(&what, within, EVERY, || async {
-            let response = client.get(AUDITED).await.map_err(|error| error.to_string())?;
+            let response = client.get(AUDITED).await?;
             let id = response.body["request_id"].as_str().ok_or("the answer has no request id")?;
             match collector.has(id, BEHIND_ITS_ANSWER).await {
                 true => Ok(()),

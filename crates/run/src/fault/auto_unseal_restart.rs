@@ -19,7 +19,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(25);
 struct RestartObservation {
     starts: u32,
     /// How the server exited the first time.
-    said: Option<String>,
+    exit: Option<String>,
     /// The server kept running while its key was unavailable.
     hung: bool,
     /// The process was already running when it should have been started.
@@ -65,8 +65,8 @@ impl FaultContext {
                 }
                 Look::Ended(how) => {
                     seen.was_running = false;
-                    let said = exit_reason(&words).map_or(how.clone(), |words| format!("{how}: {words}"));
-                    seen.said.get_or_insert(said);
+                    let exit = exit_reason(&words).map_or(how.clone(), |words| format!("{how}: {words}"));
+                    seen.exit.get_or_insert(exit);
                     tokio::time::sleep(STARTED_AGAIN_AFTER).await;
                 }
                 // The node was not restarted, so a sealed node says nothing about auto-unseal.
@@ -85,9 +85,9 @@ impl FaultContext {
             }
         };
         self.journal_return(node, &seen, true, began);
-        let again = match (&seen.said, seen.hung) {
-            (Some(said), _) => {
-                format!("started {} times, because it had exited by itself: {said}; ", seen.starts)
+        let again = match (&seen.exit, seen.hung) {
+            (Some(exit), _) => {
+                format!("started {} times, because it had exited by itself: {exit}; ", seen.starts)
             }
             (None, true) => "it waited for its key; ".to_owned(),
             (None, false) => String::new(),
@@ -135,7 +135,7 @@ impl FaultContext {
             node: node.clone(),
             opened,
             starts: seen.starts,
-            said: seen.said.clone(),
+            said: seen.exit.clone(),
             hung: seen.hung,
             took_ms: began.elapsed().as_secs_f64() * 1e3,
         });

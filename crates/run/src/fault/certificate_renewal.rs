@@ -32,7 +32,7 @@ impl NodeFault for Renew {
         let changed = change(context, node, Validity::Now).await?;
         let evidence = changed.evidence(&before)?;
         let evidence = format!("{node}: {evidence} (before: {before}); new connections accept it");
-        Ok(Applied { at_ms: changed.told_ms, evidence })
+        Ok(Applied { at_ms: changed.at_ms, evidence })
     }
 }
 
@@ -45,7 +45,7 @@ impl NodeFault for Expire {
         let before = certificate_before(context, node).await?;
         let changed = change(context, node, Validity::Over).await?;
         let at_ms = context.journal.now_ms();
-        let (evidence, why) = (changed.evidence(&before)?, &changed.said);
+        let (evidence, why) = (changed.evidence(&before)?, &changed.seen);
         let evidence = format!("{node}: {evidence} (before: {before}); new connections reject it: {why}");
         Ok(Applied { at_ms, evidence })
     }
@@ -68,24 +68,24 @@ impl NodeFault for Expire {
 /// A new certificate that a handshake has shown.
 struct Changed {
     /// When the signal was sent, on the run's clock.
-    told_ms: f64,
-    told: String,
+    at_ms: f64,
+    signal: String,
     /// The short fingerprint.
     certificate: String,
     took_ms: f64,
     /// Why clients reject the certificate; empty when they accept it.
-    said: String,
+    seen: String,
 }
 
 impl Changed {
     fn evidence(&self, before: &str) -> Result<String, FaultError> {
-        let Changed { told, certificate, took_ms, .. } = self;
+        let Changed { signal, certificate, took_ms, .. } = self;
         if certificate == before {
             return Err(FaultError::Failed(format!(
                 "the node still shows the old certificate {certificate}"
             )));
         }
-        Ok(format!("{told}; certificate {certificate} was shown {took_ms:.0} ms later"))
+        Ok(format!("{signal}; certificate {certificate} was shown {took_ms:.0} ms later"))
     }
 }
 
@@ -106,8 +106,8 @@ async fn certificate_before(context: &FaultContext, node: &NodeId) -> Result<Str
 /// has the expected result.
 async fn change(context: &FaultContext, node: &NodeId, validity: Validity) -> Result<Changed, FaultError> {
     let given = context.cluster.certify(node, validity).await?;
-    let told = match context.signal(node, Signal::Reopen).await {
-        Ok(told) => told,
+    let signal = match context.signal(node, Signal::Reopen).await {
+        Ok(signal) => signal,
         Err(error) => {
             // A node that is started later must not use the expired certificate, because nothing would heal
             // it.
@@ -118,13 +118,13 @@ async fn change(context: &FaultContext, node: &NodeId, validity: Validity) -> Re
         }
     };
     let what = format!("{node} shows certificate {}", short(&given));
-    let said = wait_until(&what, SHOWN_WITHIN, EVERY, || async {
+    let seen = wait_until(&what, SHOWN_WITHIN, EVERY, || async {
         let seen = look(context, node).await.map_err(|error| error.to_string())?;
         check_handshake(&seen, &given, validity)
     });
-    let said = said.await?;
-    let took_ms = context.journal.now_ms() - told.at_ms;
-    Ok(Changed { told_ms: told.at_ms, told: told.evidence, certificate: short(&given), took_ms, said })
+    let seen = seen.await?;
+    let took_ms = context.journal.now_ms() - signal.at_ms;
+    Ok(Changed { at_ms: signal.at_ms, signal: signal.evidence, certificate: short(&given), took_ms, seen })
 }
 
 /// Why clients reject the certificate; empty when they must accept it and do. The error says what is not as
@@ -210,15 +210,15 @@ mod tests {
         };
         let ended = HandshakeOutcome::Answered { version: None, served: false };
         let answered = Handshake { certificate: Some("given".to_owned()), ended };
-        let of = |seen: &Handshake, validity| check_handshake(seen, "given", validity);
-        assert_eq!(of(&refused("given", true), Validity::Over).unwrap(), "why");
+        let check = |seen: &Handshake, validity| check_handshake(seen, "given", validity);
+        assert_eq!(check(&refused("given", true), Validity::Over).unwrap(), "why");
         assert!(
-            of(&refused("given", false), Validity::Over).unwrap_err().contains("the handshake fails: why")
+            check(&refused("given", false), Validity::Over).unwrap_err().contains("the handshake fails: why")
         );
-        assert!(of(&refused("other", true), Validity::Over).unwrap_err().contains("shows other"));
-        assert!(of(&answered, Validity::Over).unwrap_err().contains("still accept it"));
-        assert!(of(&answered, Validity::Now).is_ok());
-        assert!(of(&refused("given", true), Validity::Now).is_err());
+        assert!(check(&refused("other", true), Validity::Over).unwrap_err().contains("shows other"));
+        assert!(check(&answered, Validity::Over).unwrap_err().contains("still accept it"));
+        assert!(check(&answered, Validity::Now).is_ok());
+        assert!(check(&refused("given", true), Validity::Now).is_err());
     }
 
     #[tokio::test]

@@ -72,18 +72,18 @@ impl JointFault for Isolate {
         let Some(hosts) = context.cluster.hosts() else { return self.links.heal(context, id, nodes).await };
         let requested_ms = context.journal.now_ms();
         let healed = join_all(nodes.iter().map(|node| rejoin(context, hosts, node))).await;
-        let (mut evidence, mut trouble, mut at_ms) = (Vec::new(), Vec::new(), requested_ms);
+        let (mut evidence, mut errors, mut at_ms) = (Vec::new(), Vec::new(), requested_ms);
         for healed in healed {
             match healed {
                 Ok(Applied { at_ms: node_ms, evidence: shown }) => {
                     at_ms = f64::max(at_ms, node_ms);
                     evidence.push(shown);
                 }
-                Err(error) => trouble.push(error.to_string()),
+                Err(error) => errors.push(error.to_string()),
             }
         }
-        if !trouble.is_empty() {
-            return Err(FaultError::Failed(trouble.join("; ")));
+        if !errors.is_empty() {
+            return Err(FaultError::Failed(errors.join("; ")));
         }
         let evidence = evidence.join("; ");
         context.journal.write_at(at_ms, set(id, false, requested_ms, &evidence));

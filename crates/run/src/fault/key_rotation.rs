@@ -178,7 +178,7 @@ async fn root_is_refused(context: &FaultContext, node: &NodeId, client: &Client,
         tokio::time::sleep(EVERY).await;
         sent_ms = context.journal.now_ms();
     }
-    let said = match &last {
+    let reply = match &last {
         Ok(status) => format!("status {status}"),
         Err(error) => error.to_string(),
     };
@@ -187,12 +187,12 @@ async fn root_is_refused(context: &FaultContext, node: &NodeId, client: &Client,
         Ok(status) if (200..300).contains(&status) => Some(true),
         _ => None,
     };
-    context.tried(ROOT_TOKEN, node, sent_ms, accepted, &said);
+    context.tried(ROOT_TOKEN, node, sent_ms, accepted, &reply);
     let after_ms = context.journal.now_ms() - at_ms;
     match accepted {
         Some(false) => format!("{node} rejects it after {after_ms:.0} ms"),
         Some(true) => format!("{node} still accepts it after {after_ms:.0} ms"),
-        None => format!("{node} gives no clear answer about it: {said}"),
+        None => format!("{node} gives no clear answer about it: {reply}"),
     }
 }
 
@@ -209,8 +209,8 @@ impl FaultContext {
         Ok(())
     }
 
-    fn tried(&self, what: &str, node: &NodeId, sent_ms: f64, accepted: Option<bool>, said: &str) {
-        let (what, node, said) = (what.to_owned(), node.clone(), said.to_owned());
+    fn tried(&self, what: &str, node: &NodeId, sent_ms: f64, accepted: Option<bool>, reply: &str) {
+        let (what, node, said) = (what.to_owned(), node.clone(), reply.to_owned());
         self.journal.write(Event::RetiredTried { what, node, sent_ms, accepted, said });
     }
 
@@ -228,7 +228,7 @@ impl FaultContext {
         })
         .await?;
         let sent_ms = self.journal.now_ms();
-        let (mut accepted, mut said) = (None, String::new());
+        let (mut accepted, mut reply) = (None, String::new());
         for key in keys.retired_keys.iter().take(keys.threshold) {
             let response = client.call(Method::PUT, "sys/unseal", Some(&json!({ "key": key }))).await?;
             accepted = match (response.is_success(), &response.body["sealed"]) {
@@ -237,7 +237,7 @@ impl FaultContext {
                 _ => None,
             };
             let errors = response.errors();
-            said = if response.is_success() {
+            reply = if response.is_success() {
                 "accepted".to_owned()
             } else {
                 format!("{}: {errors}", response.status)
@@ -245,10 +245,10 @@ impl FaultContext {
         }
         // Discards the shares that the node may have accepted.
         client.call(Method::PUT, "sys/unseal", Some(&json!({ "reset": true }))).await?;
-        self.tried(KEY_SHARES, node, sent_ms, accepted, &said);
+        self.tried(KEY_SHARES, node, sent_ms, accepted, &reply);
         Ok(match accepted {
             Some(true) => "the replaced shares unsealed it".to_owned(),
-            _ => format!("the replaced shares did not unseal it ({said})"),
+            _ => format!("the replaced shares did not unseal it ({reply})"),
         })
     }
 }

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 use vaultquake_cluster::backend::LinkSighting;
-use vaultquake_model::{DelayMs, Impairment, LinkMap, NodeId, Party, Share};
+use vaultquake_model::error::Result;
+use vaultquake_model::{DelayMs, Impairment, LinkMap, NodeId, Party, Share, bail};
 
 /// One direction between two nodes: from, to.
 pub type Direction = (NodeId, NodeId);
@@ -52,7 +53,7 @@ pub fn leaks(map: &LinkMap, seen: &Sightings) -> bool {
 
 /// Whether the network is in the state that `map` describes. `before` holds the results without the fault.
 /// Returns the evidence, or the difference as the error.
-pub fn shows(map: &LinkMap, before: &Sightings, seen: &Sightings) -> Result<String, String> {
+pub fn shows(map: &LinkMap, before: &Sightings, seen: &Sightings) -> Result<String> {
     let (mut cut, mut open, mut slow, mut lossy) =
         (Sum::default(), Sum::default(), Vec::new(), Sum::default());
     let mut loss = 0.0;
@@ -61,7 +62,7 @@ pub fn shows(map: &LinkMap, before: &Sightings, seen: &Sightings) -> Result<Stri
         let (from, to) = way;
         let asked = requested_impairment(map, way);
         let LinkSighting { sent, arrived, .. } = *sighting;
-        let wrong = |why: String| Err(format!("from {from} to {to}: {why}"));
+        let wrong = |why: String| Err(format!("from {from} to {to}: {why}").into());
         if sent == 0 {
             return wrong("no probe packet could be sent".into());
         }
@@ -112,10 +113,7 @@ pub fn shows(map: &LinkMap, before: &Sightings, seen: &Sightings) -> Result<Stri
         let lost = lossy.sent - lossy.arrived;
         if !is_plausible(lossy.sent, lost, loss) {
             let of = lossy.sent;
-            return Err(format!(
-                "{lost} of {of} packets were lost, which does not fit a loss of {}",
-                Share(loss)
-            ));
+            bail!("{lost} of {of} packets were lost, which does not fit a loss of {}", Share(loss));
         }
         found.push(format!("{lost} of {} packets were lost in {} directions", lossy.sent, lossy.ways));
     }
@@ -180,9 +178,9 @@ mod tests {
     }
 
     /// The results for each direction, with 100 packets each.
-    fn seen(of: impl Fn(&str, &str) -> (u32, f64)) -> Sightings {
+    fn seen(link: impl Fn(&str, &str) -> (u32, f64)) -> Sightings {
         let sighting = |(from, to): Direction| {
-            let (arrived, delay) = of(from.as_str(), to.as_str());
+            let (arrived, delay) = link(from.as_str(), to.as_str());
             let delays_ms = vec![delay; arrived as usize];
             ((from, to), LinkSighting { sent: 100, arrived, delays_ms })
         };
@@ -198,11 +196,14 @@ mod tests {
         assert_eq!(found.unwrap(), words);
         let leak = seen(|a, b| if isolated(a, b) { ((a == "n3").into(), 0.1) } else { (100, 0.1) });
         let why = shows(&map, &before, &leak).unwrap_err();
-        assert!(why.contains("from n3 to n1: 1 of 100 packets arrived, although it is cut"), "{why}");
+        assert!(
+            why.to_string().contains("from n3 to n1: 1 of 100 packets arrived, although it is cut"),
+            "{why}"
+        );
         assert!(leaks(&map, &leak));
         let too_much = seen(|a, b| if isolated(a, b) || a == "n2" { (0, 0.1) } else { (100, 0.1) });
         let why = shows(&map, &before, &too_much).unwrap_err();
-        assert!(why.contains("from n2 to n3: only 0 of 100"), "{why}");
+        assert!(why.to_string().contains("from n2 to n3: only 0 of 100"), "{why}");
         assert!(!leaks(&map, &too_much));
         assert!(shows(&map, &before, &before).is_err(), "an undisturbed network shows no cut");
     }
@@ -241,7 +242,7 @@ mod tests {
         assert!(shows(&map, &before, &arriving(91)).unwrap().contains("36 of 400 packets were lost"));
         for of_each in [100, 99, 70] {
             let why = shows(&map, &before, &arriving(of_each)).unwrap_err();
-            assert!(why.contains("which does not fit a loss of 10%"), "{why}");
+            assert!(why.to_string().contains("which does not fit a loss of 10%"), "{why}");
         }
         assert!(
             is_plausible(5_000, 500, 0.1) && !is_plausible(5_000, 650, 0.1) && !is_plausible(10, 0, 0.01)
@@ -253,6 +254,8 @@ mod tests {
         let (whole, before) = (LinkMap::default(), seen(|_, _| (100, 0.1)));
         assert_eq!(shows(&whole, &before, &before).unwrap(), "all 600 arrived in 6 directions that are open");
         let lame = seen(|from, _| (if from == "n2" { 99 } else { 100 }, 0.1));
-        assert!(shows(&whole, &before, &lame).unwrap_err().contains("only 99 of 100 packets arrived"));
+        assert!(
+            shows(&whole, &before, &lame).unwrap_err().to_string().contains("only 99 of 100 packets arrived")
+        );
     }
 }

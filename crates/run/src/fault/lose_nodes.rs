@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::{Ability, DataDir, Node, Signal};
 use vaultquake_cluster::bootstrap::{join, joins_by_itself, unseal};
+use vaultquake_model::error::Result;
 use vaultquake_model::{NodeId, Role};
 
 pub struct Lose;
@@ -135,7 +136,7 @@ async fn recover(context: &FaultContext, left: &[&Node]) -> Result<String, Fault
         return Err(FaultError::Failed(format!("{} did not accept its recovery file", place.node)));
     }
     let operator = context.client(&leader.id)?.with_token(&context.access.root_token);
-    let peers = peers(&operator).await.map_err(FaultError::Failed)?;
+    let peers = peers(&operator).await?;
     let names: Vec<_> = peers.iter().map(String::as_str).collect();
     if peers.len() != left.len() || !left.iter().all(|node| names.contains(&node.id.as_str())) {
         let why = format!("after the recovery the cluster's members are {}", names.join(", "));
@@ -161,8 +162,8 @@ pub(super) async fn leader_among<'n>(
 }
 
 /// The ids of the cluster's members.
-async fn peers(operator: &Client) -> Result<Vec<String>, String> {
-    let response = operator.get("sys/storage/raft/configuration").await.map_err(|error| error.to_string())?;
+async fn peers(operator: &Client) -> Result<Vec<String>> {
+    let response = operator.get("sys/storage/raft/configuration").await?;
     let servers = response.body["data"]["config"]["servers"].as_array();
     let servers = servers.ok_or_else(|| format!("status {}: {}", response.status, response.errors()))?;
     let ids = servers.iter().filter_map(|server| server["node_id"].as_str());
@@ -282,7 +283,7 @@ mod tests {
         .await
     }
 
-    struct Ground {
+    struct Fixture {
         context: Arc<FaultContext>,
         story: Arc<Mutex<Story>>,
         _nodes: [Scripted; 3],
@@ -290,7 +291,7 @@ mod tests {
     }
 
     /// Three nodes with files in their stores. n1 leads.
-    async fn ground() -> Ground {
+    async fn setup() -> Fixture {
         let story = Arc::new(Mutex::new(Story { peers: vec!["n1", "n2", "n3"], ..Story::default() }));
         let nodes = [node("n1", &story).await, node("n2", &story).await, node("n3", &story).await];
         let (context, folder) = context(&[&nodes[0], &nodes[1], &nodes[2]], Some(Ok("started".into())));
@@ -302,7 +303,7 @@ mod tests {
             std::fs::create_dir_all(&raft).unwrap();
             std::fs::write(raft.join("raft.db"), "12345").unwrap();
         }
-        Ground { context, story, _nodes: nodes, folder }
+        Fixture { context, story, _nodes: nodes, folder }
     }
 
     fn ids(ids: &[&str]) -> Vec<NodeId> {
@@ -311,27 +312,27 @@ mod tests {
 
     #[tokio::test]
     async fn a_lost_node_has_an_empty_store_and_had_files_before() {
-        let ground = ground().await;
-        let lost = Lose.inject(&ground.context, "f1", &ids(&["n2"])).await;
+        let setup = setup().await;
+        let lost = Lose.inject(&setup.context, "f1", &ids(&["n2"])).await;
         let evidence = lost.applied.map_err(|why| panic!("{why}")).unwrap().evidence;
         assert_eq!(evidence, "n2: Kill done; its store, 1 files of 5 bytes, is empty");
-        let all = Lose.inject(&ground.context, "f0", &ids(&["n1", "n2", "n3"])).await;
+        let all = Lose.inject(&setup.context, "f0", &ids(&["n1", "n2", "n3"])).await;
         assert!(all.hit.is_empty() && all.applied.err().unwrap().starts_with("at least one node"));
-        let again = Lose.inject(&ground.context, "f2", &ids(&["n2"])).await;
+        let again = Lose.inject(&setup.context, "f2", &ids(&["n2"])).await;
         assert_eq!(again.applied.err().unwrap(), "the store of n2 had 0 files and has 0 after the wipe");
-        std::fs::remove_dir_all(ground.folder.path().join("stores/n3")).unwrap();
-        let unknown = Lose.inject(&ground.context, "f3", &ids(&["n3"])).await;
+        std::fs::remove_dir_all(setup.folder.path().join("stores/n3")).unwrap();
+        let unknown = Lose.inject(&setup.context, "f3", &ids(&["n3"])).await;
         assert!(unknown.applied.err().unwrap().contains("cannot wipe the store of n3"));
     }
 
     #[tokio::test]
     async fn an_empty_node_replaces_the_lost_one() {
-        let ground = ground().await;
-        let healed = Lose.heal(&ground.context, "f1", &ids(&["n2"])).await.unwrap();
+        let setup = setup().await;
+        let healed = Lose.heal(&setup.context, "f1", &ids(&["n2"])).await.unwrap();
         assert!(healed.contains("n2 is no longer a member of the cluster"), "{healed}");
         assert!(healed.contains("started with an empty store; a voter"), "{healed}");
         assert!(healed.contains("caught up with index 7"), "{healed}");
-        let story = ground.story.lock().unwrap();
+        let story = setup.story.lock().unwrap();
         assert_eq!(
             (story.removed.as_slice(), story.peers.as_slice()),
             (&["n2".to_owned()][..], &["n1", "n3", "n2"][..])
@@ -340,30 +341,30 @@ mod tests {
 
     #[tokio::test]
     async fn a_node_with_its_old_store_replaces_nobody() {
-        let ground = ground().await;
-        ground.story.lock().unwrap().initialised = true;
-        let error = Lose.heal(&ground.context, "f1", &ids(&["n2"])).await.unwrap_err().to_string();
+        let setup = setup().await;
+        setup.story.lock().unwrap().initialised = true;
+        let error = Lose.heal(&setup.context, "f1", &ids(&["n2"])).await.unwrap_err().to_string();
         assert_eq!(error, "n2 should start with an empty store, but is already initialised");
     }
 
     #[tokio::test]
     async fn the_only_survivor_is_recovered_before_others_join() {
-        let ground = ground().await;
-        let file = ground.context.store(&NodeId::new("n1")).unwrap().recovery_file();
-        let told = file.clone();
-        ground.story.lock().unwrap().takes = Some(file.clone());
-        let healed = Lose.heal(&ground.context, "f1", &ids(&["n2", "n3"])).await.unwrap();
+        let setup = setup().await;
+        let file = setup.context.store(&NodeId::new("n1")).unwrap().recovery_file();
+        let path = file.clone();
+        setup.story.lock().unwrap().takes = Some(file.clone());
+        let healed = Lose.heal(&setup.context, "f1", &ids(&["n2", "n3"])).await.unwrap();
         assert!(healed.starts_with("n1 leads "), "{healed}");
         assert!(healed.contains("the cluster's members are n1"), "{healed}");
-        let story = ground.story.lock().unwrap();
-        assert!(!told.exists() && story.removed.is_empty(), "no other member is left to be removed");
+        let story = setup.story.lock().unwrap();
+        assert!(!path.exists() && story.removed.is_empty(), "no other member is left to be removed");
         assert_eq!(story.peers.len(), 3);
     }
 
     #[tokio::test]
     async fn a_recovery_file_that_is_not_accepted_is_an_error() {
-        let ground = ground().await;
-        let error = Lose.heal(&ground.context, "f1", &ids(&["n2", "n3"])).await.unwrap_err().to_string();
+        let setup = setup().await;
+        let error = Lose.heal(&setup.context, "f1", &ids(&["n2", "n3"])).await.unwrap_err().to_string();
         assert_eq!(error, "n1 did not accept its recovery file");
     }
 }

@@ -144,6 +144,12 @@ impl From<ClusterError> for FaultError {
     }
 }
 
+impl From<vaultquake_model::error::Error> for FaultError {
+    fn from(error: vaultquake_model::error::Error) -> Self {
+        Self::Failed(error.into())
+    }
+}
+
 impl From<ClientError> for FaultError {
     fn from(error: ClientError) -> Self {
         FaultError::Failed(error.to_string())
@@ -439,7 +445,7 @@ impl FaultContext {
         };
         let client = self.client(node)?;
         wait_until(&format!("{node} has applied index {goal}"), self.back_within, EVERY, || async {
-            let response = client.get("sys/leader").await.map_err(|error| error.to_string())?;
+            let response = client.get("sys/leader").await?;
             let applied = index_of(&response.body, "raft_applied_index");
             let applied = applied.ok_or("it does not report its applied index")?;
             if applied >= goal { Ok(()) } else { Err(format!("it has applied {applied}")) }

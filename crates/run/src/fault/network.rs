@@ -10,6 +10,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use vaultquake_cluster::backend::{Ability, Cluster, ClusterError, Links};
+use vaultquake_model::error::Result;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Between, Event, LinkFault, LinkMap, NodeId, ProbeWhen, Role};
 
@@ -90,9 +91,9 @@ impl JointFault for Link {
         };
         let network = Network { context, id, links, between: fault.between };
         set(&context.journal, id, links, &LinkMap::default()).await?;
-        let seen = network.proven(ProbeWhen::After, &LinkMap::default(), &Sightings::new(), ROUNDS_MAX).await;
-        let (seen, _) = seen.map_err(FaultError::Failed)?;
-        let clients = network.clients_see(fault, nodes, true).await.map_err(FaultError::Failed)?;
+        let (seen, _) =
+            network.proven(ProbeWhen::After, &LinkMap::default(), &Sightings::new(), ROUNDS_MAX).await?;
+        let clients = network.clients_see(fault, nodes, true).await?;
         for node in nodes {
             context.cluster.healed(node)?;
         }
@@ -162,9 +163,9 @@ fn flap_on(context: &FaultContext, id: &str, map: LinkMap, half: Duration, began
     Flapping { stop, task }
 }
 
-async fn turned(cluster: &dyn Cluster, journal: &Journal, id: &str, map: &LinkMap) -> Result<f64, String> {
+async fn turned(cluster: &dyn Cluster, journal: &Journal, id: &str, map: &LinkMap) -> Result<f64> {
     let links = cluster.links().ok_or("the network is gone")?;
-    set(journal, id, links, map).await.map_err(|error| error.to_string())
+    Ok(set(journal, id, links, map).await?)
 }
 
 /// The network during one fault.
@@ -184,14 +185,14 @@ impl Network<'_> {
         map: &LinkMap,
         before: &Sightings,
         rounds: usize,
-    ) -> Result<(String, Sightings), String> {
+    ) -> Result<(String, Sightings)> {
         if !self.between.peers() {
             return Ok(Default::default());
         }
         let mut total = Sightings::new();
-        let mut shown = Err("no packet was sent".to_owned());
+        let mut shown = Err("no packet was sent".into());
         for _ in 0..rounds {
-            let round = self.probe().await.map_err(|error| error.to_string())?;
+            let round = self.probe().await?;
             // More packets reduce the effect of chance. Open links must let all packets of at least one round
             // through.
             let loses = map.0.values().any(|asked| asked.loss > 0.0);
@@ -230,7 +231,7 @@ impl Network<'_> {
 
     /// Waits until the observers, which are clients, can or cannot reach the nodes, according to `reach`.
     /// Returns nothing when clients are not affected.
-    async fn clients_see(&self, fault: &LinkFault, nodes: &[NodeId], reach: bool) -> Result<String, String> {
+    async fn clients_see(&self, fault: &LinkFault, nodes: &[NodeId], reach: bool) -> Result<String> {
         let mut seen = Vec::new();
         for node in fault.unreachable(nodes) {
             let what = if reach { "reachable for clients" } else { "unreachable for clients" };
@@ -241,7 +242,7 @@ impl Network<'_> {
                 true => self.context.or_record_not_back(&node, looking).await,
                 false => looking.await,
             };
-            seen.push(format!("{node} {}", words.map_err(|error| error.to_string())?));
+            seen.push(format!("{node} {}", words?));
         }
         Ok(seen.join(", "))
     }
@@ -261,7 +262,7 @@ mod tests {
     }
 
     /// Three nodes, and the fault on the first of them. The network obeys `obeys` times.
-    async fn ground(obeys: Option<usize>) -> (Arc<FaultContext>, Arc<ScriptedLinks>, tempfile::TempDir) {
+    async fn setup(obeys: Option<usize>) -> (Arc<FaultContext>, Arc<ScriptedLinks>, tempfile::TempDir) {
         let node = Scripted::start(|_, _| None).await;
         let links = Arc::new(ScriptedLinks { obeys, ..ScriptedLinks::default() });
         let (context, folder) = networked(&[&node, &node, &node], links.clone());
@@ -273,16 +274,16 @@ mod tests {
     }
 
     fn disturbed(entries: &[Entry]) -> Vec<bool> {
-        let of = |entry: &Entry| match &entry.event {
+        let label = |entry: &Entry| match &entry.event {
             Event::LinksSet { disturbed, .. } => Some(*disturbed),
             _ => None,
         };
-        entries.iter().filter_map(of).collect()
+        entries.iter().filter_map(label).collect()
     }
 
     #[tokio::test]
     async fn probe_packets_prove_a_cut_and_are_in_the_journal() {
-        let (context, links, folder) = ground(None).await;
+        let (context, links, folder) = setup(None).await;
         let fault = Link::new(Some(cut(Shape::Group)));
         let injected = fault.inject(&context, "f1", &n1()).await;
         assert_eq!(injected.hit, n1());
@@ -300,13 +301,13 @@ mod tests {
     #[tokio::test]
     async fn without_an_effect_a_fault_is_not_applied_and_a_heal_fails() {
         let fault = Link::new(Some(cut(Shape::Deaf)));
-        let (deaf, _links, _folder) = ground(Some(0)).await;
+        let (deaf, _links, _folder) = setup(Some(0)).await;
         let injected = fault.inject(&deaf, "f1", &n1()).await;
         let why = injected.applied.map(|applied| applied.evidence).unwrap_err();
         assert!(why.contains("100 of 100 packets arrived, although it is cut"), "{why}");
         assert_eq!(injected.hit, n1(), "it may have partly taken effect");
 
-        let (stuck, _links, _folder) = ground(Some(1)).await;
+        let (stuck, _links, _folder) = setup(Some(1)).await;
         assert!(fault.inject(&stuck, "f1", &n1()).await.applied.is_ok());
         let why = fault.heal(&stuck, "f1", &n1()).await.unwrap_err().to_string();
         assert!(why.contains("only 0 of 100 packets arrived"), "{why}");
@@ -314,7 +315,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_network_that_is_already_disturbed_is_left_alone() {
-        let (context, links, _folder) = ground(Some(1)).await;
+        let (context, links, _folder) = setup(Some(1)).await;
         links.set(&cut(Shape::Group).map(context.view.ids(), &n1())).await.unwrap();
         let injected = Link::new(Some(cut(Shape::Group))).inject(&context, "f1", &n1()).await;
         assert!(
@@ -325,7 +326,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_slow_and_lossy_network_is_measured() {
-        let (context, _links, _folder) = ground(None).await;
+        let (context, _links, _folder) = setup(None).await;
         let impairment = Impairment { delay: Span::from_ms(50), loss: 0.2, ..Impairment::default() };
         let fault = Link::new(Some(LinkFault { impairment, ..cut(Shape::Every) }));
         assert_eq!(fault.needs(), [Ability::SlowPeers, Ability::LosePackets]);
@@ -336,7 +337,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_flapping_fault_alternates_and_ends_with_a_restored_network() {
-        let (context, links, folder) = ground(None).await;
+        let (context, links, folder) = setup(None).await;
         let flap = Some(Span::from_ms(100));
         let fault = Link::new(Some(LinkFault { flap, ..cut(Shape::Group) }));
         assert!(fault.inject(&context, "f1", &n1()).await.applied.is_ok());
@@ -355,7 +356,7 @@ mod tests {
 
     #[tokio::test]
     async fn observers_prove_that_clients_are_cut_off() {
-        let (context, _links, _folder) = ground(None).await;
+        let (context, _links, _folder) = setup(None).await;
         let fault = Link::new(Some(LinkFault { between: Between::Clients, ..cut(Shape::Group) }));
         assert_eq!(fault.needs(), [Ability::CutClients]);
         keep_seeing(&context, 0, Role::Active);

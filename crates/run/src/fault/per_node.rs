@@ -66,16 +66,13 @@ impl<F: NodeFault> JointFault for PerNode<F> {
 
     async fn heal(&self, context: &FaultContext, _id: &str, nodes: &[NodeId]) -> Result<String, FaultError> {
         let healed = join_all(nodes.iter().map(|node| self.0.heal(context, node))).await;
-        let (mut evidence, mut trouble) = (Vec::new(), Vec::new());
+        let (mut evidence, mut errors) = (Vec::new(), Vec::new());
         for (node, result) in nodes.iter().zip(healed) {
             match result {
                 Ok(text) => evidence.push(format!("{node}: {text}")),
-                Err(error) => trouble.push(format!("{node}: {error}")),
+                Err(error) => errors.push(format!("{node}: {error}")),
             }
         }
-        match trouble.is_empty() {
-            true => Ok(evidence.join("; ")),
-            false => Err(FaultError::Failed(trouble.join("; "))),
-        }
+        if errors.is_empty() { Ok(evidence.join("; ")) } else { Err(FaultError::Failed(errors.join("; "))) }
     }
 }

@@ -100,7 +100,7 @@ mod tests {
         let closed = async { Err::<(), _>(FaultError::Failed("it stays sealed".into())) };
         assert!(context.or_record_not_back(&n1, closed).await.is_err());
         let events: Vec<_> = journal(&folder).into_iter().map(|entry| entry.event).collect();
-        let [Event::NotBack(told)] = &events[..] else { panic!("{events:?}") };
-        assert_eq!((told.why.as_str(), &told.ended), ("it stays sealed", &None));
+        let [Event::NotBack(failure)] = &events[..] else { panic!("{events:?}") };
+        assert_eq!((failure.why.as_str(), &failure.ended), ("it stays sealed", &None));
     }
 }

@@ -76,18 +76,18 @@ impl NodeFault for RotateOnNode {
                 }
             }
         }
-        let told = match context.signal(node, Signal::Reopen).await {
-            Ok(told) => told,
+        let signal = match context.signal(node, Signal::Reopen).await {
+            Ok(signal) => signal,
             Err(error) => {
                 // The server keeps writing to the open file, whatever its name is.
                 give_back(&rotated).await;
                 return Err(error);
             }
         };
-        let mut evidence = vec![format!("{node}: {}", told.evidence)];
+        let mut evidence = vec![format!("{node}: {}", signal.evidence)];
         for file in &rotated {
             let grown = grows(context, node, &file.from).await?;
-            let took_ms = context.journal.now_ms() - told.at_ms;
+            let took_ms = context.journal.now_ms() - signal.at_ms;
             evidence.push(format!(
                 "{} was renamed to {} with {} bytes, and the new file has {grown} after {took_ms:.0} ms",
                 name(&file.from),
@@ -95,7 +95,7 @@ impl NodeFault for RotateOnNode {
                 file.bytes
             ));
         }
-        Ok(Applied { at_ms: told.at_ms, evidence: evidence.join(", ") })
+        Ok(Applied { at_ms: signal.at_ms, evidence: evidence.join(", ") })
     }
 }
 

@@ -39,7 +39,7 @@ pub struct Certified {
 /// How a node reacts to a new certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
-    AsTold,
+    Correct,
     /// It keeps showing the old certificate.
     NotLooking,
     /// It shows a certificate from an untrusted CA.
@@ -51,7 +51,7 @@ impl Certified {
         let ca = RunCa::create(folder).unwrap();
         let files = ca.issue("n1", Ipv4Addr::LOCALHOST.into()).unwrap();
         let server = TlsTestServer::start(&ca.ca_file(), &files.cert_file, &files.key_file).await;
-        Self { ca, files, server, way: Mutex::new(Way::AsTold) }
+        Self { ca, files, server, way: Mutex::new(Way::Correct) }
     }
 
     pub fn behave(&self, way: Way) {

@@ -12,7 +12,7 @@ use vaultquake_model::{AlertForm, AlertState, Event, LoadedRule, RuleExtras, Sel
 
 const EVERY: Duration = Duration::from_millis(200);
 /// The maximum number of different problems. A repeated one is reported once.
-const TROUBLES_MAX: usize = 10;
+const ERRORS_MAX: usize = 10;
 
 /// The name and the API address of a node.
 type ScrapeTarget = (String, String);
@@ -78,12 +78,12 @@ async fn watch(
     mut stopped: oneshot::Receiver<()>,
 ) {
     let mut active = Active::new();
-    let mut troubles = BTreeSet::new();
+    let mut errors = BTreeSet::new();
     let (mut looks, mut longest_gap_ms) = (0, 0.0_f64);
     let mut seen_ms = journal.now_ms();
-    let tell = |trouble: String, troubles: &mut BTreeSet<String>| {
-        if troubles.len() < TROUBLES_MAX {
-            troubles.insert(trouble);
+    let note = |error: String, errors: &mut BTreeSet<String>| {
+        if errors.len() < ERRORS_MAX {
+            errors.insert(error);
         }
     };
     let mut scraped = Vec::new();
@@ -91,21 +91,21 @@ async fn watch(
         let joined = sources.joined();
         if joined != scraped {
             if let Err(error) = prometheus.also_scrape(&joined, &sources.extras.target_labels) {
-                tell(error.to_string(), &mut troubles);
+                note(error.to_string(), &mut errors);
             }
             scraped = joined;
         }
         let asked_ms = journal.now_ms();
         match prometheus.rules().await {
             Ok(RulesSeen { active: now, broken }) => {
-                broken.into_iter().for_each(|trouble| tell(trouble, &mut troubles));
+                broken.into_iter().for_each(|error| note(error, &mut errors));
                 let now = by_name(now);
                 changes(&active, &now, seen_ms).into_iter().for_each(|event| journal.write(event));
                 (active, looks) = (now, looks + 1);
                 longest_gap_ms = longest_gap_ms.max(asked_ms - seen_ms);
                 seen_ms = asked_ms;
             }
-            Err(error) => tell(error.to_string(), &mut troubles),
+            Err(error) => note(error.to_string(), &mut errors),
         }
         tokio::select! {
             () = tokio::time::sleep(EVERY) => {}
@@ -114,20 +114,17 @@ async fn watch(
     }
     longest_gap_ms = longest_gap_ms.max(journal.now_ms() - seen_ms);
     let missing = missing(&prometheus, &rules, &sources.extras).await.unwrap_or_else(|error| {
-        tell(error.to_string(), &mut troubles);
+        note(error.to_string(), &mut errors);
         Vec::new()
     });
-    let troubles = troubles.into_iter().collect();
+    let troubles = errors.into_iter().collect();
     journal.write(Event::AlertsWatched { looks, longest_gap_ms, missing, troubles });
 }
 
 fn by_name(active: Vec<ActiveAlert>) -> Active {
     let mut named = Active::new();
     for ActiveAlert { alert, form, instance, firing } in active {
-        let form = match form == AlertForm::Working.name() {
-            true => AlertForm::Working,
-            false => AlertForm::Documented,
-        };
+        let form = if form == AlertForm::Working.name() { AlertForm::Working } else { AlertForm::Documented };
         let state = if firing { AlertState::Firing } else { AlertState::Pending };
         // Alerts that differ only in other labels count as one, with the most severe state.
         let known = named.entry((alert, form, instance)).or_insert(state);
@@ -182,7 +179,7 @@ mod tests {
     fn only_changes_are_reported() {
         let before = by_name(vec![active("A", "n1", false), active("A", "n2", true), active("B", "", true)]);
         let now = by_name(vec![active("A", "n1", true), active("A", "n2", true), active("C", "", false)]);
-        let told: Vec<_> = changes(&before, &now, 1.0)
+        let states: Vec<_> = changes(&before, &now, 1.0)
             .into_iter()
             .filter_map(|event| match event {
                 Event::AlertChanged { alert, instance, state, .. } => Some((alert + &instance, state)),
@@ -190,6 +187,6 @@ mod tests {
             })
             .collect();
         let expected = [("B", AlertState::Inactive), ("An1", AlertState::Firing), ("C", AlertState::Pending)];
-        assert_eq!(told, expected.map(|(name, state)| (name.to_owned(), state)));
+        assert_eq!(states, expected.map(|(name, state)| (name.to_owned(), state)));
     }
 }

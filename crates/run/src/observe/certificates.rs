@@ -10,8 +10,9 @@ use std::time::Duration;
 use vaultquake_client::{LoadClient, RawResponse};
 use vaultquake_cluster::backend::Node;
 use vaultquake_load::{Certificates, PkiMount};
+use vaultquake_model::error::Result;
 use vaultquake_model::record::Journal;
-use vaultquake_model::{Event, RevocationList};
+use vaultquake_model::{Event, RevocationList, bail};
 
 const DEADLINE: Duration = Duration::from_secs(10);
 /// A standby learns of a new list a little later. A list that lacks an acknowledged revocation is requested
@@ -29,14 +30,14 @@ pub async fn note_authority(client: &LoadClient, mount: &PkiMount, journal: &Jou
 /// After the cluster has settled. A list that a node does not serve is not in the journal.
 pub async fn note_certificates(
     nodes: &[Node],
-    wires: &[Arc<LoadClient>],
+    clients: &[Arc<LoadClient>],
     mount: &PkiMount,
     certificates: &Certificates,
     journal: &Journal,
 ) {
     certificates.all().iter().for_each(|certificate| journal.write(certificate.event()));
     let revoked = certificates.revoked();
-    let lists = nodes.iter().zip(wires).map(|(node, client)| {
+    let lists = nodes.iter().zip(clients).map(|(node, client)| {
         let (revoked, path) = (&revoked, format!("{}/crl", mount.path));
         async move {
             let Some(list) = settled_list(client, &path, revoked).await else { return };
@@ -66,11 +67,8 @@ async fn settled_list(client: &LoadClient, path: &str, revoked: &BTreeSet<Box<st
 }
 
 /// These paths need no token.
-async fn get(client: &LoadClient, path: &str) -> Result<RawResponse, String> {
+async fn get(client: &LoadClient, path: &str) -> Result<RawResponse> {
     let response =
         client.get(path, None, DEADLINE).await.map_err(|failure| format!("no answer: {failure:?}"))?;
-    match response.status {
-        200 => Ok(response),
-        status => Err(format!("status {status}")),
-    }
+    if response.status == 200 { Ok(response) } else { bail!("status {}", response.status) }
 }

@@ -55,8 +55,8 @@ impl Reading {
             busy_s: machine.total_s - machine.idle_s - machine.steal_s,
             steal_s: machine.steal_s,
             harness_s: cpu::own().ok()?,
-            servers: Processes::of(cluster.pids()),
-            siblings: Processes::of(siblings.pids_beside(cluster)),
+            servers: Processes::new(cluster.pids()),
+            siblings: Processes::new(siblings.pids_beside(cluster)),
         })
     }
 }
@@ -65,7 +65,7 @@ impl Reading {
 struct Processes(BTreeMap<u32, f64>);
 
 impl Processes {
-    fn of(pids: Vec<u32>) -> Self {
+    fn new(pids: Vec<u32>) -> Self {
         Self(pids.into_iter().filter_map(|pid| Some((pid, cpu::process(pid).ok()?))).collect())
     }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use vaultquake_cluster::services::{Database, Session};
 use vaultquake_model::Event;
+use vaultquake_model::error::Result;
 use vaultquake_model::record::Journal;
 
 const EVERY: Duration = Duration::from_millis(100);
@@ -38,9 +39,10 @@ pub async fn watch(database: Arc<Database>, journal: Journal) {
                 }
                 (there, seen_ms) = (roles, sent_ms);
             }
-            Err(said) => {
+            Err(error) => {
                 session = None;
                 if reachable != Some(false) {
+                    let said = error.into();
                     journal.write(Event::DatabaseWatch { reachable: false, previous_ms: seen_ms, said });
                     reachable = Some(false);
                 }
@@ -50,15 +52,15 @@ pub async fn watch(database: Arc<Database>, journal: Journal) {
     }
 }
 
-async fn look(database: &Database, session: &mut Option<Session>) -> Result<Vec<String>, String> {
+async fn look(database: &Database, session: &mut Option<Session>) -> Result<Vec<String>> {
     let open = match session.take() {
         Some(open) => open,
         None => {
             let opened = tokio::time::timeout(CONNECT_WITHIN, database.session()).await;
-            opened.map_err(|_| "no connection in time".to_owned())??
+            opened.map_err(|_| "no connection in time")??
         }
     };
-    session.insert(open).roles().await
+    Ok(session.insert(open).roles().await?)
 }
 
 /// Waits until no role of this run is left, for at most `within`, and writes the remaining ones to the

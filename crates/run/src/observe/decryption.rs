@@ -21,17 +21,17 @@ const AGAIN_AFTER: Duration = Duration::from_millis(500);
 /// The maximum length of the server's error message. It names a cause, and the beginning is enough.
 const REASON_MAX: usize = 200;
 
-/// `wires` are the clients of the nodes, in the same order. `token` must be allowed to decrypt.
+/// `clients` are the clients of the nodes, in the same order. `token` must be allowed to decrypt.
 pub async fn decrypt_everywhere(
     nodes: &[Node],
-    wires: &[Arc<LoadClient>],
+    clients: &[Arc<LoadClient>],
     mount: &TransitMount,
     engine: &LoadEngine,
     token: &str,
     journal: &Journal,
 ) {
-    let of_node = nodes.iter().zip(wires).map(|(node, wire)| {
-        let asking = Asking { node: &node.id, wire, mount, engine, token, journal };
+    let of_node = nodes.iter().zip(clients).map(|(node, client)| {
+        let asking = Asking { node: &node.id, client, mount, engine, token, journal };
         async move { asking.decrypt_all().await }
     });
     futures_util::future::join_all(of_node).await;
@@ -39,7 +39,7 @@ pub async fn decrypt_everywhere(
 
 struct Asking<'a> {
     node: &'a NodeId,
-    wire: &'a LoadClient,
+    client: &'a LoadClient,
     mount: &'a TransitMount,
     engine: &'a LoadEngine,
     token: &'a str,
@@ -95,11 +95,11 @@ impl Asking<'_> {
             }
             let mut opened = Vec::new();
             for batch in left.chunks(BATCH) {
-                let Some(said) = self.ask(batch).await else { break };
-                opened.extend(said.plaintexts.iter().map(|(number, _)| *number));
-                refused.extend(said.refused);
-                if !said.plaintexts.is_empty() {
-                    self.journal.write(Event::Decrypted { node: node.clone(), plaintexts: said.plaintexts });
+                let Some(reply) = self.ask(batch).await else { break };
+                opened.extend(reply.plaintexts.iter().map(|(number, _)| *number));
+                refused.extend(reply.refused);
+                if !reply.plaintexts.is_empty() {
+                    self.journal.write(Event::Decrypted { node: node.clone(), plaintexts: reply.plaintexts });
                 }
             }
             opened.sort_unstable();
@@ -123,11 +123,11 @@ impl Asking<'_> {
         let input: Vec<_> = batch.iter().map(|one| json!({ "ciphertext": one.text })).collect();
         let body = json!({ "batch_input": input }).to_string();
         let response =
-            self.wire.post(&self.mount.path_to("decrypt"), Some(self.token), &body, DEADLINE).await.ok()?;
+            self.client.post(&self.mount.path_to("decrypt"), Some(self.token), &body, DEADLINE).await.ok()?;
         if !matches!(response.status, 200 | 400 | 403 | 404) {
             return None;
         }
-        let mut said = BatchResponse::default();
+        let mut reply = BatchResponse::default();
         // If the server rejects one ciphertext, it returns 400 for the whole batch, but still gives a result
         // for each.
         if let Ok(Body { data }) = serde_json::from_slice::<Body>(&response.body) {
@@ -137,19 +137,19 @@ impl Asking<'_> {
             for (ciphertext, opened) in batch.iter().zip(data.batch_results) {
                 let number = ciphertext.number;
                 match opened.error.filter(|error| !error.is_empty()) {
-                    Some(error) => _ = said.refused.insert(number, short(&error)),
+                    Some(error) => _ = reply.refused.insert(number, short(&error)),
                     None => {
                         let digest = self.engine.keys.digest_of_base64(&opened.plaintext)?;
-                        said.plaintexts.push((number, digest));
+                        reply.plaintexts.push((number, digest));
                     }
                 }
             }
-            return Some(said);
+            return Some(reply);
         }
         let Refused { errors } = serde_json::from_slice(&response.body).ok()?;
         let reason = short(&format!("status {}: {}", response.status, errors.join("; ")));
-        said.refused = batch.iter().map(|one| (one.number, reason.clone())).collect();
-        Some(said)
+        reply.refused = batch.iter().map(|one| (one.number, reason.clone())).collect();
+        Some(reply)
     }
 
     /// The newest version of the key that the node knows. Waits until it is at least the acknowledged
@@ -168,7 +168,8 @@ impl Asking<'_> {
             if attempt > 0 {
                 tokio::time::sleep(AGAIN_AFTER).await;
             }
-            let Ok(response) = self.wire.get(&self.mount.key_path(), Some(self.token), DEADLINE).await else {
+            let Ok(response) = self.client.get(&self.mount.key_path(), Some(self.token), DEADLINE).await
+            else {
                 continue;
             };
             let body = serde_json::from_slice::<Body>(&response.body).ok().filter(|_| response.status == 200);

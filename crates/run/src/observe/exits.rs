@@ -15,7 +15,7 @@ const SLOWEST: Duration = Duration::from_secs(1);
 struct Silent {
     look_at: Instant,
     pause: Duration,
-    is_told: bool,
+    recorded: bool,
 }
 
 pub async fn watch(cluster: Arc<dyn Cluster>, view: Arc<ClusterView>, journal: Journal) {
@@ -33,14 +33,15 @@ pub async fn watch(cluster: Arc<dyn Cluster>, view: Arc<ClusterView>, journal: J
                 continue;
             }
             let now = Instant::now();
-            let look = silent[index].get_or_insert(Silent { look_at: now, pause: EVERY / 2, is_told: false });
-            if look.is_told || now < look.look_at {
+            let look =
+                silent[index].get_or_insert(Silent { look_at: now, pause: EVERY / 2, recorded: false });
+            if look.recorded || now < look.look_at {
                 continue;
             }
             look.pause = (look.pause * 2).min(SLOWEST);
             look.look_at = now + look.pause;
             if let Some(UnexpectedExit { how, killed }) = cluster.ended_by_itself(&node.id).await {
-                look.is_told = true;
+                look.recorded = true;
                 let said = cluster.files(&node.id).last_words();
                 journal.write(Event::NodeEnded(NodeEnded { node: node.id.clone(), how, killed, said }));
             }

@@ -86,22 +86,23 @@ impl Observers {
     ) -> Result<Self, rustls::Error> {
         let mut tasks = JoinSet::new();
         let asking = DedicatedRuntime::start("observers").expect("a thread can be started");
-        let mut wires = Vec::new();
+        let mut clients = Vec::new();
         for (index, node) in cluster.nodes().iter().enumerate() {
             // The observers have their own connections, so that the load's queues do not delay them.
-            let wire = || LoadClient::taking_ended(&node.endpoint);
-            let roles = roles::watch(index, node.id.clone(), wire()?, view.clone(), journal.clone());
+            let client = || LoadClient::taking_ended(&node.endpoint);
+            let roles = roles::watch(index, node.id.clone(), client()?, view.clone(), journal.clone());
             tasks.spawn_on(after(&[Presence::Spare], index, view.clone(), roles), asking.handle());
-            let health = health::watch(index, node.id.clone(), wire()?, view.clone(), journal.clone());
+            let health = health::watch(index, node.id.clone(), client()?, view.clone(), journal.clone());
             let not_there = &[Presence::Spare, Presence::Joining];
             tasks.spawn_on(after(not_there, index, view.clone(), health), asking.handle());
-            wires.push(wire()?.waiting_for_quotas());
+            clients.push(client()?.waiting_for_quotas());
         }
         tasks.spawn(exits::watch(cluster.clone(), view.clone(), journal.clone()));
         match (root_token, cluster.health_source()) {
             (None, _) => {}
             (Some(token), HealthSource::Autopilot) => {
-                tasks.spawn_on(term::watch(wires, view, token.to_owned(), journal.clone()), asking.handle());
+                tasks
+                    .spawn_on(term::watch(clients, view, token.to_owned(), journal.clone()), asking.handle());
             }
             (Some(token), HealthSource::Nodes { lists_standbys, needs_majority }) => {
                 let health = NodeHealth::new(cluster.nodes(), token, lists_standbys)?;
@@ -129,8 +130,8 @@ impl Observers {
     ) -> Result<Self, rustls::Error> {
         for (index, node) in cluster.nodes().iter().enumerate() {
             let (cluster, view, journal) = (cluster.clone(), view.clone(), self.journal.clone());
-            let (wire, token) = (LoadClient::taking_ended(&node.endpoint)?, token.to_owned());
-            let sampler = usage::Sampler { index, cluster, view, wire, token, journal };
+            let (client, token) = (LoadClient::taking_ended(&node.endpoint)?, token.to_owned());
+            let sampler = usage::Sampler { index, cluster, view, client, token, journal };
             self.tasks.spawn(sampler.watch(usage::period(scenario)));
         }
         Ok(self)

@@ -6,8 +6,9 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use vaultquake_client::{LoadClient, RawResponse};
 use vaultquake_load::{Keyspace, read_secret, read_value};
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::Journal;
-use vaultquake_model::{Event, NodeId};
+use vaultquake_model::{Event, NodeId, bail};
 
 const AT_ONCE: usize = 8;
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -68,12 +69,12 @@ pub async fn read_back<'a>(
     journal: &Journal,
 ) {
     let reading = Reading { keys, holder: leader, token, patience };
-    if reading.all(written, |key, held| journal.write(told(key, held))).await {
+    if reading.all(written, |key, held| journal.write(to_event(key, held))).await {
         journal.write(Event::ReadBackDone { keys: written.len() as u32 });
     }
 }
 
-fn told(key: u32, held: Result<StoredVersions, String>) -> Event {
+fn to_event(key: u32, held: Result<StoredVersions>) -> Event {
     match held {
         Ok(StoredVersions { node, content: Content::Versions { current, versions, others } }) => {
             Event::ReadBack { key, node, current, versions, others }
@@ -81,7 +82,7 @@ fn told(key: u32, held: Result<StoredVersions, String>) -> Event {
         Ok(StoredVersions { node, content: Content::Value(digest) }) => {
             Event::ValueReadBack { key, node, digest }
         }
-        Err(reason) => Event::ReadBackFailed { key, reason },
+        Err(reason) => Event::ReadBackFailed { key, reason: reason.into() },
     }
 }
 
@@ -107,7 +108,7 @@ pub async fn read_restored(
             journal.write(Event::Restored { key, current, versions });
         }
         Ok(Content::Value(digest)) => journal.write(Event::ValueRestored { key, digest }),
-        Err(reason) => fail(key, reason),
+        Err(reason) => fail(key, reason.into()),
     });
     let is_whole = is_whole.await;
     match failed.into_inner().unwrap() {
@@ -127,7 +128,7 @@ struct Reading<'k, F> {
 
 impl<'a, F: Fn() -> Option<ReadSource<'a>>> Reading<'_, F> {
     /// Reads all keys. Returns whether it has finished.
-    async fn all(&self, written: &[u32], tell: impl Fn(u32, Result<StoredVersions, String>)) -> bool {
+    async fn all(&self, written: &[u32], tell: impl Fn(u32, Result<StoredVersions>)) -> bool {
         let mut patience = self.patience;
         for batch in written.chunks(AT_ONCE) {
             let (mut left, mut any) = (batch.to_vec(), false);
@@ -155,32 +156,32 @@ impl<'a, F: Fn() -> Option<ReadSource<'a>>> Reading<'_, F> {
         true
     }
 
-    async fn key(&self, key: u32) -> Result<StoredVersions, String> {
-        let ReadSource { node, wire } = (self.holder)().ok_or("no node leads")?;
+    async fn key(&self, key: u32) -> Result<StoredVersions> {
+        let ReadSource { node, wire: client } = (self.holder)().ok_or("no node leads")?;
         let content = match self.keys.keeps_versions() {
-            true => self.versions(wire, key).await?,
-            false => self.value(wire, key).await?,
+            true => self.versions(client, key).await?,
+            false => self.value(client, key).await?,
         };
         Ok(StoredVersions { node: node.clone(), content })
     }
 
-    async fn value(&self, client: &LoadClient, key: u32) -> Result<Content, String> {
+    async fn value(&self, client: &LoadClient, key: u32) -> Result<Content> {
         let response = get(client, &self.keys.data_path(key), self.token).await?;
         match (response.status, read_value(self.keys, &response)) {
             (200, Some(digest)) => Ok(Content::Value(Some(digest))),
             (404, _) => Ok(Content::Value(None)),
-            (status, _) => Err(format!("value: status {status}")),
+            (status, _) => Err(format!("value: status {status}").into()),
         }
     }
 
-    async fn versions(&self, client: &LoadClient, key: u32) -> Result<Content, String> {
+    async fn versions(&self, client: &LoadClient, key: u32) -> Result<Content> {
         let response = get(client, &self.keys.metadata_path(key), self.token).await?;
         if response.status == 404 {
             return Ok(Content::Versions { current: None, versions: Vec::new(), others: Vec::new() });
         }
         let Body { data } = match response.status {
-            200 => serde_json::from_slice(&response.body).map_err(|error| format!("metadata: {error}"))?,
-            status => return Err(format!("metadata: status {status}")),
+            200 => serde_json::from_slice(&response.body).context("metadata")?,
+            status => bail!("metadata: status {status}"),
         };
         let (mut versions, mut others) = (Vec::new(), Vec::new());
         for (number, version) in data.versions {
@@ -194,17 +195,17 @@ impl<'a, F: Fn() -> Option<ReadSource<'a>>> Reading<'_, F> {
                 (200, Some((read, _))) => others.push((number, read)),
                 // The metadata lists the version, but it does not exist.
                 (404, _) => {}
-                (status, _) => return Err(format!("version {number}: status {status}")),
+                (status, _) => bail!("version {number}: status {status}"),
             }
         }
         Ok(Content::Versions { current: Some(data.current_version), versions, others })
     }
 }
 
-async fn get(client: &LoadClient, path: &str, token: &str) -> Result<RawResponse, String> {
+async fn get(client: &LoadClient, path: &str, token: &str) -> Result<RawResponse> {
     match client.get(path, Some(token), DEADLINE).await {
-        Ok(response) if response.status == 429 => Err("a quota refused it (status 429)".to_owned()),
-        response => response.map_err(|failure| format!("no answer: {failure:?}")),
+        Ok(response) if response.status == 429 => Err("a quota refused it (status 429)".into()),
+        response => response.map_err(|failure| format!("no answer: {failure:?}").into()),
     }
 }
 
@@ -230,13 +231,14 @@ mod tests {
         Keyspace::new(plan, "secret".into(), vec![tenant()], "canary".into())
     }
 
-    async fn told_by(server: &Scripted, keys: &Keyspace, patience: Duration) -> (bool, Vec<Event>) {
+    async fn read_all(server: &Scripted, keys: &Keyspace, patience: Duration) -> (bool, Vec<Event>) {
         let written: Vec<u32> = keys.shared().collect();
-        let (node, wire) = (NodeId::new("n1"), LoadClient::new(&server.endpoint).unwrap());
-        let holder = || Some(ReadSource { node: &node, wire: &wire });
+        let (node, client) = (NodeId::new("n1"), LoadClient::new(&server.endpoint).unwrap());
+        let holder = || Some(ReadSource { node: &node, wire: &client });
         let events = Mutex::new(Vec::new());
         let reading = Reading { keys, holder, token: "", patience };
-        let is_whole = reading.all(&written, |key, held| events.lock().unwrap().push(told(key, held))).await;
+        let is_whole =
+            reading.all(&written, |key, held| events.lock().unwrap().push(to_event(key, held))).await;
         (is_whole, events.into_inner().unwrap())
     }
 
@@ -251,7 +253,7 @@ mod tests {
                 Some((if is_read { 404 } else { 503 }, json!({})))
             })
             .await;
-            let (is_whole, events) = told_by(&server, &keys, Duration::ZERO).await;
+            let (is_whole, events) = read_all(&server, &keys, Duration::ZERO).await;
             let unread = |event: &&Event| matches!(event, Event::ReadBackFailed { .. });
             assert_eq!((is_whole, events.iter().filter(unread).count()), (readable, failed));
         }
@@ -259,9 +261,9 @@ mod tests {
 
     /// A server with one key and two versions. It responds to requests for the first version with version
     /// `answered`.
-    async fn holding(answered: u64, mut troubles: Vec<Option<u16>>) -> Scripted {
+    async fn holding(answered: u64, mut errors: Vec<Option<u16>>) -> Scripted {
         Scripted::start(move |what, _| {
-            if let Some(error) = troubles.pop() {
+            if let Some(error) = errors.pop() {
                 return error.map(|status| (status, json!({})));
             }
             let version = json!({ "deletion_time": "", "destroyed": false });
@@ -283,14 +285,14 @@ mod tests {
     #[tokio::test]
     async fn a_rejected_or_reset_read_is_repeated() {
         let keys = keyspace(1);
-        let troubles = vec![Some(429), None, Some(503), Some(500)];
+        let errors = vec![Some(429), None, Some(503), Some(500)];
         let (is_whole, events) =
-            told_by(&holding(1, troubles.clone()).await, &keys, Duration::from_secs(60)).await;
+            read_all(&holding(1, errors.clone()).await, &keys, Duration::from_secs(60)).await;
         let [Event::ReadBack { current: Some(2), versions, others, .. }] = &events[..] else {
             panic!("{events:?}")
         };
         assert!(is_whole && versions.len() == 2 && others.is_empty(), "{events:?}");
-        let (is_whole, events) = told_by(&holding(1, troubles).await, &keys, Duration::ZERO).await;
+        let (is_whole, events) = read_all(&holding(1, errors).await, &keys, Duration::ZERO).await;
         assert!(!is_whole && matches!(events[..], [Event::ReadBackFailed { .. }]), "{events:?}");
     }
 
@@ -306,7 +308,7 @@ mod tests {
             })
         })
         .await;
-        let (is_whole, events) = told_by(&server, &keys, Duration::ZERO).await;
+        let (is_whole, events) = read_all(&server, &keys, Duration::ZERO).await;
         let found: Vec<_> = events
             .into_iter()
             .map(|event| match event {
@@ -319,7 +321,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_wrong_version_in_an_answer_is_reported() {
-        let (_, events) = told_by(&holding(2, vec![]).await, &keyspace(1), Duration::ZERO).await;
+        let (_, events) = read_all(&holding(2, vec![]).await, &keyspace(1), Duration::ZERO).await;
         let [Event::ReadBack { versions, others, .. }] = &events[..] else { panic!("{events:?}") };
         assert_eq!((versions.len(), &others[..]), (1, &[(1, 2)][..]));
     }

@@ -5,6 +5,7 @@ use super::{NodeRemains, RunFiles};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use vaultquake_cluster::machine::blocking;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Defect, DefectSearch, Event, LogsRead, Unread};
 
@@ -23,7 +24,7 @@ pub async fn look_through_logs(
             let found = match defects_of(node) {
                 Ok(found) => found,
                 Err(reason) => {
-                    read.unread.push(Unread { node: node.id.clone(), reason, absent: false });
+                    read.unread.push(Unread { node: node.id.clone(), reason: reason.into(), absent: false });
                     continue;
                 }
             };
@@ -36,12 +37,12 @@ pub async fn look_through_logs(
     .await
 }
 
-fn defects_of(node: &NodeRemains) -> Result<Vec<Defect>, String> {
+fn defects_of(node: &NodeRemains) -> Result<Vec<Defect>> {
     let path = node.files.log.as_ref().ok_or("the path of the server log is not known")?;
-    let mut log = File::open(path).map(BufReader::new).map_err(|error| format!("its log: {error}"))?;
+    let mut log = File::open(path).map(BufReader::new).context("its log")?;
     let mut search = DefectSearch::default();
     let mut line = Vec::new();
-    while log.read_until(b'\n', &mut line).map_err(|error| format!("its log: {error}"))? > 0 {
+    while log.read_until(b'\n', &mut line).context("its log")? > 0 {
         search.take(&String::from_utf8_lossy(&line));
         line.clear();
     }
@@ -70,7 +71,7 @@ mod tests {
         let panic = "panic: failed to store data\n\ngoroutine 1 [running]:\n";
         let old = format!("2026-11-22T03:00:00.000Z [INFO]  core: before\n{panic}");
         let new = format!("2026-11-22T03:00:07.000Z [INFO]  core: now\n{panic}");
-        let of = async |nodes| {
+        let scan = async |nodes| {
             let remains = RunFiles { nodes, kv_mount: String::new(), stored: String::new() };
             let path = folder.path().join("journal.jsonl");
             let journal = Journal::create(&path, Instant::now()).unwrap();
@@ -81,12 +82,12 @@ mod tests {
             let events = text.lines().map(|line| serde_json::from_str::<Entry>(line).unwrap().event);
             (broke_down, events.collect::<Vec<_>>())
         };
-        let (broke_down, events) = of(vec![node("n1", Some(&old)), node("n2", None)]).await;
+        let (broke_down, events) = scan(vec![node("n1", Some(&old)), node("n2", None)]).await;
         let [Event::LogsRead(read)] = &events[..] else { panic!("{events:?}") };
         assert!(!broke_down && read.nodes == [NodeId::new("n1")]);
         assert_eq!(read.unread[0].reason, "the path of the server log is not known");
-        let (broke_down, events) = of(vec![node("n1", Some(&new))]).await;
-        let [Event::ServerDefect(told), Event::LogsRead(_)] = &events[..] else { panic!("{events:?}") };
-        assert!(broke_down && told.after_ms == Some(2_000.0), "{told:?}");
+        let (broke_down, events) = scan(vec![node("n1", Some(&new))]).await;
+        let [Event::ServerDefect(defect), Event::LogsRead(_)] = &events[..] else { panic!("{events:?}") };
+        assert!(broke_down && defect.after_ms == Some(2_000.0), "{defect:?}");
     }
 }

@@ -85,7 +85,7 @@ impl Members {
     }
 }
 
-pub async fn watch(wires: Vec<LoadClient>, view: Arc<ClusterView>, token: String, journal: Journal) {
+pub async fn watch(clients: Vec<LoadClient>, view: Arc<ClusterView>, token: String, journal: Journal) {
     let mut ticks = interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut last_redundancy = None;
@@ -99,7 +99,7 @@ pub async fn watch(wires: Vec<LoadClient>, view: Arc<ClusterView>, token: String
         }
         let Some(leader) = view.leader() else { continue };
         let Ok(response) =
-            wires[leader].get("sys/storage/raft/autopilot/state", Some(&token), DEADLINE).await
+            clients[leader].get("sys/storage/raft/autopilot/state", Some(&token), DEADLINE).await
         else {
             continue;
         };

@@ -12,8 +12,9 @@ use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, HostFault,
 use vaultquake_cluster::bootstrap::{
     CreatedResource, ResourceLog, join, joins_by_itself, made_file, remove, unseal,
 };
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{AttachFile, NodeId};
+use vaultquake_model::{AttachFile, NodeId, bail};
 
 /// What is needed to undo changes on a cluster later. Stored in `private/attach.json`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -66,8 +67,8 @@ impl AttachRecord {
 pub async fn undo(folder: &RunFolder, say: &mut (dyn FnMut(&str) + Send)) -> CleanupReport {
     let mut undone = CleanupReport::default();
     if let Err(problem) = try_undo(folder, &mut undone, say).await {
-        say(&problem);
-        undone.trouble.push(problem);
+        say(&problem.to_string());
+        undone.trouble.push(problem.into());
     }
     undone
 }
@@ -85,11 +86,10 @@ async fn try_undo(
     folder: &RunFolder,
     undone: &mut CleanupReport,
     say: &mut (dyn FnMut(&str) + Send),
-) -> Result<(), String> {
+) -> Result<()> {
     let private = folder.private();
-    let open = open_intents(&intents_file(&private)).map_err(|error| error.to_string())?;
-    let made: Vec<CreatedResource> =
-        ResourceLog::read(&made_file(&private)).map_err(|error| error.to_string())?;
+    let open = open_intents(&intents_file(&private))?;
+    let made: Vec<CreatedResource> = ResourceLog::read(&made_file(&private))?;
     if open.is_empty() && made.is_empty() {
         return Ok(());
     }
@@ -104,15 +104,14 @@ async fn try_undo(
             ));
         }
     }
-    let cluster = AttachCluster::attach(&record.file, &private, &record.hooks_in, record.cluster_id.clone())
-        .await
-        .map_err(|error| error.to_string())?;
+    let cluster =
+        AttachCluster::attach(&record.file, &private, &record.hooks_in, record.cluster_id.clone()).await?;
     if let (Some(recorded), Some(now)) = (&record.cluster_id, cluster.cluster_id())
         && recorded != now
     {
-        return Err(format!(
+        bail!(
             "the run was on cluster {recorded}, but the nodes now belong to cluster {now}: nothing is done"
-        ));
+        );
     }
     let answering = vaultquake_cluster::backend::attach::read_cluster_ids(cluster.nodes()).await;
     if !open.is_empty() && answering.iter().all(|(_, id)| id.is_none()) {
@@ -126,7 +125,7 @@ async fn try_undo(
     if undone.trouble.is_empty() {
         // The list is no longer needed. It is renamed, so that there is a record of it.
         let (from, to) = (made_file(&private), private.join("made.removed.jsonl"));
-        std::fs::rename(&from, to).map_err(|error| format!("cannot rename {}: {error}", from.display()))?;
+        std::fs::rename(&from, to).explain(|error| format!("cannot rename {}: {error}", from.display()))?;
     }
     Ok(())
 }
@@ -139,7 +138,7 @@ async fn heal_all(
 ) {
     // Starting and resuming a node need no keys, and unsealing needs no token. So an unreadable file must not
     // keep nodes down.
-    let keys = cluster.unseal_keys().map_err(|error| error.to_string());
+    let keys = cluster.unseal_keys();
     for left in open {
         let node = left.intent.node.clone();
         let did = match heal(cluster, &left, &keys).await {
@@ -163,19 +162,19 @@ async fn remove_created(
     made: &[CreatedResource],
     undone: &mut CleanupReport,
     say: &mut (dyn FnMut(&str) + Send),
-) -> Result<(), String> {
-    let access = cluster.access().map_err(|error| error.to_string())?;
-    let (mut removed, mut trouble) = (Vec::new(), Vec::new());
+) -> Result<()> {
+    let access = cluster.access()?;
+    let (mut removed, mut errors) = (Vec::new(), Vec::new());
     // Repeated until nothing is found, because a last request of the dead harness may have created something
     // in between.
     for _ in 0..ATTEMPTS {
-        let leader = active_node(cluster.nodes(), LEADER_WITHIN).await.map_err(|error| error.to_string())?;
-        let operator = Client::new(&leader.endpoint).map_err(|error| error.to_string())?;
-        let (now_removed, now_trouble) = remove(&operator.with_token(&access.root_token), made).await;
+        let leader = active_node(cluster.nodes(), LEADER_WITHIN).await?;
+        let operator = Client::new(&leader.endpoint)?;
+        let (now_removed, now_failed) = remove(&operator.with_token(&access.root_token), made).await;
         let found_none = now_removed.is_empty();
         removed.extend(now_removed);
-        trouble = now_trouble;
-        match (trouble.is_empty(), found_none) {
+        errors = now_failed;
+        match (errors.is_empty(), found_none) {
             (true, true) => break,
             (true, false) => tokio::time::sleep(EVERY).await,
             (false, _) => tokio::time::sleep(AGAIN_AFTER).await,
@@ -187,7 +186,7 @@ async fn remove_created(
         say(&did);
         undone.did.push(did);
     }
-    for problem in trouble {
+    for problem in errors {
         say(&problem);
         undone.trouble.push(problem);
     }
@@ -198,14 +197,14 @@ async fn remove_created(
 async fn heal(
     cluster: &AttachCluster,
     left: &OpenIntent,
-    keys: &Result<Credentials, String>,
-) -> Result<String, String> {
+    keys: &Result<Credentials, ClusterError>,
+) -> Result<String> {
     let intent = &left.intent;
     // If no node reports its id, this is the id from the start of the run.
     let now = cluster.cluster_id().unwrap_or("unknown");
     if intent.cluster_id != now {
         let then = &intent.cluster_id;
-        return Err(format!("it was done to cluster {then}, but the nodes now belong to cluster {now}"));
+        bail!("it was done to cluster {then}, but the nodes now belong to cluster {now}");
     }
     if !left.act_ended {
         // A command that the hook started elsewhere, for example over ssh, may still take effect. So the heal
@@ -230,14 +229,14 @@ async fn heal(
         Ok(how) => how,
         // The node is already in the wanted state.
         Err(ClusterError::NotApplicable(how)) => how,
-        Err(error) => return Err(error.to_string()),
+        Err(error) => return Err(error.into()),
     };
     let node = cluster.node(&intent.node).ok_or("the attach file no longer names it")?;
-    let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
+    let client = Client::new(&node.endpoint)?;
     let is_stranger = intent.fault == OpenFault::LoseVolume && !joins_by_itself(&client).await;
-    let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?;
+    let status = client.get("sys/seal-status").await?;
     if status.body["removed_from_cluster"] == true {
-        return Err("it is no longer a member of the cluster, and has to join again as a new node".to_owned());
+        return Err("it is no longer a member of the cluster, and has to join again as a new node".into());
     }
     if is_stranger && status.body["initialized"] == false {
         how += &take_in(cluster, node).await?;
@@ -248,13 +247,13 @@ async fn heal(
         let needed = needed as usize;
         if access.unseal_keys.len() < needed {
             let given = access.unseal_keys.len();
-            return Err(format!("{needed} unseal keys are needed, but the run was given {given}"));
+            bail!("{needed} unseal keys are needed, but the run was given {given}");
         }
         let access = Credentials { threshold: needed, ..access.clone() };
-        unseal(&client, &access, UNSEAL_WITHIN).await.map_err(|error| error.to_string())?;
+        unseal(&client, &access, UNSEAL_WITHIN).await?;
         how += "; unsealed";
     }
-    cluster.healed(&intent.node).map_err(|error| error.to_string())?;
+    cluster.healed(&intent.node)?;
     Ok(how)
 }
 
@@ -268,17 +267,14 @@ async fn after_host(cluster: &AttachCluster, id: &NodeId, how: HostFault) -> Res
 }
 
 /// Lets a node with an empty store join the cluster again, in the place of its old self.
-async fn take_in(cluster: &AttachCluster, node: &Node) -> Result<String, String> {
-    let access = cluster.access().map_err(|error| error.to_string())?;
-    let leader = active_node(cluster.nodes(), LEADER_WITHIN).await.map_err(|error| error.to_string())?;
-    let operator =
-        Client::new(&leader.endpoint).map_err(|error| error.to_string())?.with_token(&access.root_token);
+async fn take_in(cluster: &AttachCluster, node: &Node) -> Result<String> {
+    let access = cluster.access()?;
+    let leader = active_node(cluster.nodes(), LEADER_WITHIN).await?;
+    let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
     let body = serde_json::json!({ "server_id": node.id });
-    operator.post("sys/storage/raft/remove-peer", body).await.map_err(|error| error.to_string())?;
-    let ca_text =
-        cluster.ca_file().map(std::fs::read_to_string).transpose().map_err(|error| error.to_string())?;
-    let joined = join(node, &leader.endpoint.url, ca_text.as_deref(), &access, &operator).await;
-    joined.map_err(|error| error.to_string())?;
+    operator.post("sys/storage/raft/remove-peer", body).await?;
+    let ca_text = cluster.ca_file().map(std::fs::read_to_string).transpose()?;
+    join(node, &leader.endpoint.url, ca_text.as_deref(), &access, &operator).await?;
     Ok("; joined again with an empty store".to_owned())
 }
 
@@ -382,12 +378,12 @@ mod tests {
         let number = log.intend(&cluster.n1(), OpenFault::Kill, None, CLUSTER_ID).unwrap();
         let mut hook = std::process::Command::new("sleep").arg("60").process_group(0).spawn().unwrap();
         log.hook_began(number, HookProcess::of(hook.id()).unwrap()).unwrap();
-        let mut said = Vec::new();
-        let mut say = |text: &str| said.push(text.to_owned());
+        let mut lines = Vec::new();
+        let mut say = |text: &str| lines.push(text.to_owned());
         // The heal waits until a command of the hook elsewhere can no longer take effect.
         let undoing = undo(&folder, &mut say);
         assert!(tokio::time::timeout(Duration::from_secs(5), undoing).await.is_err());
-        assert!(said[0].contains("ended the `kill` hook of n1"), "{said:?}");
+        assert!(lines[0].contains("ended the `kill` hook of n1"), "{lines:?}");
         assert_eq!(hook.wait().unwrap().signal(), Some(9));
         // Relative paths in a hook refer to the folder in which the run was started.
         assert!(cluster.folder.path().join("started").exists() && !cluster.down().exists());

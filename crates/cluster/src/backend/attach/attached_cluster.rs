@@ -70,8 +70,8 @@ impl AttachCluster {
         let failed = |error: &dyn std::fmt::Display| ClusterError::Failed(error.to_string());
         let nodes = nodes_of(file).map_err(|error| failed(&error))?;
         let services = services_of(file).map_err(|error| failed(&error))?;
-        let said = read_cluster_ids(&nodes).await;
-        let mut ids = said.iter().filter_map(|(node, id)| Some((node, id.as_ref()?)));
+        let reported = read_cluster_ids(&nodes).await;
+        let mut ids = reported.iter().filter_map(|(node, id)| Some((node, id.as_ref()?)));
         let first = ids.next();
         if let Some((node, id)) = first
             && let Some((other, other_id)) = ids.find(|(_, other)| other != &id)
@@ -101,7 +101,7 @@ impl AttachCluster {
             }
         }
         Ok(Self {
-            standing: judge_of(file.source(), file.disposable.as_deref(), &said),
+            standing: judge_of(file.source(), file.disposable.as_deref(), &reported),
             file: file.clone(),
             nodes,
             services,

@@ -9,7 +9,7 @@ use vaultquake_model::{AttachFile, AttachNode, AttachService, NodeId, TLS_NOT_VE
 
 /// The nodes of an attach file, with the TLS files and headers that we need to reach them.
 pub fn nodes_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
-    let reach = Reach::of(file)?;
+    let reach = Reach::new(file)?;
     let node = |node: &AttachNode| {
         let name = node.tls_server_name.as_ref().or(file.tls_server_name.as_ref());
         reach.node(&node.id, &node.api_addr, name, file.addresses.as_deref())
@@ -19,7 +19,7 @@ pub fn nodes_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
 
 /// The services of an attach file. Their addresses stay the same while the nodes behind them move.
 pub fn services_of(file: &AttachFile) -> Result<Vec<Node>, EndpointError> {
-    let reach = Reach::of(file)?;
+    let reach = Reach::new(file)?;
     let name = file.tls_server_name.as_ref();
     let service = |service: &AttachService| {
         reach.node(&NodeId::new(service.id.as_str()), &service.api_addr, name, None)
@@ -70,7 +70,7 @@ struct Reach {
 }
 
 impl Reach {
-    fn of(file: &AttachFile) -> Result<Self, EndpointError> {
+    fn new(file: &AttachFile) -> Result<Self, EndpointError> {
         let headers = file.headers.iter().map(|(name, value)| (name.as_str(), value.0.as_str()));
         let carried = Arc::new(DefaultHeaders::new(file.namespace.as_deref(), headers)?);
         Ok(Self { tls: tls_of(file)?, carried, proxies: proxies_of(file) })

@@ -45,18 +45,18 @@ pub fn product_of(health: &serde_json::Value) -> &'static str {
 }
 
 /// The ids must be identical: an id that differs in one character belongs to another cluster.
-pub fn judge(disposable: Option<&str>, said: &[(NodeId, Option<String>)]) -> Consent {
-    judge_of(AttachSource::File, disposable, said)
+pub fn judge(disposable: Option<&str>, reported: &[(NodeId, Option<String>)]) -> Consent {
+    judge_of(AttachSource::File, disposable, reported)
 }
 
 pub(super) fn judge_of(
     source: AttachSource,
     disposable: Option<&str>,
-    said: &[(NodeId, Option<String>)],
+    reported: &[(NodeId, Option<String>)],
 ) -> Consent {
     let setting = |id: &str| format!("`{} {id}`", source.pick("disposable:", "--disposable"));
     let mend = |id: &str| format!("{} {}", source.pick("write", "use"), setting(id));
-    let mut ids = said.iter().filter_map(|(node, id)| Some((node, id.as_deref()?)));
+    let mut ids = reported.iter().filter_map(|(node, id)| Some((node, id.as_deref()?)));
     let Some(disposable) = disposable else {
         return Consent::NotDisposable(format!(
             "{}, so no node is disturbed; if this cluster may be harmed, {}",
@@ -85,7 +85,7 @@ pub(super) fn judge_of(
 mod tests {
     use super::*;
 
-    fn said(ids: &[Option<&str>]) -> Vec<(NodeId, Option<String>)> {
+    fn nodes(ids: &[Option<&str>]) -> Vec<(NodeId, Option<String>)> {
         let node = |(number, id): (usize, &Option<&str>)| {
             (NodeId::new(format!("n{}", number + 1)), id.map(str::to_owned))
         };
@@ -94,23 +94,23 @@ mod tests {
 
     #[test]
     fn only_the_named_cluster_is_disposable() {
-        assert_eq!(judge(Some("a"), &said(&[Some("a"), None, Some("a")])), Consent::Disposable);
-        assert_eq!(judge(Some("a"), &said(&[None, None])), Consent::Silent);
+        assert_eq!(judge(Some("a"), &nodes(&[Some("a"), None, Some("a")])), Consent::Disposable);
+        assert_eq!(judge(Some("a"), &nodes(&[None, None])), Consent::Silent);
     }
 
     #[test]
     fn one_node_of_another_cluster_is_enough_to_refuse() {
-        let Consent::Mismatch(text) = judge(Some("a1"), &said(&[Some("a1"), Some("b2")])) else { panic!() };
+        let Consent::Mismatch(text) = judge(Some("a1"), &nodes(&[Some("a1"), Some("b2")])) else { panic!() };
         assert!(text.contains("`disposable: a1`") && text.contains("n2 belongs to cluster b2"), "{text}");
         assert!(text.contains("write `disposable: b2`"), "{text}");
         for nearly in ["A1", "a1 ", "a", ""] {
-            assert!(matches!(judge(Some(nearly), &said(&[Some("a1")])), Consent::Mismatch(_)), "{nearly:?}");
+            assert!(matches!(judge(Some(nearly), &nodes(&[Some("a1")])), Consent::Mismatch(_)), "{nearly:?}");
         }
     }
 
     #[test]
     fn without_a_disposable_cluster_the_error_says_what_to_write() {
-        let Consent::NotDisposable(text) = judge(None, &said(&[None, Some("b2")])) else { panic!() };
+        let Consent::NotDisposable(text) = judge(None, &nodes(&[None, Some("b2")])) else { panic!() };
         assert!(text.contains("`disposable: b2`"), "{text}");
     }
 }

@@ -11,6 +11,7 @@ use crate::backend::{ClusterError, FaultEvidence, HostFault, Hosts, Node};
 use async_trait::async_trait;
 use std::time::{Duration, Instant};
 use vaultquake_client::wait_until;
+use vaultquake_model::error::Result;
 use vaultquake_model::{HookName, NodeId};
 
 const UNDO_AFTER: &str = "VQ_UNDO_AFTER_S";
@@ -28,7 +29,8 @@ const LOOK_EVERY: Duration = Duration::from_millis(250);
 impl Hosts for AttachCluster {
     async fn isolate(&self, id: &NodeId, undo_after: Duration) -> Result<FaultEvidence, ClusterError> {
         let contact = self.contact(id)?;
-        let led = contact.wait_until_caught_up().await.map_err(ClusterError::NotApplicable)?;
+        let led =
+            contact.wait_until_caught_up().await.map_err(|why| ClusterError::NotApplicable(why.into()))?;
         let (_, spec, intent) = self.prepare_harm(id, OpenFault::Isolate, HookName::Isolate).await?;
         let hooks = self.hooks.with(UNDO_AFTER, undo_after.as_secs());
         let ran = self.act(&hooks, HookName::Isolate, spec, intent).await?;
@@ -56,7 +58,7 @@ impl Hosts for AttachCluster {
         undo_after: Duration,
     ) -> Result<FaultEvidence, ClusterError> {
         let (node, _) = self.find(id)?;
-        shows_clock(node, 0, ANSWER_WITHIN).await.map_err(ClusterError::NotApplicable)?;
+        shows_clock(node, 0, ANSWER_WITHIN).await.map_err(|why| ClusterError::NotApplicable(why.into()))?;
         let (_, spec, intent) =
             self.prepare_harm(id, OpenFault::ShiftClock { by_s }, HookName::ShiftClock).await?;
         let hooks = self.hooks.with(UNDO_AFTER, undo_after.as_secs()).with(SHIFT, by_s);
@@ -107,7 +109,7 @@ impl Hosts for AttachCluster {
 
 impl AttachCluster {
     fn contact(&self, id: &NodeId) -> Result<Contact<'_>, ClusterError> {
-        Contact::of(&self.nodes, id, self.token().ok())
+        Contact::new(&self.nodes, id, self.token().ok())
     }
 }
 
@@ -117,7 +119,7 @@ fn done(
     id: &NodeId,
     ran: Duration,
     at: Instant,
-    seen: Result<String, String>,
+    seen: Result<String>,
 ) -> Result<FaultEvidence, ClusterError> {
     let hook = format!("hook `{}` of {id} exited 0 after {} ms", hook.name(), ran.as_millis());
     match seen {
@@ -127,7 +129,7 @@ fn done(
 }
 
 /// Waits until the node's clock is `by_s` seconds ahead of this machine's.
-async fn shows_clock(node: &Node, by_s: i64, within: Duration) -> Result<String, String> {
+async fn shows_clock(node: &Node, by_s: i64, within: Duration) -> Result<String> {
     let id = &node.id;
     let what = format!("the clock of {id} is {}", ahead(by_s as f64));
     let shown = wait_until(&what, within, LOOK_EVERY, || async {
@@ -137,8 +139,7 @@ async fn shows_clock(node: &Node, by_s: i64, within: Duration) -> Result<String,
             false => Err(format!("it is {}", ahead(ahead_s))),
         }
     });
-    let ahead_s = shown.await.map_err(|error| error.to_string())?;
-    Ok(format!("the clock of {id} is {}", ahead(ahead_s)))
+    Ok(format!("the clock of {id} is {}", ahead(shown.await?)))
 }
 
 fn ahead(by_s: f64) -> String {
@@ -153,9 +154,9 @@ fn ahead(by_s: f64) -> String {
 async fn ahead_s(node: &Node) -> Option<f64> {
     let now_s = || jiff::Timestamp::now().as_millisecond() as f64 / 1e3;
     let asked_s = now_s();
-    let said_s = health(node).await?["server_time_utc"].as_i64()?;
+    let server_s = health(node).await?["server_time_utc"].as_i64()?;
     // The node cuts off the fraction of its second.
-    Some(said_s as f64 + 0.5 - f64::midpoint(asked_s, now_s()))
+    Some(server_s as f64 + 0.5 - f64::midpoint(asked_s, now_s()))
 }
 
 #[cfg(test)]

@@ -28,8 +28,8 @@ impl AttachCluster {
     /// Queries the nodes for their cluster id again, right before one of them is disturbed or healed. If the whole
     /// cluster is down, a heal may rely on the recorded id, because it undoes what was done to that very cluster.
     pub(super) async fn permit(&self, heals: bool) -> Result<&str, ClusterError> {
-        let said = read_cluster_ids(&self.nodes).await;
-        match (judge_of(self.file.source(), self.file.disposable.as_deref(), &said), &self.cluster_id) {
+        let ids = read_cluster_ids(&self.nodes).await;
+        match (judge_of(self.file.source(), self.file.disposable.as_deref(), &ids), &self.cluster_id) {
             (Consent::Disposable, Some(id)) => Ok(id),
             (Consent::Silent, Some(id)) if heals && self.file.disposable.as_ref() == Some(id) => Ok(id),
             (Consent::Disposable | Consent::Silent, _) => Err(ClusterError::Failed(
@@ -53,7 +53,8 @@ impl AttachCluster {
             .ok_or_else(|| ClusterError::Failed(no_hook(spec, hook, self.file.source())))?;
         let peers: Vec<_> =
             self.nodes.iter().map(|node| node.id.clone()).filter(|id| *id != spec.id).collect();
-        hooks.run(hook, command, &spec.id, &peers, began).await.map_err(ClusterError::Failed)
+        let ran = hooks.run(hook, command, &spec.id, &peers, began).await;
+        ran.map_err(|why| ClusterError::Failed(why.into()))
     }
 
     /// Runs the hook that only reaches the host of a node, if there is one.
@@ -255,7 +256,7 @@ impl AttachCluster {
     }
 }
 
-/// Waits until a node that was told to stop has done so, or responds again with `version`. Returns what it does, in
+/// Waits until a node that was asked to stop has done so, or responds again with `version`. Returns what it does, in
 /// words.
 async fn old_version_gone(node: &Node, version: &str) -> Result<String, String> {
     match react(node, ANSWER_WITHIN).await {
@@ -264,8 +265,8 @@ async fn old_version_gone(node: &Node, version: &str) -> Result<String, String> 
         unknown => return Err(format!("it {}", unknown.in_words())),
     }
     match health(node).await.and_then(|body| body["version"].as_str().map(str::to_owned)) {
-        Some(said) if said == version => Ok(format!("answers with version {said}")),
-        Some(said) => Err(format!("it still answers with version {said}")),
+        Some(reported) if reported == version => Ok(format!("answers with version {reported}")),
+        Some(reported) => Err(format!("it still answers with version {reported}")),
         None => Err("it answers but reports no version".to_owned()),
     }
 }
@@ -314,8 +315,9 @@ mod tests {
     async fn the_upgrade_hook_receives_the_version() {
         let fake = FakeCluster::start();
         let mut file = fake.file.clone();
-        let told = fake.folder.path().join("told");
-        let hook = format!("echo $VQ_NODE $VQ_VERSION > {}; touch {}", told.display(), fake.down().display());
+        let record = fake.folder.path().join("record");
+        let hook =
+            format!("echo $VQ_NODE $VQ_VERSION > {}; touch {}", record.display(), fake.down().display());
         file.nodes[0].hooks.insert(HookName::Upgrade, hook);
         let cluster = attached(&fake, &file).await.watched_by(Box::new(|| Ok(())));
         assert!(cluster.lacks(Ability::Replace).unwrap().contains("--to"));
@@ -325,7 +327,7 @@ mod tests {
         let expected = "hook `upgrade` of n1 with VQ_VERSION=9.9.9 exited 0 after";
         assert!(took.evidence.starts_with(expected), "{}", took.evidence);
         assert!(took.evidence.ends_with("; n1 refuses connections"), "{}", took.evidence);
-        assert_eq!(std::fs::read_to_string(&told).unwrap(), "n1 9.9.9\n");
+        assert_eq!(std::fs::read_to_string(&record).unwrap(), "n1 9.9.9\n");
         // The intent stays open, so that a later cleanup starts the node if the hook did not.
         assert_eq!(open_intents(&intents_file(fake.folder.path())).unwrap().len(), 1);
         std::fs::remove_file(fake.down()).unwrap();

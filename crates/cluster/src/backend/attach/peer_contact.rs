@@ -10,7 +10,8 @@ use futures_util::future::join_all;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
-use vaultquake_model::NodeId;
+use vaultquake_model::error::Result;
+use vaultquake_model::{NodeId, bail};
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
@@ -52,7 +53,7 @@ struct NodeStates {
 type Missed = Option<(Instant, u64)>;
 
 impl<'a> Contact<'a> {
-    pub fn of(nodes: &'a [Node], id: &NodeId, token: Option<String>) -> Result<Self, ClusterError> {
+    pub fn new(nodes: &'a [Node], id: &NodeId, token: Option<String>) -> Result<Self, ClusterError> {
         let none = || ClusterError::NotApplicable(format!("there is no node {id}"));
         let node = nodes.iter().find(|node| &node.id == id).ok_or_else(none)?;
         let others = nodes.iter().filter(|other| &other.id != id);
@@ -62,10 +63,10 @@ impl<'a> Contact<'a> {
 
     /// Waits until the node has what the others have now, so that a later lag is the work of the fault. Returns whether
     /// the node leads.
-    pub async fn wait_until_caught_up(&self) -> Result<bool, String> {
+    pub async fn wait_until_caught_up(&self) -> Result<bool> {
         let (began, goal) = (Instant::now(), self.look().await.others);
         if goal == 0 {
-            return Err("no other node reports its Raft index, so nobody could see a cut".to_owned());
+            return Err("no other node reports its Raft index, so nobody could see a cut".into());
         }
         loop {
             let look = self.look().await;
@@ -73,20 +74,18 @@ impl<'a> Contact<'a> {
                 Some(true) => return Ok(true),
                 Some(false) if look.index >= goal => return Ok(false),
                 _ if began.elapsed() < IN_STEP_WITHIN => tokio::time::sleep(LOOK_EVERY).await,
-                _ => return Err(format!("{} was already out of step with the other nodes", self.node.id)),
+                _ => bail!("{} was already out of step with the other nodes", self.node.id),
             }
         }
     }
 
     /// Waits until the nodes show that the node has been cut off since `cut`. `led` says whether it led before.
-    pub async fn is_lost(&self, led: bool, cut: Instant) -> Result<String, String> {
+    pub async fn is_lost(&self, led: bool, cut: Instant) -> Result<String> {
         let mut missed = None;
         loop {
             match self.look().await.lost(led, cut.elapsed(), &mut missed) {
                 Ok(shown) => return Ok(format!("{} {shown}", self.node.id)),
-                Err(why) if cut.elapsed() >= CUT_SEEN_WITHIN => {
-                    return Err(format!("{} {why}", self.node.id));
-                }
+                Err(why) if cut.elapsed() >= CUT_SEEN_WITHIN => bail!("{} {why}", self.node.id),
                 Err(_) => tokio::time::sleep(LOOK_EVERY).await,
             }
         }
@@ -100,28 +99,28 @@ impl<'a> Contact<'a> {
 
     /// Waits until the nodes show that the node has been in contact since `healed`. `index` is the newest entry that it
     /// had before.
-    pub async fn is_back(&self, index: u64, healed: Instant) -> Result<String, String> {
+    pub async fn is_back(&self, index: u64, healed: Instant) -> Result<String> {
         loop {
             match self.look().await.back(index, healed.elapsed()) {
                 Ok(shown) => return Ok(format!("{} {shown}", self.node.id)),
-                Err(why) if healed.elapsed() >= BACK_WITHIN => return Err(format!("{} {why}", self.node.id)),
+                Err(why) if healed.elapsed() >= BACK_WITHIN => bail!("{} {why}", self.node.id),
                 Err(_) => tokio::time::sleep(LOOK_EVERY).await,
             }
         }
     }
 
     async fn look(&self) -> NodeStates {
-        let (said, others) = tokio::join!(standing(&self.client), join_all(self.others.iter().map(standing)));
-        let index = |said: &Value| said["raft_applied_index"].as_u64().unwrap_or(0);
-        let leads = |said: &Value| said["is_self"] == true;
-        let leader = self.others.iter().zip(&others).find(|(_, said)| said.as_ref().is_some_and(leads));
+        let (own, others) = tokio::join!(standing(&self.client), join_all(self.others.iter().map(standing)));
+        let index = |body: &Value| body["raft_applied_index"].as_u64().unwrap_or(0);
+        let leads = |body: &Value| body["is_self"] == true;
+        let leader = self.others.iter().zip(&others).find(|(_, body)| body.as_ref().is_some_and(leads));
         let silent = match leader {
             Some((leader, _)) => self.silent(leader).await,
             None => None,
         };
         NodeStates {
-            leads: said.as_ref().map(leads),
-            index: said.as_ref().map_or(0, index),
+            leads: own.as_ref().map(leads),
+            index: own.as_ref().map_or(0, index),
             others: others.iter().flatten().map(index).max().unwrap_or(0),
             silent,
         }
@@ -136,13 +135,13 @@ impl<'a> Contact<'a> {
 
 impl NodeStates {
     /// The evidence that the node is cut off, or what speaks against it.
-    fn lost(&self, led: bool, since: Duration, missed: &mut Missed) -> Result<String, String> {
+    fn lost(&self, led: bool, since: Duration, missed: &mut Missed) -> Result<String> {
         let Some(leads) = self.leads else {
-            return Err("does not answer clients any more either".to_owned());
+            return Err("does not answer clients any more either".into());
         };
         if led {
             return match leads {
-                true => Err("still leads".to_owned()),
+                true => Err("still leads".into()),
                 false => Ok("answers clients but no longer leads".to_owned()),
             };
         }
@@ -167,13 +166,13 @@ impl NodeStates {
             }
             _ => *missed = (self.others > self.index).then(|| (Instant::now(), self.others)),
         }
-        Err("still hears from the other nodes".to_owned())
+        Err("still hears from the other nodes".into())
     }
 
     /// The evidence that the node is in contact, or what speaks against it.
-    fn back(&self, before: u64, since: Duration) -> Result<String, String> {
+    fn back(&self, before: u64, since: Duration) -> Result<String> {
         match (self.leads, self.silent) {
-            (None, _) => Err("does not answer".to_owned()),
+            (None, _) => Err("does not answer".into()),
             (Some(true), _) if since >= LEASE => Ok("leads, for which it needs the others".to_owned()),
             (Some(false), _) if self.index > before => {
                 Ok(format!("went on from index {before} to {}", self.index))
@@ -181,7 +180,7 @@ impl NodeStates {
             (Some(false), Some(silent)) if silent + STALE_FOR < since => {
                 Ok(format!("was heard by the leader {:.1} s ago, after the heal", silent.as_secs_f64()))
             }
-            _ => Err("shows no contact with the other nodes".to_owned()),
+            _ => Err("shows no contact with the other nodes".into()),
         }
     }
 }
@@ -208,8 +207,8 @@ fn last_contact(servers: &Value, node: &Node) -> Option<Duration> {
         same.next().filter(|_| same.next().is_none())
     })?;
     // The server writes it like `1m2.5s`.
-    let said: jiff::SignedDuration = server["last_contact"].as_str()?.parse().ok()?;
-    Some(said.unsigned_abs())
+    let age: jiff::SignedDuration = server["last_contact"].as_str()?.parse().ok()?;
+    Some(age.unsigned_abs())
 }
 
 /// In Kubernetes, `bao-0.internal` and `bao-0.internal.vault.svc` are the same host.
@@ -235,9 +234,9 @@ mod tests {
     #[test]
     fn a_leader_is_cut_off_when_it_stops_leading_and_still_answers() {
         assert!(look(false, 5, 5, 0).lost(true, S, &mut None).unwrap().contains("no longer leads"));
-        assert_eq!(look(true, 5, 5, 0).lost(true, S, &mut None).unwrap_err(), "still leads");
+        assert_eq!(look(true, 5, 5, 0).lost(true, S, &mut None).unwrap_err().to_string(), "still leads");
         let why = NodeStates::default().lost(true, S, &mut None).unwrap_err();
-        assert!(why.contains("does not answer clients"), "{why}");
+        assert!(why.to_string().contains("does not answer clients"), "{why}");
     }
 
     #[test]

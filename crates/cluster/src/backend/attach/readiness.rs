@@ -14,11 +14,11 @@ pub async fn unready(nodes: &[Node]) -> Vec<String> {
 }
 
 pub async fn unready_of(source: AttachSource, nodes: &[Node]) -> Vec<String> {
-    let each = nodes.iter().map(|node| trouble(node, source));
+    let each = nodes.iter().map(|node| why_unready(node, source));
     futures_util::future::join_all(each).await.into_iter().flatten().collect()
 }
 
-async fn trouble(node: &Node, source: AttachSource) -> Option<String> {
+async fn why_unready(node: &Node, source: AttachSource) -> Option<String> {
     let (id, endpoint) = (&node.id, &node.endpoint);
     let status = async { Client::new(endpoint).ok()?.get("sys/seal-status").await.ok() };
     let status = tokio::time::timeout(ANSWER_WITHIN, status).await.ok().flatten();
@@ -49,26 +49,26 @@ mod tests {
 
     #[tokio::test]
     async fn every_node_that_is_not_ready_is_named_with_the_reason() {
-        let said = |body: serde_json::Value| Scripted::start(move |_, _| Some((200, body.clone())));
+        let serve = |body: serde_json::Value| Scripted::start(move |_, _| Some((200, body.clone())));
         let servers = [
-            said(json!({ "initialized": true, "sealed": false })).await,
-            said(json!({ "initialized": true, "sealed": true })).await,
-            said(json!({ "initialized": false, "sealed": true })).await,
-            said(json!({ "hello": "world" })).await,
-            said(json!({ "initialized": true, "sealed": false, "replication_dr_mode": "secondary" })).await,
+            serve(json!({ "initialized": true, "sealed": false })).await,
+            serve(json!({ "initialized": true, "sealed": true })).await,
+            serve(json!({ "initialized": false, "sealed": true })).await,
+            serve(json!({ "hello": "world" })).await,
+            serve(json!({ "initialized": true, "sealed": false, "replication_dr_mode": "secondary" })).await,
         ];
         let node = |(number, server): (usize, &Scripted)| Node {
             id: NodeId(format!("n{number}")),
             endpoint: server.endpoint.clone(),
         };
         let nodes: Vec<Node> = (1..).zip(&servers).map(node).collect();
-        let said = unready(&nodes).await;
-        assert_eq!(said.len(), 4, "{said:?}");
-        for (said, part) in
-            said.iter().zip(["n2 at http", "n3 at http", "port of n4 right", "recovery secondary"])
+        let lines = unready(&nodes).await;
+        assert_eq!(lines.len(), 4, "{lines:?}");
+        for (line, part) in
+            lines.iter().zip(["n2 at http", "n3 at http", "port of n4 right", "recovery secondary"])
         {
-            assert!(said.contains(part), "{said}");
+            assert!(line.contains(part), "{line}");
         }
-        assert!(said[0].ends_with("is sealed: unseal it first") && said[1].ends_with("is not initialised"));
+        assert!(lines[0].ends_with("is sealed: unseal it first") && lines[1].ends_with("is not initialised"));
     }
 }

@@ -12,6 +12,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
+use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::input::kind_of;
 use vaultquake_model::record::RecordError;
 use vaultquake_model::{HookName, NodeId};
@@ -59,16 +60,14 @@ impl HookRunner {
         node: &NodeId,
         peers: &[NodeId],
         began_as: impl FnOnce(HookProcess) -> Result<(), RecordError>,
-    ) -> Result<Duration, String> {
+    ) -> Result<Duration> {
         let began = Instant::now();
         let name = format!("hook `{}` of {node}", hook.name());
-        let (output, path) = self.output_file(hook, node).map_err(|error| {
+        let (output, path) = self.output_file(hook, node).explain(|error| {
             format!("{name}: cannot create a file for its output in {}: {error}", self.folder.display())
         })?;
         let peers: Vec<_> = peers.iter().map(NodeId::as_str).collect();
-        let cannot = |error: &dyn std::fmt::Display| {
-            format!("{name} cannot be run in {}: {error}", self.hooks_in.display())
-        };
+        let cannot = |error: &Error| format!("{name} cannot be run in {}: {error}", self.hooks_in.display());
         let mut child = Command::new("sh")
             // The shell waits for a line before it runs the command. If we die first, that line never comes.
             .args(["-c", r#"read -r go && exec sh -c "$0" </dev/null"#])
@@ -79,42 +78,44 @@ impl HookRunner {
             .env("VQ_EVIDENCE", path.with_extension("evidence"))
             .envs(self.variables.clone())
             .stdin(Stdio::piped())
-            .stdout(output.try_clone().map_err(|error| cannot(&error))?)
+            .stdout(output.try_clone().explain(cannot)?)
             .stderr(output)
             // In a process group of its own, the hook is killed with everything it started, and a Ctrl-C at the
             // terminal does not reach it.
             .process_group(0)
             .spawn()
-            .map_err(|error| cannot(&error))?;
+            .explain(cannot)?;
         let group = child.id().and_then(|id| Pid::from_raw(id as i32));
         let mut gate = child.stdin.take();
         let let_go = async {
             let process = HookProcess::of(child.id().unwrap_or_default())?;
-            began_as(process).map_err(|error| error.to_string())?;
+            began_as(process)?;
             match &mut gate {
-                Some(gate) => gate.write_all(b"go\n").await.map_err(|error| error.to_string()),
-                None => Err("it has no standard input".to_owned()),
+                Some(gate) => Ok(gate.write_all(b"go\n").await?),
+                None => Err("it has no standard input".into()),
             }
         };
-        let let_go = let_go.await;
+        let let_go: Result<()> = let_go.await;
         drop(gate);
         if let Err(error) = let_go {
             let _ = child.wait().await;
-            return Err(cannot(&error));
+            return Err(error.explain(cannot));
         }
         let where_output = format!("its output is in {}", path.display());
         let within = if hook.heals() { self.within * HEALS_LONGER } else { self.within };
         tracing::info!("running {name}, at most {:.0} s", within.as_secs_f64());
         match tokio::time::timeout(within, child.wait()).await {
             Ok(Ok(status)) if status.success() => Ok(began.elapsed()),
-            Ok(Ok(status)) => Err(format!("{name} failed with {status}; {where_output}")),
-            Ok(Err(error)) => Err(format!("{name}: cannot tell how it ended: {error}; {where_output}")),
+            Ok(Ok(status)) => Err(format!("{name} failed with {status}; {where_output}").into()),
+            Ok(Err(error)) => {
+                Err(format!("{name}: cannot tell how it ended: {error}; {where_output}").into())
+            }
             Err(_) => {
                 if let Some(group) = group {
                     let _ = kill_process_group(group, Signal::KILL);
                 }
                 let _ = child.wait().await;
-                Err(format!("{name} was killed after {} s; {where_output}", within.as_secs_f64()))
+                Err(format!("{name} was killed after {} s; {where_output}", within.as_secs_f64()).into())
             }
         }
     }
@@ -192,7 +193,7 @@ mod tests {
         }
     }
 
-    async fn run(folder: &Path, command: &str) -> Result<Duration, String> {
+    async fn run(folder: &Path, command: &str) -> Result<Duration> {
         let peers = [NodeId::new("n2"), NodeId::new("n3")];
         runner(folder).run(HookName::Kill, command, &NodeId::new("n1"), &peers, |_| Ok(())).await
     }
@@ -210,7 +211,7 @@ mod tests {
         let full = RecordError { path: "intents".into(), source: io::ErrorKind::StorageFull.into() };
         let node = NodeId::new("n1");
         let ran = runner(folder.path()).run(HookName::Kill, "touch here", &node, &[], |_| Err(full)).await;
-        assert!(ran.unwrap_err().contains("cannot write intents"));
+        assert!(ran.unwrap_err().to_string().contains("cannot write intents"));
         assert!(!folder.path().join("here").exists());
     }
 
@@ -240,7 +241,7 @@ mod tests {
             assert!(process.end());
         };
         let (ran, ()) = tokio::join!(ran, other);
-        assert!(ran.unwrap_err().contains("signal: 9"));
+        assert!(ran.unwrap_err().to_string().contains("signal: 9"));
         assert!(began.elapsed() < Duration::from_secs(20) && !folder.path().join("here").exists());
     }
 
@@ -255,13 +256,13 @@ mod tests {
     #[tokio::test]
     async fn a_hook_can_hand_in_one_line_of_evidence() {
         let folder = tempfile::tempdir().unwrap();
-        let said = || runner(folder.path()).evidence(HookName::Kill, &NodeId::new("n1"));
+        let evidence = || runner(folder.path()).evidence(HookName::Kill, &NodeId::new("n1"));
         run(folder.path(), "echo not this").await.unwrap();
-        assert_eq!(said(), "");
+        assert_eq!(evidence(), "");
         run(folder.path(), "echo 'restarts: 1' > $VQ_EVIDENCE; echo more >> $VQ_EVIDENCE").await.unwrap();
-        assert_eq!(said(), "; restarts: 1");
+        assert_eq!(evidence(), "; restarts: 1");
         run(folder.path(), "echo s.madeUpMadeUpMadeUpMadeU > $VQ_EVIDENCE").await.unwrap();
-        assert!(said().contains("hidden"), "{}", said());
+        assert!(evidence().contains("hidden"), "{}", evidence());
     }
 
     #[tokio::test]
@@ -269,9 +270,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let error = run(folder.path(), "echo hush; exit 7").await.unwrap_err();
         for part in ["hook `kill` of n1", "exit status: 7", "n1-kill-1.log"] {
-            assert!(error.contains(part), "{error}");
+            assert!(error.to_string().contains(part), "{error}");
         }
-        assert!(!error.contains("hush"), "{error}");
+        assert!(!error.to_string().contains("hush"), "{error}");
     }
 
     #[tokio::test]
@@ -288,7 +289,7 @@ mod tests {
     async fn a_hook_that_hangs_is_killed_with_its_children() {
         let folder = tempfile::tempdir().unwrap();
         let error = run(folder.path(), "sleep 60 & echo $!; wait").await.unwrap_err();
-        assert!(error.contains("was killed after 0.5 s"), "{error}");
+        assert!(error.to_string().contains("was killed after 0.5 s"), "{error}");
         let output = fs::read_to_string(folder.path().join("hooks/n1-kill-1.log")).unwrap();
         let stat = format!("/proc/{}/stat", output.trim());
         // The process is gone, or is a zombie that nobody has reaped yet.

@@ -3,7 +3,8 @@
 use crate::backend::Node;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, TlsSettings, explain_unreachable_with};
-use vaultquake_model::AttachSource;
+use vaultquake_model::error::Result;
+use vaultquake_model::{AttachSource, bail};
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(3);
 const AGAIN_AFTER: Duration = Duration::from_millis(500);
@@ -20,15 +21,16 @@ pub async fn check_service(
     patience: Duration,
     source: AttachSource,
 ) -> Result<(), String> {
+    // FORWARDER
     let (name, url) = (format!("the service `{}`", service.id), &service.endpoint.url);
     let (began, mut agreed) = (Instant::now(), 0);
     while agreed < CONNECTIONS {
         match (cluster_behind(service).await, cluster_id) {
             (Some(id), Some(expected)) if id != expected => {
-                return Err(format!(
+                bail!(
                     "{name} at {url} leads to cluster {id}, but the nodes belong to cluster {expected}: correct its {}",
                     source.pick("`api_addr` in the attach file, or the servers behind it", "selector")
-                ));
+                );
             }
             (Some(_), _) => agreed += 1,
             (None, _) if began.elapsed() < patience => tokio::time::sleep(AGAIN_AFTER).await,
@@ -38,7 +40,7 @@ pub async fn check_service(
                 let why = problem.unwrap_or_else(|| {
                     format!("{name} at {url} reports no cluster id: is every server behind it unsealed?")
                 });
-                return Err(format!("{why} (a balancer without a healthy server can look the same)"));
+                bail!("{why} (a balancer without a healthy server can look the same)");
             }
         }
     }
@@ -67,7 +69,7 @@ mod tests {
     use vaultquake_model::NodeId;
 
     /// A balancer in front of servers with these cluster ids, in turn.
-    async fn check(ids: &'static [&'static str], patience: Duration) -> Result<(), String> {
+    async fn check(ids: &'static [&'static str], patience: Duration) -> Result<()> {
         let turn = AtomicUsize::new(0);
         let server = Scripted::start(move |_, _| {
             let id = ids[turn.fetch_add(1, Ordering::Relaxed) % ids.len()];
@@ -75,21 +77,23 @@ mod tests {
         })
         .await;
         let service = Node { id: NodeId::new("haproxy"), endpoint: server.endpoint.clone() };
-        check_service(&service, Some("ours"), patience, AttachSource::File).await
+        check_service(&service, Some("ours"), patience, AttachSource::File)
+            .await
+            .map_err(vaultquake_model::error::Error::from) // FORWARDER
     }
 
     #[tokio::test]
     async fn every_server_behind_a_service_must_belong_to_the_cluster() {
-        assert_eq!(check(&["ours"], Duration::ZERO).await, Ok(()));
-        let mixed = check(&["ours", "ours", "theirs"], Duration::ZERO).await.unwrap_err();
+        check(&["ours"], Duration::ZERO).await.unwrap();
+        let mixed = check(&["ours", "ours", "theirs"], Duration::ZERO).await.unwrap_err().to_string();
         assert!(mixed.contains("`haproxy`") && mixed.contains("leads to cluster theirs"), "{mixed}");
         let sealed = check(&[""], Duration::ZERO).await.unwrap_err();
-        assert!(sealed.contains("reports no cluster id"), "{sealed}");
+        assert!(sealed.to_string().contains("reports no cluster id"), "{sealed}");
     }
 
     #[tokio::test]
     async fn a_balancer_gets_time_to_find_a_node() {
         let ids = &["", "", "ours", "ours", "ours", "ours", "ours", "ours", "ours"];
-        assert_eq!(check(ids, Duration::from_secs(60)).await, Ok(()));
+        check(ids, Duration::from_secs(60)).await.unwrap();
     }
 }

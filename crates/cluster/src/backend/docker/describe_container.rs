@@ -52,17 +52,17 @@ mod tests {
     #[test]
     fn the_state_of_a_container_is_described_in_words() {
         let state = ContainerState { id: "0123456789abcdef".into(), ..ContainerState::default() };
-        let said = |state: ContainerState| describe_state(&state);
+        let text = |state: ContainerState| describe_state(&state);
         assert_eq!(
-            said(ContainerState { exit_code: 137, out_of_memory: true, ..state.clone() }),
+            text(ContainerState { exit_code: 137, out_of_memory: true, ..state.clone() }),
             "container 0123456789ab ended with exit code 137, out of memory"
         );
         assert_eq!(
-            said(ContainerState { running: true, ..state.clone() }),
+            text(ContainerState { running: true, ..state.clone() }),
             "container 0123456789ab is running"
         );
         assert_eq!(
-            said(ContainerState { running: true, paused: true, ..state }),
+            text(ContainerState { running: true, paused: true, ..state }),
             "container 0123456789ab is frozen"
         );
     }

@@ -78,8 +78,8 @@ pub(super) struct Slot {
     /// The plan from which the container was created, for a container that replaces it.
     plan: ContainerPlan,
     log: LogCopy,
-    /// Whether the server has been told to end since its last start.
-    told_to_end: AtomicBool,
+    /// Whether the server has been asked to end since its last start.
+    exit_expected: AtomicBool,
     /// The server's process id on this machine; `None` while it is down, or if it is not visible here.
     pub pid: Mutex<Option<u32>>,
 }
@@ -212,7 +212,7 @@ impl DockerCluster {
                 container,
                 folder,
                 plan,
-                told_to_end: AtomicBool::new(false),
+                exit_expected: AtomicBool::new(false),
                 pid: Mutex::new(None),
             });
         }
@@ -288,16 +288,16 @@ impl DockerCluster {
         let kills = self.slots.iter().map(|slot| self.engine.signal_container(&slot.container, "SIGKILL"));
         futures_util::future::join_all(kills).await;
         futures_util::future::join_all(self.slots.iter().map(|slot| slot.log.finish())).await;
-        let (_, mut trouble) = self.engine.remove_run(&self.owner.run_id).await;
+        let (_, mut errors) = self.engine.remove_run(&self.owner.run_id).await;
         let closed = self.slots.iter().map(|slot| slot.folder.close_disks());
-        trouble.extend(
+        errors.extend(
             closed
                 .filter_map(|closed| closed.err())
                 .map(|error| format!("a disk could not be closed: {error}")),
         );
-        match trouble.is_empty() {
+        match errors.is_empty() {
             true => self.made.all_removed().map_err(|error| error.to_string()),
-            false => Err(format!("{}; `vaultquake clean` tries again", trouble.join("; "))),
+            false => Err(format!("{}; `vaultquake clean` tries again", errors.join("; "))),
         }
     }
 }
@@ -358,7 +358,7 @@ impl Cluster for DockerCluster {
             _ => {}
         }
         if matches!(signal, Signal::Kill | Signal::Stop) {
-            slot.told_to_end.store(true, Ordering::Relaxed);
+            slot.exit_expected.store(true, Ordering::Relaxed);
         }
         // The effect lies between this moment and the engine's response. The earlier one is used, so that the whole
         // outage is counted.
@@ -384,15 +384,15 @@ impl Cluster for DockerCluster {
             Signal::Reopen => before,
         };
         let took_ms = at.elapsed().as_millis();
-        let said = describe_state(&state);
+        let text = describe_state(&state);
         let evidence = match signal {
             Signal::Kill | Signal::Stop => {
                 *slot.pid.lock().unwrap() = None;
                 let address = node.endpoint.address;
-                format!("{said} after {took_ms} ms; {address} {}", connecting(node, CONNECT_WITHIN).await)
+                format!("{text} after {took_ms} ms; {address} {}", connecting(node, CONNECT_WITHIN).await)
             }
-            Signal::Pause => format!("{said} (cgroup freezer): the engine answered after {answered_ms} ms"),
-            Signal::Resume => format!("{said} again (thawed): the engine answered after {answered_ms} ms"),
+            Signal::Pause => format!("{text} (cgroup freezer): the engine answered after {answered_ms} ms"),
+            Signal::Resume => format!("{text} again (thawed): the engine answered after {answered_ms} ms"),
             Signal::Reopen => format!("SIGHUP sent: the engine answered after {answered_ms} ms"),
         };
         Ok(FaultEvidence { at, evidence })
@@ -434,7 +434,7 @@ impl Cluster for DockerCluster {
         }
         let began = Instant::now();
         self.engine.start_container(name).await?;
-        slot.told_to_end.store(false, Ordering::Relaxed);
+        slot.exit_expected.store(false, Ordering::Relaxed);
         let runs = Instant::now();
         let state = self.engine.inspect_container(name).await?;
         let pid = visible_pid(&state);
@@ -489,7 +489,7 @@ impl Cluster for DockerCluster {
     async fn ended_by_itself(&self, id: &NodeId) -> Option<UnexpectedExit> {
         let (_, slot) = self.slot(id).ok()?;
         // Querying the engine costs processor time that the other nodes need.
-        if slot.told_to_end.load(Ordering::Relaxed) {
+        if slot.exit_expected.load(Ordering::Relaxed) {
             return None;
         }
         let state = self.engine.inspect_container(&slot.container).await.ok()?;

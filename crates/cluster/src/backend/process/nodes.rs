@@ -69,8 +69,8 @@ pub struct ProcessCluster {
 struct Slot {
     /// Declared before `folder`, so that the process ends before its disks are unmounted.
     process: Mutex<Option<ChildProcess>>,
-    /// Whether the process was told to end. Only changed together with `process`.
-    told_to_end: AtomicBool,
+    /// Whether the process was asked to end. Only changed together with `process`.
+    exit_expected: AtomicBool,
     folder: NodeFolder,
     /// The program that the next start runs.
     binary: Mutex<PathBuf>,
@@ -116,7 +116,7 @@ impl ProcessCluster {
         let slots = folders.into_iter().map(|folder| Slot {
             folder,
             process: Mutex::new(None),
-            told_to_end: AtomicBool::new(false),
+            exit_expected: AtomicBool::new(false),
             binary: Mutex::new(options.binary.clone()),
             piped_log: Mutex::new(None),
         });
@@ -212,10 +212,10 @@ impl Slot {
         })
     }
 
-    /// How the process ended, if it was not told to.
+    /// How the process ended, if it was not asked to.
     fn ended_by_itself(&self) -> Option<UnexpectedExit> {
         let mut guard = self.process.lock().unwrap();
-        let process = guard.as_mut().filter(|_| !self.told_to_end.load(Ordering::Relaxed))?;
+        let process = guard.as_mut().filter(|_| !self.exit_expected.load(Ordering::Relaxed))?;
         let status = process.ended()?;
         let code = status.code().or_else(|| Some(128 + status.signal()?)).unwrap_or_default();
         let how = format!("process {} ended with {}", process.pid(), describe(status));
@@ -349,7 +349,7 @@ impl Cluster for ProcessCluster {
                 Signal::Resume if !paused => {
                     return Err(ClusterError::NotApplicable(format!("{id} is not paused")));
                 }
-                Signal::Kill | Signal::Stop => slot.told_to_end.store(true, Ordering::Relaxed),
+                Signal::Kill | Signal::Stop => slot.exit_expected.store(true, Ordering::Relaxed),
                 _ => {}
             }
             process
@@ -442,7 +442,7 @@ impl Cluster for ProcessCluster {
             })?;
             let pid = process.pid();
             *guard = Some(process);
-            slot.told_to_end.store(false, Ordering::Relaxed);
+            slot.exit_expected.store(false, Ordering::Relaxed);
             pid
         };
         let client = Client::new(&node.endpoint)?;

@@ -20,6 +20,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 use tokio_postgres::Config;
 use vaultquake_model::AttachPostgres;
+use vaultquake_model::error::Result;
 
 /// The documented names.
 const NAME: &str = "workflow_db";
@@ -144,10 +145,10 @@ impl Database {
     }
 
     /// Runs a query with this URL.
-    pub(super) async fn query_at(&self, address: SocketAddr) -> Result<(), String> {
+    pub(super) async fn query_at(&self, address: SocketAddr) -> Result<()> {
         match try_login(&self.url_at(address).parse().map_err(|error| reason(&error))?).await {
             Login::Worked => Ok(()),
-            Login::Refused(why) | Login::Unclear(why) => Err(why),
+            Login::Refused(why) | Login::Unclear(why) => Err(why.into()),
         }
     }
 
@@ -214,8 +215,8 @@ impl Database {
                 Err(why) => why,
             };
             if began.elapsed() >= ANSWERS_WITHIN {
-                let said = instance.last_words();
-                return Err(PostgresError::failed("start it", format!("{why}; the last of its log: {said}")));
+                let tail = instance.last_words();
+                return Err(PostgresError::failed("start it", format!("{why}; the last of its log: {tail}")));
             }
             // It may have ended again, because children of the killed process still held its shared memory.
             if instance.ended().is_some() {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 use tokio::task::JoinHandle;
 use tokio_postgres::{Client, Config, NoTls};
+use vaultquake_model::error::Result;
 
 const CONNECT_WITHIN: Duration = Duration::from_secs(3);
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
@@ -42,9 +43,9 @@ impl Session {
         &self,
         query: &str,
         parameters: &[&(dyn tokio_postgres::types::ToSql + Sync)],
-    ) -> Result<Vec<tokio_postgres::Row>, String> {
+    ) -> Result<Vec<tokio_postgres::Row>> {
         let asked = tokio::time::timeout(ANSWER_WITHIN, self.client.query(query, parameters)).await;
-        asked.map_err(|_| "no answer in time")?.map_err(|error| error.to_string())
+        Ok(asked.map_err(|_| "no answer in time")??)
     }
 
     pub async fn execute(&self, statements: &str) -> Result<(), String> {

@@ -95,8 +95,8 @@ impl Redis {
                 Err(why) => why,
             };
             if let Some(status) = process.ended() {
-                let said = log_tail(&self.folder.join("redis.log"));
-                return Err(RedisError::failed("start it", format!("{}: {said}", describe(status))));
+                let tail = log_tail(&self.folder.join("redis.log"));
+                return Err(RedisError::failed("start it", format!("{}: {tail}", describe(status))));
             }
             if began.elapsed() >= ANSWERS_WITHIN {
                 return Err(RedisError::failed("reach it", why));

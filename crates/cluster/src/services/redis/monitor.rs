@@ -53,8 +53,8 @@ impl RedisWatch {
         let of_messages = heard.clone();
         let on_messages = tokio::spawn(async move {
             while let Some(message) = messages.next().await {
-                let told = (message.get_channel_name().to_owned(), message.get_payload_bytes().to_vec());
-                lock(&of_messages).published.push(told);
+                let event = (message.get_channel_name().to_owned(), message.get_payload_bytes().to_vec());
+                lock(&of_messages).published.push(event);
             }
         });
         Ok(Self { address: address.clone(), heard, listeners: [on_commands, on_messages] })
@@ -76,7 +76,8 @@ impl RedisWatch {
         loop {
             {
                 let mut heard = lock(&self.heard);
-                let is_ours = |(name, told): &(String, Vec<u8>)| name == channel && told == mark.as_bytes();
+                let is_ours =
+                    |(name, payload): &(String, Vec<u8>)| name == channel && payload == mark.as_bytes();
                 let by_command = heard.bytes.windows(mark.len()).rev().any(|part| part == mark.as_bytes());
                 if by_command && heard.published.iter().any(is_ours) {
                     heard.published.retain(|message| !is_ours(message));

@@ -15,6 +15,8 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, Endpoint, wait_until};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 const VARIABLE: &str = "VAULTQUAKE_CONSUL";
 const SERVES_WITHIN: Duration = Duration::from_secs(60);
@@ -23,18 +25,19 @@ const EVERY: Duration = Duration::from_millis(50);
 
 /// The program that `VAULTQUAKE_CONSUL` names, or else the one on PATH. The error contains the way out.
 pub fn find_consul() -> Result<PathBuf, String> {
+    // FORWARDER
     let variable = |name| std::env::var_os(name).unwrap_or_default();
-    find(Path::new(&variable(VARIABLE)), &variable("PATH"))
+    find(Path::new(&variable(VARIABLE)), &variable("PATH")).map_err(String::from) // FORWARDER
 }
 
-fn find(named: &Path, search_path: &OsStr) -> Result<PathBuf, String> {
+fn find(named: &Path, search_path: &OsStr) -> Result<PathBuf> {
     if named.as_os_str().is_empty() {
         let missing = || format!("there is no consul on PATH; install it, or set {VARIABLE} to its path");
-        return find_in_path("consul", search_path).ok_or_else(missing);
+        return Ok(find_in_path("consul", search_path).ok_or_else(missing)?);
     }
     let found = named.canonicalize().ok().filter(|path| path.is_file());
     found.ok_or_else(|| {
-        format!("{VARIABLE} is {}, which is no file; set it to the path of consul", named.display())
+        format!("{VARIABLE} is {}, which is no file; set it to the path of consul", named.display()).into()
     })
 }
 
@@ -97,10 +100,10 @@ impl Consul {
                 .map_err(|error| failed(format!("cannot start {}: {error}", self.program.display())))?,
         };
         let serving = wait_until("Consul serves", SERVES_WITHIN, EVERY, || async {
-            let Some(how) = self.ended() else { return read(self.address()).await.map(Ok) };
-            let said = fs::read_to_string(&log).unwrap_or_default();
-            let said = said.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("its log is empty");
-            Ok(Err(failed(format!("{} did not start: {how}: {said}", self.program.display()))))
+            let Some(how) = self.ended() else { return Ok(read(self.address()).await.map(Ok)?) };
+            let text = fs::read_to_string(&log).unwrap_or_default();
+            let text = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("its log is empty");
+            Ok(Err(failed(format!("{} did not start: {how}: {text}", self.program.display()))))
         });
         serving.await??;
         Ok(format!("process {pid} answers after {} ms", began.elapsed().as_millis()))
@@ -136,12 +139,10 @@ impl Consul {
 }
 
 /// Reads a key in the mode that needs Consul's leader.
-pub async fn read(address: SocketAddr) -> Result<(), String> {
-    let endpoint = Endpoint::new(&format!("http://{address}"), None).map_err(|error| error.to_string())?;
-    let client = Client::new(&endpoint).map_err(|error| error.to_string())?;
-    let response =
-        client.call(Method::GET, "kv/probe?consistent", None).await.map_err(|error| error.to_string())?;
-    if matches!(response.status, 200 | 404) { Ok(()) } else { Err(format!("status {}", response.status)) }
+pub async fn read(address: SocketAddr) -> Result<()> {
+    let client = Client::new(&Endpoint::new(&format!("http://{address}"), None)?)?;
+    let status = client.call(Method::GET, "kv/probe?consistent", None).await?.status;
+    if matches!(status, 200 | 404) { Ok(()) } else { bail!("status {status}") }
 }
 
 #[cfg(test)]
@@ -151,8 +152,9 @@ mod tests {
     #[test]
     fn a_missing_program_is_named_with_the_way_out() {
         let nowhere = OsStr::new("");
-        assert!(find(Path::new(""), nowhere).unwrap_err().contains("set VAULTQUAKE_CONSUL"));
-        assert!(find(Path::new("/no/consul"), nowhere).unwrap_err().contains("/no/consul, which is no file"));
+        let error = |named: &str| find(Path::new(named), nowhere).unwrap_err().to_string();
+        assert!(error("").contains("set VAULTQUAKE_CONSUL"));
+        assert!(error("/no/consul").contains("/no/consul, which is no file"));
     }
 
     #[tokio::test]

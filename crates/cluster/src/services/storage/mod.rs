@@ -27,6 +27,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use vaultquake_client::wait_until;
+use vaultquake_model::error::Result;
 use vaultquake_model::{Deployment, Impairment, NodeId, Storage};
 
 /// In a run's private folder: the configuration and the log of the storage.
@@ -158,7 +159,7 @@ impl Server {
     }
 
     /// Sends a query to `address`, on a new connection.
-    async fn query(&self, address: SocketAddr, within: Duration) -> Result<(), String> {
+    async fn query(&self, address: SocketAddr, within: Duration) -> Result<()> {
         let query = async {
             match self {
                 Server::Postgresql(database) => database.query_at(address).await,
@@ -194,14 +195,9 @@ impl SharedStorage for StorageServer {
         let pid = self.server.pid().await;
         *self.pid.lock().unwrap() = pid;
         for node in &self.nodes {
-            let query = || self.server.query(self.address_of(node), QUERY_WITHIN);
-            wait_until(
-                &format!("the storage serves at the address that {node} dials"),
-                SERVES_WITHIN,
-                EVERY,
-                query,
-            )
-            .await?;
+            let query = || async { Ok(self.server.query(self.address_of(node), QUERY_WITHIN).await?) };
+            let what = format!("the storage serves at the address that {node} dials");
+            wait_until(&what, SERVES_WITHIN, EVERY, query).await?;
         }
         Ok(FaultEvidence {
             at,

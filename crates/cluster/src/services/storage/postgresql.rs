@@ -4,6 +4,7 @@ use super::{Done, failed};
 use crate::backend::storage_stanza::{HA_TABLE, TABLE};
 use crate::services::{Database, Installation};
 use std::path::Path;
+use vaultquake_model::error::Result;
 
 /// A node's default of `max_parallel`. With fewer connections, the limit would decide what a fault does.
 const CONNECTIONS_OF_A_NODE: usize = 128;
@@ -44,10 +45,9 @@ pub async fn start(
 
 /// Writes every key with its value to a file. In its own files, PostgreSQL splits keys and compresses values, so a
 /// search of those would miss secrets.
-pub async fn export(database: &Database, file: &Path) -> Result<(), String> {
+pub async fn export(database: &Database, file: &Path) -> Result<()> {
     let query = format!("SELECT convert_to(path || key, 'UTF8') || coalesce(value, '') FROM {TABLE}");
     let rows = database.session().await?.rows(&query, &[]).await?;
     let rows: Result<Vec<&[u8]>, _> = rows.iter().map(|row| row.try_get(0)).collect();
-    std::fs::write(file, rows.map_err(|error| error.to_string())?.join(&b'\n'))
-        .map_err(|error| error.to_string())
+    Ok(std::fs::write(file, rows?.join(&b'\n'))?)
 }

@@ -31,7 +31,7 @@ pub fn register(cases: &mut Cases) {
         let method = ctx.approle_for_agent(&policy, Some(wrong)).await?;
         let agent = ctx.agent(&method, "")?;
         ctx.eventually(RENDERS_WITHIN, || async {
-            agent.says("invalid role or secret id").has("/said", "yes").map(drop)
+            agent.says("invalid role or secret id").has("/logged", "yes").map(drop)
         })
         .await?;
         ctx.seen("the agent's token", json!({ "there": agent.file("token").is_some() }))

@@ -17,7 +17,7 @@ pub const RENDERS_WITHIN: Duration = Duration::from_secs(25);
 
 /// An agent that belongs to one case. It ends when this value is dropped.
 pub struct Agent {
-    lab: CaseContext,
+    ctx: CaseContext,
     process: ChildProcess,
     folder: PathBuf,
 }
@@ -62,7 +62,7 @@ impl CaseContext {
             .env("HOME", &folder)
             .current_dir(&folder);
         let process = ChildProcess::spawn(command, Signal::KILL).map_err(CaseError::broken)?;
-        Ok(Agent { lab: self.clone(), process, folder })
+        Ok(Agent { ctx: self.clone(), process, folder })
     }
 
     /// Creates an AppRole with this policy, and writes the files that an agent needs to log in. `secret_id`
@@ -114,7 +114,7 @@ impl Agent {
     /// A rendered file, as a response that cases can check. They choose its content, so it may be shown.
     pub fn rendered(&self, name: &str) -> Response {
         let text = self.file(name);
-        self.lab.seen(
+        self.ctx.seen(
             &format!("the rendered file {name}"),
             json!({ "there": text.is_some(), "text": text.map(|text| text.trim().to_owned()) }),
         )
@@ -123,19 +123,19 @@ impl Agent {
     /// Whether the agent's log contains these words, in upper or lower case.
     pub fn says(&self, words: &str) -> Response {
         let log = self.file("agent.log").unwrap_or_default().to_lowercase();
-        let said = if log.contains(&words.to_lowercase()) { "yes" } else { "not yet" };
-        self.lab.seen("the agent's log", json!({ "said": said }))
+        let logged = if log.contains(&words.to_lowercase()) { "yes" } else { "not yet" };
+        self.ctx.seen("the agent's log", json!({ "logged": logged }))
     }
 
     /// Whether the agent runs. Its output is not shown, because it may contain secrets.
     pub fn runs(&mut self) -> Response {
         let ended = self.process.ended();
-        self.lab.seen("the agent's process", json!({ "running": ended.is_none() }))
+        self.ctx.seen("the agent's process", json!({ "running": ended.is_none() }))
     }
 
     /// Waits until the file contains this text.
     pub async fn renders(&self, name: &str, text: &str) -> Checked {
-        self.lab
+        self.ctx
             .eventually(RENDERS_WITHIN, || async { self.rendered(name).has("/text", text).map(drop) })
             .await
     }

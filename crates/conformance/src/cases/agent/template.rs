@@ -59,7 +59,7 @@ pub fn register(cases: &mut Cases) {
         );
         let agent = ctx.agent(&method, &templates)?;
         ctx.eventually(RENDERS_WITHIN, || async {
-            agent.says("permission denied").has("/said", "yes").map(drop)
+            agent.says("permission denied").has("/logged", "yes").map(drop)
         })
         .await?;
         agent.renders("mine.txt", "first").await?;

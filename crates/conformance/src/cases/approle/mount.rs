@@ -5,7 +5,7 @@ use crate::{CaseContext, Checked, Response};
 use serde_json::{Value, json};
 
 pub struct AppRole {
-    pub lab: CaseContext,
+    pub ctx: CaseContext,
     /// The mount's path below `auth/`.
     pub path: String,
     /// The document's CI policy, which the role gives to its tokens.
@@ -21,9 +21,9 @@ impl CaseContext {
     pub async fn approle(&self, more: Value) -> Checked<AppRole> {
         let path = self.auth("approle", "approle", json!({})).await?;
         let policy = self.placed_policy(ROLE, crate::cases::policy::WORKFLOW_CI).await?;
-        let approle = AppRole { lab: self.clone(), path, policy };
+        let approle = AppRole { ctx: self.clone(), path, policy };
         let quiet =
-            AppRole { lab: self.quietly(), path: approle.path.clone(), policy: approle.policy.clone() };
+            AppRole { ctx: self.quietly(), path: approle.path.clone(), policy: approle.policy.clone() };
         quiet.write_role(ROLE, more).await?.succeeds()?;
         Ok(approle)
     }
@@ -50,18 +50,18 @@ impl AppRole {
     pub async fn write_role(&self, role: &str, more: Value) -> Checked<Response> {
         let body =
             merged(json!({ "token_policies": self.policy, "token_ttl": "1h", "token_max_ttl": "4h" }), more);
-        self.lab.post(&self.role(role), body).await
+        self.ctx.post(&self.role(role), body).await
     }
 
     /// The role id, which is not secret.
     pub async fn role_id(&self) -> Checked<String> {
         let path = format!("{}/role-id", self.role(ROLE));
-        self.lab.quietly().get(&path).await?.text("/data/role_id")
+        self.ctx.quietly().get(&path).await?.text("/data/role_id")
     }
 
     /// A new secret id of the role.
     pub async fn secret_id(&self) -> Checked<String> {
-        self.lab.usable_secret_id(&self.role(ROLE)).await
+        self.ctx.usable_secret_id(&self.role(ROLE)).await
     }
 
     /// Both ids, in the form of a login request.
@@ -71,14 +71,14 @@ impl AppRole {
 
     /// Logs in without a token, as a pipeline does.
     pub async fn login(&self, ids: &Value) -> Checked<Response> {
-        self.lab.anonymous().post(&format!("auth/{}/login", self.path), ids.clone()).await
+        self.ctx.anonymous().post(&format!("auth/{}/login", self.path), ids.clone()).await
     }
 
     /// A client that has logged in, as a preparation.
     pub async fn logged_in(&self) -> Checked<CaseContext> {
         let ids = self.ids().await?;
-        let quiet = self.lab.quietly().anonymous();
+        let quiet = self.ctx.quietly().anonymous();
         let response = quiet.post(&format!("auth/{}/login", self.path), ids).await?;
-        Ok(self.lab.as_token(&response.text("/auth/client_token")?))
+        Ok(self.ctx.as_token(&response.text("/auth/client_token")?))
     }
 }

@@ -62,7 +62,7 @@ pub fn register(cases: &mut Cases) {
         root("root before").await?.has("/login", true)?;
         ctx.post(&engine.at(&format!("rotate-root/{CONNECTION}")), json!({})).await?.succeeds()?;
         root("root afterwards").await?.has("/login", false)?.has("/sqlstate", NO_LOGIN)?;
-        let login = Login::of(engine.creds(READ_ONLY).await?.is(200)?)?;
+        let login = Login::parse(engine.creds(READ_ONLY).await?.is(200)?)?;
         engine.run_as("new credentials", &login, SELECT).await?.has("/done", true)?;
         Ok(())
     });
@@ -73,7 +73,7 @@ pub fn register(cases: &mut Cases) {
         let rules = format!("path \"{creds}\" {{\n  capabilities = [\"read\"]\n}}\n");
         let policy = ctx.policy("creds", &rules).await?;
         let reader = engine.through(ctx.as_token(&ctx.token(&[&policy]).await?));
-        let rotated = reader.lab.post(&engine.at(&format!("rotate-root/{CONNECTION}")), json!({})).await?;
+        let rotated = reader.ctx.post(&engine.at(&format!("rotate-root/{CONNECTION}")), json!({})).await?;
         rotated.is(403)?.error_has("permission denied")?;
         let access = engine.database.server_access();
         let root = engine.try_password("root", &access.username, &access.password, SELECT).await?;
@@ -110,7 +110,7 @@ pub fn register(cases: &mut Cases) {
         });
         ctx.quietly().post(&engine.at("config/postgresql"), connection).await?.succeeds()?;
         voicecore_role(&engine).await?;
-        let login = Login::of(engine.creds("voicecore-app").await?.is(200)?)?;
+        let login = Login::parse(engine.creds("voicecore-app").await?.is(200)?)?;
         let tried = engine.run_as("the application", &login, SELECT).await?;
         tried.has("/login", true)?.has("/sqlstate", DENIED)?;
         Ok(())
@@ -122,5 +122,5 @@ async fn voicecore_role(engine: &super::engine::Engine) -> crate::Checked {
         "db_name": "postgresql", "default_ttl": "1h", "max_ttl": "24h",
         "creation_statements": "CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}';",
     });
-    engine.lab.post(&engine.at("roles/voicecore-app"), role).await?.succeeds().map(drop)
+    engine.ctx.post(&engine.at("roles/voicecore-app"), role).await?.succeeds().map(drop)
 }

@@ -15,7 +15,7 @@ pub fn register(cases: &mut Cases) {
         creds.that("/lease_id", "is below the role's path", |id| {
             id.as_str().is_some_and(|id| id.len() > begin.len() && id.starts_with(&begin))
         })?;
-        let login = Login::of(&creds)?;
+        let login = Login::parse(&creds)?;
         engine.run_as("the holder", &login, SELECT).await?.has("/done", true)?;
         let wrong = engine.try_password("a wrong password", &login.username, "wrong", SELECT).await?;
         wrong.has("/login", false)?.has("/sqlstate", NO_LOGIN)?;
@@ -25,7 +25,7 @@ pub fn register(cases: &mut Cases) {
         "credentials of the read-only role can read, but not insert, update, delete or create a table";
     cases.add("database/creds/read-only-cannot-write", source, meaning, |ctx| async move {
         let engine = ctx.workflow_database().await?;
-        let login = Login::of(engine.creds(READ_ONLY).await?.is(200)?)?;
+        let login = Login::parse(engine.creds(READ_ONLY).await?.is(200)?)?;
         engine.run_as("read-only", &login, SELECT).await?.has("/done", true)?;
         for sql in
             [INSERT, "UPDATE orders SET item = 'x'", "DELETE FROM orders", "CREATE TABLE mine (id int)"]
@@ -38,7 +38,7 @@ pub fn register(cases: &mut Cases) {
         "credentials of the read-write role can read, insert, update and delete, but not drop the table";
     cases.add("database/creds/read-write-can-write", source, meaning, |ctx| async move {
         let engine = ctx.workflow_database().await?;
-        let login = Login::of(engine.creds(READ_WRITE).await?.is(200)?)?;
+        let login = Login::parse(engine.creds(READ_WRITE).await?.is(200)?)?;
         for sql in [SELECT, INSERT, "UPDATE orders SET item = 'x'", "DELETE FROM orders"] {
             engine.run_as("read-write", &login, sql).await?.has("/done", true)?;
         }
@@ -48,8 +48,8 @@ pub fn register(cases: &mut Cases) {
     let meaning = "each request returns a separate user and password, and both users work at the same time";
     cases.add("database/creds/each-has-its-own", source, meaning, |ctx| async move {
         let engine = ctx.workflow_database().await?;
-        let first = Login::of(engine.creds(READ_ONLY).await?.is(200)?)?;
-        let second = Login::of(engine.creds(READ_ONLY).await?.is(200)?)?;
+        let first = Login::parse(engine.creds(READ_ONLY).await?.is(200)?)?;
+        let second = Login::parse(engine.creds(READ_ONLY).await?.is(200)?)?;
         let different = json!({
             "users": first.username != second.username, "passwords": first.password != second.password,
         });
@@ -123,7 +123,7 @@ pub fn register(cases: &mut Cases) {
         let policy =
             ctx.policy("ci", &format!("path \"{path}\" {{\n  capabilities = [\"read\"]\n}}\n")).await?;
         let ci = engine.through(ctx.as_token(&ctx.token(&[&policy]).await?));
-        let login = Login::of(ci.creds(READ_ONLY).await?.is(200)?)?;
+        let login = Login::parse(ci.creds(READ_ONLY).await?.is(200)?)?;
         engine.run_as("the pipeline", &login, INSERT).await?.has("/sqlstate", DENIED)?;
         ci.creds(READ_WRITE).await?.is(403)?.error_has("permission denied")?.lacks("/data/password")?;
         ci.role(READ_ONLY, "ALL", json!({})).await?.is(403)?;

@@ -24,7 +24,7 @@ pub const NO_LOGIN: &str = "28P01";
 pub const SOON: Duration = Duration::from_secs(10);
 
 pub struct Engine {
-    pub lab: CaseContext,
+    pub ctx: CaseContext,
     /// The mount's path.
     pub path: String,
     pub database: Arc<TempDatabase>,
@@ -42,7 +42,7 @@ impl CaseContext {
     /// Mounts a database engine without a connection.
     pub async fn database_engine(&self) -> Checked<Engine> {
         let database = self.scratch().await?;
-        Ok(Engine { lab: self.clone(), path: self.mount("database", "database", json!({})).await?, database })
+        Ok(Engine { ctx: self.clone(), path: self.mount("database", "database", json!({})).await?, database })
     }
 
     /// Like `database_engine`, with the document's connection and roles.
@@ -71,12 +71,12 @@ pub fn now_s() -> f64 {
 impl Engine {
     /// The same engine, for requests that prepare the case and are not checked.
     pub fn quietly(&self) -> Self {
-        self.through(self.lab.quietly())
+        self.through(self.ctx.quietly())
     }
 
     /// The same engine, used by another client.
-    pub fn through(&self, lab: CaseContext) -> Self {
-        Self { lab, path: self.path.clone(), database: self.database.clone() }
+    pub fn through(&self, ctx: CaseContext) -> Self {
+        Self { ctx, path: self.path.clone(), database: self.database.clone() }
     }
 
     pub fn at(&self, below: &str) -> String {
@@ -93,7 +93,7 @@ impl Engine {
             "username": access.username,
             "password": access.password,
         });
-        self.lab.post(&self.at(&format!("config/{CONNECTION}")), merged(body, more)).await
+        self.ctx.post(&self.at(&format!("config/{CONNECTION}")), merged(body, more)).await
     }
 
     /// Writes the document's role with these privileges and the settings in `more`.
@@ -102,11 +102,11 @@ impl Engine {
             "db_name": CONNECTION, "creation_statements": statements(rights),
             "default_ttl": "1h", "max_ttl": "24h",
         });
-        self.lab.post(&self.at(&format!("roles/{name}")), merged(body, more)).await
+        self.ctx.post(&self.at(&format!("roles/{name}")), merged(body, more)).await
     }
 
     pub async fn creds(&self, role: &str) -> Checked<Response> {
-        self.lab.get(&self.at(&format!("creds/{role}"))).await
+        self.ctx.get(&self.at(&format!("creds/{role}"))).await
     }
 
     /// Requests credentials, as a preparation.
@@ -129,7 +129,7 @@ impl Engine {
             }
         };
         let verb = sql.split_whitespace().next().unwrap_or_default();
-        Ok(self.lab.seen(&format!("{who}: {verb} in PostgreSQL"), seen))
+        Ok(self.ctx.seen(&format!("{who}: {verb} in PostgreSQL"), seen))
     }
 
     /// What the database stores about a role.
@@ -139,18 +139,18 @@ impl Engine {
             Some(facts) => json!({ "role": "there", "valid_until_s": facts.valid_until_s }),
             None => json!({ "role": "gone" }),
         };
-        Ok(self.lab.seen("the role in PostgreSQL", seen))
+        Ok(self.ctx.seen("the role in PostgreSQL", seen))
     }
 
     /// The number of roles with privileges on the table, apart from its owner.
     pub async fn guests(&self) -> Checked<Response> {
         let guests = self.database.guests().await.map_err(CaseError::Broken)?;
-        Ok(self.lab.seen("roles with rights in PostgreSQL", json!({ "count": guests.len() })))
+        Ok(self.ctx.seen("roles with rights in PostgreSQL", json!({ "count": guests.len() })))
     }
 
     /// Waits until the role is gone from the database and can no longer log in.
     pub async fn is_gone(&self, login: &Login, within: Duration) -> Checked {
-        self.lab
+        self.ctx
             .eventually(within, || async {
                 self.in_database(login).await?.has("/role", "gone")?;
                 let tried = self.run_as("the revoked credentials", login, SELECT).await?;
@@ -162,22 +162,22 @@ impl Engine {
 
     /// The leases of a role's credentials.
     pub async fn leases(&self, role: &str) -> Checked<Response> {
-        self.lab.list(&format!("sys/leases/lookup/{}", self.at(&format!("creds/{role}")))).await
+        self.ctx.list(&format!("sys/leases/lookup/{}", self.at(&format!("creds/{role}")))).await
     }
 
     pub async fn renew(&self, login: &Login, increment_s: u32) -> Checked<Response> {
         let body = json!({ "lease_id": login.lease_id, "increment": increment_s });
-        self.lab.post("sys/leases/renew", body).await
+        self.ctx.post("sys/leases/renew", body).await
     }
 
     pub async fn revoke(&self, login: &Login) -> Checked<Response> {
-        self.lab.post("sys/leases/revoke", json!({ "lease_id": login.lease_id })).await
+        self.ctx.post("sys/leases/revoke", json!({ "lease_id": login.lease_id })).await
     }
 }
 
 impl Login {
     /// Credentials for logging in, without their lease.
-    pub fn of(response: &Response) -> Checked<Self> {
+    pub fn parse(response: &Response) -> Checked<Self> {
         Ok(Self {
             username: response.text("/data/username")?,
             password: response.text("/data/password")?,
@@ -187,6 +187,6 @@ impl Login {
 
     /// Credentials with their lease, for renewing or revoking.
     pub fn with_lease(response: &Response) -> Checked<Self> {
-        Ok(Self { lease_id: response.text("/lease_id")?, ..Self::of(response)? })
+        Ok(Self { lease_id: response.text("/lease_id")?, ..Self::parse(response)? })
     }
 }

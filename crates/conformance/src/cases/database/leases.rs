@@ -90,7 +90,7 @@ pub fn register(cases: &mut Cases) {
         engine.quietly().role(READ_WRITE, "SELECT", more).await?.succeeds()?;
         let creds = engine.creds(READ_WRITE).await?;
         creds.is(200)?.has("/lease_duration", 3)?;
-        let login = Login::of(&creds)?;
+        let login = Login::parse(&creds)?;
         engine.run_as("before its expiry", &login, SELECT).await?.has("/done", true)?;
         engine.is_gone(&login, SOON).await?;
         // The server removes the lease after the role.
@@ -103,7 +103,7 @@ pub fn register(cases: &mut Cases) {
         let policy = ctx.policy("creds", &rules).await?;
         let token = ctx.token(&[&policy]).await?;
         let app = engine.through(ctx.as_token(&token));
-        let login = Login::of(app.creds(READ_ONLY).await?.is(200)?)?;
+        let login = Login::parse(app.creds(READ_ONLY).await?.is(200)?)?;
         engine.run_as("before", &login, SELECT).await?.has("/done", true)?;
         ctx.post("auth/token/revoke", json!({ "token": token })).await?.succeeds()?;
         engine.is_gone(&login, SOON).await?;

@@ -13,11 +13,11 @@ const RETRIED_WITHIN: Duration = Duration::from_secs(40);
 const WORKS_WITHIN: Duration = Duration::from_secs(10);
 
 /// A database engine and its PostgreSQL, which no other case uses.
-async fn engine(lab: &CaseContext) -> Checked<(Engine, Arc<Database>)> {
-    let postgres = lab.own_database().await?;
+async fn engine(ctx: &CaseContext) -> Checked<(Engine, Arc<Database>)> {
+    let postgres = ctx.own_database().await?;
     let database = Arc::new(postgres.scratch().await.map_err(CaseError::broken)?);
-    let path = lab.mount("database", "database", json!({})).await?;
-    let engine = Engine { lab: lab.clone(), path, database };
+    let path = ctx.mount("database", "database", json!({})).await?;
+    let engine = Engine { ctx: ctx.clone(), path, database };
     let quiet = engine.quietly();
     quiet.connect(json!({})).await?.succeeds()?;
     quiet.role(READ_ONLY, "SELECT", json!({})).await?.succeeds()?;
@@ -37,7 +37,7 @@ pub fn register(cases: &mut Cases) {
         engine.leases(READ_ONLY).await?.is(404)?;
         postgres.bring_back().await.map_err(CaseError::broken)?;
         ctx.eventually(WORKS_WITHIN, || async {
-            let login = Login::of(engine.creds(READ_ONLY).await?.is(200)?)?;
+            let login = Login::parse(engine.creds(READ_ONLY).await?.is(200)?)?;
             engine.run_as("once it is back", &login, SELECT).await?.has("/done", true)?;
             Ok(())
         })

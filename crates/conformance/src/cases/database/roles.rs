@@ -62,7 +62,7 @@ pub fn register(cases: &mut Cases) {
         let creds = engine.creds(READ_ONLY).await?;
         creds.is(200)?.has("/lease_duration", 86_400)?;
         let expected = now_s() + 86_400.0;
-        let login = Login::of(&creds)?;
+        let login = Login::parse(&creds)?;
         engine.run_as("the holder", &login, SELECT).await?.has("/done", true)?;
         let role = engine.in_database(&login).await?;
         role.that("/valid_until_s", "is in 24 hours", |at| {

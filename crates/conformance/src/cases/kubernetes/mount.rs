@@ -13,7 +13,7 @@ pub const NAMESPACE: &str = "production";
 pub const HOUR_S: i64 = 3600;
 
 pub struct KubernetesAuth {
-    pub lab: CaseContext,
+    pub ctx: CaseContext,
     /// The mount's path below `auth/`.
     pub path: String,
     pub cluster: Arc<Kubernetes>,
@@ -38,7 +38,7 @@ impl CaseContext {
         let path = self.auth("kubernetes", "kubernetes", json!({})).await?;
         let rules = "path \"sys/mounts\" {\n  capabilities = [\"read\"]\n}\n";
         let policy = self.policy("workflow-service-policy", rules).await?;
-        Ok(KubernetesAuth { lab: self.clone(), path, cluster, policy })
+        Ok(KubernetesAuth { ctx: self.clone(), path, cluster, policy })
     }
 }
 
@@ -46,7 +46,7 @@ impl KubernetesAuth {
     /// The same mount, for requests that prepare the case and are not checked.
     pub fn quietly(&self) -> Self {
         Self {
-            lab: self.lab.quietly(),
+            ctx: self.ctx.quietly(),
             path: self.path.clone(),
             cluster: self.cluster.clone(),
             policy: self.policy.clone(),
@@ -64,7 +64,7 @@ impl KubernetesAuth {
             "kubernetes_host": self.cluster.url, "kubernetes_ca_cert": self.cluster.ca_pem,
             "token_reviewer_jwt": reviewer,
         });
-        self.lab.post(&self.at("config"), merged(body, more)).await
+        self.ctx.post(&self.at("config"), merged(body, more)).await
     }
 
     /// Writes the document's role with the settings in `more`.
@@ -73,7 +73,7 @@ impl KubernetesAuth {
             "bound_service_account_names": ACCOUNT, "bound_service_account_namespaces": NAMESPACE,
             "policies": self.policy, "ttl": "1h",
         });
-        self.lab.post(&self.at(&format!("role/{name}")), merged(body, more)).await
+        self.ctx.post(&self.at(&format!("role/{name}")), merged(body, more)).await
     }
 
     /// A token of the document's service account.
@@ -87,6 +87,6 @@ impl KubernetesAuth {
 
     /// The document's login request, without a server token, as a pod sends it.
     pub async fn login(&self, role: &str, jwt: &str) -> Checked<Response> {
-        self.lab.anonymous().post(&self.at("login"), json!({ "role": role, "jwt": jwt })).await
+        self.ctx.anonymous().post(&self.at("login"), json!({ "role": role, "jwt": jwt })).await
     }
 }

@@ -4,7 +4,7 @@ use crate::{CaseContext, CaseError, Checked, Response};
 use serde_json::{Value, json};
 
 pub struct Kv2 {
-    pub lab: CaseContext,
+    pub ctx: CaseContext,
     /// The mount's path.
     pub path: String,
 }
@@ -19,7 +19,7 @@ impl CaseContext {
     pub async fn kv2_at(&self, what: &str) -> Checked<Kv2> {
         let path = self.mount(what, "kv", json!({ "options": { "version": "2" } })).await?;
         // The server prepares a new mount after it has responded, and refuses requests until then.
-        let quiet = Kv2 { lab: self.quietly(), path: path.clone() };
+        let quiet = Kv2 { ctx: self.quietly(), path: path.clone() };
         // A mount that is still being prepared returns 400. 404 means that the server has only version 1.
         if quiet.config().await?.status() == 404 {
             return Err(CaseError::NotApplicable(
@@ -29,7 +29,7 @@ impl CaseContext {
         }
         let within = std::time::Duration::from_secs(10);
         self.quietly().eventually(within, || async { quiet.config().await?.is(200).map(drop) }).await?;
-        Ok(Kv2 { lab: self.clone(), path })
+        Ok(Kv2 { ctx: self.clone(), path })
     }
 }
 
@@ -43,12 +43,12 @@ impl Kv2 {
     }
 
     pub async fn config(&self) -> Checked<Response> {
-        self.lab.get(&format!("{}/config", self.path)).await
+        self.ctx.get(&format!("{}/config", self.path)).await
     }
 
     /// Writes a new version.
     pub async fn put(&self, secret: &str, data: Value) -> Checked<Response> {
-        self.lab.post(&self.data(secret), json!({ "data": data })).await
+        self.ctx.post(&self.data(secret), json!({ "data": data })).await
     }
 
     /// Writes a new version, as a preparation.
@@ -67,58 +67,58 @@ impl Kv2 {
     /// Writes a new version if the newest one is `version`.
     pub async fn put_if(&self, secret: &str, version: u32, data: Value) -> Checked<Response> {
         let body = json!({ "data": data, "options": { "cas": version } });
-        self.lab.post(&self.data(secret), body).await
+        self.ctx.post(&self.data(secret), body).await
     }
 
     /// Reads the newest version.
     pub async fn get(&self, secret: &str) -> Checked<Response> {
-        self.lab.get(&self.data(secret)).await
+        self.ctx.get(&self.data(secret)).await
     }
 
     pub async fn get_version(&self, secret: &str, version: u32) -> Checked<Response> {
-        self.lab.get(&format!("{}?version={version}", self.data(secret))).await
+        self.ctx.get(&format!("{}?version={version}", self.data(secret))).await
     }
 
     /// Deletes, undeletes or destroys versions. `verb` is `delete`, `undelete` or `destroy`.
     pub async fn versions(&self, verb: &str, secret: &str, versions: &[u32]) -> Checked<Response> {
-        self.lab.post(&format!("{}/{verb}/{secret}", self.path), json!({ "versions": versions })).await
+        self.ctx.post(&format!("{}/{verb}/{secret}", self.path), json!({ "versions": versions })).await
     }
 
     /// Merges data into the newest version.
     pub async fn patch(&self, secret: &str, data: Value) -> Checked<Response> {
-        self.lab.patch(&self.data(secret), json!({ "data": data })).await
+        self.ctx.patch(&self.data(secret), json!({ "data": data })).await
     }
 
     /// Soft-deletes the newest version.
     pub async fn delete(&self, secret: &str) -> Checked<Response> {
-        self.lab.delete(&self.data(secret)).await
+        self.ctx.delete(&self.data(secret)).await
     }
 
     /// Deletes all versions and the metadata.
     pub async fn delete_all(&self, secret: &str) -> Checked<Response> {
-        self.lab.delete(&self.metadata(secret)).await
+        self.ctx.delete(&self.metadata(secret)).await
     }
 
     pub async fn read_metadata(&self, secret: &str) -> Checked<Response> {
-        self.lab.get(&self.metadata(secret)).await
+        self.ctx.get(&self.metadata(secret)).await
     }
 
     pub async fn set_metadata(&self, secret: &str, settings: Value) -> Checked<Response> {
-        self.lab.post(&self.metadata(secret), settings).await
+        self.ctx.post(&self.metadata(secret), settings).await
     }
 
     pub async fn list(&self, folder: &str) -> Checked<Response> {
-        self.lab.list(&self.metadata(folder)).await
+        self.ctx.list(&self.metadata(folder)).await
     }
 
     /// The same mount, used by another client or through another node.
-    pub fn by(&self, lab: &CaseContext) -> Self {
-        Self { lab: lab.clone(), path: self.path.clone() }
+    pub fn by(&self, ctx: &CaseContext) -> Self {
+        Self { ctx: ctx.clone(), path: self.path.clone() }
     }
 
     /// The same mount, for requests that prepare the case and are not checked.
     pub fn quietly(&self) -> Self {
-        self.by(&self.lab.quietly())
+        self.by(&self.ctx.quietly())
     }
 }
 

@@ -66,70 +66,70 @@ pub fn register(cases: &mut Cases) {
     let source = Source::Consciousness;
     let meaning =
         "a client that trusts the root accepts a certificate of pki-internal if it gets the intermediate too";
-    cases.add("pki/internal/chain-verifies", source, meaning, |lab| async move {
-        let (pki, root, between) = internal(&lab).await?;
+    cases.add("pki/internal/chain-verifies", source, meaning, |ctx| async move {
+        let (pki, root, between) = internal(&ctx).await?;
         let issued = pki.issue(ROLE, json!({ "common_name": HOST })).await?;
         let leaf = issued.is(200)?.text("/data/certificate")?;
         let judged = x509::judged_by_client(&[&leaf, &between], &root, HOST, None)?;
-        lab.seen("a client that gets both certificates", judged).has("/taken", true)?;
+        ctx.seen("a client that gets both certificates", judged).has("/taken", true)?;
         Ok(())
     });
     let meaning =
         "a client that trusts only the root rejects a certificate of pki-internal without the intermediate";
-    cases.add("pki/internal/chain-is-needed", source, meaning, |lab| async move {
-        let (pki, root, _) = internal(&lab.quietly()).await?;
-        let pki = Pki { lab: lab.clone(), ..pki };
+    cases.add("pki/internal/chain-is-needed", source, meaning, |ctx| async move {
+        let (pki, root, _) = internal(&ctx.quietly()).await?;
+        let pki = Pki { ctx: ctx.clone(), ..pki };
         let issued = pki.issue(ROLE, json!({ "common_name": HOST })).await?;
         let leaf = issued.text("/data/certificate")?;
         let judged = x509::judged_by_client(&[&leaf], &root, HOST, None)?;
-        lab.seen("a client that gets only one certificate", judged).has("/why", "UnknownIssuer")?;
+        ctx.seen("a client that gets only one certificate", judged).has("/why", "UnknownIssuer")?;
         Ok(())
     });
     let meaning = "an intermediate CA returns each certificate with the whole chain, the issuing CA first";
-    cases.add("pki/internal/answer-holds-the-chain", source, meaning, |lab| async move {
-        let (pki, root, between) = internal(&lab.quietly()).await?;
-        let pki = Pki { lab: lab.clone(), ..pki };
+    cases.add("pki/internal/answer-holds-the-chain", source, meaning, |ctx| async move {
+        let (pki, root, between) = internal(&ctx.quietly()).await?;
+        let pki = Pki { ctx: ctx.clone(), ..pki };
         let issued = pki.issue(ROLE, json!({ "common_name": HOST })).await?;
         let leaf = issued.text("/data/certificate")?;
         let first = issued.text("/data/ca_chain/0")?;
-        lab.seen("the first certificate of the chain", json!({ "issuing": first.trim() == between.trim() }))
+        ctx.seen("the first certificate of the chain", json!({ "issuing": first.trim() == between.trim() }))
             .has("/issuing", true)?;
         let judged = x509::judged_by_client(&[&leaf, &first], &root, HOST, None)?;
-        lab.seen("a client that gets the chain", judged).has("/taken", true)?;
+        ctx.seen("a client that gets the chain", judged).has("/taken", true)?;
         Ok(())
     });
     let meaning =
         "pki-external accepts an intermediate certificate from an outside CA and issues certificates with it";
-    cases.add("pki/external/chain-verifies", source, meaning, |lab| async move {
-        let (pki, root, between) = external(&lab).await?;
+    cases.add("pki/external/chain-verifies", source, meaning, |ctx| async move {
+        let (pki, root, between) = external(&ctx).await?;
         let issued = pki.issue(ROLE, json!({ "common_name": HOST })).await?;
         let leaf = issued.is(200)?.text("/data/certificate")?;
         let judged = x509::judged_by_client(&[&leaf, &between], &root, HOST, None)?;
-        lab.seen("a client that trusts the outside root", judged).has("/taken", true)?;
+        ctx.seen("a client that trusts the outside root", judged).has("/taken", true)?;
         Ok(())
     });
     let meaning = "a client that trusts only the root of pki-external rejects certificates of pki-internal";
-    cases.add("pki/external/apart-from-internal", source, meaning, |lab| async move {
-        let (internal, _, between) = internal(&lab.quietly()).await?;
-        let (_, root, _) = external(&lab.quietly()).await?;
-        let internal = Pki { lab: lab.clone(), ..internal };
+    cases.add("pki/external/apart-from-internal", source, meaning, |ctx| async move {
+        let (internal, _, between) = internal(&ctx.quietly()).await?;
+        let (_, root, _) = external(&ctx.quietly()).await?;
+        let internal = Pki { ctx: ctx.clone(), ..internal };
         let issued = internal.issue(ROLE, json!({ "common_name": HOST })).await?;
         let leaf = issued.text("/data/certificate")?;
         let judged = x509::judged_by_client(&[&leaf, &between], &root, HOST, None)?;
-        lab.seen("a client that trusts the other root", judged).has("/why", "UnknownIssuer")?;
+        ctx.seen("a client that trusts the other root", judged).has("/why", "UnknownIssuer")?;
         Ok(())
     });
     let meaning =
         "an intermediate CA issues nothing before it has a signed certificate, and refuses an invalid one";
-    cases.add("pki/internal/no-certificate-yet", source, meaning, |lab| async move {
-        let (pki, _) = without_certificate(&lab.quietly(), "pki-internal").await?;
-        let pki = Pki { lab: lab.clone(), ..pki };
+    cases.add("pki/internal/no-certificate-yet", source, meaning, |ctx| async move {
+        let (pki, _) = without_certificate(&ctx.quietly(), "pki-internal").await?;
+        let pki = Pki { ctx: ctx.clone(), ..pki };
         let role = json!({ "allowed_domains": "consciousness.internal", "allow_subdomains": true });
         pki.quietly().role(ROLE, role).await?.succeeds()?;
         let refused = pki.issue(ROLE, json!({ "common_name": HOST })).await?;
         refused.is_one_of(&[400, 500])?.error_has("issuer")?.lacks("/data/certificate")?;
         let junk = json!({ "certificate": "-----BEGIN NOTHING-----" });
-        lab.post(&pki.at("intermediate/set-signed"), junk).await?.is(400)?;
+        ctx.post(&pki.at("intermediate/set-signed"), junk).await?.is(400)?;
         Ok(())
     });
 }

@@ -15,7 +15,7 @@ pub const HOUR_S: f64 = 3600.0;
 pub const SLACK_S: f64 = 120.0;
 
 pub struct Pki {
-    pub lab: CaseContext,
+    pub ctx: CaseContext,
     /// The mount's path.
     pub path: String,
 }
@@ -24,7 +24,7 @@ impl CaseContext {
     /// Creates a PKI mount for this case, with the maximum TTL of ten years that the document's CA needs.
     pub async fn pki(&self, what: &str) -> Checked<Pki> {
         let ten_years = json!({ "config": { "max_lease_ttl": "87600h" } });
-        Ok(Pki { lab: self.clone(), path: self.mount(what, "pki", ten_years).await? })
+        Ok(Pki { ctx: self.clone(), path: self.mount(what, "pki", ten_years).await? })
     }
 
     /// Like `pki`, with a CA and with the document's role as it was meant: the service can use the allowed
@@ -40,7 +40,7 @@ impl CaseContext {
 impl Pki {
     /// The same mount, for requests that prepare the case and are not checked.
     pub fn quietly(&self) -> Self {
-        Self { lab: self.lab.quietly(), path: self.path.clone() }
+        Self { ctx: self.ctx.quietly(), path: self.path.clone() }
     }
 
     pub fn at(&self, below: &str) -> String {
@@ -50,7 +50,7 @@ impl Pki {
     /// The document's request for a root CA, with a key type that is faster to create than the default.
     pub async fn generate_root(&self, common_name: &str) -> Checked<Response> {
         let body = json!({ "common_name": common_name, "ttl": "87600h", "key_type": "ec" });
-        self.lab.post(&self.at("root/generate/internal"), body).await
+        self.ctx.post(&self.at("root/generate/internal"), body).await
     }
 
     /// Writes the document's role with the settings in `more`, and with a key type that is faster to create
@@ -62,11 +62,11 @@ impl Pki {
             }),
             more,
         );
-        self.lab.post(&self.at(&format!("roles/{name}")), body).await
+        self.ctx.post(&self.at(&format!("roles/{name}")), body).await
     }
 
     pub async fn issue(&self, role: &str, body: Value) -> Checked<Response> {
-        self.lab.post(&self.at(&format!("issue/{role}")), body).await
+        self.ctx.post(&self.at(&format!("issue/{role}")), body).await
     }
 
     /// The document's request for a certificate.
@@ -75,12 +75,12 @@ impl Pki {
     }
 
     pub async fn revoke(&self, serial: &str) -> Checked<Response> {
-        self.lab.post(&self.at("revoke"), json!({ "serial_number": serial })).await
+        self.ctx.post(&self.at("revoke"), json!({ "serial_number": serial })).await
     }
 
     /// The revocation list, read without a token.
     pub async fn revocation_list(&self) -> Checked<Vec<u8>> {
-        let (response, bytes) = self.lab.anonymous().download(&self.at("crl")).await?;
+        let (response, bytes) = self.ctx.anonymous().download(&self.at("crl")).await?;
         response.is(200)?;
         Ok(bytes)
     }

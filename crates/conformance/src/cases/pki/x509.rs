@@ -122,8 +122,8 @@ pub fn judged_by_client(chain: &[&str], root: &str, name: &str, revoked: Option<
         Ok(()) => json!({ "taken": true }),
         // Only the name of the error, because its details contain the certificate.
         Err(error) => {
-            let told = format!("{error:?}");
-            let word: String = told.chars().take_while(|c| c.is_ascii_alphanumeric()).collect();
+            let debug = format!("{error:?}");
+            let word: String = debug.chars().take_while(|c| c.is_ascii_alphanumeric()).collect();
             json!({ "taken": false, "why": word })
         }
     })

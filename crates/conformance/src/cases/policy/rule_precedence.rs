@@ -115,7 +115,7 @@ fn rights_are_apart(cases: &mut Cases) {
         for secret in ["a", "nothing"] {
             theirs.get(secret).await?.is(403)?.error_has("permission denied")?.lacks("/data")?;
         }
-        theirs.lab.get(&ctx.name("no-such-mount/x")).await?.is(403)?.lacks("/data")?;
+        theirs.ctx.get(&ctx.name("no-such-mount/x")).await?.is(403)?.lacks("/data")?;
         Ok(())
     });
     let meaning = "listing the accessors of all tokens requires `sudo` as well as `list`";

@@ -73,7 +73,7 @@ enum Verb {
 }
 
 impl Verb {
-    async fn of(self, kv: &Kv2, tenant: &str) -> Checked<Response> {
+    async fn send(self, kv: &Kv2, tenant: &str) -> Checked<Response> {
         let secret = place(tenant, "exchanges/binance");
         let data = json!({ "tenant": "somebody else" });
         match self {
@@ -112,7 +112,7 @@ async fn every_other_tenant_refused(ctx: &CaseContext, verb: Verb) -> Checked {
             })
             .await?;
             for other in TENANTS.iter().filter(|other| *other != id) {
-                verb.of(&theirs, other).await?.is(403)?.lacks("/data")?;
+                verb.send(&theirs, other).await?.is(403)?.lacks("/data")?;
             }
         }
     }

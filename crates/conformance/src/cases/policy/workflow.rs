@@ -84,8 +84,8 @@ fn secrets_of_the_service(cases: &mut Cases) {
         let (allowed, denied) = (kv.data("openai"), kv.data("smtp"));
         let token = ctx.token(&[&ctx.placed_policy("workflow", WORKFLOW_SERVICE).await?]).await?;
         let body = json!({ "token": token, "paths": [allowed, denied] });
-        let said = ctx.post("sys/capabilities", body).await?;
-        said.is(200)?.that("/data", "is read for openai and deny for smtp", |data| {
+        let response = ctx.post("sys/capabilities", body).await?;
+        response.is(200)?.that("/data", "is read for openai and deny for smtp", |data| {
             data[&allowed] == json!(["read"]) && data[&denied] == json!(["deny"])
         })?;
         Ok(())
@@ -110,27 +110,27 @@ fn engines(cases: &mut Cases) {
         let transit = ctx.transit().await?;
         let service = ctx.under(WORKFLOW_SERVICE).await?;
         let body = json!({ "plaintext": "YQ==" });
-        let encrypted = service.post(&transit.of("encrypt"), body).await?;
+        let encrypted = service.post(&transit.path_to("encrypt"), body).await?;
         let body = json!({ "ciphertext": encrypted.is(200)?.text("/data/ciphertext")? });
-        service.post(&transit.of("decrypt"), body).await?.is(200)?.has("/data/plaintext", "YQ==")?;
+        service.post(&transit.path_to("decrypt"), body).await?.is(200)?.has("/data/plaintext", "YQ==")?;
         Ok(())
     });
     let meaning = "the service cannot use another key or read a key's settings, and trying creates no key";
     cases.add("policy/workflow/no-other-key", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit().await?;
         let service = ctx.under(WORKFLOW_SERVICE).await?;
-        let of = |what: &str| format!("{}/{what}/other", transit.path);
-        service.post(&of("encrypt"), json!({ "plaintext": "YQ==" })).await?.is(403)?;
-        service.post(&of("decrypt"), json!({ "ciphertext": "vault:v1:AAAA" })).await?.is(403)?;
-        service.get(&transit.of("keys")).await?.is(403)?.lacks("/data")?;
-        ctx.get(&of("keys")).await?.is(404)?.lacks("/data")?;
+        let other = |what: &str| format!("{}/{what}/other", transit.path);
+        service.post(&other("encrypt"), json!({ "plaintext": "YQ==" })).await?.is(403)?;
+        service.post(&other("decrypt"), json!({ "ciphertext": "vault:v1:AAAA" })).await?.is(403)?;
+        service.get(&transit.path_to("keys")).await?.is(403)?.lacks("/data")?;
+        ctx.get(&other("keys")).await?.is(404)?.lacks("/data")?;
         Ok(())
     });
     let meaning = "`update` on the encryption path does not allow creating the key";
     cases.add("policy/workflow/update-makes-no-key", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit_without_key().await?;
         let service = ctx.under(WORKFLOW_SERVICE).await?;
-        service.post(&transit.of("encrypt"), json!({ "plaintext": "YQ==" })).await?.is(403)?;
+        service.post(&transit.path_to("encrypt"), json!({ "plaintext": "YQ==" })).await?.is(403)?;
         transit.read().await?.is(404)?.lacks("/data")?;
         Ok(())
     });
@@ -200,7 +200,7 @@ fn beyond_the_policy(cases: &mut Cases) {
     cases.add("policy/workflow/rotates-its-key", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit().await?;
         let service = ctx.under(WORKFLOW_SERVICE).await?;
-        service.post(&format!("{}/rotate", transit.of("keys")), json!({})).await?.succeeds()?;
+        service.post(&format!("{}/rotate", transit.path_to("keys")), json!({})).await?.succeeds()?;
         Ok(())
     });
     let meaning =

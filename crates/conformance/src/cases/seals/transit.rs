@@ -55,8 +55,8 @@ pub fn register(cases: &mut Cases) {
             true => ctx.quietly().of(&server).get("sys/health").await?.is(200).is_ok(),
             false => false,
         };
-        let said = server.said();
-        let seen = ctx.seen("restart", json!({ "serves": serves, "says_refused": said.contains("refused") }));
+        let log = server.said();
+        let seen = ctx.seen("restart", json!({ "serves": serves, "says_refused": log.contains("refused") }));
         seen.has("/serves", false)?.has("/says_refused", true)?;
         Ok(())
     });

@@ -148,7 +148,7 @@ fn keys(cases: &mut Cases) {
 
 fn addresses(cases: &mut Cases) {
     let source = Source::AlphaPulse;
-    let meaning = "a node with data does not join another cluster when told to, and neither cluster changes";
+    let meaning = "a node with data does not join another cluster when asked to, and neither cluster changes";
     cases.add("sys/recovery/member-stays-where-it-is", source, meaning, |ctx| async move {
         let (_, other) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;
@@ -169,7 +169,7 @@ fn addresses(cases: &mut Cases) {
         kv.get("a").await?.is(200)?.has("/data/data/color", "red")?;
         Ok(())
     });
-    let meaning = "a node with data returns an error when it is told to join another cluster";
+    let meaning = "a node with data returns an error when it is asked to join another cluster";
     cases.add("sys/recovery/member-is-told-that-it-did-not-join", source, meaning, |ctx| async move {
         let (_, other) = ctx.common("raft", SpareConfig::new(Storage::Raft)).await?;
         let there = other.quietly().get("sys/leader").await?.text("/leader_address")?;

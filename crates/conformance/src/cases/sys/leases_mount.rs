@@ -4,7 +4,7 @@ use crate::{CaseContext, Checked, Response};
 use serde_json::json;
 
 pub struct Leases {
-    pub lab: CaseContext,
+    pub ctx: CaseContext,
     /// The mount's path.
     pub mount: String,
 }
@@ -32,7 +32,7 @@ impl CaseContext {
         });
         let quiet = self.quietly();
         quiet.post(&format!("{mount}/config/postgresql"), config).await?.succeeds()?;
-        let leases = Leases { lab: self.clone(), mount };
+        let leases = Leases { ctx: self.clone(), mount };
         leases.role("app", default_ttl, max_ttl).await?;
         Ok(leases)
     }
@@ -48,34 +48,34 @@ impl Leases {
             "default_ttl": default_ttl,
             "max_ttl": max_ttl,
         });
-        self.lab.quietly().post(&format!("{}/roles/{role}", self.mount), body).await?.succeeds().map(drop)
+        self.ctx.quietly().post(&format!("{}/roles/{role}", self.mount), body).await?.succeeds().map(drop)
     }
 
     /// Requests credentials, which come with a lease.
     pub async fn credentials(&self, role: &str) -> Checked<Response> {
-        self.lab.get(&format!("{}/creds/{role}", self.mount)).await
+        self.ctx.get(&format!("{}/creds/{role}", self.mount)).await
     }
 
     /// Requests credentials, as a preparation, and returns their lease.
     pub async fn lease(&self, role: &str) -> Checked<String> {
-        self.lab.quietly().get(&format!("{}/creds/{role}", self.mount)).await?.text("/lease_id")
+        self.ctx.quietly().get(&format!("{}/creds/{role}", self.mount)).await?.text("/lease_id")
     }
 
     pub async fn lookup(&self, lease: &str) -> Checked<Response> {
-        self.lab.put("sys/leases/lookup", json!({ "lease_id": lease })).await
+        self.ctx.put("sys/leases/lookup", json!({ "lease_id": lease })).await
     }
 
     /// Renews a lease like the document's client.
     pub async fn renew(&self, lease: &str, increment_s: u32) -> Checked<Response> {
-        self.lab.put("sys/leases/renew", json!({ "lease_id": lease, "increment": increment_s })).await
+        self.ctx.put("sys/leases/renew", json!({ "lease_id": lease, "increment": increment_s })).await
     }
 
     pub async fn revoke(&self, lease: &str) -> Checked<Response> {
-        self.lab.put("sys/leases/revoke", json!({ "lease_id": lease })).await
+        self.ctx.put("sys/leases/revoke", json!({ "lease_id": lease })).await
     }
 
     /// The list of a role's leases.
     pub async fn listed(&self, role: &str) -> Checked<Response> {
-        self.lab.list(&format!("sys/leases/lookup/{}/creds/{role}", self.mount)).await
+        self.ctx.list(&format!("sys/leases/lookup/{}/creds/{role}", self.mount)).await
     }
 }

@@ -78,8 +78,8 @@ pub fn register(cases: &mut Cases) {
         // The server logs an error when it has tried to read the file.
         let quiet = ctx.quietly();
         let looked = || async {
-            let said = listener.spare.said().contains("encountered during reload");
-            quiet.seen("log", json!({ "reload": said })).has("/reload", true).map(drop)
+            let logged = listener.spare.said().contains("encountered during reload");
+            quiet.seen("log", json!({ "reload": logged })).has("/reload", true).map(drop)
         };
         quiet.eventually(SOON, looked).await?;
         listener.shake(&ctx, All).await?.has("/served", true)?.has("/certificate", before)?;

@@ -31,9 +31,9 @@ fn good(cases: &mut Cases) {
         kv.quiet_put("openai", json!({ "api_key": "sk-1" })).await?;
         let policy = ctx.placed_policy("workflow-service-policy", WORKFLOW_SERVICE).await?;
         let service = ctx.holder(json!({ "policies": [policy], "ttl": "1h" })).await?;
-        kv.by(&service.lab).get("openai").await?.is(200)?.has("/data/data/api_key", "sk-1")?;
+        kv.by(&service.ctx).get("openai").await?.is(200)?.has("/data/data/api_key", "sk-1")?;
         let other = ctx.holder(json!({ "policies": ["default"], "ttl": "1h" })).await?;
-        kv.by(&other.lab).get("openai").await?.is(403)?.lacks("/data")?;
+        kv.by(&other.ctx).get("openai").await?.is(403)?.lacks("/data")?;
         Ok(())
     });
     let meaning = "a token lookup returns its policies, TTL, metadata and origin";
@@ -104,10 +104,10 @@ fn refused(cases: &mut Cases) {
         let (maker, other) = (ctx.policy("maker", rules).await?, ctx.minimal_policy().await?);
         let holder = ctx.holder(json!({ "policies": [maker], "ttl": "1h" })).await?;
         for policy in [other.as_str(), "root"] {
-            let refused = holder.lab.create_token(json!({ "policies": [policy] })).await?;
+            let refused = holder.ctx.create_token(json!({ "policies": [policy] })).await?;
             refused.is_one_of(&[400, 403])?.error_has("subset of parent")?.lacks("/auth")?;
         }
-        let own = holder.lab.create_token(json!({ "policies": [maker], "ttl": "1h" })).await?;
+        let own = holder.ctx.create_token(json!({ "policies": [maker], "ttl": "1h" })).await?;
         own.is(200)?.has("/auth/policies", json!(["default", maker]))?;
         Ok(())
     });
@@ -118,7 +118,7 @@ fn refused(cases: &mut Cases) {
         let holder = ctx.holder(json!({ "policies": [maker], "ttl": "1h" })).await?;
         let kinds = [json!({ "no_parent": true }), json!({ "period": "24h" }), json!({ "id": "chosen" })];
         for kind in kinds {
-            let refused = holder.lab.create_token(kind).await?;
+            let refused = holder.ctx.create_token(kind).await?;
             refused.is_one_of(&[400, 403])?.error_has("sudo privileges")?.lacks("/auth")?;
         }
         Ok(())
@@ -128,11 +128,11 @@ fn refused(cases: &mut Cases) {
         let policy = ctx.minimal_policy().await?;
         let holder = ctx.holder(json!({ "policies": [policy], "ttl": "1h" })).await?;
         let other = ctx.holder(json!({ "policies": [policy], "ttl": "1h" })).await?;
-        holder.lab.create_token(json!({ "policies": [policy] })).await?.is(403)?.lacks("/auth")?;
+        holder.ctx.create_token(json!({ "policies": [policy] })).await?.is(403)?.lacks("/auth")?;
         let body = json!({ "token": other.token });
         for verb in ["lookup", "revoke", "renew"] {
             let path = format!("auth/token/{verb}");
-            holder.lab.post(&path, body.clone()).await?.is(403)?.lacks("/data")?;
+            holder.ctx.post(&path, body.clone()).await?.is(403)?.lacks("/data")?;
         }
         other.lives().await
     });

@@ -33,9 +33,9 @@ fn revoked(cases: &mut Cases) {
         let rules = r#"path "secret/data/*" { capabilities = ["read"] }"#;
         let policy = ctx.placed_policy("reader", rules).await?;
         let holder = ctx.holder(json!({ "policies": [policy], "ttl": "1h" })).await?;
-        kv.by(&holder.lab).get("openai").await?.is(200)?.has("/data/data/api_key", "sk-1")?;
+        kv.by(&holder.ctx).get("openai").await?.is(200)?.has("/data/data/api_key", "sk-1")?;
         holder.operator("revoke").await?.succeeds()?;
-        kv.by(&holder.lab).get("openai").await?.is(403)?.lacks("/data")?;
+        kv.by(&holder.ctx).get("openai").await?.is(403)?.lacks("/data")?;
         Ok(())
     });
     let meaning = "a revoked token is refused on every standby within five seconds";
@@ -73,7 +73,7 @@ fn revoked(cases: &mut Cases) {
     cases.add("token/revoke/by-itself", SOURCE, meaning, |ctx| async move {
         let settings = json!({ "policies": [ctx.minimal_policy().await?], "ttl": "1h" });
         let (one, other) = (ctx.holder(settings.clone()).await?, ctx.holder(settings).await?);
-        one.lab.post("auth/token/revoke-self", json!({})).await?.succeeds()?;
+        one.ctx.post("auth/token/revoke-self", json!({})).await?.succeeds()?;
         one.is_dead().await?;
         other.lives().await
     });
@@ -90,8 +90,8 @@ path "auth/token/create-orphan" { capabilities = ["create", "update", "sudo"] }
         let maker = ctx.policy("maker", MAKER).await?;
         let settings = json!({ "policies": [maker], "ttl": "1h" });
         let parent = ctx.holder(settings.clone()).await?;
-        let child = parent.lab.holder(settings.clone()).await?;
-        let grandchild = child.lab.holder(settings).await?;
+        let child = parent.ctx.holder(settings.clone()).await?;
+        let grandchild = child.ctx.holder(settings).await?;
         grandchild.lives().await?;
         parent.operator("revoke").await?.succeeds()?;
         for holder in [&parent, &child, &grandchild] {
@@ -104,8 +104,8 @@ path "auth/token/create-orphan" { capabilities = ["create", "update", "sudo"] }
         let maker = ctx.policy("maker", MAKER).await?;
         let settings = json!({ "policies": [maker], "ttl": "1h" });
         let parent = ctx.holder(settings.clone()).await?;
-        let child = parent.lab.holder(settings.clone()).await?;
-        let sibling = parent.lab.holder(settings).await?;
+        let child = parent.ctx.holder(settings.clone()).await?;
+        let sibling = parent.ctx.holder(settings).await?;
         child.operator("revoke").await?.is(403)?;
         ctx.post("auth/token/revoke", json!({ "token": child.token })).await?.succeeds()?;
         child.is_dead().await?;
@@ -117,11 +117,11 @@ path "auth/token/create-orphan" { capabilities = ["create", "update", "sudo"] }
         let maker = ctx.policy("maker", MAKER).await?;
         let settings = json!({ "policies": [maker], "ttl": "1h" });
         let parent = ctx.holder(settings.clone()).await?;
-        let child = parent.lab.holder(settings.clone()).await?;
+        let child = parent.ctx.holder(settings.clone()).await?;
         let orphan = json!({ "policies": [maker], "ttl": "1h", "no_parent": true });
         let (by_setting, by_path) = (
-            parent.lab.create_token(orphan).await?,
-            parent.lab.post("auth/token/create-orphan", settings).await?,
+            parent.ctx.create_token(orphan).await?,
+            parent.ctx.post("auth/token/create-orphan", settings).await?,
         );
         let mut orphans = Vec::new();
         for made in [by_setting, by_path] {
@@ -140,7 +140,7 @@ path "auth/token/create-orphan" { capabilities = ["create", "update", "sudo"] }
         let maker = ctx.policy("maker", MAKER).await?;
         let settings = json!({ "policies": [maker], "ttl": "1h" });
         let parent = ctx.holder(settings.clone()).await?;
-        let child = parent.lab.holder(settings).await?;
+        let child = parent.ctx.holder(settings).await?;
         parent.operator("revoke-orphan").await?.succeeds()?;
         parent.is_dead().await?;
         child.look_at_itself().await?.is(200)?.has("/data/orphan", true)?;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 /// The holder of a token that the operator created.
 pub struct Holder {
     /// Access with the token.
-    pub lab: CaseContext,
+    pub ctx: CaseContext,
     pub token: String,
     pub accessor: String,
     operator: CaseContext,
@@ -24,7 +24,7 @@ impl CaseContext {
         let made = self.quietly().create_token(settings).await?;
         let token = made.text("/auth/client_token")?;
         let accessor = made.text("/auth/accessor")?;
-        Ok(Holder { lab: self.as_token(&token), token, accessor, operator: self.clone() })
+        Ok(Holder { ctx: self.as_token(&token), token, accessor, operator: self.clone() })
     }
 
     /// Writes a policy without useful rights, for cases that test only the lifetime of a token, and returns
@@ -42,7 +42,7 @@ impl CaseContext {
 impl Holder {
     /// Looks up the token with the token itself.
     pub async fn look_at_itself(&self) -> Checked<Response> {
-        self.lab.get("auth/token/lookup-self").await
+        self.ctx.get("auth/token/lookup-self").await
     }
 
     /// Expects that the token is valid.

@@ -27,7 +27,7 @@ pub fn register(cases: &mut Cases) {
     let meaning = "the `default` policy lets a token renew itself for the time that it requests";
     cases.add("token/renew/by-itself", SOURCE, meaning, |ctx| async move {
         let holder = ctx.holder(json!({ "policies": [ctx.minimal_policy().await?], "ttl": "1h" })).await?;
-        let renewed = holder.lab.post("auth/token/renew-self", json!({ "increment": "2h" })).await?;
+        let renewed = holder.ctx.post("auth/token/renew-self", json!({ "increment": "2h" })).await?;
         renewed.is(200)?.has("/auth/lease_duration", 7200)?.has("/auth/renewable", true)?;
         let looked = holder.look_at_itself().await?;
         looked.is(200)?.that("/data/ttl", "is about two hours", is_about(7200))?;
@@ -80,7 +80,7 @@ pub fn register(cases: &mut Cases) {
         let began = Instant::now();
         while began.elapsed() < Duration::from_millis(3_200) {
             let run_down = || async {
-                let looked = holder.lab.quietly().get("auth/token/lookup-self").await?;
+                let looked = holder.ctx.quietly().get("auth/token/lookup-self").await?;
                 looked.is(200)?.that("/data/ttl", "is below 2 s", |ttl| ttl.as_i64() < Some(2)).map(drop)
             };
             ctx.quietly().eventually(Duration::from_secs(3), run_down).await?;

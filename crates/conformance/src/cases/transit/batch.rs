@@ -12,14 +12,14 @@ pub fn register(cases: &mut Cases) {
         let transit = ctx.transit().await?;
         let plaintexts = ["YQ==", "Yg==", "Yw=="];
         let input: Vec<_> = plaintexts.iter().map(|text| json!({ "plaintext": text })).collect();
-        let encrypted = ctx.post(&transit.of("encrypt"), json!({ "batch_input": input })).await?;
+        let encrypted = ctx.post(&transit.path_to("encrypt"), json!({ "batch_input": input })).await?;
         encrypted.is(200)?;
         let mut input = Vec::new();
         for number in 0..plaintexts.len() {
             let place = format!("/data/batch_results/{number}/ciphertext");
             input.push(json!({ "ciphertext": encrypted.text(&place)? }));
         }
-        let decrypted = ctx.post(&transit.of("decrypt"), json!({ "batch_input": input })).await?;
+        let decrypted = ctx.post(&transit.path_to("decrypt"), json!({ "batch_input": input })).await?;
         decrypted.is(200)?;
         for (number, plaintext) in plaintexts.iter().enumerate() {
             decrypted.has(&format!("/data/batch_results/{number}/plaintext"), *plaintext)?;
@@ -32,7 +32,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("transit/batch/bad-element-spoils-no-other", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit().await?;
         let input = json!([{ "plaintext": "YQ==" }, { "plaintext": "!" }, { "plaintext": "Yg==" }]);
-        let encrypted = ctx.post(&transit.of("encrypt"), json!({ "batch_input": input })).await?;
+        let encrypted = ctx.post(&transit.path_to("encrypt"), json!({ "batch_input": input })).await?;
         // The status is 400 if any element fails, but the body has all results.
         encrypted.is(400)?.lacks("/data/batch_results/1/ciphertext")?;
         encrypted.that("/data/batch_results/1/error", "is about the base64", |error| {
@@ -50,7 +50,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("transit/batch/empty-element-spoils-no-other", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit().await?;
         let input = json!([{ "plaintext": "YQ==" }, {}]);
-        let encrypted = ctx.post(&transit.of("encrypt"), json!({ "batch_input": input })).await?;
+        let encrypted = ctx.post(&transit.path_to("encrypt"), json!({ "batch_input": input })).await?;
         encrypted.is(400)?.that(
             "/data/batch_results/0/ciphertext",
             "is a ciphertext of version 1",
@@ -64,7 +64,7 @@ pub fn register(cases: &mut Cases) {
         let transit = ctx.transit().await?;
         let ciphertext = transit.quiet_ciphertext().await?;
         let input = json!([{ "ciphertext": "vault:v1:AAAA" }, { "ciphertext": ciphertext }]);
-        let decrypted = ctx.post(&transit.of("decrypt"), json!({ "batch_input": input })).await?;
+        let decrypted = ctx.post(&transit.path_to("decrypt"), json!({ "batch_input": input })).await?;
         decrypted.is(400)?.has("/data/batch_results/1/plaintext", PLAINTEXT)?;
         decrypted.lacks("/data/batch_results/0/plaintext")?;
         decrypted.that("/data/batch_results/0/error", "is about the ciphertext", |error| {
@@ -81,7 +81,7 @@ pub fn register(cases: &mut Cases) {
             input.push(json!({ "ciphertext": encrypted.text("/data/ciphertext")? }));
         }
         transit.quietly().rotate().await?.succeeds()?;
-        let rewrapped = ctx.post(&transit.of("rewrap"), json!({ "batch_input": input })).await?;
+        let rewrapped = ctx.post(&transit.path_to("rewrap"), json!({ "batch_input": input })).await?;
         rewrapped.is(200)?;
         for (number, plaintext) in ["YQ==", "Yg=="].into_iter().enumerate() {
             let place = format!("/data/batch_results/{number}/ciphertext");
@@ -94,7 +94,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("transit/batch/nothing-in-it-refused", SOURCE, "an empty batch is refused", |ctx| async move {
         let transit = ctx.transit().await?;
         for verb in ["encrypt", "decrypt", "rewrap"] {
-            let refused = ctx.post(&transit.of(verb), json!({ "batch_input": [] })).await?;
+            let refused = ctx.post(&transit.path_to(verb), json!({ "batch_input": [] })).await?;
             refused.is(400)?.lacks("/data/batch_results")?;
         }
         Ok(())

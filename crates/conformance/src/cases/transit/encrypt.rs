@@ -65,15 +65,15 @@ fn good(cases: &mut Cases) {
     let meaning = "a derived key requires a context, and decrypts only with the same context";
     cases.add("transit/encrypt/derived-key-needs-its-context", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit_without_key().await?;
-        ctx.post(&transit.of("keys"), json!({ "derived": true })).await?.succeeds()?;
+        ctx.post(&transit.path_to("keys"), json!({ "derived": true })).await?.succeeds()?;
         transit.encrypt(PLAINTEXT).await?.is(400)?.error_has("missing 'context'")?;
         let body = json!({ "plaintext": PLAINTEXT, "context": "b25l" });
-        let encrypted = ctx.post(&transit.of("encrypt"), body).await?;
+        let encrypted = ctx.post(&transit.path_to("encrypt"), body).await?;
         let ciphertext = encrypted.is(200)?.text("/data/ciphertext")?;
         let body = |context: &str| json!({ "ciphertext": ciphertext, "context": context });
-        let refused = ctx.post(&transit.of("decrypt"), body("dHdv")).await?;
+        let refused = ctx.post(&transit.path_to("decrypt"), body("dHdv")).await?;
         refused.is(400)?.lacks("/data/plaintext")?;
-        let decrypted = ctx.post(&transit.of("decrypt"), body("b25l")).await?;
+        let decrypted = ctx.post(&transit.path_to("decrypt"), body("b25l")).await?;
         decrypted.is(200)?.has("/data/plaintext", PLAINTEXT)?;
         Ok(())
     });
@@ -85,7 +85,7 @@ fn good(cases: &mut Cases) {
             let standby = ctx.standby(number)?;
             ctx.eventually(Duration::from_secs(5), || async {
                 let body = json!({ "ciphertext": ciphertext });
-                let decrypted = standby.post(&transit.of("decrypt"), body).await?;
+                let decrypted = standby.post(&transit.path_to("decrypt"), body).await?;
                 decrypted.is(200)?.has("/data/plaintext", PLAINTEXT).map(drop)
             })
             .await?;
@@ -105,9 +105,9 @@ fn refused(cases: &mut Cases) {
     let meaning = "an encryption without a plaintext and a decryption without a ciphertext are refused";
     cases.add("transit/encrypt/nothing-to-encrypt-refused", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit().await?;
-        let refused = ctx.post(&transit.of("encrypt"), json!({})).await?;
+        let refused = ctx.post(&transit.path_to("encrypt"), json!({})).await?;
         refused.is(400)?.error_has("missing plaintext")?.lacks("/data/ciphertext")?;
-        let refused = ctx.post(&transit.of("decrypt"), json!({})).await?;
+        let refused = ctx.post(&transit.path_to("decrypt"), json!({})).await?;
         refused.is(400)?.error_has("missing ciphertext")?.lacks("/data/plaintext")?;
         Ok(())
     });
@@ -139,7 +139,7 @@ fn refused(cases: &mut Cases) {
         let mut other = transit.quietly();
         other.key = "other";
         other.create().await?.succeeds()?;
-        other.lab = ctx.clone();
+        other.ctx = ctx.clone();
         other.decrypt(&ciphertext).await?.is(400)?.lacks("/data/plaintext")?;
         transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", PLAINTEXT)?;
         Ok(())

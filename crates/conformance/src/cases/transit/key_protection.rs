@@ -11,7 +11,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("transit/delete/not-unless-allowed", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit().await?;
         let ciphertext = transit.quiet_ciphertext().await?;
-        let refused = ctx.delete(&transit.of("keys")).await?;
+        let refused = ctx.delete(&transit.path_to("keys")).await?;
         refused.is(400)?.error_has("deletion is not allowed")?;
         transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", PLAINTEXT)?;
         Ok(())
@@ -21,7 +21,7 @@ pub fn register(cases: &mut Cases) {
         let transit = ctx.transit().await?;
         let ciphertext = transit.quiet_ciphertext().await?;
         transit.configure(json!({ "deletion_allowed": true })).await?.succeeds()?;
-        ctx.delete(&transit.of("keys")).await?.succeeds()?;
+        ctx.delete(&transit.path_to("keys")).await?.succeeds()?;
         transit.read().await?.is(404)?.lacks("/data")?;
         transit.decrypt(&ciphertext).await?.is(400)?.lacks("/data/plaintext")?;
         Ok(())
@@ -31,7 +31,7 @@ pub fn register(cases: &mut Cases) {
         let transit = ctx.transit().await?;
         let ciphertext = transit.quiet_ciphertext().await?;
         transit.quietly().configure(json!({ "deletion_allowed": true })).await?.succeeds()?;
-        ctx.quietly().delete(&transit.of("keys")).await?.succeeds()?;
+        ctx.quietly().delete(&transit.path_to("keys")).await?.succeeds()?;
         transit.create().await?.succeeds()?;
         transit.read().await?.is(200)?.has("/data/latest_version", 1)?;
         transit.decrypt(&ciphertext).await?.is(400)?.lacks("/data/plaintext")?;
@@ -41,7 +41,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("transit/export/not-unless-allowed", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit().await?;
         for kind in ["encryption-key", "hmac-key"] {
-            let refused = ctx.get(&transit.of(&format!("export/{kind}"))).await?;
+            let refused = ctx.get(&transit.path_to(&format!("export/{kind}"))).await?;
             refused.is(400)?.error_has("not exportable")?.lacks("/data/keys")?;
         }
         Ok(())
@@ -52,7 +52,7 @@ pub fn register(cases: &mut Cases) {
         let transit = ctx.transit().await?;
         transit.configure(json!({ "exportable": true })).await?.succeeds()?;
         transit.quietly().rotate().await?.succeeds()?;
-        let exported = ctx.get(&transit.of("export/encryption-key")).await?.is(200)?.clone();
+        let exported = ctx.get(&transit.path_to("export/encryption-key")).await?.is(200)?.clone();
         for version in [1, 2] {
             let key = exported.text(&format!("/data/keys/{version}"))?;
             let bytes = base64::engine::general_purpose::STANDARD.decode(&key).map_or(0, |key| key.len());
@@ -73,7 +73,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("transit/backup/not-unless-allowed", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit().await?;
         transit.configure(json!({ "exportable": true })).await?.succeeds()?;
-        ctx.get(&transit.of("backup")).await?.is_one_of(&[400, 403, 500])?.lacks("/data/backup")?;
+        ctx.get(&transit.path_to("backup")).await?.is_one_of(&[400, 403, 500])?.lacks("/data/backup")?;
         Ok(())
     });
     let meaning = "if backups are allowed, a deleted key can be restored from one and decrypts as before";
@@ -82,10 +82,10 @@ pub fn register(cases: &mut Cases) {
         let ciphertext = transit.quiet_ciphertext().await?;
         let allowed = json!({ "exportable": true, "allow_plaintext_backup": true, "deletion_allowed": true });
         transit.configure(allowed).await?.succeeds()?;
-        let backup = ctx.get(&transit.of("backup")).await?.is(200)?.text("/data/backup")?;
-        ctx.delete(&transit.of("keys")).await?.succeeds()?;
+        let backup = ctx.get(&transit.path_to("backup")).await?.is(200)?.text("/data/backup")?;
+        ctx.delete(&transit.path_to("keys")).await?.succeeds()?;
         transit.decrypt(&ciphertext).await?.is(400)?.lacks("/data/plaintext")?;
-        ctx.post(&transit.of("restore"), json!({ "backup": backup })).await?.succeeds()?;
+        ctx.post(&transit.path_to("restore"), json!({ "backup": backup })).await?.succeeds()?;
         transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", PLAINTEXT)?;
         Ok(())
     });

@@ -105,7 +105,7 @@ pub fn register(cases: &mut Cases) {
     let meaning = "an unknown key type is refused";
     cases.add("transit/keys/unknown-type-refused", SOURCE, meaning, |ctx| async move {
         let transit = ctx.transit_without_key().await?;
-        let refused = ctx.post(&transit.of("keys"), json!({ "type": "rot13" })).await?;
+        let refused = ctx.post(&transit.path_to("keys"), json!({ "type": "rot13" })).await?;
         refused.is(400)?.error_has("unknown key type")?;
         transit.read().await?.is(404)?.lacks("/data")?;
         Ok(())

@@ -18,7 +18,7 @@ pub fn documented_settings() -> Value {
 }
 
 pub struct Transit {
-    pub lab: CaseContext,
+    pub ctx: CaseContext,
     /// The mount's path.
     pub path: String,
     /// The name of the key that most cases use.
@@ -29,7 +29,7 @@ impl CaseContext {
     /// Creates a transit mount for this case, without a key.
     pub async fn transit_without_key(&self) -> Checked<Transit> {
         let path = self.mount("transit", "transit", json!({})).await?;
-        Ok(Transit { lab: self.clone(), path, key: "workflow-data" })
+        Ok(Transit { ctx: self.clone(), path, key: "workflow-data" })
     }
 
     /// Creates a transit mount for this case, with the key `workflow-data`.
@@ -42,42 +42,42 @@ impl CaseContext {
 
 impl Transit {
     /// The path for this operation with the key: `encrypt`, `keys`, …
-    pub fn of(&self, what: &str) -> String {
+    pub fn path_to(&self, what: &str) -> String {
         format!("{}/{what}/{}", self.path, self.key)
     }
 
     pub async fn create(&self) -> Checked<Response> {
-        self.lab.post(&self.of("keys"), json!({})).await
+        self.ctx.post(&self.path_to("keys"), json!({})).await
     }
 
     pub async fn read(&self) -> Checked<Response> {
-        self.lab.get(&self.of("keys")).await
+        self.ctx.get(&self.path_to("keys")).await
     }
 
     pub async fn configure(&self, settings: Value) -> Checked<Response> {
-        self.lab.post(&format!("{}/config", self.of("keys")), settings).await
+        self.ctx.post(&format!("{}/config", self.path_to("keys")), settings).await
     }
 
     pub async fn rotate(&self) -> Checked<Response> {
-        self.lab.post(&format!("{}/rotate", self.of("keys")), json!({})).await
+        self.ctx.post(&format!("{}/rotate", self.path_to("keys")), json!({})).await
     }
 
     /// Encrypts a plaintext that is already in base64.
     pub async fn encrypt(&self, plaintext: &str) -> Checked<Response> {
-        self.lab.post(&self.of("encrypt"), json!({ "plaintext": plaintext })).await
+        self.ctx.post(&self.path_to("encrypt"), json!({ "plaintext": plaintext })).await
     }
 
     pub async fn encrypt_with(&self, plaintext: &str, version: u32) -> Checked<Response> {
         let body = json!({ "plaintext": plaintext, "key_version": version });
-        self.lab.post(&self.of("encrypt"), body).await
+        self.ctx.post(&self.path_to("encrypt"), body).await
     }
 
     pub async fn decrypt(&self, ciphertext: &str) -> Checked<Response> {
-        self.lab.post(&self.of("decrypt"), json!({ "ciphertext": ciphertext })).await
+        self.ctx.post(&self.path_to("decrypt"), json!({ "ciphertext": ciphertext })).await
     }
 
     pub async fn rewrap(&self, ciphertext: &str) -> Checked<Response> {
-        self.lab.post(&self.of("rewrap"), json!({ "ciphertext": ciphertext })).await
+        self.ctx.post(&self.path_to("rewrap"), json!({ "ciphertext": ciphertext })).await
     }
 
     /// Encrypts `PLAINTEXT`, as a preparation.
@@ -87,7 +87,7 @@ impl Transit {
 
     /// The same mount and key, for requests that prepare the case and are not checked.
     pub fn quietly(&self) -> Self {
-        Self { lab: self.lab.quietly(), path: self.path.clone(), key: self.key }
+        Self { ctx: self.ctx.quietly(), path: self.path.clone(), key: self.key }
     }
 }
 
@@ -106,11 +106,11 @@ mod tests {
 
     #[test]
     fn a_ciphertext_names_its_version_and_is_longer_than_nonce_and_tag() {
-        let of =
+        let text =
             |prefix: &str| json!(format!("{prefix}w/4rKnni7AmeDKg8/6j802fTuaEAEeFeNCShd+RCGj/9Eq4+Aje5YPJW"));
-        assert!(is_ciphertext(&of("vault:v1:"), 1));
-        assert!(!is_ciphertext(&of("vault:v1:"), 2));
-        assert!(!is_ciphertext(&of(""), 1));
+        assert!(is_ciphertext(&text("vault:v1:"), 1));
+        assert!(!is_ciphertext(&text("vault:v1:"), 2));
+        assert!(!is_ciphertext(&text(""), 1));
         assert!(!is_ciphertext(&json!("vault:v1:AAAA"), 1));
         assert!(!is_ciphertext(&json!(1), 1));
     }

@@ -9,6 +9,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::interval;
+use vaultquake_model::error::Result;
 use vaultquake_model::{Event, Operation, Rate};
 
 /// The first responses wait for the start of the runner.
@@ -58,23 +59,19 @@ impl RemoteRunner {
         Ok(runner)
     }
 
-    async fn ask_clock(&mut self) -> Result<(), String> {
+    async fn ask_clock(&mut self) -> Result<()> {
         self.channel.say(&Order::Clock { asked_us: self.engine.us(Instant::now()) }).await
     }
 
     /// Passes orders on until there are no more, and returns once the runner has reported everything.
-    async fn lead(
-        &mut self,
-        lanes: &[Arc<Lane>],
-        mut orders: UnboundedReceiver<Order>,
-    ) -> Result<(), String> {
+    async fn lead(&mut self, lanes: &[Arc<Lane>], mut orders: UnboundedReceiver<Order>) -> Result<()> {
         let (mut clocks, mut looks) = (interval(CLOCK_EVERY), interval(NODES_EVERY));
-        let mut told = Vec::new();
+        let mut announced = Vec::new();
         loop {
             let view = &self.engine.view;
             let nodes: Vec<_> = (0..view.ids().len()).map(|at| (view.role(at), view.is_ready(at))).collect();
-            if nodes != told {
-                told.clone_from(&nodes);
+            if nodes != announced {
+                announced.clone_from(&nodes);
                 self.channel.say(&Order::Nodes(nodes)).await?;
             }
             tokio::select! {
@@ -153,18 +150,18 @@ impl Shares {
         Self(runners.into_iter().map(start).collect())
     }
 
-    fn of(&self, lane: &Lane) -> &[UnboundedSender<Order>] {
+    fn for_lane(&self, lane: &Lane) -> &[UnboundedSender<Order>] {
         if lane.op.reads_a_secret() { &self.0 } else { &[] }
     }
 
     /// How many runners send this load, the run itself included.
     pub fn runners_of(&self, lane: &Lane) -> u8 {
-        self.of(lane).len() as u8 + 1
+        self.for_lane(lane).len() as u8 + 1
     }
 
     pub fn set_rate(&self, lane: &Lane, rate: Option<Rate>) {
         let (load, rate, runners) = (lane.index, rate.map(|rate| rate.0), self.runners_of(lane));
-        for runner in self.of(lane) {
+        for runner in self.for_lane(lane) {
             // The loss of a runner is in the journal already.
             let _ = runner.send(Order::Rate { load, rate, runners });
         }

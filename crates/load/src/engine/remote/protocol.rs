@@ -7,6 +7,7 @@ use std::pin::Pin;
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, Lines};
 use tokio::time::{Instant, timeout, timeout_at};
+use vaultquake_model::error::Result;
 use vaultquake_model::{Load, NodeId, Operation, Role};
 
 /// Both sides say something every second.
@@ -70,23 +71,23 @@ impl Channel {
         Self { lines: BufReader::new(input).lines(), output, heard: Instant::now() }
     }
 
-    pub async fn say(&mut self, message: &impl Serialize) -> Result<(), String> {
+    pub async fn say(&mut self, message: &impl Serialize) -> Result<()> {
         let mut line = serde_json::to_vec(message).expect("messages serialise");
         line.push(b'\n');
         let written = timeout(SILENT_FOR, async {
             self.output.write_all(&line).await?;
             self.output.flush().await
         });
-        written.await.map_err(|_| silent())?.map_err(|_| ended())
+        written.await.map_err(|_| silent())?.map_err(|_| ended().into())
     }
 
     /// Can be cancelled without losing a message.
-    pub async fn hear<T: DeserializeOwned>(&mut self) -> Result<T, String> {
+    pub async fn hear<T: DeserializeOwned>(&mut self) -> Result<T> {
         let line = timeout_at(self.heard + SILENT_FOR, self.lines.next_line()).await.map_err(|_| silent())?;
         let line = line.ok().flatten().ok_or_else(ended)?;
         self.heard = Instant::now();
         // The parser's own message may quote a token.
-        serde_json::from_str(&line).map_err(|_| "the other side is not this version of Vaultquake".to_owned())
+        serde_json::from_str(&line).map_err(|_| "the other side is not this version of Vaultquake".into())
     }
 }
 

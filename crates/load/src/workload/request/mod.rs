@@ -21,6 +21,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use template::{Draw, Template};
 use vaultquake_client::{ClientCertificate, Failure, LoadClient, RawResponse};
+use vaultquake_model::error::Result;
 use vaultquake_model::{Bearer, ByteCount, ErrorKind, Method, Outcome, RequestSpec};
 
 pub struct RequestWork {
@@ -62,6 +63,7 @@ impl RequestWork {
 
     /// Sends one request that is not recorded. The error says why it was no success, in words of the server too.
     pub async fn try_once(&self, client: &LoadClient, deadline: Duration) -> Result<(), String> {
+        // FORWARDER
         // Connections belong to the runtime that opened them, so the load must not inherit these.
         let shown = self.certificate.as_ref().map(|certificate| certificate.apart_from(client));
         let sent = self.send(shown.as_ref().unwrap_or(client), 0, deadline).await;
@@ -72,9 +74,9 @@ impl RequestWork {
         let errors: String = errors.filter_map(Value::as_str).map(|error| format!(": {error}")).collect();
         match (done.error, done.status) {
             (None, _) => Ok(()),
-            (Some(ErrorKind::Malformed), _) => Err("the response lacks the field of `returns`".to_owned()),
-            (_, Some(status)) => Err(format!("status {status}{errors}")),
-            (Some(error), None) => Err(error.name().to_owned()),
+            (Some(ErrorKind::Malformed), _) => Err("the response lacks the field of `returns`".into()),
+            (_, Some(status)) => Err(format!("status {status}{errors}").into()),
+            (Some(error), None) => Err(error.name().into()),
         }
     }
 

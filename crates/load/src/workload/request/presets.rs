@@ -6,7 +6,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use vaultquake_client::ClientCertificate;
 use vaultquake_cluster::jwt::JwtKey;
 use vaultquake_cluster::services::Kubernetes;
-use vaultquake_model::{Bearer, Method, RequestSpec, SetupWrite, Span, Workload};
+use vaultquake_model::error::Result;
+use vaultquake_model::{Bearer, Method, RequestSpec, SetupWrite, Span, Workload, bail};
 
 /// The name of every user, role and account.
 const NAME: &str = "load";
@@ -24,6 +25,7 @@ pub struct Preset {
 impl Preset {
     /// `token_ttl` is that of the tokens that logins give.
     pub async fn new(workload: Workload, token_ttl: Span) -> Result<Self, String> {
+        // FORWARDER
         let ttl = token_ttl.0.as_secs();
         let (mut certificate, mut kubernetes) = (None, None);
         let request = match workload {
@@ -34,7 +36,7 @@ impl Preset {
             }
             Workload::JwtLogin => jwt(ttl)?,
             Workload::CertLogin => {
-                let (made, pem) = ClientCertificate::self_signed(NAME).map_err(|error| error.to_string())?;
+                let (made, pem) = ClientCertificate::self_signed(NAME)?;
                 certificate = Some(made);
                 let role = ("certs/load", json!({ "certificate": pem, "token_ttl": ttl }));
                 login("cert", "login", json!({ "name": NAME }), [role])
@@ -45,13 +47,13 @@ impl Preset {
             Workload::TokenRenew => {
                 RequestSpec { bearer: Bearer::Tenant, ..post("auth/token/renew-self".into()) }
             }
-            other => return Err(format!("`{other}` is no preset")),
+            other => bail!("`{other}` is no preset"),
         };
         Ok(Self { request, certificate, _kubernetes: kubernetes })
     }
 }
 
-fn jwt(ttl: u64) -> Result<RequestSpec, String> {
+fn jwt(ttl: u64) -> Result<RequestSpec> {
     let (key, public) = JwtKey::with_public_pem()?;
     let now_s = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs().cast_signed());
     // The clock of a node may be wrong, by a fault too.
@@ -63,7 +65,7 @@ fn jwt(ttl: u64) -> Result<RequestSpec, String> {
     Ok(login("jwt", "login", json!({ "role": NAME, "jwt": jwt }), [("config", config), ("role/load", role)]))
 }
 
-fn service_account(api: &Kubernetes, ttl: u64) -> Result<RequestSpec, String> {
+fn service_account(api: &Kubernetes, ttl: u64) -> Result<RequestSpec> {
     api.add_account(NAME, NAME);
     let config = json!({
         "kubernetes_host": api.url, "kubernetes_ca_cert": api.ca_pem, "token_reviewer_jwt": api.reviewer_token()?,

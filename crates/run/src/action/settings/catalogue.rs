@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use vaultquake_client::Response;
+use vaultquake_model::error::{Context, Result};
 
 const COMMITTED: &str = include_str!("catalogue.yaml");
 
@@ -81,8 +82,8 @@ impl Catalogue {
     ///
     /// # Errors
     /// When the file cannot be parsed, which a test excludes.
-    pub fn committed() -> Result<Self, String> {
-        serde_saphyr::from_str(COMMITTED).map_err(|error| format!("catalogue.yaml: {error}"))
+    pub fn committed() -> Result<Self> {
+        serde_saphyr::from_str(COMMITTED).context("catalogue.yaml")
     }
 }
 
@@ -228,11 +229,11 @@ mod tests {
     fn an_answer_must_have_every_field_as_it_was_written_last() {
         let role =
             setting("{ path: a, before: { ttl: 1, meta: { x: one } }, after: { ttl: 2, meta: { x: two } } }");
-        let told =
+        let body =
             |ttl: u64, x: &str| answer(200, json!({ "ttl": ttl, "meta": { "x": x, "more": 1 }, "other": 0 }));
-        assert_eq!(role.difference(State::Written, &told(1, "one")), None);
-        assert_eq!(role.difference(State::Changed, &told(2, "two")), None);
-        assert_eq!(role.difference(State::Changed, &told(1, "two")), difference("ttl", Some("2"), "1"));
+        assert_eq!(role.difference(State::Written, &body(1, "one")), None);
+        assert_eq!(role.difference(State::Changed, &body(2, "two")), None);
+        assert_eq!(role.difference(State::Changed, &body(1, "two")), difference("ttl", Some("2"), "1"));
         let dropped = answer(200, json!({ "ttl": 2 }));
         assert_eq!(
             role.difference(State::Changed, &dropped),
@@ -246,15 +247,15 @@ mod tests {
     #[test]
     fn answers_of_a_leader_are_right_and_those_of_a_follower_are_not() {
         let catalogue = Catalogue::committed().unwrap();
-        let of = |path: &str| catalogue.settings.iter().find(|setting| setting.path == path).unwrap();
-        let rotation = of("sys/rotate/config");
+        let find = |path: &str| catalogue.settings.iter().find(|setting| setting.path == path).unwrap();
+        let rotation = find("sys/rotate/config");
         let leader = json!({ "enabled": true, "interval": "26h0m0s", "max_operations": 3_000_000 });
         assert_eq!(rotation.difference(State::Changed, &answer(200, leader)), None);
         let follower = json!({ "enabled": true, "interval": 0, "max_operations": 3_865_470_566_u64 });
         let unlearnt = rotation.difference(State::Changed, &answer(200, follower));
         assert_eq!(unlearnt, difference("interval", Some(r#""26h0m0s""#), "0"));
 
-        let header = of("sys/config/auditing/request-headers/X-Settings");
+        let header = find("sys/config/auditing/request-headers/X-Settings");
         let kept = answer(200, json!({ "X-Settings": { "hmac": false } }));
         assert_eq!(header.difference(State::Changed, &kept), None);
         assert_eq!(header.difference(State::Removed, &kept), difference("hmac", None, "false"));
@@ -262,7 +263,7 @@ mod tests {
         assert_eq!(header.difference(State::Removed, &unknown), None);
 
         let cors =
-            of("sys/config/cors").difference(State::Changed, &answer(200, json!({ "enabled": false })));
+            find("sys/config/cors").difference(State::Changed, &answer(200, json!({ "enabled": false })));
         let origin = Some(r#""https://after.example""#);
         assert_eq!(cors, difference("Access-Control-Allow-Origin", origin, "missing"));
     }

@@ -17,7 +17,8 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Body, Client, ClientError, Exchange, Response};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::machine::poll_until;
-use vaultquake_model::{ActionEnded, Event, Role, SettingsRead, SettingsStep, WrongSetting};
+use vaultquake_model::error::{Context, Result};
+use vaultquake_model::{ActionEnded, Event, Role, SettingsRead, SettingsStep, WrongSetting, bail};
 
 /// Until a restarted node serves again, also on a slow machine.
 const COMPLETE_WITHIN: Duration = Duration::from_secs(30);
@@ -49,8 +50,11 @@ impl ActionContext {
         token: &str,
     ) -> ActionEnded {
         match self.settings_step(step, within, node, token).await {
-            Ok(said) => ActionEnded { status: Some(200), said: vec![said], ..ActionEnded::default() },
-            Err(why) => ActionEnded { unanswered: Some(self.unsecret.clean(&why)), ..ActionEnded::default() },
+            Ok(text) => ActionEnded { status: Some(200), said: vec![text], ..ActionEnded::default() },
+            Err(why) => ActionEnded {
+                unanswered: Some(self.unsecret.clean(&why.to_string())),
+                ..ActionEnded::default()
+            },
         }
     }
 
@@ -61,8 +65,8 @@ impl ActionContext {
         within: Duration,
         node: &Node,
         token: &str,
-    ) -> Result<String, String> {
-        let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?.with_token(token);
+    ) -> Result<String> {
+        let client = Client::new(&node.endpoint)?.with_token(token);
         let mut held = self.settings.lock().await;
         let mut left_out = Vec::new();
         if step == SettingsStep::Change {
@@ -99,7 +103,7 @@ impl ActionContext {
         held: &mut Held,
         state: State,
         read: &mut SettingsRead,
-    ) -> Result<(), String> {
+    ) -> Result<()> {
         let mut settings = std::mem::take(&mut held.settings);
         // Also if a request gets no response: what was kept until then has this state.
         held.state = state;
@@ -150,12 +154,12 @@ impl ActionContext {
                 let t_ms = self.context.journal.now_ms();
                 let read = match &client {
                     Ok(client) => read(client, setting, held.state).await,
-                    Err(error) => Err(error.to_string()),
+                    Err(error) => Err(error.to_string().into()),
                 };
                 let (difference, unanswered) = match read {
                     Ok(None) => continue,
                     Ok(Some(difference)) => (difference, None),
-                    Err(why) => (Difference::default(), Some(self.unsecret.clean(&why))),
+                    Err(why) => (Difference::default(), Some(self.unsecret.clean(&why.to_string()))),
                 };
                 let is_silent = unanswered.is_some();
                 let found = WrongSetting {
@@ -189,7 +193,7 @@ async fn send(
     client: &Client,
     (method, path, body): (Method, &str, Option<Value>),
     again_for: Duration,
-) -> Result<Response, String> {
+) -> Result<Response> {
     let began = Instant::now();
     loop {
         let response = answered(client.call(method.clone(), path, body.as_ref())).await?;
@@ -201,23 +205,21 @@ async fn send(
 }
 
 /// What is wrong with the response; `None` if it is right.
-async fn read(client: &Client, setting: &Setting, state: State) -> Result<Option<Difference>, String> {
+async fn read(client: &Client, setting: &Setting, state: State) -> Result<Option<Difference>> {
     let headers: Vec<(&str, &str)> = setting.header(state).into_iter().collect();
     let (method, path) = (Method::GET, setting.read_path());
     let exchange = client.exchange(Exchange { method, path, headers: &headers, body: Body::None });
     let (response, _) = answered(exchange).await?;
     // A node that is sealed, has no leader or enforces a quota shows neither a setting nor its absence.
     if matches!(response.status, 429 | 502..=504) {
-        return Err(format!("status {} ({})", response.status, response.errors()));
+        bail!("status {} ({})", response.status, response.errors());
     }
     Ok(setting.difference(state, &response))
 }
 
-async fn answered<T>(request: impl Future<Output = Result<T, ClientError>>) -> Result<T, String> {
-    match tokio::time::timeout(ANSWERED_WITHIN, request).await {
-        Ok(response) => response.map_err(|error| error.to_string()),
-        Err(_) => Err(format!("none within {} s", ANSWERED_WITHIN.as_secs())),
-    }
+async fn answered<T>(request: impl Future<Output = Result<T, ClientError>>) -> Result<T> {
+    let response = tokio::time::timeout(ANSWERED_WITHIN, request).await;
+    Ok(response.explain(|_| format!("none within {} s", ANSWERED_WITHIN.as_secs()))??)
 }
 
 #[cfg(test)]

@@ -51,17 +51,17 @@ impl CredentialClient {
     async fn perform(&self, act: CredentialAction, turn: usize) -> ProbeResponse {
         let (node, client) = &self.clients[turn % self.clients.len()];
         let sent_ms = self.journal.now_ms();
-        let told = self.question.ask(client, ANSWER_WITHIN).await;
+        let response = self.question.ask(client, ANSWER_WITHIN).await;
         self.journal.write(Event::Acted {
             fault: self.fault.clone(),
             subject: self.subject.clone(),
             act,
             node: node.clone(),
             sent_ms,
-            granted: told.granted,
-            status: told.status,
+            granted: response.granted,
+            status: response.status,
         });
-        told
+        response
     }
 
     /// Renews the credential after each third of its time to live, through the next node, until a renewal is
@@ -72,9 +72,9 @@ impl CredentialClient {
         let mut turn = 0;
         while due < began + until {
             sleep_until(due).await;
-            let told = self.perform(CredentialAction::Renew, turn).await;
+            let response = self.perform(CredentialAction::Renew, turn).await;
             turn += 1;
-            due = match told.granted {
+            due = match response.granted {
                 Some(true) => due + ttl / 3,
                 Some(false) => return,
                 None => Instant::now() + AGAIN_AFTER,
@@ -97,8 +97,8 @@ impl CredentialClient {
             }
             sleep_until(due).await;
             let node = turn as usize % self.clients.len();
-            let told = self.perform(CredentialAction::Use, node).await;
-            refused[node] += u32::from(told.granted == Some(false));
+            let response = self.perform(CredentialAction::Use, node).await;
+            refused[node] += u32::from(response.granted == Some(false));
         }
     }
 
@@ -151,9 +151,9 @@ mod tests {
         let acts =
             CredentialClient::new(&context, "f1", "f1-limited-token", ProbeRequest::token("t")).unwrap();
         acts.use_up(3, Duration::from_millis(300)).await;
-        let told: Vec<_> = acted(&folder).into_iter().map(|(_, granted)| granted).collect();
+        let grants: Vec<_> = acted(&folder).into_iter().map(|(_, granted)| granted).collect();
         let (yes, no) = (Some(true), Some(false));
-        assert_eq!(told, [yes, yes, yes, no, no, no, no]);
+        assert_eq!(grants, [yes, yes, yes, no, no, no, no]);
     }
 
     #[tokio::test]
@@ -165,10 +165,10 @@ mod tests {
         let acts =
             CredentialClient::new(&context, "f1", "f1-renewed-token", ProbeRequest::renewal("t")).unwrap();
         acts.renew(Duration::from_millis(90), Duration::from_secs(20)).await;
-        let told = acted(&folder);
-        assert_eq!(told[0], ("n1".to_owned(), None));
-        assert_eq!(told[1], ("n2".to_owned(), Some(true)));
-        assert_eq!(told.last(), Some(&("n2".to_owned(), Some(false))));
+        let grants = acted(&folder);
+        assert_eq!(grants[0], ("n1".to_owned(), None));
+        assert_eq!(grants[1], ("n2".to_owned(), Some(true)));
+        assert_eq!(grants.last(), Some(&("n2".to_owned(), Some(false))));
     }
 
     #[tokio::test]

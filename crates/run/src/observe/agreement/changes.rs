@@ -26,7 +26,7 @@ const OF_THE_LOAD: [&str; 10] = [
 
 /// The responses by path, below `/v1/`.
 pub struct Configuration {
-    said: BTreeMap<String, NodeResponse>,
+    replies: BTreeMap<String, NodeResponse>,
 }
 
 impl Configuration {
@@ -37,25 +37,25 @@ impl Configuration {
 
     /// Reads the same paths again, and any new ones.
     pub async fn read_again(&self, node: &Node, token: &str) -> Result<Self, ClientError> {
-        Self::read_with(node, token, self.said.keys().cloned().collect()).await
+        Self::read_with(node, token, self.replies.keys().cloned().collect()).await
     }
 
     async fn read_with(node: &Node, token: &str, mut paths: BTreeSet<String>) -> Result<Self, ClientError> {
         let client = Client::new(&node.endpoint)?.with_token(token);
         paths.extend(walk(&client, is_configured).await?.paths);
         let paths: Vec<String> = paths.into_iter().collect();
-        let said = read_from_all(&[client], &paths).await;
+        let replies = read_from_all(&[client], &paths).await;
         if node.endpoint.is_given_up() {
             return Err(ClientError::NoAnswer { what: node.id.to_string(), why: "it hangs".to_owned() });
         }
-        let said = paths.into_iter().zip(said.into_iter().flatten());
-        Ok(Self { said: said.collect() })
+        let replies = paths.into_iter().zip(replies.into_iter().flatten());
+        Ok(Self { replies: replies.collect() })
     }
 
     /// Writes the differences to the journal, with the names of fields but no values.
     pub fn journal_changes(&self, later: &Self, journal: &Journal) {
         let change = |(path, after): (&String, &NodeResponse)| {
-            let before = self.said.get(path);
+            let before = self.replies.get(path);
             let nothing_to_say = after.status >= 400 && before.is_none_or(|before| before.status >= 400);
             (before != Some(after) && !nothing_to_say).then(|| ConfigurationChange {
                 path: path.clone(),
@@ -64,8 +64,8 @@ impl Configuration {
                 fields: before.map(|before| fields(&[before.clone(), after.clone()])).unwrap_or_default(),
             })
         };
-        let changes = later.said.iter().filter_map(change).collect();
-        journal.write(Event::ConfigurationCompared { compared: later.said.len() as u32, changes });
+        let changes = later.replies.iter().filter_map(change).collect();
+        journal.write(Event::ConfigurationCompared { compared: later.replies.len() as u32, changes });
     }
 }
 
@@ -81,21 +81,21 @@ mod tests {
 
     #[test]
     fn new_missing_and_changed_paths_are_reported_with_their_fields() {
-        let said = |entries: &[(&str, u16, serde_json::Value)]| Configuration {
-            said: entries
+        let config = |entries: &[(&str, u16, serde_json::Value)]| Configuration {
+            replies: entries
                 .iter()
                 .map(|(path, status, body)| {
                     ((*path).to_owned(), NodeResponse { status: *status, body: body.clone() })
                 })
                 .collect(),
         };
-        let before = said(&[
+        let before = config(&[
             ("sys/mounts", 200, json!({ "data": { "kv/": { "version": "v1" } } })),
             ("sys/audit", 200, json!({ "data": 1 })),
             ("sys/old", 200, json!({})),
             ("sys/broken", 405, json!({ "errors": ["no"] })),
         ]);
-        let after = said(&[
+        let after = config(&[
             ("sys/mounts", 200, json!({ "data": { "kv/": { "version": "v2" } } })),
             ("sys/audit", 200, json!({ "data": 1 })),
             ("sys/new", 200, json!({ "data": {} })),
@@ -111,10 +111,10 @@ mod tests {
         let entry: vaultquake_model::Entry = serde_json::from_str(text.lines().last().unwrap()).unwrap();
         let Event::ConfigurationCompared { compared, changes } = entry.event else { panic!("{text}") };
         assert_eq!(compared, 5);
-        let told: Vec<_> =
+        let found: Vec<_> =
             changes.iter().map(|change| (change.path.as_str(), change.before, change.after)).collect();
         let expected = [("sys/mounts", Some(200), 200), ("sys/new", None, 200), ("sys/old", Some(200), 404)];
-        assert_eq!(told, expected);
+        assert_eq!(found, expected);
         assert_eq!(changes[0].fields, ["/data/kv//version"]);
     }
 }

@@ -89,7 +89,7 @@ pub async fn compare_nodes(
         if attempt == 0 {
             short_lists = short(&there, listed, &paths, &responses, asked_ms);
         }
-        asked.iter_mut().zip(responses).for_each(|(asked, said)| asked.rounds.push((round, said)));
+        asked.iter_mut().zip(responses).for_each(|(asked, replies)| asked.rounds.push((round, replies)));
         let (settled, differing): (Vec<_>, Vec<_>) = asked.into_iter().partition(TimedResponses::is_agreed);
         late.extend(settled.into_iter().filter(|asked| asked.rounds.len() > 1));
         asked = differing;
@@ -129,15 +129,15 @@ impl TimedResponses {
     }
 
     fn is_agreed(&self) -> bool {
-        let Some((_, said)) = self.rounds.last() else { return true };
-        said.iter().all(|one| one == &said[0] && one.status > 0)
+        let Some((_, replies)) = self.rounds.last() else { return true };
+        replies.iter().all(|one| one == &replies[0] && one.status > 0)
     }
 
-    fn difference(&self, nodes: &[&Node], (_, said): &Round) -> NodeDifference {
+    fn difference(&self, nodes: &[&Node], (_, replies): &Round) -> NodeDifference {
         NodeDifference {
             path: self.path.clone(),
-            fields: fields(said),
-            answers: nodes.iter().zip(said).map(|(node, said)| answer(node, said)).collect(),
+            fields: fields(replies),
+            answers: nodes.iter().zip(replies).map(|(node, reply)| answer(node, reply)).collect(),
         }
     }
 
@@ -146,12 +146,12 @@ impl TimedResponses {
         let (first, last) = (self.rounds.first()?, self.rounds.last()?);
         let agreed = last.1.first()?;
         let mut behind = BTreeSet::new();
-        let mut was_said = first.1.contains(agreed);
+        let mut was_seen = first.1.contains(agreed);
         let again = &self.rounds[1..self.rounds.len() - 1];
-        for (_, said) in again {
-            let late = nodes.iter().zip(said).filter(|(_, said)| was_said && *said != agreed);
+        for (_, replies) in again {
+            let late = nodes.iter().zip(replies).filter(|(_, reply)| was_seen && *reply != agreed);
             behind.extend(late.map(|(node, _)| node.id.clone()));
-            was_said |= said.contains(agreed);
+            was_seen |= replies.contains(agreed);
         }
         let seen_until_ms = again.last().map_or(first.0.1, |((began_ms, _), _)| *began_ms);
         Some(LateAgreement {
@@ -172,11 +172,12 @@ fn short(
     asked_ms: f64,
 ) -> Vec<ShortList> {
     let mut missing: BTreeMap<&NodeId, Vec<u32>> = BTreeMap::new();
-    for (path, said) in paths.iter().zip(responses) {
+    for (path, replies) in paths.iter().zip(responses) {
         let Some(expected) = listed.get(*path) else { continue };
         // 404 means an empty list. Other statuses say nothing about it.
-        for (node, said) in nodes.iter().zip(said).filter(|(_, said)| matches!(said.status, 200 | 404)) {
-            let names = said.body["data"]["keys"].as_array().into_iter().flatten();
+        for (node, reply) in nodes.iter().zip(replies).filter(|(_, reply)| matches!(reply.status, 200 | 404))
+        {
+            let names = reply.body["data"]["keys"].as_array().into_iter().flatten();
             let names: BTreeSet<&str> = names.filter_map(Value::as_str).collect();
             let lacking = expected.iter().filter(|(name, _)| !names.contains(name.as_str()));
             missing.entry(&node.id).or_default().extend(lacking.map(|(_, key)| *key));
@@ -196,7 +197,7 @@ async fn read_from_all(clients: &[Client], paths: &[impl AsRef<str>]) -> Vec<Vec
             .await
     });
     let of_node = futures_util::future::join_all(of_node).await;
-    (0..paths.len()).map(|index| of_node.iter().map(|said| said[index].clone()).collect()).collect()
+    (0..paths.len()).map(|index| of_node.iter().map(|replies| replies[index].clone()).collect()).collect()
 }
 
 async fn ask(client: &Client, path: &str) -> NodeResponse {
@@ -210,17 +211,17 @@ async fn ask(client: &Client, path: &str) -> NodeResponse {
 }
 
 /// Only a digest, because the response may be secret.
-fn answer(node: &Node, said: &NodeResponse) -> NodeAnswer {
-    let digest = Sha256::digest(said.body.to_string());
+fn answer(node: &Node, reply: &NodeResponse) -> NodeAnswer {
+    let digest = Sha256::digest(reply.body.to_string());
     let digest = digest.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
-    NodeAnswer { node: node.id.clone(), status: said.status, digest }
+    NodeAnswer { node: node.id.clone(), status: reply.status, digest }
 }
 
 /// The fields that differ, as JSON pointers. They contain only names.
-fn fields(said: &[NodeResponse]) -> Vec<String> {
+fn fields(replies: &[NodeResponse]) -> Vec<String> {
     let mut found = Vec::new();
-    for other in &said[1..] {
-        differing_fields(&said[0].body, &other.body, "", &mut found);
+    for other in &replies[1..] {
+        differing_fields(&replies[0].body, &other.body, "", &mut found);
     }
     found.sort();
     found.dedup();
@@ -256,7 +257,7 @@ mod tests {
         Scripted::start(move |what, _| {
             requests += 1;
             asked += u64::from(what == "GET auth/approle/role/reader");
-            let told = if ttl == CATCHES_UP { 60 + u64::from(asked <= 2) } else { ttl };
+            let shown = if ttl == CATCHES_UP { 60 + u64::from(asked <= 2) } else { ttl };
             let list = |keys: &[&str]| json!({ "request_id": requests, "data": { "keys": keys } });
             let get = |parameters: Value| json!({ "get": { "parameters": parameters } });
             let listed = json!([{ "name": "list", "in": "query", "required": true }]);
@@ -276,7 +277,7 @@ mod tests {
                 "GET kv/metadata?list=true" => (200, list(&["tenants/"])),
                 "GET kv/metadata/tenants?list=true" => (200, list(&["one"])),
                 "GET auth/approle/role/reader" => {
-                    (200, json!({ "request_id": requests, "data": { "token_ttl": told } }))
+                    (200, json!({ "request_id": requests, "data": { "token_ttl": shown } }))
                 }
                 "GET sys/monitor" => panic!("it never ends"),
                 "GET sys/seal-status" => (200, json!({ "sealed": ttl == SEALED })),
@@ -286,7 +287,7 @@ mod tests {
         .await
     }
 
-    struct Told {
+    struct Compared {
         compared: u32,
         settled_late: u32,
         left_out: Vec<String>,
@@ -294,11 +295,11 @@ mod tests {
         details: ComparisonDetails,
     }
 
-    async fn compared(ttls: [u64; 2]) -> Told {
+    async fn compared(ttls: [u64; 2]) -> Compared {
         compared_with(ttls, &Listed::new()).await
     }
 
-    async fn compared_with(ttls: [u64; 2], listed: &Listed) -> Told {
+    async fn compared_with(ttls: [u64; 2], listed: &Listed) -> Compared {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("journal.jsonl");
         let journal = Journal::create(&path, std::time::Instant::now()).unwrap();
@@ -313,7 +314,7 @@ mod tests {
         let entry: vaultquake_model::Entry = serde_json::from_str(text.lines().last().unwrap()).unwrap();
         match entry.event {
             Event::NodesCompared { compared, settled_late, left_out, differences, details } => {
-                Told { compared, settled_late, left_out, differences, details }
+                Compared { compared, settled_late, left_out, differences, details }
             }
             _ => panic!("nothing was compared: {text}"),
         }
@@ -321,7 +322,7 @@ mod tests {
 
     #[tokio::test]
     async fn everything_that_can_be_found_is_asked_of_every_node() {
-        let Told { compared, left_out, differences, .. } = compared([60, 60]).await;
+        let Compared { compared, left_out, differences, .. } = compared([60, 60]).await;
         // Two lists of keys, one list of roles, the role, the configuration, and the secret's data and
         // metadata.
         assert_eq!((compared, differences), (7, vec![]));
@@ -349,9 +350,9 @@ mod tests {
 
     #[tokio::test]
     async fn late_agreement_is_reported_with_its_delay() {
-        let told = compared([60, CATCHES_UP]).await;
-        assert_eq!((told.settled_late, told.differences), (1, vec![]));
-        let late = &told.details.late[0];
+        let result = compared([60, CATCHES_UP]).await;
+        assert_eq!((result.settled_late, result.differences), (1, vec![]));
+        let late = &result.details.late[0];
         assert_eq!(
             (late.first.path.as_str(), &late.behind[..]),
             ("auth/approle/role/reader", &[NodeId::new("n2")][..])
@@ -365,10 +366,10 @@ mod tests {
         let named = |name: &str, key| (name.to_owned(), key);
         let folder = "kv/metadata/tenants?list=true".to_owned();
         let listed = Listed::from([(folder, vec![named("one", 1), named("two", 2)])]);
-        let told = compared_with([60, 60], &listed).await;
-        assert_eq!((told.compared, told.differences), (7, vec![]));
+        let result = compared_with([60, 60], &listed).await;
+        assert_eq!((result.compared, result.differences), (7, vec![]));
         let short: Vec<_> =
-            told.details.short_lists.iter().map(|list| (list.node.as_str(), &list.keys[..])).collect();
+            result.details.short_lists.iter().map(|list| (list.node.as_str(), &list.keys[..])).collect();
         assert_eq!(short, [("n1", &[2][..]), ("n2", &[2][..])]);
     }
 }

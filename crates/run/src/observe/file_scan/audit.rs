@@ -34,7 +34,7 @@ struct ByRequest {
     has_answer: bool,
 }
 
-/// Acknowledged operations without an id that cannot be told apart.
+/// Acknowledged operations without an id that cannot be distinguished.
 #[derive(Default)]
 struct ByPath {
     operations: Vec<u64>,
@@ -346,12 +346,12 @@ mod tests {
     use vaultquake_cluster::backend::NodeFiles;
     use vaultquake_model::NodeId;
 
-    struct Lab {
+    struct Fixture {
         folder: tempfile::TempDir,
         history: String,
     }
 
-    impl Lab {
+    impl Fixture {
         fn new() -> Self {
             let ctx = Self { folder: tempfile::tempdir().unwrap(), history: String::new() };
             for node in ["n1", "n2"] {
@@ -410,7 +410,8 @@ mod tests {
 
     #[test]
     fn a_forwarded_request_is_found_at_the_leader_and_in_rotated_files() {
-        let ctx = Lab::new().did(0, "kv2.write", "ok", Some("r0")).did(1, "kv2.write", "unknown", Some("r1"));
+        let ctx =
+            Fixture::new().did(0, "kv2.write", "ok", Some("r0")).did(1, "kv2.write", "unknown", Some("r1"));
         ctx.write("n2", "audit.log", &pair("attempt", "create", PATH, "cannot write to readonly storage"));
         let [request, response] = pair("r0", "create", PATH, "");
         ctx.write("n1", "audit.log.1", &[request]);
@@ -423,7 +424,7 @@ mod tests {
 
     #[test]
     fn one_pair_of_entries_proves_only_one_of_two_operations_with_its_id() {
-        let ctx = Lab::new().did(0, "kv2.read", "ok", Some("r0")).did(1, "kv2.read", "ok", Some("r0"));
+        let ctx = Fixture::new().did(0, "kv2.read", "ok", Some("r0")).did(1, "kv2.read", "ok", Some("r0"));
         ctx.write("n1", "audit.log", &pair("r0", "read", PATH, ""));
         let read = ctx.read();
         assert_eq!((read.acknowledged, read.audited, read.unjoinable, read.missing_total), (2, 1, 1, 0));
@@ -431,7 +432,7 @@ mod tests {
 
     #[test]
     fn half_a_pair_and_an_error_response_count_as_missing() {
-        let ctx = Lab::new().did(0, "kv2.read", "ok", Some("r0")).did(1, "kv2.read", "ok", Some("r1"));
+        let ctx = Fixture::new().did(0, "kv2.read", "ok", Some("r0")).did(1, "kv2.read", "ok", Some("r1"));
         let [request, _] = pair("r0", "read", PATH, "");
         let lines = [vec![request], pair("r1", "read", PATH, "permission denied").to_vec()].concat();
         ctx.write("n1", "audit.log", &lines);
@@ -443,7 +444,7 @@ mod tests {
 
     #[test]
     fn answers_without_an_id_are_counted_by_their_path() {
-        let ctx = Lab::new().did(0, "kv2.delete", "ok", None).did(1, "kv2.delete", "ok", None);
+        let ctx = Fixture::new().did(0, "kv2.delete", "ok", None).did(1, "kv2.delete", "ok", None);
         // The standby's attempt has an entry for the same path, which does not count.
         let [attempt, refused] = pair("a", "delete", PATH, "cannot write to readonly storage");
         let lines = [vec![attempt, refused], pair("d1", "delete", PATH, "").to_vec()].concat();
@@ -455,13 +456,13 @@ mod tests {
         assert_eq!((read.acknowledged, read.audited, read.missing_total), (2, 1, 1));
         let missing = &read.missing[0];
         assert_eq!((&missing.operations[..], missing.acknowledged, missing.whole), (&[0, 1][..], 2, 1));
-        assert_eq!(Lab::new().did(0, "approle.login", "ok", None).read().unjoinable, 1);
+        assert_eq!(Fixture::new().did(0, "approle.login", "ok", None).read().unjoinable, 1);
     }
 
     #[test]
     fn writes_of_kv_version_1_are_counted_by_their_key() {
         const PATH: &str = "secret/destroy/tenants/t1/vq-7";
-        let ctx = Lab::new().did(0, "kv1.write", "ok", None).did(1, "kv1.write", "ok", None);
+        let ctx = Fixture::new().did(0, "kv1.write", "ok", None).did(1, "kv1.write", "ok", None);
         let lines =
             [pair("w1", "create", PATH, ""), pair("r1", "read", PATH, ""), pair("w2", "update", PATH, "")];
         ctx.write("n1", "audit.log", &lines[..2].concat());
@@ -473,35 +474,35 @@ mod tests {
 
     #[test]
     fn revocations_and_probes_without_an_id_are_counted_by_their_kind() {
-        let lab = || {
-            let told = [
+        let setup = || {
+            let sent = [
                 ("database.revoke", "r/v-1"),
                 ("database.revoke-prefix", "r/"),
                 ("isolation.probe", "t1→t1 delete"),
             ];
-            let mut lab = Lab::new();
-            for (id, (op, subject)) in told.into_iter().enumerate() {
-                lab = lab.did(id as u64, op, "ok", None);
-                lab.history = lab.history.replacen("\"key\":7", &format!("\"subject\":\"{subject}\""), 1);
+            let mut setup = Fixture::new();
+            for (id, (op, subject)) in sent.into_iter().enumerate() {
+                setup = setup.did(id as u64, op, "ok", None);
+                setup.history = setup.history.replacen("\"key\":7", &format!("\"subject\":\"{subject}\""), 1);
             }
-            lab
+            setup
         };
         let entries = [
             pair("e1", "update", "sys/leases/revoke", ""),
             pair("e2", "update", "sys/leases/revoke-prefix/database/creds/r", ""),
             pair("e3", "delete", "secret/data/tenants/t1/exchanges/vq-probe", ""),
         ];
-        let whole = lab();
+        let whole = setup();
         whole.write("n1", "audit.log", &entries.concat());
         let read = whole.read();
         assert_eq!((read.acknowledged, read.audited, read.unjoinable, read.missing_total), (3, 3, 0, 0));
         // An operator may have sent this request, so its entry is not a tenant's.
         assert_eq!(read.entries_of_tenants, 0);
         for left_out in 0..3 {
-            let lab = lab();
+            let setup = setup();
             let rest = entries.iter().enumerate().filter(|(number, _)| *number != left_out);
-            lab.write("n1", "audit.log", &rest.flat_map(|(_, pair)| pair.clone()).collect::<Vec<_>>());
-            let read = lab.read();
+            setup.write("n1", "audit.log", &rest.flat_map(|(_, pair)| pair.clone()).collect::<Vec<_>>());
+            let read = setup.read();
             assert_eq!((read.audited, read.missing_total), (2, 1));
             assert_eq!(read.missing[0].operations, [left_out as u64]);
         }
@@ -509,7 +510,7 @@ mod tests {
 
     #[test]
     fn an_incomplete_line_does_not_hide_the_next_entry() {
-        let ctx = Lab::new().did(0, "kv2.read", "ok", Some("r0"));
+        let ctx = Fixture::new().did(0, "kv2.read", "ok", Some("r0"));
         let [request, response] = pair("r0", "read", PATH, "");
         let torn = request[..request.len() / 2].to_owned();
         // A full disk cut off one line, and a kill the last one.
@@ -521,7 +522,8 @@ mod tests {
 
     #[test]
     fn missing_fields_are_counted_and_a_login_needs_no_tenant() {
-        let ctx = Lab::new().did(0, "approle.login", "ok", Some("r0")).did(1, "kv2.read", "ok", Some("r1"));
+        let ctx =
+            Fixture::new().did(0, "approle.login", "ok", Some("r0")).did(1, "kv2.read", "ok", Some("r1"));
         let nameless = |kind: &str, id: &str| {
             entry(kind, id, "update", "auth/approle/login", "")
                 .replace(r#""metadata":{"tenant_id":"t1"}"#, "")
@@ -537,7 +539,7 @@ mod tests {
 
     #[test]
     fn missing_and_compressed_files_are_reported() {
-        let ctx = Lab::new().did(0, "kv2.read", "ok", Some("r0"));
+        let ctx = Fixture::new().did(0, "kv2.read", "ok", Some("r0"));
         ctx.write("n1", "audit.log-1.gz", &["?".to_owned()]);
         std::fs::remove_file(ctx.folder.path().join("n2/audit.log")).unwrap();
         let reasons: Vec<_> = ctx.read().unread.into_iter().map(|unread| unread.reason).collect();

@@ -16,14 +16,14 @@ const CANARY: &str = "vqc0123456789ab";
 const LIMIT: u64 = 2_000;
 
 /// A node and a clock that jumps by seconds.
-struct Lab {
+struct Simulation {
     folder: tempfile::TempDir,
     digest: Digest,
     now_us: u64,
     operations: u64,
 }
 
-impl Lab {
+impl Simulation {
     fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
         let at = |name: &str| folder.path().join(name);
@@ -89,11 +89,11 @@ impl Lab {
 
 #[test]
 fn every_request_is_found_although_few_files_are_left() {
-    let mut lab = Lab::new();
-    lab.serve(200);
-    assert!(lab.files("audit.log") <= 6, "{}", lab.files("audit.log"));
-    assert_eq!(Lab::events(&lab.folder), []);
-    let (read, searched) = lab.finish();
+    let mut sim = Simulation::new();
+    sim.serve(200);
+    assert!(sim.files("audit.log") <= 6, "{}", sim.files("audit.log"));
+    assert_eq!(Simulation::events(&sim.folder), []);
+    let (read, searched) = sim.finish();
     assert_eq!((read.acknowledged, read.audited, read.missing_total, read.unjoinable), (400, 400, 0, 0));
     assert_eq!((read.files[0].entries, read.files[0].broken, read.unread.len()), (800, 0, 0));
     assert_eq!(searched.places[0].files, 30);
@@ -102,69 +102,69 @@ fn every_request_is_found_although_few_files_are_left() {
 
 #[test]
 fn a_missing_entry_and_a_secret_in_a_removed_file_are_in_the_journal_before_the_end() {
-    let mut lab = Lab::new();
-    lab.serve(3);
-    lab.request("kv2.read", lab.now_us, &["request"]);
-    lab.request("kv2.delete", lab.now_us, &[]);
-    lab.append("audit.log", &format!("{CANARY}\n"));
-    lab.serve(60);
-    assert!(!lab.folder.path().join("audit.log.1").exists());
-    let events = Lab::events(&lab.folder);
+    let mut sim = Simulation::new();
+    sim.serve(3);
+    sim.request("kv2.read", sim.now_us, &["request"]);
+    sim.request("kv2.delete", sim.now_us, &[]);
+    sim.append("audit.log", &format!("{CANARY}\n"));
+    sim.serve(60);
+    assert!(!sim.folder.path().join("audit.log.1").exists());
+    let events = Simulation::events(&sim.folder);
     let [Event::PlaintextSearched(searched), Event::AuditRead(read)] = &events[..] else {
         panic!("{events:?}")
     };
     assert!(searched.hits[0].file == "audit.log.1" && !searched.unread.is_empty());
     assert_eq!(read.missing[0].operations, [7]);
-    let (read, searched) = lab.finish();
+    let (read, searched) = sim.finish();
     assert_eq!((read.missing_total, searched.hits_total, searched.unread.len()), (2, 1, 0));
 }
 
 #[test]
 fn a_renamed_file_stays_until_the_server_has_opened_a_new_one() {
-    let mut lab = Lab::new();
-    lab.append("audit.log", &"\n".repeat(3_000));
+    let mut sim = Simulation::new();
+    sim.append("audit.log", &"\n".repeat(3_000));
     for second in 2..3 * LAG as u64 {
-        lab.digest.read_audit_files(second * 1_000_000);
-        lab.digest.rotate_audit_files(LIMIT, |_| true).unwrap();
+        sim.digest.read_audit_files(second * 1_000_000);
+        sim.digest.rotate_audit_files(LIMIT, |_| true).unwrap();
     }
-    assert!(lab.folder.path().join("audit.log.1").exists() && lab.files("audit.log") == 1);
+    assert!(sim.folder.path().join("audit.log.1").exists() && sim.files("audit.log") == 1);
 }
 
 #[test]
 fn what_could_not_be_joined_is_never_the_servers_failure() {
-    let mut lab = Lab::new();
-    lab.serve(2 * LAG);
+    let mut sim = Simulation::new();
+    sim.serve(2 * LAG);
     // The harness records it so late that its entries would have been read already.
-    lab.request("kv2.read", 1_000_000, &[]);
-    let (read, _) = lab.finish();
+    sim.request("kv2.read", 1_000_000, &[]);
+    let (read, _) = sim.finish();
     assert_eq!((read.unjoinable, read.missing_total), (1, 0));
 
-    let mut lab = Lab::new();
-    lab.request("kv2.read", lab.now_us, &["request", "response"]);
-    fs::write(lab.folder.path().join("audit.log"), "").unwrap();
-    let (read, _) = lab.finish();
+    let mut sim = Simulation::new();
+    sim.request("kv2.read", sim.now_us, &["request", "response"]);
+    fs::write(sim.folder.path().join("audit.log"), "").unwrap();
+    let (read, _) = sim.finish();
     assert!(read.unread[0].reason.contains("truncated"), "{read:?}");
 }
 
 #[test]
 fn a_shortened_log_keeps_its_elections_and_reports_its_panics_and_secrets() {
-    let mut lab = Lab::new();
+    let mut sim = Simulation::new();
     let line = |text: &str| format!("2026-11-22T03:00:07.000Z [INFO]  {text}\n");
-    lab.append("n1.log", &(line(CANARY) + "panic: failed to store data\n\ngoroutine 1 [running]:\n"));
+    sim.append("n1.log", &(line(CANARY) + "panic: failed to store data\n\ngoroutine 1 [running]:\n"));
     for term in 0..40 {
-        lab.append("n1.log", &line(&format!("storage.raft: entering leader state: {term}")));
-        lab.append("n1.log", &line("core: something else").repeat(80));
-        lab.digest.shorten_logs(LIMIT).unwrap();
+        sim.append("n1.log", &line(&format!("storage.raft: entering leader state: {term}")));
+        sim.append("n1.log", &line("core: something else").repeat(80));
+        sim.digest.shorten_logs(LIMIT).unwrap();
     }
-    let log = fs::read_to_string(lab.folder.path().join("n1.log")).unwrap();
+    let log = fs::read_to_string(sim.folder.path().join("n1.log")).unwrap();
     assert_eq!(log.matches("entering leader state").count(), 40);
     assert!(log.len() < 4_000 && log.ends_with("something else\n"), "{log}");
-    assert_eq!(lab.files("n1.log."), PARTS_KEPT as usize);
-    let events = Lab::events(&lab.folder);
+    assert_eq!(sim.files("n1.log."), PARTS_KEPT as usize);
+    let events = Simulation::events(&sim.folder);
     let [Event::PlaintextSearched(_), Event::ServerDefect(defect)] = &events[..] else {
         panic!("{events:?}")
     };
     assert_eq!(defect.lines[0], "panic: failed to store data");
-    let (_, searched) = lab.finish();
+    let (_, searched) = sim.finish();
     assert_eq!((searched.hits_total, searched.hits[0].kind), (1, PlaceKind::ServerLog));
 }

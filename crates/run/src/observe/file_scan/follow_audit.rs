@@ -123,7 +123,7 @@ impl AuditFollower {
         nodes
     }
 
-    /// Renames the large files of a node. It goes on writing to them until it is told to reopen them.
+    /// Renames the large files of a node. It goes on writing to them until it is asked to reopen them.
     pub fn rename(&mut self, node: &NodeId, limit: u64) -> io::Result<()> {
         let is_due = |device: &&mut Device| device.counted.node == *node && device.is_larger(limit);
         for device in self.devices.iter_mut().filter(is_due) {

@@ -4,7 +4,7 @@
 use vaultquake_load::{key_of_path, key_of_value_path, verb_of_probe};
 use vaultquake_model::{AuditMatch, Operation, Probe, Verb, Workload};
 
-/// Requests with the same value cannot be told apart.
+/// Requests with the same value cannot be distinguished.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum AuditMatchKey {
     /// A deletion, undeletion or destruction of one secret.

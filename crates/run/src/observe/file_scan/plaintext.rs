@@ -230,14 +230,14 @@ mod tests {
 
     #[test]
     fn the_unpacked_content_of_a_snapshot_is_searched() {
-        let of = |content| {
+        let scan = |content| {
             let found = searched_with("path: tenants/t1", "", Some(content));
             let place = found.places.iter().find(|place| place.kind == PlaceKind::Snapshot).unwrap();
             (found.hits_total, place.files, place.control_found)
         };
-        assert_eq!(of("sys/policy/tenant-t1"), (0, 1, true));
-        assert_eq!(of("sys/policy/tenant-t1 vqc0123456789ab"), (1, 1, true));
-        assert_eq!(of("something else"), (0, 1, false));
+        assert_eq!(scan("sys/policy/tenant-t1"), (0, 1, true));
+        assert_eq!(scan("sys/policy/tenant-t1 vqc0123456789ab"), (1, 1, true));
+        assert_eq!(scan("something else"), (0, 1, false));
     }
 
     #[test]

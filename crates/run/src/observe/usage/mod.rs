@@ -13,6 +13,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use vaultquake_client::LoadClient;
 use vaultquake_cluster::backend::{Cluster, ClusterView};
 use vaultquake_cluster::machine::blocking;
+use vaultquake_model::error::Result;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, InvariantId, NewLeases, NodeUsage, Role, Scenario};
 
@@ -38,7 +39,7 @@ pub struct Sampler {
     pub index: usize,
     pub cluster: Arc<dyn Cluster>,
     pub view: Arc<ClusterView>,
-    pub wire: LoadClient,
+    pub client: LoadClient,
     pub token: String,
     pub journal: Journal,
 }
@@ -103,9 +104,9 @@ impl Sampler {
                 usage.new_leases = earlier.new_leases(metrics.created);
                 earlier.no_metrics = None;
             }
-            Some(Err(why)) if earlier.no_metrics.as_ref() != Some(&why) => {
-                earlier.no_metrics = Some(why.clone());
-                usage.no_metrics = Some(why);
+            Some(Err(why)) if earlier.no_metrics != Some(why.to_string()) => {
+                earlier.no_metrics = Some(why.to_string());
+                usage.no_metrics = Some(why.into());
             }
             _ => {}
         }
@@ -116,9 +117,9 @@ impl Sampler {
     }
 
     /// The error is in our own words, because a response may hold anything.
-    async fn scrape(&self, earlier: &mut Earlier) -> Result<Metrics, String> {
-        let response = self.wire.get("sys/metrics?format=prometheus", Some(&self.token), DEADLINE).await;
-        let response = response.map_err(|_| "sys/metrics did not respond".to_owned())?;
+    async fn scrape(&self, earlier: &mut Earlier) -> Result<Metrics> {
+        let response = self.client.get("sys/metrics?format=prometheus", Some(&self.token), DEADLINE).await;
+        let response = response.map_err(|_| "sys/metrics did not respond")?;
         let is_refused = (300..500).contains(&response.status) && response.status != 429;
         earlier.refusals = if is_refused { earlier.refusals + 1 } else { 0 };
         Err(match response.status {
@@ -127,7 +128,7 @@ impl Sampler {
                 .into(),
             403 => "the token may not read sys/metrics".into(),
             400 => "sys/metrics returned status 400, as it does when prometheus_retention_time is 0".into(),
-            status => format!("sys/metrics returned status {status}"),
+            status => format!("sys/metrics returned status {status}").into(),
         })
     }
 }

@@ -19,8 +19,8 @@ const WITHIN: Duration = Duration::from_secs(30);
 /// Number of answers kept for each secret, many more than a run needs.
 const KEPT_MAX: usize = 2_000;
 
-pub struct Lab {
-    wires: Vec<LoadClient>,
+pub struct State {
+    clients: Vec<LoadClient>,
     /// Known from the start for an existing cluster, otherwise after its initialisation.
     operator_token: OnceLock<String>,
     /// Whether this is the cluster into which a snapshot is restored.
@@ -58,12 +58,12 @@ struct Seen {
     refused: HashMap<String, (Value, u64)>,
 }
 
-impl Lab {
+impl State {
     pub fn new(nodes: &[Node]) -> Result<Self, rustls::Error> {
-        let wires = nodes.iter().map(|node| LoadClient::new(&node.endpoint));
+        let clients = nodes.iter().map(|node| LoadClient::new(&node.endpoint));
         Ok(Self {
             expired: nodes.iter().map(|_| AtomicBool::new(false)).collect(),
-            wires: wires.collect::<Result<_, _>>()?,
+            clients: clients.collect::<Result<_, _>>()?,
             operator_token: OnceLock::new(),
             is_restored: false,
             leader: AtomicUsize::new(0),
@@ -116,7 +116,7 @@ impl Lab {
     }
 
     pub fn nodes(&self) -> usize {
-        self.wires.len()
+        self.clients.len()
     }
 
     pub fn is_armed(&self) -> bool {
@@ -135,8 +135,8 @@ impl Lab {
                 self.lost_its_leader.store(true, Ordering::Relaxed);
             }
             Signal::Reopen => {
-                let told = node.map(|node| format!("{node} was told to reopen"));
-                self.seen.lock().unwrap().moments.extend(told.map(|told| (told, Instant::now())));
+                let key = node.map(|node| format!("{node} was asked to reopen"));
+                self.seen.lock().unwrap().moments.extend(key.map(|key| (key, Instant::now())));
             }
             _ => {}
         }
@@ -151,10 +151,10 @@ impl Lab {
         self.expired[node].load(Ordering::Relaxed)
     }
 
-    /// Time since the node was last told to open its files again.
+    /// Time since the node was last asked to open its files again.
     pub fn reopened(&self, node: usize) -> Option<Duration> {
         let seen = self.seen.lock().unwrap();
-        seen.moments.get(&format!("{node} was told to reopen")).map(Instant::elapsed)
+        seen.moments.get(&format!("{node} was asked to reopen")).map(Instant::elapsed)
     }
 
     pub fn was_paused_then_lost_its_leader(&self) -> bool {
@@ -163,7 +163,7 @@ impl Lab {
 
     /// The faulty node: a standby that stays the same as long as the leader does.
     pub fn culprit(&self) -> usize {
-        (self.leader() + 1) % self.wires.len()
+        (self.leader() + 1) % self.clients.len()
     }
 
     /// True for one in `n` calls, irregularly, but equally in every run.
@@ -181,15 +181,15 @@ impl Lab {
 
     /// Opens one more connection to the node, and keeps it until the run ends.
     pub async fn hold_a_connection(&self, node: usize) {
-        let wire = self.wires[node].apart();
-        if wire.get("sys/health", None, WITHIN).await.is_ok() {
-            self.seen.lock().unwrap().held.push(wire);
+        let client = self.clients[node].apart();
+        if client.get("sys/health", None, WITHIN).await.is_ok() {
+            self.seen.lock().unwrap().held.push(client);
         }
     }
 
     /// Forwards the request to the real node and returns its answer.
     pub async fn forward_to(&self, node: usize, asked: &Asked) -> Answer {
-        let mut response = self.wires[node].send(asked.request(), WITHIN).await.ok()?;
+        let mut response = self.clients[node].send(asked.request(), WITHIN).await.ok()?;
         for name in [CONNECTION, CONTENT_LENGTH, DATE, TRANSFER_ENCODING] {
             response.headers.remove(name);
         }
@@ -281,7 +281,7 @@ pub fn body(response: &RawResponse) -> Value {
     serde_json::from_slice(&response.body).unwrap_or_default()
 }
 
-pub fn told(status: u16, body: Value) -> RawResponse {
+pub fn reply(status: u16, body: Value) -> RawResponse {
     let mut headers = HeaderMap::new();
     headers.insert("content-type", "application/json".parse().expect("it is a word"));
     RawResponse { status, headers, body: body.to_string().into() }
@@ -302,7 +302,7 @@ pub fn stored(version: u64) -> RawResponse {
     let request = REQUESTS.fetch_add(1, Ordering::Relaxed);
     // The fields have the same order as in the server's answers.
     let body = format!(r#"{{"request_id":"00000000-0000-4000-8000-{request:012}","data":{data}}}"#);
-    RawResponse { body: body.into(), ..told(200, json!({})) }
+    RawResponse { body: body.into(), ..reply(200, json!({})) }
 }
 
 pub fn no_content() -> RawResponse {
@@ -310,5 +310,5 @@ pub fn no_content() -> RawResponse {
 }
 
 pub fn refused(status: u16, why: &str) -> RawResponse {
-    told(status, json!({ "errors": [why] }))
+    reply(status, json!({ "errors": [why] }))
 }

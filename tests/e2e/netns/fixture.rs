@@ -89,12 +89,12 @@ impl Drop for Place {
     }
 }
 
-pub struct Lab {
+pub struct Testbed {
     hub: Place,
     places: BTreeMap<&'static str, Place>,
 }
 
-impl Lab {
+impl Testbed {
     pub fn new() -> Result<Self, Failed> {
         let hub = Place::new(Ipv4Addr::UNSPECIFIED.into())?;
         hub.run("ip link add br0 type bridge")?;
