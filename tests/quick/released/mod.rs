@@ -1,11 +1,12 @@
-//! What was released must keep working: the files and saved runs of commit 6fb018e, and the library of 0e6e1ea. The data next
-//! to this file shows what these commits accepted and returned, so it is never renewed. Starts no server. The command lines
-//! are tested in `src/cli/args`.
+//! What was released must keep working: the files and saved runs of commit 6fb018e, and the library of 0e6e1ea and 88a5314c.
+//! The data next to this file shows what these commits accepted and returned, so it is never renewed. Starts no server. The
+//! command lines are tested in `src/cli/args`.
 
 mod api;
 mod exit_codes;
 mod files;
 mod runs;
+mod twins;
 
 use serde_json::Value;
 use std::fs::File;
