@@ -13,6 +13,8 @@ mod members;
 mod messages;
 mod own_data;
 mod reused;
+#[path = "../../../examples/run-scenario.rs"]
+mod run_scenario;
 mod runs;
 mod saved;
 mod secrets;
@@ -48,6 +50,7 @@ pub fn run_all(group: &mut Group) {
     group.prefer_threads(1);
     let on_servers: [(&str, fn()); _] = [
         ("copied_clients::send_their_requests_as_load", copied_clients::send_their_requests_as_load),
+        ("the_example_of_the_library_passes", || run_scenario::main().unwrap()),
         ("limits::a_quota_below_the_load", limits::a_quota_below_the_load_passes_and_is_named),
         ("limits::a_quota_that_refuses_everything", limits::a_quota_that_refuses_everything_does_not_pass),
         ("limits::a_node_that_stays_stopped", limits::a_node_that_stays_stopped_is_given_up),
