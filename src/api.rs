@@ -107,10 +107,9 @@ pub mod conformance {
 }
 
 pub mod copied {
-    pub use vaultquake_run::snapshot_copy::{
-        CopiedCluster, CopyPlan, ROOM, ReadSoFar, SealSeen, SnapshotSeen, WAY_BACK, expect_copy, look_into,
-        remove_copy,
-    };
+    pub use vaultquake_rehearsal::copy::{CopiedCluster, CopyPlan, ReadSoFar};
+    pub use vaultquake_rehearsal::leftovers::{ROOM, WAY_BACK, expect_copy, remove_copy};
+    pub use vaultquake_rehearsal::snapshot::{SealSeen, SnapshotSeen, look_into};
 }
 
 pub mod docker {
@@ -165,7 +164,7 @@ pub mod input {
 }
 
 pub mod inventory {
-    pub use vaultquake_inventory::collect::{DigestKey, Options, digest_at, take};
+    pub use vaultquake_rehearsal::inventory::collect::{DigestKey, Options, digest_at, take};
 }
 
 pub mod laboratory {
@@ -186,7 +185,7 @@ pub mod load {
 }
 
 pub mod logs {
-    pub use vaultquake_inventory::logs::{attempts, group};
+    pub use vaultquake_rehearsal::inventory::logs::{attempts, group};
 }
 
 pub mod machine {
@@ -356,7 +355,7 @@ pub mod server {
 }
 
 pub mod sheet {
-    pub use vaultquake_judge::upgrade_check::judge;
+    pub use vaultquake_rehearsal::verdict::judge;
 }
 
 pub mod slo {

@@ -1,5 +1,5 @@
-//! Carries out the commands of Vaultquake: runs, suites, shrinking, conformance, rehearsals and local clusters. It parses no
-//! arguments, and reaches the terminal only through [`frontend`]. This crate is internal; the library is `vaultquake`.
+//! Carries out the commands of Vaultquake: runs, suites, shrinking, conformance, rehearsals and local clusters. It reaches the
+//! terminal only through [`frontend`].
 //!
 //! Internal: the library is the crate `vaultquake`.
 
@@ -15,9 +15,7 @@ pub mod exit;
 pub mod extract_builtin;
 pub mod frontend;
 pub mod interrupts;
-#[cfg(feature = "kubernetes")]
-pub mod kubernetes;
-mod load_scenarios;
+pub mod load_scenarios;
 pub mod local;
 mod long_run_status;
 pub mod options;
@@ -28,7 +26,7 @@ pub mod remote_runner;
 pub mod run_index;
 pub mod run_scenarios;
 pub mod runtime;
-mod sarif;
+pub mod sarif;
 pub mod server_image;
 pub mod server_under_test;
 pub mod shell;
@@ -37,7 +35,7 @@ pub mod storage;
 pub mod suite;
 pub mod traffic;
 pub mod unfinished_run;
-mod upgrade_versions;
+pub mod upgrade_versions;
 pub mod validate;
-mod writable_folders;
+pub mod writable_folders;
 pub mod write_reports;

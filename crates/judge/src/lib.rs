@@ -8,5 +8,9 @@ mod growth;
 mod history;
 pub mod invariants;
 pub mod objectives;
-pub mod upgrade_check;
 pub mod verdict;
+
+// FORWARDER
+#[cfg(not(test))]
+#[path = "../../rehearsal/src/verdict/mod.rs"]
+pub mod upgrade_check;

@@ -1,7 +1,7 @@
 //! The hook `run-applications`. A run starts it, and talks to it on its standard streams.
 
-use crate::exit::Exit;
-use crate::remote_runner::on_standard_streams;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::remote_runner::on_standard_streams;
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::application::serve;
 

@@ -1,9 +1,9 @@
 //! `vaultquake kube clean`.
 
 use super::connect::{KubeFailure, open, runtime, trouble};
-use crate::exit::Exit;
-use crate::frontend::{errln, outln};
-use crate::options::KubeLocation;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::{errln, outln};
+use vaultquake_driver::options::KubeLocation;
 use vaultquake_kubernetes::hook::uncordon;
 use vaultquake_kubernetes::{application, runner};
 

@@ -1,15 +1,15 @@
 //! Connects to the API of Kubernetes.
 
-use crate::exit::Exit;
-use crate::options::KubeLocation;
 use tokio::runtime::Runtime;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::options::KubeLocation;
 use vaultquake_kubernetes::api::KubeApi;
 
 /// Why a command cannot go on, and its exit code.
 pub type KubeFailure = (Exit, String);
 
 pub fn runtime() -> Result<Runtime, KubeFailure> {
-    crate::runtime::runtime().map_err(trouble)
+    vaultquake_driver::runtime::runtime().map_err(trouble)
 }
 
 /// Connects to the named cluster. Neither the context nor the namespace has a default.

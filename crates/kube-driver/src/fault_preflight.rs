@@ -1,13 +1,13 @@
 //! Refuses drains and upgrades that would do harm or could not be done, before a run begins.
 
 use super::connect::{KubeFailure, trouble};
-use crate::exit::Exit;
-use crate::frontend::errln;
-use crate::load_scenarios::LoadedScenario;
-use crate::options::{KubeOptions, LoadFrom, RunOptions};
-use crate::upgrade_versions::version_for_hooks;
 use std::collections::BTreeSet;
 use std::time::Duration;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::errln;
+use vaultquake_driver::load_scenarios::LoadedScenario;
+use vaultquake_driver::options::{KubeOptions, LoadFrom, RunOptions};
+use vaultquake_driver::upgrade_versions::version_for_hooks;
 use vaultquake_kubernetes::api::{KubeApi, KubeError};
 use vaultquake_kubernetes::hook::{DrainConsent, image_of_upgrade, listed, plan_drain};
 use vaultquake_kubernetes::image_trial::{self, TrialFailure, Wanted};
@@ -130,7 +130,7 @@ async fn check_the_pod_may_drain(api: &KubeApi, options: &KubeOptions) -> Result
     }
     let nodes: String = options.drain.iter().map(|node| format!(" --node {node}")).collect();
     let (context, namespace) = (options.place.context.as_deref().unwrap_or_default(), &api.namespace);
-    let context = crate::shell::shell_quote(context);
+    let context = vaultquake_driver::shell::shell_quote(context);
     Err((
         Exit::Usage,
         format!(

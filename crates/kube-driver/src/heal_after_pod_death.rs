@@ -3,7 +3,6 @@
 
 use super::attach_file::Files;
 use super::preflight::Verification;
-use crate::options::KubeOptions;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -11,6 +10,7 @@ use tokio::net::TcpListener;
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::bootstrap::unseal;
+use vaultquake_driver::options::KubeOptions;
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::hook::{Order, run};
 use vaultquake_kubernetes::installation::Installation;

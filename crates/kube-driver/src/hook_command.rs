@@ -3,12 +3,12 @@
 use super::application_hook::applications;
 use super::connect::runtime;
 use super::node_hooks::host_hook;
-use crate::exit::Exit;
-use crate::frontend::{errln, outln};
-use crate::options::KubeHookOptions;
 use std::env::var;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::{errln, outln};
+use vaultquake_driver::options::KubeHookOptions;
 use vaultquake_kubernetes::api::{KubeApi, KubeError};
 use vaultquake_kubernetes::hook::{Order, Owner, image_of_upgrade, permit, run, servers_in, set_of};
 use vaultquake_kubernetes::image_trial::{self, TrialFailure, Wanted};

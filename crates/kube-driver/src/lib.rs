@@ -1,4 +1,7 @@
-//! Clusters in Kubernetes: `vaultquake kube`, and `run --backend kubernetes`.
+//! Clusters in Kubernetes: `vaultquake kube`, and `run --backend kubernetes`. They are a crate of their own, so that the
+//! feature `kubernetes` rebuilds nothing of the driver.
+//!
+//! Internal: the library is the crate `vaultquake`.
 
 mod address_watcher;
 mod application_hook;
@@ -19,14 +22,13 @@ mod print_role;
 
 pub use clean::clean;
 pub use hook_command::hook;
-pub(crate) use lint_deployment::accepted_findings;
 pub use lint_deployment::check;
 pub use pod_entrypoint::{pack, preflight, relay, runner};
 pub use print_role::role;
 
-use crate::exit::Exit;
-use crate::frontend::errln;
-use crate::options::{LoadFrom, RunOptions};
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::errln;
+use vaultquake_driver::options::{LoadFrom, RunOptions};
 
 pub fn run(options: &RunOptions) -> Exit {
     let done = match options.kube.load_from {
@@ -48,3 +50,7 @@ pub fn run(options: &RunOptions) -> Exit {
         exit
     })
 }
+
+// FORWARDER
+pub use lint_deployment::accepted_findings::is_at;
+use vaultquake_driver::*;

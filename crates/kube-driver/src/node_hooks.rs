@@ -1,11 +1,11 @@
 //! The hooks that end a node of Kubernetes and start it again. Their commands are the user's and run on the user's machine, also
 //! if the run is in a pod.
 
-use crate::options::KubeHookOptions;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
+use vaultquake_driver::options::KubeHookOptions;
 use vaultquake_kubernetes::api::{KubeApi, KubeError};
 use vaultquake_kubernetes::hook::{node_under, permit};
 use vaultquake_kubernetes::runner::{ANSWERS, ASKS, HOME};

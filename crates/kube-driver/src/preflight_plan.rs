@@ -2,13 +2,13 @@
 
 use super::connect::KubeFailure;
 use super::preflight::{Preflight, TlsCandidates};
-use crate::exit::Exit;
-use crate::load_scenarios::LoadedScenario;
-use crate::options::KubeOptions;
 use serde_json::json;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use vaultquake_client::{EndpointError, TlsMaterial};
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::load_scenarios::LoadedScenario;
+use vaultquake_driver::options::KubeOptions;
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::server_tls::{configured_names, names_of_pod, names_of_service, trust_files};

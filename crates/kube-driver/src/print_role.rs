@@ -1,13 +1,13 @@
 //! `vaultquake kube role`.
 
 use super::connect::{KubeFailure, open, runtime, trouble};
-use crate::exit::Exit;
-use crate::frontend::{errln, outln};
-use crate::load_scenarios::{LoadedScenario, load_scenarios};
-use crate::options::{KubeFeatures, KubeLocation};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vaultquake_cluster::backend::Ability;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::{errln, outln};
+use vaultquake_driver::load_scenarios::{LoadedScenario, load_scenarios};
+use vaultquake_driver::options::{KubeFeatures, KubeLocation};
 use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::rbac_role::{ApiAction, Scope};
 use vaultquake_kubernetes::resources::Resources;

@@ -1,87 +1,60 @@
-//! Puts the facts together, judges them, and writes the upgrade report.
+//! Puts the results of all steps together, as the facts that the verdict is made from.
 
-use super::accepted_differences;
-use super::sandbox_job::Rehearsal;
-use crate::exit::Exit;
-use crate::frontend::{outln, wants_colour};
+use crate::copy::{CopiedCluster, ReadSoFar};
+use crate::sandbox::{Rehearsal, Sandbox};
+use crate::sides::Comparison;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
-use vaultquake_judge::upgrade_check::judge_rehearsal;
 use vaultquake_model::record::{RunFolder, RunSource, SavedRun};
 use vaultquake_model::{
-    Aborted, Cause, CopyLoad, CopyStage, CopyStep, Event, InvariantId, NodeId, RehearsalFacts, Role,
-    RunResult, ServerDefect, UpgradeStep, Verdict,
+    Aborted, Cause, CopyFacts, CopyLoad, CopyStage, CopyStep, Event, InvariantId, NodeId, RehearsalFacts,
+    Role, RunResult, ServerDefect, UpgradeStep, Verdict,
 };
-use vaultquake_report as report;
-use vaultquake_run::runner::{Stop, StopReason};
-use vaultquake_run::snapshot_copy::{CopiedCluster, ReadSoFar};
 
-const JSON: &str = "copy.json";
-const HTML: &str = "copy.html";
-const MARKDOWN: &str = "copy.md";
-const ACCEPT: &str = "to-accept.yaml";
+/// The judged run that has upgraded the copy under load.
+pub struct UpgradeRun {
+    pub result: RunResult,
+    /// The start of its clock.
+    pub zero: Instant,
+}
 
-/// Writes the upgrade report in all forms and prints it. Only a pass is GO. `zero` is the start of the run's clock.
-pub fn write_upgrade_report(
+/// `failure` is why the rehearsal ended early through no fault of a server. A cause that a step has found comes first.
+pub fn assemble(
+    Sandbox { job, folder, copied }: &Sandbox,
     rehearsal: &Rehearsal,
-    folder: &RunFolder,
-    copied: &CopiedCluster,
-    (seen, result): (&RehearsalFacts, Option<RunResult>),
-    zero: Instant,
-    stop: &Stop,
-) -> Result<Exit, String> {
-    let interrupted = match stop.reason() {
-        Some(StopReason::Interrupted(signal)) => Some(format!("{signal} interrupted the rehearsal")),
-        _ => None,
-    };
-    if let Some(why) = &interrupted {
-        copied.broke_off(CopyStage::Upgrade, Cause::Other, why.clone());
-    }
-    let saved = without_history(folder);
-    let upgrades = result.as_ref().and_then(|result| result.rehearsal.as_ref());
-    let steps: Vec<CopyStep> = upgrades
-        .into_iter()
-        .flat_map(|rehearsal| &rehearsal.steps)
-        .map(|step| copy_step(step, saved.as_ref(), copied, zero))
-        .collect();
+    sides: Comparison,
+    upgrade: Option<UpgradeRun>,
+    failure: Option<String>,
+    took: Duration,
+) -> (CopyFacts, RehearsalFacts) {
+    let (mut facts, mut seen) = (copied.observed(), sides.facts);
+    let failure = failure.map(|why| Aborted { stage: CopyStage::Upgrade, by: Cause::Other, why });
+    facts.broken_off = sides.aborted.or(facts.broken_off).or(failure);
+    facts.before = facts.before.or(sides.before);
+    facts.control = facts.control.or(sides.control);
+    facts.after = facts.after.or(sides.after);
+    facts.took_ms = took.as_secs_f64() * 1e3;
+    facts.kept.extend(rehearsal.keeps_copy.then(|| kept(folder)));
+    seen.config_changes =
+        job.run.scenario.deployment().config.as_ref().map(|config| config.changes_by_reason());
+    seen.kms_opening = copied.kms_opening();
     let read = copied.stop_reading().unwrap_or_default();
-    let facts = copied.with_facts(|facts| {
-        facts.steps.extend(steps);
-        facts.load = result.as_ref().filter(|_| facts.control.is_some()).map(|result| load(result, read));
-        let is_of_old_version = result
-            .as_ref()
-            .zip(saved.as_ref())
-            .is_some_and(|(result, run)| fails_by_old_defects(result, run));
+    if let Some(UpgradeRun { result, zero }) = upgrade {
+        let saved = without_history(folder);
+        let steps = result.rehearsal.iter().flat_map(|rehearsal| &rehearsal.steps);
+        facts
+            .steps
+            .extend(steps.map(|step| copy_step(step, &facts.to.version, saved.as_ref(), copied, zero)));
+        facts.load = facts.control.is_some().then(|| load(&result, read));
+        let is_of_old_version = saved.is_some_and(|run| fails_by_old_defects(&result, &run));
         if let Some(load) = facts.load.as_mut().filter(|_| is_of_old_version && read.different == 0) {
             load.verdict = Verdict::Inconclusive;
             load.said = format!("The old version had this defect before the upgrade began: {}", load.said);
         }
-        facts.kept.extend(rehearsal.keeps_copy.then(|| kept(folder)));
-        copied.blame_kms(facts);
-        facts.clone()
-    });
-    let report = judge_rehearsal(&facts, seen, &rehearsal.accepted, rehearsal.hide_paths);
-    let mut json = serde_json::to_vec_pretty(&report).expect("model types serialise");
-    json.push(b'\n');
-    let written = folder
-        .write_whole(JSON, &json)
-        .and_then(|_| folder.write_whole(MARKDOWN, report::upgrade_report_markdown(&report).as_bytes()))
-        .and_then(|_| folder.write_whole(HTML, report::upgrade_report_html(&report).as_bytes()));
-    outln!("{}", report::upgrade_report_terminal(&report, wants_colour()));
-    written.map_err(|error| error.to_string())?;
-    let shown = rehearsal.out.join(folder.root().file_name().unwrap_or_default());
-    outln!("sheet: {}", shown.join(HTML).display());
-    if let Some(text) = accepted_differences::proposal(&report) {
-        folder.write_whole(ACCEPT, text.as_bytes()).map_err(|error| error.to_string())?;
-        outln!("entries for --accept: {}", shown.join(ACCEPT).display());
+        seen.usage = result.growth().and_then(|growth| growth.versions.clone());
     }
-    Ok(match (interrupted, &facts.broken_off) {
-        (Some(_), _) => Exit::Interrupted,
-        (None, Some(Aborted { by: Cause::Keys, .. })) => Exit::Usage,
-        (None, Some(Aborted { by: Cause::Other, .. })) => Exit::Trouble,
-        _ if seen.not_compared.is_some() && report.copy.verdict != Verdict::Fail => Exit::Trouble,
-        _ => report.copy.verdict.into(),
-    })
+    copied.blame_kms(&mut facts);
+    (facts, seen)
 }
 
 fn without_history(folder: &RunFolder) -> Option<SavedRun> {
@@ -100,7 +73,13 @@ fn kept(folder: &RunFolder) -> String {
     )
 }
 
-fn copy_step(step: &UpgradeStep, run: Option<&SavedRun>, copied: &CopiedCluster, zero: Instant) -> CopyStep {
+fn copy_step(
+    step: &UpgradeStep,
+    to: &str,
+    run: Option<&SavedRun>,
+    copied: &CopiedCluster,
+    zero: Instant,
+) -> CopyStep {
     let requested_ms = run.and_then(|run| requested_ms(run, &step.fault));
     let end = requested_ms.zip(step.whole_ms.or(step.back_ms)).map(|(from_ms, took_ms)| from_ms + took_ms);
     let end = end.map_or_else(Instant::now, |end_ms| zero + Duration::from_secs_f64(end_ms / 1e3));
@@ -109,7 +88,7 @@ fn copy_step(step: &UpgradeStep, run: Option<&SavedRun>, copied: &CopiedCluster,
         node: step.node.clone(),
         led: step.led,
         from: step.from.clone(),
-        to: step.to.clone().unwrap_or_else(|| copied.with_facts(|facts| facts.to.version.clone())),
+        to: step.to.clone().unwrap_or_else(|| to.to_owned()),
         back_ms: step.back_ms,
         active_ms: run.zip(requested_ms).and_then(|(run, from_ms)| active_after(run, from_ms)),
         outage_ms: Some(step.outage_ms),

@@ -1,72 +1,57 @@
 //! What is refused before anything starts, each with its reason and a way out.
 
-use crate::error::{CommandError, usage};
-use crate::options::RehearseOptions;
-use crate::writable_folders::REPORTS_HINT;
+use crate::snapshot::{SealSeen, SnapshotSeen, look_into};
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::machine::{free_disk_mib, free_memory_mib};
+use vaultquake_model::bail;
 use vaultquake_model::input::read_unseal_or_recovery_keys;
-use vaultquake_run::snapshot_copy::{SealSeen, SnapshotSeen, look_into};
 
 /// Operators save a snapshot with this command.
-const SAVE: &str = "`bao operator raft snapshot save prod.snap`, or the same with `vault`";
-
-/// A rehearsal needs a copy, never the cluster itself.
-pub fn no_cluster(options: &RehearseOptions) -> Result<(), CommandError> {
-    match options.cluster {
-        None => Ok(()),
-        Some(_) => Err(usage(format!(
-            "a rehearsal never touches a running cluster: save a snapshot of it with {SAVE}, and pass the file with --snapshot"
-        ))),
-    }
-}
+pub const SAVE: &str = "`bao operator raft snapshot save prod.snap`, or the same with `vault`";
 
 /// Reads the keys. They open production, so nobody else may read their file.
-pub fn keys(path: &Path) -> Result<Vec<String>, CommandError> {
+pub fn keys(path: &Path) -> Result<Vec<String>, String> {
     let about = std::fs::metadata(path)
-        .map_err(|error| usage(format!("--keys: cannot read {}: {error}", path.display())))?;
+        .map_err(|error| format!("--keys: cannot read {}: {error}", path.display()))?;
     if about.permissions().mode() & 0o077 != 0 {
         let path = path.display();
-        return Err(usage(format!(
+        return Err(format!(
             "--keys: other users can read {path}, which opens your cluster: run `chmod 600 {path}`"
-        )));
+        ));
     }
-    read_unseal_or_recovery_keys(path).map_err(|error| usage(format!("--keys: {error}")))
+    read_unseal_or_recovery_keys(path).map_err(|error| format!("--keys: {error}"))
 }
 
 /// The files of the audit logs, each once.
-pub fn audit_logs(paths: &[PathBuf]) -> Result<Vec<PathBuf>, CommandError> {
+pub fn audit_logs(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
     match paths {
         [] => Ok(Vec::new()),
-        paths => vaultquake_auditlog::check(paths).map_err(|error| usage(format!("--audit-log: {error}"))),
+        paths => vaultquake_auditlog::check(paths).map_err(|error| format!("--audit-log: {error}")),
     }
 }
 
 /// The folder of external plugins. Servers refuse a link to it.
-pub fn plugins(path: &Path) -> Result<PathBuf, CommandError> {
+pub fn plugins(path: &Path) -> Result<PathBuf, String> {
     let found = path.canonicalize().and_then(|path| path.read_dir().map(|_| path));
     found.map_err(|error| {
         let way = "name the folder that the configuration of your servers calls `plugin_directory`";
-        usage(format!("--plugins: cannot read the folder {}: {error}; {way}", path.display()))
+        format!("--plugins: cannot read the folder {}: {error}; {way}", path.display())
     })
 }
 
 /// Reads the whole snapshot. Returns it with its seal.
-pub fn snapshot(path: &Path) -> Result<(SnapshotSeen, SealSeen), CommandError> {
-    let file = File::open(path)
-        .map_err(|error| usage(format!("--snapshot: cannot read {}: {error}", path.display())))?;
+pub fn snapshot(path: &Path) -> Result<(SnapshotSeen, SealSeen), String> {
+    let file =
+        File::open(path).map_err(|error| format!("--snapshot: cannot read {}: {error}", path.display()))?;
     let seen = look_into(file)
-        .map_err(|why| usage(format!("--snapshot: {}: {why}; save it again with {SAVE}", path.display())))?;
-    let seal = seen.seal.clone().ok_or_else(|| {
-        usage(
-            "--snapshot: it does not say how its cluster is unsealed, so it is not a snapshot of OpenBao or \
-             HashiCorp Vault with Raft storage"
-                .to_owned(),
-        )
-    })?;
+        .map_err(|why| format!("--snapshot: {}: {why}; save it again with {SAVE}", path.display()))?;
+    let seal = seen.seal.clone().ok_or(
+        "--snapshot: it does not say how its cluster is unsealed, so it is not a snapshot of OpenBao or \
+             HashiCorp Vault with Raft storage",
+    )?;
     Ok((seen, seal))
 }
 
@@ -89,24 +74,21 @@ const COPIES: u64 = 12;
 const SPARE_MIB: u64 = 500;
 
 /// Checks the disk of the folder for run folders. `bytes` is the size of the snapshot.
-pub fn space(out: &Path, bytes: u64) -> Result<(), CommandError> {
+pub fn space(out: &Path, bytes: u64) -> Result<(), String> {
     let needed_mib = (bytes >> 20) * COPIES + SPARE_MIB;
     enough(free_disk_mib(out), needed_mib, |free_mib| {
         format!(
-            "a copy of this snapshot needs about {needed_mib} MiB in {}, and {free_mib} MiB are free; {REPORTS_HINT}",
+            "a copy of this snapshot needs about {needed_mib} MiB in {}, and {free_mib} MiB are free; choose another \
+             place with --out DIR",
             out.display()
         )
     })
 }
 
 /// An unknown metric prevents nothing.
-fn enough(
-    free_mib: io::Result<u64>,
-    needed_mib: u64,
-    why: impl Fn(u64) -> String,
-) -> Result<(), CommandError> {
+fn enough(free_mib: io::Result<u64>, needed_mib: u64, why: impl Fn(u64) -> String) -> Result<(), String> {
     match free_mib {
-        Ok(free_mib) if free_mib < needed_mib => Err(CommandError::setup(why(free_mib))),
+        Ok(free_mib) if free_mib < needed_mib => Err(why(free_mib).into()),
         _ => Ok(()),
     }
 }
@@ -115,7 +97,7 @@ fn enough(
 const MEMORY: u64 = 4;
 
 /// A server that runs out of memory would look like one that cannot be upgraded.
-pub fn memory(bytes: u64) -> Result<(), CommandError> {
+pub fn memory(bytes: u64) -> Result<(), String> {
     let needed_mib = (bytes >> 20) * MEMORY;
     enough(free_memory_mib(), needed_mib, |free_mib| {
         format!(
@@ -144,7 +126,7 @@ mod tests {
     #[test]
     fn only_a_snapshot_that_the_keys_open_is_accepted() {
         let of = |kind: &str| SealSeen { kind: kind.to_owned(), threshold: 3 };
-        assert_eq!(opens(&of("shamir"), 5), Ok(3));
+        assert_eq!(opens(&of("shamir"), 5).unwrap(), 3);
         assert!(opens(&of("shamir"), 2).unwrap_err().contains("needs 3 unseal keys, and the file has 2"));
         assert!(opens(&of("awskms"), 2).unwrap_err().contains("needs 3 recovery keys"));
     }
@@ -170,7 +152,7 @@ mod tests {
         std::fs::write(&path, format!("{}\n", "ab".repeat(33))).unwrap();
         let with_mode = |mode| {
             std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode)).unwrap();
-            keys(&path).map_err(|error| error.why)
+            keys(&path).map_err(|error| error.to_string())
         };
         assert_eq!(with_mode(0o600).unwrap().len(), 1);
         let why = with_mode(0o640).unwrap_err();

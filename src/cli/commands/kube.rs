@@ -3,12 +3,12 @@
 use crate::cli::args::Command;
 use vaultquake_driver::exit::Exit;
 #[cfg(feature = "kubernetes")]
-pub use vaultquake_driver::kubernetes::run;
+pub use vaultquake_kube_driver::run;
 
 #[cfg(feature = "kubernetes")]
 pub fn kube(command: Command) -> Exit {
     use crate::cli::args::KubeCommand;
-    use vaultquake_driver::kubernetes;
+    use vaultquake_kube_driver as kubernetes;
     match command {
         Command::Kube { command: KubeCommand::Check(args) } => kubernetes::check(&args.into()),
         Command::Kube { command: KubeCommand::Clean { place, drain } } => {

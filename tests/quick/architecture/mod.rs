@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Crates that only work on saved data, and the modules in them that read it.
-const PURE: [&str; 4] = ["judge", "report", "model", "configcheck"];
+/// Crates and modules that only work on saved data, and the modules in them that read it.
+const PURE: [&str; 5] = ["judge", "rehearsal::verdict", "report", "model", "configcheck"];
 const READERS: [&str; 3] = ["model::input", "model::record", "model::secret_scan"];
 const LIVE: [&str; 7] =
     ["std::net", "std::process", "std::thread", "std::fs", "Instant", "SystemTime", "Timestamp::now"];
@@ -124,6 +124,22 @@ fn judging_and_reporting_touch_nothing_live() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Its crate is live, so Cargo does not keep clients and servers away from it.
+#[test]
+fn the_verdict_of_a_rehearsal_uses_only_the_model() {
+    let verdict: Vec<_> = code().into_iter().filter(|source| source.is_in("rehearsal::verdict")).collect();
+    assert!(!verdict.is_empty());
+    for Source { path, code, .. } in verdict {
+        let (code, parent) = (
+            code.replace("vaultquake_model", ""),
+            if path.ends_with("mod.rs") { "super::" } else { "super::super" },
+        );
+        for live in ["vaultquake_", "crate::", parent, "tokio", "reqwest", "rustix", "tempfile"] {
+            assert!(!code.contains(live), "{}: uses {live}", path.display());
+        }
+    }
 }
 
 #[test]

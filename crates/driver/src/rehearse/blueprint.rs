@@ -1,6 +1,5 @@
 //! `vaultquake blueprint from-snapshot`: restores a snapshot only to see what its cluster is like.
 
-use super::sandbox_job::{Job, Task};
 use super::sandbox_launcher::CheckedSnapshot;
 use crate::error::CommandError;
 use crate::exit::Exit;
@@ -15,8 +14,9 @@ use std::sync::Arc;
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_model::Inventory;
 use vaultquake_model::record::RunFolder;
+use vaultquake_rehearsal::copy::CopiedCluster;
+use vaultquake_rehearsal::sandbox::{RunPlan, Sandbox, Task};
 use vaultquake_run::runner::{RunError, Stop, inventory_of_snapshot};
-use vaultquake_run::snapshot_copy::CopiedCluster;
 use vaultquake_scenario::{find_named, write_blueprint};
 
 /// In the private folder, because it names what the cluster holds.
@@ -38,7 +38,7 @@ pub fn blueprint_of_snapshot(
     scenario.name = "blueprint".to_owned();
     scenario.blueprint.audit.clear();
     let task = Task::Blueprint { voters: opened.seen.voters };
-    let (exit, folder) = opened.run_in_sandbox(runs, from, scenario, task)?;
+    let (exit, folder) = opened.run_in_sandbox(runs, RunPlan::new(from, scenario), task)?;
     if exit != Exit::Pass {
         return Ok(Err(exit));
     }
@@ -50,19 +50,14 @@ pub fn blueprint_of_snapshot(
 }
 
 /// The part inside the sandbox.
-pub(super) fn write_blueprint_of(
-    job: &Job,
-    voters: Option<u8>,
-    folder: &RunFolder,
-    copied: &Arc<CopiedCluster>,
-    stop: &Stop,
-) -> Result<Exit, String> {
+pub(super) fn write_blueprint_of(sandbox: &Sandbox, voters: Option<u8>, stop: &Stop) -> Result<Exit, String> {
+    let Sandbox { job, folder, copied } = sandbox;
     let runtime = runtime()?;
     let lines = Console::new().part(None);
-    let program = (job.from.binary.as_path(), &job.from.server);
+    let program = job.run.from.program();
     let looked = runtime.block_on(async {
         tokio::select! {
-            looked = inventory_of_snapshot(copied, program, &job.scenario, folder, &lines) => Some(looked),
+            looked = inventory_of_snapshot(copied, program, &job.run.scenario, folder, &lines) => Some(looked),
             () = stop.asked() => None,
         }
     });

@@ -1,14 +1,15 @@
 //! `vaultquake rehearse` outside the sandbox: what is tested, and with which servers.
 
-use super::sandbox_job::{Installed, Rehearsal, Task};
+use super::accepted_differences;
 use super::sandbox_launcher::CheckedSnapshot;
-use super::{accepted_differences, preflight};
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios};
 use crate::options::RehearseOptions;
-use crate::shell::shell_quote;
+use crate::options::command_line;
 use vaultquake_model::{AbortWhen, InvariantId, ObjectiveId, ServerConfig, Span};
+use vaultquake_rehearsal::preflight::{self, SAVE};
+use vaultquake_rehearsal::sandbox::{Installed, Rehearsal, RunPlan, Task};
 use vaultquake_scenario::{describe_config, find_named, fit_config_to_copy};
 
 pub fn rehearse(options: &RehearseOptions) -> Exit {
@@ -16,10 +17,14 @@ pub fn rehearse(options: &RehearseOptions) -> Exit {
 }
 
 fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
-    preflight::no_cluster(options)?;
+    if options.cluster.is_some() {
+        return Err(usage(format!(
+            "a rehearsal never touches a running cluster: save a snapshot of it with {SAVE}, and pass the file with --snapshot"
+        )));
+    }
     let accepted = options.accept.as_deref().map(accepted_differences::read).transpose();
     let accepted = accepted.map_err(|error| usage(format!("--accept:\n{error}")))?.unwrap_or_default();
-    let audit_logs = preflight::audit_logs(&options.audit_log)?;
+    let audit_logs = preflight::audit_logs(&options.audit_log).map_err(usage)?;
     let config = load_config(&options.config)?;
     let has_commands = options.change.is_some() || !options.check.is_empty();
     let folder_of_commands = has_commands.then(std::env::current_dir).transpose();
@@ -40,21 +45,21 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
     }
     let seed = options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
     let task = Task::Rehearse(Box::new(Rehearsal {
-        to,
         change: options.change.clone(),
         checks: options.check.clone(),
         folder_of_commands,
         audit_logs,
         accepted,
-        known_findings,
-        seed,
-        overrides: from_notes.into_iter().chain(to_notes).chain(of_config).collect(),
-        command: command(options, seed),
         hide_paths: options.hide_paths,
         keeps_copy: options.keep,
         out: options.out.clone(),
     }));
-    opened.run_in_sandbox(&options.out, from, scenario, task).map(|(exit, _)| exit)
+    let overrides = [from_notes, to_notes, of_config].concat();
+    let command =
+        command_line::for_shell("rehearse", &RehearseOptions { seed: Some(seed), ..options.clone() });
+    let run =
+        RunPlan { to: Some(to), known_findings, seed, overrides, command, ..RunPlan::new(from, scenario) };
+    opened.run_in_sandbox(&options.out, run, task).map(|(exit, _)| exit)
 }
 
 /// The ordinary rehearsal, without what cannot be judged on a copy.
@@ -91,31 +96,4 @@ fn planned(
 fn patience(bytes: u64) -> Span {
     let mib = bytes >> 20;
     Span::from_secs((3 * 60 + mib).min(30 * 60))
-}
-
-fn command(options: &RehearseOptions, seed: u64) -> String {
-    let mut command = "vaultquake rehearse".to_owned();
-    let copy = &options.copy;
-    let optional = [("--seal", &copy.seal), ("--plugins", &copy.plugins), ("--accept", &options.accept)];
-    let paths = [("--snapshot", &copy.snapshot), ("--keys", &copy.keys)].into_iter();
-    let paths = paths.chain(optional.into_iter().filter_map(|(option, path)| Some((option, path.as_ref()?))));
-    let paths = paths.chain(options.config.iter().map(|path| ("--config", path)));
-    for (option, path) in paths.chain(options.audit_log.iter().map(|path| ("--audit-log", path))) {
-        command += &format!(" {option} {}", shell_quote(&path.to_string_lossy()));
-    }
-    // The text of a command may contain a secret.
-    command += &" --check COMMAND".repeat(options.check.len());
-    let to =
-        options.to.as_deref().map_or("--change COMMAND".to_owned(), |to| format!("--to {}", shell_quote(to)));
-    command += &format!(" --from {} {to} --seed {seed}", shell_quote(&copy.from));
-    for (option, is_set) in [
-        ("--allow-unpinned", options.allow_unpinned),
-        ("--hide-paths", options.hide_paths),
-        ("--keep", options.keep),
-    ] {
-        if is_set {
-            command += &format!(" {option}");
-        }
-    }
-    command
 }

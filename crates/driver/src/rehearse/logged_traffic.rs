@@ -3,7 +3,6 @@
 use crate::error::{CommandError, usage};
 use crate::options::{Backend, RunOptions};
 use crate::shell::shell_quote;
-use std::path::{Path, PathBuf};
 use vaultquake_model::TrafficSource;
 
 /// Refuses logs without a copy. Their clients and paths exist only there and in the cluster that wrote them.
@@ -37,15 +36,11 @@ pub(super) fn source(options: &RunOptions) -> Result<Option<TrafficSource>, Comm
     Ok(Some(TrafficSource { files, speed: options.copy.speed.unwrap_or(1.0) }))
 }
 
-/// Where the sandbox shows an audit log. At its own path, the audit devices of the copy would write to it.
-pub(super) fn inside(log: &Path) -> PathBuf {
-    Path::new("/audit-logs").join(log.strip_prefix("/").unwrap_or(log))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::options::CopyOptions;
+    use std::path::PathBuf;
 
     #[test]
     fn a_log_is_sent_only_to_a_copy() {

@@ -3,21 +3,19 @@
 //! The command checks everything that can be checked without a server. Then it starts itself again in a sandbox
 //! without a network, where the copy is restored and used. The keys go there through a pipe. When the
 //! pipe closes, the sandbox ends, so nothing goes on after this command was killed.
+//!
+//! This module has their options, output and exit codes. The steps are in [`vaultquake_rehearsal`].
 
 pub(crate) mod accepted_differences;
 mod blueprint;
 mod command;
 mod logged_traffic;
-mod preflight;
 mod sandbox_entrypoint;
-mod sandbox_job;
 mod sandbox_launcher;
 mod scenario_fit;
 mod scenario_run;
 mod seal;
 mod upgrade;
-mod whole_scenario;
-mod write_report;
 
 pub use blueprint::blueprint_of_snapshot;
 pub use command::rehearse;

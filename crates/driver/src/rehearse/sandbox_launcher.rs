@@ -1,10 +1,7 @@
 //! What every command that restores a snapshot does outside the sandbox: checks, the start of the sandbox, and the
 //! removal of the copy.
 
-use super::preflight;
-use super::sandbox_job::{Installed, Job, STOP, Task};
 use super::seal::{self, AutoSeal, no_relay};
-use super::whole_scenario;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::interrupts::Interrupts;
@@ -23,8 +20,11 @@ use vaultquake_cluster::machine::{ChildProcess, describe};
 use vaultquake_cluster::sandbox::keep_no_dumps;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Scenario, SnapshotFacts, TrafficSource};
+use vaultquake_rehearsal::leftovers::{expect_copy, remove_copy};
+use vaultquake_rehearsal::preflight;
+use vaultquake_rehearsal::sandbox::{Installed, Job, RunPlan, STOP, Task, check_arrives, move_files};
+use vaultquake_rehearsal::snapshot::SnapshotSeen;
 use vaultquake_run::runner::{BackendChoice, Stop};
-use vaultquake_run::snapshot_copy::{SnapshotSeen, expect_copy, remove_copy};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -73,16 +73,16 @@ impl CheckedSnapshot {
         interrupts: Arc<Interrupts>,
     ) -> Result<Self, CommandError> {
         keep_no_dumps();
-        let plugins = options.plugins.as_deref().map(preflight::plugins).transpose()?;
+        let plugins = options.plugins.as_deref().map(preflight::plugins).transpose().map_err(usage)?;
         check_out(out).map_err(CommandError::setup)?;
         terminal.line(&format!("reading {}", options.snapshot.display()));
-        let (seen, sealed_by) = preflight::snapshot(&options.snapshot)?;
+        let (seen, sealed_by) = preflight::snapshot(&options.snapshot).map_err(usage)?;
         // The seal decides which keys are needed.
         let seal = seal::read(&sealed_by.kind, options.seal.as_deref()).map_err(usage)?;
-        let unseal_keys = preflight::keys(&options.keys)?;
+        let unseal_keys = preflight::keys(&options.keys).map_err(usage)?;
         let threshold = preflight::opens(&sealed_by, unseal_keys.len()).map_err(usage)?;
-        preflight::space(out, seen.bytes)?;
-        preflight::memory(seen.bytes)?;
+        preflight::space(out, seen.bytes).map_err(CommandError::setup)?;
+        preflight::memory(seen.bytes).map_err(CommandError::setup)?;
         let snapshot = absolute(&options.snapshot)?;
         let seal = seal.map(|seal| AutoSeal::check(seal, &|text| terminal.line(text))).transpose()?;
         let (seal, unused_seal) = ((sealed_by.kind, options.seal.clone()), Mutex::new(seal));
@@ -147,52 +147,48 @@ impl CheckedSnapshot {
         }
     }
 
-    /// Does the task on a copy that runs `from`, as a whole command. Also returns the run folder, which stays.
+    /// Does the task on a copy, as a whole command. Also returns the run folder, which stays.
     pub(super) fn run_in_sandbox(
         self,
         out: &Path,
-        from: Installed,
-        scenario: Scenario,
+        run: RunPlan,
         task: Task,
     ) -> Result<(Exit, RunFolder), CommandError> {
-        let seed = if let Task::Rehearse(rehearsal) = &task { rehearsal.seed } else { 0 };
         let _lock = self.terminal.lock_machine()?;
-        let folder = RunFolder::create(out, jiff::Timestamp::now(), &scenario.name, seed);
+        let folder = RunFolder::create(out, jiff::Timestamp::now(), &run.scenario.name, run.seed);
         let (folder, stop) = (folder.map_err(CommandError::setup)?, Stop::default());
         let Some(_registered) = self.interrupts.register(&stop) else {
             return Ok((Exit::Interrupted, folder));
         };
-        let exit = self.do_task(&folder, from, scenario, task, &stop)?;
+        let exit = self.do_task(&folder, run, task, &stop)?;
         Ok((if self.interrupts.caught() { Exit::Interrupted } else { exit }, folder))
     }
 
-    /// Does the task on a copy that runs `from`, and removes the copy.
+    /// Does the task on a copy, and removes the copy.
     pub(super) fn do_task(
         &self,
         folder: &RunFolder,
-        from: Installed,
-        mut scenario: Scenario,
+        mut run: RunPlan,
         task: Task,
         stop: &Stop,
     ) -> Result<Exit, CommandError> {
         let keeps_copy = matches!(&task, Task::Rehearse(rehearsal) if rehearsal.keeps_copy);
-        let files = whole_scenario::move_files(&mut scenario).map_err(CommandError::setup)?;
-        whole_scenario::check_arrives(&scenario).map_err(CommandError::setup)?;
+        let files = move_files(&mut run.scenario).map_err(CommandError::setup)?;
+        check_arrives(&run.scenario).map_err(CommandError::setup)?;
         let mut seal = self.seal_for_a_sandbox()?;
         expect_copy(folder).map_err(CommandError::setup)?;
         if let Some(seal) = &mut seal {
             seal.relay.listen(&folder.private()).map_err(no_relay)?;
         }
         let job = Job {
-            run: absolute(folder.root())?,
+            folder: absolute(folder.root())?,
             snapshot: self.snapshot.clone(),
             plugins: self.plugins.clone(),
             facts: SnapshotFacts { bytes: self.seen.bytes, taken_at: self.seen.taken_at, restore_ms: None },
             unseal_keys: self.unseal_keys.clone(),
             threshold: self.threshold,
             seal: seal.as_ref().map(|seal| seal.relay.plan()),
-            from,
-            scenario,
+            run,
             files,
             started_at: jiff::Timestamp::now(),
             task,

@@ -1,11 +1,11 @@
 //! Which scenarios and options work on the copy of a snapshot, and what changes in a scenario there.
 
-use super::preflight::other_version;
 use super::sandbox_launcher::CheckedSnapshot;
 use crate::error::{CommandError, usage};
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, RunOptions};
 use vaultquake_model::{Criterion, FaultKind, InvariantId, Scenario, SealKind, Step, Target};
+use vaultquake_rehearsal::preflight::other_version;
 use vaultquake_run::runner::RunRequest;
 use vaultquake_scenario::fit_config_to_copy;
 

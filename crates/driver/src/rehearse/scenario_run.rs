@@ -1,6 +1,5 @@
 //! `vaultquake run --snapshot`: one run in the sandbox. Its folder is judged outside, like that of any other run.
 
-use super::sandbox_job::{Installed, Job, ScenarioRun, Task};
 use super::sandbox_launcher::CheckedSnapshot;
 use crate::exit::Exit;
 use crate::progress_output::Console;
@@ -11,8 +10,9 @@ use std::sync::Arc;
 use std::time::Instant;
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_model::record::RunFolder;
+use vaultquake_rehearsal::copy::CopiedCluster;
+use vaultquake_rehearsal::sandbox::{Installed, RunPlan, Sandbox, Task};
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, RunError, RunRequest, Stop, StopReason};
-use vaultquake_run::snapshot_copy::CopiedCluster;
 
 /// The file in the private folder in which the sandbox leaves its [`End`].
 const END: &str = "end.json";
@@ -22,7 +22,7 @@ const END: &str = "end.json";
 enum End {
     Ran,
     /// Vaultquake itself failed after the setup.
-    Trouble(String),
+    HarnessError(String),
     WrongKeys(String),
     Unsupported(String),
     Failed(String),
@@ -54,15 +54,17 @@ impl CheckedSnapshot {
         let to = request.upgraded_to.zip(upgrade_to).map(|(server, binary)| Installed { server, binary });
         let postgres = postgres.filter(|_| scenario.uses_a_database());
         let prometheus = prometheus.filter(|_| scenario.alerts.is_some());
-        let run = ScenarioRun { to, known_findings, seed, overrides, command, postgres, prometheus };
-        let done = self.do_task(folder, Installed { server, binary }, scenario, Task::Run(run.into()), stop);
+        let from = Installed { server, binary };
+        let run =
+            RunPlan { from, scenario, to, known_findings, seed, overrides, command, postgres, prometheus };
+        let done = self.do_task(folder, run, Task::Run, stop);
         let path = folder.private().join(END);
         let end = fs::read(&path).ok().and_then(|text| serde_json::from_slice(&text).ok());
         let _ = fs::remove_file(path);
         done.map_err(|error| RunError::SetUp(error.why))?;
         match end {
             Some(End::Ran) => Ok(()),
-            Some(End::Trouble(why)) => {
+            Some(End::HarnessError(why)) => {
                 stop.ask(StopReason::Trouble(why));
                 Ok(())
             }
@@ -74,40 +76,41 @@ impl CheckedSnapshot {
     }
 }
 
-/// The part inside the sandbox.
-pub(super) fn run_inside(
-    job: &Job,
-    run: &ScenarioRun,
-    folder: &RunFolder,
-    copied: &Arc<CopiedCluster>,
-    stop: &Stop,
-) -> Result<Exit, String> {
-    let request = RunRequest {
-        scenario: job.scenario.clone(),
+/// The run of the job, on its copy.
+pub(super) fn request(Sandbox { job, copied, .. }: &Sandbox) -> RunRequest {
+    let run = &job.run;
+    RunRequest {
+        scenario: run.scenario.clone(),
         overrides: run.overrides.clone(),
         seed: run.seed,
         backend: BackendChoice::Copied {
-            binary: job.from.binary.clone(),
+            binary: run.from.binary.clone(),
             upgrade_to: run.to.as_ref().map(|to| to.binary.clone()),
             copied: copied.clone(),
         },
-        server: job.from.server.clone(),
+        server: run.from.server.clone(),
         upgraded_to: run.to.as_ref().map(|to| to.server.clone()),
-        out: job.run.clone(),
+        out: job.folder.clone(),
         command: run.command.clone(),
         known_findings: run.known_findings.clone(),
         saved_states: None,
         siblings: ParallelRuns::at_once(1),
         postgres: run.postgres.clone(),
         prometheus: run.prometheus.clone(),
-    };
+    }
+}
+
+/// The part inside the sandbox.
+pub(super) fn run_inside(sandbox: &Sandbox, stop: &Stop) -> Result<Exit, String> {
+    let Sandbox { folder, copied, .. } = sandbox;
     let lines = Arc::new(Console::new().part(None));
-    let ended = run_blocking(request, folder, jiff::Timestamp::now(), Instant::now(), lines.clone(), stop);
+    let ended =
+        run_blocking(request(sandbox), folder, jiff::Timestamp::now(), Instant::now(), lines.clone(), stop);
     lines.finish();
     copied.kms_close_for_good();
-    without_keys(copied, folder)?;
+    sandbox.check_for_leaks()?;
     let end = match (ended, stop.reason()) {
-        (Ok(()), Some(StopReason::Trouble(why))) => End::Trouble(why),
+        (Ok(()), Some(StopReason::Trouble(why))) => End::HarnessError(why),
         (Ok(()), _) => End::Ran,
         (Err(RunError::Bootstrap(BootstrapError::WrongKeys(why))), _) => End::WrongKeys(why),
         (Err(RunError::Unsupported { what, .. }), _) => End::Unsupported(what),
@@ -116,13 +119,4 @@ pub(super) fn run_inside(
     let text = serde_json::to_vec(&end).expect("it is plain text");
     folder.write_secret(END, &text).map_err(|error| error.to_string())?;
     Ok(Exit::Pass)
-}
-
-/// Fails if a key or the token of the copy is in a file that can be shared.
-pub(super) fn without_keys(copied: &CopiedCluster, folder: &RunFolder) -> Result<(), String> {
-    match copied.find_leak(folder) {
-        Ok(None) => Ok(()),
-        Ok(Some(leak)) => Err(format!("this is a bug in Vaultquake: {leak}; remove that file")),
-        Err(error) => Err(format!("the run folder could not be searched for keys: {error}")),
-    }
 }

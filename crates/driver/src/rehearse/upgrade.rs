@@ -1,84 +1,75 @@
-//! Rehearses inside the sandbox: first the requests of the clients on two single nodes, then the upgrade of three.
+//! Rehearses inside the sandbox: the requests of the clients on two single nodes, the upgrade of three, and the sheet.
 
-use super::sandbox_job::{Job, Rehearsal};
-use super::scenario_run::without_keys;
-use super::write_report::write_upgrade_report;
+use super::accepted_differences;
+use super::scenario_run::request;
 use crate::exit::Exit;
+use crate::frontend::{outln, wants_colour};
 use crate::progress_output::Console;
 use crate::runtime::{run_blocking, runtime};
 use crate::write_reports::judge_and_report;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 use vaultquake_cluster::machine::FileLock;
+use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Cause, CopyStage, RehearsalFacts, Rehearsed, RunResult};
-use vaultquake_run::runner::{
-    BackendChoice, ParallelRuns, Progress, RunRequest, SidesPlan, Stop, compare_sides,
-};
-use vaultquake_run::snapshot_copy::CopiedCluster;
+use vaultquake_model::{Cause, RehearsalReport, Verdict};
+use vaultquake_rehearsal::facts::{self, UpgradeRun};
+use vaultquake_rehearsal::sandbox::{Rehearsal, Sandbox};
+use vaultquake_rehearsal::sides::{self, Comparison};
+use vaultquake_rehearsal::verdict::judge_rehearsal;
+use vaultquake_report as report;
+use vaultquake_run::runner::{Progress, Stop, StopReason};
 
-/// Rehearses, and writes the upgrade report.
-pub fn upgrade(
-    job: &Job,
-    rehearsal: &Rehearsal,
-    folder: &RunFolder,
-    copied: &Arc<CopiedCluster>,
-    stop: &Stop,
-) -> Result<Exit, String> {
+const JSON: &str = "copy.json";
+const HTML: &str = "copy.html";
+const MARKDOWN: &str = "copy.md";
+const ACCEPT: &str = "to-accept.yaml";
+
+/// Only a pass is GO.
+pub fn upgrade(sandbox: &Sandbox, rehearsal: &Rehearsal, stop: &Stop) -> Result<Exit> {
     let began = Instant::now();
     let lines = Arc::new(Console::new().part(None));
-    let mut seen = compare(job, rehearsal, folder, copied, lines.as_ref(), stop)?;
-    // Each node would refuse the user's configuration again, minutes later.
-    let has_config = job.scenario.deployment().config.is_some() && seen.rehearsed == Rehearsed::Upgrade;
-    if let Some(end) = seen.not_compared.take_if(|end| has_config && end.by == Cause::Server) {
-        copied.broke_off(end.stage, end.by, end.why);
-    }
-    let is_restored = copied.with_facts(|facts| facts.broken_off.is_none());
-    let goes_on = seen.rehearsed == Rehearsed::Upgrade && is_restored && !stop.is_asked();
-    let zero = Instant::now();
-    let result = if goes_on {
-        node_by_node(job, rehearsal, folder, copied, (lines.clone(), zero), stop)
+    let sides = compare_sides(sandbox, rehearsal, lines.as_ref(), stop)?;
+    let (run, failure) = if sides.leads_to_upgrade() && !stop.is_asked() {
+        upgrade_under_load(sandbox, lines.clone(), stop)
     } else {
-        copied.kms_close_for_good();
-        copied.read_logs();
-        None
+        sandbox.copied.kms_close_for_good();
+        sandbox.copied.read_logs();
+        (None, None)
     };
     lines.finish();
-    seen.config_changes = job.scenario.deployment().config.as_ref().map(|config| config.changes_by_reason());
-    seen.kms_opening = copied.kms_opening();
-    seen.usage = result.as_ref().and_then(|result| result.growth()?.versions.clone());
-    copied.with_facts(|facts| facts.took_ms = began.elapsed().as_secs_f64() * 1e3);
-    let exit = write_upgrade_report(rehearsal, folder, copied, (&seen, result), zero, stop)?;
-    without_keys(copied, folder).map(|()| exit)
+    let interrupted = match stop.reason() {
+        Some(StopReason::Interrupted(signal)) => Some(format!("{signal} interrupted the rehearsal")),
+        _ => None,
+    };
+    let failure = failure.or_else(|| interrupted.clone());
+    let (facts, seen) = facts::assemble(sandbox, rehearsal, sides, run, failure, began.elapsed());
+    let sheet = judge_rehearsal(&facts, &seen, &rehearsal.accepted, rehearsal.hide_paths);
+    write_sheet(&sheet, &sandbox.folder, &rehearsal.out)?;
+    sandbox.check_for_leaks()?;
+    Ok(match facts.broken_off.map(|end| end.by) {
+        _ if interrupted.is_some() => Exit::Interrupted,
+        Some(Cause::Keys) => Exit::Usage,
+        Some(Cause::Other) => Exit::Trouble,
+        _ if seen.not_compared.is_some() && sheet.copy.verdict != Verdict::Fail => Exit::Trouble,
+        _ => sheet.copy.verdict.into(),
+    })
 }
 
-fn compare(
-    job: &Job,
+fn compare_sides(
+    sandbox: &Sandbox,
     rehearsal: &Rehearsal,
-    folder: &RunFolder,
-    copied: &Arc<CopiedCluster>,
     progress: &dyn Progress,
     stop: &Stop,
-) -> Result<RehearsalFacts, String> {
+) -> Result<Comparison> {
     // `clean` removes the copy of a run whose lock is free.
-    let _lock = FileLock::try_acquire(&folder.lock()).map_err(|error| error.to_string())?;
-    let plan = SidesPlan {
-        old: (&job.from.binary, &job.from.server),
-        new: (&rehearsal.to.binary, &rehearsal.to.server),
-        scenario: &job.scenario,
-        change: rehearsal.change.as_deref(),
-        checks: &rehearsal.checks,
-        audit_logs: &rehearsal.audit_logs_inside(),
-    };
-    let runtime = runtime()?;
+    let _lock = FileLock::try_acquire(&sandbox.folder.lock())?;
+    let (runtime, note) = (runtime()?, |line: &str| progress.note(line));
     let seen = runtime.block_on(async {
         tokio::select! {
-            seen = compare_sides(copied, &plan, folder, progress) => seen,
-            () = stop.asked() => {
-                let mut seen = RehearsalFacts::default();
-                seen.rehearsed = plan.rehearsed();
-                seen
-            }
+            seen = sides::compare(sandbox, rehearsal, progress, &note) => seen,
+            () = stop.asked() => Comparison::empty(sandbox, rehearsal),
         }
     });
     // After a Ctrl-C, a thread may still be reading a long log.
@@ -86,43 +77,34 @@ fn compare(
     Ok(seen)
 }
 
-/// Upgrades the copy under load. `zero` is the start of the run's clock.
-fn node_by_node(
-    job: &Job,
-    rehearsal: &Rehearsal,
-    folder: &RunFolder,
-    copied: &Arc<CopiedCluster>,
-    (progress, zero): (Arc<dyn Progress>, Instant),
+/// Also returns why the setup or Vaultquake itself failed. Such a run may still have been judged.
+fn upgrade_under_load(
+    sandbox: &Sandbox,
+    progress: Arc<dyn Progress>,
     stop: &Stop,
-) -> Option<RunResult> {
-    let request = RunRequest {
-        scenario: job.scenario.clone(),
-        overrides: rehearsal.overrides.clone(),
-        seed: rehearsal.seed,
-        backend: BackendChoice::Copied {
-            binary: job.from.binary.clone(),
-            upgrade_to: Some(rehearsal.to.binary.clone()),
-            copied: copied.clone(),
-        },
-        server: job.from.server.clone(),
-        upgraded_to: Some(rehearsal.to.server.clone()),
-        out: job.run.clone(),
-        command: rehearsal.command.clone(),
-        known_findings: rehearsal.known_findings.clone(),
-        saved_states: None,
-        siblings: ParallelRuns::at_once(1),
-        postgres: None,
-        prometheus: None,
-    };
-    let ended = run_blocking(request, folder, jiff::Timestamp::now(), zero, progress, stop);
-    if let Err(error) = &ended {
-        copied.broke_off(CopyStage::Upgrade, Cause::Other, error.to_string());
+) -> (Option<UpgradeRun>, Option<String>) {
+    let zero = Instant::now();
+    let ended = run_blocking(request(sandbox), &sandbox.folder, jiff::Timestamp::now(), zero, progress, stop);
+    let failure = ended.err().map(|error| error.to_string());
+    let Ok(judged) = judge_and_report(&sandbox.folder) else { return (None, failure) };
+    let failure = failure.or(judged.harness_failed.map(|why| format!("Vaultquake itself failed: {why}")));
+    (Some(UpgradeRun { result: judged.result, zero }), failure)
+}
+
+/// Writes it in all forms, and prints it even if that fails.
+fn write_sheet(sheet: &RehearsalReport, folder: &RunFolder, out: &Path) -> Result<()> {
+    let json = serde_json::to_string_pretty(sheet)? + "\n";
+    let written = folder
+        .write_whole(JSON, json.as_bytes())
+        .and_then(|_| folder.write_whole(MARKDOWN, report::upgrade_report_markdown(sheet).as_bytes()))
+        .and_then(|_| folder.write_whole(HTML, report::upgrade_report_html(sheet).as_bytes()));
+    outln!("{}", report::upgrade_report_terminal(sheet, wants_colour()));
+    written?;
+    let shown = out.join(folder.root().file_name().unwrap_or_default());
+    outln!("sheet: {}", shown.join(HTML).display());
+    if let Some(text) = accepted_differences::proposal(sheet) {
+        folder.write_whole(ACCEPT, text.as_bytes())?;
+        outln!("entries for --accept: {}", shown.join(ACCEPT).display());
     }
-    let judged = judge_and_report(folder).map_err(|error| error.to_string());
-    if let Ok(judged) = &judged
-        && let Some(why) = &judged.harness_failed
-    {
-        copied.broke_off(CopyStage::Upgrade, Cause::Other, format!("Vaultquake itself failed: {why}"));
-    }
-    judged.ok().map(|judged| judged.result)
+    Ok(())
 }

@@ -1,11 +1,11 @@
 //! Reads secrets of the copied cluster through every node while it is upgraded, and compares them with what they were.
 
+use crate::inventory::collect::{Options, digest_at};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::task::JoinHandle;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
-use vaultquake_inventory::collect::{Options, digest_at};
 use vaultquake_model::{Inventory, ResourceKind};
 
 /// Enough to notice a broken mount, and few enough to read each of them often.

@@ -2,7 +2,7 @@
 
 use super::peak_memory::peak_bytes;
 use super::restore::OPENS_WITHIN;
-use crate::watchdog::active_node;
+use crate::active_node::active_node;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node, Signal};

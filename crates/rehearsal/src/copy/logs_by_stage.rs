@@ -1,10 +1,10 @@
 //! Divides the servers' logs into the stages of a rehearsal.
 
+use crate::inventory::logs::{attempts, group};
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::backend::Cluster;
-use vaultquake_inventory::logs::{attempts, group};
 use vaultquake_model::{CopyStage, EgressAttempt, NodeId, StageLogs};
 
 /// More than this is not read of one node in one stage. A server that repeats itself has said everything long before.

@@ -1,6 +1,4 @@
 //! What a cluster holds, read without changing it, and the meaning of its log messages.
-//!
-//! Internal: the library is the crate `vaultquake`.
 
 pub mod collect;
 pub mod crawl;

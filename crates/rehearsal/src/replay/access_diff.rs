@@ -1,9 +1,9 @@
 //! What two responses to one request mean for the client.
 
-use crate::request::{Operation, Purpose, Request, text};
-use crate::response::Outcome::{Absent, Denied, Error, Success, Unsupported};
-use crate::response::Response;
-use crate::response_content::Content;
+use super::request::{Operation, Purpose, Request, text};
+use super::response::Outcome::{Absent, Denied, Error, Success, Unsupported};
+use super::response::Response;
+use super::response_content::Content;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use vaultquake_model::Effect::{self, Gained, Lost, Same};

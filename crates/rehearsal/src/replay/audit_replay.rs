@@ -3,15 +3,15 @@
 //! A log has a hash in place of each value. The snapshot has the salt, so the names that the copy knows
 //! anyway can be hashed. Nothing else is ever hashed, so no secret is guessed.
 
-use crate::client_identity::{ANONYMOUS, Client, Finder};
-use crate::compared_server::Server;
-use crate::engine_requests::Objects;
-use crate::parameter_limit_requests::allowed_value;
-use crate::policy_requests::Rules;
-use crate::progress::Counter;
-use crate::read_access_config::Survey;
-use crate::request::{MADE_UP, Operation, Purpose, Request, spellings, strings, text};
-use crate::response::{Outcome, Response};
+use super::client_identity::{ANONYMOUS, Client, Finder};
+use super::compared_server::Server;
+use super::engine_requests::Objects;
+use super::parameter_limit_requests::allowed_value;
+use super::policy_requests::Rules;
+use super::progress::Counter;
+use super::read_access_config::Survey;
+use super::request::{MADE_UP, Operation, Purpose, Request, spellings, strings, text};
+use super::response::{Outcome, Response};
 use ring::hmac;
 use serde_json::{Value, json};
 use std::cmp::Reverse;
@@ -289,8 +289,8 @@ pub fn fate(logged: auditlog::Outcome, before: &Response) -> LogFate {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client_identity::all_clients;
-    use crate::engine_requests::tests::cluster;
+    use crate::replay::client_identity::all_clients;
+    use crate::replay::engine_requests::tests::cluster;
 
     fn bodies(path: &str, data: Value) -> (Value, Option<Value>) {
         let (survey, objects) = cluster();

@@ -1,9 +1,9 @@
 //! The clients that only a change brings forth: new and altered ways to log in, and tokens from before it.
 
-use crate::client_identity::{Client, Finder, Login};
-use crate::compared_server::{Server, for_each};
-use crate::read_access_config::Survey;
-use crate::request::{MADE_UP, strings};
+use super::client_identity::{Client, Finder, Login};
+use super::compared_server::{Server, for_each};
+use super::read_access_config::Survey;
+use super::request::{MADE_UP, strings};
 use serde_json::json;
 use std::collections::BTreeSet;
 use vaultquake_auditlog::Identity;

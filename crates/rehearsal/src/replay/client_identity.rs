@@ -2,9 +2,9 @@
 //!
 //! A client is an entity with the role by which it logs in, a role, or a token with a policy that nobody else has.
 
-use crate::compared_server::{Server, for_each};
-use crate::read_access_config::{Alias, AliasName, Entity, Role, Survey};
-use crate::request::{MADE_UP, strings};
+use super::compared_server::{Server, for_each};
+use super::read_access_config::{Alias, AliasName, Entity, Role, Survey};
+use super::request::{MADE_UP, strings};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_auditlog::Identity;

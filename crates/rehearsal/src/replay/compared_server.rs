@@ -1,7 +1,7 @@
 //! One side of the comparison: an active node, and a root token for it.
 
-use crate::request::{Operation, Request};
-use crate::response::{Outcome, Response};
+use super::request::{Operation, Request};
+use super::response::{Outcome, Response};
 use futures_util::{StreamExt, stream};
 use serde_json::Value;
 use std::time::Duration;

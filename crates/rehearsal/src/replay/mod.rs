@@ -7,8 +7,6 @@
 //! * **Entry by entry.** A [`Change`] accounts for all that a command wrote to the store.
 //! * **As load.** A [`Playlist`] has the requests of audit logs with their times, for a run on one copy.
 //! * **Only for copies.** It overwrites passwords, trusted keys and secrets.
-//!
-//! Internal: the library is the crate `vaultquake`.
 
 mod access_diff;
 mod audit_replay;

@@ -1,6 +1,6 @@
 //! The networks that a role is bound to.
 
-use crate::request::strings;
+use super::request::strings;
 use ipnet::IpNet;
 use serde_json::Value;
 use std::net::IpAddr;

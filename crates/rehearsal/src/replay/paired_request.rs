@@ -1,11 +1,11 @@
 //! Sends one request of a client to both sides, and finds out whether a difference is real.
 
-use crate::access_diff::Pair;
-use crate::client_identity::Client;
-use crate::compared_server::{Server, WITHIN};
-use crate::request::{FROM_BEFORE, Operation, Request, text};
-use crate::response::{Outcome, Response};
-use crate::response_content::capabilities;
+use super::access_diff::Pair;
+use super::client_identity::Client;
+use super::compared_server::{Server, WITHIN};
+use super::request::{FROM_BEFORE, Operation, Request, text};
+use super::response::{Outcome, Response};
+use super::response_content::capabilities;
 use serde_json::json;
 use std::borrow::Cow;
 use std::time::Instant;

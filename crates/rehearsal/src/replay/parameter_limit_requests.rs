@@ -1,7 +1,7 @@
 //! Requests that try the limits which a rule sets to parameters.
 
-use crate::policy_parser::Rule;
-use crate::request::{MADE_UP, Purpose, Request, filled, text};
+use super::policy_parser::Rule;
+use super::request::{MADE_UP, Purpose, Request, filled, text};
 use serde_json::{Map, Value, json};
 
 /// The number of values of one parameter that are tried.
@@ -76,8 +76,8 @@ fn forms(kind: &str, named: &[Value]) -> Vec<(String, Value)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::policy_parser::rules;
-    use crate::request::Operation;
+    use crate::replay::policy_parser::rules;
+    use crate::replay::request::Operation;
 
     #[test]
     fn each_limit_is_met_and_broken() {

@@ -3,18 +3,18 @@
 //! Only requests that succeed on the undisturbed copy are kept, so every error during the run is the cluster's. Each is
 //! tried first. Writes are tried twice, because a load repeats them.
 
-use crate::audit_replay::{self, Logged, Sender};
-use crate::busiest_time::{Reach, busiest};
-use crate::client_identity::{ANONYMOUS, Client, all_clients, make_tokens};
-use crate::compared_server::{Server, for_each};
-use crate::engine_requests::Objects;
-use crate::logins::Logins;
-use crate::policy_requests::Rules;
-use crate::progress::Counter;
-use crate::read_access_config::Survey;
-use crate::request::{Operation, Request};
-use crate::request_order::{Phase, is_never_sent, place};
-use crate::response::Outcome;
+use super::audit_replay::{self, Logged, Sender};
+use super::busiest_time::{Reach, busiest};
+use super::client_identity::{ANONYMOUS, Client, all_clients, make_tokens};
+use super::compared_server::{Server, for_each};
+use super::engine_requests::Objects;
+use super::logins::Logins;
+use super::policy_requests::Rules;
+use super::progress::Counter;
+use super::read_access_config::Survey;
+use super::request::{Operation, Request};
+use super::request_order::{Phase, is_never_sent, place};
+use super::response::Outcome;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

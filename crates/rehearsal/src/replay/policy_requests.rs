@@ -1,13 +1,13 @@
 //! Derives requests from the rules of a client's policies: on paths inside each rule and just outside it.
 
-use crate::client_identity::Client;
-use crate::engine_requests::{Objects, is_templated};
-use crate::parameter_limit_requests::within_and_beyond;
-use crate::policy_parser::{Rule, TemplateValues, covers, literal_prefix, resolved};
-use crate::read_access_config::Survey;
-use crate::request::{MADE_UP, Operation, Purpose, Request};
-use crate::request_order::{is_never_sent, secret_of};
-use crate::unusual_requests;
+use super::client_identity::Client;
+use super::engine_requests::{Objects, is_templated};
+use super::parameter_limit_requests::within_and_beyond;
+use super::policy_parser::{Rule, TemplateValues, covers, literal_prefix, resolved};
+use super::read_access_config::Survey;
+use super::request::{MADE_UP, Operation, Purpose, Request};
+use super::request_order::{is_never_sent, secret_of};
+use super::unusual_requests;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -296,10 +296,10 @@ fn parent(path: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client_identity::all_clients;
-    use crate::engine_requests::tests::cluster;
-    use crate::policy_parser::rules;
-    use crate::read_access_config::{Entity, Policy};
+    use crate::replay::client_identity::all_clients;
+    use crate::replay::engine_requests::tests::cluster;
+    use crate::replay::policy_parser::rules;
+    use crate::replay::read_access_config::{Entity, Policy};
 
     /// One entity for each team, all with this policy.
     fn with_policy(text: &str, teams: &[&str]) -> (Survey, Objects) {

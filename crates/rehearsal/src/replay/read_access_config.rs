@@ -1,8 +1,8 @@
 //! Reads everything that decides who may do what: mounts, policies, roles, entities and groups. Nothing is cut off.
 
-use crate::compared_server::{Server, for_each};
-use crate::policy_parser::{self, Rule, TemplateValues};
-use crate::request::{strings, text};
+use super::compared_server::{Server, for_each};
+use super::policy_parser::{self, Rule, TemplateValues};
+use super::request::{strings, text};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{Gap, RoleName};

@@ -1,8 +1,8 @@
 //! The order of the requests, so that what one of them writes does not decide the response to another.
 
-use crate::engine_requests::Objects;
-use crate::read_access_config::Survey;
-use crate::request::{Operation, Request};
+use super::engine_requests::Objects;
+use super::read_access_config::Survey;
+use super::request::{Operation, Request};
 
 /// Reads that never end, take long, or work only in the copy.
 const NEVER_READ: [&str; 5] =
@@ -110,7 +110,7 @@ pub fn place(request: &Request, survey: &Survey, objects: &Objects) -> (Phase, O
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine_requests::tests::cluster;
+    use crate::replay::engine_requests::tests::cluster;
 
     #[test]
     fn what_could_spoil_other_requests_comes_after_them() {

@@ -3,14 +3,14 @@
 //! Of the clients that hold a rule under the same circumstances, one or two try all of it. The others send one request for each
 //! templated rule, or else one at all. Where those lose or gain access, the others are tested too.
 
-use crate::audit_replay::{self, Logged, Sender};
-use crate::client_identity::{ANONYMOUS, Client, OPERATOR};
-use crate::logins::Logins;
-use crate::policy_parser::Rule;
-use crate::policy_requests::{ClientRule, Rules};
-use crate::request::{Operation, Request};
-use crate::request_order::is_never_sent;
-use crate::unusual_requests;
+use super::audit_replay::{self, Logged, Sender};
+use super::client_identity::{ANONYMOUS, Client, OPERATOR};
+use super::logins::Logins;
+use super::policy_parser::Rule;
+use super::policy_requests::{ClientRule, Rules};
+use super::request::{Operation, Request};
+use super::request_order::is_never_sent;
+use super::unusual_requests;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use vaultquake_auditlog as auditlog;
 use vaultquake_model::{LogFate, LogShare};

@@ -1,6 +1,6 @@
 //! What a successful response gives the client, apart from everything that differs between any two responses.
 
-use crate::request::{Operation, Request, strings, text};
+use super::request::{Operation, Request, strings, text};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use x509_parser::pem::parse_x509_pem;

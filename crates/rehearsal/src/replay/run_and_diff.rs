@@ -1,16 +1,16 @@
 //! Sends the planned requests phase by phase, and records what differs.
 
-use crate::audit_replay;
-use crate::change::Causes;
-use crate::client_identity::Client;
-use crate::compared_server::AT_ONCE;
-use crate::paired_request::{Compared, Handling, Sides};
-use crate::policy_requests::{Rules, own_name};
-use crate::progress::Counter;
-use crate::request::{MADE_UP, Operation, Purpose, Request};
-use crate::request_order::{Phase, place, secret_of};
-use crate::request_plan::{Group, Plan, Probe, Source};
-use crate::response::Response;
+use super::audit_replay;
+use super::change::Causes;
+use super::client_identity::Client;
+use super::compared_server::AT_ONCE;
+use super::paired_request::{Compared, Handling, Sides};
+use super::policy_requests::{Rules, own_name};
+use super::progress::Counter;
+use super::request::{MADE_UP, Operation, Purpose, Request};
+use super::request_order::{Phase, place, secret_of};
+use super::request_plan::{Group, Plan, Probe, Source};
+use super::response::Response;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};

@@ -1,9 +1,9 @@
 //! Quirks in the requests of some clients, which neither a policy nor a log shows. Servers clean a path, and respond at
 //! some, before they audit.
 
-use crate::engine_requests::Objects;
-use crate::read_access_config::Survey;
-use crate::request::{MADE_UP, Operation, Purpose, Request};
+use super::engine_requests::Objects;
+use super::read_access_config::Survey;
+use super::request::{MADE_UP, Operation, Purpose, Request};
 use serde_json::{Value, json};
 
 /// What monitoring and emergency procedures read.

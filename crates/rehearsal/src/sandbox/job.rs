@@ -1,17 +1,16 @@
 //! What a command tells the program inside the sandbox, as one line of JSON.
 
-use super::whole_scenario;
+use super::whole_scenario::{self, OPERATORS_FOLDER, audit_log_inside};
 use serde::{Deserialize, Serialize};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use vaultquake_cluster::sandbox::SealPlan;
 use vaultquake_cluster::services::Installation;
 use vaultquake_model::{Acceptance, CopyServer, KnownFinding, Scenario, Server, SnapshotFacts};
-use vaultquake_run::snapshot_copy::OPERATORS_FOLDER;
 
 /// Has no `Debug`, because it contains the keys. All paths are absolute.
 #[derive(Serialize, Deserialize)]
 pub struct Job {
-    pub run: PathBuf,
+    pub folder: PathBuf,
     pub snapshot: PathBuf,
     /// The folder of external plugins.
     pub plugins: Option<PathBuf>,
@@ -20,14 +19,39 @@ pub struct Job {
     pub threshold: usize,
     /// With it, the keys are recovery keys.
     pub seal: Option<SealPlan>,
-    /// What the cluster of the snapshot runs.
-    pub from: Installed,
-    #[serde(with = "whole_scenario")]
-    pub scenario: Scenario,
+    pub run: RunPlan,
     /// The files that the scenario needs, each with its path in the sandbox.
     pub files: Vec<(PathBuf, PathBuf)>,
     pub started_at: jiff::Timestamp,
     pub task: Task,
+}
+
+/// What is decided outside about the run on the copy.
+#[derive(Serialize, Deserialize)]
+pub struct RunPlan {
+    /// What the cluster of the snapshot runs.
+    pub from: Installed,
+    /// The server that the copy is upgraded to.
+    pub to: Option<Installed>,
+    #[serde(with = "whole_scenario")]
+    pub scenario: Scenario,
+    pub known_findings: Vec<KnownFinding>,
+    pub seed: u64,
+    pub overrides: Vec<String>,
+    pub command: String,
+    pub postgres: Option<Installation>,
+    pub prometheus: Option<PathBuf>,
+}
+
+impl RunPlan {
+    pub fn new(from: Installed, scenario: Scenario) -> Self {
+        let (to, known_findings, seed, overrides, command, postgres, prometheus) = Default::default();
+        Self { from, to, scenario, known_findings, seed, overrides, command, postgres, prometheus }
+    }
+
+    pub fn last_server(&self) -> &Installed {
+        self.to.as_ref().unwrap_or(&self.from)
+    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -39,46 +63,17 @@ pub enum Task {
     },
     Rehearse(Box<Rehearsal>),
     /// Run the scenario. It is judged outside.
-    Run(Box<ScenarioRun>),
-}
-
-impl Task {
-    /// The server that the copy is upgraded to.
-    pub fn to(&self) -> Option<&Installed> {
-        match self {
-            Task::Blueprint { .. } => None,
-            Task::Rehearse(rehearsal) => Some(&rehearsal.to),
-            Task::Run(run) => run.to.as_ref(),
-        }
-    }
-}
-
-/// The rest of a `RunRequest`.
-#[derive(Serialize, Deserialize)]
-pub struct ScenarioRun {
-    pub to: Option<Installed>,
-    pub known_findings: Vec<KnownFinding>,
-    pub seed: u64,
-    pub overrides: Vec<String>,
-    pub command: String,
-    pub postgres: Option<Installation>,
-    pub prometheus: Option<PathBuf>,
+    Run,
 }
 
 #[derive(Serialize, Deserialize)]
 pub struct Rehearsal {
-    /// The same as the cluster runs now, if a change is rehearsed.
-    pub to: Installed,
     pub change: Option<String>,
     pub checks: Vec<String>,
     /// The folder in which these commands run; `None` if there are none.
     pub folder_of_commands: Option<PathBuf>,
     pub audit_logs: Vec<PathBuf>,
     pub accepted: Vec<Acceptance>,
-    pub known_findings: Vec<KnownFinding>,
-    pub seed: u64,
-    pub overrides: Vec<String>,
-    pub command: String,
     pub hide_paths: bool,
     /// The stores of the copy stay on disk at the end.
     pub keeps_copy: bool,
@@ -88,7 +83,7 @@ pub struct Rehearsal {
 
 impl Rehearsal {
     pub fn audit_logs_inside(&self) -> Vec<PathBuf> {
-        self.audit_logs.iter().map(|log| super::logged_traffic::inside(log)).collect()
+        self.audit_logs.iter().map(|log| audit_log_inside(log)).collect()
     }
 
     /// What the sandbox shows for the operator, each with its path there.
@@ -113,6 +108,10 @@ pub struct Installed {
 }
 
 impl Installed {
+    pub fn program(&self) -> (&Path, &Server) {
+        (&self.binary, &self.server)
+    }
+
     pub fn in_words(&self) -> CopyServer {
         let product = match self.server.product.as_str() {
             "vault" => "Vault",

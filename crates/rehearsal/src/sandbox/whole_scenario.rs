@@ -6,7 +6,9 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::path::{Path, PathBuf};
 use vaultquake_model::{BalancerKind, Program, Scenario};
-use vaultquake_run::snapshot_copy::OPERATORS_FOLDER;
+
+/// Where the sandbox shows the folder in which the operator started the rehearsal.
+pub const OPERATORS_FOLDER: &str = "/operator";
 
 /// The fields of a scenario that serde skips.
 #[derive(Default, Serialize, Deserialize)]
@@ -76,7 +78,7 @@ pub fn move_files(scenario: &mut Scenario) -> Result<Vec<(PathBuf, PathBuf)>, St
         files.extend(move_program(program)?);
     }
     for log in scenario.deployment_mut().traffic.iter_mut().flat_map(|traffic| &mut traffic.files) {
-        let inside = super::logged_traffic::inside(log);
+        let inside = audit_log_inside(log);
         files.push((std::mem::replace(log, inside.clone()), inside));
     }
     files.sort();
@@ -108,6 +110,11 @@ fn move_program(program: &mut Program) -> Result<Vec<(PathBuf, PathBuf)>, String
 
 fn absolute(path: &Path) -> Result<PathBuf, String> {
     std::path::absolute(path).map_err(|error| format!("{}: {error}", path.display()))
+}
+
+/// Where the sandbox shows an audit log. At its own path, the audit devices of the copy would write to it.
+pub(super) fn audit_log_inside(log: &Path) -> PathBuf {
+    Path::new("/audit-logs").join(log.strip_prefix("/").unwrap_or(log))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Finds the entries of the store that were written between two snapshots. Each write encrypts anew, so no key is needed.
 
-use super::snapshot_file::{STATE, field, number};
+use crate::replay::TouchedEntry;
+use crate::snapshot::{STATE, field, number};
 use flate2::read::GzDecoder;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hasher};
@@ -9,7 +10,6 @@ use std::path::Path;
 use std::time::Duration;
 use vaultquake_client::Client;
 use vaultquake_cluster::machine::blocking;
-use vaultquake_replay::TouchedEntry;
 
 const WITHIN: Duration = Duration::from_secs(30 * 60);
 /// Servers revoke tokens and move mounts after they have responded.
@@ -80,8 +80,8 @@ pub fn touched_entries([before, after]: [StoreDigests; 2], control: [StoreDigest
 
 #[cfg(test)]
 mod tests {
-    use super::super::snapshot_file::testing::snapshot;
     use super::*;
+    use crate::snapshot::testing::snapshot;
 
     #[test]
     fn what_is_added_written_or_removed_is_touched() {

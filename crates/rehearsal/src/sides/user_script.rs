@@ -1,5 +1,6 @@
 //! Runs a command of the operator against one server of the sandbox.
 
+use crate::sandbox::OPERATORS_FOLDER;
 use rustix::process::Signal;
 use std::ffi::OsString;
 use std::io::{self, Read, Seek, SeekFrom};
@@ -12,8 +13,6 @@ use vaultquake_cluster::backend::Credentials;
 use vaultquake_cluster::machine::{ChildProcess, poll_until};
 use vaultquake_cluster::server::NO_CALLS_OUT;
 
-/// Where the sandbox shows the folder in which the operator started the rehearsal.
-pub const OPERATORS_FOLDER: &str = "/operator";
 const WITHIN: Duration = Duration::from_secs(10 * 60);
 const SHOWN_LINES: usize = 10;
 const SHOWN_BYTES: i64 = 4096;

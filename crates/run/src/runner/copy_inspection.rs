@@ -1,13 +1,14 @@
-//! Looks at a copied cluster outside of phases: after the load, whether the old version can still use its store, and
-//! without any load for a blueprint.
+//! What a run does only on the copy of a snapshot.
 
+use super::run_error::setup_failed;
 use super::{BackendChoice, Progress, RunError, RunRequest, Stop, StopReason, Testbed};
-use crate::snapshot_copy::{CopiedCluster, WAY_BACK};
 use std::path::Path;
 use std::sync::Arc;
-use vaultquake_cluster::machine::{blocking, copy_below, random_run_id};
+use vaultquake_cluster::backend::Cluster;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Cause, CopyStage, Inventory, Scenario, Server};
+use vaultquake_model::{Inventory, Scenario, Server};
+use vaultquake_rehearsal::after_upgrade::{take_inventory, try_rollback};
+use vaultquake_rehearsal::copy::{CopiedCluster, SingleNode};
 
 /// Lets a copied cluster reach its KMS during the load, in which nodes are replaced and any of them may become active.
 pub(super) async fn with_kms_of_copy<T>(testbed: &Testbed, stop: &Stop, load: impl Future<Output = T>) -> T {
@@ -34,42 +35,21 @@ pub(super) async fn inspect_copy_after_run(
         return Ok(());
     }
     let is_of_server = !matches!(stop.reason(), Some(StopReason::Interrupted(_) | StopReason::Trouble(_)));
-    if is_of_server
-        && let Err(error) = copied.look_again(testbed.cluster.as_ref(), &testbed.prefix, progress).await
-    {
-        let by = match copied.is_untouched(testbed.cluster.as_ref()).await {
-            true => Cause::Other,
-            false => Cause::Server,
-        };
-        copied.broke_off(CopyStage::Upgrade, by, error.to_string());
+    let (cluster, old) = (testbed.cluster.as_ref(), (binary.as_path(), &request.server));
+    if is_of_server {
+        take_inventory(copied, cluster, &testbed.prefix, progress).await;
     }
     testbed.end_nodes().await?;
     // Without a response the upgrade report says that the rollback was not tried.
     if is_of_server
         && copied.was_upgraded()
-        && let Err(error) = try_way_back(request, folder, testbed, binary, copied, progress).await
+        && let Err(error) = try_rollback(copied, cluster, old, &request.scenario, folder, progress).await
     {
         progress.note(&format!("the way back was not tried: {error}"));
     }
     copied.kms_close_for_good();
     copied.read_logs();
     Ok(())
-}
-
-/// A cluster of one node that has not been started yet.
-pub(super) async fn one_node(
-    copied: &Arc<CopiedCluster>,
-    (binary, server): (&Path, &Server),
-    scenario: &Scenario,
-    place: &RunFolder,
-) -> Result<Testbed, RunError> {
-    let mut scenario = scenario.clone();
-    scenario.blueprint.nodes = 1;
-    scenario.server.performance_multiplier = Some(1);
-    scenario.timeline.clear();
-    let backend =
-        BackendChoice::Copied { binary: binary.to_owned(), upgrade_to: None, copied: copied.clone() };
-    Testbed::prepare(&backend, server, &scenario, place, &random_run_id()).await
 }
 
 /// Restores the snapshot into one node, and reads what it holds besides secrets.
@@ -80,28 +60,8 @@ pub async fn inventory_of_snapshot(
     folder: &RunFolder,
     progress: &dyn Progress,
 ) -> Result<Inventory, RunError> {
-    let alone = one_node(copied, program, scenario, folder).await?;
-    let looked = copied.look_through(alone.cluster.as_ref(), progress).await;
-    alone.tear_down().await?;
+    let alone = SingleNode::prepare(copied, program, scenario, folder).map_err(setup_failed)?;
+    let looked = copied.look_through(&alone.cluster, progress).await;
+    alone.cluster.shut_down().await;
     Ok(looked?)
-}
-
-async fn try_way_back(
-    request: &RunRequest,
-    folder: &RunFolder,
-    testbed: &Testbed,
-    old: &Path,
-    copied: &Arc<CopiedCluster>,
-    progress: &dyn Progress,
-) -> Result<(), RunError> {
-    let place = RunFolder::make(folder.private().join(WAY_BACK))?;
-    let alone = one_node(copied, (old, &request.server), &request.scenario, &place).await?;
-    let store =
-        |testbed: &Testbed| testbed.cluster.nodes().first().and_then(|node| testbed.cluster.store(&node.id));
-    if let (Some(from), Some(to)) = (store(testbed), store(&alone)) {
-        let filled = blocking(move || copy_below(&from.data, &to.data));
-        filled.await.map_err(|error| RunError::SetUp(format!("cannot copy the upgraded store: {error}")))?;
-        copied.try_way_back(alone.cluster.as_ref(), progress).await;
-    }
-    alone.tear_down().await
 }

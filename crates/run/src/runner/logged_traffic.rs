@@ -12,7 +12,7 @@ use vaultquake_model::{
     Arrivals, Connections, Event, Load, LoadOptions, Rate, RatePlan, RunInfo, Scenario, TrafficSource,
     Workload,
 };
-use vaultquake_replay::{Playlist, Reach, Server};
+use vaultquake_rehearsal::replay::{Playlist, Reach, Server};
 
 /// As for the loads of a scenario.
 const RATE_MAX: f64 = 50_000.0;

@@ -25,7 +25,6 @@ mod attached_members;
 mod attached_services;
 mod attached_survey;
 mod attached_testbed;
-mod before_after_nodes;
 mod blame_server;
 mod collect_evidence;
 mod copy_inspection;
@@ -60,7 +59,6 @@ mod under_load;
 mod upgrade_advice;
 
 pub use crate::client_path::{place_clients_in_pods, pod_command};
-pub use before_after_nodes::{SidesPlan, compare_sides};
 pub use copy_inspection::inventory_of_snapshot;
 pub use membership::refusal_if_attached;
 pub use phases::{RunEnd, run};

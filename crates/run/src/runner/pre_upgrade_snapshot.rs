@@ -5,12 +5,12 @@ use super::restore::operator_of_leader;
 use super::{Stop, StopReason};
 use crate::fault::FaultContext;
 use crate::snapshot::SNAPSHOT;
-use crate::snapshot_copy::look_into;
 use std::io::{Seek, SeekFrom};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::machine::{blocking, poll_for};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Event, SnapshotFirst};
+use vaultquake_rehearsal::snapshot::look_into;
 
 /// The name of the file in the private folder, without its extension.
 const NAME: &str = "before-the-upgrade";

@@ -37,3 +37,7 @@ impl RunError {
         }
     }
 }
+
+pub(super) fn setup_failed(error: impl std::fmt::Display) -> RunError {
+    RunError::SetUp(error.to_string())
+}

@@ -1,12 +1,12 @@
 //! The testbed of a run: a cluster on any backend that is running, set up and healthy.
 
 use super::attached_testbed::Attached;
+use super::run_error::setup_failed;
 use super::seal_setup::SealSetup;
 use super::storage_setup::{self, Nodes};
 use super::{Progress, RunError, membership};
 use crate::fault::{disk_needs, link_needs};
 use crate::journalled_steps::JournalledSteps;
-use crate::snapshot_copy::CopiedCluster;
 use crate::watchdog::active_node;
 use futures_util::future::BoxFuture;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -24,6 +24,7 @@ use vaultquake_cluster::services::{Collector, Database, Installation, SealKms, S
 use vaultquake_load::Mounts;
 use vaultquake_model::record::{Journal, RecordError, RunFolder};
 use vaultquake_model::{AttachFile, Blueprint, Event, Scenario, Seal, Server, ServerTuning};
+use vaultquake_rehearsal::copy::CopiedCluster;
 
 /// The time to find the leader of a cluster that nothing has disturbed.
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
@@ -263,13 +264,8 @@ impl Testbed {
         let (cluster, ports) =
             setup.processes(binary, upgrade_to, link_needs(&scenario.timeline)).map_err(setup_failed)?;
         let cluster = cluster.stored_in(storage);
-        if let Some(stanza) = copied.and_then(|copied| copied.seal_stanza()) {
-            cluster
-                .configure(stanza)
-                .map_err(|error| RunError::SetUp(format!("cannot write the seal: {error}")))?;
-        }
         let cluster = match copied {
-            Some(copied) => cluster.guarded_by(copied.guard()),
+            Some(copied) => copied.confine(cluster).map_err(setup_failed)?,
             None => cluster,
         };
         let kms = seal.open_at(Ipv4Addr::LOCALHOST)?;
@@ -494,8 +490,4 @@ fn open_collector(collector: Option<Collector>, host: Ipv4Addr) -> Result<Option
     let Some(collector) = collector else { return Ok(None) };
     collector.open_at(host).map_err(setup_failed)?;
     Ok(Some(Arc::new(collector)))
-}
-
-fn setup_failed(error: impl std::fmt::Display) -> RunError {
-    RunError::SetUp(error.to_string())
 }

@@ -27,7 +27,7 @@ use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::services::Database;
 use vaultquake_load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
 use vaultquake_model::{Event, FaultKind, InvariantId, Phase, Scenario, Versions};
-use vaultquake_replay::Playlist;
+use vaultquake_rehearsal::replay::Playlist;
 
 /// How long a cluster may be without a leader before the load.
 const LED_WITHIN: Duration = Duration::from_secs(60);

@@ -2,6 +2,8 @@
 
 mod single_node;
 
+pub use single_node::SingleNode;
+
 use super::background_reader::{ReadSoFar, Reading};
 use super::baseline_restart::restart_all;
 use super::logs_by_stage::StagedLogs;
@@ -10,21 +12,22 @@ use super::restore::OPENS_WITHIN;
 use super::seal;
 use super::secret_scan::find_leak;
 use super::truncate_audit::keep_audit_short;
-use crate::watchdog::active_node;
+use crate::active_node::active_node;
+use crate::inventory::collect::{self, Options};
 use jiff::Timestamp;
 use serde_json::json;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
-use vaultquake_cluster::backend::process::StartGuard;
+use vaultquake_cluster::backend::process::{ProcessCluster, StartGuard};
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node};
 use vaultquake_cluster::bootstrap::{
     BootstrapError, Formed, Progress, find_ours, join_within, remove, wait_for_redundancy,
 };
 use vaultquake_cluster::sandbox::{CopySeal, KmsOpen, sealed_off};
-use vaultquake_inventory::collect::{self, Options};
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
     Aborted, COPY_FACTS_VERSION, Cause, CopyFacts, CopyServer, CopyStage, Inventory, IsolationProof,
@@ -62,6 +65,7 @@ pub struct CopiedCluster {
     /// Otherwise the copy only runs a scenario: it gets no inventories, no control restart and no way back.
     is_rehearsal: bool,
     options: Options,
+    /// What the copy has observed of itself. A run returns nothing of its backend, so this is read after the run.
     facts: Mutex<CopyFacts>,
     logs: Mutex<StagedLogs>,
     memory: Mutex<Option<MemoryWatch>>,
@@ -75,15 +79,15 @@ impl CopiedCluster {
 
     /// With a seal, nodes unseal themselves, and the keys of the plan are recovery keys.
     pub fn with_seal(plan: CopyPlan, seal: Option<CopySeal>) -> Arc<Self> {
-        Arc::new(Self::of(plan, seal))
+        Arc::new(Self::from_plan(plan, seal))
     }
 
     /// A copy that only runs a scenario.
     pub fn for_scenario(plan: CopyPlan, seal: Option<CopySeal>) -> Arc<Self> {
-        Arc::new(Self { is_rehearsal: false, ..Self::of(plan, seal) })
+        Arc::new(Self { is_rehearsal: false, ..Self::from_plan(plan, seal) })
     }
 
-    fn of(plan: CopyPlan, seal: Option<CopySeal>) -> Self {
+    fn from_plan(plan: CopyPlan, seal: Option<CopySeal>) -> Self {
         let CopyPlan { snapshot, plugins, facts, unseal_keys, threshold, from, to, began_at } = plan;
         let facts = CopyFacts {
             version: COPY_FACTS_VERSION,
@@ -122,7 +126,8 @@ impl CopiedCluster {
         }
     }
 
-    pub(crate) fn is_rehearsal(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_rehearsal(&self) -> bool {
         self.is_rehearsal
     }
 
@@ -156,7 +161,8 @@ impl CopiedCluster {
     }
 
     /// Resolves with the cause when the KMS keeps failing. Never, if there is none.
-    pub(crate) async fn kms_fails(&self) -> String {
+    #[doc(hidden)]
+    pub async fn kms_fails(&self) -> String {
         match &self.seal {
             Some(seal) => seal::keeps_failing(seal).await,
             None => std::future::pending().await,
@@ -185,14 +191,23 @@ impl CopiedCluster {
 
     /// Changes what is known, or reads it.
     pub fn with_facts<T>(&self, f: impl FnOnce(&mut CopyFacts) -> T) -> T {
-        f(&mut self.facts.lock().unwrap())
+        f(&mut self.record())
+    }
+
+    fn record(&self) -> MutexGuard<'_, CopyFacts> {
+        self.facts.lock().unwrap()
+    }
+
+    /// What the copy has observed of itself so far.
+    pub(crate) fn observed(&self) -> CopyFacts {
+        self.record().clone()
     }
 
     /// Asks the kernel whether there is a way out, and records the response. With one, nothing may be restored or started.
     pub fn prove_isolation(&self, ahead_of: &str) -> Result<(), String> {
         let interfaces = sealed_off()?;
         let proof = IsolationProof { at: Timestamp::now(), ahead_of: ahead_of.to_owned(), interfaces };
-        self.with_facts(|facts| facts.isolation.push(proof));
+        self.record().isolation.push(proof);
         Ok(())
     }
 
@@ -205,11 +220,18 @@ impl CopiedCluster {
         })
     }
 
+    /// Gives the nodes the seal of the copy, and its [guard](Self::guard).
+    #[doc(hidden)]
+    pub fn confine(self: &Arc<Self>, nodes: ProcessCluster) -> Result<ProcessCluster> {
+        if let Some(stanza) = self.seal_stanza() {
+            nodes.configure(stanza).context("cannot write the seal")?;
+        }
+        Ok(nodes.guarded_by(self.guard()))
+    }
+
     /// Notes why the rehearsal cannot go on. The first reason is kept.
     pub fn broke_off(&self, stage: CopyStage, by: Cause, why: String) {
-        self.with_facts(|facts| {
-            facts.broken_off.get_or_insert(Aborted { stage, by, why });
-        });
+        self.record().broken_off.get_or_insert(Aborted { stage, by, why });
     }
 
     /// Forms a cluster of the old version from the snapshot, which its first node may have restored already. Takes its
@@ -234,7 +256,8 @@ impl CopiedCluster {
     }
 
     /// Only forms a cluster from the snapshot.
-    pub(crate) async fn form(
+    #[doc(hidden)]
+    pub async fn form(
         &self,
         cluster: &dyn Cluster,
         ca_file: Option<&Path>,
@@ -298,7 +321,7 @@ impl CopiedCluster {
         keep_audit_short(&operator).await;
         let access = self.access();
         let before = take("inventory before the upgrade", &operator, &self.options, progress).await?;
-        self.with_facts(|facts| facts.before = Some(before));
+        self.record().before = Some(before);
 
         let open = self.kms_open();
         self.join_others(cluster.as_ref(), &operator, ca_file, progress).await?;
@@ -306,9 +329,9 @@ impl CopiedCluster {
         *stage.lock().unwrap() = CopyStage::Control;
         self.logs.lock().unwrap().begin(CopyStage::Control, cluster.as_ref());
         let began = Instant::now();
-        let (mut steps, version) = (Vec::new(), self.with_facts(|facts| facts.from.version.clone()));
+        let (mut steps, version) = (Vec::new(), self.record().from.version.clone());
         let restarted = self.with_kms(restart_all(cluster.as_ref(), &access, &version, &mut steps)).await;
-        self.with_facts(|facts| facts.steps.extend(steps));
+        self.record().steps.extend(steps);
         restarted?;
         progress.step("restart every node on the old version, as a control", began.elapsed());
         let leader = active_node(cluster.nodes(), OPENS_WITHIN).await?;
@@ -317,7 +340,7 @@ impl CopiedCluster {
         let control = take("inventory after the control restart", &operator, &self.options, progress).await?;
         let reading = Reading::start(cluster.clone(), &access.root_token, &self.options, &control);
         *self.reading.lock().unwrap() = Some(reading);
-        self.with_facts(|facts| facts.control = Some(control));
+        self.record().control = Some(control);
         self.logs.lock().unwrap().begin(CopyStage::Upgrade, cluster.as_ref());
         Ok(access)
     }
@@ -337,13 +360,13 @@ impl CopiedCluster {
     ) -> Result<(), BootstrapError> {
         self.stop_reading();
         let access = self.access();
-        if access.root_token.is_empty() || self.with_facts(|facts| facts.control.is_none()) {
+        if access.root_token.is_empty() || self.record().control.is_none() {
             return Ok(());
         }
         let leader = active_node(cluster.nodes(), LEADER_WITHIN).await?;
         let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
         let version = operator.get("sys/seal-status").await?.body["version"].as_str().map(str::to_owned);
-        let expected = self.with_facts(|facts| facts.to.version.clone());
+        let expected = self.record().to.version.clone();
         if version != Some(expected) {
             return Ok(());
         }
@@ -355,13 +378,13 @@ impl CopiedCluster {
             progress.step(&format!("left in the copy: {error}"), Duration::ZERO);
         }
         let after = take("inventory after the upgrade", &operator, &self.options, progress).await?;
-        self.with_facts(|facts| facts.after = Some(after));
+        self.record().after = Some(after);
         Ok(())
     }
 
     /// Whether every node responds with the old version. An error cannot be due to the upgrade then.
     pub async fn is_untouched(&self, cluster: &dyn Cluster) -> bool {
-        let old = self.with_facts(|facts| facts.from.version.clone());
+        let old = self.record().from.version.clone();
         for node in cluster.nodes() {
             let Ok(client) = Client::new(&node.endpoint) else { return false };
             let Ok(status) = client.get("sys/seal-status").await else { return false };
@@ -374,7 +397,7 @@ impl CopiedCluster {
 
     /// Whether the new version has led, so that the way back can be tried.
     pub fn was_upgraded(&self) -> bool {
-        self.with_facts(|facts| facts.after.is_some())
+        self.record().after.is_some()
     }
 
     /// Searches the shareable files of the run for the keys and the token. Returns where the first one is.
@@ -394,15 +417,14 @@ impl CopiedCluster {
         }
         let (mut logs, attempts) = self.logs.lock().unwrap().read();
         self.seal.iter().for_each(|seal| seal::without_closed_opening(seal, &mut logs));
-        self.with_facts(|facts| {
-            // The server says why it did not serve. A time limit does not.
-            if let (RollbackResult::Refused { why }, Some(said)) =
-                (&mut facts.way_back, new_on_the_way_back(&logs))
-            {
-                *why = said;
-            }
-            (facts.logs, facts.attempts) = (logs, attempts);
-        });
+        let mut facts = self.record();
+        // The server says why it did not serve. A time limit does not.
+        if let (RollbackResult::Refused { why }, Some(said)) =
+            (&mut facts.way_back, new_on_the_way_back(&logs))
+        {
+            *why = said;
+        }
+        (facts.logs, facts.attempts) = (logs, attempts);
     }
 }
 
@@ -431,7 +453,7 @@ fn new_on_the_way_back(logs: &[StageLogs]) -> Option<String> {
     Some(worst.example.trim_end_matches('.').to_owned())
 }
 
-fn cause_of(error: &BootstrapError) -> Cause {
+pub fn cause_of(error: &BootstrapError) -> Cause {
     match error {
         BootstrapError::Cluster(ClusterError::Ended { .. }) => Cause::Server,
         BootstrapError::WrongKeys(_) => Cause::Keys,
@@ -459,7 +481,7 @@ pub async fn first_end(cluster: &dyn Cluster) -> ClusterError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_inventory::logs::group;
+    use crate::inventory::logs::group;
 
     #[test]
     fn the_way_back_names_an_error_that_is_new() {

@@ -1,22 +1,62 @@
 //! The copy as a cluster of one node: the restore, starts on copies of its store, and the rollback.
 
 use super::{CopiedCluster, cause_of, first_end, first_node, take};
-use crate::snapshot_copy::baseline_restart::serve_again;
-use crate::snapshot_copy::generate_root::make_root_token;
-use crate::snapshot_copy::lift_quotas::lift_quotas;
-use crate::snapshot_copy::restore::restore;
-use crate::snapshot_copy::truncate_audit::keep_audit_short;
-use crate::watchdog::active_node;
+use crate::active_node::active_node;
+use crate::copy::baseline_restart::serve_again;
+use crate::copy::generate_root::make_root_token;
+use crate::copy::lift_quotas::lift_quotas;
+use crate::copy::restore::restore;
+use crate::copy::truncate_audit::keep_audit_short;
+use crate::inventory::collect::{self, Options};
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
-use vaultquake_cluster::backend::{Cluster, ClusterError, Node};
+use vaultquake_cluster::backend::process::ProcessCluster;
+use vaultquake_cluster::backend::{Cluster, ClusterError, DataDir, LinkNeeds, Node};
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
-use vaultquake_inventory::collect::{self, Options};
-use vaultquake_model::{CopyStage, CopyStep, Inventory, RollbackResult};
+use vaultquake_cluster::launch::NodeSetup;
+use vaultquake_cluster::machine::ports::ReservedPort;
+use vaultquake_model::error::{Context, Result};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{CopyStage, CopyStep, Inventory, RollbackResult, Scenario, Server, ServerTuning};
 
 const WAY_BACK_WITHIN: Duration = Duration::from_secs(5 * 60);
+
+/// A cluster of one node, which holds its ports as long as it lives.
+pub struct SingleNode {
+    pub cluster: ProcessCluster,
+    pub store: DataDir,
+    _ports: Vec<ReservedPort>,
+}
+
+impl SingleNode {
+    /// Writes its files into `place`, and does not start it. Of the scenario only the settings of the servers are used.
+    pub fn prepare(
+        copied: &Arc<CopiedCluster>,
+        (binary, server): (&Path, &Server),
+        scenario: &Scenario,
+        place: &RunFolder,
+    ) -> Result<Self> {
+        let mut blueprint = scenario.blueprint.clone();
+        // The store brings its own audit devices.
+        (blueprint.nodes, blueprint.audit) = (1, Vec::new());
+        let audit_by_api = server.product == "vault";
+        let tuning = copied.tuned(ServerTuning {
+            audit_by_api,
+            performance_multiplier: Some(1),
+            ..scenario.server.clone()
+        });
+        let absolute = |path| std::path::absolute(path).context("cannot find the run folder");
+        let (private, logs) = (absolute(place.private())?, absolute(place.logs())?);
+        let setup = NodeSetup::new(&blueprint, &tuning, &private, &logs);
+        let (cluster, _ports) = setup.processes(binary, None, LinkNeeds::default())?;
+        let store = cluster.store(&first_node(&cluster)?.id).ok_or("a node has no store")?;
+        Ok(Self { cluster: copied.confine(cluster)?, store, _ports })
+    }
+}
 
 impl CopiedCluster {
     /// Starts the empty node, and fills it with the snapshot. Returns a client with a root token.
@@ -33,7 +73,7 @@ impl CopiedCluster {
             let began = Instant::now();
             restore(cluster, node, &self.snapshot, &access, progress).await?;
             let restore_ms = began.elapsed().as_secs_f64() * 1e3;
-            self.with_facts(|facts| facts.snapshot.restore_ms = Some(restore_ms));
+            self.record().snapshot.restore_ms = Some(restore_ms);
             let keys = if access.opens_itself() { &access.recovery_keys } else { &access.unseal_keys };
             make_root_token(&client, keys).await
         });
@@ -57,12 +97,11 @@ impl CopiedCluster {
             keep_audit_short(&operator).await;
             Ok((operator, quotas))
         };
-        let restored = tokio::select! {
+        tokio::select! {
             biased;
             restored = restored => restored,
             ended = first_end(cluster) => Err(BootstrapError::Cluster(ended)),
-        };
-        restored.inspect_err(|error| self.broke_off(CopyStage::Restore, cause_of(error), error.to_string()))
+        }
     }
 
     /// Starts the first node on a store that another node has left in its folder, as a cluster of its own. Returns a client
@@ -107,7 +146,9 @@ impl CopiedCluster {
         cluster: &dyn Cluster,
         progress: &dyn Progress,
     ) -> Result<Inventory, BootstrapError> {
-        let (operator, quotas) = self.restore_alone(cluster, progress).await?;
+        let restored = self.restore_alone(cluster, progress).await;
+        let (operator, quotas) = restored
+            .inspect_err(|error| self.broke_off(CopyStage::Restore, cause_of(error), error.to_string()))?;
         let options = Options { secrets_max: 0, ..self.options.clone() };
         let mut inventory =
             take("read the mounts, policies and roles", &operator, &options, progress).await?;
@@ -132,7 +173,7 @@ impl CopiedCluster {
             Err(error) => RollbackResult::Refused { why: error.to_string() },
         };
         progress.step("start the old version on a copy of the upgraded store", began.elapsed());
-        self.with_facts(|facts| facts.way_back = way_back);
+        self.record().way_back = way_back;
     }
 
     /// Without an inventory, the store is open but the operator's token is not known in it.
@@ -151,7 +192,7 @@ impl CopiedCluster {
     /// Several times as long as the old version has needed before.
     fn way_back_within(&self) -> Duration {
         let control = |step: &CopyStep| (step.stage == CopyStage::Control).then_some(step.back_ms?);
-        let slowest_ms = self.with_facts(|facts| facts.steps.iter().filter_map(control).fold(0.0, f64::max));
+        let slowest_ms = self.record().steps.iter().filter_map(control).fold(0.0, f64::max);
         (Duration::from_secs(60) + 4 * Duration::from_secs_f64(slowest_ms / 1e3)).min(WAY_BACK_WITHIN)
     }
 }

@@ -1,7 +1,7 @@
 //! Reads one namespace of a cluster, until a deadline.
 
 use super::Options;
-use crate::crawl::escaped;
+use crate::inventory::crawl::escaped;
 use reqwest::Method;
 use serde_json::Value;
 use std::time::{Duration, Instant};

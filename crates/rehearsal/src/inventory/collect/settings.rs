@@ -4,7 +4,7 @@
 use super::allowlist::kept;
 use super::denylist::{below, names_max, skip_reason};
 use super::namespace_reader::{NamespaceReader, refused};
-use crate::crawl::{Scope, walk_within, without};
+use crate::inventory::crawl::{Scope, walk_within, without};
 use futures_util::StreamExt;
 use serde_json::Value;
 use std::collections::BTreeMap;

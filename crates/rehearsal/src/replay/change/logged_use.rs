@@ -1,11 +1,11 @@
 //! What the audit logs say about an edit: who uses something and from where, how long tokens are used, and how fast
 //! requests come.
 
-use crate::audit_replay::{Logged, Sender, hash};
-use crate::client_identity::Client;
-use crate::networks::Networks;
-use crate::read_access_config::{Role, Survey};
-use crate::request::text;
+use crate::replay::audit_replay::{Logged, Sender, hash};
+use crate::replay::client_identity::Client;
+use crate::replay::networks::Networks;
+use crate::replay::read_access_config::{Role, Survey};
+use crate::replay::request::text;
 use ring::hmac;
 use serde_json::Value;
 use std::cmp::Reverse;

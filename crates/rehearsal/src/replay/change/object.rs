@@ -1,6 +1,6 @@
 //! Something that a change has touched, as it is on both sides.
 
-use crate::read_access_config::Mount;
+use crate::replay::read_access_config::Mount;
 use serde_json::Value;
 
 /// Has no `Debug`, because it contains secrets. Each array has the old side first.

@@ -1,6 +1,6 @@
 //! The settings in which two sides of an object differ, what of them may be shown, and what their names tell.
 
-use crate::request::{strings, text};
+use crate::replay::request::{strings, text};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::ImpactKind::{Gained, Harmless, Lost, Undecided};

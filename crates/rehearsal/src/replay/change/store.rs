@@ -1,10 +1,10 @@
 //! Sorts the entries that a change has touched into objects, and reads both sides of each through `sys/raw`.
 
 use super::object::{Object, Subject};
-use crate::audit_replay::hex_hmac;
-use crate::compared_server::{Server, for_each};
-use crate::read_access_config::{Mount, Survey, namespace_path};
-use crate::request::{Operation, Request, text};
+use crate::replay::audit_replay::hex_hmac;
+use crate::replay::compared_server::{Server, for_each};
+use crate::replay::read_access_config::{Mount, Survey, namespace_path};
+use crate::replay::request::{Operation, Request, text};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use ring::hmac;
 use serde_json::{Value, json};

@@ -4,10 +4,10 @@ mod pki;
 mod ssh;
 mod transit;
 
-use crate::compared_server::{Server, for_each};
-use crate::policy_parser::{covers, literal_prefix};
-use crate::read_access_config::{Mount, Survey};
-use crate::request::{FROM_BEFORE, MADE_UP, Operation, Purpose, Request, spellings, strings};
+use crate::replay::compared_server::{Server, for_each};
+use crate::replay::policy_parser::{covers, literal_prefix};
+use crate::replay::read_access_config::{Mount, Survey};
+use crate::replay::request::{FROM_BEFORE, MADE_UP, Operation, Purpose, Request, spellings, strings};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Included, Unbounded};

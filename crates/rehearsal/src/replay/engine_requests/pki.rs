@@ -1,8 +1,8 @@
 //! Issues and signs with each PKI role: a name that it allows, and what it may refuse.
 
 use super::Engine;
-use crate::compared_server::for_each;
-use crate::request::{MADE_UP, Operation, Request, filled, first_filled, strings, text};
+use crate::replay::compared_server::for_each;
+use crate::replay::request::{MADE_UP, Operation, Request, filled, first_filled, strings, text};
 use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, KeyPair, SanType};
 use serde_json::{Value, json};
 use std::collections::btree_map::{BTreeMap, Entry};

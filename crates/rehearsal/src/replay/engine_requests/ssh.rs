@@ -1,7 +1,7 @@
 //! Signs a key or makes a one-time password with each SSH role, for a principal that it allows and for others.
 
 use super::Engine;
-use crate::request::{MADE_UP, Operation, Request, filled, strings};
+use crate::replay::request::{MADE_UP, Operation, Request, filled, strings};
 use ipnet::IpNet;
 use serde_json::{Value, json};
 use ssh_key::PublicKey;

@@ -1,8 +1,8 @@
 //! Uses each transit key: what the old version encrypts and signs, both sides must decrypt and verify.
 
 use super::Engine;
-use crate::compared_server::{Server, for_each};
-use crate::request::{Operation, Request};
+use crate::replay::compared_server::{Server, for_each};
+use crate::replay::request::{Operation, Request};
 use serde_json::{Value, json};
 
 /// `vaultquake-probe`, in base64.

@@ -1,8 +1,8 @@
 //! Logins with certificates that we sign: one that a role allows, and one for each of its restrictions that is not met.
 
 use super::{login, renewal};
-use crate::read_access_config::Role;
-use crate::request::{MADE_UP, Request, filled, first_filled, strings};
+use crate::replay::read_access_config::Role;
+use crate::replay::request::{MADE_UP, Request, filled, first_filled, strings};
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, CustomExtension, DistinguishedName, DnType,
     ExtendedKeyUsagePurpose, IsCa, KeyPair, KeyUsagePurpose, SanType, date_time_ymd,

@@ -1,8 +1,8 @@
 //! Logins with tokens that we sign: one with the claims that a role demands, and one for each demand that is not met.
 
 use super::{VALID_S, login};
-use crate::read_access_config::Role;
-use crate::request::{MADE_UP, Request, filled, strings};
+use crate::replay::read_access_config::Role;
+use crate::replay::request::{MADE_UP, Request, filled, strings};
 use serde_json::{Value, json};
 use vaultquake_cluster::jwt::JwtKey;
 
@@ -107,7 +107,7 @@ fn claim<'c>(claims: &'c mut Value, name: &str) -> &'c mut Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::read_access_config::Mount;
+    use crate::replay::read_access_config::Mount;
 
     #[test]
     fn the_claims_meet_every_demand_of_the_role() {

@@ -6,10 +6,10 @@
 mod certificate;
 mod jwt;
 
-use crate::compared_server::{Server, for_each};
-use crate::networks::Networks;
-use crate::read_access_config::{Mount, Role, Survey};
-use crate::request::{MADE_UP, Operation, Purpose, Request, first_filled, strings};
+use crate::replay::compared_server::{Server, for_each};
+use crate::replay::networks::Networks;
+use crate::replay::read_access_config::{Mount, Role, Survey};
+use crate::replay::request::{MADE_UP, Operation, Purpose, Request, first_filled, strings};
 use certificate::Authority;
 use jwt::Issuer;
 use serde_json::{Value, json};

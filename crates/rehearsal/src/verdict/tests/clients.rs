@@ -1,7 +1,7 @@
 //! Upgrade reports of hand-built rehearsals with clients, checks and accepted differences.
 
+use super::super::judge_rehearsal;
 use super::decisive;
-use crate::upgrade_check::judge_rehearsal;
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::testing::{client_facts, copy_facts, lost_access};
 use vaultquake_model::*;
