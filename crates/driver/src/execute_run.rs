@@ -4,7 +4,8 @@ use crate::attach::load_the_balancer;
 use crate::cpu_throttling::Throttling;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
-use crate::options::{Backend, RunOptions};
+use crate::load_scenarios::LoadedScenario;
+use crate::options::{Backend, KubeOptions, RunOptions, command_line};
 use crate::parallel_jobs::Job;
 use crate::progress_output::{Console, TaskConsole};
 use crate::rehearse::CheckedSnapshot;
@@ -73,7 +74,12 @@ pub fn execute_run(
         let shown = shell_quote(&folder.root().to_string_lossy());
         lines.line(&format!("for a report meanwhile: vaultquake report {shown}"));
     }
-    let mut request = request(options, job, target, siblings);
+    let mut drawn = Scenario { seed: None, ..with_faults_drawn(&planned.scenario, seed) };
+    if options.backend == Backend::Attach {
+        drawn.keep_documented_nodes();
+    }
+    let mut request =
+        RunRequest { siblings: siblings.clone(), ..request(options, planned, drawn, seed, target) };
     if let BackendChoice::Attach { file, .. } = &target.backend
         && let Some(added) = load_the_balancer(&mut request.scenario, file)
     {
@@ -152,15 +158,17 @@ fn print_verdict(judged: JudgedRun, folder: &RunFolder, lines: &TaskConsole, sto
     RunOutcome::Judged { result: Box::new(judged.result), exit, folder, harness_failed: error }
 }
 
-fn request(options: &RunOptions, job: &Job, target: &ServerUnderTest, siblings: &ParallelRuns) -> RunRequest {
-    let Job { planned, seed, .. } = *job;
-    let mut drawn = Scenario { seed: None, ..with_faults_drawn(&planned.scenario, seed) };
-    if options.backend == Backend::Attach {
-        drawn.keep_documented_nodes();
-    }
+/// The request for a run that has the machine to itself. `scenario` is the planned one with the faults of this run.
+pub fn request(
+    options: &RunOptions,
+    planned: &LoadedScenario,
+    scenario: Scenario,
+    seed: u64,
+    target: &ServerUnderTest,
+) -> RunRequest {
     RunRequest {
-        overrides: [overrides(&drawn), planned.stretched.clone(), target.overrides.clone()].concat(),
-        scenario: drawn,
+        overrides: [overrides(&scenario), planned.stretched.clone(), target.overrides.clone()].concat(),
+        scenario,
         seed,
         backend: target.backend.clone(),
         server: target.server.clone(),
@@ -169,62 +177,39 @@ fn request(options: &RunOptions, job: &Job, target: &ServerUnderTest, siblings: 
         command: repeat_command(options, &planned.path, seed),
         known_findings: planned.known_findings.clone(),
         saved_states: saved_stores_folder().ok().filter(|_| options.reuse),
-        siblings: siblings.clone(),
+        siblings: ParallelRuns::none(),
         postgres: target.postgres.clone(),
         prometheus: find_prometheus(&std::env::var_os("PATH").unwrap_or_default()).ok(),
     }
 }
 
+/// The command for this run alone, wherever its folder goes.
 fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
-    let scenario = as_typed(path);
-    let mut command = format!("vaultquake run {} --seed {seed}", shell_quote(&scenario.to_string_lossy()));
-    if let Some(length) = options.length {
-        command += &format!(" --for {length}");
-    }
-    if options.server.server != crate::options::DEFAULT_SERVER {
-        command += &format!(" --server {}", shell_quote(&options.server.server));
-    }
-    for (option, server) in [("--from", &options.from), ("--to", &options.to)] {
-        if let Some(server) = server {
-            command += &format!(" {option} {}", shell_quote(server));
-        }
-    }
-    for path in &options.config {
-        command += &format!(" --config {}", shell_quote(&path.to_string_lossy()));
-    }
-    if options.server.allow_unpinned {
-        command += " --allow-unpinned";
-    }
-    command += &options.copy.as_typed();
-    if let Some(storage) = options.storage {
-        command += &format!(" --storage {}", storage.name());
-    }
-    if options.reuse {
-        command += " --reuse";
-    }
-    for file in &options.rules {
-        command += &format!(" --rules {}", shell_quote(&file.to_string_lossy()));
-    }
-    if options.backend == Backend::Docker {
-        command += " --backend docker";
-    }
+    let RunOptions { out, repeat, deny_skips, kube, .. } = RunOptions::default();
+    let (paths, seed) = (vec![as_typed(path)], Some(seed));
+    let mut alone = RunOptions { paths, seed, out, repeat, deny_skips, kube, ..options.clone() };
     if options.kube.is_named() {
-        return command + &options.kube.as_typed();
+        // The attach file and the remarks were made for this run.
+        (alone.backend, alone.cluster) = (Backend::Kubernetes, None);
+        alone.kube = KubeOptions { remarks: Vec::new(), ..options.kube.clone() };
     }
-    if options.backend == Backend::Attach {
-        command += " --backend attach";
-    }
-    if let Some(cluster) = &options.cluster {
-        command += &format!(" --cluster {}", shell_quote(&cluster.to_string_lossy()));
-    }
-    command
+    command_line::for_shell("run", &alone)
 }
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::options::ServerChoice;
     use vaultquake_scenario::find_named;
+
+    #[test]
+    fn a_run_in_a_pod_is_repeated_as_it_was_started() {
+        let (backend, cluster) = (Backend::Attach, Some("cluster.yaml".into()));
+        let mut options =
+            RunOptions { backend, cluster, repeat: 3, out: "/pod".into(), ..RunOptions::default() };
+        (options.kube.place.context, options.kube.remarks) = (Some("test".into()), vec!["a remark".into()]);
+        let command = repeat_command(&options, Path::new("a.yaml"), 7);
+        assert_eq!(command, "vaultquake run a.yaml --seed 7 --backend kubernetes --context test");
+    }
 
     #[test]
     fn the_command_that_repeats_a_run_parses_to_the_same_arguments() {

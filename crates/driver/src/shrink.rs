@@ -1,6 +1,7 @@
 //! `vaultquake shrink`: runs ever smaller schedules of a failed run, and keeps the smallest one that still fails.
 
 use crate::error::{CommandError, usage};
+use crate::execute_run::request;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
 use crate::interrupts::Interrupts;
@@ -230,22 +231,8 @@ impl Search<'_> {
         let (started_at, zero) = (jiff::Timestamp::now(), Instant::now());
         let folder = RunFolder::create(&self.options.out, started_at, &scenario.name, self.seed)
             .map_err(|error| error.to_string())?;
-        let saved_states = saved_stores_folder().ok().filter(|_| self.options.reuse);
-        let request = RunRequest {
-            overrides: overrides(&scenario).into_iter().chain(self.target.overrides.clone()).collect(),
-            scenario,
-            seed: self.seed,
-            backend: self.target.backend.clone(),
-            server: self.target.server.clone(),
-            upgraded_to: None,
-            out: self.options.out.clone(),
-            command: format!("vaultquake run {}", shrink::SCHEDULE),
-            known_findings: self.planned.known_findings.clone(),
-            saved_states,
-            siblings: ParallelRuns::none(),
-            postgres: self.target.postgres.clone(),
-            prometheus: None,
-        };
+        let mut request = request(self.options, self.planned, scenario, self.seed, self.target);
+        request.command = format!("vaultquake run {}", shrink::SCHEDULE);
         // The phases of dozens of runs would only clutter the terminal.
         run_blocking(request, &folder, started_at, zero, Arc::new(Quiet), stop)
             .map_err(|error| error.to_string())?;

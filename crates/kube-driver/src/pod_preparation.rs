@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::errln;
 use vaultquake_driver::load_scenarios::LoadedScenario;
-use vaultquake_driver::options::{KubeOptions, RunOptions};
+use vaultquake_driver::options::{Backend, KubeOptions, RunOptions, command_line};
 use vaultquake_driver::shell::{shell_quote, verbosity_flag};
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::installation::Installation;
@@ -158,7 +158,7 @@ impl Preparation<'_> {
             paths.push(bring(runner, &planned.path).await?);
             bring_client_configs(runner, planned).await?;
         }
-        let arguments = serde_json::to_vec(&arguments(self.args, &paths, &remarks)).map_err(trouble)?;
+        let arguments = serde_json::to_vec(&arguments(self.args, &paths, &remarks)?).map_err(trouble)?;
         runner.put("arguments.json", &arguments, "600").await.map_err(trouble)?;
         runner.go().await.map_err(trouble)?;
         Ok(verification)
@@ -261,26 +261,24 @@ async fn bring_client_configs(runner: &Runner, planned: &LoadedScenario) -> Resu
 }
 
 /// The command line in the pod. The options for Kubernetes only serve to name the run in its report.
-fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Vec<String> {
-    let mut words = vec!["run".to_owned()];
-    words.extend(paths.iter().cloned());
-    let mut add = |name: &str, value: Option<String>| {
-        words.extend(value.into_iter().flat_map(|value| [format!("--{name}"), value]))
+fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Result<Vec<String>, KubeFailure> {
+    let mut inside = RunOptions {
+        paths: paths.iter().map(PathBuf::from).collect(),
+        backend: Backend::Attach,
+        cluster: Some(Path::new(HOME).join("cluster.yaml")),
+        out: Path::new(HOME).join("reports"),
+        kube: KubeOptions { remarks: remarks.to_vec(), ..args.kube.clone() },
+        ..args.clone()
     };
-    add("backend", Some("attach".to_owned()));
-    add("cluster", Some(format!("{HOME}/cluster.yaml")));
-    add("out", Some(format!("{HOME}/reports")));
-    add("server", Some(args.server.server.clone()));
-    add("from", args.from.clone());
-    add("to", args.to.clone());
-    add("seed", args.seed.map(|seed| seed.to_string()));
-    add("for", args.length.map(|length| length.to_string()));
-    add("repeat", Some(args.repeat.to_string()));
-    words.extend(args.kube.words());
-    words.extend(remarks.iter().map(|remark| format!("--runner-remark={remark}")));
-    words.extend(verbosity_flag().map(str::to_owned));
-    if args.deny_skips {
-        words.push("--deny-skips".to_owned());
+    // The pod gets its command as text, and opens none of these.
+    let KubeOptions { token_file, unseal_keys_file, ca_cert, client_cert, client_key, runner_patch, .. } =
+        &mut inside.kube;
+    for path in
+        [token_file, unseal_keys_file, ca_cert, client_cert, client_key, runner_patch].into_iter().flatten()
+    {
+        *path = path.display().to_string().into();
     }
-    words
+    let mut words = command_line::words("run", &inside).map_err(trouble)?;
+    words.extend(verbosity_flag().map(str::to_owned));
+    Ok(words)
 }

@@ -1,6 +1,8 @@
 //! Command lines that must stay valid.
 
 use super::*;
+use clap::CommandFactory;
+use vaultquake_driver::options::command_line::for_shell;
 
 #[test]
 fn down_takes_the_same_name_as_up() {
@@ -64,5 +66,58 @@ fn released_command_lines_are_accepted() {
         if let Err(error) = Cli::try_parse_from(words) {
             panic!("{line}\n{error}");
         }
+    }
+}
+
+fn written_back(line: &str) -> String {
+    let written =
+        match Cli::try_parse_from(["vaultquake"].into_iter().chain(line.split(' '))).unwrap().command {
+            Command::Run(options) => for_shell("run", &*options),
+            Command::Rehearse(options) => for_shell("rehearse", &*options),
+            Command::Conform(options) => for_shell("conform", &options),
+            _ => panic!("{line}"),
+        };
+    written.replacen("vaultquake ", "", 1)
+}
+
+#[test]
+fn options_are_written_as_they_were_typed() {
+    for line in [
+        "run a b --seed 10 --backend docker --config a --config=-b --server vault --storage consul --for 22s --reuse",
+        "run a --snapshot s --keys k --traffic log --speed 20 --from a --to b --repeat 2 --rules r",
+        "run a --backend kubernetes --context c --drain n1 --drain n2 --chaos-mesh --runners 2 --load-from here",
+        "rehearse --snapshot s --keys k --from a --to b --audit-log 1 --audit-log 2 --hide-paths --seed 0",
+        "conform kv2 --backend docker --server openbao@2.7.2 --server vault",
+    ] {
+        assert_eq!(written_back(line), line);
+    }
+    assert_eq!(written_back("run a --backend process --repeat 1 --jobs 2"), "run a");
+}
+
+#[test]
+fn what_may_hold_a_secret_is_not_written() {
+    for (line, placeholder) in [
+        (
+            "rehearse --snapshot s --keys k --from a --change hunter2 --check hunter2 --check hunter2",
+            "COMMAND",
+        ),
+        ("conform --config-service-command hunter2", "COMMAND"),
+        ("conform --config-service s --redis hunter2", "URL"),
+    ] {
+        assert_eq!(written_back(line), line.replace("hunter2", placeholder));
+    }
+}
+
+#[test]
+fn only_the_options_for_kubernetes_stand_under_its_heading() {
+    let (cli, kube) =
+        (Cli::command(), vaultquake_driver::options::KubeOptions::augment_args(clap::Command::new("run")));
+    for arg in cli.find_subcommand("run").unwrap().get_arguments() {
+        assert_eq!(
+            arg.get_help_heading().is_some(),
+            kube.get_arguments().any(|it| it == arg),
+            "{}",
+            arg.get_id()
+        );
     }
 }

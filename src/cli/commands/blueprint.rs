@@ -27,7 +27,7 @@ pub fn blueprint(command: BlueprintCommand) -> Exit {
     let free = if out.symlink_metadata().is_ok() { Err(taken(out)) } else { Ok(()) };
     let text = free.and_then(|()| match command {
         BlueprintCommand::FromCluster(args) => from_cluster(args).map(Ok),
-        BlueprintCommand::FromSnapshot(args) => blueprint_of_snapshot(&args.copy.into(), args.allow_unpinned),
+        BlueprintCommand::FromSnapshot(args) => blueprint_of_snapshot(&args.copy, args.allow_unpinned),
     });
     let written = text.and_then(|text| match text {
         Ok(text) => write(out, &text).map(|()| print_next_steps(out, &text)).map(|()| Exit::Pass),
@@ -56,7 +56,7 @@ fn print_next_steps(out: &Path, text: &str) {
 
 fn from_cluster(args: FromClusterArgs) -> Result<String, CommandError> {
     let runtime = runtime().map_err(CommandError::setup)?;
-    let client = client(&args.connection.into(), &mut |text| errln!("{text}"))?;
+    let client = client(&args.connection, &mut |text| errln!("{text}"))?;
     // Secrets have no place in a blueprint, so none is read.
     let options = Options { secrets_max: 0, ..Options::default() };
     let inventory = runtime.block_on(take(&client, &options)).map_err(CommandError::setup)?;

@@ -11,13 +11,11 @@ pub fn kube(command: Command) -> Exit {
     use vaultquake_kube_driver as kubernetes;
     match command {
         Command::Kube { command: KubeCommand::Check(args) } => kubernetes::check(&args.into()),
-        Command::Kube { command: KubeCommand::Clean { place, drain } } => {
-            kubernetes::clean(&place.into(), &drain)
-        }
+        Command::Kube { command: KubeCommand::Clean { place, drain } } => kubernetes::clean(&place, &drain),
         Command::Kube { command: KubeCommand::Role { scenarios, place, node, features } } => {
-            kubernetes::role(&scenarios, &place.into(), &node, &features.into())
+            kubernetes::role(&scenarios, &place, &node, &features)
         }
-        Command::KubeHook(args) => kubernetes::hook(&args.into()),
+        Command::KubeHook(args) => kubernetes::hook(&args),
         Command::KubeRunner => kubernetes::runner(),
         Command::KubePreflight => kubernetes::preflight(),
         Command::KubeRelay { pod } => kubernetes::relay(&pod),

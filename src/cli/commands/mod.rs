@@ -38,9 +38,9 @@ pub fn dispatch(command: Command) -> Exit {
     }
     match command {
         Command::Run(args) => run::run(*args),
-        Command::Shrink(args) => shrink::shrink(&args.into()).unwrap_or_else(CommandError::report),
-        Command::Conform(args) => conform::conform(&args.into()),
-        Command::Rehearse(args) => rehearse::rehearse(&(*args).into()),
+        Command::Shrink(args) => shrink::shrink(&args).unwrap_or_else(CommandError::report),
+        Command::Conform(args) => conform::conform(&args),
+        Command::Rehearse(args) => rehearse::rehearse(&args),
         Command::Sandbox { inside } => rehearse::sandbox(inside),
         Command::Check(args) => check_config::check(&args.into()).unwrap_or_else(CommandError::report),
         Command::CheckSandbox { inside } => check_config::sandbox(inside),
@@ -58,7 +58,7 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Compose(args) => compose::compose(&args),
         Command::Clean { stores: true, .. } => clean::clean_stores(),
         Command::Clean { folder, cluster, .. } => clean::clean(&folder, cluster.as_deref()),
-        Command::Attach { command: AttachCommand::Init(args) } => attach::init(&args.into()),
+        Command::Attach { command: AttachCommand::Init(args) } => attach::init(&args),
         Command::Attach { command: AttachCommand::Policy } => print(attach::POLICY.trim_end()),
         Command::Blueprint { command } => blueprint::blueprint(command),
         Command::Kube { .. }

@@ -1,15 +1,14 @@
 //! `vaultquake run`.
 
 use super::kube;
-use crate::cli::args::RunArgs;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::errln;
 use vaultquake_driver::options::{Backend, RunOptions};
 use vaultquake_scenario::find_named;
 
-pub fn run(args: RunArgs) -> Exit {
+pub fn run(args: RunOptions) -> Exit {
     let options = match find_named(&args.paths) {
-        Ok(paths) => RunOptions { paths, ..args.into() },
+        Ok(paths) => RunOptions { paths, ..args },
         Err(errors) => {
             errln!("{errors}");
             return Exit::Usage;

@@ -50,11 +50,10 @@ fn request(args: &UpArgs, terminal: &TaskConsole) -> Result<UpRequest, Exit> {
         errln!("{errors}");
         Exit::Usage
     })?;
-    let server =
-        server_binary(&args.server.clone().into(), &mut |text| terminal.line(text)).map_err(|error| {
-            terminal.finish();
-            error.report()
-        })?;
+    let server = server_binary(&args.server, &mut |text| terminal.line(text)).map_err(|error| {
+        terminal.finish();
+        error.report()
+    })?;
     let tuning =
         ServerTuning { performance_multiplier: args.performance_multiplier, ..ServerTuning::default() };
     Ok(UpRequest { blueprint, tuning, binary: server.path })

@@ -7,7 +7,7 @@ use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
 use crate::interrupts::Interrupts;
-use crate::options::{ConformFormat, ConformOptions, LocalBackend, ServerChoice};
+use crate::options::{Backend, ConformFormat, ConformOptions, ServerChoice, command_line};
 use crate::progress_output::{Console, TaskConsole};
 use crate::server_under_test::{in_containers, server_binary};
 use crate::writable_folders::check_out;
@@ -110,7 +110,7 @@ fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Resu
         started_at,
         duration_ms: began.elapsed().as_secs_f64() * 1e3,
         verdict: ConformanceResult::verdict_of(&servers),
-        command: command(args),
+        command: command_line::for_shell("conform", args),
         servers,
     };
     write_reports(&result, &folder).map_err(CommandError::setup)?;
@@ -251,13 +251,12 @@ fn columns(
         .iter()
         .map(|server| ServerChoice { server: server.clone(), allow_unpinned: args.allow_unpinned });
     choices
-        .map(|choice| match args.backend {
-            LocalBackend::Process => {
+        .map(|choice| {
+            if args.backend == Backend::Process {
                 let binary = server_binary(&choice, progress)?;
                 let server = Server { product: binary.product.to_string(), version: binary.version };
                 Ok(Column { choice: Some(SubjectChoice::Process { binary: binary.path }), server })
-            }
-            LocalBackend::Docker => {
+            } else {
                 let subject = in_containers(&choice, progress)?;
                 let BackendChoice::Docker { image, program, .. } = subject.backend else {
                     return Err(CommandError::setup("containers were requested"));
@@ -330,22 +329,6 @@ fn report_proofs(proofs: &[Proof]) -> Exit {
         (0, 0) => Exit::Inconclusive,
         (0, _) => Exit::Pass,
     }
-}
-
-fn command(args: &ConformOptions) -> String {
-    let mut words = vec!["vaultquake conform".to_owned()];
-    words.extend(args.filter.iter().cloned());
-    match &args.addr {
-        Some(addr) => words.push(format!("--addr {addr} --token-file …")),
-        None => words.extend(args.server.iter().map(|server| format!("--server {server}"))),
-    }
-    words.extend(args.service.config_service.iter().map(|url| format!("--config-service {url}")));
-    let commands = args.service.config_service_command.iter();
-    words.extend(commands.map(|command| format!("--config-service-command '{command}'")));
-    if args.backend == LocalBackend::Docker {
-        words.push("--backend docker".to_owned());
-    }
-    words.join(" ")
 }
 
 #[cfg(test)]

@@ -1,56 +1,97 @@
 //! The options of commands that restore a snapshot.
 
-use crate::shell::shell_quote;
+use super::command_line::secret;
+use super::path_parser;
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+use serde::Serialize;
 use std::path::PathBuf;
 
-/// What `run` needs to run on the copy of a snapshot. All are empty in other runs.
-#[derive(Clone, Default)]
-pub struct CopyOptions {
-    pub snapshot: Option<PathBuf>,
-    pub keys: Option<PathBuf>,
+/// What it takes to restore a copy of a cluster.
+#[derive(Args, Clone, Serialize)]
+pub struct SnapshotOptions {
+    /// Snapshot of your cluster, as `operator raft snapshot save` writes it
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
+    pub snapshot: PathBuf,
+    /// File with the unseal or recovery keys of your cluster, such as the saved output of `operator init`
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
+    pub keys: PathBuf,
+    /// File with the `seal` stanza of a cluster that unseals itself. Allows the copy to use that key of your KMS
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub seal: Option<PathBuf>,
+    /// Server that your cluster runs now, written as for `run`
+    #[arg(long, value_name = "SERVER")]
+    pub from: String,
+    /// Folder with the external plugins of your cluster, its `plugin_directory`
+    #[arg(value_parser = path_parser(), long, value_name = "DIR")]
     pub plugins: Option<PathBuf>,
+}
+
+/// The same for `run`, where it is optional.
+#[derive(Args, Clone, Default, Serialize)]
+pub struct CopyOptions {
+    /// Run on a copy of this Raft snapshot of your cluster, in a sandbox without a network
+    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "keys")]
+    pub snapshot: Option<PathBuf>,
+    /// For --snapshot: file with the unseal or recovery keys, such as the saved output of `operator init`
+    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "snapshot")]
+    pub keys: Option<PathBuf>,
+    /// For --snapshot: file with the `seal` stanza of a cluster that unseals itself. Allows the copy to use that key of your
+    /// KMS
+    #[arg(value_parser = path_parser(), long, value_name = "FILE", requires = "snapshot")]
+    pub seal: Option<PathBuf>,
+    /// For --snapshot: folder with the external plugins of your cluster, its `plugin_directory`
+    #[arg(value_parser = path_parser(), long, value_name = "DIR", requires = "snapshot")]
+    pub plugins: Option<PathBuf>,
+    /// For --snapshot: audit log of your cluster, or a folder of them. Its requests are sent beside the scenario's load
+    #[arg(value_parser = path_parser(), long, value_name = "LOG")]
     pub traffic: Vec<PathBuf>,
+    /// For --traffic: 2 sends the requests of a minute in 30 s [default: 1]
+    #[arg(value_parser = crate::traffic::parse_speed, long, value_name = "FACTOR", requires = "traffic")]
     pub speed: Option<f64>,
 }
 
-impl CopyOptions {
-    /// Each with a space before it.
-    pub fn as_typed(&self) -> String {
-        let Self { snapshot, keys, seal, plugins, traffic, speed } = self;
-        let all = [("--snapshot", snapshot), ("--keys", keys), ("--seal", seal), ("--plugins", plugins)];
-        let typed = |(option, path): (&str, &Option<PathBuf>)| {
-            Some(format!(" {option} {}", shell_quote(&path.as_ref()?.to_string_lossy())))
-        };
-        let logs = traffic.iter().map(|log| format!(" --traffic {}", shell_quote(&log.to_string_lossy())));
-        all.into_iter()
-            .filter_map(typed)
-            .chain(logs)
-            .chain(speed.map(|it| format!(" --speed {it}")))
-            .collect()
-    }
-}
-
-pub struct SnapshotOptions {
-    pub snapshot: PathBuf,
-    pub keys: PathBuf,
-    pub seal: Option<PathBuf>,
-    pub from: String,
-    pub plugins: Option<PathBuf>,
-}
-
+#[derive(Args, Clone, Serialize)]
 pub struct RehearseOptions {
+    #[command(flatten)]
     pub copy: SnapshotOptions,
+    /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`. May be repeated
+    #[arg(value_parser = path_parser(), long, value_name = "PATH")]
     pub config: Vec<PathBuf>,
+    /// Server to upgrade to, or OpenBao in place of Vault
+    #[arg(long, value_name = "SERVER", required_unless_present = "change")]
     pub to: Option<String>,
+    /// Rehearse this shell command instead of an upgrade. It gets VAULT_ADDR and VAULT_TOKEN of the copy
+    #[arg(long, value_name = "COMMAND", conflicts_with = "to", value_parser = NonEmptyStringValueParser::new())]
+    #[serde(serialize_with = "secret")]
     pub change: Option<String>,
+    /// Audit logs of your cluster, or folders of them. Their requests are replayed
+    #[arg(value_parser = path_parser(), long, num_args = 1.., value_name = "FILE")]
     pub audit_log: Vec<PathBuf>,
+    /// Shell command that must exit with 0 before and after. It gets VAULT_ADDR and VAULT_TOKEN of the copy
+    #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    #[serde(serialize_with = "secret")]
     pub check: Vec<String>,
+    /// File with the differences that you accept
+    #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub accept: Option<PathBuf>,
+    /// Accept an OpenBao version whose hash is not built in
+    #[arg(long)]
     pub allow_unpinned: bool,
+    /// Replace the paths and names of your cluster in the report, so that it can be shared
+    #[arg(long)]
     pub hide_paths: bool,
+    /// Keep the stores of the copied cluster, which are removed otherwise
+    #[arg(long)]
     pub keep: bool,
+    /// Seed for all random choices; by default a new one
+    #[arg(long)]
     pub seed: Option<u64>,
+    /// Folder in which the run folder is created
+    #[arg(value_parser = path_parser(), long, default_value = "reports", value_name = "DIR")]
+    #[serde(skip)]
     pub out: PathBuf,
+    /// Only there to explain why it is refused
+    #[arg(value_parser = path_parser(), long, hide = true, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
 }
