@@ -10,8 +10,6 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use vaultquake_model::{CutList, NO_VALUE, NotAsked, Resource, ResourceKind, SettingsAnswer, ThingState};
 
-/// More fields than any response about settings has. The others share one digest.
-const FIELDS_MAX: usize = 300;
 /// The version of the server is in these fields, so they always change. The mounts themselves show it too.
 const OF_THE_VERSION: [&str; 3] = ["running_plugin_version", "running_sha256", "deprecation_status"];
 
@@ -74,6 +72,8 @@ pub(super) async fn read(reader: &NamespaceReader<'_>, mounts: &[Resource]) -> R
     Ok(Settings { answers, things, not_asked, is_late: late > 0, cuts: walked.cuts })
 }
 
+/// Keeps every field, which takes about as much memory as the response did. With a limit, each field that a version adds would
+/// push another one out, and that one would seem to be gone.
 fn digests(reader: &NamespaceReader<'_>, value: &Value, at: &str, found: &mut BTreeMap<String, u32>) {
     match value {
         Value::Object(fields) if !fields.is_empty() => {
@@ -86,7 +86,6 @@ fn digests(reader: &NamespaceReader<'_>, value: &Value, at: &str, found: &mut BT
                 true => NO_VALUE,
                 false => (reader.options.key.digest(text.as_bytes()) as u32).max(NO_VALUE + 1),
             };
-            let at = if found.len() < FIELDS_MAX { at } else { "/…" };
             found.entry(at.to_owned()).and_modify(|all| *all ^= digest).or_insert(digest);
         }
     }

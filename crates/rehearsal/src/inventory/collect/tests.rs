@@ -134,3 +134,29 @@ async fn limits_are_kept_and_told() {
     assert_eq!((inventory.secrets[0].digests.len(), inventory.secrets[0].is_cut), (1, true));
     assert!(taken(&server("x").await, &Options { secrets_max: 0, ..options }).await.secrets.is_empty());
 }
+
+#[tokio::test]
+async fn in_a_large_response_only_a_setting_that_is_gone_is_reported() {
+    let options = Options::default();
+    let with = async |config: Value, last_ttl: u32| {
+        let mut mounts: Value =
+            (0..200).map(|n| (format!("m{n:03}/"), json!({ "type": "pki", "config": config }))).collect();
+        mounts["m199/"]["config"]["ttl"] = last_ttl.into();
+        let server = Scripted::start(move |what, _| {
+            Some(match what {
+                "GET sys/mounts" => (200, json!({ "data": mounts })),
+                "GET sys/internal/specs/openapi" => {
+                    (200, json!({ "paths": { "/sys/mounts": { "get": {} } } }))
+                }
+                _ => (200, json!({ "data": {} })),
+            })
+        });
+        Some(taken(&server.await, &options).await)
+    };
+    let mut facts = vaultquake_model::testing::copy_facts();
+    (facts.before, facts.control) = (with(json!({ "ttl": 60 }), 60).await, None);
+    facts.after = with(json!({ "added": true, "ttl": 60 }), 0).await;
+    let findings = crate::verdict::judge(&facts, false).findings;
+    let gone: Vec<_> = findings.iter().map(|it| &it.what).filter(|what| what.contains("is gone")).collect();
+    assert_eq!(gone, ["A setting that had a value is gone: `m199//config/ttl` of sys/mounts."]);
+}
