@@ -13,11 +13,11 @@ pub async fn read_back(
     keys: &Keyspace,
     written: &[u32],
     node: &NodeId,
-    wire: &LoadClient,
+    client: &LoadClient,
     token: &str,
     journal: &Journal,
 ) {
-    let holder = || Some(ReadSource { node, wire });
+    let holder = || Some(ReadSource { node, wire: client });
     observe::read_back(keys, written, holder, token, Duration::ZERO, journal).await;
 }
 
@@ -25,13 +25,13 @@ pub async fn read_back(
 pub async fn read_restored(
     keys: &Keyspace,
     written: &[u32],
-    wire: &LoadClient,
+    client: &LoadClient,
     token: &str,
     journal: &Journal,
 ) -> Result<(), String> {
     // The events of a restored store name no node.
     let node = NodeId::new("restored");
-    observe::read_restored(keys, written, ReadSource { node: &node, wire }, token, journal).await
+    observe::read_restored(keys, written, ReadSource { node: &node, wire: client }, token, journal).await
 }
 
 #[deprecated = "use `compare_nodes_and_lists`, which also finds keys that no node lists"]

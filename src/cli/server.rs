@@ -35,13 +35,13 @@ pub fn install(
     options: &ProvisionOptions,
     progress: &mut dyn FnMut(&str),
 ) -> Result<String, ServerError> {
-    let mut said = String::new();
+    let mut output = String::new();
     for spec in specs {
         let ServerBinary { product, version, path, sha256, origin } = provision(spec, options, progress)?;
         let path = path.display();
-        let _ = writeln!(said, "{product} {version}: {path} ({origin})\n    SHA-256 {sha256}");
+        let _ = writeln!(output, "{product} {version}: {path} ({origin})\n    SHA-256 {sha256}");
     }
-    Ok(said)
+    Ok(output)
 }
 
 /// Builds an image of each server in turn and prints its name. Stops at the first one that is not available.
@@ -50,14 +50,14 @@ pub fn make_images(
     options: &ProvisionOptions,
     progress: &mut dyn FnMut(&str),
 ) -> Result<String, CommandError> {
-    let mut said = String::new();
+    let mut output = String::new();
     for spec in specs {
         let binary = provision(spec, options, progress)?;
         let Image { name, id, is_new } = image_of(&binary, progress)?.image;
         let how = if is_new { "built now" } else { "already there" };
-        let _ = writeln!(said, "{} {}: {name} ({how})\n    {id}", binary.product, binary.version);
+        let _ = writeln!(output, "{} {}: {name} ({how})\n    {id}", binary.product, binary.version);
     }
-    Ok(said)
+    Ok(output)
 }
 
 #[cfg(test)]
@@ -102,10 +102,10 @@ mod tests {
         fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
         let good: ServerSpec = format!("openbao={}", path.display()).parse().unwrap();
         let options = options(folder.path());
-        let said = install(std::slice::from_ref(&good), &options, &mut |_| {}).unwrap();
+        let output = install(std::slice::from_ref(&good), &options, &mut |_| {}).unwrap();
         assert!(
-            said.starts_with(&format!("openbao 2.7.2: {} (given by its path)", path.display())),
-            "{said}"
+            output.starts_with(&format!("openbao 2.7.2: {} (given by its path)", path.display())),
+            "{output}"
         );
         let bad = "image:x".parse().unwrap();
         assert!(install(&[good, bad], &options, &mut |_| {}).is_err());

@@ -8,10 +8,11 @@ use std::time::Duration;
 use vaultquake_cluster::machine::{describe, find_program, run_program};
 use vaultquake_cluster::server::{ProvisionOptions, cache_folder};
 use vaultquake_cluster::services::{KmsError, find_kms, find_prometheus};
-use vaultquake_model::{Program, Requirement, Scenario, SealKind};
+use vaultquake_model::error::{Context, Result};
+use vaultquake_model::{Program, Requirement, Scenario, SealKind, bail};
 
 const CHECKED_WITHIN: Duration = Duration::from_secs(20);
-const SAID_BYTES: usize = 400;
+const OUTPUT_BYTES: usize = 400;
 
 /// Where programs are searched for by name.
 pub struct SearchPath {
@@ -40,33 +41,27 @@ pub fn clients_folder() -> Option<PathBuf> {
 }
 
 /// Finds the programs that the scenario needs. The error says what is missing and how to install it.
-pub fn find_programs(
-    scenario: &mut Scenario,
-    server: Option<&Path>,
-    places: &SearchPath,
-) -> Result<(), String> {
+pub fn find_programs(scenario: &mut Scenario, server: Option<&Path>, places: &SearchPath) -> Result<()> {
     unpack(scenario)?;
     if scenario.alerts.is_some() {
-        find_prometheus(&places.search_path).map_err(|error| error.to_string())?;
+        find_prometheus(&places.search_path)?;
     }
     if scenario.blueprint.seal.kind == SealKind::AwsKms {
-        let options = ProvisionOptions::from_env().map_err(|error| error.to_string())?;
+        let options = ProvisionOptions::from_env()?;
         find_kms(&options).ok_or_else(|| KmsError::Missing.to_string())?;
     }
     for program in scenario.programs_mut() {
         let way = program.requires.as_ref().map_or("install it", |requires| requires.get.as_str()).to_owned();
         let uses_server = program.command.iter().any(|word| word.contains("{server}"));
         if uses_server && server.is_none() {
-            return Err(
-                "the server's own program is not on this machine: use --server product@version".to_owned()
-            );
+            bail!("the server's own program is not on this machine: use --server product@version");
         }
         program.server = server.map(Path::to_path_buf);
         program.found = Some(look_for(program, &program.command[0], server, places, &way)?);
         if let Some(Requirement { command, get }) = program.requires.clone() {
             let found = look_for(program, &command[0], server, places, &get)?;
             check_requirement(&found, &command[1..], Path::new(&program.folder))
-                .map_err(|why| format!("`{}`: {why}; to get it: {get}", command.join(" ")))?;
+                .explain(|why| format!("`{}`: {why}; to get it: {get}", command.join(" ")))?;
         }
     }
     Ok(())
@@ -78,38 +73,38 @@ fn look_for(
     server: Option<&Path>,
     places: &SearchPath,
     way: &str,
-) -> Result<PathBuf, String> {
+) -> Result<PathBuf> {
     if word == "{server}" {
         return server
             .map(Path::to_path_buf)
-            .ok_or_else(|| "the server's own program is not on this machine".to_owned());
+            .ok_or_else(|| "the server's own program is not on this machine".into());
     }
     if word.contains('/') {
         // The file was found when the scenario was checked. The program may run in another folder, so the path must be
         // absolute.
         let path = std::path::absolute(Path::new(&program.folder).join(word));
-        return path.map_err(|error| format!("`{word}`: {error}"));
+        return path.explain(|error| format!("`{word}`: {error}"));
     }
-    places.find(word).ok_or_else(|| format!("there is no program `{word}`; to get it: {way}"))
+    places.find(word).ok_or_else(|| format!("there is no program `{word}`; to get it: {way}").into())
 }
 
 /// Runs the command with which a scenario checks its requirement.
-pub fn check_requirement(program: &Path, arguments: &[String], folder: &Path) -> Result<(), String> {
+pub fn check_requirement(program: &Path, arguments: &[String], folder: &Path) -> Result<()> {
     let mut command = Command::new(program);
     command.args(arguments).env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default());
     if !folder.as_os_str().is_empty() {
         command.current_dir(folder);
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| error.to_string())?;
-    let ended = runtime.block_on(run_program(command, Vec::new(), CHECKED_WITHIN, SAID_BYTES));
-    let ended = ended.map_err(|error| error.to_string())?;
-    let said = String::from_utf8_lossy(&ended.output);
-    let last = said.trim().lines().last().unwrap_or_default();
+    let runtime = runtime?;
+    let ended = runtime.block_on(run_program(command, Vec::new(), CHECKED_WITHIN, OUTPUT_BYTES));
+    let ended = ended?;
+    let output = String::from_utf8_lossy(&ended.output);
+    let last = output.trim().lines().last().unwrap_or_default();
     match ended.status {
         Some(status) if status.success() => Ok(()),
-        Some(status) => Err(format!("{} ({last})", describe(status))),
-        None => Err(format!("it did not finish within {} s", CHECKED_WITHIN.as_secs())),
+        Some(status) => bail!("{} ({last})", describe(status)),
+        None => bail!("it did not finish within {} s", CHECKED_WITHIN.as_secs()),
     }
 }
 
@@ -118,13 +113,12 @@ mod tests {
     use super::*;
     use vaultquake_scenario::scenario_from_text;
 
-    fn found(command: &str, requires: &str, server: Option<&Path>) -> Result<Scenario, String> {
+    fn found(command: &str, requires: &str, server: Option<&Path>) -> Result<Scenario> {
         let text = format!(
             "name: x\nsummary: X.\nblueprint: alphapulse\nload:\n  - workload: program\n    command: {command}\n    \
              route: any\n    rate: 1/s\n    {requires}\nexpect: [availability]\n"
         );
-        let mut scenario =
-            scenario_from_text(Path::new("x.yaml"), &text).map_err(|errors| errors.to_string())?;
+        let mut scenario = scenario_from_text(Path::new("x.yaml"), &text)?;
         let places = SearchPath { first: Vec::new(), search_path: "/usr/bin:/bin".into() };
         find_programs(&mut scenario, server, &places).map(|()| scenario)
     }
@@ -142,13 +136,14 @@ mod tests {
 
     #[test]
     fn a_missing_program_is_reported_with_its_installation() {
-        let why =
-            found("[no-such-client]", "requires: { command: [sh], get: ask somebody }", None).unwrap_err();
+        let why = found("[no-such-client]", "requires: { command: [sh], get: ask somebody }", None)
+            .unwrap_err()
+            .to_string();
         assert!(why.contains("no-such-client") && why.contains("ask somebody"), "{why}");
         let refuses = "requires: { command: [sh, -c, echo no module; exit 1], get: ask somebody }";
-        let why = found("[sh]", refuses, None).unwrap_err();
+        let why = found("[sh]", refuses, None).unwrap_err().to_string();
         assert!(why.contains("exit code 1 (no module)") && why.contains("ask somebody"), "{why}");
-        let why = found("['{server}']", "timeout: 5s", None).unwrap_err();
+        let why = found("['{server}']", "timeout: 5s", None).unwrap_err().to_string();
         assert!(why.contains("not on this machine"), "{why}");
     }
 }

@@ -58,14 +58,14 @@ pub fn execute_run(
         (_, _) => Some(format!("{scenario}-{seed}")),
     };
     let lines = Arc::new(terminal.part(name));
-    let trouble = |text: String| {
+    let harness_error = |text: String| {
         lines.last(|| errln!("vaultquake: {scenario}: {text}"));
         RunOutcome::HarnessError(text)
     };
     let (started_at, zero) = (jiff::Timestamp::now(), Instant::now());
     let folder = match RunFolder::create(&options.out, started_at, scenario, seed) {
         Ok(folder) => folder,
-        Err(error) => return trouble(error.to_string()),
+        Err(error) => return harness_error(error.to_string()),
     };
     terminal.line(&format!("{scenario}: {} (seed {seed})", planned.scenario.summary));
     describe_config(&planned.scenario).iter().for_each(|line| lines.line(line));
@@ -119,7 +119,7 @@ pub fn execute_run(
             lines.last(|| errln!("the last lines of the hook:\n  {}", error.last_lines().join("\n  ")));
         }
         // Nothing was measured. The reports say so, and the terminal shows only the reason.
-        return trouble(format!("{error}\n  files of the run: {}", folder.root().display()));
+        return harness_error(format!("{error}\n  files of the run: {}", folder.root().display()));
     }
     let judged = match judged {
         Ok(judged) => judged,
@@ -130,7 +130,7 @@ pub fn execute_run(
                 _ => error.to_string(),
             };
             let folder = folder.root().display();
-            return trouble(format!("{cause}\n  files of the run: {folder}"));
+            return harness_error(format!("{cause}\n  files of the run: {folder}"));
         }
     };
     print_verdict(judged, &folder, &lines, stop)

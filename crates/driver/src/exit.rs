@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn trouble_is_worse_than_failure_inconclusive_and_pass() {
+    fn a_harness_error_is_worse_than_failure_inconclusive_and_pass() {
         assert_eq!(Exit::worst([Pass, Inconclusive, Failed, Trouble]), Trouble);
         assert_eq!(Exit::worst([Pass, Inconclusive, Failed]), Failed);
         assert_eq!(Exit::worst([Pass, Inconclusive]), Inconclusive);

@@ -9,12 +9,13 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use vaultquake_cluster::server::cache_folder;
 use vaultquake_model::Scenario;
+use vaultquake_model::error::Result;
 use vaultquake_scenario::{shipped_files, shipped_name};
 
 /// Gives an included scenario paths on disk. Any other scenario stays as it is.
-pub fn unpack(scenario: &mut Scenario) -> Result<(), String> {
+pub fn unpack(scenario: &mut Scenario) -> Result<()> {
     if needs_files(scenario) {
-        unpack_below(&cache_folder().map_err(|error| error.to_string())?, scenario)?;
+        unpack_below(&cache_folder()?, scenario)?;
     }
     Ok(())
 }
@@ -25,7 +26,7 @@ fn needs_files(scenario: &mut Scenario) -> bool {
     has_a_file || scenario.programs_mut().any(|program| ships(Path::new(&program.folder)))
 }
 
-fn unpack_below(cache: &Path, scenario: &mut Scenario) -> Result<(), String> {
+fn unpack_below(cache: &Path, scenario: &mut Scenario) -> Result<()> {
     // Other versions of this program have other files and may run at the same time.
     let mut hasher = DefaultHasher::new();
     shipped_files().for_each(|file| file.hash(&mut hasher));

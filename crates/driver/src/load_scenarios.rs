@@ -4,6 +4,7 @@ use crate::error::{CommandError, usage};
 use crate::options::RunOptions;
 use std::path::PathBuf;
 use vaultquake_judge::verdict::thin_load;
+use vaultquake_model::error::Result;
 use vaultquake_model::{KnownFinding, Scenario, ServerConfig};
 use vaultquake_run::runner::{RunError, check_scenario};
 use vaultquake_scenario::{
@@ -42,7 +43,7 @@ impl LoadedScenario {
     ///
     /// # Errors
     /// What the scenario needs and the configuration does not have, such as TLS or unseal keys.
-    pub fn use_config(&mut self, config: Option<&ServerConfig>) -> Result<(), String> {
+    pub fn use_config(&mut self, config: Option<&ServerConfig>) -> Result<()> {
         let Some(config) = config else { return Ok(()) };
         self.scenario =
             load_scenario_given(&self.path, Some(config), self.rules.as_ref()).map_err(|errors| {
@@ -78,7 +79,7 @@ pub fn load_config(paths: &[PathBuf]) -> Result<Option<ServerConfig>, CommandErr
 
 /// # Errors
 /// All errors in all files, formatted for the terminal.
-pub fn load_scenarios(paths: &[PathBuf], tag: Option<&str>) -> Result<Vec<LoadedScenario>, String> {
+pub fn load_scenarios(paths: &[PathBuf], tag: Option<&str>) -> Result<Vec<LoadedScenario>> {
     load_scenarios_with(paths, tag, &[])
 }
 
@@ -87,21 +88,16 @@ pub fn load_scenarios_with(
     paths: &[PathBuf],
     tag: Option<&str>,
     rules: &[PathBuf],
-) -> Result<Vec<LoadedScenario>, String> {
-    let rules =
-        (!rules.is_empty()).then(|| load_rules(rules)).transpose().map_err(|errors| errors.to_string())?;
-    let files = find_scenarios(paths).map_err(|errors| errors.to_string())?;
+) -> Result<Vec<LoadedScenario>> {
+    let rules = (!rules.is_empty()).then(|| load_rules(rules)).transpose()?;
+    let files = find_scenarios(paths)?;
     let mut planned = Vec::new();
     let mut errors = Vec::new();
     for path in files {
-        let read = load_scenario_given(&path, None, rules.as_ref())
-            .map_err(|error| error.to_string())
-            .and_then(|scenario| {
-                let findings = find_known_findings(&path).map(|path| load_known_findings(&path)).transpose();
-                findings
-                    .map_err(|error| error.to_string())
-                    .map(|findings| (scenario, findings.unwrap_or_default()))
-            });
+        let read = load_scenario_given(&path, None, rules.as_ref()).and_then(|scenario| {
+            let findings = find_known_findings(&path).map(|path| load_known_findings(&path)).transpose();
+            findings.map(|findings| (scenario, findings.unwrap_or_default()))
+        });
         match read {
             Ok((scenario, known_findings)) => planned.push(LoadedScenario {
                 path,
@@ -110,12 +106,12 @@ pub fn load_scenarios_with(
                 rules: rules.clone(),
                 stretched: Vec::new(),
             }),
-            Err(error) => errors.push(error),
+            Err(error) => errors.push(error.to_string()),
         }
     }
     if !errors.is_empty() {
         errors.dedup();
-        return Err(errors.join("\n"));
+        return Err(errors.join("\n").into());
     }
     planned.retain(|planned| tag.is_none_or(|tag| planned.scenario.tags.iter().any(|own| own == tag)));
     Ok(planned)

@@ -142,7 +142,7 @@ fn find_requirements(
     planned: &mut Vec<LoadedScenario>,
     terminal: &Console,
 ) -> Result<Servers, CommandError> {
-    let skip = |planned: &LoadedScenario, why: &str| {
+    let skip = |planned: &LoadedScenario, why: &dyn std::fmt::Display| {
         terminal.line(&format!("skipped {}: {why}", planned.scenario.name))
     };
     let mut servers = match Servers::find(options, planned, &mut |text| terminal.line(text)) {
@@ -164,13 +164,13 @@ fn find_requirements(
     }
     let search_path = SearchPath::of_this_machine();
     planned.retain_mut(|planned| {
-        let target = servers.of(&planned.scenario);
+        let target = servers.for_scenario(&planned.scenario);
         let is_in_kubernetes =
             matches!(&target.backend, BackendChoice::Attach { file, .. } if pod_command(file).is_some());
         storage::check_consul(&planned.scenario, target)
-            .and_then(
-                |()| if is_in_kubernetes { place_clients_in_pods(&mut planned.scenario) } else { Ok(()) },
-            )
+            .and_then(|()| {
+                if is_in_kubernetes { Ok(place_clients_in_pods(&mut planned.scenario)?) } else { Ok(()) }
+            })
             .and_then(|()| find_programs(&mut planned.scenario, target.program.as_deref(), &search_path))
             .inspect_err(|why| skip(planned, why))
             .is_ok()
@@ -203,7 +203,7 @@ fn run_rounds(
                 match execute_run(
                     options,
                     job,
-                    servers.of(&job.planned.scenario),
+                    servers.for_scenario(&job.planned.scenario),
                     snapshot,
                     terminal,
                     &siblings,
@@ -264,7 +264,7 @@ impl Servers {
         })
     }
 
-    fn of(&self, scenario: &Scenario) -> &ServerUnderTest {
+    fn for_scenario(&self, scenario: &Scenario) -> &ServerUnderTest {
         match self {
             Self::One(target) => target,
             Self::Two { upgrading, .. } if scenario.replaces_versions() => upgrading,

@@ -7,11 +7,12 @@ use vaultquake_cluster::machine::priority;
 use vaultquake_model::record::RunFolder;
 use vaultquake_run::runner::{self, Progress, RunError, RunRequest, Stop};
 
-/// # Errors
-/// A sentence for the terminal.
-pub fn runtime() -> Result<Runtime, String> {
-    let runtime = Builder::new_multi_thread().enable_all().build();
-    runtime.map_err(|error| format!("cannot start the runtime: {error}"))
+#[derive(Debug, thiserror::Error)]
+#[error("cannot start the runtime: {0}")]
+pub struct RuntimeError(#[source] std::io::Error);
+
+pub fn runtime() -> Result<Runtime, RuntimeError> {
+    Builder::new_multi_thread().enable_all().build().map_err(RuntimeError)
 }
 
 pub fn run_blocking(
@@ -24,7 +25,7 @@ pub fn run_blocking(
 ) -> Result<(), RunError> {
     let runtime =
         Builder::new_multi_thread().enable_all().on_thread_start(priority::raise_thread_priority).build();
-    let runtime = runtime.map_err(|error| RunError::SetUp(format!("cannot start the runtime: {error}")))?;
+    let runtime = runtime.map_err(|error| RunError::SetUp(RuntimeError(error).to_string()))?;
     runtime.block_on(async {
         runner::run(request, folder.clone(), started_at, zero, progress, stop.clone()).await.map(|_| ())
     })

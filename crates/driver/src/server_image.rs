@@ -47,8 +47,8 @@ pub fn image_named(reference: &str, progress: &mut dyn FnMut(&str)) -> Result<Se
         // There is no run folder with a lock here. `clean` sees from the process id that this command is alive.
         let owner = Owner { run_id, lock: scratch.path().join("lock") };
         for product in Product::ALL {
-            let said = engine.ask_image(&owner, &image, product.binary(), "version").await?;
-            if let Some((product, version)) = said.as_deref().and_then(read_version) {
+            let output = engine.ask_image(&owner, &image, product.binary(), "version").await?;
+            if let Some((product, version)) = output.as_deref().and_then(read_version) {
                 let server = Server { product: product.to_string(), version };
                 return Ok(ServerImage { image, server, program: product.binary().to_owned() });
             }

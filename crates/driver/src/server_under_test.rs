@@ -152,8 +152,8 @@ pub(super) fn in_containers(
     let (image, overrides, program) = match &spec {
         ServerSpec::Image { reference } => {
             let image = image_named(reference, progress)?;
-            let told = format!("the server runs in the image {reference}, {}", image.image.id);
-            (image, vec![told], None)
+            let remark = format!("the server runs in the image {reference}, {}", image.image.id);
+            (image, vec![remark], None)
         }
         _ => {
             let binary = server_binary(choice, progress)?;
@@ -204,8 +204,8 @@ mod tests {
         };
         assert_eq!(unofficial(&pinned), None);
         let own = ServerBinary { sha256: "0".repeat(64), ..pinned.clone() };
-        let said = unofficial(&own).unwrap();
-        assert!(said.contains("/usr/bin/bao (found on PATH), SHA-256 0000"), "{said}");
+        let remark = unofficial(&own).unwrap();
+        assert!(remark.contains("/usr/bin/bao (found on PATH), SHA-256 0000"), "{remark}");
         assert!(unofficial(&ServerBinary { version: "9.9.9".into(), ..pinned.clone() }).is_some());
         let vault = ServerBinary { product: Product::Vault, origin: Origin::Cache, ..pinned };
         assert_eq!(unofficial(&vault), None, "HashiCorp's list has its hash");

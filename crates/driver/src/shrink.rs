@@ -16,11 +16,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 use vaultquake_cluster::bootstrap::Quiet;
-use vaultquake_cluster::server::saved_stores_folder;
+use vaultquake_model::error::Result;
 use vaultquake_model::record::{RecordError, RunFolder, find_past_runs};
-use vaultquake_model::{Account, PastRun, Step, Verdict};
-use vaultquake_run::runner::{ParallelRuns, RunRequest, Stop};
-use vaultquake_scenario::overrides;
+use vaultquake_model::{Account, PastRun, Step, Verdict, bail};
+use vaultquake_run::runner::Stop;
 use vaultquake_scenario::shrink::{self, Outcome, Shrunk, Smallest};
 
 /// Folder for the runs of the search, inside the folder of the failed run.
@@ -166,13 +165,13 @@ fn words(steps: &[Step]) -> String {
 }
 
 /// The settings of the original run, unless the command line changes them.
-fn run_options(options: &ShrinkOptions, past: &PastRun, folder: &RunFolder) -> Result<RunOptions, String> {
+fn run_options(options: &ShrinkOptions, past: &PastRun, folder: &RunFolder) -> Result<RunOptions> {
     let backend = match (options.backend, past.info.backend.as_str()) {
         (Some(backend), _) => backend,
         (None, "process") => Backend::Process,
         (None, "docker") => Backend::Docker,
         (None, other) => {
-            return Err(format!("the run used the {other} backend: add --backend, and --cluster to attach"));
+            bail!("the run used the {other} backend: add --backend, and --cluster to attach");
         }
     };
     let server = &past.info.server;
@@ -222,23 +221,21 @@ impl Search<'_> {
         Some(outcome)
     }
 
-    fn run(&self, steps: &[Step], stop: &Stop) -> Result<Outcome, String> {
+    fn run(&self, steps: &[Step], stop: &Stop) -> Result<Outcome> {
         let scenario = vaultquake_model::Scenario {
             timeline: steps.to_vec(),
             seed: None,
             ..self.planned.scenario.clone()
         };
         let (started_at, zero) = (jiff::Timestamp::now(), Instant::now());
-        let folder = RunFolder::create(&self.options.out, started_at, &scenario.name, self.seed)
-            .map_err(|error| error.to_string())?;
+        let folder = RunFolder::create(&self.options.out, started_at, &scenario.name, self.seed)?;
         let mut request = request(self.options, self.planned, scenario, self.seed, self.target);
         request.command = format!("vaultquake run {}", shrink::SCHEDULE);
         // The phases of dozens of runs would only clutter the terminal.
-        run_blocking(request, &folder, started_at, zero, Arc::new(Quiet), stop)
-            .map_err(|error| error.to_string())?;
-        let judged = judge_and_report(&folder).map_err(|error| error.to_string())?;
+        run_blocking(request, &folder, started_at, zero, Arc::new(Quiet), stop)?;
+        let judged = judge_and_report(&folder)?;
         let outcome = match &judged.harness_failed {
-            Some(why) => return Err(why.clone()),
+            Some(why) => return Err(why.clone().into()),
             None => shrink::outcome(&judged.result, self.rows),
         };
         // Only failed runs are kept.

@@ -3,7 +3,8 @@
 use crate::options::{Backend, RunOptions};
 use crate::server_under_test::ServerUnderTest;
 use vaultquake_cluster::services::find_consul;
-use vaultquake_model::{Scenario, Storage};
+use vaultquake_model::error::Result;
+use vaultquake_model::{Scenario, Storage, bail};
 use vaultquake_run::runner::BackendChoice;
 
 /// Why `--storage` does not fit the other options.
@@ -14,16 +15,12 @@ pub fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
 }
 
 /// Puts the scenario on the storage that `--storage` names. The run refuses what does not work there.
-pub fn apply(
-    options: &RunOptions,
-    scenario: &mut Scenario,
-    note: &mut dyn FnMut(&str),
-) -> Result<(), String> {
+pub fn apply(options: &RunOptions, scenario: &mut Scenario, note: &mut dyn FnMut(&str)) -> Result<()> {
     let Some(storage) = options.storage.filter(|storage| *storage != scenario.storage()) else {
         return Ok(());
     };
     if scenario.deployment().config.is_some() {
-        return Err(format!("your configuration decides the storage of {}: remove --storage", scenario.name));
+        bail!("your configuration decides the storage of {}: remove --storage", scenario.name);
     }
     if scenario.use_storage(storage) {
         note(&format!("{}: its settings of Raft have no effect on {storage}", scenario.name));
@@ -38,8 +35,11 @@ pub fn needs_postgres(scenario: &Scenario, options: &RunOptions) -> bool {
 }
 
 /// Why the scenario is skipped, if the run would start a Consul and there is none.
-pub fn check_consul(scenario: &Scenario, target: &ServerUnderTest) -> Result<(), String> {
+pub fn check_consul(scenario: &Scenario, target: &ServerUnderTest) -> Result<()> {
     let can_use_it =
         matches!(target.backend, BackendChoice::Process { .. }) && target.server.product == "vault";
-    if scenario.storage() == Storage::Consul && can_use_it { find_consul().map(drop) } else { Ok(()) }
+    if scenario.storage() == Storage::Consul && can_use_it {
+        find_consul()?;
+    }
+    Ok(())
 }

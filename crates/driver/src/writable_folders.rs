@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::{fs, io};
 use vaultquake_cluster::server::cache_folder;
+use vaultquake_model::error::{Context, Result};
 
 pub const CACHE_HINT: &str = "choose another place with VAULTQUAKE_CACHE=DIR";
 pub const REPORTS_HINT: &str = "choose another place with --out DIR";
@@ -24,8 +25,8 @@ pub fn try_folder(path: &Path) -> io::Result<()> {
 
 /// # Errors
 /// Run folders cannot be created in `out`. The message says how to choose another folder.
-pub fn check_out(out: &Path) -> Result<(), String> {
-    try_folder(out).map_err(|error| format!("cannot write in {}: {error}; {REPORTS_HINT}", out.display()))
+pub fn check_out(out: &Path) -> Result<()> {
+    try_folder(out).explain(|error| format!("cannot write in {}: {error}; {REPORTS_HINT}", out.display()))
 }
 
 /// If the error is about the cache, adds how to choose another cache folder.
@@ -47,7 +48,7 @@ mod tests {
         fs::write(place.path().join("taken"), "a file").unwrap();
         std::os::unix::fs::symlink("nowhere", place.path().join("astray")).unwrap();
         for below in ["taken", "taken/below", "astray"] {
-            let why = check_out(&place.path().join(below)).unwrap_err();
+            let why = check_out(&place.path().join(below)).unwrap_err().to_string();
             assert!(why.contains(below) && why.ends_with("--out DIR"), "{why}");
         }
     }

@@ -64,7 +64,7 @@ pub struct JudgedRun {
 }
 
 impl JudgedRun {
-    fn of(run: &SavedRun, result: RunResult) -> Self {
+    fn new(run: &SavedRun, result: RunResult) -> Self {
         let harness_failed = harness_failed(run);
         Self { result, harness_failed, unsaved: None }
     }
@@ -89,14 +89,14 @@ pub fn judge_and_report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     folder.write_whole("result.json", &json_of(&result))?;
     shrink::save_schedule(folder, run)?;
     write_reports(folder, &picture, &result)?;
-    JudgedRun::of(run, result).without_secrets(folder)
+    JudgedRun::new(run, result).without_secrets(folder)
 }
 
 /// Judges the folder and writes nothing.
 pub(crate) fn judge_only(folder: &RunFolder) -> Result<(JudgedRun, ChartData), ReportError> {
     let judge = read(folder)?;
     let (result, picture) = judge.result_and_picture();
-    Ok((JudgedRun::of(judge.run(), result), picture))
+    Ok((JudgedRun::new(judge.run(), result), picture))
 }
 
 /// Keeps a report of a run in progress from replacing the final one. Not every file system has locks.
@@ -112,13 +112,13 @@ pub fn render_again(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     let result: RunResult =
         serde_json::from_slice(&saved).map_err(|source| ReadError::NotARun { path: path.clone(), source })?;
     write_reports(folder, &judge.picture(), &result)?;
-    JudgedRun::of(judge.run(), result).without_secrets(folder)
+    JudgedRun::new(judge.run(), result).without_secrets(folder)
 }
 
 /// Judges the folder again and writes `recheck.json`, never `result.json`. In a read-only folder it only judges.
 pub fn recheck(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     let judge = read(folder)?;
-    let judged = JudgedRun::of(judge.run(), judge.result());
+    let judged = JudgedRun::new(judge.run(), judge.result());
     match folder.write_whole("recheck.json", &json_of(&judged.result)) {
         Ok(_) => judged.without_secrets(folder),
         Err(error) => Ok(JudgedRun { unsaved: Some(error.to_string()), ..judged }),
@@ -172,7 +172,7 @@ mod tests {
         let run = kill_run().build();
         let judged = |text: &str| {
             folder.write_whole("summary.md", text.as_bytes()).unwrap();
-            JudgedRun::of(&run, judge(&run)).without_secrets(&folder).unwrap()
+            JudgedRun::new(&run, judge(&run)).without_secrets(&folder).unwrap()
         };
         assert_eq!(judged("vqc0123456789ab").harness_failed, None, "nothing is known to be secret");
         let secrets = r#"{"access":{"root_token":"s.0123456789","unseal_keys":[],"tenants":[]},"canary":"vqc0123456789ab"}"#;
@@ -200,16 +200,16 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_harness_is_trouble_whatever_the_verdict() {
+    fn a_failed_harness_exits_with_3_whatever_the_verdict() {
         let run = kill_run().build();
         let result = judge(&run);
-        let sound = JudgedRun::of(&run, result.clone());
+        let sound = JudgedRun::new(&run, result.clone());
         assert_eq!(sound.exit(), result.verdict.into());
         let run = kill_run()
             .event(5e3, Event::HarnessError { reason: "cannot write history.jsonl".into() })
             .build();
         for verdict in [Verdict::Pass, Verdict::Fail, Verdict::Inconclusive] {
-            let judged = JudgedRun::of(&run, RunResult { verdict, ..result.clone() });
+            let judged = JudgedRun::new(&run, RunResult { verdict, ..result.clone() });
             assert_eq!(judged.exit(), Exit::Trouble);
             assert_eq!(judged.harness_failed.as_deref(), Some("cannot write history.jsonl"));
         }

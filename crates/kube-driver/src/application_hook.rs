@@ -4,6 +4,7 @@ use vaultquake_driver::exit::Exit;
 use vaultquake_driver::remote_runner::on_standard_streams;
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::application::serve;
+use vaultquake_model::error::Error;
 
 /// `server` is one of the servers' pods.
 pub fn applications(context: Option<&str>, namespace: &str, server: &str) -> Exit {
@@ -13,8 +14,10 @@ pub fn applications(context: Option<&str>, namespace: &str, server: &str) -> Exi
             serve(&KubeApi::open(context, namespace).await?, server, runner.as_deref(), input, output).await
         };
         served.await.map_err(|error| match error.is_code(403) {
-            true => format!("{error}; `vaultquake kube role SCENARIO` prints the rights that are needed"),
-            false => error.to_string(),
+            true => Error::from(error).explain(|error| {
+                format!("{error}; `vaultquake kube role SCENARIO` prints the rights that are needed")
+            }),
+            false => error.into(),
         })
     })
 }

@@ -2,7 +2,7 @@
 //! pods have the same guard, watchdog and verdict as any other cluster that exists.
 
 use super::address_watcher::AddressWatcher;
-use super::connect::{KubeFailure, open, runtime, trouble};
+use super::connect::{KubeFailure, open, runtime, setup_failed};
 use super::fault_preflight::check_faults;
 use super::preflight::{Obstacle, Verification};
 use super::preflight_plan::{check_connection_options, plan};
@@ -24,7 +24,7 @@ use vaultquake_kubernetes::resources::{Resources, items, node_of};
 
 /// Refuses at once what the first fault would only find out.
 pub async fn check_features(api: &KubeApi, options: &KubeOptions) -> Result<(), KubeFailure> {
-    if options.features.chaos_mesh && !has_chaos_mesh(api).await.map_err(trouble)? {
+    if options.features.chaos_mesh && !has_chaos_mesh(api).await.map_err(setup_failed)? {
         let why = "--chaos-mesh: this cluster has no Chaos Mesh; install it, or leave the option out to cut with \
                    network policies";
         return Err((Exit::Usage, why.to_owned()));
@@ -159,14 +159,15 @@ pub fn describe_cluster(
 pub fn run_here(args: &RunOptions) -> Result<Exit, KubeFailure> {
     let options = &args.kube;
     check_connection_options(options)?;
-    let planned = load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors))?;
-    check_out(&args.out).map_err(|why| (Exit::Trouble, why))?;
-    let folder = absolute(args.out.join("kubernetes")).map_err(trouble)?;
-    std::fs::create_dir_all(&folder).map_err(trouble)?;
+    let planned =
+        load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors.into()))?;
+    check_out(&args.out).map_err(setup_failed)?;
+    let folder = absolute(args.out.join("kubernetes")).map_err(setup_failed)?;
+    std::fs::create_dir_all(&folder).map_err(setup_failed)?;
     let runtime = runtime()?;
     let (api, file, remarks) = runtime.block_on(async {
         let api = open(&options.place).await?;
-        let resources = Resources::read(&api).await.map_err(trouble)?;
+        let resources = Resources::read(&api).await.map_err(setup_failed)?;
         let layout = Installation::find(&resources, options.place.statefulset.as_deref())
             .map_err(|why| (Exit::Usage, why))?;
         check_features(&api, options).await?;
@@ -175,8 +176,8 @@ pub fn run_here(args: &RunOptions) -> Result<Exit, KubeFailure> {
         let identity = options.client_cert.clone().zip(options.client_key.clone());
         let preflight = plan(&api, &layout, options, &planned, options.ca_cert.clone(), identity).await?;
         let verification = preflight.run(None).await.map_err(|obstacle| match obstacle {
-            Obstacle::Tls(why) => trouble(why),
-            Obstacle::Network { failures, .. } => trouble(format!(
+            Obstacle::Tls(why) => setup_failed(why),
+            Obstacle::Network { failures, .. } => setup_failed(format!(
                 "this machine cannot reach {}; remove --load-from here to send the load from a pod",
                 failures.join(", ")
             )),
@@ -184,19 +185,19 @@ pub fn run_here(args: &RunOptions) -> Result<Exit, KubeFailure> {
         verification.summary().iter().chain(&verification.remarks).for_each(|line| errln!("{line}"));
         let (addresses, ca_file) =
             (folder.join(format!("{name}.addresses")), folder.join(format!("{name}.ca.pem")));
-        let files = Files::here(options, addresses, &ca_file, &verification).map_err(trouble)?;
-        refresh(&api, &files.addresses).await.map_err(trouble)?;
+        let files = Files::here(options, addresses, &ca_file, &verification).map_err(setup_failed)?;
+        refresh(&api, &files.addresses).await.map_err(setup_failed)?;
         let text =
             describe_cluster(&layout, options, options.place.context.as_deref(), &files, &verification, "");
         let path = folder.join(format!("{name}.yaml"));
-        std::fs::write(&path, format!("{text:#}\n")).map_err(trouble)?;
+        std::fs::write(&path, format!("{text:#}\n")).map_err(setup_failed)?;
         for (hook, command) in options.host_commands() {
-            std::fs::write(folder.join(hook), command).map_err(trouble)?;
+            std::fs::write(folder.join(hook), command).map_err(setup_failed)?;
         }
         Ok::<_, KubeFailure>((api, (path, files.addresses), verification.remarks))
     })?;
     let (cluster, addresses) = file;
-    let _watcher = AddressWatcher::start(api, &addresses).map_err(trouble)?;
+    let _watcher = AddressWatcher::start(api, &addresses).map_err(setup_failed)?;
     let kube = KubeOptions { remarks, ..options.clone() };
     Ok(run_scenarios::run(&RunOptions {
         backend: Backend::Attach,

@@ -1,6 +1,6 @@
 //! `vaultquake kube clean`.
 
-use super::connect::{KubeFailure, open, runtime, trouble};
+use super::connect::{KubeFailure, open, runtime, setup_failed};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::options::KubeLocation;
@@ -26,11 +26,11 @@ pub fn clean(place: &KubeLocation, nodes: &[String]) -> Exit {
 fn cleaned(place: &KubeLocation, nodes: &[String]) -> Result<Vec<String>, KubeFailure> {
     runtime()?.block_on(async {
         let api = open(place).await?;
-        let mut removed = runner::clean(&api).await.map_err(trouble)?;
-        removed.extend(application::remove_all(&api).await.map_err(trouble)?);
+        let mut removed = runner::clean(&api).await.map_err(setup_failed)?;
+        removed.extend(application::remove_all(&api).await.map_err(setup_failed)?);
         let mut did: Vec<String> = removed.iter().map(|what| format!("removed {what}")).collect();
         for node in nodes {
-            if uncordon(&api, node).await.map_err(trouble)? {
+            if uncordon(&api, node).await.map_err(setup_failed)? {
                 did.push(format!("{node} takes pods again"));
             }
         }

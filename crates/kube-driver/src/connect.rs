@@ -9,7 +9,7 @@ use vaultquake_kubernetes::api::KubeApi;
 pub type KubeFailure = (Exit, String);
 
 pub fn runtime() -> Result<Runtime, KubeFailure> {
-    vaultquake_driver::runtime::runtime().map_err(trouble)
+    vaultquake_driver::runtime::runtime().map_err(setup_failed)
 }
 
 /// Connects to the named cluster. Neither the context nor the namespace has a default.
@@ -21,6 +21,9 @@ pub async fn open(place: &KubeLocation) -> Result<KubeApi, KubeFailure> {
     KubeApi::open(Some(&context), &namespace).await.map_err(|error| (Exit::Trouble, error.to_string()))
 }
 
-pub fn trouble(error: impl std::fmt::Display) -> KubeFailure {
+pub fn setup_failed(error: impl std::fmt::Display) -> KubeFailure {
     (Exit::Trouble, error.to_string())
 }
+
+// FORWARDER
+pub use setup_failed as trouble;

@@ -1,6 +1,6 @@
 //! Refuses drains and upgrades that would do harm or could not be done, before a run begins.
 
-use super::connect::{KubeFailure, trouble};
+use super::connect::{KubeFailure, setup_failed};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use vaultquake_driver::exit::Exit;
@@ -14,7 +14,8 @@ use vaultquake_kubernetes::image_trial::{self, TrialFailure, Wanted};
 use vaultquake_kubernetes::installation::{Installation, Product};
 use vaultquake_kubernetes::rbac_role::pod_may_drain;
 use vaultquake_kubernetes::resources::{label, name, node_of};
-use vaultquake_model::{FaultKind, Step, Target};
+use vaultquake_model::error::Result;
+use vaultquake_model::{FaultKind, Step, Target, bail};
 
 /// An image of Vault has 500 MB.
 const PULLED_WITHIN: Duration = Duration::from_secs(300);
@@ -50,7 +51,7 @@ pub async fn check_faults(
 fn refusal(error: KubeError) -> KubeFailure {
     match error {
         KubeError::Failed { .. } => (Exit::Usage, error.to_string()),
-        _ => trouble(error),
+        _ => setup_failed(error),
     }
 }
 
@@ -66,7 +67,7 @@ async fn check_drains(
     for node in &options.drain {
         plans.push((node, plan_drain(api, node, consent).await.map_err(refusal)?));
     }
-    all_are_named(&placed(servers), targets, &options.drain).map_err(|why| (Exit::Usage, why))?;
+    all_are_named(&placed(servers), targets, &options.drain).map_err(|why| (Exit::Usage, why.into()))?;
     if options.load_from == LoadFrom::Pod {
         check_the_pod_may_drain(api, options).await?;
     }
@@ -96,7 +97,7 @@ fn placed<'p>(servers: &Installation<'p>) -> Vec<Placed<'p>> {
 }
 
 /// Refuses a run that would come to a node which may not be drained.
-fn all_are_named(servers: &[Placed], targets: &[&Target], named: &[String]) -> Result<(), String> {
+fn all_are_named(servers: &[Placed], targets: &[&Target], named: &[String]) -> Result<()> {
     for target in targets {
         let may_be_hit = |server: &&Placed| match target {
             Target::Leader => server.leads == Some(true),
@@ -110,11 +111,11 @@ fn all_are_named(servers: &[Placed], targets: &[&Target], named: &[String]) -> R
             let places: Vec<String> = missing.iter().map(|(pod, node)| format!("{pod} on {node}")).collect();
             let flags: BTreeSet<String> =
                 missing.iter().map(|(_, node)| format!(" --drain {node}")).collect();
-            return Err(format!(
+            bail!(
                 "`drain: {target}` can hit {}, which --drain does not name; add{}",
                 places.join(" and "),
                 String::from_iter(flags)
-            ));
+            );
         }
     }
     Ok(())
@@ -124,7 +125,7 @@ fn all_are_named(servers: &[Placed], targets: &[&Target], named: &[String]) -> R
 async fn check_the_pod_may_drain(api: &KubeApi, options: &KubeOptions) -> Result<(), KubeFailure> {
     match pod_may_drain(api, &options.drain).await {
         Ok(false) => {}
-        Err(error) if !error.is_code(403) => return Err(trouble(error)),
+        Err(error) if !error.is_code(403) => return Err(setup_failed(error)),
         // If the role cannot be read, the drain itself will say it, before it changes anything.
         _ => return Ok(()),
     }
@@ -215,7 +216,9 @@ mod tests {
         }
         let resources = Resources::parse(&text).unwrap();
         let named: Vec<String> = named.iter().map(|node| node.to_string()).collect();
-        all_are_named(&placed(&Installation::find(&resources, None).unwrap()), &[&target], &named).err()
+        all_are_named(&placed(&Installation::find(&resources, None).unwrap()), &[&target], &named)
+            .err()
+            .map(String::from)
     }
 
     #[test]

@@ -16,6 +16,7 @@ use vaultquake_kubernetes::hook::{Order, run};
 use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::runner::remove_cuts;
 use vaultquake_model::AttachSwitch;
+use vaultquake_model::error::Result;
 use vaultquake_run::cleanup::clean_runs_on_cluster;
 use vaultquake_scenario::attach_file_from_text;
 
@@ -30,9 +31,9 @@ pub async fn recover(
     options: &KubeOptions,
     verification: &Verification,
 ) -> Vec<String> {
-    let mut trouble = Vec::new();
+    let mut errors = Vec::new();
     if let Err(error) = remove_cuts(api).await {
-        trouble.push(error.to_string());
+        errors.push(error.to_string());
     }
     if options.disposable.is_some() {
         for pod in layout.pod_names() {
@@ -45,14 +46,14 @@ pub async fn recover(
             let nodes = options.drain.as_slice();
             let order = Order { pod: &pod, nodes, ..Order::default() };
             if let Err(error) = run(api, "heal-drain", &order).await {
-                trouble.push(error.to_string());
+                errors.push(error.to_string());
             }
         }
     }
-    if let Err(why) = open_and_clean(api, layout, options, verification, &mut trouble).await {
-        trouble.push(why);
+    if let Err(why) = open_and_clean(api, layout, options, verification, &mut errors).await {
+        errors.push(why.into());
     }
-    trouble
+    errors
 }
 
 async fn open_and_clean(
@@ -60,30 +61,28 @@ async fn open_and_clean(
     layout: &Installation<'_>,
     options: &KubeOptions,
     verification: &Verification,
-    trouble: &mut Vec<String>,
-) -> Result<(), String> {
-    let text = |error: &dyn std::fmt::Display| error.to_string();
+    errors: &mut Vec<String>,
+) -> Result<()> {
     let scheme = if layout.is_tls() { "https" } else { "http" };
     let mut nodes = Vec::new();
     for pod in layout.pod_names() {
-        let port = forward(api, &pod, layout.port()).await.map_err(|error| text(&error))?;
+        let port = forward(api, &pod, layout.port()).await?;
         let name = verification.pod_names.get(&pod).cloned().unwrap_or_else(|| layout.host_of(&pod));
         nodes.push(
             json!({ "id": pod, "api_addr": format!("{scheme}://127.0.0.1:{port}"), "tls_server_name": name }),
         );
     }
-    let scratch = tempfile::tempdir().map_err(|error| text(&error))?;
+    let scratch = tempfile::tempdir()?;
     let files = Files::here(options, PathBuf::new(), &scratch.path().join("ca.pem"), verification);
     let mut file = json!({ "nodes": nodes });
-    files.map_err(|error| text(&error))?.add_to(&mut file);
+    files?.add_to(&mut file);
     if let Some(id) = &options.disposable {
         file["disposable"] = Value::from(id.as_str());
     }
-    let file = attach_file_from_text(Path::new("cluster.yaml"), &file.to_string())
-        .map_err(|errors| text(&errors))?
+    let file = attach_file_from_text(Path::new("cluster.yaml"), &file.to_string())?
         .with(AttachSwitch::FromFlags, true);
-    for node in vaultquake_cluster::backend::attach::nodes_of(&file).map_err(|error| text(&error))? {
-        let client = Client::new(&node.endpoint).map_err(|error| text(&error))?;
+    for node in vaultquake_cluster::backend::attach::nodes_of(&file)? {
+        let client = Client::new(&node.endpoint)?;
         let what = format!("{} answers", node.id);
         let status = wait_until(&what, ANSWERS_WITHIN, POLL_INTERVAL, || async {
             client.get("sys/seal-status").await.map_err(|error| error.to_string())
@@ -91,7 +90,7 @@ async fn open_and_clean(
         let status = match status.await {
             Ok(status) => status,
             Err(error) => {
-                trouble.push(error.to_string());
+                errors.push(error.to_string());
                 continue;
             }
         };
@@ -100,17 +99,17 @@ async fn open_and_clean(
         }
         let cluster = AttachCluster::attach(&file, scratch.path(), scratch.path(), None).await;
         let keys = cluster.and_then(|cluster| cluster.unseal_keys());
-        let keys = keys.map_err(|error| text(&error))?;
+        let keys = keys?;
         if let Err(error) = unseal(&client, &keys, UNSEALED_WITHIN).await {
-            trouble.push(format!("{} is still sealed: {error}", node.id));
+            errors.push(format!("{} is still sealed: {error}", node.id));
         }
     }
     if options.disposable.is_none() {
-        trouble.push("mounts and policies whose names begin with vq- may be left".to_owned());
+        errors.push("mounts and policies whose names begin with vq- may be left".to_owned());
         return Ok(());
     }
-    let cleaned = clean_runs_on_cluster(&file).await.map_err(|error| text(&error))?;
-    trouble.extend(cleaned.trouble);
+    let cleaned = clean_runs_on_cluster(&file).await?;
+    errors.extend(cleaned.trouble);
     Ok(())
 }
 

@@ -9,6 +9,8 @@ use vaultquake_driver::options::KubeHookOptions;
 use vaultquake_kubernetes::api::{KubeApi, KubeError};
 use vaultquake_kubernetes::hook::{node_under, permit};
 use vaultquake_kubernetes::runner::{ANSWERS, ASKS, HOME};
+use vaultquake_model::bail;
+use vaultquake_model::error::{Error, Result};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -19,10 +21,10 @@ fn done_within(hook: &str) -> Duration {
 
 /// Runs the user's command of a hook for a node. Returns what went wrong. `at_terminal` says that this program was started there:
 /// then a Ctrl-C must not reach the command, which may be starting a node again.
-pub async fn run_command(hook: &str, command: &str, node: &str, at_terminal: bool) -> Result<(), String> {
+pub async fn run_command(hook: &str, command: &str, node: &str, at_terminal: bool) -> Result<()> {
     let harmless = |c: char| c.is_ascii_alphanumeric() || ".-".contains(c);
     if node.is_empty() || !node.chars().all(harmless) {
-        return Err("the name of the node cannot stand in a command".to_owned());
+        bail!("the name of the node cannot stand in a command");
     }
     let mut running = Command::new("sh");
     running.args(["-c", &command.replace("{node}", node)]).kill_on_drop(true);
@@ -32,10 +34,10 @@ pub async fn run_command(hook: &str, command: &str, node: &str, at_terminal: boo
     }
     let within = done_within(hook);
     match tokio::time::timeout(within, running.output()).await {
-        Err(_) => Err(format!("it took longer than {} s", within.as_secs())),
-        Ok(Err(error)) => Err(error.to_string()),
+        Err(_) => bail!("it took longer than {} s", within.as_secs()),
+        Ok(Err(error)) => Err(error.to_string().into()),
         Ok(Ok(ended)) if ended.status.success() => Ok(()),
-        Ok(Ok(ended)) => Err(format!("{} {}", ended.status, String::from_utf8_lossy(&ended.stderr).trim())),
+        Ok(Ok(ended)) => bail!("{} {}", ended.status, String::from_utf8_lossy(&ended.stderr).trim()),
     }
 }
 
@@ -63,7 +65,7 @@ pub async fn host_hook(
         Some(_) => ask(&options.hook, &node).await,
         None => match std::fs::read_to_string(folder.join(&options.hook)) {
             Ok(command) => run_command(&options.hook, &command, &node, false).await,
-            Err(error) => Err(format!("its command is gone: {error}")),
+            Err(error) => Err(Error::from(error).context("its command is gone")),
         },
     };
     done.map_err(|why| KubeError::failed(&format!("`{}` of the node {node}", options.hook), why))?;
@@ -71,21 +73,21 @@ pub async fn host_hook(
 }
 
 /// Has the command outside the pod run it.
-async fn ask(hook: &str, node: &str) -> Result<(), String> {
+async fn ask(hook: &str, node: &str) -> Result<()> {
     let home = Path::new(HOME);
     let id = std::process::id().to_string();
     let (asked, response): (PathBuf, PathBuf) = (home.join(ASKS).join(&id), home.join(ANSWERS).join(&id));
     let written = std::fs::create_dir_all(home.join(ASKS))
         .and_then(|()| std::fs::write(&asked, format!("{hook} {node}")));
-    written.map_err(|error| error.to_string())?;
+    written?;
     let began = Instant::now();
     while began.elapsed() < done_within(hook) + Duration::from_secs(3) {
-        if let Ok(trouble) = std::fs::read_to_string(&response) {
+        if let Ok(error) = std::fs::read_to_string(&response) {
             let _ = std::fs::remove_file(&response);
-            return if trouble.is_empty() { Ok(()) } else { Err(trouble) };
+            return if error.is_empty() { Ok(()) } else { Err(error.into()) };
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     let _ = std::fs::remove_file(&asked);
-    Err("nobody outside the pod has answered".to_owned())
+    Err("nobody outside the pod has answered".into())
 }

@@ -1,7 +1,7 @@
 //! The first process of the runner pod. It starts the run, and ends the pod once nobody needs it any more.
 
 use super::address_watcher::AddressWatcher;
-use super::connect::{KubeFailure, runtime, trouble};
+use super::connect::{KubeFailure, runtime, setup_failed};
 use super::preflight::Preflight;
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
@@ -24,6 +24,7 @@ use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::pod_hosts_file::refresh;
 use vaultquake_kubernetes::rbac_role::RUNNER;
 use vaultquake_kubernetes::runner::{self, CONTAINER, HOME};
+use vaultquake_model::error::Error;
 
 /// The command outside says that it is alive every second. A connection may break for a while.
 const ALONE_AFTER: Duration = Duration::from_secs(60);
@@ -47,8 +48,8 @@ pub fn preflight() -> Exit {
     let api_server =
         || Some(SocketAddr::new(variable("HOST")?.parse().ok()?, variable("PORT")?.parse().ok()?));
     let found = runtime().and_then(|runtime| {
-        let text = fs::read(Path::new(HOME).join("preflight.json")).map_err(trouble)?;
-        let preflight: Preflight = serde_json::from_slice(&text).map_err(trouble)?;
+        let text = fs::read(Path::new(HOME).join("preflight.json")).map_err(setup_failed)?;
+        let preflight: Preflight = serde_json::from_slice(&text).map_err(setup_failed)?;
         Ok(runtime.block_on(preflight.run(api_server())))
     });
     match found {
@@ -73,8 +74,10 @@ pub fn relay(pod: &str) -> Exit {
         let api = open().await.map_err(|(_, why)| why)?;
         let talked = api.talk_with(pod, CONTAINER, &["sh", "-c", &script], input, output).await;
         talked.map_err(|error| match error.is_code(403) {
-            true => format!("{error}; `vaultquake kube role --runners N` prints the right that is missing"),
-            false => error.to_string(),
+            true => Error::from(error).explain(|error| {
+                format!("{error}; `vaultquake kube role --runners N` prints the right that is missing")
+            }),
+            false => error.into(),
         })
     })
 }
@@ -89,8 +92,8 @@ fn stand_by(home: &Path) -> Result<Infallible, KubeFailure> {
 fn follow_addresses(runtime: &Runtime, home: &Path) -> Result<AddressWatcher, KubeFailure> {
     let addresses = home.join("addresses");
     let api = runtime.block_on(open())?;
-    runtime.block_on(refresh(&api, &addresses)).map_err(trouble)?;
-    AddressWatcher::start(api, &addresses).map_err(trouble)
+    runtime.block_on(refresh(&api, &addresses)).map_err(setup_failed)?;
+    AddressWatcher::start(api, &addresses).map_err(setup_failed)
 }
 
 pub fn runner() -> Exit {
@@ -112,7 +115,7 @@ pub fn runner() -> Exit {
     let deleted = runtime().map(|runtime| {
         runtime.block_on(async {
             let api = open().await?;
-            runner::delete_first_pod(&api).await.map_err(trouble)
+            runner::delete_first_pod(&api).await.map_err(setup_failed)
         })
     });
     if let Ok(Err((_, why))) | Err((_, why)) = deleted {
@@ -122,7 +125,9 @@ pub fn runner() -> Exit {
 }
 
 async fn open() -> Result<KubeApi, KubeFailure> {
-    KubeApi::open(None, &std::env::var("VAULTQUAKE_NAMESPACE").unwrap_or_default()).await.map_err(trouble)
+    KubeApi::open(None, &std::env::var("VAULTQUAKE_NAMESPACE").unwrap_or_default())
+        .await
+        .map_err(setup_failed)
 }
 
 fn is_alone(home: &Path) -> bool {
@@ -132,33 +137,34 @@ fn is_alone(home: &Path) -> bool {
 
 /// Runs the scenarios to their end, and waits until nothing is left to heal.
 fn supervise(home: &Path) -> Result<Exit, KubeFailure> {
-    let text = fs::read(home.join("arguments.json")).map_err(trouble)?;
-    let arguments: Vec<String> = serde_json::from_slice(&text).map_err(trouble)?;
+    let text = fs::read(home.join("arguments.json")).map_err(setup_failed)?;
+    let arguments: Vec<String> = serde_json::from_slice(&text).map_err(setup_failed)?;
     let runtime = runtime()?;
     let _watcher = follow_addresses(&runtime, home)?;
-    let told_to_end = Arc::new(AtomicBool::new(false));
-    let told = told_to_end.clone();
+    let is_terminated = Arc::new(AtomicBool::new(false));
+    let flag = is_terminated.clone();
     let _guard = runtime.enter();
-    let mut terminated = signal(SignalKind::terminate()).map_err(trouble)?;
+    let mut terminated = signal(SignalKind::terminate()).map_err(setup_failed)?;
     runtime.spawn(async move {
         terminated.recv().await;
-        told.store(true, Ordering::Relaxed);
+        flag.store(true, Ordering::Relaxed);
     });
-    let output = File::create(home.join("output")).map_err(trouble)?;
-    let mut run = Command::new(own_program().map_err(trouble)?)
+    let output = File::create(home.join("output")).map_err(setup_failed)?;
+    let mut run = Command::new(own_program().map_err(setup_failed)?)
         .args(arguments)
         .current_dir(home)
         .stdin(Stdio::null())
-        .stdout(output.try_clone().map_err(trouble)?)
+        .stdout(output.try_clone().map_err(setup_failed)?)
         .stderr(output)
         .spawn()
-        .map_err(trouble)?;
+        .map_err(setup_failed)?;
     let mut is_stopped = false;
     let status = loop {
-        if let Some(status) = run.try_wait().map_err(trouble)? {
+        if let Some(status) = run.try_wait().map_err(setup_failed)? {
             break status;
         }
-        let should_stop = told_to_end.load(Ordering::Relaxed) || home.join("stop").exists() || is_alone(home);
+        let should_stop =
+            is_terminated.load(Ordering::Relaxed) || home.join("stop").exists() || is_alone(home);
         if should_stop && !is_stopped {
             is_stopped = true;
             let pid = i32::try_from(run.id()).ok().and_then(Pid::from_raw);

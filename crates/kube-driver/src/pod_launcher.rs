@@ -1,7 +1,7 @@
 //! Runs scenarios in a pod next to the servers, where their clients are, and brings the run folders back.
 
 use super::attach_file::check_features;
-use super::connect::{KubeFailure, open, runtime, trouble};
+use super::connect::{KubeFailure, open, runtime, setup_failed};
 use super::fault_preflight::check_faults;
 use super::heal_after_pod_death::recover;
 use super::node_hooks::run_command;
@@ -21,6 +21,8 @@ use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::rbac_role::{ApiAction, RUNNER};
 use vaultquake_kubernetes::resources::Resources;
 use vaultquake_kubernetes::runner::{HOME, Placement, Runner, manifest, unpack};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 const NEWS_EVERY: Duration = Duration::from_secs(1);
 /// After this time without a response, somebody looks whether the pod still exists.
@@ -34,7 +36,7 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
     let options = &args.kube;
     let inputs = Inputs::read(options)?;
     let mut planned =
-        load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors))?;
+        load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors.into()))?;
     stretch_all(args, &mut planned).map_err(|error| (error.exit, error.why))?;
     if planned.is_empty() {
         return Err((Exit::Inconclusive, "no scenario was found".to_owned()));
@@ -48,11 +50,11 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
     if let Some(why) = planned.iter().find_map(refusal) {
         return Err(usage(&why));
     }
-    check_out(&args.out).map_err(|why| (Exit::Trouble, why))?;
+    check_out(&args.out).map_err(setup_failed)?;
     let runtime = runtime()?;
     runtime.block_on(async {
         let api = open(&options.place).await?;
-        let resources = Resources::read(&api).await.map_err(trouble)?;
+        let resources = Resources::read(&api).await.map_err(setup_failed)?;
         let layout = Installation::find(&resources, options.place.statefulset.as_deref())
             .map_err(|why| (Exit::Usage, why))?;
         if planned.iter().any(|planned| planned.scenario.possible_steps().next().is_some()) {
@@ -75,8 +77,8 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
         let preflight = preparation.plan_preflight().await?;
         errln!("a runner pod starts in namespace {}", api.namespace);
         // From here on, a Ctrl-C must not leave the pod behind.
-        let mut interrupted = signal(SignalKind::interrupt()).map_err(trouble)?;
-        let runner = Runner::start(&api, &layout, &pod, &wanted).await.map_err(trouble)?;
+        let mut interrupted = signal(SignalKind::interrupt()).map_err(setup_failed)?;
+        let runner = Runner::start(&api, &layout, &pod, &wanted).await.map_err(setup_failed)?;
         let began = tokio::select! {
             began = preparation.start(&runner, &preflight) => began,
             _ = interrupted.recv() => Err((Exit::Interrupted, "interrupted before the run began".to_owned())),
@@ -92,9 +94,9 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
         };
         match follow(&runner, args).await {
             Ok(exit) => {
-                let packed = runner.fetch().await.map_err(trouble)?;
-                unpack(&packed, &args.out).map_err(trouble)?;
-                runner.remove().await.map_err(trouble)?;
+                let packed = runner.fetch().await.map_err(setup_failed)?;
+                unpack(&packed, &args.out).map_err(setup_failed)?;
+                runner.remove().await.map_err(setup_failed)?;
                 Ok(exit)
             }
             Err(why) => {
@@ -121,9 +123,9 @@ async fn allowed(api: &KubeApi, layout: &Installation<'_>, options: &KubeOptions
     for pod in layout.pod_names() {
         let asked =
             api.run_in(&pod, layout.container_name(), &["sh", "-c", &command], None, ASKED_WITHIN).await;
-        let said = asked.ok().and_then(|ran| serde_json::from_slice::<serde_json::Value>(&ran.stdout).ok());
+        let status = asked.ok().and_then(|ran| serde_json::from_slice::<serde_json::Value>(&ran.stdout).ok());
         if let Some(known) =
-            said.as_ref().and_then(|said| said["cluster_id"].as_str()).filter(|id| !id.is_empty())
+            status.as_ref().and_then(|status| status["cluster_id"].as_str()).filter(|id| !id.is_empty())
         {
             id = known.to_owned();
             break;
@@ -153,7 +155,7 @@ async fn restore(lost_nodes: &BTreeSet<String>, options: &KubeOptions) {
 }
 
 /// Prints what the run says until it ends. The error means that the pod is gone.
-async fn follow(runner: &Runner, args: &RunOptions) -> Result<Exit, String> {
+async fn follow(runner: &Runner, args: &RunOptions) -> Result<Exit> {
     let (mut known, mut heard, mut is_stopped) = (0, Instant::now(), false);
     let here = args.out.to_string_lossy();
     let mut lost_nodes: BTreeSet<String> = BTreeSet::new();
@@ -171,12 +173,12 @@ async fn follow(runner: &Runner, args: &RunOptions) -> Result<Exit, String> {
                     }
                     let done = match command {
                         Some((_, command)) => run_command(&ask.hook, command, &ask.node, true).await,
-                        None => Err("there is no command for it".to_owned()),
+                        None => Err("there is no command for it".into()),
                     };
                     if ask.hook == "heal-host" && done.is_ok() {
                         lost_nodes.remove(&ask.node);
                     }
-                    let _ = runner.answer(ask, &done.err().unwrap_or_default()).await;
+                    let _ = runner.answer(ask, &done.err().map(String::from).unwrap_or_default()).await;
                 }
                 if let Some(code) = news.ended {
                     return Ok(Exit::of_code(code.into()).unwrap_or(Exit::Trouble));
@@ -187,7 +189,7 @@ async fn follow(runner: &Runner, args: &RunOptions) -> Result<Exit, String> {
                 if is_dead || heard.elapsed() > GIVEN_UP_AFTER {
                     restore(&lost_nodes, &args.kube).await;
                     let why = runner.cause_of_end().await.unwrap_or_else(|| error.to_string());
-                    return Err(format!("the runner pod does not answer any more: {why}"));
+                    bail!("the runner pod does not answer any more: {why}");
                 }
             }
             Err(_) => {}

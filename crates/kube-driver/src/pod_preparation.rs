@@ -1,8 +1,8 @@
 //! Brings the program and its files into the runner pods, checks that the servers can be reached from there, and starts the run.
 
 use super::attach_file::{Files, describe_cluster};
-use super::connect::{KubeFailure, trouble};
-use super::preflight::{API_SERVER, Obstacle, Preflight, Verification};
+use super::connect::{KubeFailure, setup_failed};
+use super::preflight::{Obstacle, Preflight, Verification};
 use super::preflight_plan::{check_connection_options, plan};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -71,7 +71,7 @@ impl Inputs {
 
     async fn put(&self, runner: &Runner, names: &[&str]) -> Result<(), KubeFailure> {
         for (name, content) in self.files.iter().filter(|(name, _)| names.contains(name)) {
-            runner.put(name, content, "600").await.map_err(trouble)?;
+            runner.put(name, content, "600").await.map_err(setup_failed)?;
         }
         Ok(())
     }
@@ -107,8 +107,8 @@ impl Preparation<'_> {
 
     pub async fn start(&self, runner: &Runner, preflight: &Preflight) -> Result<Verification, KubeFailure> {
         let (options, home) = (&self.args.kube, Path::new(HOME));
-        let program = own_program().map_err(trouble)?;
-        runner.wait_until_it_runs(|line| errln!("{line}")).await.map_err(trouble)?;
+        let program = own_program().map_err(setup_failed)?;
+        runner.wait_until_it_runs(|line| errln!("{line}")).await.map_err(setup_failed)?;
         let servers: Vec<_> = preflight.servers.values().copied().collect();
         tokio::select! {
             equipped = self.equip(runner, &program) => equipped?,
@@ -134,23 +134,23 @@ impl Preparation<'_> {
             ca_cert: preflight.tls.as_ref().map(|_| home.join(CA)),
             identity: self.inputs.identity(),
         };
-        let own_node = runner.node().await.map_err(trouble)?;
+        let own_node = runner.node().await.map_err(setup_failed)?;
         let cluster =
             describe_cluster(self.servers, options, None, &files, &verification, &own_node).to_string();
         let describe = async |pod: &Runner| {
             if let Some(pem) = verification.ca_pem() {
-                pod.put(CA, pem.as_bytes(), "600").await.map_err(trouble)?;
+                pod.put(CA, pem.as_bytes(), "600").await.map_err(setup_failed)?;
             }
-            pod.put("cluster.yaml", cluster.as_bytes(), "600").await.map_err(trouble)
+            pod.put("cluster.yaml", cluster.as_bytes(), "600").await.map_err(setup_failed)
         };
         describe(runner).await?;
         // They get neither the token nor the unseal keys.
         for further in self.start_further(runner, &own_node).await? {
-            further.wait_until_it_runs(|line| errln!("{line}")).await.map_err(trouble)?;
+            further.wait_until_it_runs(|line| errln!("{line}")).await.map_err(setup_failed)?;
             self.equip(&further, &program).await?;
             describe(&further).await?;
-            further.go().await.map_err(trouble)?;
-            errln!("another runner pod is ready on {}", further.node().await.map_err(trouble)?);
+            further.go().await.map_err(setup_failed)?;
+            errln!("another runner pod is ready on {}", further.node().await.map_err(setup_failed)?);
         }
         self.inputs.put(runner, &[TOKEN, UNSEAL_KEYS]).await?;
         let mut paths = Vec::new();
@@ -158,38 +158,37 @@ impl Preparation<'_> {
             paths.push(bring(runner, &planned.path).await?);
             bring_client_configs(runner, planned).await?;
         }
-        let arguments = serde_json::to_vec(&arguments(self.args, &paths, &remarks)?).map_err(trouble)?;
-        runner.put("arguments.json", &arguments, "600").await.map_err(trouble)?;
-        runner.go().await.map_err(trouble)?;
+        let arguments = serde_json::to_vec(&arguments(self.args, &paths, &remarks)?).map_err(setup_failed)?;
+        runner.put("arguments.json", &arguments, "600").await.map_err(setup_failed)?;
+        runner.go().await.map_err(setup_failed)?;
         Ok(verification)
     }
 
     /// Gives a pod the program and the user's certificates.
     async fn equip(&self, pod: &Runner, program: &ProgramBundle) -> Result<(), KubeFailure> {
         errln!("this program is copied into the pod ({} MB)", program.bytes() / 1_000_000);
-        pod.put_program(program).await.map_err(trouble)?;
+        pod.put_program(program).await.map_err(setup_failed)?;
         self.inputs.put(pod, &[CA, CLIENT_CERT, CLIENT_KEY]).await
     }
 
     async fn look_from(&self, runner: &Runner, preflight: &Preflight) -> Result<Verification, KubeFailure> {
-        let plan = serde_json::to_vec(preflight).map_err(trouble)?;
-        runner.put("preflight.json", &plan, "600").await.map_err(trouble)?;
-        let printed = runner.run("kube-preflight").await.map_err(trouble)?;
-        match serde_json::from_slice(&printed).map_err(trouble)? {
+        let plan = serde_json::to_vec(preflight).map_err(setup_failed)?;
+        runner.put("preflight.json", &plan, "600").await.map_err(setup_failed)?;
+        let printed = runner.run("kube-preflight").await.map_err(setup_failed)?;
+        match serde_json::from_slice(&printed).map_err(setup_failed)? {
             Ok(verification) => Ok(verification),
-            Err(Obstacle::Tls(why)) => Err(trouble(why)),
+            Err(Obstacle::Tls(why)) => Err(setup_failed(why)),
             // A network policy treats all servers alike.
-            Err(Obstacle::Network { failures, .. })
-                if failures.len() < preflight.servers.len()
-                    && !failures.iter().any(|it| it.starts_with(API_SERVER)) =>
+            Err(Obstacle::Network { failures, reaches_api_server: true, .. })
+                if failures.len() < preflight.servers.len() =>
             {
-                Err(trouble(format!(
+                Err(setup_failed(format!(
                     "the runner pod reaches other servers, but not {}; `kubectl --namespace {} describe pod` shows their state",
                     failures.join(", "),
                     self.api.namespace
                 )))
             }
-            Err(Obstacle::Network { failures, api_server }) => {
+            Err(Obstacle::Network { failures, api_server, .. }) => {
                 Err(self.blocked(runner, &failures, api_server).await)
             }
         }
@@ -207,7 +206,7 @@ impl Preparation<'_> {
             Ok(labels) => network_policy::advice(self.api, &context, self.servers, &labels, api_server).await,
             Err(error) => error.to_string(),
         };
-        trouble(format!("the runner pod cannot reach\n  {}\n{advice}", failures.join("\n  ")))
+        setup_failed(format!("the runner pod cannot reach\n  {}\n{advice}", failures.join("\n  ")))
     }
 
     /// Creates the runner pods after the first, on nodes that the run cannot end.
@@ -220,7 +219,7 @@ impl Preparation<'_> {
         let mut further = Vec::new();
         for name in further_runners(options.features.runners()) {
             let pod = manifest(&name, self.servers, &placement).map_err(|why| bad_patch(options, &why))?;
-            further.push(first.start_further(pod).await.map_err(trouble)?);
+            further.push(first.start_further(pod).await.map_err(setup_failed)?);
         }
         Ok(further)
     }
@@ -234,13 +233,15 @@ async fn bring(runner: &Runner, path: &Path) -> Result<String, KubeFailure> {
         return Ok(typed.to_string_lossy().into_owned());
     }
     let folder = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let mut files: Vec<PathBuf> =
-        std::fs::read_dir(folder).map_err(trouble)?.filter_map(|entry| Some(entry.ok()?.path())).collect();
+    let mut files: Vec<PathBuf> = std::fs::read_dir(folder)
+        .map_err(setup_failed)?
+        .filter_map(|entry| Some(entry.ok()?.path()))
+        .collect();
     files.retain(|file| file.extension().is_some_and(|extension| extension == "yaml" || extension == "yml"));
     for file in files {
         let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let content = std::fs::read(&file).map_err(trouble)?;
-        runner.put(&format!("scenarios/{name}"), &content, "600").await.map_err(trouble)?;
+        let content = std::fs::read(&file).map_err(setup_failed)?;
+        runner.put(&format!("scenarios/{name}"), &content, "600").await.map_err(setup_failed)?;
     }
     Ok(format!("{HOME}/scenarios/{}", path.file_name().unwrap_or_default().to_string_lossy()))
 }
@@ -250,12 +251,12 @@ async fn bring_client_configs(runner: &Runner, planned: &LoadedScenario) -> Resu
     for config in planned.scenario.deployment().client_path.clients.iter().flat_map(|client| &client.config) {
         let folder =
             std::path::absolute(&planned.path).and_then(|path| path.with_file_name("").canonicalize());
-        let Ok(name) = config.path.strip_prefix(folder.map_err(trouble)?) else {
+        let Ok(name) = config.path.strip_prefix(folder.map_err(setup_failed)?) else {
             let why = "the runner pod gets only files from the scenario's folder; copy it there";
             return Err((Exit::Usage, format!("{}: {why}", config.path.display())));
         };
         let name = format!("scenarios/{}", name.display());
-        runner.put(&name, config.text.as_bytes(), "600").await.map_err(trouble)?;
+        runner.put(&name, config.text.as_bytes(), "600").await.map_err(setup_failed)?;
     }
     Ok(())
 }
@@ -278,7 +279,7 @@ fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Result<
     {
         *path = path.display().to_string().into();
     }
-    let mut words = command_line::words("run", &inside).map_err(trouble)?;
+    let mut words = command_line::words("run", &inside).map_err(setup_failed)?;
     words.extend(verbosity_flag().map(str::to_owned));
     Ok(words)
 }

@@ -13,11 +13,13 @@ use vaultquake_client::{
     tls_handshake,
 };
 use vaultquake_model::AttachSource;
+use vaultquake_model::bail;
+use vaultquake_model::error::{Error, Result};
 
 /// Enough for two lost packets, while a network plugin learns of a new pod.
 const CONNECTED_WITHIN: Duration = Duration::from_secs(4);
 /// Its name in [`Obstacle::Network`].
-pub const API_SERVER: &str = "the API server";
+const API_SERVER: &str = "the API server";
 /// No certificate is for this name, so the refusal lists those that it is for.
 const NO_NAME: &str = "no-name.vaultquake.invalid";
 
@@ -67,6 +69,7 @@ pub enum Obstacle {
     Network {
         failures: Vec<String>,
         api_server: Option<SocketAddr>,
+        reaches_api_server: bool,
     },
     Tls(String),
 }
@@ -98,16 +101,21 @@ impl Verification {
 impl Preflight {
     /// `api_server` has to be reached too.
     pub async fn run(&self, api_server: Option<SocketAddr>) -> Result<Verification, Obstacle> {
-        let api = api_server.map(|address| (API_SERVER.to_owned(), address));
-        let tries: Vec<_> =
-            self.servers.clone().into_iter().chain(api).map(|it| tokio::spawn(connect(it))).collect();
+        let api = api_server.map(|address| tokio::spawn(connect((API_SERVER.to_owned(), address))));
+        let tries: Vec<_> = self.servers.clone().into_iter().map(|it| tokio::spawn(connect(it))).collect();
         let mut failures = Vec::new();
         for tried in tries {
             failures.extend(tried.await.ok().flatten());
         }
+        let api_failure = match api {
+            Some(tried) => tried.await.ok().flatten(),
+            None => None,
+        };
+        let reaches_api_server = api_failure.is_none();
+        failures.extend(api_failure);
         match &self.tls {
-            _ if !failures.is_empty() => Err(Obstacle::Network { failures, api_server }),
-            Some(tls) => tls.choose(&self.servers).await.map_err(Obstacle::Tls),
+            _ if !failures.is_empty() => Err(Obstacle::Network { failures, api_server, reaches_api_server }),
+            Some(tls) => tls.choose(&self.servers).await.map_err(|error| Obstacle::Tls(error.into())),
             None => Ok(Verification::default()),
         }
     }
@@ -124,9 +132,9 @@ async fn connect((name, address): (String, SocketAddr)) -> Option<String> {
     Some(format!("{name} at {address} ({why})"))
 }
 
-fn endpoint(address: SocketAddr, tls: &TlsMaterial, name: &str) -> Result<Endpoint, String> {
+fn endpoint(address: SocketAddr, tls: &TlsMaterial, name: &str) -> Result<Endpoint> {
     let endpoint = Endpoint::new(&format!("https://{address}"), Some(tls));
-    endpoint.and_then(|endpoint| endpoint.known_as(name)).map_err(|error| error.to_string())
+    endpoint.and_then(|endpoint| endpoint.known_as(name)).map_err(Error::from)
 }
 
 /// Whether a certificate with these names is valid for `name`.
@@ -153,25 +161,25 @@ fn first_covered<'c>(
 }
 
 impl TlsCandidates {
-    fn material(&self, ca: &Path) -> Result<TlsMaterial, String> {
+    fn material(&self, ca: &Path) -> Result<TlsMaterial> {
         let identity = self.identity.as_ref().map(|(cert, key)| (cert.as_path(), key.as_path()));
-        TlsMaterial::from_files(ca, identity).map_err(|error| error.to_string())
+        TlsMaterial::from_files(ca, identity).map_err(Error::from)
     }
 
-    fn authorities(&self) -> Result<Vec<Authority<'_>>, String> {
+    fn authorities(&self) -> Result<Vec<Authority<'_>>> {
         if let Some(ca) = &self.ca_cert {
             return Ok(vec![(self.material(ca)?, None)]);
         }
-        let scratch = tempfile::NamedTempFile::new().map_err(|error| error.to_string())?;
+        let scratch = tempfile::NamedTempFile::new()?;
         let mut usable = Vec::new();
         for file in &self.trust_files {
-            std::fs::write(scratch.path(), &file.1).map_err(|error| error.to_string())?;
+            std::fs::write(scratch.path(), &file.1)?;
             usable.extend(self.material(scratch.path()).ok().map(|material| (material, Some(file))));
         }
         Ok(usable)
     }
 
-    async fn choose(&self, servers: &BTreeMap<String, SocketAddr>) -> Result<Verification, String> {
+    async fn choose(&self, servers: &BTreeMap<String, SocketAddr>) -> Result<Verification> {
         let authorities = self.authorities()?;
         let (mut chosen, mut certificates) = (Verification::default(), Vec::new());
         for (pod, address) in servers {
@@ -197,11 +205,11 @@ impl TlsCandidates {
             )),
             None if self.load_uses_services => {
                 let each = servers.keys().zip(&certificates).map(|(pod, names)| format!("{pod} for {}", names.join(", ")));
-                return Err(format!(
+                bail!(
                     "the load goes through services, which may lead to any pod, but the certificates share no name of this \
                      cluster: {}. Add the names of the services {unnamed} to them, or give the loads other routes",
                     Vec::from_iter(each).join("; ")
-                ));
+                );
             }
             None => chosen.remarks.push("services are not measured: the servers' certificates share no name".to_owned()),
         }
@@ -214,14 +222,16 @@ impl TlsCandidates {
         pod: &str,
         address: SocketAddr,
         authorities: &[Authority<'_>],
-    ) -> Result<(usize, Vec<String>), String> {
+    ) -> Result<(usize, Vec<String>)> {
         for (at, (tls, _)) in authorities.iter().enumerate() {
             let endpoint = endpoint(address, tls, NO_NAME)?;
             match diagnose(&endpoint).await {
                 Some(ConnectProblem::OtherName { names, .. }) => return Ok((at, names)),
                 Some(ConnectProblem::OfAnotherCa) | None => {}
                 Some(problem) => {
-                    return Err(problem.in_words(pod, &endpoint.url, TlsSettings::Of(AttachSource::Flags)));
+                    return Err(problem
+                        .in_words(pod, &endpoint.url, TlsSettings::Of(AttachSource::Flags))
+                        .into());
                 }
             }
         }
@@ -230,15 +240,15 @@ impl TlsCandidates {
             Some(_) => format!(
                 "the certificate of {pod} is not signed by --ca-cert; leave the option out to use the CA that the servers' \
                  pods have"
-            ),
+            ).into(),
             None => format!(
                 "the CA of the certificate of {pod} is in none of the pods' files ({paths}); name it with --ca-cert FILE"
-            ),
+            ).into(),
         })
     }
 
     /// A name of somebody else is never chosen: the same CA may have signed the certificates of strangers.
-    fn name_of(&self, pod: &str, names: &Vec<String>) -> Result<String, String> {
+    fn name_of(&self, pod: &str, names: &Vec<String>) -> Result<String> {
         let own = self.pods.get(pod).map_or(&[][..], Vec::as_slice);
         let (found, lacking) = match &self.server_name {
             Some(name) => {
@@ -252,28 +262,28 @@ impl TlsCandidates {
                 "which is no name of this pod or of its services".to_owned(),
             ),
         };
-        found.ok_or_else(|| match names.first() {
+        Ok(found.ok_or_else(|| match names.first() {
             None => format!("the certificate of {pod} has no subjectAltName, so no client can verify it; issue one with it"),
             Some(first) => format!(
                 "the certificate of {pod} is for {}, {lacking}; if that is right, add --tls-server-name {}",
                 names.join(", "),
                 first.replacen('*', pod, 1)
             ),
-        })
+        })?)
     }
 
     /// Whether the server accepts us.
-    async fn check_accepted(&self, pod: &str, endpoint: &Endpoint, tls: &TlsMaterial) -> Result<(), String> {
+    async fn check_accepted(&self, pod: &str, endpoint: &Endpoint, tls: &TlsMaterial) -> Result<()> {
         match tls_handshake(endpoint, tls, TlsVersions::All).await.map(|it| it.ended) {
             Ok(HandshakeOutcome::Answered { .. }) => Ok(()),
-            Ok(HandshakeOutcome::Refused { why, .. }) if self.identity.is_some() => Err(format!(
+            Ok(HandshakeOutcome::Refused { why, .. }) if self.identity.is_some() => bail!(
                 "{pod} does not accept --client-cert ({why}); it must be valid for clients, and signed by the listener's \
                  `tls_client_ca_file`"
-            )),
-            Ok(HandshakeOutcome::Refused { why, .. }) => Err(format!(
+            ),
+            Ok(HandshakeOutcome::Refused { why, .. }) => bail!(
                 "{pod} refuses a client without a certificate ({why}); add --client-cert FILE --client-key FILE"
-            )),
-            Err(error) => Err(format!("the TLS handshake with {pod} failed: {error}")),
+            ),
+            Err(error) => bail!("the TLS handshake with {pod} failed: {error}"),
         }
     }
 }
@@ -431,7 +441,11 @@ mod tests {
         let preflight = Preflight { servers: [("v-0".to_owned(), address)].into(), tls: None };
         let failures =
             ["v-0", "the API server"].map(|name| format!("{name} at {address} (connection refused)"));
-        let wanted = Obstacle::Network { failures: failures.into(), api_server: Some(address) };
+        let wanted = Obstacle::Network {
+            failures: failures.into(),
+            api_server: Some(address),
+            reaches_api_server: false,
+        };
         assert_eq!(preflight.run(Some(address)).await, Err(wanted));
     }
 }

@@ -1,6 +1,6 @@
 //! `vaultquake kube role`.
 
-use super::connect::{KubeFailure, open, runtime, trouble};
+use super::connect::{KubeFailure, open, runtime, setup_failed};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vaultquake_cluster::backend::Ability;
@@ -40,7 +40,7 @@ fn text(
         true => Vec::new(),
         false => {
             let paths = find_named(scenarios).map_err(|errors| usage(errors.to_string()))?;
-            load_scenarios(&paths, None).map_err(usage)?
+            load_scenarios(&paths, None).map_err(|errors| usage(errors.into()))?
         }
     };
     let mut actions = required_api_actions(&planned, features);
@@ -65,7 +65,7 @@ fn servers(place: &KubeLocation) -> Result<(String, Vec<String>), KubeFailure> {
     }
     runtime()?.block_on(async {
         let mut resources = Resources::default();
-        resources.stateful_sets = open(place).await?.namespaced().list("").await.map_err(trouble)?;
+        resources.stateful_sets = open(place).await?.namespaced().list("").await.map_err(setup_failed)?;
         let servers =
             Installation::find(&resources, place.statefulset.as_deref()).map_err(|why| (Exit::Usage, why))?;
         Ok((servers.name().to_owned(), servers.pod_names()))

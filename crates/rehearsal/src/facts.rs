@@ -152,20 +152,20 @@ fn load(result: &RunResult, read: ReadSoFar) -> CopyLoad {
         .iter()
         .find(|row| row.id == InvariantId::NoLostWrites.name())
         .map_or(0, |row| row.checked);
-    let mut said = match result.verdict {
+    let mut summary = match result.verdict {
         Verdict::Pass => format!("Clients were served, and none of {kept} acknowledged writes was lost."),
         _ => format!("{}.", result.reasons.join("; ")),
     };
     let ReadSoFar { secrets, same, different, unanswered } = read;
     if secrets > 0 {
-        said += &format!(
+        summary += &format!(
             " {secrets} secrets of the cluster were read {} times meanwhile: {same} answers were right, {different} were \
              wrong, and {unanswered} requests got none.",
             same + different + unanswered
         );
     }
     let verdict = if different > 0 { Verdict::Fail } else { result.verdict };
-    CopyLoad { verdict, said }
+    CopyLoad { verdict, said: summary }
 }
 
 #[cfg(test)]

@@ -19,8 +19,8 @@ pub const ROOM: &str = "room";
 
 /// To be called before anything of the copied cluster is written.
 pub fn expect_copy(folder: &RunFolder) -> Result<(), RecordError> {
-    let said = "This folder holds parts of a copied cluster. `vaultquake clean` removes them.\n";
-    folder.write_secret(MARK, said.as_bytes()).map(drop)
+    let notice = "This folder holds parts of a copied cluster. `vaultquake clean` removes them.\n";
+    folder.write_secret(MARK, notice.as_bytes()).map(drop)
 }
 
 /// Removes everything of a copied cluster, and then the list. Returns what was there. Does nothing in other run folders.
@@ -30,7 +30,7 @@ pub fn remove_copy(folder: &RunFolder) -> io::Result<Vec<PathBuf>> {
     if !is_plain(&mark) {
         return Ok(Vec::new());
     }
-    let (mut removed, mut trouble) = (Vec::new(), None);
+    let (mut removed, mut first_error) = (Vec::new(), None);
     // Every folder: besides stores, they hold what clients have read from the copy.
     let mut paths: Vec<_> = fs::read_dir(&private)?.flatten().map(|entry| entry.path()).collect();
     paths.retain(|path| path.is_dir() || path.ends_with(KMS_SOCKET));
@@ -44,10 +44,10 @@ pub fn remove_copy(folder: &RunFolder) -> io::Result<Vec<PathBuf>> {
         match done {
             Ok(()) => removed.push(path),
             // Everything else is removed all the same.
-            Err(error) => trouble = trouble.or(Some(error)),
+            Err(error) => first_error = first_error.or(Some(error)),
         }
     }
-    if let Some(error) = trouble {
+    if let Some(error) = first_error {
         return Err(error);
     }
     fs::remove_file(mark)?;

@@ -7,47 +7,46 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::machine::{free_disk_mib, free_memory_mib};
 use vaultquake_model::bail;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::input::read_unseal_or_recovery_keys;
 
 /// Operators save a snapshot with this command.
 pub const SAVE: &str = "`bao operator raft snapshot save prod.snap`, or the same with `vault`";
 
 /// Reads the keys. They open production, so nobody else may read their file.
-pub fn keys(path: &Path) -> Result<Vec<String>, String> {
+pub fn keys(path: &Path) -> Result<Vec<String>> {
     let about = std::fs::metadata(path)
-        .map_err(|error| format!("--keys: cannot read {}: {error}", path.display()))?;
+        .explain(|error| format!("--keys: cannot read {}: {error}", path.display()))?;
     if about.permissions().mode() & 0o077 != 0 {
         let path = path.display();
-        return Err(format!(
-            "--keys: other users can read {path}, which opens your cluster: run `chmod 600 {path}`"
-        ));
+        bail!("--keys: other users can read {path}, which opens your cluster: run `chmod 600 {path}`");
     }
-    read_unseal_or_recovery_keys(path).map_err(|error| format!("--keys: {error}"))
+    read_unseal_or_recovery_keys(path).context("--keys")
 }
 
 /// The files of the audit logs, each once.
-pub fn audit_logs(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
+pub fn audit_logs(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {
     match paths {
         [] => Ok(Vec::new()),
-        paths => vaultquake_auditlog::check(paths).map_err(|error| format!("--audit-log: {error}")),
+        paths => vaultquake_auditlog::check(paths).context("--audit-log"),
     }
 }
 
 /// The folder of external plugins. Servers refuse a link to it.
-pub fn plugins(path: &Path) -> Result<PathBuf, String> {
+pub fn plugins(path: &Path) -> Result<PathBuf> {
     let found = path.canonicalize().and_then(|path| path.read_dir().map(|_| path));
-    found.map_err(|error| {
+    found.explain(|error| {
         let way = "name the folder that the configuration of your servers calls `plugin_directory`";
         format!("--plugins: cannot read the folder {}: {error}; {way}", path.display())
     })
 }
 
 /// Reads the whole snapshot. Returns it with its seal.
-pub fn snapshot(path: &Path) -> Result<(SnapshotSeen, SealSeen), String> {
+pub fn snapshot(path: &Path) -> Result<(SnapshotSeen, SealSeen)> {
     let file =
-        File::open(path).map_err(|error| format!("--snapshot: cannot read {}: {error}", path.display()))?;
+        File::open(path).explain(|error| format!("--snapshot: cannot read {}: {error}", path.display()))?;
     let seen = look_into(file)
-        .map_err(|why| format!("--snapshot: {}: {why}; save it again with {SAVE}", path.display()))?;
+        .explain(|why| format!("--snapshot: {}: {why}; save it again with {SAVE}", path.display()))?;
     let seal = seen.seal.clone().ok_or(
         "--snapshot: it does not say how its cluster is unsealed, so it is not a snapshot of OpenBao or \
              HashiCorp Vault with Raft storage",
@@ -56,13 +55,10 @@ pub fn snapshot(path: &Path) -> Result<(SnapshotSeen, SealSeen), String> {
 }
 
 /// The number of keys that the snapshot needs, if there are so many.
-pub fn opens(seal: &SealSeen, keys: usize) -> Result<usize, String> {
+pub fn opens(seal: &SealSeen, keys: usize) -> Result<usize> {
     if keys < seal.threshold {
         let kind = if seal.kind == "shamir" { "unseal" } else { "recovery" };
-        return Err(format!(
-            "--keys: the snapshot needs {} {kind} keys, and the file has {keys}",
-            seal.threshold
-        ));
+        bail!("--keys: the snapshot needs {} {kind} keys, and the file has {keys}", seal.threshold);
     }
     Ok(seal.threshold)
 }
@@ -74,7 +70,7 @@ const COPIES: u64 = 12;
 const SPARE_MIB: u64 = 500;
 
 /// Checks the disk of the folder for run folders. `bytes` is the size of the snapshot.
-pub fn space(out: &Path, bytes: u64) -> Result<(), String> {
+pub fn space(out: &Path, bytes: u64) -> Result<()> {
     let needed_mib = (bytes >> 20) * COPIES + SPARE_MIB;
     enough(free_disk_mib(out), needed_mib, |free_mib| {
         format!(
@@ -86,7 +82,7 @@ pub fn space(out: &Path, bytes: u64) -> Result<(), String> {
 }
 
 /// An unknown metric prevents nothing.
-fn enough(free_mib: io::Result<u64>, needed_mib: u64, why: impl Fn(u64) -> String) -> Result<(), String> {
+fn enough(free_mib: io::Result<u64>, needed_mib: u64, why: impl Fn(u64) -> String) -> Result<()> {
     match free_mib {
         Ok(free_mib) if free_mib < needed_mib => Err(why(free_mib).into()),
         _ => Ok(()),
@@ -97,7 +93,7 @@ fn enough(free_mib: io::Result<u64>, needed_mib: u64, why: impl Fn(u64) -> Strin
 const MEMORY: u64 = 4;
 
 /// A server that runs out of memory would look like one that cannot be upgraded.
-pub fn memory(bytes: u64) -> Result<(), String> {
+pub fn memory(bytes: u64) -> Result<()> {
     let needed_mib = (bytes >> 20) * MEMORY;
     enough(free_memory_mib(), needed_mib, |free_mib| {
         format!(
@@ -127,8 +123,13 @@ mod tests {
     fn only_a_snapshot_that_the_keys_open_is_accepted() {
         let of = |kind: &str| SealSeen { kind: kind.to_owned(), threshold: 3 };
         assert_eq!(opens(&of("shamir"), 5).unwrap(), 3);
-        assert!(opens(&of("shamir"), 2).unwrap_err().contains("needs 3 unseal keys, and the file has 2"));
-        assert!(opens(&of("awskms"), 2).unwrap_err().contains("needs 3 recovery keys"));
+        assert!(
+            opens(&of("shamir"), 2)
+                .unwrap_err()
+                .to_string()
+                .contains("needs 3 unseal keys, and the file has 2")
+        );
+        assert!(opens(&of("awskms"), 2).unwrap_err().to_string().contains("needs 3 recovery keys"));
     }
 
     #[test]

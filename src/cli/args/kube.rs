@@ -2,10 +2,9 @@
 
 use super::check::format_parser;
 use super::path_parser;
-use clap::{Args, Subcommand, ValueEnum, value_parser};
+use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use vaultquake_driver::options::{CheckFormat, KubeCheckOptions, KubeFeatures, KubeLocation};
-use vaultquake_model::AttachFile;
 
 #[derive(Args)]
 #[command(

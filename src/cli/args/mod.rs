@@ -8,16 +8,14 @@ mod traffic;
 pub use kube::KubeCommand;
 pub use scenarios::{ExportArgs, ScenariosArgs, ScenariosCommand};
 
-use clap::builder::{PathBufValueParser, PossibleValuesParser, TypedValueParser};
-use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{ArgAction, Args, Parser, Subcommand};
 use clap_complete::Shell;
 use std::path::PathBuf;
 use vaultquake_driver::options::{
     AttachInitOptions, ConformOptions, ConnectionOptions, KubeHookOptions, RehearseOptions, RunOptions,
     ServerChoice, ShrinkOptions, SnapshotOptions, path_parser,
 };
-use vaultquake_model::input::at_home;
-use vaultquake_model::{Span, Storage};
 
 /// Tests whether a HashiCorp Vault or OpenBao cluster survives failures, and reports what held.
 #[derive(Parser)]

@@ -49,7 +49,7 @@ pub(crate) struct TlsSettings {
 }
 
 impl<'a> Options<'a> {
-    pub fn of(args: &'a AttachInitOptions) -> Self {
+    pub fn from_init(args: &'a AttachInitOptions) -> Self {
         Self {
             addr: args.addr.as_deref(),
             ca_cert: args.ca_cert.as_deref(),
@@ -58,7 +58,7 @@ impl<'a> Options<'a> {
         }
     }
 
-    pub fn of_connection(args: &'a ConnectionOptions) -> Self {
+    pub fn from_connection(args: &'a ConnectionOptions) -> Self {
         let ConnectionOptions { addr, ca_cert, token_file } = args;
         Self {
             addr: addr.as_deref(),
@@ -76,7 +76,7 @@ impl<'a> Options<'a> {
 
 impl Connection {
     /// `variable` reads an environment variable. `notify` reports which variables are used.
-    pub fn of(
+    pub fn resolve(
         options: &Options,
         variable: &dyn Fn(&str) -> Option<String>,
         notify: &mut dyn FnMut(&str),
@@ -109,12 +109,12 @@ impl Connection {
             })
         })?;
         let tls = match addr.starts_with("https:") {
-            true => TlsSettings::of(options, variable, &mut take)?,
+            true => TlsSettings::resolve(options, variable, &mut take)?,
             // The cluster may list its nodes with https.
-            false => {
-                TlsSettings::of(options, variable, &mut |name, _| first_set(variable, name).map(|set| set.1))
-                    .unwrap_or_default()
-            }
+            false => TlsSettings::resolve(options, variable, &mut |name, _| {
+                first_set(variable, name).map(|set| set.1)
+            })
+            .unwrap_or_default(),
         };
         let proxies = ProxySettings::read(variable);
         let endpoint = tls.endpoint(&proxies, &addr).map_err(|error| match error {
@@ -144,7 +144,7 @@ impl Connection {
 }
 
 impl TlsSettings {
-    fn of(
+    fn resolve(
         options: &Options,
         variable: &dyn Fn(&str) -> Option<String>,
         take: Take,
@@ -269,15 +269,19 @@ mod tests {
         ] {
             let all = || set.iter().copied().chain([("VAULT_ADDR", url.as_str())]);
             let variable = |name: &str| all().find(|set| set.0 == name).map(|set| set.1.to_owned());
-            let mut told = String::new();
-            let said = match Connection::of(&Options::without("--cluster"), &variable, &mut |text| {
-                told += text
+            let mut notices = String::new();
+            let outcome = match Connection::resolve(&Options::without("--cluster"), &variable, &mut |text| {
+                notices += text
             }) {
                 Ok(found) => explain_unreachable(&found.endpoint, "n1", &found.tls.ca_name).await.unwrap(),
                 Err(error) => error.why,
             };
-            assert!(said.contains(expected), "{set:?}: {said}");
-            assert_eq!(told.contains("NOT verified"), set.contains(&("VAULT_SKIP_VERIFY", "1")), "{told}");
+            assert!(outcome.contains(expected), "{set:?}: {outcome}");
+            assert_eq!(
+                notices.contains("NOT verified"),
+                set.contains(&("VAULT_SKIP_VERIFY", "1")),
+                "{notices}"
+            );
         }
     }
 

@@ -10,6 +10,7 @@ use reqwest::{Method, Url};
 use serde_json::Value;
 use vaultquake_client::{Client, ClientError, explain_unreachable};
 use vaultquake_cluster::backend::attach::unusable;
+use vaultquake_model::error::Result;
 use vaultquake_model::identify_product;
 
 pub(super) struct Discovery {
@@ -69,7 +70,7 @@ pub(super) async fn discover(connection: &Connection) -> Result<Discovery, Comma
     for node in &mut nodes {
         let seen = version_of(node, connection).await;
         node.answers = seen.is_ok();
-        let (Ok(seen) | Err(seen)) = seen;
+        let (Ok(seen) | Err(seen)) = seen.map_err(String::from);
         node.remarks.insert(0, seen);
     }
     if incomplete.is_some() {
@@ -106,7 +107,7 @@ async fn members(client: &Client, asked: &str) -> Result<Vec<DiscoveredNode>, Cl
         // Nodes behind a load balancer may all report its address.
         let is_own =
             |node: &&Value| nodes.iter().filter(|it| it["api_address"] == node["api_address"]).count() == 1;
-        let told = nodes
+        let reported = nodes
             .iter()
             .find(is_it)
             .filter(is_own)
@@ -118,13 +119,13 @@ async fn members(client: &Client, asked: &str) -> Result<Vec<DiscoveredNode>, Cl
         if server["voter"] == false {
             remarks.push("does not vote".to_owned());
         }
-        if told.is_none() {
+        if reported.is_none() {
             remarks.push("its address is a guess".to_owned());
         }
         let id = server["node_id"].as_str().filter(|id| is_id(id));
         Some(DiscoveredNode {
             id: id.map_or_else(|| format!("n{}", index + 1), str::to_owned),
-            api_addr: told.or_else(|| guessed(asked, address))?,
+            api_addr: reported.or_else(|| guessed(asked, address))?,
             remarks,
             answers: false,
         })
@@ -143,12 +144,13 @@ fn running_nodes(nodes: &Value, asked: &str) -> Option<Vec<DiscoveredNode>> {
     let names: Option<Vec<String>> =
         nodes.iter().map(|node| own(node, "hostname").filter(|id| is_id(id))).collect();
     let found = nodes.iter().enumerate().map(|(index, node)| {
-        let told = own(node, "api_address").and_then(|address| api_address(&address));
-        let remarks = [(node["active_node"] == true, "leads"), (told.is_none(), "its address is a guess")];
+        let reported = own(node, "api_address").and_then(|address| api_address(&address));
+        let remarks =
+            [(node["active_node"] == true, "leads"), (reported.is_none(), "its address is a guess")];
         let guess = || guessed(asked, without_scheme(node["cluster_address"].as_str()?));
         Some(DiscoveredNode {
             id: names.as_ref().map_or_else(|| format!("n{}", index + 1), |names| names[index].clone()),
-            api_addr: told.or_else(guess)?,
+            api_addr: reported.or_else(guess)?,
             remarks: remarks.iter().filter(|remark| remark.0).map(|remark| remark.1.to_owned()).collect(),
             answers: false,
         })
@@ -204,13 +206,13 @@ fn keep_one_leader(nodes: &mut Vec<DiscoveredNode>) {
 }
 
 /// The version of a node, or why it is unknown.
-async fn version_of(node: &DiscoveredNode, connection: &Connection) -> Result<String, String> {
-    let endpoint = connection.endpoint_at(&node.api_addr).map_err(|error| error.to_string())?;
+async fn version_of(node: &DiscoveredNode, connection: &Connection) -> Result<String> {
+    let endpoint = connection.endpoint_at(&node.api_addr)?;
     if let Some(why) = explain_unreachable(&endpoint, &node.id, "ca_cert").await {
-        return Err(why);
+        return Err(why.into());
     }
-    let client = Client::new(&endpoint).map_err(|error| error.to_string())?;
-    let health = client.call(Method::GET, "sys/health", None).await.map_err(|error| error.to_string())?;
+    let client = Client::new(&endpoint)?;
+    let health = client.call(Method::GET, "sys/health", None).await?;
     Ok(format!("version {}", health.body["version"].as_str().unwrap_or("unknown")))
 }
 

@@ -21,7 +21,7 @@ async fn described(
     variable: &dyn Fn(&str) -> Option<String>,
     notify: &mut dyn FnMut(&str),
 ) -> Result<AttachFile, CommandError> {
-    let mut connection = Connection::of(&Options::without("--cluster"), variable, notify)?;
+    let mut connection = Connection::resolve(&Options::without("--cluster"), variable, notify)?;
     // `vault login` and `bao login` write it.
     let of_login = variable("HOME").map(|home| Path::new(&home).join(".vault-token"));
     if connection.token.is_none()
@@ -91,9 +91,9 @@ mod tests {
             let found = variables.iter().find(|(known, _)| *known == name);
             found.map(|(_, value)| (*value).to_owned())
         };
-        let mut told = Vec::new();
-        let file = described(&variable, &mut |text| told.push(text.to_owned())).await;
-        (file.map_err(|error| error.why), told)
+        let mut notices = Vec::new();
+        let file = described(&variable, &mut |text| notices.push(text.to_owned())).await;
+        (file.map_err(|error| error.why), notices)
     }
 
     #[tokio::test]
@@ -104,7 +104,7 @@ mod tests {
         })
         .await;
         let url = server.endpoint.url.as_str();
-        let (file, told) = with(&[
+        let (file, notices) = with(&[
             ("VAULT_ADDR", "http://127.0.0.1:1"),
             ("BAO_ADDR", url),
             ("VAULT_TOKEN", "hunter2"),
@@ -115,9 +115,9 @@ mod tests {
         assert_eq!((file.nodes.len(), file.nodes[0].api_addr.as_str()), (1, url));
         assert_eq!((file.disposable, file.namespace.as_deref()), (None, Some("team-a")));
         assert_eq!(file.token, Some(HeaderText("hunter2".to_owned())));
-        assert_eq!(told[0], "BAO_ADDR is used, because --cluster is not given");
-        assert!(told.iter().any(|text| text.starts_with("VAULT_TOKEN is used")), "{told:?}");
-        assert!(!told.concat().contains("hunter2"), "{told:?}");
+        assert_eq!(notices[0], "BAO_ADDR is used, because --cluster is not given");
+        assert!(notices.iter().any(|text| text.starts_with("VAULT_TOKEN is used")), "{notices:?}");
+        assert!(!notices.concat().contains("hunter2"), "{notices:?}");
     }
 
     #[tokio::test]
@@ -151,8 +151,8 @@ mod tests {
             (&[("VAULT_ADDR", "http://127.0.0.1:1")][..], "there is no token: set VAULT_TOKEN"),
         ] {
             let (file, _) = with(variables).await;
-            let said = file.unwrap_err();
-            assert!(said.contains(why) && !said.contains("hunter2"), "{said}");
+            let message = file.unwrap_err();
+            assert!(message.contains(why) && !message.contains("hunter2"), "{message}");
         }
     }
 }

@@ -55,7 +55,7 @@ async fn write(
     if let Some(path) = &options.unseal_keys_file {
         read_unseal_keys(path).map_err(|error| usage(format!("--unseal-keys-file: {error}")))?;
     }
-    let connection = Connection::of(&Options::of(options), variable, notify)?;
+    let connection = Connection::resolve(&Options::from_init(options), variable, notify)?;
     let discovery = discover(&connection).await?;
     let text = attach_file(options, &connection, &discovery);
     // `run` would refuse these errors later. Report them now, while the user can still change the options.
@@ -130,7 +130,7 @@ mod tests {
         })
         .await;
         let variable = |name: &str| (name == "VAULT_TOKEN").then(|| "s.hunter2".to_owned());
-        let mut told = Vec::new();
+        let mut notices = Vec::new();
         let keys = folder.path().join("init.txt");
         fs::write(&keys, format!("Unseal Key 1: {}\n", "1f".repeat(32))).unwrap();
         let options = AttachInitOptions {
@@ -138,11 +138,11 @@ mod tests {
             unseal_keys_file: Some(keys.clone()),
             ..options(&first.endpoint.url, folder.path())
         };
-        write(&options, &variable, &mut |text| told.push(text.to_owned()))
+        write(&options, &variable, &mut |text| notices.push(text.to_owned()))
             .await
             .map_err(|error| error.why)
             .unwrap();
-        assert_eq!(told, ["VAULT_TOKEN is used, because --token-file is not given"]);
+        assert_eq!(notices, ["VAULT_TOKEN is used, because --token-file is not given"]);
 
         let text = fs::read_to_string(&options.out).unwrap();
         assert!(!text.contains("s.hunter2") && text.contains("\ntoken_file: ~/.vault-token\n"), "{text}");

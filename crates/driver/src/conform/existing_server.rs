@@ -20,7 +20,7 @@ pub async fn connect(
     let given = ConnectionOptions { addr: Some(addr.to_owned()), ca_cert, token_file: file };
     // The cases run in the root namespace.
     let variable = |name: &str| variable_of_this_process(name).filter(|_| !name.ends_with("_NAMESPACE"));
-    let connection = Connection::of(&Options::of_connection(&given), &variable, progress)?;
+    let connection = Connection::resolve(&Options::from_connection(&given), &variable, progress)?;
     let (endpoint, token) = (connection.endpoint.clone(), connection.token.clone().unwrap_or_default());
     if let Some(why) = explain_unreachable(&endpoint, "the server", &connection.tls.ca_name).await {
         return Err(CommandError::setup(why));

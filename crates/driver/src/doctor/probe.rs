@@ -84,7 +84,8 @@ fn room(folder: &Path) -> Result<u64, String> {
 fn hvac() -> Result<String, String> {
     let python = SearchPath::of_this_machine().find("python3").ok_or("no python3")?;
     let arguments = ["-c", "import hvac"].map(str::to_owned);
-    check_requirement(&python, &arguments, Path::new("")).map(|()| python.display().to_string())
+    check_requirement(&python, &arguments, Path::new(""))?;
+    Ok(python.display().to_string())
 }
 
 fn vaultrs() -> Result<String, String> {

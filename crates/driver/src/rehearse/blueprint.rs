@@ -10,11 +10,9 @@ use crate::progress_output::Console;
 use crate::runtime::runtime;
 use std::fs;
 use std::path::Path;
-use std::sync::Arc;
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_model::Inventory;
-use vaultquake_model::record::RunFolder;
-use vaultquake_rehearsal::copy::CopiedCluster;
+use vaultquake_model::error::Result;
 use vaultquake_rehearsal::sandbox::{RunPlan, Sandbox, Task};
 use vaultquake_run::runner::{RunError, Stop, inventory_of_snapshot};
 use vaultquake_scenario::{find_named, write_blueprint};
@@ -50,7 +48,7 @@ pub fn blueprint_of_snapshot(
 }
 
 /// The part inside the sandbox.
-pub(super) fn write_blueprint_of(sandbox: &Sandbox, voters: Option<u8>, stop: &Stop) -> Result<Exit, String> {
+pub(super) fn write_blueprint_of(sandbox: &Sandbox, voters: Option<u8>, stop: &Stop) -> Result<Exit> {
     let Sandbox { job, folder, copied } = sandbox;
     let runtime = runtime()?;
     let lines = Console::new().part(None);
@@ -68,9 +66,9 @@ pub(super) fn write_blueprint_of(sandbox: &Sandbox, voters: Option<u8>, stop: &S
             errln!("vaultquake: the keys do not open the snapshot: {error}");
             return Ok(Exit::Usage);
         }
-        Some(looked) => looked.map_err(|error| error.to_string())?,
+        Some(looked) => looked?,
     };
     let text = write_blueprint(&Inventory { nodes: voters, ..inventory });
-    folder.write_secret(WRITTEN, text.as_bytes()).map_err(|error| error.to_string())?;
+    folder.write_secret(WRITTEN, text.as_bytes())?;
     Ok(Exit::Pass)
 }

@@ -75,7 +75,7 @@ fn planned(
     };
     let paths = find_named(&[name.into()]).map_err(CommandError::setup)?;
     let mut planned = load_scenarios(&paths, None).map_err(CommandError::setup)?.remove(0);
-    let used = planned.use_config(config).and_then(|()| fit_config_to_copy(&mut planned.scenario));
+    let used = planned.use_config(config).and_then(|()| Ok(fit_config_to_copy(&mut planned.scenario)?));
     used.map_err(|why| usage(format!("--config: {why}")))?;
     let scenario = &mut planned.scenario;
     // The copy brings its own audit devices.

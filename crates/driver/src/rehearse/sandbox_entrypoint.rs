@@ -7,11 +7,9 @@ use crate::exit::Exit;
 use crate::frontend::errln;
 use crate::shell::verbosity_flag;
 use std::io;
-use std::path::PathBuf;
 use std::process::Command;
-use vaultquake_cluster::sandbox::{CopySeal, SandboxSpec, enter, set_up_rootfs_with};
-use vaultquake_cluster::services::Installation;
-use vaultquake_model::record::RunFolder;
+use vaultquake_cluster::sandbox::enter;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_rehearsal::sandbox::{Job, STOP, Sandbox, Task};
 use vaultquake_run::runner::{Stop, StopReason};
 
@@ -26,19 +24,19 @@ pub fn sandbox(inside: bool) -> Exit {
     })
 }
 
-fn enter_and_wait() -> Result<Exit, String> {
-    let exe = std::env::current_exe().map_err(|error| format!("cannot find this program: {error}"))?;
+fn enter_and_wait() -> Result<Exit> {
+    let exe = std::env::current_exe().context("cannot find this program")?;
     let mut command = Command::new(exe);
     command.args(["sandbox", "--inside"]).args(verbosity_flag());
-    let status = enter(command).map_err(|error| error.to_string())?;
+    let status = enter(command)?;
     let exit = status.code().and_then(Exit::of_code);
-    exit.ok_or_else(|| format!("the sandbox broke down: {status}"))
+    exit.ok_or_else(|| format!("the sandbox broke down: {status}").into())
 }
 
-fn run_job() -> Result<Exit, String> {
+fn run_job() -> Result<Exit> {
     let mut line = String::new();
     let read = io::stdin().read_line(&mut line);
-    read.map_err(|error| format!("the sandbox got no job: {error}"))?;
+    read.context("the sandbox got no job")?;
     // The parser's message may quote the keys.
     let job: Job = serde_json::from_str(&line).map_err(|_| NO_JOB)?;
     drop(line);

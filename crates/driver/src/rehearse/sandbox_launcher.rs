@@ -19,7 +19,7 @@ use std::time::Duration;
 use vaultquake_cluster::machine::{ChildProcess, describe};
 use vaultquake_cluster::sandbox::keep_no_dumps;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Scenario, SnapshotFacts, TrafficSource};
+use vaultquake_model::{SnapshotFacts, TrafficSource};
 use vaultquake_rehearsal::leftovers::{expect_copy, remove_copy};
 use vaultquake_rehearsal::preflight;
 use vaultquake_rehearsal::sandbox::{Installed, Job, RunPlan, STOP, Task, check_arrives, move_files};
@@ -226,13 +226,13 @@ fn run_job(job: &Job, seal: Option<AutoSeal>, stop: &Stop) -> Result<Exit, Comma
     line.push(b'\n');
     // If the program inside has already ended, its exit code says why.
     let _ = pipe.write_all(&line);
-    let mut is_told = false;
+    let mut is_stop_sent = false;
     let status = loop {
         if let Some(status) = child.ended() {
             break status;
         }
-        if stop.is_asked() && !is_told {
-            is_told = true;
+        if stop.is_asked() && !is_stop_sent {
+            is_stop_sent = true;
             let _ = writeln!(pipe, "{STOP}");
         }
         std::thread::sleep(POLL_INTERVAL);

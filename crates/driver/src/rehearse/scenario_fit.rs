@@ -4,6 +4,7 @@ use super::sandbox_launcher::CheckedSnapshot;
 use crate::error::{CommandError, usage};
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, RunOptions};
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{Criterion, FaultKind, InvariantId, Scenario, SealKind, Step, Target};
 use vaultquake_rehearsal::preflight::other_version;
 use vaultquake_run::runner::RunRequest;
@@ -28,7 +29,7 @@ pub fn check_copy_options(options: &RunOptions) -> Result<(), CommandError> {
 
 impl CheckedSnapshot {
     /// Takes out of the scenario what the snapshot decides. Fails with the reason why it cannot run on a copy.
-    pub fn fit(&self, scenario: &mut Scenario, backend: Backend) -> Result<(), String> {
+    pub fn fit(&self, scenario: &mut Scenario, backend: Backend) -> Result<()> {
         let refused = match backend {
             Backend::Process => {
                 refusal(scenario, self.has_auto_unseal(), rustix::process::geteuid().is_root())
@@ -36,7 +37,7 @@ impl CheckedSnapshot {
             _ => Some(AS_PROCESSES.to_owned()),
         };
         let fitted = refused.map_or_else(|| fit_config_to_copy(scenario), Err);
-        fitted.map_err(|why| format!("it cannot run on the copy of a snapshot: {why}"))?;
+        fitted.context("it cannot run on the copy of a snapshot")?;
         scenario.deployment_mut().from_snapshot = true;
         scenario.deployment_mut().traffic.clone_from(&self.traffic);
         scenario.note_own_files();

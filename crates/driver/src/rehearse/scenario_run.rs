@@ -9,8 +9,8 @@ use std::fs;
 use std::sync::Arc;
 use std::time::Instant;
 use vaultquake_cluster::bootstrap::BootstrapError;
+use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
-use vaultquake_rehearsal::copy::CopiedCluster;
 use vaultquake_rehearsal::sandbox::{Installed, RunPlan, Sandbox, Task};
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, RunError, RunRequest, Stop, StopReason};
 
@@ -101,7 +101,7 @@ pub(super) fn request(Sandbox { job, copied, .. }: &Sandbox) -> RunRequest {
 }
 
 /// The part inside the sandbox.
-pub(super) fn run_inside(sandbox: &Sandbox, stop: &Stop) -> Result<Exit, String> {
+pub(super) fn run_inside(sandbox: &Sandbox, stop: &Stop) -> Result<Exit> {
     let Sandbox { folder, copied, .. } = sandbox;
     let lines = Arc::new(Console::new().part(None));
     let ended =
@@ -117,6 +117,6 @@ pub(super) fn run_inside(sandbox: &Sandbox, stop: &Stop) -> Result<Exit, String>
         (Err(error), _) => End::Failed(error.to_string()),
     };
     let text = serde_json::to_vec(&end).expect("it is plain text");
-    folder.write_secret(END, &text).map_err(|error| error.to_string())?;
+    folder.write_secret(END, &text)?;
     Ok(Exit::Pass)
 }

@@ -4,6 +4,8 @@ use crate::error::{CommandError, usage};
 use std::ffi::OsString;
 use std::path::Path;
 use vaultquake_cluster::sandbox::{KmsRelay, OperatorSeal};
+use vaultquake_model::bail;
+use vaultquake_model::error::{Context, Result};
 
 /// The seal of a cluster that unseals itself.
 pub struct AutoSeal {
@@ -13,27 +15,27 @@ pub struct AutoSeal {
 }
 
 /// Reads the stanza for a snapshot whose seal is of type `kind`; `None` if it is opened with unseal keys.
-pub fn read(kind: &str, file: Option<&Path>) -> Result<Option<OperatorSeal>, String> {
+pub fn read(kind: &str, file: Option<&Path>) -> Result<Option<OperatorSeal>> {
     match (kind, file) {
         ("shamir", None) => Ok(None),
         ("shamir", Some(_)) => {
             Err("--seal: the cluster of the snapshot is opened with unseal keys and needs no KMS; leave --seal out".into())
         }
-        _ if !OperatorSeal::SUPPORTED.contains(&kind) => Err(format!(
+        _ if !OperatorSeal::SUPPORTED.contains(&kind) => bail!(
             "--snapshot: its cluster unseals itself with the seal `{kind}`. The sandbox lets only requests out that it \
              can read and limit to one key, and can do that for {}. Rehearse with the snapshot of a cluster that was \
              migrated to one of these, or to unseal keys (`operator unseal -migrate`)",
             OperatorSeal::SUPPORTED.join(", ")
-        )),
-        (_, None) => Err(format!(
+        ),
+        (_, None) => bail!(
             "--snapshot: its cluster unseals itself with the seal `{kind}`, so the copy needs the key of that seal. Add \
              --seal FILE with the `seal` stanza of your servers, and pass the recovery keys with --keys.{}",
             match kind {
                 "static" => "",
                 _ => " The sandbox then gets one opening, through which only that key of your KMS can be used",
             }
-        )),
-        (_, Some(file)) => OperatorSeal::read(file, kind).map(Some).map_err(|error| format!("--seal: {error}")),
+        ),
+        (_, Some(file)) => OperatorSeal::read(file, kind).map(Some).context("--seal"),
     }
 }
 
@@ -70,7 +72,7 @@ mod tests {
 
     #[test]
     fn the_snapshot_decides_whether_a_stanza_is_needed() {
-        let why = |kind, file: Option<&str>| read(kind, file.map(Path::new)).err().unwrap();
+        let why = |kind, file: Option<&str>| read(kind, file.map(Path::new)).err().unwrap().to_string();
         assert!(read("shamir", None).unwrap().is_none());
         assert!(why("shamir", Some("a.hcl")).contains("leave --seal out"));
         assert!(why("transit", None).contains("Add --seal FILE"));

@@ -20,6 +20,7 @@ use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
 use vaultquake_cluster::server::ServerSpec;
+use vaultquake_model::error::Result;
 use vaultquake_model::{LeftOut, LeftOutFor, Span};
 use vaultquake_scenario::is_suite;
 
@@ -38,7 +39,7 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
     if let Err(error) = options.server.server.parse::<ServerSpec>() {
         return refused(&format!("--server: {error}"));
     }
-    Some(match expand_suite_with(path, Night::of(options.seed, options.date), &options.rules) {
+    Some(match expand_suite_with(path, Night::new(options.seed, options.date), &options.rules) {
         Ok(plan) => match check_out(&options.out) {
             Ok(()) => with_config(plan, options)
                 .and_then(|plan| SuiteRunner::run(plan, options))
@@ -61,7 +62,11 @@ fn with_config(mut plan: Plan, options: &RunOptions) -> Result<Plan, CommandErro
     plan.tonight.retain_mut(|entry| {
         let Err(why) = entry.planned.use_config(config.as_ref()) else { return true };
         if !plan.left_out.iter().any(|left| left.item == entry.item) {
-            plan.left_out.push(LeftOut { item: entry.item.clone(), reason: LeftOutFor::Unsupported, why });
+            plan.left_out.push(LeftOut {
+                item: entry.item.clone(),
+                reason: LeftOutFor::Unsupported,
+                why: why.into(),
+            });
         }
         false
     });
@@ -99,8 +104,8 @@ pub(crate) fn preview(
     path: &Path,
     seed: Option<u64>,
     date: Option<jiff::civil::Date>,
-) -> Result<(String, Vec<(LoadedScenario, u64)>), String> {
-    let plan = expand_suite(path, Night::of(seed, date))?;
+) -> Result<(String, Vec<(LoadedScenario, u64)>)> {
+    let plan = expand_suite(path, Night::new(seed, date))?;
     Ok((describe(&plan), plan.tonight.into_iter().map(|entry| (entry.planned, entry.seed)).collect()))
 }
 

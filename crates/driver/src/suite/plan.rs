@@ -5,7 +5,8 @@ use jiff::civil::Date;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use vaultquake_model::{Group, LeftOut, LeftOutFor, Suite, SuiteItem, UpgradePair};
+use vaultquake_model::error::{Context, Result};
+use vaultquake_model::{Group, LeftOut, LeftOutFor, Suite, SuiteItem, UpgradePair, bail};
 use vaultquake_scenario::{estimated_duration, load_suite};
 
 /// The night for which the rotation and the seeds are determined.
@@ -17,7 +18,7 @@ pub struct Night {
 
 impl Night {
     /// The night of a date, by default today. A seed without a date also counts as the number of the night.
-    pub fn of(seed: Option<u64>, date: Option<Date>) -> Self {
+    pub fn new(seed: Option<u64>, date: Option<Date>) -> Self {
         if let (Some(seed), None) = (seed, date) {
             return Self { number: seed, first_seed: seed };
         }
@@ -60,19 +61,19 @@ struct LoadedSuite {
 
 /// # Errors
 /// All errors in the suite and its scenarios, formatted for the terminal.
-pub fn expand_suite(path: &Path, night: Night) -> Result<Plan, String> {
+pub fn expand_suite(path: &Path, night: Night) -> Result<Plan> {
     expand_suite_with(path, night, &[])
 }
 
 /// The same with the files of `--rules`.
-pub fn expand_suite_with(path: &Path, night: Night, rules: &[PathBuf]) -> Result<Plan, String> {
+pub fn expand_suite_with(path: &Path, night: Night, rules: &[PathBuf]) -> Result<Plan> {
     Ok(read(path, rules)?.in_night(night))
 }
 
-fn read(path: &Path, rules: &[PathBuf]) -> Result<LoadedSuite, String> {
-    let suite = load_suite(path).map_err(|errors| errors.to_string())?;
+fn read(path: &Path, rules: &[PathBuf]) -> Result<LoadedSuite> {
+    let suite = load_suite(path)?;
     let groups = suite.groups.iter().map(|group| items(group, rules)).collect::<Result<_, _>>();
-    let groups = groups.map_err(|error| format!("{}: {error}", path.display()))?;
+    let groups = groups.explain(|error| format!("{}: {error}", path.display()))?;
     Ok(LoadedSuite { suite, groups })
 }
 
@@ -118,13 +119,10 @@ fn each_once(tonight: Vec<SuiteEntry>, left_out: Vec<LeftOut>) -> (Vec<SuiteEntr
 }
 
 /// Every scenario with every pair of versions on every backend.
-fn items(group: &Group, rules: &[PathBuf]) -> Result<Vec<(SuiteItem, LoadedScenario)>, String> {
+fn items(group: &Group, rules: &[PathBuf]) -> Result<Vec<(SuiteItem, LoadedScenario)>> {
     let planned = load_scenarios_with(&group.scenarios, None, rules)?;
     if !group.upgrades.is_empty() && !planned.iter().any(|planned| planned.scenario.replaces_versions()) {
-        return Err(format!(
-            "the group `{}` has `upgrades`, but none of its scenarios upgrades a node",
-            group.name
-        ));
+        bail!("the group `{}` has `upgrades`, but none of its scenarios upgrades a node", group.name);
     }
     let mut items = Vec::new();
     for planned in planned {
@@ -189,10 +187,10 @@ mod tests {
     #[test]
     fn a_date_or_a_seed_selects_the_night() {
         let date = Date::constant(2026, 11, 23);
-        assert_eq!(Night::of(None, Some(date)), Night { number: 20_780, first_seed: 2_026_112_300 });
-        assert_eq!(Night::of(Some(7), Some(date)), Night { number: 20_780, first_seed: 7 });
-        assert_eq!(Night::of(Some(7), None), Night { number: 7, first_seed: 7 });
-        assert_eq!(Night::of(None, Some(Date::constant(1960, 1, 1))).number, 0);
+        assert_eq!(Night::new(None, Some(date)), Night { number: 20_780, first_seed: 2_026_112_300 });
+        assert_eq!(Night::new(Some(7), Some(date)), Night { number: 20_780, first_seed: 7 });
+        assert_eq!(Night::new(Some(7), None), Night { number: 7, first_seed: 7 });
+        assert_eq!(Night::new(None, Some(Date::constant(1960, 1, 1))).number, 0);
     }
 
     #[test]

@@ -168,7 +168,7 @@ impl<'a> SuiteRunner<'a> {
         if let Some(Err(why)) =
             self.snapshot.as_ref().map(|snapshot| snapshot.fit(&mut entry.planned.scenario, options.backend))
         {
-            return self.leave_out(&entry.item, LeftOutFor::Unsupported, why);
+            return self.leave_out(&entry.item, LeftOutFor::Unsupported, why.into());
         }
         let began = Instant::now();
         let (terminal, search_path) = (self.terminal.clone(), &self.search_path);
@@ -205,9 +205,9 @@ impl<'a> SuiteRunner<'a> {
             RunOutcome::WrongKeys(why) => self.ended(entry, Exit::Usage, None, why, None, took_ms),
             RunOutcome::Judged { result, exit, folder, harness_failed } => {
                 let verdict = harness_failed.is_none().then_some(result.verdict);
-                let said = harness_failed.unwrap_or_else(|| report::said(&result));
+                let summary = harness_failed.unwrap_or_else(|| report::said(&result));
                 let folder = folder.file_name().map(|name| name.to_string_lossy().into_owned());
-                self.ended(entry, exit, verdict, said, folder, took_ms);
+                self.ended(entry, exit, verdict, summary, folder, took_ms);
             }
         }
     }
@@ -217,7 +217,7 @@ impl<'a> SuiteRunner<'a> {
         entry: SuiteEntry,
         exit: Exit,
         verdict: Option<vaultquake_model::Verdict>,
-        said: String,
+        summary: String,
         folder: Option<String>,
         took_ms: f64,
     ) {
@@ -226,7 +226,7 @@ impl<'a> SuiteRunner<'a> {
             item: entry.item,
             seed: entry.seed,
             verdict,
-            said,
+            said: summary,
             folder,
             took_ms,
         });
@@ -314,11 +314,11 @@ fn prepare_entry<'s>(
         Ok(target) => target,
         Err(why) => return Ready::Not(why.clone()),
     };
-    if let Err(words) = storage::apply(options, &mut entry.planned.scenario, &mut progress) {
-        return Ready::Not(SkipReason { missing: false, words });
+    if let Err(error) = storage::apply(options, &mut entry.planned.scenario, &mut progress) {
+        return Ready::Not(SkipReason { missing: false, words: error.into() });
     }
-    if let Err(words) = storage::check_consul(&entry.planned.scenario, target) {
-        return Ready::Not(SkipReason { missing: true, words });
+    if let Err(error) = storage::check_consul(&entry.planned.scenario, target) {
+        return Ready::Not(SkipReason { missing: true, words: error.into() });
     }
     if storage::needs_postgres(&entry.planned.scenario, options)
         && target.postgres.is_none()
@@ -328,7 +328,7 @@ fn prepare_entry<'s>(
     }
     match find_programs(&mut entry.planned.scenario, target.program.as_deref(), search_path) {
         Ok(()) => Ready::Go(target),
-        Err(words) => Ready::Not(SkipReason { missing: true, words }),
+        Err(error) => Ready::Not(SkipReason { missing: true, words: error.into() }),
     }
 }
 

@@ -2,23 +2,21 @@
 
 use std::path::Path;
 use vaultquake_auditlog::{LineKind, Traffic};
-use vaultquake_model::{Span, counted, thousands};
+use vaultquake_model::error::Result;
+use vaultquake_model::{Span, bail, counted, thousands};
 
 /// The rate for which one request of the log stands.
-pub(super) fn rate_of_one(traffic: &Traffic) -> Result<f64, String> {
+pub(super) fn rate_of_one(traffic: &Traffic) -> Result<f64> {
     let Traffic { total, untimed, active, .. } = *traffic;
     if total == 0 {
-        return Err(format!(
-            "the log has no request of a client; name the log of the active node. {}",
-            lines(traffic)
-        ));
+        bail!("the log has no request of a client; name the log of the active node. {}", lines(traffic));
     }
     if untimed == total {
-        return Err(format!(
+        bail!(
             "the log has {}, but no entry has the field `time` in RFC 3339, so they have no rate. A collector may have \
              removed or converted it; export the entries as the audit device wrote them",
             counted(total, "request")
-        ));
+        );
     }
     if traffic.span().as_secs() == 0 {
         return Err(

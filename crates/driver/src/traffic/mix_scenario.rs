@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use vaultquake_auditlog::{Operation, Outcome, Request, Traffic};
+use vaultquake_model::error::Result;
 
 const STEADY_S: f64 = 60.0;
 /// A slower load would send nothing during the run.
@@ -86,7 +87,7 @@ fn rounded(rate: f64) -> f64 {
     format!("{rate:.2e}").parse().unwrap_or(rate)
 }
 
-pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String, String> {
+pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String> {
     let rate_of_one = log_account::rate_of_one(traffic)? * speed;
     let (mut lines, mut others) = (BTreeMap::<&str, u64>::new(), BTreeMap::<String, u64>::new());
     let mut failed = 0;
@@ -238,9 +239,12 @@ mod tests {
     #[test]
     fn a_log_without_a_rate_or_without_a_workload_is_refused() {
         let unknown = traffic(&[("ssh", Update, "ssh/sign/a")]);
-        assert!(scenario(&unknown, 1.0).unwrap_err().contains("--traffic LOG"));
+        assert!(scenario(&unknown, 1.0).unwrap_err().to_string().contains("--traffic LOG"));
         assert!(
-            scenario(&Traffic { last: None, ..unknown }, 1.0).unwrap_err().contains("less than a second")
+            scenario(&Traffic { last: None, ..unknown }, 1.0)
+                .unwrap_err()
+                .to_string()
+                .contains("less than a second")
         );
     }
 }

@@ -68,8 +68,8 @@ async fn restart(
         }
     };
     step.active_ms = step.active_ms.or(taken_over_after.flatten());
-    if let Err(BootstrapError::Cluster(ClusterError::Ended { said, .. })) = &back {
-        step.last_words.clone_from(said);
+    if let Err(BootstrapError::Cluster(ClusterError::Ended { said: log_tail, .. })) = &back {
+        step.last_words.clone_from(log_tail);
     }
     back?;
     step.back_ms = Some(since(began));

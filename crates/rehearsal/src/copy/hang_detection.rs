@@ -22,7 +22,7 @@ pub struct Activity {
 
 impl Activity {
     /// `None` if the process has ended.
-    pub fn of(pid: u32, log: Option<&Path>) -> Option<Self> {
+    pub fn sample(pid: u32, log: Option<&Path>) -> Option<Self> {
         let process = Path::new("/proc").join(pid.to_string());
         let own = stat(&process)?;
         let ticks: u32 = own.get(11..13)?.iter().filter_map(|ticks| ticks.parse::<u32>().ok()).sum();
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn the_kernel_reports_the_work_of_this_process() {
-        let cpu = || Activity::of(std::process::id(), None).unwrap().cpu;
+        let cpu = || Activity::sample(std::process::id(), None).unwrap().cpu;
         let (before, began) = (cpu(), std::time::Instant::now());
         while cpu() == before {
             assert!(began.elapsed() < Duration::from_secs(30));

@@ -19,7 +19,7 @@ pub const OPENS_WITHIN: Duration = Duration::from_secs(30 * 60);
 const UPLOAD_WITHIN: Duration = Duration::from_secs(4 * 60 * 60);
 /// Seldom enough that a node which only responds to this counts as idle.
 const EVERY: Duration = Duration::from_millis(250);
-const SAID_EVERY: Duration = Duration::from_secs(5);
+const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// Longer than a healthy node waits in silence, which it does for an election.
 const IDLE_MAX: Duration = Duration::from_secs(45);
 const RETRIES: u32 = 3;
@@ -83,13 +83,13 @@ pub async fn restore(
 /// Reports progress meanwhile.
 async fn until_it_hangs(cluster: &dyn Cluster, node: &Node, stage: &Mutex<Stage>, progress: &dyn Progress) {
     let (log, began) = (cluster.files(&node.id).log, Instant::now());
-    let look = || Activity::of(cluster.pid(&node.id)?, log.as_deref());
+    let look = || Activity::sample(cluster.pid(&node.id)?, log.as_deref());
     let (mut before, mut idle) = (look(), Duration::ZERO);
     while idle < IDLE_MAX {
-        tokio::time::sleep(SAID_EVERY).await;
+        tokio::time::sleep(PROGRESS_EVERY).await;
         let now = look();
-        let is_idle = now.zip(before).is_some_and(|(now, before)| !now.has_worked(&before, SAID_EVERY));
-        (before, idle) = (now, if is_idle { idle + SAID_EVERY } else { Duration::ZERO });
+        let is_idle = now.zip(before).is_some_and(|(now, before)| !now.has_worked(&before, PROGRESS_EVERY));
+        (before, idle) = (now, if is_idle { idle + PROGRESS_EVERY } else { Duration::ZERO });
         let silence = if is_idle { format!(", idle for {} s", idle.as_secs()) } else { String::new() };
         let stage = *stage.lock().unwrap();
         progress.step(&format!("{}{silence} …", stage.words()), began.elapsed());
@@ -188,8 +188,8 @@ mod tests {
 
     #[test]
     fn the_time_left_follows_from_the_time_so_far() {
-        let said = so_far(512 << 20, 2048 << 20, Duration::from_secs(10));
-        assert_eq!(said, "upload the snapshot: 512 of 2048 MiB, about 30 s left");
+        let line = so_far(512 << 20, 2048 << 20, Duration::from_secs(10));
+        assert_eq!(line, "upload the snapshot: 512 of 2048 MiB, about 30 s left");
         assert!(so_far(0, 0, Duration::ZERO).ends_with("about 0 s left"));
     }
 }

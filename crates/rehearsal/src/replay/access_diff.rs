@@ -63,7 +63,7 @@ impl Pair<'_> {
 
     fn of_contents(&self) -> Vec<(Effect, String)> {
         let [before, after] =
-            [self.before, self.after].map(|side| Content::of(self.request, self.is_of_kv, &side.body));
+            [self.before, self.after].map(|side| Content::new(self.request, self.is_of_kv, &side.body));
         let mut found = Vec::new();
         for (one, other, effect, verb) in
             [(&before, &after, Lost, "loses"), (&after, &before, Gained, "gains")]

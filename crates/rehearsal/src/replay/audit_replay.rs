@@ -23,6 +23,7 @@ use std::time::Duration;
 use vaultquake_auditlog as auditlog;
 use vaultquake_auditlog::{ITEMS_MAX, Traffic, UNKNOWN};
 use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{LogFate, LogShare};
 
 /// One distinct request of the logs.
@@ -121,17 +122,17 @@ pub async fn read<T: Send + 'static>(
     files: &[PathBuf],
     known: HashMap<String, String>,
     progress: &dyn Progress,
-) -> Result<T, String> {
+) -> Result<T> {
     let bytes: u64 = files.iter().filter_map(|file| Some(file.metadata().ok()?.len())).sum();
     let counter = Counter::new("read the audit logs, in MB", (bytes >> 20) as usize, progress);
     let (files, done) = (files.to_owned(), Arc::new(AtomicU64::new(0)));
-    let told = done.clone();
+    let bytes_read = done.clone();
     let mut reading = tokio::task::spawn_blocking(move || {
-        reader(&files, &known, &mut |bytes, _| told.store(bytes, Ordering::Relaxed))
+        reader(&files, &known, &mut |bytes, _| bytes_read.store(bytes, Ordering::Relaxed))
     });
     loop {
         if let Ok(read) = tokio::time::timeout(Duration::from_secs(1), &mut reading).await {
-            return read.map_err(|error| error.to_string())?.map_err(|error| error.to_string());
+            return read?.map_err(Error::from);
         }
         counter.set((done.load(Ordering::Relaxed) >> 20) as usize);
     }

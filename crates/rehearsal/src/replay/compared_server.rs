@@ -6,6 +6,7 @@ use futures_util::{StreamExt, stream};
 use serde_json::Value;
 use std::time::Duration;
 use vaultquake_client::{Endpoint, Failure, LoadClient, PreparedRequest, RawResponse};
+use vaultquake_model::error::Result;
 
 /// The number of concurrent requests to each side.
 pub const AT_ONCE: usize = 12;
@@ -18,19 +19,19 @@ const TARGET_BYTES_MAX: usize = 32 << 10;
 
 /// Has no `Debug`, because of the token.
 pub struct Server {
-    wire: LoadClient,
+    load_client: LoadClient,
     root_token: String,
 }
 
 impl Server {
-    pub fn new(endpoint: &Endpoint, root_token: &str) -> Result<Self, String> {
-        let wire = LoadClient::new(endpoint).map_err(|error| error.to_string())?;
-        Ok(Self { wire, root_token: root_token.to_owned() })
+    pub fn new(endpoint: &Endpoint, root_token: &str) -> Result<Self> {
+        let load_client = LoadClient::new(endpoint)?;
+        Ok(Self { load_client, root_token: root_token.to_owned() })
     }
 
     /// For a copy that keeps its quotas: a request that one refuses is sent again.
     pub fn waiting_for_quotas(self) -> Self {
-        Self { wire: self.wire.waiting_for_quotas(), ..self }
+        Self { load_client: self.load_client.waiting_for_quotas(), ..self }
     }
 
     pub(crate) fn root_token(&self) -> &str {
@@ -78,8 +79,8 @@ impl Server {
         }
         let prepared = PreparedRequest { target: target.to_owned(), ..sent.prepared(token) };
         match &prepared.certificate {
-            None => prepared.send(&self.wire, WITHIN).await,
-            Some(certificate) => prepared.send(&self.wire.showing(certificate), WITHIN).await,
+            None => prepared.send(&self.load_client, WITHIN).await,
+            Some(certificate) => prepared.send(&self.load_client.showing(certificate), WITHIN).await,
         }
     }
 

@@ -55,6 +55,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Instant;
 use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_model::error::Result;
 use vaultquake_model::{ClientFacts, Gap, LogShare};
 
 /// The clients of a copy, ready to send their requests.
@@ -74,7 +75,7 @@ impl Clients {
         change: Option<Change>,
         audit_logs: &[PathBuf],
         progress: &dyn Progress,
-    ) -> Result<Self, String> {
+    ) -> Result<Self> {
         let began = Instant::now();
         disable_audit(old).await;
         let mut survey = Survey::take(old).await?;
@@ -126,12 +127,7 @@ impl Clients {
     }
 
     /// Both servers run on copies of the store that [`Self::prepare`] left.
-    pub async fn compare(
-        self,
-        old: &Server,
-        new: &Server,
-        progress: &dyn Progress,
-    ) -> Result<ClientFacts, String> {
+    pub async fn compare(self, old: &Server, new: &Server, progress: &dyn Progress) -> Result<ClientFacts> {
         let Self { mut survey, objects, mut logins, mut clients, log, change } = self;
         let after = Survey::take(new).await?;
         // Without it, nobody would try the rules that a change has added.

@@ -22,6 +22,7 @@ use std::time::Duration;
 use vaultquake_auditlog::{self as auditlog, ARRIVALS_MAX, Arrival, Traffic};
 use vaultquake_client::PreparedRequest;
 use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_model::error::Result;
 use vaultquake_model::{LogFate, Omission, TrafficShare, Workload};
 
 pub struct Playlist {
@@ -59,7 +60,7 @@ impl Playlist {
         files: &[PathBuf],
         reach: Reach,
         progress: &dyn Progress,
-    ) -> Result<Self, String> {
+    ) -> Result<Self> {
         let mut survey = Survey::take(server).await?;
         let objects = Objects::find(server, &mut survey).await;
         let known = audit_replay::hashes(server, &survey, &objects).await;
@@ -109,7 +110,7 @@ impl Logged {
     }
 }
 
-fn share_of(traffic: &Traffic, all: &[Arrival], played: &[Arrival]) -> Result<TrafficShare, String> {
+fn share_of(traffic: &Traffic, all: &[Arrival], played: &[Arrival]) -> Result<TrafficShare> {
     let (first, last) = played.first().zip(played.last()).ok_or("no request of the log has a time")?;
     Ok(TrafficShare {
         requests: traffic.total,

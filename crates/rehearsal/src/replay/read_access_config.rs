@@ -5,7 +5,8 @@ use super::policy_parser::{self, Rule, TemplateValues};
 use super::request::{strings, text};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{Gap, RoleName};
+use vaultquake_model::error::Result;
+use vaultquake_model::{Gap, RoleName, bail};
 
 /// Where auth methods keep whatever gives policies to those who log in.
 const ROLE_FOLDERS: [&str; 7] = ["role", "roles", "users", "groups", "certs", "map/teams", "map/users"];
@@ -145,13 +146,13 @@ pub fn namespace_path(namespace: &str) -> String {
 
 impl Survey {
     /// Fails only if the server does not list its mounts.
-    pub async fn take(server: &Server) -> Result<Self, String> {
+    pub async fn take(server: &Server) -> Result<Self> {
         let (mut survey, mut groups) = (Self::default(), BTreeMap::new());
         let mut namespaces = vec![String::new()];
         while let Some(namespace) = namespaces.pop() {
             if survey.read_mounts(server, &namespace).await.is_none() {
                 if namespace.is_empty() {
-                    return Err("the server does not list its mounts".to_owned());
+                    bail!("the server does not list its mounts");
                 }
                 let status = server.read(&format!("{}/seal-status", namespace_path(&namespace))).await;
                 let is_sealed = status.is_some_and(|status| status["sealed"] == true);

@@ -27,7 +27,7 @@ pub struct Content {
 }
 
 impl Content {
-    pub fn of(request: &Request, is_of_kv: bool, body: &Value) -> Self {
+    pub fn new(request: &Request, is_of_kv: bool, body: &Value) -> Self {
         let (mut content, data) = (Self::default(), &body["data"]);
         match request.operation {
             Operation::Capabilities => content.grants = capabilities(data),

@@ -15,8 +15,9 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_model::error::Result;
 use vaultquake_model::input::is_token;
-use vaultquake_model::{ClientFacts, Difference, Effect, Gap, LogFate, ResponseSeen};
+use vaultquake_model::{ClientFacts, Difference, Effect, Gap, LogFate, ResponseSeen, bail};
 
 /// After so many requests in a row without a response, a server hangs or the machine is too busy.
 const SILENT_MAX: usize = 3 * AT_ONCE;
@@ -53,7 +54,7 @@ impl<'c> Comparison<'c> {
         (plan, causes): (Plan<'c>, Option<Causes<'c>>),
         facts: ClientFacts,
         progress: &dyn Progress,
-    ) -> Result<ClientFacts, String> {
+    ) -> Result<ClientFacts> {
         let mut of_role: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         for (number, client) in clients.iter().enumerate() {
             client.role.iter().for_each(|role| of_role.entry(role).or_default().push(number));
@@ -115,7 +116,7 @@ impl<'c> Comparison<'c> {
         probes
     }
 
-    async fn send_all(&self, probes: Vec<Probe>, step: &str, progress: &dyn Progress) -> Result<(), String> {
+    async fn send_all(&self, probes: Vec<Probe>, step: &str, progress: &dyn Progress) -> Result<()> {
         let counter = Counter::new(step, probes.len(), progress);
         let mut lanes: BTreeMap<Result<String, usize>, Vec<Probe>> = BTreeMap::new();
         for (number, probe) in probes.into_iter().enumerate() {
@@ -128,7 +129,7 @@ impl<'c> Comparison<'c> {
                     self.send(&probe).await;
                     counter.add(1);
                     if self.seen.borrow().silent > SILENT_MAX {
-                        return Err(format!("{SILENT_MAX} requests in a row got no response"));
+                        bail!("{SILENT_MAX} requests in a row got no response");
                     }
                 }
                 Ok(())

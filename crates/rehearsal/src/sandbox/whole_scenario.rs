@@ -5,6 +5,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::path::{Path, PathBuf};
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{BalancerKind, Program, Scenario};
 
 /// Where the sandbox shows the folder in which the operator started the rehearsal.
@@ -68,7 +69,7 @@ pub fn check_arrives(scenario: &Scenario) -> Result<(), &'static str> {
 ///
 /// The user's files get new paths, where nothing that the copy is configured with finds them: an audit file, or the socket
 /// of a database.
-pub fn move_files(scenario: &mut Scenario) -> Result<Vec<(PathBuf, PathBuf)>, String> {
+pub fn move_files(scenario: &mut Scenario) -> Result<Vec<(PathBuf, PathBuf)>> {
     let mut files = Vec::new();
     if let Some(file) = &mut scenario.blueprint_file {
         let inside = PathBuf::from("/blueprint.yaml");
@@ -86,7 +87,7 @@ pub fn move_files(scenario: &mut Scenario) -> Result<Vec<(PathBuf, PathBuf)>, St
     Ok(files)
 }
 
-fn move_program(program: &mut Program) -> Result<Vec<(PathBuf, PathBuf)>, String> {
+fn move_program(program: &mut Program) -> Result<Vec<(PathBuf, PathBuf)>> {
     let folder = std::mem::replace(&mut program.folder, OPERATORS_FOLDER.to_owned());
     let folder = absolute(&Path::new(".").join(folder))?;
     let mut files = vec![(folder.clone(), OPERATORS_FOLDER.into())];
@@ -108,8 +109,8 @@ fn move_program(program: &mut Program) -> Result<Vec<(PathBuf, PathBuf)>, String
     Ok(files)
 }
 
-fn absolute(path: &Path) -> Result<PathBuf, String> {
-    std::path::absolute(path).map_err(|error| format!("{}: {error}", path.display()))
+fn absolute(path: &Path) -> Result<PathBuf> {
+    std::path::absolute(path).explain(|error| format!("{}: {error}", path.display()))
 }
 
 /// Where the sandbox shows an audit log. At its own path, the audit devices of the copy would write to it.

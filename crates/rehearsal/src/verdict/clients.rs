@@ -243,7 +243,7 @@ fn add_finding(cause: &[&Difference], names: &Names, found: &mut Findings) {
     match first.access {
         Effect::Lost if !error.is_empty() => advice += &format!(" The server says: {error}"),
         Effect::Gained if !first.before.error.is_empty() => {
-            advice += &format!(" The server said before: {}", first.before.error)
+            advice += &format!(" The server responded before: {}", first.before.error)
         }
         _ => {}
     }

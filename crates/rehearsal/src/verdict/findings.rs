@@ -82,11 +82,11 @@ pub(super) fn findings(
 /// Whether the rehearsal itself was complete.
 fn finished(facts: &CopyFacts, names: &Names, found: &mut Findings) {
     let was_restored = facts.before.is_some() || !facts.steps.is_empty() || !facts.isolation.is_empty();
-    if let (false, said) = rollback::isolation(facts)
+    if let (false, message) = rollback::isolation(facts)
         && was_restored
     {
         let advice = "Check whether production was touched, and do not trust this report.";
-        found.add(Inconclusive, said, advice);
+        found.add(Inconclusive, message, advice);
     }
     if let Some(end) = &facts.broken_off {
         let why = names.text(&end.why);
@@ -254,9 +254,12 @@ fn steps(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings) {
             let what = format!("The rehearsal ended before {node} was back on {}.", step.to);
             found.add(Inconclusive, what, "Rehearse again.");
         } else if step.back_ms.is_none() {
-            let said =
-                step.last_words.first().map(|said| format!(" Its last words: {said}")).unwrap_or_default();
-            let what = format!("{node} did not come back on {}.{said}", step.to);
+            let message = step
+                .last_words
+                .first()
+                .map(|message| format!(" Its last words: {message}"))
+                .unwrap_or_default();
+            let what = format!("{node} did not come back on {}.{message}", step.to);
             found.add(Fail, what, "Do not upgrade before this is explained.");
         } else if let Some(ms) = step.active_ms.filter(|ms| *ms > LONG_MS) {
             let what = format!("When {node} was upgraded, no node was active for {:.0} s.", ms / 1e3);
@@ -280,13 +283,13 @@ fn known_causes(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings)
     let (of_a_mount, of_audit) = (means_of(&OF_A_MOUNT), means_of(&[AUDIT_REFUSED]));
     // With no audit device that works, the new version would not have responded to the inventory.
     let audits = report.things.iter().any(|row| row.kind == ResourceKind::Audit && row.after == Seen::Works);
-    let mut told: Vec<&str> = Vec::new();
+    let mut reported: Vec<&str> = Vec::new();
     for row in report.logs.iter().filter(|row| row.effect == Some(CauseEffect::Breaks)) {
         let means = row.means.as_str();
-        if of_a_mount.contains(&means) || told.contains(&means) {
+        if of_a_mount.contains(&means) || reported.contains(&means) {
             continue;
         }
-        told.push(means);
+        reported.push(means);
         match audits && of_audit.contains(&means) {
             true => found.add(
                 Pass,

@@ -51,14 +51,14 @@ fn seen(resource: Option<&Resource>) -> Seen {
 
 /// Why it does not work and what to do, in the words of whoever knows more: the list of plugins, the log, the server.
 fn reason(facts: &CopyFacts, resource: &Resource, names: &Names) -> (String, String) {
-    let said = match &resource.state {
+    let message = match &resource.state {
         ThingState::Works => String::new(),
         ThingState::WithoutPlugin => return missing(resource, &facts.from, &facts.to),
         ThingState::Stuck { why } | ThingState::Unknown { why } => why.clone(),
     };
     match logged(facts, resource) {
         Some(cause) => (cause.means.clone(), cause.advice.clone()),
-        None => (names.text(&said), "Look up its path in the log of the new version.".to_owned()),
+        None => (names.text(&message), "Look up its path in the log of the new version.".to_owned()),
     }
 }
 

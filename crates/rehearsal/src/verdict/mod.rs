@@ -153,7 +153,7 @@ fn of_contents(
 }
 
 fn without_names(step: &CopyStep, names: &Names) -> CopyStep {
-    let last_words = step.last_words.iter().map(|said| names.text(said)).collect();
+    let last_words = step.last_words.iter().map(|line| names.text(line)).collect();
     CopyStep { last_words, ..step.clone() }
 }
 

@@ -15,40 +15,40 @@ pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names
     let (possible, seen) = match &facts.way_back {
         RollbackResult::NotTried if from.product != to.product => (Some(false), String::new()),
         RollbackResult::NotTried => {
-            let said =
+            let summary =
                 "Not tried. Take a snapshot right before the upgrade and treat it as the only way back.";
-            return WayBackRow { possible: None, said: said.to_owned() };
+            return WayBackRow { possible: None, said: summary.to_owned() };
         }
         RollbackResult::Refused { why } => {
             (Some(false), format!("The old version does not open the store any more: {}. ", names.text(why)))
         }
         RollbackResult::Opened { inventory: None } => {
-            let said =
+            let summary =
                 "The old version opens the store, but nobody looked whether everything is still there.";
-            return WayBackRow { possible: None, said: said.to_owned() };
+            return WayBackRow { possible: None, said: summary.to_owned() };
         }
         RollbackResult::Opened { inventory: Some(found) } => match old.map(|old| lost(facts, old, found)) {
             None => {
-                let said = "The old version opens the store, but there is nothing to compare it with.";
-                return WayBackRow { possible: None, said: said.to_owned() };
+                let summary = "The old version opens the store, but there is nothing to compare it with.";
+                return WayBackRow { possible: None, said: summary.to_owned() };
             }
             Some((0, 0)) => {
-                let said = "The old version opened the store after the upgrade and found every mount and every secret. \
+                let summary = "The old version opened the store after the upgrade and found every mount and every secret. \
                             Take a snapshot all the same.";
-                return WayBackRow { possible: Some(true), said: said.to_owned() };
+                return WayBackRow { possible: Some(true), said: summary.to_owned() };
             }
             Some((0, unread)) => {
-                let said = format!(
+                let summary = format!(
                     "The old version opens the store, but {unread} secrets in it could not be compared."
                 );
-                return WayBackRow { possible: None, said };
+                return WayBackRow { possible: None, said: summary };
             }
             Some((lost, _)) => {
-                let said = format!(
+                let summary = format!(
                     "The old version opens the store without an error, but misses {lost} mounts, logins \
                                     or secrets in it. "
                 );
-                (Some(false), said)
+                (Some(false), summary)
             }
         },
     };
@@ -92,9 +92,9 @@ pub(super) fn isolation(facts: &CopyFacts) -> (bool, String) {
             format!("The kernel listed other network interfaces than `lo`: {}.", others.join(", ")),
         );
     }
-    let said = format!(
+    let summary = format!(
         "The copy ran without a network: each of {looks} times before a restore or a start, the kernel listed no \
          interface but `lo`."
     );
-    (true, said)
+    (true, summary)
 }

@@ -87,15 +87,15 @@ mod tests {
     }
 
     #[test]
-    fn only_changes_between_the_two_versions_are_told() {
-        let said = |from: &CopyServer, to: &CopyServer| {
+    fn only_changes_between_the_two_versions_are_reported() {
+        let notes = |from: &CopyServer, to: &CopyServer| {
             findings(from, to).into_iter().map(|finding| finding.what).collect::<Vec<_>>().join("\n")
         };
-        let vault = said(&server("Vault", "1.19.17"), &server("Vault", "1.21.1"));
+        let vault = notes(&server("Vault", "1.19.17"), &server("Vault", "1.21.1"));
         assert!(vault.contains("disable_mlock") && !vault.contains("Kubernetes"), "{vault}");
-        assert_eq!(said(&server("Vault", "1.21.0"), &server("Vault", "1.21.1")), "");
-        assert!(said(&server("OpenBao", "2.6.1"), &server("OpenBao", "2.7.2")).contains("PKCS#11"));
-        assert_eq!(said(&server("OpenBao", "2.7.0"), &server("OpenBao", "2.7.2")), "");
-        assert!(said(&server("Vault", "1.21.1"), &server("OpenBao", "2.7.2")).contains("openbao-active"));
+        assert_eq!(notes(&server("Vault", "1.21.0"), &server("Vault", "1.21.1")), "");
+        assert!(notes(&server("OpenBao", "2.6.1"), &server("OpenBao", "2.7.2")).contains("PKCS#11"));
+        assert_eq!(notes(&server("OpenBao", "2.7.0"), &server("OpenBao", "2.7.2")), "");
+        assert!(notes(&server("Vault", "1.21.1"), &server("OpenBao", "2.7.2")).contains("openbao-active"));
     }
 }

@@ -1,5 +1,6 @@
 //! Starts a Prometheus with the scenario's rules for the cluster, if the scenario expects alerts.
 
+use super::run_error::setup_failed;
 use super::{RunError, RunRequest, Testbed};
 use crate::observe::{AlertObserver, AlertSources};
 use std::path::{Path, absolute};
@@ -50,9 +51,9 @@ pub(super) async fn watch(
         token: (!scenario.server.open_metrics).then_some(token),
         rules: &rules,
     };
-    let private = absolute(folder.private()).map_err(|error| RunError::SetUp(error.to_string()))?;
+    let private = absolute(folder.private()).map_err(setup_failed)?;
     let started = Prometheus::start_with(program, Path::new(&private), &watched, &extras).await;
-    let prometheus = started.map_err(|error| RunError::SetUp(error.to_string()))?;
+    let prometheus = started.map_err(setup_failed)?;
     let later = nodes.into_iter().enumerate().skip(watched.nodes.len());
     let sources = AlertSources { extras, later: Some((view.clone(), later.collect())) };
     Ok(Some(AlertObserver::start_with(prometheus, rules, sources, expected.scale, journal.clone())))

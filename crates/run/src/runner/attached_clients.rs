@@ -1,4 +1,4 @@
-//! What a run adds to the number of clients by which an attached Vault is billed. It is said before anything is created.
+//! What a run adds to the number of clients by which an attached Vault is billed. It is shown before anything is created.
 
 use super::RunError;
 use std::collections::BTreeSet;

@@ -4,7 +4,8 @@ use reqwest::Method;
 use serde_json::Value;
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::HealthSource;
-use vaultquake_model::{AttachSource, Scenario, Target};
+use vaultquake_model::error::Result;
+use vaultquake_model::{AttachSource, Scenario, Target, bail};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Members {
@@ -25,7 +26,9 @@ impl Members {
     /// Where the cluster lists no members, they are the `named` nodes of the attach file.
     pub async fn read(operator: &Client, source: HealthSource, named: usize) -> Result<Self, ClientError> {
         let HealthSource::Nodes { lists_standbys, needs_majority } = source else {
-            return Ok(Self::of(&operator.get("sys/storage/raft/autopilot/state").await?.body["data"]));
+            return Ok(Self::from_autopilot(
+                &operator.get("sys/storage/raft/autopilot/state").await?.body["data"],
+            ));
         };
         let mut nodes = named;
         if lists_standbys {
@@ -43,7 +46,7 @@ impl Members {
     }
 
     /// The members in autopilot's state.
-    fn of(state: &Value) -> Self {
+    fn from_autopilot(state: &Value) -> Self {
         let voters = state["voters"].as_array().map_or(0, Vec::len);
         let servers = || state["servers"].as_object().into_iter().flat_map(serde_json::Map::values);
         let non_voters = || servers().filter(|server| server["status"] == "non-voter");
@@ -58,38 +61,39 @@ impl Members {
 
     /// A scenario that disturbs nodes must know every node that may lead, and `minority` and `majority` must count
     /// voters only.
-    pub fn check(self, named: usize, scenario: &Scenario, source: AttachSource) -> Result<(), String> {
+    pub fn check(self, named: usize, scenario: &Scenario, source: AttachSource) -> Result<()> {
         let (list, names) = source.pick(("the file", "names"), ("the StatefulSet", "has"));
-        let of = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
-        let (kind, nodes) = (self.kind, of(named, "node"));
+        let counted =
+            |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
+        let (kind, nodes) = (self.kind, counted(named, "node"));
         if named < self.voters {
-            return Err(format!(
+            bail!(
                 "the cluster has {} and {list} {names} {nodes}: a scenario that disturbs nodes needs every {kind} in {list}",
-                of(self.voters, kind),
-            ));
+                counted(self.voters, kind),
+            );
         }
         if named < self.voters + self.spare {
-            return Err(format!(
+            bail!(
                 "the cluster has {} and, in redundancy zones, {} that may be promoted and lead, but {list} {names} {nodes}: \
                  a scenario that disturbs nodes needs all of them in {list}",
-                of(self.voters, kind),
-                of(self.spare, "non-voter"),
-            ));
+                counted(self.voters, kind),
+                counted(self.spare, "non-voter"),
+            );
         }
         if named > self.all {
-            let all = of(self.all, "member");
-            return Err(format!(
+            let all = counted(self.all, "member");
+            bail!(
                 "the cluster has {all} and {list} {names} {nodes}: {}",
                 source.pick("is one of them named twice?", "has every pod joined?")
-            ));
+            );
         }
         let counts =
             scenario.timeline.iter().find(|step| matches!(step.target, Target::Minority | Target::Majority));
         match counts.filter(|_| named > self.voters) {
-            Some(step) => Err(format!(
+            Some(step) => bail!(
                 "`{}` would count the non-voters in {list} as voters: name the nodes in the scenario instead",
                 step.target
-            )),
+            ),
             None => Ok(()),
         }
     }
@@ -108,7 +112,7 @@ mod tests {
     use vaultquake_model::{FaultKind, Span, Step};
 
     fn with_a_non_voter(server: &Value) -> Members {
-        Members::of(
+        Members::from_autopilot(
             &json!({ "voters": ["a", "b", "c"], "servers": { "a": {}, "b": {}, "c": {}, "d": server } }),
         )
     }
@@ -122,9 +126,9 @@ mod tests {
             members.check(3, &scenario, AttachSource::File).is_ok()
                 && members.check(4, &scenario, AttachSource::File).is_ok()
         );
-        let why = members.check(1, &scenario, AttachSource::File).unwrap_err();
+        let why = members.check(1, &scenario, AttachSource::File).unwrap_err().to_string();
         assert!(why.starts_with("the cluster has 3 voters and the file names 1 node:"), "{why}");
-        let why = members.check(5, &scenario, AttachSource::File).unwrap_err();
+        let why = members.check(5, &scenario, AttachSource::File).unwrap_err().to_string();
         assert!(why.starts_with("the cluster has 4 members and the file names 5 nodes:"), "{why}");
         scenario.timeline = vec![Step::plain(Span::default(), FaultKind::Kill, Target::Minority, None)];
         assert!(members.check(3, &scenario, AttachSource::File).is_ok());
@@ -132,6 +136,7 @@ mod tests {
             members
                 .check(4, &scenario, AttachSource::File)
                 .unwrap_err()
+                .to_string()
                 .contains("would count the non-voters")
         );
     }
@@ -148,6 +153,7 @@ mod tests {
             spare
                 .check(3, &scenario, AttachSource::File)
                 .unwrap_err()
+                .to_string()
                 .contains("1 non-voter that may be promoted")
         );
         assert!(

@@ -8,8 +8,9 @@ use std::time::Duration;
 use vaultquake_client::{Client, Response, wait_until};
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::backend::{Cluster, HealthSource};
+use vaultquake_model::error::Result;
 use vaultquake_model::{
-    AttachSource, FaultKind, InvariantId, NodeId, Scenario, Server, Span, enterprise_edition,
+    AttachSource, FaultKind, InvariantId, NodeId, Scenario, Server, Span, bail, enterprise_edition,
     identify_product,
 };
 
@@ -35,7 +36,7 @@ pub(super) struct Survey {
 }
 
 impl Survey {
-    pub async fn of(cluster: &AttachCluster, token: &str) -> Result<Self, RunError> {
+    pub async fn take(cluster: &AttachCluster, token: &str) -> Result<Self, RunError> {
         let (mut health, mut active) = (Vec::new(), None);
         for node in cluster.nodes() {
             let client = Client::new(&node.endpoint)?;
@@ -82,30 +83,30 @@ impl Survey {
     }
 
     /// `to` is the version for upgrades, and `may_move` is `allow_move` of the attach file.
-    pub fn check(&self, scenario: &Scenario, to: Option<&Server>, may_move: bool) -> Result<(), String> {
+    pub fn check(&self, scenario: &Scenario, to: Option<&Server>, may_move: bool) -> Result<()> {
         let upgrades = scenario.replaces_versions();
         let (asked, found) = (scenario.storage(), self.storage.as_deref().unwrap_or("raft"));
         if !asked.is_raft() && asked.name() != found {
-            return Err(format!("the scenario is for {asked}, and the storage of this cluster is {found}"));
+            bail!("the scenario is for {asked}, and the storage of this cluster is {found}");
         }
         if let Some(storage) = &self.storage {
             let lacks = format!("only Raft has snapshots, and the storage of this cluster is {storage}");
             if upgrades {
-                return Err(format!("an upgrade begins with a snapshot as its way back, but {lacks}"));
+                bail!("an upgrade begins with a snapshot as its way back, but {lacks}");
             }
             if scenario.expects(InvariantId::SnapshotEqual.name()) {
-                return Err(format!("`snapshot-equal` cannot be judged: {lacks}; remove it from `expect`"));
+                bail!("`snapshot-equal` cannot be judged: {lacks}; remove it from `expect`");
             }
         }
         let taken_away = scenario.timeline.iter().filter(|step| TAKE_NODES_AWAY.contains(&step.fault));
         let longest = taken_away.filter_map(|step| step.heal_after).max();
         if let Some((away, limit)) = longest.zip(self.removes_after).filter(|(away, limit)| away.0 >= *limit)
         {
-            return Err(format!(
+            bail!(
                 "a node would be away for {away}, but autopilot removes it from the cluster after {}, which no hook can \
                  undo: shorten `heal_after`",
                 Span(limit)
-            ));
+            );
         }
         let Some(to) = to.filter(|_| upgrades) else { return Ok(()) };
         self.health
@@ -116,13 +117,13 @@ impl Survey {
         }
         match self.migration_disabled {
             Some(true) => Ok(()),
-            Some(false) => Err(format!(
+            Some(false) => bail!(
                 "automated upgrade migration is on, so autopilot would change the voters and the leader while nodes are \
                  replaced: set `disable_upgrade_migration` to true in {AUTOPILOT_CONFIGURATION} first"
-            )),
-            None => Err(format!(
+            ),
+            None => bail!(
                 "it is not known whether automated upgrade migration is off: let the token read {AUTOPILOT_CONFIGURATION}"
-            )),
+            ),
         }
     }
 }
@@ -147,28 +148,28 @@ fn check_upgrade(
     to: &Server,
     may_move: bool,
     source: AttachSource,
-) -> Result<(), String> {
+) -> Result<()> {
     let version = health["version"].as_str().unwrap_or_default();
     let Some(now) = identify_product(health).filter(|_| !version.is_empty()) else {
-        return Err(format!(
+        bail!(
             "{id} does not report its product and version in sys/health, so an upgrade could neither be checked nor \
              known to be safe: use the address of a listener without `redact_version`"
-        ));
+        );
     };
     if now == "openbao" && to.product != now {
-        return Err(format!(
+        bail!(
             "{id} is openbao and would become {}, which finds none of its mounts in a store of OpenBao",
             to.product
-        ));
+        );
     }
     if now != to.product && !may_move {
-        return Err(format!(
+        bail!(
             "the nodes are {now} and would become {}, which only a snapshot can undo: rehearse it on a cluster that Vaultquake \
              starts, or {}",
             to.product,
             source
                 .pick("write `allow_move: true` into the attach file", "name the new image with --to-image")
-        ));
+        );
     }
     match enterprise_edition(version) {
         Some(edition) if now == to.product && enterprise_edition(&to.version) != Some(edition) => {
@@ -176,7 +177,7 @@ fn check_upgrade(
             Err(format!(
                 "{id} is Vault Enterprise {version}, and {} is another edition: write --to vault@{number}+{edition}",
                 to.version
-            ))
+            ).into())
         }
         _ => Ok(()),
     }
@@ -222,7 +223,7 @@ mod tests {
         scenario.timeline = vec![Step::plain(Span::default(), FaultKind::Upgrade, Target::Each, None)];
         let (product, version) = to.split_once('@').unwrap();
         let to = Server { product: product.into(), version: version.into() };
-        survey.check(&scenario, Some(&to), may_move).err().unwrap_or_default()
+        survey.check(&scenario, Some(&to), may_move).err().map(String::from).unwrap_or_default()
     }
 
     #[test]
@@ -276,8 +277,16 @@ mod tests {
         let consul = Survey { storage: Some("consul".into()), ..survey(&["1.20.4"]) };
         assert!(refusal(&consul, "vault@1.21.1", false).contains("the storage of this cluster is consul"));
         let mut scenario = RunBuilder::new().expect(&["snapshot-equal"]).build().info.scenario;
-        assert!(consul.check(&scenario, None, false).unwrap_err().contains("remove it from `expect`"));
+        assert!(
+            consul.check(&scenario, None, false).unwrap_err().to_string().contains("remove it from `expect`")
+        );
         scenario.use_storage(vaultquake_model::Storage::Postgresql);
-        assert!(consul.check(&scenario, None, false).unwrap_err().contains("the scenario is for PostgreSQL"));
+        assert!(
+            consul
+                .check(&scenario, None, false)
+                .unwrap_err()
+                .to_string()
+                .contains("the scenario is for PostgreSQL")
+        );
     }
 }

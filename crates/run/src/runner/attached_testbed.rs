@@ -7,6 +7,7 @@ use super::attached_members::{Members, disturbs_nodes};
 use super::attached_services::check_services;
 use super::attached_survey::Survey;
 use super::hook_preflight::HookPreflight;
+use super::run_error::setup_failed;
 use crate::watchdog::{self, AttachRecord, CleanupReport, Watchdog, active_node, possible_leftovers, undo};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -68,14 +69,14 @@ impl Attached {
         if let Consent::Mismatch(why) = cluster.standing() {
             return Err(RunError::SetUp(why.clone()));
         }
-        let trouble = unready_of(file.source(), cluster.nodes()).await;
-        if !trouble.is_empty() {
-            return Err(RunError::SetUp(trouble.join("; ")));
+        let errors = unready_of(file.source(), cluster.nodes()).await;
+        if !errors.is_empty() {
+            return Err(RunError::SetUp(errors.join("; ")));
         }
         let cluster_id = cluster.cluster_id().map(str::to_owned);
         AttachRecord { file: file.clone(), hooks_in: here, cluster_id }.write(folder)?;
         let made = ResourceLog::open(&made_file(&folder.private()))?;
-        let watchdog = watchdog::spawn(exe, folder).map_err(|error| RunError::SetUp(error.to_string()))?;
+        let watchdog = watchdog::spawn(exe, folder).map_err(setup_failed)?;
         let watchdog = Arc::new(Mutex::new(Some(watchdog)));
         let cluster = cluster.upgrading_to(upgrade_to).watched_by({
             let watchdog = watchdog.clone();
@@ -99,15 +100,15 @@ impl Attached {
 
     pub fn variables(&self) -> Vec<(&'static str, String)> {
         let AttachFile { namespace, tls_server_name, .. } = &self.file;
-        let said = [("NAMESPACE", namespace), ("TLS_SERVER_NAME", tls_server_name)];
-        let mut said: Vec<_> =
-            said.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))).collect();
+        let variables = [("NAMESPACE", namespace), ("TLS_SERVER_NAME", tls_server_name)];
+        let mut variables: Vec<_> =
+            variables.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))).collect();
         if self.file.is_on(AttachSwitch::TlsSkipVerify) {
-            said.push(("SKIP_VERIFY", "true".to_owned()));
+            variables.push(("SKIP_VERIFY", "true".to_owned()));
         }
         let folder = self.file.ca_cert.as_ref().filter(|path| path.is_dir());
-        said.extend(folder.map(|folder| ("CAPATH", folder.display().to_string())));
-        said
+        variables.extend(folder.map(|folder| ("CAPATH", folder.display().to_string())));
+        variables
     }
 
     pub fn proxies(&self) -> ProxySettings {
@@ -119,9 +120,9 @@ impl Attached {
     pub async fn survey(&self, scenario: &Scenario, to: Option<&Server>) -> Result<Vec<String>, RunError> {
         // The setup reports a token file that cannot be read.
         let token = self.cluster.access().map(|access| access.root_token).unwrap_or_default();
-        let survey = Survey::of(&self.cluster, &token).await?;
+        let survey = Survey::take(&self.cluster, &token).await?;
         let checked = survey.check(scenario, to, self.may_move());
-        checked.map_err(|what| RunError::Unsupported { backend: "attach", what })?;
+        checked.map_err(|what| RunError::Unsupported { backend: "attach", what: what.into() })?;
         self.cluster.found_health_source(survey.source);
         Ok(survey.remark().into_iter().collect())
     }
@@ -207,7 +208,7 @@ impl Attached {
             tokio::time::sleep(LOOK_EVERY).await;
         };
         if disturbs_nodes(scenario) {
-            members.check(named, scenario, self.file.source()).map_err(RunError::SetUp)?;
+            members.check(named, scenario, self.file.source()).map_err(setup_failed)?;
         }
         let (count, what) = match source {
             HealthSource::Autopilot => (members.voters, "voters"),
@@ -252,11 +253,11 @@ impl Attached {
         let nodes = self.cluster.nodes();
         let (mut leaders, mut elsewhere) = (Vec::new(), None);
         for node in nodes {
-            let said = Client::new(&node.endpoint)?.get("sys/leader").await?.body;
-            if is_active(&said) {
+            let status = Client::new(&node.endpoint)?.get("sys/leader").await?.body;
+            if is_active(&status) {
                 leaders.push(node.id.as_str());
             }
-            let address = said["leader_address"].as_str().filter(|address| !address.is_empty());
+            let address = status["leader_address"].as_str().filter(|address| !address.is_empty());
             elsewhere = elsewhere.or(address.map(str::to_owned));
         }
         if leaders.len() > 1 {
@@ -281,7 +282,7 @@ impl Attached {
     pub async fn database(&self) -> Result<Database, RunError> {
         let none = || RunError::SetUp("this scenario needs `postgres` in the attach file".to_owned());
         let postgres = self.file.postgres.as_ref().ok_or_else(none)?;
-        Database::attach(postgres).await.map_err(|error| RunError::SetUp(error.to_string()))
+        Database::attach(postgres).await.map_err(setup_failed)
     }
 
     /// Heals what is left, removes everything that the run created, and releases the watchdog. If something
@@ -294,7 +295,7 @@ impl Attached {
         let undone = tokio::time::timeout(within, undo(&self.folder, &mut |_| {})).await;
         let watchdog = self.watchdog.lock().unwrap().take();
         let run = self.folder.root().display();
-        let Ok(CleanupReport { trouble, .. }) = undone else {
+        let Ok(CleanupReport { trouble: errors, .. }) = undone else {
             // Without a release the watchdog goes on as after the death of the harness.
             drop(watchdog);
             return Err(RunError::SetUp(format!(
@@ -308,12 +309,12 @@ impl Attached {
         if let Some(watchdog) = watchdog {
             watchdog.release();
         }
-        if trouble.is_empty() {
+        if errors.is_empty() {
             return Ok(());
         }
         Err(RunError::SetUp(format!(
             "the attached cluster was not fully restored: {}; `vaultquake clean {run}` tries again",
-            trouble.join("; ")
+            errors.join("; ")
         )))
     }
 }

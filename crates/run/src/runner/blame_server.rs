@@ -37,10 +37,10 @@ mod tests {
 
     #[tokio::test]
     async fn a_run_that_failed_after_a_panic_is_no_harness_error() {
-        for (said, is_ours) in [("panic: failed to store data\n", false), ("all is well\n", true)] {
+        for (logged, is_ours) in [("panic: failed to store data\n", false), ("all is well\n", true)] {
             let folder = tempfile::tempdir().unwrap();
             let log = folder.path().join("n1.log");
-            std::fs::write(&log, said).unwrap();
+            std::fs::write(&log, logged).unwrap();
             let files = NodeFiles { log: Some(log), ..NodeFiles::default() };
             let node = NodeRemains { id: NodeId::new("n1"), url: String::new(), files };
             let remains = RunFiles { nodes: vec![node], kv_mount: String::new(), stored: String::new() };
@@ -50,7 +50,7 @@ mod tests {
             let result =
                 aborted_if_a_server_broke_down(failed(), &remains, jiff::Timestamp::UNIX_EPOCH, &journal)
                     .await;
-            assert_eq!(result.is_err(), is_ours, "{said}");
+            assert_eq!(result.is_err(), is_ours, "{logged}");
             let text = std::fs::read_to_string(&path).unwrap();
             assert_eq!(
                 text.contains(r#""event":"aborted","reason":"n1 does not answer""#),

@@ -45,7 +45,7 @@ pub(super) struct Collecting<'a> {
     pub nodes: &'a [Node],
     pub view: &'a ClusterView,
     /// The clients of the nodes, in the same order.
-    pub wires: &'a [Arc<LoadClient>],
+    pub load_clients: &'a [Arc<LoadClient>],
     pub engine: &'a LoadEngine,
     pub mounts: &'a Mounts,
     pub operator_token: &'a str,
@@ -123,7 +123,8 @@ impl Collecting<'_> {
     async fn read_back(&self) {
         let written = self.engine.written_keys();
         let was_asked = self.stop.is_asked();
-        let holder = |index: usize| ReadSource { node: &self.nodes[index].id, wire: &self.wires[index] };
+        let holder =
+            |index: usize| ReadSource { node: &self.nodes[index].id, wire: &self.load_clients[index] };
         let leader = || self.view.leader().map(holder);
         let patience = if was_asked { READ_AGAIN_AFTER_STOP_FOR } else { READ_AGAIN_FOR };
         let (keys, token) = (&self.engine.keys, self.operator_token);
@@ -141,8 +142,9 @@ impl Collecting<'_> {
             return;
         }
         let (mount, token) = (&self.mounts.transit, self.operator_token);
-        let (nodes, wires) = (self.running(self.nodes), self.running(self.wires));
-        let asked = observe::decrypt_everywhere(&nodes, &wires, mount, self.engine, token, self.journal);
+        let (nodes, load_clients) = (self.running(self.nodes), self.running(self.load_clients));
+        let asked =
+            observe::decrypt_everywhere(&nodes, &load_clients, mount, self.engine, token, self.journal);
         tokio::select! {
             () = asked => {}
             () = self.stop.asked() => {}
@@ -154,8 +156,9 @@ impl Collecting<'_> {
         if certificates.all().is_empty() || self.stop.is_asked() {
             return;
         }
-        let (nodes, wires) = (self.running(self.nodes), self.running(self.wires));
-        let noted = observe::note_certificates(&nodes, &wires, &self.mounts.pki, certificates, self.journal);
+        let (nodes, load_clients) = (self.running(self.nodes), self.running(self.load_clients));
+        let noted =
+            observe::note_certificates(&nodes, &load_clients, &self.mounts.pki, certificates, self.journal);
         tokio::select! {
             () = noted => {}
             () = self.stop.asked() => {}

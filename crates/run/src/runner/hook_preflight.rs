@@ -17,6 +17,7 @@ use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::backend::{Ability, Cluster, Credentials, HostFault, Hosts, Node, Signal};
 use vaultquake_cluster::bootstrap::{self, HEALTH_CHECK, wait_until_healthy};
+use vaultquake_model::error::{Error, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{FaultKind, HookName, NodeId, Scenario, Step, Target};
 
@@ -205,7 +206,7 @@ impl HookPreflight<'_> {
         RunError::Trial { why, last_lines }
     }
 
-    async fn disturb(&self, id: &NodeId, way: HookFault, access: &Credentials) -> Result<(), String> {
+    async fn disturb(&self, id: &NodeId, way: HookFault, access: &Credentials) -> Result<()> {
         let disturbed = match way {
             HookFault::Stop => self.cluster.signal(id, Signal::Stop).await,
             HookFault::Kill => self.cluster.signal(id, Signal::Kill).await,
@@ -217,53 +218,54 @@ impl HookPreflight<'_> {
             HookFault::Drain => self.cluster.take_host(id, HostFault::Drained).await,
             HookFault::LoseHost => self.cluster.take_host(id, HostFault::Lost).await,
         };
-        disturbed.map(drop).map_err(|error| error.to_string())
+        disturbed.map(drop).map_err(Error::from)
     }
 
-    async fn seal(&self, id: &NodeId, access: &Credentials) -> Result<(), String> {
+    async fn seal(&self, id: &NodeId, access: &Credentials) -> Result<()> {
         let node = self.cluster.node(id).ok_or_else(|| format!("there is no node {id}"))?;
-        let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
-        self.cluster.before_seal(id).await.map_err(|error| error.to_string())?;
+        let client = Client::new(&node.endpoint)?;
+        self.cluster.before_seal(id).await?;
         let asked = client.with_token(&access.root_token).call(Method::PUT, "sys/seal", None).await;
-        let response = asked.map_err(|error| error.to_string())?;
+        let response = asked?;
         if response.errors().contains(STANDBYS_CANNOT) {
             // A standby of Vault is sealed by a restart, as the fault does it.
             let can_stop = self.cluster.has_hooks(id, HookFault::Stop.hooks());
             let signal = if can_stop { Signal::Stop } else { Signal::Kill };
-            self.cluster.signal(id, signal).await.map_err(|error| error.to_string())?;
-            self.cluster.start(id).await.map_err(|error| error.to_string())?;
+            self.cluster.signal(id, signal).await?;
+            self.cluster.start(id).await?;
         } else if !response.is_success() {
-            return Err(format!("{id} answered {} to sys/seal: {}", response.status, response.errors()));
+            return Err(
+                format!("{id} answered {} to sys/seal: {}", response.status, response.errors()).into()
+            );
         }
         let what = format!("{id} is sealed");
         let sealed = wait_until(&what, SEALED_WITHIN, LOOK_EVERY, || async {
-            let status = client.get("sys/seal-status").await.map_err(|error| error.to_string())?;
+            let status = client.get("sys/seal-status").await.map_err(Error::from)?;
             if status.body["sealed"] == true { Ok(()) } else { Err("unsealed".to_owned()) }
         });
-        sealed.await.map_err(|error| error.to_string())
+        sealed.await.map_err(Error::from)
     }
 
     /// Heals the follower as the watchdog would do it, and waits until the cluster is healthy.
-    async fn bring_back(&self, id: &NodeId) -> Result<(), String> {
+    async fn bring_back(&self, id: &NodeId) -> Result<()> {
         let undone = undo(self.folder, &mut |_| {}).await;
         match undone.trouble.is_empty() {
             true => self.serves(id).await,
-            false => Err(undone.trouble.join("; ")),
+            false => Err(undone.trouble.join("; ").into()),
         }
     }
 
-    async fn serves(&self, id: &NodeId) -> Result<(), String> {
+    async fn serves(&self, id: &NodeId) -> Result<()> {
         let node = self.cluster.node(id).ok_or_else(|| format!("there is no node {id}"))?;
-        let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
+        let client = Client::new(&node.endpoint)?;
         let what = format!("{id} serves");
         let healthy = wait_until(&what, SERVES_WITHIN, LOOK_EVERY, || async {
-            let response =
-                client.call(Method::GET, HEALTH_CHECK, None).await.map_err(|error| error.to_string())?;
+            let response = client.call(Method::GET, HEALTH_CHECK, None).await.map_err(Error::from)?;
             if response.is_success() { Ok(()) } else { Err(format!("its health is {}", response.status)) }
         });
-        healthy.await.map_err(|error| error.to_string())?;
+        healthy.await?;
         let whole = wait_until_healthy(self.cluster, self.operator, self.token, SERVES_WITHIN);
-        whole.await.map_err(|error| error.to_string())
+        whole.await.map_err(Error::from)
     }
 }
 
@@ -301,9 +303,9 @@ mod tests {
     use vaultquake_model::{AttachNode, Span};
 
     #[derive(Default)]
-    struct Told(Mutex<Vec<String>>);
+    struct Steps(Mutex<Vec<String>>);
 
-    impl bootstrap::Progress for Told {
+    impl bootstrap::Progress for Steps {
         fn step(&self, step: &str, _: Duration) {
             self.0.lock().unwrap().push(step.to_owned());
         }
@@ -348,19 +350,19 @@ mod tests {
             leader: &leader,
         };
         let access = Credentials { threshold: 1, ..Credentials::default() };
-        let told = Told::default();
-        let done = trial.run(&scenario(faults), &access, &told).await;
+        let steps = Steps::default();
+        let done = trial.run(&scenario(faults), &access, &steps).await;
         let left = open_intents(&intents_file(&folder.private())).unwrap();
         assert!(left.is_empty() || done.is_err(), "{left:?}");
-        (done, told.0.into_inner().unwrap())
+        (done, steps.0.into_inner().unwrap())
     }
 
     #[tokio::test]
     async fn one_follower_is_taken_down_and_brought_back_before_any_fault() {
         let fake = with_a_follower(HookName::Start, "rm down; touch started");
-        let (done, told) = tried(&fake, &[FaultKind::Kill]).await;
+        let (done, steps) = tried(&fake, &[FaultKind::Kill]).await;
         done.unwrap();
-        assert!(told[0].starts_with("n2 was killed and healed"), "{told:?}");
+        assert!(steps[0].starts_with("n2 was killed and healed"), "{steps:?}");
         assert!(fake.folder.path().join("started").exists() && !fake.down().exists());
     }
 
@@ -371,30 +373,30 @@ mod tests {
             node.hooks.insert(HookName::Evict, "touch down".to_owned());
             node.hooks.insert(HookName::HealDrain, "true".to_owned());
         }
-        let (done, told) = tried(&fake, &[FaultKind::Drain, FaultKind::Evict]).await;
+        let (done, steps) = tried(&fake, &[FaultKind::Drain, FaultKind::Evict]).await;
         done.unwrap();
-        assert!(told.len() == 1 && told[0].starts_with("n2 was evicted and healed"), "{told:?}");
+        assert!(steps.len() == 1 && steps[0].starts_with("n2 was evicted and healed"), "{steps:?}");
         assert!(!fake.folder.path().join("drained").exists());
     }
 
     #[tokio::test]
     async fn the_error_names_the_lost_follower_and_how_to_start_it() {
         let fake = with_a_follower(HookName::Start, "exit 7");
-        let (done, told) = tried(&fake, &[FaultKind::Kill]).await;
+        let (done, steps) = tried(&fake, &[FaultKind::Kill]).await;
         let why = done.unwrap_err().to_string();
         for part in
             ["n2 was killed to test", "exit status: 7", "start it by hand", "no other node was touched"]
         {
             assert!(why.contains(part), "{why}");
         }
-        assert!(told.is_empty());
+        assert!(steps.is_empty());
     }
 
     #[tokio::test]
     async fn a_hook_that_fails_ends_the_run_and_its_last_lines_show_the_remedy() {
         let ssh = "echo 'Host key verification failed.' >&2; exit 255";
         let fake = with_a_follower(HookName::Kill, ssh);
-        let (done, told) = tried(&fake, &[FaultKind::Kill]).await;
+        let (done, steps) = tried(&fake, &[FaultKind::Kill]).await;
         let error = done.unwrap_err();
         assert_eq!(error.last_lines(), ["Host key verification failed."]);
         let why = error.to_string();
@@ -402,25 +404,25 @@ mod tests {
             assert!(why.contains(part), "{why}");
         }
         // The journal gets this text, and a hook may print a secret.
-        assert!(!why.contains("verification failed") && told.is_empty(), "{why}");
+        assert!(!why.contains("verification failed") && steps.is_empty(), "{why}");
     }
 
     #[tokio::test]
     async fn no_node_is_touched_if_the_host_of_one_cannot_be_reached() {
         let mut fake = with_a_follower(HookName::Kill, "touch killed");
         fake.file.nodes[0].hooks.insert(HookName::Reach, "exit 255".to_owned());
-        let (done, told) = tried(&fake, &[FaultKind::Kill]).await;
+        let (done, steps) = tried(&fake, &[FaultKind::Kill]).await;
         let why = done.unwrap_err().to_string();
         assert!(why.contains("hook `reach` of n1 failed with exit status: 255"), "{why}");
-        assert!(told.is_empty() && !fake.folder.path().join("killed").exists());
+        assert!(steps.is_empty() && !fake.folder.path().join("killed").exists());
     }
 
     #[tokio::test]
     async fn a_follower_is_cut_off_and_healed_before_any_leader() {
         let fake = FakeCluster::of_three().await;
-        let (done, told) = tried(&fake, &[FaultKind::Isolate]).await;
+        let (done, steps) = tried(&fake, &[FaultKind::Isolate]).await;
         done.unwrap();
-        assert!(told[0].starts_with("n2 was isolated and healed"), "{told:?}");
+        assert!(steps[0].starts_with("n2 was isolated and healed"), "{steps:?}");
         assert!(!fake.folder.path().join("n2-cut").exists());
     }
 
@@ -430,18 +432,18 @@ mod tests {
         for follower in &mut fake.file.nodes[1..] {
             follower.hooks.remove(&HookName::HealIsolate);
         }
-        let (done, told) = tried(&fake, &[FaultKind::Isolate]).await;
+        let (done, steps) = tried(&fake, &[FaultKind::Isolate]).await;
         let why = done.unwrap_err().to_string();
         assert!(why.contains("no follower has the hooks `isolate` and `heal-isolate`"), "{why}");
-        assert!(told.is_empty() && !fake.folder.path().join("n1-cut").exists());
+        assert!(steps.is_empty() && !fake.folder.path().join("n1-cut").exists());
     }
 
     #[tokio::test]
     async fn everything_that_the_scenario_does_to_nodes_is_tested_and_nothing_else() {
         let fake = with_a_follower(HookName::Kill, "touch killed");
-        let (done, told) = tried(&fake, &[FaultKind::StepDown]).await;
+        let (done, steps) = tried(&fake, &[FaultKind::StepDown]).await;
         done.unwrap();
-        assert!(told.is_empty() && !fake.folder.path().join("killed").exists());
+        assert!(steps.is_empty() && !fake.folder.path().join("killed").exists());
         for (faults, expected) in [
             (&[FaultKind::Seal][..], &[HookFault::Seal][..]),
             (&[FaultKind::Kill, FaultKind::Restart][..], &[HookFault::Stop, HookFault::Kill][..]),

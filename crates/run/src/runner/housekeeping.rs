@@ -63,21 +63,21 @@ pub(super) struct Housekeeping {
 impl Housekeeping {
     /// Must be called before the first operation. `None` unless the run is a long one.
     pub fn start(run: &Run, engine: &LoadEngine) -> Result<Option<Self>, RunError> {
-        let Run { request, folder, journal, ground, progress, stop, started_at, .. } = *run;
+        let Run { request, folder, journal, testbed, progress, stop, started_at, .. } = *run;
         let Some(length) = request.scenario.stretched_to() else { return Ok(None) };
         let failed = |error: io::Error| RunError::SetUp(format!("the housekeeping of the long run: {error}"));
         let secrets = RunSecrets::read(&folder.private()).map_err(failed)?;
         let secrets = secrets.ok_or_else(|| failed(io::Error::other("its secrets are not known")))?;
-        let files = file_scan::remains(ground, &request.scenario);
+        let files = file_scan::remains(testbed, &request.scenario);
         let digest = Digest::new(&files, &secrets, started_at, journal.clone()).map_err(failed)?;
         engine.view.begin_long_run();
         let shared = Arc::new(LongRun::default());
         let keeper = Keeper {
-            rotate_at: Some(rotate_at()?).filter(|_| !ground.is_attached()),
+            rotate_at: Some(rotate_at()?).filter(|_| !testbed.is_attached()),
             digest,
             tally: Tally::new(&request.scenario, length.0),
             shared: shared.clone(),
-            cluster: ground.cluster.clone(),
+            cluster: testbed.cluster.clone(),
             view: engine.view.clone(),
             runtime: Handle::current(),
             journal: journal.clone(),

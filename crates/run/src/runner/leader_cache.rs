@@ -3,19 +3,23 @@
 //! Such a storage can lose a write while the leader keeps its lock. The leader then serves the write from its cache, until
 //! another node takes over. A node empties its cache whenever it becomes active, so the leader is asked to step down.
 
+use futures_util::TryFutureExt;
 use reqwest::Method;
 use serde_json::Value;
 use std::time::Duration;
 use vaultquake_client::{Client, ClientError, wait_until};
 use vaultquake_cluster::backend::{Cluster, ClusterView};
 use vaultquake_cluster::bootstrap::wait_until_healthy;
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 /// A node that has stepped down waits for 10 s before it tries to lead again.
 const WITHIN: Duration = Duration::from_secs(60);
 const EVERY: Duration = Duration::from_millis(100);
 
 pub(super) async fn empty(cluster: &dyn Cluster, view: &ClusterView, token: &str) -> Result<(), ClientError> {
-    let (old, before) = wait_until("a node leads", WITHIN, EVERY, || leader(cluster, view)).await?;
+    let (old, before) =
+        wait_until("a node leads", WITHIN, EVERY, || leader(cluster, view).err_into()).await?;
     // Only the next leader shows whether it worked.
     let _ = old.with_token(token).call(Method::PUT, "sys/step-down", None).await;
     let taking_over = wait_until("a node has taken over", WITHIN, EVERY, || async {
@@ -29,12 +33,12 @@ pub(super) async fn empty(cluster: &dyn Cluster, view: &ClusterView, token: &str
 }
 
 /// The active node, and since when it is active.
-async fn leader(cluster: &dyn Cluster, view: &ClusterView) -> Result<(Client, Value), String> {
+async fn leader(cluster: &dyn Cluster, view: &ClusterView) -> Result<(Client, Value)> {
     let node = &cluster.nodes()[view.leader().ok_or("no node leads")?];
-    let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
-    let body = client.get("sys/leader").await.map_err(|error| error.to_string())?.body;
+    let client = Client::new(&node.endpoint)?;
+    let body = client.get("sys/leader").await?.body;
     match body["is_self"] == true && body["active_time"].is_string() {
         true => Ok((client, body["active_time"].clone())),
-        false => Err(format!("{} does not say since when it leads", node.id)),
+        false => bail!("{} does not say since when it leads", node.id),
     }
 }

@@ -11,7 +11,7 @@ use vaultquake_model::Scenario;
 use vaultquake_model::record::RunFolder;
 
 /// Clients of the services that loads can go through.
-pub(super) fn service_wires(
+pub(super) fn service_clients(
     cluster: &dyn Cluster,
     path: &RunningPath,
 ) -> Result<Vec<(String, Arc<LoadClient>)>, RunError> {

@@ -2,6 +2,7 @@
 //!
 //! The scenario's own load goes on beside them, because the checkers need requests whose right answers are known.
 
+use super::run_error::setup_failed;
 use super::sizing::{faults_for, longest, steady_for};
 use super::{Progress, RunError, Stop};
 use std::sync::Arc;
@@ -29,7 +30,7 @@ pub(super) async fn prepare(
     let usual = scenario.warm_up.0 + steady_for(scenario) + faults_for(scenario).unwrap_or_default();
     let usual = usual + scenario.recovery.hold.0;
     let reach = Reach { usual: usual.mul_f64(speed), longest: longest(scenario).max(usual).mul_f64(speed) };
-    let server = Server::new(&leader.endpoint, root_token).map_err(RunError::SetUp)?.waiting_for_quotas();
+    let server = Server::new(&leader.endpoint, root_token).map_err(setup_failed)?.waiting_for_quotas();
     let runtime = tokio::runtime::Handle::current();
     // Its future cannot move between threads, and that of a run must.
     let preparing = tokio::task::spawn_blocking(move || {
@@ -40,7 +41,7 @@ pub(super) async fn prepare(
             }
         })
     });
-    let prepared = preparing.await.map_err(|error| error.to_string()).and_then(|prepared| prepared);
+    let prepared = preparing.await.unwrap_or_else(|error| Err(error.into()));
     prepared.map_err(|why| RunError::SetUp(format!("--traffic: {why}")))
 }
 

@@ -4,6 +4,7 @@ use super::BackendChoice;
 use super::blame_server::aborted_if_a_server_broke_down;
 use super::copy_inspection::{inspect_copy_after_run, with_kms_of_copy};
 use super::run_context::Run;
+use super::run_error::setup_failed;
 use super::scenario_limits::check_scenario;
 use super::slow_steps::noting_quotas;
 use super::{
@@ -43,7 +44,7 @@ pub async fn run(
     stop: Stop,
 ) -> Result<RunEnd, RunError> {
     // Held until the run is over. Whoever can acquire it knows that the run is dead.
-    let lock = FileLock::try_acquire(&folder.lock()).map_err(|error| RunError::SetUp(error.to_string()))?;
+    let lock = FileLock::try_acquire(&folder.lock()).map_err(setup_failed)?;
     let _lock = lock.ok_or_else(|| {
         RunError::SetUp(format!("{} belongs to a run that is alive", folder.root().display()))
     })?;
@@ -54,8 +55,8 @@ pub async fn run(
     if let Err(error) = &ended {
         journal.write(Event::HarnessError { reason: error.to_string() });
     }
-    if let Some(trouble) = history.finish() {
-        journal.write(Event::HarnessError { reason: trouble });
+    if let Some(reason) = history.finish() {
+        journal.write(Event::HarnessError { reason });
     }
     if let Ok((remains, removed)) = &ended
         && let Err(error) =
@@ -65,10 +66,10 @@ pub async fn run(
         journal.write(Event::HarnessError { reason: format!("the server files are unreadable: {error}") });
     }
     // Nobody has checked this since the load stopped.
-    if let Some(trouble) = journal.trouble() {
-        stop.ask(StopReason::Trouble(trouble.clone()));
-        if stop.reason() != Some(StopReason::Trouble(trouble.clone())) {
-            journal.write(Event::HarnessError { reason: trouble });
+    if let Some(reason) = journal.trouble() {
+        stop.ask(StopReason::Trouble(reason.clone()));
+        if stop.reason() != Some(StopReason::Trouble(reason.clone())) {
+            journal.write(Event::HarnessError { reason });
         }
     }
     match stop.reason() {
@@ -96,7 +97,7 @@ async fn set_up_and_run(
     progress.phase(Phase::Setup, None);
     let run_id = random_run_id();
     check_client_path(scenario, &request.backend)?;
-    let mut ground = Testbed::prepare(&request.backend, &request.server, scenario, folder, &run_id).await?;
+    let mut testbed = Testbed::prepare(&request.backend, &request.server, scenario, folder, &run_id).await?;
     // A run that measures the start of a cluster must not use a saved store.
     if let Some(root) = &request.saved_states
         && !scenario.expects(FROM_NOTHING)
@@ -105,29 +106,29 @@ async fn set_up_and_run(
         // The store contains the collector's address, which differs in each run.
         && !scenario.blueprint.has_collector()
     {
-        ground = ground.with_saved_states(root, &request.backend, &request.server, &scenario.blueprint);
+        testbed = testbed.with_saved_states(root, &request.backend, &request.server, &scenario.blueprint);
     }
-    if let Some(filled) = fill::saved_store(request, &ground) {
-        ground.saved = Some(filled);
+    if let Some(filled) = fill::saved_store(request, &testbed) {
+        testbed.saved = Some(filled);
     }
-    request.siblings.join(&ground.cluster);
-    let nodes = &ground.cluster.nodes().to_vec();
+    request.siblings.join(&testbed.cluster);
+    let nodes = &testbed.cluster.nodes().to_vec();
     let removed = OnceLock::new();
     let run = Run {
         request,
         folder,
         journal,
         history,
-        ground: &ground,
+        testbed: &testbed,
         progress: &progress,
         stop,
         started_at,
         removed: &removed,
     };
     let result = noting_quotas(progress.as_ref(), nodes, run_on_testbed(&run, run_id)).await;
-    let looked = inspect_copy_after_run(request, folder, &ground, progress.as_ref(), stop).await;
-    let remains = file_scan::remains(&ground, scenario);
-    let torn_down = looked.and(noting_quotas(progress.as_ref(), nodes, ground.tear_down()).await);
+    let looked = inspect_copy_after_run(request, folder, &testbed, progress.as_ref(), stop).await;
+    let remains = file_scan::remains(&testbed, scenario);
+    let torn_down = looked.and(noting_quotas(progress.as_ref(), nodes, testbed.tear_down()).await);
     let result = aborted_if_a_server_broke_down(result, &remains, started_at, journal).await;
     with_cleanup_error(result, torn_down).map(|()| (remains, removed.into_inner()))
 }
@@ -142,17 +143,17 @@ fn with_cleanup_error(result: Result<(), RunError>, torn_down: Result<(), RunErr
 }
 
 async fn run_on_testbed(run: &Run<'_>, run_id: String) -> Result<(), RunError> {
-    let Run { request, folder, journal, ground, progress, stop, started_at, .. } = *run;
+    let Run { request, folder, journal, testbed, progress, stop, started_at, .. } = *run;
     let scenario = &request.scenario;
-    check_abilities(scenario, ground.cluster.as_ref())?;
+    check_abilities(scenario, testbed.cluster.as_ref())?;
     fill::check(run)?;
     check_scenario(scenario)?;
-    let mut remarks = ground.survey(scenario, request.upgraded_to.as_ref()).await?;
-    remarks.extend(upgrade_advice::remarks(scenario, &request.first_server(ground), ground.is_attached()));
+    let mut remarks = testbed.survey(scenario, request.upgraded_to.as_ref()).await?;
+    remarks.extend(upgrade_advice::remarks(scenario, &request.first_server(testbed), testbed.is_attached()));
     remarks.iter().for_each(|remark| progress.note(remark));
-    super::request_loads::check(scenario, ground)?;
-    actions::prepare(scenario, ground)?;
-    let mut info = describe(request, run_id, started_at, ground);
+    super::request_loads::check(scenario, testbed)?;
+    actions::prepare(scenario, testbed)?;
+    let mut info = describe(request, run_id, started_at, testbed);
     info.overrides.extend(remarks);
     folder.write_whole("run.json", &serde_json::to_vec_pretty(&info).expect("model types serialise"))?;
     scenario.blueprint_file.as_deref().map_or(Ok(()), |file| folder.keep_blueprint(file))?;
@@ -162,7 +163,7 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String) -> Result<(), RunError> {
         return Ok(());
     }
     let bring_up = async {
-        let up = ground.bring_up(scenario, request.postgres.as_ref(), journal, progress.as_ref()).await?;
+        let up = testbed.bring_up(scenario, request.postgres.as_ref(), journal, progress.as_ref()).await?;
         fill::complete(run, &up.0).await.map(|()| up)
     };
     tokio::pin!(bring_up);
@@ -170,7 +171,7 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String) -> Result<(), RunError> {
         result = &mut bring_up => Some(result),
         () = stop.asked() => {
             // A request that is cut off could still create something after the cleanup.
-            if ground.is_attached() {
+            if testbed.is_attached() {
                 let _ = tokio::time::timeout(UNFINISHED_WITHIN, bring_up).await;
             }
             None
@@ -180,8 +181,8 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String) -> Result<(), RunError> {
         None => Ok(()),
         Some(Err(error)) => Err(error),
         Some(Ok((access, database))) => {
-            upgrade_advice::disable_migration(scenario, &info.server, ground, &access.root_token).await?;
-            with_kms_of_copy(ground, stop, run.run_load(access, database)).await
+            upgrade_advice::disable_migration(scenario, &info.server, testbed, &access.root_token).await?;
+            with_kms_of_copy(testbed, stop, run.run_load(access, database)).await
         }
     }
 }

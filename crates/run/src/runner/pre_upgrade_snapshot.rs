@@ -8,6 +8,7 @@ use crate::snapshot::SNAPSHOT;
 use std::io::{Seek, SeekFrom};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::machine::{blocking, poll_for};
+use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Event, SnapshotFirst};
 use vaultquake_rehearsal::snapshot::look_into;
@@ -30,25 +31,24 @@ pub(super) async fn snapshot_first(faults: &FaultContext, folder: &RunFolder, st
         Err(why) => {
             let reason = format!("no snapshot before the upgrade, so no node was replaced: {why}");
             stop.ask(StopReason::Aborted(reason));
-            SnapshotFirst { trouble: Some(why), ..SnapshotFirst::default() }
+            SnapshotFirst { trouble: Some(why.into()), ..SnapshotFirst::default() }
         }
     };
     faults.journal.write(Event::SnapshotFirst(event));
 }
 
 /// Never holds the whole snapshot in memory.
-async fn take(faults: &FaultContext, folder: &RunFolder) -> Result<SnapshotFirst, String> {
+async fn take(faults: &FaultContext, folder: &RunFolder) -> Result<SnapshotFirst> {
     let began = Instant::now();
-    let text = |error: &dyn std::fmt::Display| error.to_string();
     let token = &faults.access.root_token;
     let (node, operator) = operator_of_leader(faults.cluster.nodes(), &faults.view, token).await?;
-    let mut file = folder.create_snapshot(NAME).map_err(|error| text(&error))?;
-    operator.get_file(SNAPSHOT, &mut file, TAKEN_WITHIN).await.map_err(|error| text(&error))?;
+    let mut file = folder.create_snapshot(NAME)?;
+    operator.get_file(SNAPSHOT, &mut file, TAKEN_WITHIN).await?;
     let looked = blocking(move || {
         file.seek(SeekFrom::Start(0))?;
         Ok(look_into(file))
     });
-    let seen = looked.await.map_err(|error| text(&error))??;
+    let seen = looked.await??;
     Ok(SnapshotFirst {
         node: Some(node.id.clone()),
         bytes: seen.bytes,

@@ -1,14 +1,17 @@
 //! Prepares the loads of the workload `request` and of its presets: what they may do on an attached cluster, their setup,
 //! and one trial, so that a request that cannot succeed stops the run with the server's reason.
 
+use super::run_error::setup_failed;
 use super::{RunError, Testbed};
 use crate::action::{Names, Redactor, creations, request_refusal, setup_actions};
+use futures_util::TryFutureExt;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, LoadClient};
 use vaultquake_cluster::backend::{Credentials, Node};
 use vaultquake_load::{LoadEngine, Preset, RequestWork};
+use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{BackendKind, Bearer, RequestSpec, Scenario, SetupWrite, Workload};
 
 /// A new KV mount refuses requests for a moment.
@@ -54,8 +57,8 @@ pub(super) async fn prepare(
 ) -> Result<Presets, RunError> {
     let (names, mut presets, mut written) = (names(scenario, testbed), Presets::new(), Vec::new());
     let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
-    let wire = LoadClient::new(&leader.endpoint).map_err(|error| RunError::SetUp(error.to_string()))?;
-    let wire = wire.waiting_for_quotas();
+    let load_client = LoadClient::new(&leader.endpoint).map_err(setup_failed)?;
+    let load_client = load_client.waiting_for_quotas();
     for (index, load) in scenario.load.iter().enumerate() {
         let failed =
             |why: String| RunError::SetUp(format!("the load `{}`: {why}", scenario.load_name(index)));
@@ -77,7 +80,8 @@ pub(super) async fn prepare(
             testbed.about_to_make(&made)?;
         }
         let spec = filled(spec, &names);
-        let clean = |text: &str| Redactor::of(access).with_values_of(secrets(&spec)).clean(text);
+        let clean =
+            |error: &Error| Redactor::of(access).with_values_of(secrets(&spec)).clean(&error.to_string());
         // Several lines may need the same mount.
         for setup in &spec.setup {
             if !written.contains(setup) {
@@ -89,10 +93,10 @@ pub(super) async fn prepare(
         let (size, certificate) =
             (options.and_then(|it| it.size), preset.and_then(|it| it.certificate.clone()));
         let work = RequestWork::new(engine.keys.clone(), &spec, size, certificate);
-        let tried = patiently(|| work.try_once(&wire, TRIAL_WITHIN)).await;
+        let tried = patiently(|| work.try_once(&load_client, TRIAL_WITHIN).err_into()).await;
         tried.map_err(|why| {
             let (method, path) = (spec.method.name(), &spec.path);
-            let help = if preset.is_some() { "" } else { way_out(&why, spec.bearer) };
+            let help = if preset.is_some() { "" } else { way_out(&why.to_string(), spec.bearer) };
             failed(format!("{method} {path} does not succeed before the load: {}{help}", clean(&why)))
         })?;
         engine.set_request(index, work);
@@ -112,15 +116,15 @@ fn secrets(spec: &RequestSpec) -> impl Iterator<Item = &Value> {
     spec.setup.iter().map(|setup| &setup.data).chain([&spec.body])
 }
 
-async fn write(operator: &Client, setup: &SetupWrite) -> Result<(), String> {
-    operator.post(&setup.write, setup.data.clone()).await.map(drop).map_err(|error| error.to_string())
+async fn write(operator: &Client, setup: &SetupWrite) -> Result<()> {
+    operator.post(&setup.write, setup.data.clone()).await.map(drop).map_err(Error::from)
 }
 
-async fn patiently<F: Future<Output = Result<(), String>>>(attempt: impl Fn() -> F) -> Result<(), String> {
+async fn patiently<F: Future<Output = Result<()>>>(attempt: impl Fn() -> F) -> Result<()> {
     let began = Instant::now();
     loop {
         match attempt().await {
-            Err(why) if may_pass(&why) && began.elapsed() < READY_WITHIN => {
+            Err(why) if may_pass(&why.to_string()) && began.elapsed() < READY_WITHIN => {
                 tokio::time::sleep(TRIED_EVERY).await
             }
             done => return done,
@@ -162,7 +166,7 @@ mod tests {
             let count = Cell::new(0);
             let attempt = || {
                 std::future::ready(if count.replace(count.get() + 1) == 0 {
-                    Err(first.to_owned())
+                    Err(first.into())
                 } else {
                     Ok(())
                 })

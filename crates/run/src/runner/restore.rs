@@ -2,6 +2,7 @@
 //! one node, or as many as the first one, as after its total loss.
 
 use super::collect_evidence::NODE_AGREEMENT;
+use super::run_error::setup_failed;
 use super::{BackendChoice, RunError, Stop, Testbed};
 use crate::observe::{self, Listed, ReadSource};
 use crate::snapshot;
@@ -11,6 +12,7 @@ use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::bootstrap::{Quiet, unseal, wait_for_redundancy};
 use vaultquake_cluster::machine::{FileLock, poll_for, random_run_id};
 use vaultquake_load::Keyspace;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::{Journal, RunFolder};
 use vaultquake_model::{Event, RestoreInto, Scenario, Server};
 
@@ -25,11 +27,11 @@ pub(super) async fn operator_of_leader<'n>(
     nodes: &'n [Node],
     view: &ClusterView,
     operator_token: &str,
-) -> Result<(&'n Node, Client), String> {
+) -> Result<(&'n Node, Client)> {
     // A busy machine may delay the polls, so a missing leader is waited for.
     let leader = poll_for(LEADER_WITHIN, || view.leader()).await;
     let node = &nodes[leader.ok_or("no node is the leader")?];
-    let client = Client::new(&node.endpoint).map_err(|error| error.to_string())?;
+    let client = Client::new(&node.endpoint)?;
     Ok((node, client.with_token(operator_token)))
 }
 
@@ -83,24 +85,22 @@ impl Restoring<'_> {
             self.journal.write(Event::SnapshotFailed { reason: reason.into() });
             return Ok(());
         }
-        let place = RunFolder::make(self.folder.private().join("restored"))
-            .map_err(|error| RunError::SetUp(error.to_string()))?;
-        let _lock =
-            FileLock::try_acquire(&place.lock()).map_err(|error| RunError::SetUp(error.to_string()))?;
+        let place = RunFolder::make(self.folder.private().join("restored")).map_err(setup_failed)?;
+        let _lock = FileLock::try_acquire(&place.lock()).map_err(setup_failed)?;
         let run_id = random_run_id();
         let backend = self.backend.after_upgrades();
         let testbed =
             Testbed::prepare(&backend, self.server, &self.scenario_for_restore(), &place, &run_id).await?;
         let restored = tokio::select! {
             restored = self.restore(&testbed, snapshot) => restored,
-            () = self.stop.asked() => Err("the run was stopped".to_owned()),
+            () = self.stop.asked() => Err("the run was stopped".into()),
         };
         testbed.tear_down().await?;
         match restored {
             // After a problem the folder is kept, like the nodes' own data.
             Ok(()) => std::fs::remove_dir_all(place.root())
                 .map_err(|error| RunError::SetUp(format!("{}: {error}", place.root().display())))?,
-            Err(reason) => self.journal.write(Event::SnapshotFailed { reason }),
+            Err(reason) => self.journal.write(Event::SnapshotFailed { reason: reason.into() }),
         }
         Ok(())
     }
@@ -121,27 +121,20 @@ impl Restoring<'_> {
         scenario
     }
 
-    async fn restore(&self, testbed: &Testbed, snapshot: Vec<u8>) -> Result<(), String> {
-        let text = |error: &dyn std::fmt::Display| error.to_string();
+    async fn restore(&self, testbed: &Testbed, snapshot: Vec<u8>) -> Result<()> {
         // The steps of starting this cluster are not part of the run's setup.
-        let formed = testbed
-            .form(&self.scenario_for_restore().blueprint.seal, &Quiet)
-            .await
-            .map_err(|error| text(&error))?;
+        let formed = testbed.form(&self.scenario_for_restore().blueprint.seal, &Quiet).await?;
         let node = &testbed.cluster.nodes()[0];
-        let client = Client::new(&node.endpoint).map_err(|error| text(&error))?;
+        let client = Client::new(&node.endpoint)?;
         let began = Instant::now();
         let operator = client.with_token(&formed.access.root_token);
-        operator
-            .post_bytes("sys/storage/raft/snapshot-force", snapshot)
-            .await
-            .map_err(|error| text(&error))?;
-        self.wait_until_served(testbed, node).await.map_err(|error| text(&error))?;
-        self.wait_for_other_nodes(testbed).await.map_err(|error| text(&error))?;
+        operator.post_bytes("sys/storage/raft/snapshot-force", snapshot).await?;
+        self.wait_until_served(testbed, node).await?;
+        self.wait_for_other_nodes(testbed).await?;
         let took_ms = began.elapsed().as_secs_f64() * 1e3;
-        let wire = LoadClient::new(&node.endpoint).map_err(|error| text(&error))?.waiting_for_quotas();
+        let load_client = LoadClient::new(&node.endpoint)?.waiting_for_quotas();
         let token = &self.access.root_token;
-        let holder = ReadSource { node: &node.id, wire: &wire };
+        let holder = ReadSource { node: &node.id, wire: &load_client };
         observe::read_restored(self.keys, self.written, holder, token, self.journal).await?;
         self.journal.write(Event::RestoredAll { keys: self.written.len() as u32, took_ms });
         if self.scenario.expects(NODE_AGREEMENT) && testbed.cluster.nodes().len() > 1 {
@@ -149,7 +142,7 @@ impl Restoring<'_> {
             // checked.
             let (nodes, listed) = (testbed.cluster.nodes(), Listed::new());
             let compared = observe::compare_nodes(nodes, token, &listed, self.journal).await;
-            compared.map_err(|error| format!("the restored nodes could not be compared: {error}"))?;
+            compared.context("the restored nodes could not be compared")?;
         }
         Ok(())
     }

@@ -12,7 +12,7 @@ pub(super) struct Run<'r> {
     pub folder: &'r RunFolder,
     pub journal: &'r Journal,
     pub history: &'r HistoryWriter,
-    pub ground: &'r Testbed,
+    pub testbed: &'r Testbed,
     pub progress: &'r Arc<dyn Progress>,
     pub stop: &'r Stop,
     pub started_at: jiff::Timestamp,

@@ -143,7 +143,7 @@ impl Testbed {
         match choice {
             BackendChoice::Behind { backend, front } => {
                 let mut testbed = Box::pin(Self::prepare(backend, server, scenario, folder, run_id)).await?;
-                testbed.cluster = front(testbed.cluster).await.map_err(RunError::SetUp)?;
+                testbed.cluster = front(testbed.cluster).await.map_err(setup_failed)?;
                 // The proxies in front may have certificates of their own.
                 testbed.ca_file = testbed.cluster.ca_file().map(PathBuf::from);
                 Ok(testbed)
@@ -465,7 +465,7 @@ impl Testbed {
 
     async fn take_cluster_down(&self) -> Result<(), RunError> {
         if let Some(docker) = &self.docker {
-            return docker.tear_down().await.map_err(RunError::SetUp);
+            return docker.tear_down().await.map_err(setup_failed);
         }
         self.cluster.shut_down().await;
         match &self.attached {

@@ -14,6 +14,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::Presence;
 use vaultquake_cluster::machine::poll_for;
 use vaultquake_load::{FailoverProbe, LoadEngine};
+use vaultquake_model::error::Result;
 use vaultquake_model::{Event, FaultKind, LinkFault, NodeId, Span, Step, Target, When};
 
 pub struct Timeline {
@@ -73,7 +74,7 @@ impl Timeline {
                 if let Err(why) = self.ready(occurrence.step.when).await {
                     // The following steps would wait for the same condition.
                     self.request(&occurrence.id, &occurrence.step, Vec::new());
-                    self.not_applied(&occurrence.id, why);
+                    self.not_applied(&occurrence.id, why.into());
                     break;
                 }
             }
@@ -117,7 +118,7 @@ impl Timeline {
                 }
                 Some(Err(why)) => {
                     self.request(&occurrence.id, &occurrence.step, Vec::new());
-                    self.not_applied(&occurrence.id, why);
+                    self.not_applied(&occurrence.id, why.into());
                     self.progress.note("the load goes on, and faults resume when the cluster has recovered");
                     while let Some(Err(_)) = ready(when).await {
                         self.stop.wait(Duration::from_secs(1)).await;
@@ -157,13 +158,13 @@ impl Timeline {
     }
 
     /// Waits until the cluster is in the state that a step requires. The error says why that did not happen.
-    async fn ready(&self, when: When) -> Result<(), String> {
+    async fn ready(&self, when: When) -> Result<()> {
         let (is_ready, what) = match when {
             When::Due => return Ok(()),
             When::Led => (self.wait_for_leader().await, "no node leads"),
             When::Whole => (self.settle().await, "the cluster had not recovered"),
         };
-        if is_ready { Ok(()) } else { Err(format!("it was skipped because {what}")) }
+        if is_ready { Ok(()) } else { Err(format!("it was skipped because {what}").into()) }
     }
 
     async fn perform(self: &Arc<Self>, occurrence: Occurrence) {

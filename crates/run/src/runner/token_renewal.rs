@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::{Cluster, ClusterView, TenantAccess};
+use vaultquake_model::error::{Error, Result};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, Scenario, Span};
 
@@ -75,11 +76,11 @@ pub async fn keep_alive(
     }
 }
 
-async fn renew(cluster: &dyn Cluster, view: &ClusterView, tenant: &TenantAccess) -> Result<(), String> {
+async fn renew(cluster: &dyn Cluster, view: &ClusterView, tenant: &TenantAccess) -> Result<()> {
     let leader = view.leader().ok_or("no node leads")?;
-    let client = Client::new(&cluster.nodes()[leader].endpoint).map_err(|error| error.to_string())?;
+    let client = Client::new(&cluster.nodes()[leader].endpoint)?;
     let renewed = client.with_token(&tenant.token).post("auth/token/renew-self", json!({})).await;
-    renewed.map(drop).map_err(|error| error.to_string())
+    renewed.map(drop).map_err(Error::from)
 }
 
 #[cfg(test)]

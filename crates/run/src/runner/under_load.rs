@@ -3,13 +3,14 @@
 use super::abort_monitor::watch_for_abort;
 use super::collect_evidence::{Collecting, read_configuration, with_hang_limits};
 use super::housekeeping::{Housekeeping, LongRun};
-use super::load_plan::{database_plan, program_plan, service_wires};
+use super::load_plan::{database_plan, program_plan, service_clients};
 use super::pre_upgrade_snapshot::snapshot_first;
 use super::recovery::{hold, join_watchers, record_redundancy};
 use super::remote_runners::remote_runners;
 use super::request_loads::{self, Presets};
 use super::restore::{Restoring, take_snapshot};
 use super::run_context::Run;
+use super::run_error::setup_failed;
 use super::seal_setup::{in_memory_key_store, keep_in};
 use super::sizing::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};
 use super::timeline::Timeline;
@@ -52,20 +53,20 @@ impl Run<'_> {
         access: Credentials,
         database: Option<Arc<Database>>,
     ) -> Result<(), RunError> {
-        let Self { request, folder, journal, ground, stop, .. } = *self;
-        let (scenario, cluster) = (&request.scenario, &ground.cluster);
+        let Self { request, folder, journal, testbed, stop, .. } = *self;
+        let (scenario, cluster) = (&request.scenario, &testbed.cluster);
         let canary = format!("vqc{:012x}", rand::rng().random_range(0..1u64 << 48));
         let keep_keys =
-            if ground.copied.is_some() { in_memory_key_store() } else { keep_in(folder, &canary) };
-        keep_keys(&access).map_err(RunError::SetUp)?;
+            if testbed.copied.is_some() { in_memory_key_store() } else { keep_in(folder, &canary) };
+        keep_keys(&access).map_err(setup_failed)?;
 
         let (view, observers) = self.start_observers(&access, database.clone())?;
         let Some(prepared) = self.prepare_load(&view, &access, database.clone(), canary).await? else {
             return Ok(());
         };
         let Prepared { engine, plan, configured, mut path, housekeeping, logins: _logins } = prepared;
-        let (nodes, wires) = with_hang_limits(cluster.nodes())?;
-        let alerts = alerts::watch(request, ground, &view, folder, &access.root_token, journal).await?;
+        let (nodes, load_clients) = with_hang_limits(cluster.nodes())?;
+        let alerts = alerts::watch(request, testbed, &view, folder, &access.root_token, journal).await?;
         let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
         let mut load = engine.start_with(&plan, remote);
         let long_run = housekeeping.as_ref().map(|housekeeping| housekeeping.shared.clone());
@@ -76,7 +77,7 @@ impl Run<'_> {
         let (tenants, ttl) = (access.tenants.clone(), scenario.blueprint.approle.token_ttl.0);
         let renewal = tokio::spawn(keep_alive(cluster.clone(), view.clone(), tenants, ttl, journal.clone()));
         let faults = self.fault_context(&view, access, database, &plan, keep_keys);
-        let acting = actions::acting(scenario, ground, faults.clone(), plan.programs.clone(), folder);
+        let acting = actions::acting(scenario, testbed, faults.clone(), plan.programs.clone(), folder);
 
         self.warm_up_and_steady(&mut load).await;
         self.inject_faults(&faults, &engine, &acting, &path.pods, long_run).await;
@@ -95,7 +96,7 @@ impl Run<'_> {
             cluster: cluster.as_ref(),
             nodes: &nodes,
             view: &view,
-            wires: &wires,
+            load_clients: &load_clients,
             engine: &engine,
             mounts: &plan.mounts,
             operator_token: &faults.access.root_token,
@@ -129,10 +130,10 @@ impl Run<'_> {
         access: &Credentials,
         database: Option<Arc<Database>>,
     ) -> Result<(Arc<ClusterView>, Observers), RunError> {
-        let Self { request, journal, ground, .. } = *self;
-        let cluster = &ground.cluster;
+        let Self { request, journal, testbed, .. } = *self;
+        let cluster = &testbed.cluster;
         let view = Arc::new(membership::first_view(&request.scenario, cluster.as_ref()));
-        if ground.is_rehearsal() {
+        if testbed.is_rehearsal() {
             view.use_long_timeouts();
         }
         let (siblings, token) = (request.siblings.clone(), Some(access.root_token.as_str()));
@@ -150,10 +151,10 @@ impl Run<'_> {
         &self,
         view: &ClusterView,
         access: &Credentials,
-        wires: &[Arc<LoadClient>],
+        load_clients: &[Arc<LoadClient>],
         mounts: &Mounts,
     ) -> Result<(), RunError> {
-        let (cluster, journal) = (&self.ground.cluster, self.journal);
+        let (cluster, journal) = (&self.testbed.cluster, self.journal);
         for node in cluster.founders() {
             observe::probe_tls(node, journal).await;
         }
@@ -168,7 +169,8 @@ impl Run<'_> {
         }
         if !mounts.pki.path.is_empty() {
             let noted =
-                observe::note_authority(&wires[leader].waiting_for_quotas(), &mounts.pki, journal).await;
+                observe::note_authority(&load_clients[leader].waiting_for_quotas(), &mounts.pki, journal)
+                    .await;
             noted.map_err(|why| RunError::SetUp(format!("the certificate authority: {why}")))?;
         }
         Ok(())
@@ -182,19 +184,19 @@ impl Run<'_> {
         database: Option<Arc<Database>>,
         canary: String,
     ) -> Result<Option<Prepared>, RunError> {
-        let Self { request, folder, journal, history, ground, stop, .. } = *self;
-        let (scenario, cluster) = (&request.scenario, &ground.cluster);
-        let wires = cluster.nodes().iter().map(|node| LoadClient::new(&node.endpoint).map(Arc::new));
-        let wires: Vec<_> = wires
+        let Self { request, folder, journal, history, testbed, stop, .. } = *self;
+        let (scenario, cluster) = (&request.scenario, &testbed.cluster);
+        let load_clients = cluster.nodes().iter().map(|node| LoadClient::new(&node.endpoint).map(Arc::new));
+        let load_clients: Vec<_> = load_clients
             .collect::<Result<_, _>>()
             .map_err(|error| RunError::SetUp(format!("TLS of the load: {error}")))?;
-        let mounts = Mounts::of(&scenario.blueprint, &ground.prefix);
-        self.note_cluster(view, access, &wires, &mounts).await?;
+        let mounts = Mounts::of(&scenario.blueprint, &testbed.prefix);
+        self.note_cluster(view, access, &load_clients, &mounts).await?;
         let keyspace =
             Keyspace::new(keyspace_plan(scenario), mounts.kv.clone(), access.tenants.clone(), canary);
         let keys = keyspace.with_value_size(scenario.secret_size().map_or(0, |size| size.0 as usize));
         let keys = Arc::new(keys.with_operator(&access.root_token));
-        let engine = LoadEngine::new(view.clone(), keys, journal.clone(), wires, history.sender());
+        let engine = LoadEngine::new(view.clone(), keys, journal.clone(), load_clients, history.sender());
         let housekeeping = Housekeeping::start(self, &engine)?;
         let unwritten = tokio::select! {
             unwritten = engine.seed_keys(LED_WITHIN) => unwritten,
@@ -218,9 +220,9 @@ impl Run<'_> {
             warm_up: scenario.warm_up.0,
             ramp_objective_us: ramp_objective_us(scenario),
             mounts,
-            database: database.and_then(|database| database_plan(scenario, ground, database, access)),
-            programs: program_plan(scenario, ground, folder, &path)?,
-            services: service_wires(cluster.as_ref(), &path)?,
+            database: database.and_then(|database| database_plan(scenario, testbed, database, access)),
+            programs: program_plan(scenario, testbed, folder, &path)?,
+            services: service_clients(cluster.as_ref(), &path)?,
         };
         // On a busy machine there may be a new leader.
         let leader = wait_for_leader(view).await?;
@@ -235,7 +237,7 @@ impl Run<'_> {
         let logins = self.prepare_own_requests(&cluster.nodes()[leader], access, &engine, &mut plan).await?;
         // Read before the load, because what the load creates is not configuration.
         // In a rehearsal there are inventories.
-        let configured = match scenario.replaces_versions() && !ground.is_rehearsal() {
+        let configured = match scenario.replaces_versions() && !testbed.is_rehearsal() {
             true => tokio::select! {
                 read = read_configuration(&cluster.nodes()[leader], &access.root_token, journal) => read,
                 () = stop.asked() => return Ok(None),
@@ -251,28 +253,27 @@ impl Run<'_> {
         access: &Credentials,
         keys: &Arc<Keyspace>,
     ) -> Result<RunningPath, RunError> {
-        let Self { request, folder, journal, ground, progress, .. } = *self;
-        let private =
-            std::path::absolute(folder.private()).map_err(|error| RunError::SetUp(error.to_string()))?;
+        let Self { request, folder, journal, testbed, progress, .. } = *self;
+        let private = std::path::absolute(folder.private()).map_err(setup_failed)?;
         let setting = Setting {
             scenario: &request.scenario,
-            nodes: ground.cluster.nodes(),
-            services: ground.cluster.services(),
+            nodes: testbed.cluster.nodes(),
+            services: testbed.cluster.services(),
             attached: match &request.backend {
                 BackendChoice::Attach { file, exe, .. } => Some((file, exe)),
                 _ => None,
             },
-            about_to_make: &|made| ground.about_to_make(made),
-            ca_file: ground.cluster.ca_file(),
+            about_to_make: &|made| testbed.about_to_make(made),
+            ca_file: testbed.cluster.ca_file(),
             view,
             access,
             keys,
-            prefix: &ground.prefix,
+            prefix: &testbed.prefix,
             private: &private,
             journal,
             progress: progress.as_ref(),
         };
-        RunningPath::start(&setting).await.map_err(RunError::SetUp)
+        RunningPath::start(&setting).await.map_err(setup_failed)
     }
 
     /// The requests of audit logs come first, because they replace the credentials of the roles that they use.
@@ -283,7 +284,7 @@ impl Run<'_> {
         engine: &LoadEngine,
         plan: &mut LoadPlan,
     ) -> Result<(Presets, Option<Playlist>), RunError> {
-        let Self { request, folder, ground, progress, stop, .. } = *self;
+        let Self { request, folder, testbed, progress, stop, .. } = *self;
         let (scenario, token) = (&request.scenario, &access.root_token);
         let mut playlist =
             logged_traffic::prepare(scenario, leader, token, progress.clone(), stop.clone()).await?;
@@ -291,7 +292,7 @@ impl Run<'_> {
             logged_traffic::add_loads(playlist, source.speed, plan, engine, folder)?;
         }
         // Not cut off by a stop: a request that is under way could create something after the cleanup.
-        Ok((request_loads::prepare(scenario, ground, leader, access, engine).await?, playlist))
+        Ok((request_loads::prepare(scenario, testbed, leader, access, engine).await?, playlist))
     }
 
     fn fault_context(
@@ -302,25 +303,25 @@ impl Run<'_> {
         plan: &LoadPlan,
         keep_keys: KeepKeys,
     ) -> Arc<FaultContext> {
-        let Self { request, journal, ground, .. } = *self;
+        let Self { request, journal, testbed, .. } = *self;
         let scenario = &request.scenario;
         Arc::new(FaultContext {
-            cluster: ground.cluster.clone(),
+            cluster: testbed.cluster.clone(),
             view: view.clone(),
             access: Arc::new(access),
             journal: journal.clone(),
-            prefix: ground.prefix.clone(),
+            prefix: testbed.prefix.clone(),
             approle_mount: plan.mounts.approle.clone(),
             token_ttl: scenario.blueprint.approle.token_ttl,
             database,
-            kms: ground.kms.clone(),
-            collector: ground.collector.clone(),
+            kms: testbed.kms.clone(),
+            collector: testbed.collector.clone(),
             rekeyed: Default::default(),
             keep_keys,
             versions: request
                 .upgraded_to
                 .clone()
-                .map(|to| Versions { from: request.first_server(ground), to }),
+                .map(|to| Versions { from: request.first_server(testbed), to }),
             upgraded: Default::default(),
             back_within: scenario.recovery.within.0.max(BACK_WITHIN),
             background: Default::default(),
@@ -382,7 +383,7 @@ impl Run<'_> {
         engine: &Arc<LoadEngine>,
         acting: &ActionContext,
     ) -> Option<Vec<u8>> {
-        let Self { request, folder, journal, ground, stop, .. } = *self;
+        let Self { request, folder, journal, testbed, stop, .. } = *self;
         let (scenario, view) = (&request.scenario, &faults.view);
         self.phase(Phase::Recovery, Some(scenario.recovery.hold.0));
         // Until the last lease of a storm is gone, followers are sometimes behind.
@@ -394,7 +395,7 @@ impl Run<'_> {
         let mut snapshot = None;
         if scenario.expects(SNAPSHOT_EQUAL) && !stop.is_asked() {
             let token = &faults.access.root_token;
-            snapshot = take_snapshot(ground.cluster.nodes(), view, token, folder, journal).await;
+            snapshot = take_snapshot(testbed.cluster.nodes(), view, token, folder, journal).await;
         }
         hold(scenario, engine, stop).await;
         record_redundancy(scenario, faults, view, stop).await;
@@ -409,8 +410,8 @@ impl Run<'_> {
         faults: &FaultContext,
         engine: &LoadEngine,
     ) -> Result<(), RunError> {
-        let Self { request, folder, journal, ground, stop, .. } = *self;
-        ground.end_nodes().await?;
+        let Self { request, folder, journal, testbed, stop, .. } = *self;
+        testbed.end_nodes().await?;
         let restoring = Restoring {
             server: &request.server,
             backend: &request.backend,

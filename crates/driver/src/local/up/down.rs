@@ -6,6 +6,8 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, Instant};
+use vaultquake_model::bail;
+use vaultquake_model::error::{Context, Result};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Down {
@@ -56,7 +58,7 @@ pub fn down(state_root: &Path, name: Option<&str>) -> Result<(String, Down), UpE
 
 fn ask_to_end(folder: &UpFolder) -> Result<(), UpError> {
     let failed = |why: String| UpError::Failed(format!("cannot stop `{}`: {why}", folder.name()));
-    let holder = holder(&folder.lock_file()).map_err(failed)?;
+    let holder = holder(&folder.lock_file()).map_err(|error| failed(error.into()))?;
     if let Some(UpState::Ready(up)) = folder.state()
         && up.pid != holder
     {
@@ -67,7 +69,7 @@ fn ask_to_end(folder: &UpFolder) -> Result<(), UpError> {
     let pid = pid.ok_or_else(|| failed(format!("{holder} is not a valid process id")))?;
     let process = pidfd_open(pid, PidfdFlags::empty()).map_err(|error| failed(error.to_string()))?;
     // Checked again: between the first check and `pidfd_open` the process id could have passed to another process.
-    if self::holder(&folder.lock_file()).map_err(failed)? != holder {
+    if self::holder(&folder.lock_file()).map_err(|error| failed(error.into()))? != holder {
         return Err(failed("its owner has just changed; try again".to_owned()));
     }
     pidfd_send_signal(process, Signal::TERM).map_err(|error| failed(error.to_string()))
@@ -75,16 +77,16 @@ fn ask_to_end(folder: &UpFolder) -> Result<(), UpError> {
 
 /// The process that holds the lock on a file, from `/proc/locks`. The file is read repeatedly, because the kernel
 /// returns it page by page: if a lock is taken or released meanwhile, a line can be missing or appear twice.
-fn holder(path: &Path) -> Result<u32, String> {
-    let file = fs::metadata(path).map_err(|error| format!("{}: {error}", path.display()))?;
+fn holder(path: &Path) -> Result<u32> {
+    let file = fs::metadata(path).explain(|error| format!("{}: {error}", path.display()))?;
     let began = Instant::now();
     loop {
-        let locks = fs::read_to_string("/proc/locks").map_err(|error| format!("/proc/locks: {error}"))?;
+        let locks = fs::read_to_string("/proc/locks").context("/proc/locks")?;
         if let Some(holder) = holder_in(&locks, file.dev(), file.ino()) {
             return Ok(holder);
         }
         if began.elapsed() >= NAMED_WITHIN {
-            return Err("the kernel does not list the holder of its lock".to_owned());
+            bail!("the kernel does not list the holder of its lock");
         }
         std::thread::sleep(POLL_INTERVAL);
     }
@@ -140,7 +142,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("lock");
         let _lock = vaultquake_cluster::machine::FileLock::try_acquire(&path).unwrap().unwrap();
-        assert_eq!(holder(&path), Ok(std::process::id()));
+        assert_eq!(holder(&path).unwrap(), std::process::id());
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Starts the cluster, writes its files, and keeps it until it is told to stop.
+//! Starts the cluster, writes its files, and keeps it until it is asked to stop.
 
 use super::attach_file::{attach_file, pid_file, start_request_file};
 use super::{UpCluster, UpError, UpFolder, UpRequest, UpState};

@@ -419,10 +419,10 @@ impl CopiedCluster {
         self.seal.iter().for_each(|seal| seal::without_closed_opening(seal, &mut logs));
         let mut facts = self.record();
         // The server says why it did not serve. A time limit does not.
-        if let (RollbackResult::Refused { why }, Some(said)) =
+        if let (RollbackResult::Refused { why }, Some(logged)) =
             (&mut facts.way_back, new_on_the_way_back(&logs))
         {
-            *why = said;
+            *why = logged;
         }
         (facts.logs, facts.attempts) = (logs, attempts);
     }
@@ -465,14 +465,14 @@ fn first_node(cluster: &dyn Cluster) -> Result<&Node, BootstrapError> {
     cluster.nodes().first().ok_or_else(|| BootstrapError::Unexpected("a cluster needs a node".to_owned()))
 }
 
-/// Resolves when a node ends without being told to.
+/// Resolves when a node ends by itself.
 pub async fn first_end(cluster: &dyn Cluster) -> ClusterError {
     loop {
         tokio::time::sleep(LOOK_EVERY).await;
         for node in cluster.nodes() {
             if let Some(end) = cluster.ended_by_itself(&node.id).await {
-                let said = cluster.files(&node.id).last_words();
-                return ClusterError::Ended { node: node.id.clone(), how: end.how, said };
+                let logged = cluster.files(&node.id).last_words();
+                return ClusterError::Ended { node: node.id.clone(), how: end.how, said: logged };
             }
         }
     }

@@ -18,6 +18,7 @@ use reqwest::Method;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
+use vaultquake_model::error::Result;
 use vaultquake_model::{
     INVENTORY_VERSION, Inventory, KeyShares, NotAsked, NotRead, Resource, ResourceKind, ThingState,
 };
@@ -76,10 +77,16 @@ pub async fn take(client: &Client, options: &Options) -> Result<Inventory, Clien
         match (error, reader.namespace.as_str()) {
             (Ok(()), _) => {}
             // Without the mounts of the cluster there is no inventory.
-            (Err(why), "") => return Err(ClientError::NoAnswer { what: "the inventory".to_owned(), why }),
+            (Err(why), "") => {
+                return Err(ClientError::NoAnswer { what: "the inventory".to_owned(), why: why.into() });
+            }
             (Err(why), namespace) => {
                 inventory.unread.namespaces.push(namespace.to_owned());
-                inventory.not_asked.push(NotAsked { what: format!("namespace {namespace}"), count: 1, why });
+                inventory.not_asked.push(NotAsked {
+                    what: format!("namespace {namespace}"),
+                    count: 1,
+                    why: why.into(),
+                });
             }
         }
         if let Names::Listed(names) = reader.names("sys/namespaces").await {
@@ -124,7 +131,7 @@ async fn key_shares(client: &Client) -> Option<KeyShares> {
 }
 
 /// Adds one namespace to the inventory.
-async fn read(reader: &NamespaceReader<'_>, inventory: &mut Inventory) -> Result<(), String> {
+async fn read(reader: &NamespaceReader<'_>, inventory: &mut Inventory) -> Result<()> {
     let mut resources = Vec::new();
     let catalogue = Catalogue::read(reader, &mut resources).await;
     let mounts = mounts::read(reader, &catalogue).await?;
@@ -139,7 +146,7 @@ async fn read(reader: &NamespaceReader<'_>, inventory: &mut Inventory) -> Result
         }
         Err(why) => {
             inventory.unread.some_settings = true;
-            inventory.not_asked.push(NotAsked { what: "all settings".to_owned(), count: 1, why });
+            inventory.not_asked.push(NotAsked { what: "all settings".to_owned(), count: 1, why: why.into() });
         }
     }
     for connection in resources.iter_mut().filter(|resource| resource.kind == ResourceKind::Connection) {

@@ -9,6 +9,7 @@ use futures_util::StreamExt;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{Resource, ResourceKind, ThingState};
 
 /// The plugins that the server can start, by type and name.
@@ -52,13 +53,10 @@ impl Catalogue {
 const OWN: [&str; 8] =
     ["system", "cubbyhole", "identity", "token", "ns_system", "ns_cubbyhole", "ns_identity", "ns_token"];
 
-pub(super) async fn read(
-    reader: &NamespaceReader<'_>,
-    catalogue: &Catalogue,
-) -> Result<Vec<Resource>, String> {
+pub(super) async fn read(reader: &NamespaceReader<'_>, catalogue: &Catalogue) -> Result<Vec<Resource>> {
     let mut found = Vec::new();
     for (kind, table) in [(ResourceKind::Mount, "sys/mounts"), (ResourceKind::Auth, "sys/auth")] {
-        let data = reader.data(table).await.map_err(|why| format!("{table}: {why}"))?;
+        let data = reader.data(table).await.explain(|why| format!("{table}: {why}"))?;
         let entries = data.as_object().into_iter().flatten().filter(|(_, entry)| entry["type"].is_string());
         let entries = entries.filter(|(_, entry)| !OWN.contains(&entry["type"].as_str().unwrap_or_default()));
         found.extend(entries.map(|(path, entry)| thing(reader, kind, path, entry)));
@@ -116,8 +114,8 @@ async fn probed(reader: &NamespaceReader<'_>, catalogue: &Catalogue, mut thing: 
     thing
 }
 
-async fn audit_devices(reader: &NamespaceReader<'_>) -> Result<Vec<Resource>, String> {
-    let data = reader.data("sys/audit").await.map_err(|why| format!("sys/audit: {why}"))?;
+async fn audit_devices(reader: &NamespaceReader<'_>) -> Result<Vec<Resource>> {
+    let data = reader.data("sys/audit").await.context("sys/audit")?;
     let mut found = Vec::new();
     for (path, entry) in data.as_object().into_iter().flatten().filter(|(_, entry)| entry["type"].is_string())
     {

@@ -7,6 +7,8 @@ use serde_json::Value;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, Response};
 use vaultquake_model::ThingState;
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 const AGAIN_AFTER: Duration = Duration::from_millis(500);
 
@@ -33,15 +35,15 @@ impl NamespaceReader<'_> {
     }
 
     /// Any response to a GET. `path` may contain names as the server gives them.
-    pub async fn ask(&self, path: &str, query: &str) -> Result<Response, String> {
+    pub async fn ask(&self, path: &str, query: &str) -> Result<Response> {
         if self.is_over() {
-            return Err("the time was over".to_owned());
+            bail!("the time was over");
         }
         let full = format!("{}{path}", self.namespace);
         let escaped = escaped(&full).ok_or("its name cannot be part of a URL")?;
         loop {
             let response = self.client.call(Method::GET, &format!("{escaped}{query}"), None).await;
-            let response = response.map_err(|error| error.to_string())?;
+            let response = response?;
             if !is_starting(&response) || self.is_over() {
                 return Ok(response);
             }
@@ -50,10 +52,10 @@ impl NamespaceReader<'_> {
     }
 
     /// The data of a successful response, or why there is none.
-    pub async fn data(&self, path: &str) -> Result<Value, String> {
+    pub async fn data(&self, path: &str) -> Result<Value> {
         let mut response = self.ask(path, "").await?;
         if !response.is_success() {
-            return Err(refused(&response));
+            return Err(refused(&response).into());
         }
         // Some responses of `sys/` have their fields at the top.
         let data = response.body.get_mut("data").map(Value::take).unwrap_or_default();
@@ -84,13 +86,13 @@ pub(super) fn refused(response: &Response) -> String {
 }
 
 /// What a response shows about its resource. Without permission to read it, nothing is known.
-pub(super) fn state(response: Result<Response, String>) -> ThingState {
+pub(super) fn state(response: Result<Response>) -> ThingState {
     match response {
         Ok(response) if response.is_success() => ThingState::Works,
         Ok(response) if matches!(response.status, 401 | 403 | 429 | 503) => {
             ThingState::Unknown { why: refused(&response) }
         }
         Ok(response) => ThingState::Stuck { why: refused(&response) },
-        Err(why) => ThingState::Unknown { why },
+        Err(why) => ThingState::Unknown { why: why.into() },
     }
 }

@@ -8,6 +8,7 @@ use crate::inventory::crawl::{Scope, walk_within, without};
 use futures_util::StreamExt;
 use serde_json::Value;
 use std::collections::BTreeMap;
+use vaultquake_model::error::Result;
 use vaultquake_model::{CutList, NO_VALUE, NotAsked, Resource, ResourceKind, SettingsAnswer, ThingState};
 
 /// The version of the server is in these fields, so they always change. The mounts themselves show it too.
@@ -25,10 +26,10 @@ pub(super) struct Settings {
     pub cuts: Vec<CutList>,
 }
 
-pub(super) async fn read(reader: &NamespaceReader<'_>, mounts: &[Resource]) -> Result<Settings, String> {
+pub(super) async fn read(reader: &NamespaceReader<'_>, mounts: &[Resource]) -> Result<Settings> {
     let left_out = |template: &str| skip_reason(template, mounts);
     let scope = Scope { namespace: &reader.namespace, left_out: &left_out, names_max };
-    let walked = walk_within(reader.client, &scope, |_| true).await.map_err(|error| error.to_string())?;
+    let walked = walk_within(reader.client, &scope, |_| true).await?;
     let (mut answers, mut things, mut late) = (BTreeMap::new(), Vec::new(), 0);
     let asked = walked.paths.iter().map(|full| async move {
         let path = full.strip_prefix(&reader.namespace).unwrap_or(full);
@@ -129,10 +130,10 @@ fn summed(left_out: &[String]) -> Vec<NotAsked> {
         let (template, why) = line.rsplit_once(": ").unwrap_or((line, "not needed"));
         reasons.entry(why).or_insert((0, template)).0 += 1;
     }
-    let told = |(why, (count, template)): (&str, (u64, &str))| NotAsked {
+    let summary = |(why, (count, template)): (&str, (u64, &str))| NotAsked {
         what: if count == 1 { template.to_owned() } else { format!("{template} and similar paths") },
         count,
         why: why.to_owned(),
     };
-    reasons.into_iter().map(told).collect()
+    reasons.into_iter().map(summary).collect()
 }

@@ -128,7 +128,7 @@ async fn secrets_are_compared_by_digests_with_the_key_of_the_rehearsal() {
 }
 
 #[tokio::test]
-async fn limits_are_kept_and_told() {
+async fn limits_are_kept_and_reported() {
     let options = Options { secrets_max: 1, ..Options::default() };
     let inventory = taken(&server("x").await, &options).await;
     assert_eq!((inventory.secrets[0].digests.len(), inventory.secrets[0].is_cut), (1, true));

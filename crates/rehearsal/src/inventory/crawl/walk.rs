@@ -245,8 +245,8 @@ impl Walk<'_> {
         let Ok(response) = self.client.get(&format!("{}{prefix}", self.namespace)).await else {
             return Vec::new();
         };
-        let told = response.body["data"].as_object().cloned().unwrap_or_default();
-        told.keys().filter_map(|name| name.strip_suffix('/')).map(str::to_owned).collect()
+        let listed = response.body["data"].as_object().cloned().unwrap_or_default();
+        listed.keys().filter_map(|name| name.strip_suffix('/')).map(str::to_owned).collect()
     }
 }
 

@@ -15,18 +15,19 @@ const GROUPS_MAX: usize = 500;
 pub fn group(text: &str) -> Vec<LogGroup> {
     let mut groups: BTreeMap<(LogLevel, String, String), LogGroup> = BTreeMap::new();
     for entry in entries(text) {
-        let (level, logger, said) = match parsed(&entry) {
-            Some(Line { level, logger, said }) => (level, logger, said),
+        let (level, logger, raw_message) = match parsed(&entry) {
+            Some(Line { level, logger, message: raw_message }) => (level, logger, raw_message),
             None if is_last_word(&entry) => (LogLevel::Fatal, "", entry.as_str()),
             None => continue,
         };
-        let (logger, message) = (general_logger(logger), without_credentials(&general(said)));
+        let (logger, message) = (general_logger(logger), without_credentials(&general(raw_message)));
         let key = (level, logger, message);
         if let Some(group) = groups.get_mut(&key) {
             group.times += 1;
         } else if groups.len() < GROUPS_MAX {
             let (level, logger, message) = key.clone();
-            let named = if logger.is_empty() { said.to_owned() } else { format!("{logger}: {said}") };
+            let named =
+                if logger.is_empty() { raw_message.to_owned() } else { format!("{logger}: {raw_message}") };
             let cause = known_messages::known(&named);
             let example = shortened(&without_credentials(&named));
             groups.insert(key, LogGroup { level, logger, message, times: 1, example, cause });
@@ -41,17 +42,17 @@ pub fn group(text: &str) -> Vec<LogGroup> {
 pub fn attempts(stage: CopyStage, text: &str) -> Vec<EgressAttempt> {
     let mut found: BTreeMap<(&str, String), u64> = BTreeMap::new();
     for entry in entries(text) {
-        let Some(Line { logger, said, .. }) = parsed(&entry) else { continue };
+        let Some(Line { logger, message: raw_message, .. }) = parsed(&entry) else { continue };
         let is_outside = ["expiration", "secrets", "auth", "audit", "rollback", "rotation", "identity"]
             .iter()
             .any(|part| logger.starts_with(part));
-        if !is_outside || !names_a_connection(said) {
+        if !is_outside || !names_a_connection(raw_message) {
             continue;
         }
-        let (what, by) = if let Some(lease) = field(said, "lease_id") {
+        let (what, by) = if let Some(lease) = field(raw_message, "lease_id") {
             // The last part is the id of one lease.
             ("revoke an expired lease", lease.rsplit_once('/').map_or(lease, |(role, _)| role).to_owned())
-        } else if said.contains("unable to rotate credentials") {
+        } else if raw_message.contains("unable to rotate credentials") {
             ("rotate a static password", general_logger(logger))
         } else {
             ("connect to another machine", general_logger(logger))
@@ -68,14 +69,14 @@ pub fn attempts(stage: CopyStage, text: &str) -> Vec<EgressAttempt> {
 }
 
 /// The error of a connection that could not be made.
-fn names_a_connection(said: &str) -> bool {
+fn names_a_connection(raw_message: &str) -> bool {
     ["dial ", "lookup ", "no such host", "network is unreachable", "connection refused", "no route to host"]
         .iter()
-        .any(|part| said.contains(part))
+        .any(|part| raw_message.contains(part))
 }
 
-fn field<'l>(said: &'l str, name: &str) -> Option<&'l str> {
-    let (_, rest) = said.split_once(&format!("{name}="))?;
+fn field<'l>(raw_message: &'l str, name: &str) -> Option<&'l str> {
+    let (_, rest) = raw_message.split_once(&format!("{name}="))?;
     rest.split(' ').next().filter(|value| !value.is_empty())
 }
 

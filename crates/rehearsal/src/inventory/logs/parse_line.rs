@@ -6,7 +6,7 @@ pub struct Line<'l> {
     pub level: LogLevel,
     pub logger: &'l str,
     /// The rest of the line, with its fields.
-    pub said: &'l str,
+    pub message: &'l str,
 }
 
 /// A warning or an error: `2026-11-22T14:16:28.500Z [ERROR] core: failed to create mount entry: path=aws/`.
@@ -15,23 +15,23 @@ pub fn parsed(line: &str) -> Option<Line<'_>> {
         return None;
     }
     let (_, rest) = line.split_once(" [")?;
-    let (level, said) = rest.split_once(']')?;
+    let (level, message) = rest.split_once(']')?;
     let level = match level {
         "WARN" => LogLevel::Warning,
         "ERROR" => LogLevel::Error,
         _ => return None,
     };
-    let said = said.trim_start();
-    match said.split_once(": ") {
-        Some((logger, said)) if !logger.contains([' ', '=']) => Some(Line { level, logger, said }),
-        _ => Some(Line { level, logger: "", said }),
+    let message = message.trim_start();
+    match message.split_once(": ") {
+        Some((logger, message)) if !logger.contains([' ', '=']) => Some(Line { level, logger, message }),
+        _ => Some(Line { level, logger: "", message }),
     }
 }
 
 /// Replaces what varies between two messages that say the same: numbers, names in quotation marks, paths, addresses
 /// and ids.
-pub fn general(said: &str) -> String {
-    let words = said.split(' ').map(|word| {
+pub fn general(message: &str) -> String {
+    let words = message.split(' ').map(|word| {
         let (field, value) = match word.split_once('=') {
             Some((field, value)) if is_field(field) => (Some(field), value),
             _ => (None, word),
@@ -39,7 +39,7 @@ pub fn general(said: &str) -> String {
         let value = if varies(value) { "…" } else { value };
         field.map_or_else(|| value.to_owned(), |field| format!("{field}={value}"))
     });
-    let mut text = String::with_capacity(said.len());
+    let mut text = String::with_capacity(message.len());
     for word in words {
         // Several variable words in a row are one gap.
         if word == "…" && text.ends_with('…') {
@@ -119,10 +119,10 @@ mod tests {
             "2026-11-22T14:16:28.500Z [ERROR] core: failed to create mount entry: path=aws/ error=\"no\"";
         let line = parsed(line).unwrap();
         assert_eq!((line.level, line.logger), (LogLevel::Error, "core"));
-        assert_eq!(line.said, "failed to create mount entry: path=aws/ error=\"no\"");
+        assert_eq!(line.message, "failed to create mount entry: path=aws/ error=\"no\"");
         let nameless =
             parsed("2026-11-22T14:16:28.500Z [WARN]  unknown or unsupported field x found: y").unwrap();
-        assert_eq!((nameless.logger, nameless.said), ("", "unknown or unsupported field x found: y"));
+        assert_eq!((nameless.logger, nameless.message), ("", "unknown or unsupported field x found: y"));
         assert!(parsed("2026-11-22T14:16:28.500Z [INFO]  core: all is well").is_none());
         assert!(parsed("  | a continued line").is_none());
     }

@@ -9,6 +9,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use ring::hmac;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_model::error::Result;
 
 /// The difference between snapshots from before and after a change.
 pub struct TouchedStore {
@@ -68,7 +69,7 @@ struct Reader<'r> {
 
 impl Change {
     /// Both servers must allow `sys/raw`.
-    pub async fn read(old: &Server, new: &Server, touched: TouchedStore) -> Result<Self, String> {
+    pub async fn read(old: &Server, new: &Server, touched: TouchedStore) -> Result<Self> {
         let surveys = [Survey::take(old).await?, Survey::take(new).await?];
         let mounts =
             [0, 1].map(|side| surveys[side].mounts.values().map(|mount| (&*mount.uuid, mount)).collect());

@@ -9,6 +9,7 @@ use rcgen::{
 };
 use serde_json::{Value, json};
 use vaultquake_client::ClientCertificate;
+use vaultquake_model::error::{Error, Result};
 use x509_parser::pem::parse_x509_pem;
 
 /// Each restriction with a value that it does not allow.
@@ -28,15 +29,13 @@ pub(super) struct Authority {
 }
 
 impl Authority {
-    pub fn new() -> Result<Self, String> {
+    pub fn new() -> Result<Self> {
         let issuer = |name: &str| {
             let mut params = CertificateParams::default();
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
             params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
             params.distinguished_name.push(DnType::CommonName, name);
-            KeyPair::generate()
-                .and_then(|key| CertifiedIssuer::self_signed(params, key))
-                .map_err(|error| error.to_string())
+            KeyPair::generate().and_then(|key| CertifiedIssuer::self_signed(params, key)).map_err(Error::from)
         };
         Ok(Self { trusted: issuer(MADE_UP)?, foreign: issuer("foreign")? })
     }

@@ -5,6 +5,7 @@ use crate::replay::read_access_config::Role;
 use crate::replay::request::{MADE_UP, Request, filled, strings};
 use serde_json::{Value, json};
 use vaultquake_cluster::jwt::JwtKey;
+use vaultquake_model::error::Result;
 
 const OTHER: &str = "another-value";
 
@@ -14,8 +15,9 @@ pub(super) struct Issuer {
 }
 
 impl Issuer {
-    pub fn new() -> Result<Self, String> {
-        JwtKey::with_public_pem().map(|(key, public_pem)| Self { public_pem, key })
+    pub fn new() -> Result<Self> {
+        let (key, public_pem) = JwtKey::with_public_pem()?;
+        Ok(Self { public_pem, key })
     }
 
     /// The settings by which an auth method trusts our key.

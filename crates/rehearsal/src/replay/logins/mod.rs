@@ -18,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 use vaultquake_cluster::services::Kubernetes;
 use vaultquake_model::Gap;
+use vaultquake_model::error::Result;
 
 /// Hashing a password takes a server a tenth of a second, and each user needs nine.
 const PASSWORDS_MAX: usize = 200;
@@ -43,7 +44,7 @@ struct Credentials<'c> {
 }
 
 impl Logins {
-    pub async fn prepare(server: &Server, survey: &mut Survey) -> Result<Self, String> {
+    pub async fn prepare(server: &Server, survey: &mut Survey) -> Result<Self> {
         let made = Credentials {
             server,
             issuer: Issuer::new()?,

@@ -7,10 +7,10 @@ use vaultquake_model::testing::{client_facts, copy_facts, lost_access};
 use vaultquake_model::*;
 
 fn of_clients(seen: &RehearsalFacts, accepted: &[Accepted]) -> RehearsalReport {
-    of(&copy_facts(), seen, accepted)
+    sheet(&copy_facts(), seen, accepted)
 }
 
-fn of(facts: &CopyFacts, seen: &RehearsalFacts, accepted: &[Accepted]) -> RehearsalReport {
+fn sheet(facts: &CopyFacts, seen: &RehearsalFacts, accepted: &[Accepted]) -> RehearsalReport {
     let accepted = accepted.iter().map(|what| Acceptance { what: what.clone(), reason: "intended".into() });
     judge_rehearsal(facts, seen, &accepted.collect::<Vec<_>>(), false)
 }
@@ -109,7 +109,7 @@ fn a_setting_that_is_gone_decides_if_it_had_a_value_and_restricted_access() {
                 .fields
                 .insert(format!("/{field}"), digest);
         }
-        let report = of(&facts, &client_facts(Vec::new()), accepted).copy;
+        let report = sheet(&facts, &client_facts(Vec::new()), accepted).copy;
         (report.verdict, report.findings.iter().any(|found| found.what.contains(field)))
     };
     assert_eq!(without("allowed_organizations", 7, &[]), (Fail, true));
@@ -128,7 +128,7 @@ fn a_restriction_of_something_that_is_switched_off_is_not_missed() {
         let fields = [("/enabled".to_owned(), NO_VALUE), ("/max_ttl".to_owned(), 7)];
         inventory.answers.get_mut("sys/config/cors").unwrap().fields.extend(fields);
     }
-    assert_eq!(of(&facts, &client_facts(Vec::new()), &[]).copy.verdict, Pass);
+    assert_eq!(sheet(&facts, &client_facts(Vec::new()), &[]).copy.verdict, Pass);
 }
 
 #[test]
@@ -142,7 +142,7 @@ fn a_policy_that_cannot_be_parsed_is_not_gone() {
         .iter_mut()
         .find(|resource| resource.kind == ResourceKind::Policy);
     policy.unwrap().state = ThingState::Stuck { why: "The argument was already set".into() };
-    let report = of(&facts, &client_facts(Vec::new()), &[]).copy;
+    let report = sheet(&facts, &client_facts(Vec::new()), &[]).copy;
     assert_eq!(
         decisive(&report),
         ["Still there, but the server cannot read it (The argument was already set): shop."]
@@ -220,9 +220,9 @@ fn accepting_one_client_does_not_accept_those_that_the_operator_stands_for() {
 fn an_entry_for_something_that_is_not_gone_fits_nothing() {
     let gone = [Accepted::Gone { path: "secret/data/shop/017".into(), setting: None }];
     let mut facts = copy_facts();
-    assert!(of(&facts, &client_facts(Vec::new()), &gone).copy.findings[0].what.contains("fit nothing"));
+    assert!(sheet(&facts, &client_facts(Vec::new()), &gone).copy.findings[0].what.contains("fit nothing"));
     facts.after.as_mut().unwrap().secrets[0].digests.remove(17);
-    assert_eq!(of(&facts, &client_facts(Vec::new()), &gone).copy.verdict, Pass);
+    assert_eq!(sheet(&facts, &client_facts(Vec::new()), &gone).copy.verdict, Pass);
 }
 
 #[test]
@@ -237,9 +237,9 @@ fn audit_entries_that_timed_out_do_not_overrule_a_device_that_works() {
         ..facts.logs[1].groups[0].clone()
     };
     facts.logs[1].groups.push(logged);
-    assert_eq!(of(&facts, &client_facts(Vec::new()), &[]).copy.verdict, Pass);
+    assert_eq!(sheet(&facts, &client_facts(Vec::new()), &[]).copy.verdict, Pass);
     facts.after = None;
-    assert_eq!(of(&facts, &client_facts(Vec::new()), &[]).copy.headline, "No audit device works.");
+    assert_eq!(sheet(&facts, &client_facts(Vec::new()), &[]).copy.headline, "No audit device works.");
 }
 
 #[test]

@@ -57,7 +57,7 @@ fn what_was_broken_before_is_not_blamed_on_the_upgrade() {
 }
 
 #[test]
-fn a_trouble_of_ours_is_inconclusive_and_one_of_the_server_is_not() {
+fn a_failure_of_ours_is_inconclusive_and_one_of_the_server_is_not() {
     let broken_off = |by, stage| {
         let mut facts = copy_facts();
         facts.after = None;
@@ -122,8 +122,8 @@ fn a_report_with_hidden_paths_contains_no_name_of_the_cluster() {
     }
     // The engineer can still see which rows belong together.
     let row = report.things.iter().find(|row| row.plugin == "aws").unwrap();
-    let told = report.findings.iter().any(|finding| finding.what.contains(&row.path));
-    assert!(told, "{}", row.path);
+    let is_reported = report.findings.iter().any(|finding| finding.what.contains(&row.path));
+    assert!(is_reported, "{}", row.path);
 }
 
 #[test]

@@ -22,11 +22,11 @@ const RESPONSE_WITHIN: Duration = Duration::from_secs(60);
 /// A request is repeated for this long: a new KV mount refuses the first ones, and the leader can change.
 const CREATED_WITHIN: Duration = Duration::from_secs(60);
 const AGAIN_AFTER: Duration = Duration::from_millis(200);
-const SAID_EVERY: Duration = Duration::from_secs(5);
+const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 
 pub struct Contents<'a> {
     operator: Client,
-    wire: LoadClient,
+    load_client: LoadClient,
     token: &'a str,
     kv_version: u8,
     fill: &'a Fill,
@@ -34,10 +34,16 @@ pub struct Contents<'a> {
 
 impl<'a> Contents<'a> {
     pub fn new(node: &Node, token: &'a str, blueprint: &Blueprint, fill: &'a Fill) -> Result<Self, RunError> {
-        let wire =
+        let load_client =
             LoadClient::new(&node.endpoint).map_err(|error| RunError::SetUp(format!("TLS: {error}")))?;
         let kv_version = blueprint.kv().map_or(2, |(_, kv)| kv.version);
-        Ok(Self { operator: Client::new(&node.endpoint)?.with_token(token), wire, token, kv_version, fill })
+        Ok(Self {
+            operator: Client::new(&node.endpoint)?.with_token(token),
+            load_client,
+            token,
+            kv_version,
+            fill,
+        })
     }
 
     /// Returns when the first lease expires.
@@ -83,11 +89,11 @@ impl<'a> Contents<'a> {
     ) -> Result<Value, RunError> {
         let mut responses =
             stream::iter(0..count).map(|number| self.post(request(number))).buffer_unordered(AT_ONCE);
-        let (began, mut said, mut done, mut last) = (Instant::now(), Instant::now(), 0, None);
+        let (began, mut reported_at, mut done, mut last) = (Instant::now(), Instant::now(), 0, None);
         while let Some(response) = responses.try_next().await? {
             (done, last) = (done + 1, Some(response));
-            if said.elapsed() >= SAID_EVERY {
-                said = Instant::now();
+            if reported_at.elapsed() >= PROGRESS_EVERY {
+                reported_at = Instant::now();
                 let left_s = began.elapsed().as_secs_f64() * f64::from(count - done) / f64::from(done);
                 let [done, count] = [done, count].map(|number| thousands(number.into()));
                 progress.note(&format!("fill: {done} of {count} {what}, about {left_s:.0} s left"));
@@ -99,7 +105,7 @@ impl<'a> Contents<'a> {
     async fn post(&self, (path, body): (String, String)) -> Result<RawResponse, RunError> {
         let began = Instant::now();
         loop {
-            let why = match self.wire.post(&path, Some(self.token), &body, RESPONSE_WITHIN).await {
+            let why = match self.load_client.post(&path, Some(self.token), &body, RESPONSE_WITHIN).await {
                 Ok(response) if response.status < 300 => return Ok(response),
                 Ok(response) => {
                     format!("status {}: {}", response.status, String::from_utf8_lossy(&response.body).trim())

@@ -45,7 +45,7 @@ pub(super) fn saved_store(request: &RunRequest, testbed: &Testbed) -> Option<Sav
 pub(super) fn check(run: &Run<'_>) -> Result<(), RunError> {
     let scenario = &run.request.scenario;
     let Some(fill) = scenario.deployment().fill else { return Ok(()) };
-    if run.ground.is_attached() {
+    if run.testbed.is_attached() {
         let what = "`fill` would leave so much in a cluster that it could not be removed in time".to_owned();
         return Err(RunError::Unsupported { backend: "attach", what });
     }
@@ -78,8 +78,8 @@ fn check_life(scenario: &Scenario, expires: Option<Timestamp>) -> Result<(), Run
 
 /// Makes sure that the store with which the first node will start exists. Returns early if the run is stopped.
 pub(super) async fn save_store(run: &Run<'_>) -> Result<(), RunError> {
-    let Run { request, folder, ground, stop, .. } = *run;
-    let saved = ground.saved.as_ref().filter(|saved| saved.is_filled());
+    let Run { request, folder, testbed, stop, .. } = *run;
+    let saved = testbed.saved.as_ref().filter(|saved| saved.is_filled());
     let Some((saved, fill)) = saved.zip(request.scenario.deployment().fill) else { return Ok(()) };
     let ends_before = |saved: &SavedState, time| saved.expires().is_some_and(|expires| expires < time);
     let all = saved.folder().parent().map(SavedState::all).unwrap_or_default();
@@ -143,11 +143,11 @@ async fn fill_and_save(
 
 /// Fills the cluster unless it started with a filled store, and counts what it holds.
 pub(super) async fn complete(run: &Run<'_>, access: &Credentials) -> Result<(), RunError> {
-    let Run { request, ground, progress, .. } = *run;
+    let Run { request, testbed, progress, .. } = *run;
     let Some(fill) = &request.scenario.deployment().fill else { return Ok(()) };
-    let leader = active_node(ground.cluster.founders(), LEADER_WITHIN).await?;
+    let leader = active_node(testbed.cluster.founders(), LEADER_WITHIN).await?;
     let contents = Contents::new(leader, &access.root_token, &request.scenario.blueprint, fill)?;
-    let saved = ground.saved.as_ref().filter(|saved| saved.is_filled());
+    let saved = testbed.saved.as_ref().filter(|saved| saved.is_filled());
     let expires = match saved {
         Some(saved) => saved.expires(),
         None => {
