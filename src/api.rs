@@ -111,10 +111,9 @@ pub mod conformance {
 }
 
 pub mod copied {
-    pub use vaultquake_run::snapshot_copy::{
-        CopiedCluster, CopyPlan, ROOM, ReadSoFar, SealSeen, SnapshotSeen, WAY_BACK, expect_copy, look_into,
-        remove_copy,
-    };
+    pub use vaultquake_rehearsal::copy::{CopiedCluster, CopyPlan, ReadSoFar};
+    pub use vaultquake_rehearsal::leftovers::{ROOM, WAY_BACK, expect_copy, remove_copy};
+    pub use vaultquake_rehearsal::snapshot::{SealSeen, SnapshotSeen, look_into};
 }
 
 pub mod docker {
@@ -174,7 +173,7 @@ pub mod input {
 }
 
 pub mod inventory {
-    pub use vaultquake_inventory::collect::{DigestKey, Options, digest_at, take};
+    pub use vaultquake_rehearsal::inventory::collect::{DigestKey, Options, digest_at, take};
 }
 
 pub mod laboratory {
@@ -195,7 +194,7 @@ pub mod load {
 }
 
 pub mod logs {
-    pub use vaultquake_inventory::logs::{attempts, group};
+    pub use vaultquake_rehearsal::inventory::logs::{attempts, group};
 }
 
 pub mod machine {
@@ -376,7 +375,7 @@ pub mod server {
 }
 
 pub mod sheet {
-    pub use vaultquake_judge::upgrade_check::judge;
+    pub use vaultquake_rehearsal::verdict::judge;
 }
 
 pub mod slo {

@@ -12,7 +12,7 @@ use vaultquake_cluster::services::Installation;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Inventory, Server, ToInner};
 use vaultquake_run::runner::{self, Front, Progress, RunEnd, RunError, Stop};
-use vaultquake_run::snapshot_copy::CopiedCluster;
+use vaultquake_rehearsal::copy::CopiedCluster;
 
 /// The variants are described at [`runner::BackendChoice`].
 #[derive(Clone)]

@@ -23,7 +23,7 @@ pub fn up(args: &UpArgs) -> Exit {
             Ok(runtime) => runtime
                 .block_on(up::own(&folder, &terminal))
                 .map_or_else(|error| report(&error), |()| Exit::Pass),
-            Err(why) => report(&UpError::Failed(why)),
+            Err(why) => report(&UpError::Failed(why.to_string())),
         };
     }
     let request = match request(args, &terminal) {
@@ -50,11 +50,10 @@ fn request(args: &UpArgs, terminal: &TaskConsole) -> Result<UpRequest, Exit> {
         errln!("{errors}");
         Exit::Usage
     })?;
-    let server =
-        server_binary(&args.server.clone().into(), &mut |text| terminal.line(text)).map_err(|error| {
-            terminal.finish();
-            error.report()
-        })?;
+    let server = server_binary(&args.server, &mut |text| terminal.line(text)).map_err(|error| {
+        terminal.finish();
+        error.report()
+    })?;
     let tuning =
         ServerTuning { performance_multiplier: args.performance_multiplier, ..ServerTuning::default() };
     Ok(UpRequest { blueprint, tuning, deployment: Default::default(), binary: server.path })

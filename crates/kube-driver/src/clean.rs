@@ -1,0 +1,39 @@
+//! `vaultquake kube clean`.
+
+use super::connect::{KubeFailure, open, runtime, setup_failed};
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::{errln, outln};
+use vaultquake_driver::options::KubeLocation;
+use vaultquake_kubernetes::hook::uncordon;
+use vaultquake_kubernetes::{application, runner};
+
+pub fn clean(place: &KubeLocation, nodes: &[String]) -> Exit {
+    match cleaned(place, nodes) {
+        Ok(removed) => {
+            if removed.is_empty() {
+                outln!("nothing was left to clean");
+            }
+            removed.iter().for_each(|what| outln!("{what}"));
+            Exit::Pass
+        }
+        Err((exit, why)) => {
+            errln!("vaultquake: {why}");
+            exit
+        }
+    }
+}
+
+fn cleaned(place: &KubeLocation, nodes: &[String]) -> Result<Vec<String>, KubeFailure> {
+    runtime()?.block_on(async {
+        let api = open(place).await?;
+        let mut removed = runner::clean(&api).await.map_err(setup_failed)?;
+        removed.extend(application::remove_all(&api).await.map_err(setup_failed)?);
+        let mut did: Vec<String> = removed.iter().map(|what| format!("removed {what}")).collect();
+        for node in nodes {
+            if uncordon(&api, node).await.map_err(setup_failed)? {
+                did.push(format!("{node} takes pods again"));
+            }
+        }
+        Ok(did)
+    })
+}

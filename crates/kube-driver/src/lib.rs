@@ -1,0 +1,56 @@
+//! Clusters in Kubernetes: `vaultquake kube`, and `run --backend kubernetes`. They are a crate of their own, so that the
+//! feature `kubernetes` rebuilds nothing of the driver.
+//!
+//! Internal: the library is the crate `vaultquake`.
+
+mod address_watcher;
+mod application_hook;
+mod attach_file;
+mod clean;
+mod connect;
+mod fault_preflight;
+mod heal_after_pod_death;
+mod hook_command;
+mod lint_deployment;
+mod node_hooks;
+mod pod_entrypoint;
+mod pod_launcher;
+mod pod_preparation;
+mod preflight;
+mod preflight_plan;
+mod print_role;
+
+pub use clean::clean;
+pub use hook_command::hook;
+pub use lint_deployment::check;
+pub use pod_entrypoint::{pack, preflight, relay, runner};
+pub use print_role::role;
+
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::errln;
+use vaultquake_driver::options::{LoadFrom, RunOptions};
+
+pub fn run(options: &RunOptions) -> Exit {
+    let done = match options.kube.load_from {
+        _ if !options.rules.is_empty() => {
+            Err((Exit::Usage, "--rules does not work on Kubernetes; use the backend `process`".to_owned()))
+        }
+        LoadFrom::Here if options.kube.features.runners() > 1 => {
+            Err((Exit::Usage, "--runners counts pods; remove it, or remove --load-from here".to_owned()))
+        }
+        LoadFrom::Here if options.kube.runner_patch.is_some() => Err((
+            Exit::Usage,
+            "--runner-patch changes a pod; remove it, or remove --load-from here".to_owned(),
+        )),
+        LoadFrom::Here => attach_file::run_here(options),
+        LoadFrom::Pod => pod_launcher::in_pod(options),
+    };
+    done.unwrap_or_else(|(exit, why)| {
+        errln!("vaultquake: {why}");
+        exit
+    })
+}
+
+// FORWARDER
+pub use lint_deployment::accepted_findings::is_at;
+use vaultquake_driver::*;

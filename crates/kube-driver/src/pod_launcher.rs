@@ -1,0 +1,206 @@
+//! Runs scenarios in a pod next to the servers, where their clients are, and brings the run folders back.
+
+use super::attach_file::check_features;
+use super::connect::{KubeFailure, open, runtime, setup_failed};
+use super::fault_preflight::check_faults;
+use super::heal_after_pod_death::recover;
+use super::node_hooks::run_command;
+use super::pod_preparation::{Inputs, Preparation, bad_patch};
+use super::print_role::required_api_actions;
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+use tokio::signal::unix::{SignalKind, signal};
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::{self, errln};
+use vaultquake_driver::load_scenarios::{LoadedScenario, load_scenarios, stretch_all};
+use vaultquake_driver::options::{KubeOptions, RunOptions};
+use vaultquake_driver::writable_folders::check_out;
+use vaultquake_kubernetes::api::KubeApi;
+use vaultquake_kubernetes::hook::DISPOSABLE;
+use vaultquake_kubernetes::installation::Installation;
+use vaultquake_kubernetes::rbac_role::{ApiAction, RUNNER};
+use vaultquake_kubernetes::resources::Resources;
+use vaultquake_kubernetes::runner::{HOME, Placement, Runner, manifest, unpack};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
+
+const NEWS_EVERY: Duration = Duration::from_secs(1);
+/// After this time without a response, somebody looks whether the pod still exists.
+const SILENT_FOR: Duration = Duration::from_secs(30);
+/// A connection to the API may break. Then the run goes on without being watched.
+const GIVEN_UP_AFTER: Duration = Duration::from_secs(300);
+const ASKED_WITHIN: Duration = Duration::from_secs(10);
+
+pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
+    let usage = |why: &str| (Exit::Usage, why.to_owned());
+    let options = &args.kube;
+    let inputs = Inputs::read(options)?;
+    let mut planned =
+        load_scenarios(&args.paths, args.tag.as_deref()).map_err(|errors| (Exit::Usage, errors.into()))?;
+    stretch_all(args, &mut planned).map_err(|error| (error.exit, error.why))?;
+    if planned.is_empty() {
+        return Err((Exit::Inconclusive, "no scenario was found".to_owned()));
+    }
+    if planned.iter().any(|planned| planned.scenario.deployment.config.is_some()) {
+        return Err(usage(
+            "a cluster in Kubernetes keeps its configuration: remove `config` from the scenario",
+        ));
+    }
+    let refusal = |planned: &LoadedScenario| vaultquake_run::runner::refusal_if_attached(&planned.scenario);
+    if let Some(why) = planned.iter().find_map(refusal) {
+        return Err(usage(&why));
+    }
+    check_out(&args.out).map_err(setup_failed)?;
+    let runtime = runtime()?;
+    runtime.block_on(async {
+        let api = open(&options.place).await?;
+        let resources = Resources::read(&api).await.map_err(setup_failed)?;
+        let layout = Installation::find(&resources, options.place.statefulset.as_deref())
+            .map_err(|why| (Exit::Usage, why))?;
+        if planned.iter().any(|planned| planned.scenario.possible_steps().next().is_some()) {
+            allowed(&api, &layout, options).await?;
+        }
+        check_features(&api, options).await?;
+        check_faults(&api, &layout, args, &planned).await?;
+        let wanted = required_api_actions(&planned, &options.features);
+        // The run must outlive the node that it ends.
+        let avoid = if options.lose_node.is_some() { layout.nodes_of_leaders() } else { Vec::new() };
+        let pods_of = |action: &ApiAction| match action {
+            ApiAction::Share(pods) | ApiAction::RunApplications(pods) => u64::from(*pods),
+            _ => 0,
+        };
+        let (image, pods) = (options.runner_image.as_deref(), wanted.iter().map(pods_of).sum());
+        let placement = Placement { image, avoid: &avoid, patch: &inputs.patch, pods };
+        let pod = manifest(RUNNER, &layout, &placement).map_err(|why| bad_patch(options, &why))?;
+        let preparation =
+            Preparation { api: &api, servers: &layout, args, planned: &planned, inputs: &inputs, placement };
+        let preflight = preparation.plan_preflight().await?;
+        errln!("a runner pod starts in namespace {}", api.namespace);
+        // From here on, a Ctrl-C must not leave the pod behind.
+        let mut interrupted = signal(SignalKind::interrupt()).map_err(setup_failed)?;
+        let runner = Runner::start(&api, &layout, &pod, &wanted).await.map_err(setup_failed)?;
+        let began = tokio::select! {
+            began = preparation.start(&runner, &preflight) => began,
+            _ = interrupted.recv() => Err((Exit::Interrupted, "interrupted before the run began".to_owned())),
+        };
+        let verification = match began {
+            Ok(verification) => verification,
+            Err(refusal) => {
+                if let Err(error) = runner.remove().await {
+                    errln!("vaultquake: the runner pod is left: {error}");
+                }
+                return Err(refusal);
+            }
+        };
+        match follow(&runner, args).await {
+            Ok(exit) => {
+                let packed = runner.fetch().await.map_err(setup_failed)?;
+                unpack(&packed, &args.out).map_err(setup_failed)?;
+                runner.remove().await.map_err(setup_failed)?;
+                Ok(exit)
+            }
+            Err(why) => {
+                errln!("vaultquake: {why}; the cluster is healed from here");
+                let _ = runner.remove().await;
+                let left = recover(&api, &layout, options, &verification).await;
+                let left = if left.is_empty() { "nothing is left".to_owned() } else { left.join("; ") };
+                Err((Exit::Trouble, format!("the run was lost with its pod; {left}")))
+            }
+        }
+    })
+}
+
+/// Faults need two consents that name the same cluster: one on the command line, one on the namespace.
+async fn allowed(api: &KubeApi, layout: &Installation<'_>, options: &KubeOptions) -> Result<(), KubeFailure> {
+    if let Some(id) = &options.disposable {
+        return vaultquake_kubernetes::hook::permit(api, id)
+            .await
+            .map_err(|error| (Exit::Usage, error.to_string()));
+    }
+    let program = layout.product.program();
+    let command = format!("{program} status -tls-skip-verify -format=json");
+    let mut id = "ID".to_owned();
+    for pod in layout.pod_names() {
+        let asked =
+            api.run_in(&pod, layout.container_name(), &["sh", "-c", &command], None, ASKED_WITHIN).await;
+        let status = asked.ok().and_then(|ran| serde_json::from_slice::<serde_json::Value>(&ran.stdout).ok());
+        if let Some(known) =
+            status.as_ref().and_then(|status| status["cluster_id"].as_str()).filter(|id| !id.is_empty())
+        {
+            id = known.to_owned();
+            break;
+        }
+    }
+    Err((
+        Exit::Usage,
+        format!(
+            "this scenario has faults. If this cluster may be harmed, run\n  \
+             kubectl --context {} label namespace {} {DISPOSABLE}={id}\nand add --disposable {id}",
+            options.place.context.as_deref().unwrap_or_default(),
+            api.namespace
+        ),
+    ))
+}
+
+/// Starts the nodes again that the run has ended, because nobody in the pod will ask for it.
+async fn restore(lost_nodes: &BTreeSet<String>, options: &KubeOptions) {
+    let Some((hook, command)) = options.host_commands().find(|(hook, _)| *hook == "heal-host") else {
+        return;
+    };
+    for node in lost_nodes {
+        if let Err(why) = run_command(hook, command, node, true).await {
+            errln!("vaultquake: the node {node} could not be started again: {why}");
+        }
+    }
+}
+
+/// Prints what the run says until it ends. The error means that the pod is gone.
+async fn follow(runner: &Runner, args: &RunOptions) -> Result<Exit> {
+    let (mut known, mut heard, mut is_stopped) = (0, Instant::now(), false);
+    let here = args.out.to_string_lossy();
+    let mut lost_nodes: BTreeSet<String> = BTreeSet::new();
+    loop {
+        match runner.news(known).await {
+            Ok(news) => {
+                heard = Instant::now();
+                known += news.text.len() as u64;
+                let text = String::from_utf8_lossy(&news.text).replace(&format!("{HOME}/reports"), &here);
+                frontend::installed().inspect(|frontend| frontend.stdout(&text));
+                for ask in &news.asks {
+                    let command = args.kube.host_commands().find(|(hook, _)| *hook == ask.hook);
+                    if ask.hook == "lose-host" {
+                        lost_nodes.insert(ask.node.clone());
+                    }
+                    let done = match command {
+                        Some((_, command)) => run_command(&ask.hook, command, &ask.node, true).await,
+                        None => Err("there is no command for it".into()),
+                    };
+                    if ask.hook == "heal-host" && done.is_ok() {
+                        lost_nodes.remove(&ask.node);
+                    }
+                    let _ = runner.answer(ask, &done.err().map(String::from).unwrap_or_default()).await;
+                }
+                if let Some(code) = news.ended {
+                    return Ok(Exit::of_code(code.into()).unwrap_or(Exit::Trouble));
+                }
+            }
+            Err(error) if heard.elapsed() > SILENT_FOR => {
+                let is_dead = runner.is_dead().await.unwrap_or(false);
+                if is_dead || heard.elapsed() > GIVEN_UP_AFTER {
+                    restore(&lost_nodes, &args.kube).await;
+                    let why = runner.cause_of_end().await.unwrap_or_else(|| error.to_string());
+                    bail!("the runner pod does not answer any more: {why}");
+                }
+            }
+            Err(_) => {}
+        }
+        tokio::select! {
+            () = tokio::time::sleep(NEWS_EVERY) => {}
+            _ = tokio::signal::ctrl_c(), if !is_stopped => {
+                is_stopped = true;
+                errln!("the run in the pod stops and heals the cluster");
+                let _ = runner.stop().await;
+            }
+        }
+    }
+}

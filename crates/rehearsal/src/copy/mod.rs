@@ -1,0 +1,31 @@
+//! A cluster that is the copy of another one: restored from its snapshot, opened with its keys, and then given to a
+//! scenario, or looked through before and after an upgrade. Runs only in the sandbox (`vaultquake_cluster::sandbox`).
+//!
+//! * **The snapshot goes into one node,** and two empty ones join. Restoring into a running cluster of three has failed.
+//! * **Operators' ways only.** The copy opens with the operators' unseal keys, and a root token is made from them as after
+//!   the loss of all tokens. Keys and tokens stay in memory.
+//! * **A control restart.** Every node is restarted on the old version before anything else. What changes by that alone is
+//!   not due to the upgrade.
+//! * **The way back is tried on another copy of the store.** Once OpenBao has led, Vault would open the store without its
+//!   mounts, so the old version never touches the store of the rehearsal again.
+//! * **Facts only.** The upgrade report is made from them elsewhere.
+
+mod background_reader;
+mod baseline_restart;
+mod cluster;
+mod generate_root;
+mod hang_detection;
+mod lift_quotas;
+mod logs_by_stage;
+mod peak_memory;
+mod restore;
+mod seal;
+mod secret_scan;
+mod truncate_audit;
+
+pub use background_reader::ReadSoFar;
+pub use cluster::{CopiedCluster, CopyPlan, SingleNode};
+
+pub(crate) use cluster::{cause_of, first_end};
+pub(crate) use lift_quotas::lift_quotas;
+pub(crate) use restore::OPENS_WITHIN;

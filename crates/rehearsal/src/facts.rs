@@ -1,0 +1,226 @@
+//! Puts the results of all steps together, as the facts that the verdict is made from.
+
+use crate::copy::{CopiedCluster, ReadSoFar};
+use crate::sandbox::{Rehearsal, Sandbox};
+use crate::sides::Comparison;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+use vaultquake_model::record::{RunFolder, RunSource, SavedRun};
+use vaultquake_model::{
+    Aborted, Cause, CopyFacts, CopyLoad, CopyStage, CopyStep, Event, InvariantId, NodeId, RehearsalFacts,
+    Role, RunResult, ServerDefect, UpgradeStep, Verdict,
+};
+
+/// The judged run that has upgraded the copy under load.
+pub struct UpgradeRun {
+    pub result: RunResult,
+    /// The start of its clock.
+    pub zero: Instant,
+}
+
+/// `failure` is why the rehearsal ended early through no fault of a server. A cause that a step has found comes first.
+pub fn assemble(
+    Sandbox { job, folder, copied }: &Sandbox,
+    rehearsal: &Rehearsal,
+    sides: Comparison,
+    upgrade: Option<UpgradeRun>,
+    failure: Option<String>,
+    took: Duration,
+) -> (CopyFacts, RehearsalFacts) {
+    let (mut facts, mut seen) = (copied.observed(), sides.facts);
+    let failure = failure.map(|why| Aborted { stage: CopyStage::Upgrade, by: Cause::Other, why });
+    facts.broken_off = sides.aborted.or(facts.broken_off).or(failure);
+    facts.before = facts.before.or(sides.before);
+    facts.control = facts.control.or(sides.control);
+    facts.after = facts.after.or(sides.after);
+    facts.took_ms = took.as_secs_f64() * 1e3;
+    facts.kept.extend(rehearsal.keeps_copy.then(|| kept(folder)));
+    seen.config_changes =
+        job.run.scenario.deployment.config.as_ref().map(|config| config.changes_by_reason());
+    seen.kms_opening = copied.kms_opening();
+    let read = copied.stop_reading().unwrap_or_default();
+    if let Some(UpgradeRun { result, zero }) = upgrade {
+        let saved = without_history(folder);
+        let steps = result.rehearsal.iter().flat_map(|rehearsal| &rehearsal.steps);
+        facts
+            .steps
+            .extend(steps.map(|step| copy_step(step, &facts.to.version, saved.as_ref(), copied, zero)));
+        facts.load = facts.control.is_some().then(|| load(&result, read));
+        let is_of_old_version = saved.is_some_and(|run| fails_by_old_defects(&result, &run));
+        if let Some(load) = facts.load.as_mut().filter(|_| is_of_old_version && read.different == 0) {
+            load.verdict = Verdict::Inconclusive;
+            load.said = format!("The old version had this defect before the upgrade began: {}", load.said);
+        }
+        seen.usage = result.growth().and_then(|growth| growth.versions.clone());
+    }
+    copied.blame_kms(&mut facts);
+    (facts, seen)
+}
+
+fn without_history(folder: &RunFolder) -> Option<SavedRun> {
+    let (source, mut journal) = (RunSource::open(folder).ok()?, Vec::new());
+    let damage = source.journal(|entry| journal.push(entry));
+    Some(SavedRun { info: source.info, journal, history: Vec::new(), damage, logs: Vec::new() })
+}
+
+fn kept(folder: &RunFolder) -> String {
+    let (private, run) = (folder.private(), folder.root());
+    format!(
+        "{}: the stores of all nodes and a snapshot, encrypted with the keys of your cluster; `vaultquake clean {}` \
+         removes them",
+        private.display(),
+        run.display()
+    )
+}
+
+fn copy_step(
+    step: &UpgradeStep,
+    to: &str,
+    run: Option<&SavedRun>,
+    copied: &CopiedCluster,
+    zero: Instant,
+) -> CopyStep {
+    let requested_ms = run.and_then(|run| requested_ms(run, &step.fault));
+    let end = requested_ms.zip(step.whole_ms.or(step.back_ms)).map(|(from_ms, took_ms)| from_ms + took_ms);
+    let end = end.map_or_else(Instant::now, |end_ms| zero + Duration::from_secs_f64(end_ms / 1e3));
+    CopyStep {
+        stage: CopyStage::Upgrade,
+        node: step.node.clone(),
+        led: step.led,
+        from: step.from.clone(),
+        to: step.to.clone().unwrap_or_else(|| to.to_owned()),
+        back_ms: step.back_ms,
+        active_ms: run.zip(requested_ms).and_then(|(run, from_ms)| active_after(run, from_ms)),
+        outage_ms: Some(step.outage_ms),
+        outage_of: step.outage_of.clone(),
+        memory_bytes: copied.memory_until(&step.node, end),
+        last_words: Vec::new(),
+    }
+}
+
+fn requested_ms(run: &SavedRun, id: &str) -> Option<f64> {
+    run.journal.iter().find_map(|entry| match &entry.event {
+        Event::FaultRequested { fault, .. } if fault == id => Some(entry.t_ms),
+        _ => None,
+    })
+}
+
+/// How long after `from_ms` the cluster had an active node again; 0 if it had one all the time, `None` if it got none. Counts
+/// only the first time without one, because the next step may cause another.
+fn active_after(run: &SavedRun, from_ms: f64) -> Option<f64> {
+    let mut roles: BTreeMap<&NodeId, Role> = BTreeMap::new();
+    let mut was_led = true;
+    for entry in &run.journal {
+        match &entry.event {
+            Event::Role { node, role, .. } => drop(roles.insert(node, *role)),
+            Event::FaultRequested { .. } if entry.t_ms > from_ms && was_led => return Some(0.0),
+            _ => continue,
+        }
+        let is_led = roles.values().any(|role| *role == Role::Active);
+        if entry.t_ms < from_ms {
+            continue;
+        }
+        if is_led && !was_led {
+            return Some(entry.t_ms - from_ms);
+        }
+        was_led = is_led;
+    }
+    was_led.then_some(0.0)
+}
+
+/// Whether the run fails only by defects, such as a panic, that servers logged before any was upgraded.
+fn fails_by_old_defects(result: &RunResult, run: &SavedRun) -> bool {
+    let began = run.journal.iter().find(|entry| matches!(entry.event, Event::FaultRequested { .. }));
+    let is_old = |defect: &ServerDefect| {
+        defect.after_ms.zip(began).is_none_or(|(after_ms, began)| after_ms < began.t_ms)
+    };
+    let old = run
+        .journal
+        .iter()
+        .filter(|entry| matches!(&entry.event, Event::ServerDefect(defect) if is_old(defect)))
+        .count();
+    let failed: Vec<_> =
+        result.invariants.iter().filter(|row| row.gating && row.verdict == Verdict::Fail).collect();
+    matches!(failed[..], [only] if only.id == InvariantId::ServerSound.name() && only.violations.len() == old)
+        && !result.objectives.iter().any(|row| row.gating && row.verdict == Verdict::Fail)
+}
+
+/// The load on mounts of our own, and the reads of what was there.
+fn load(result: &RunResult, read: ReadSoFar) -> CopyLoad {
+    let kept = result
+        .invariants
+        .iter()
+        .find(|row| row.id == InvariantId::NoLostWrites.name())
+        .map_or(0, |row| row.checked);
+    let mut summary = match result.verdict {
+        Verdict::Pass => format!("Clients were served, and none of {kept} acknowledged writes was lost."),
+        _ => format!("{}.", result.reasons.join("; ")),
+    };
+    let ReadSoFar { secrets, same, different, unanswered } = read;
+    if secrets > 0 {
+        summary += &format!(
+            " {secrets} secrets of the cluster were read {} times meanwhile: {same} answers were right, {different} were \
+             wrong, and {unanswered} requests got none.",
+            same + different + unanswered
+        );
+    }
+    let verdict = if different > 0 { Verdict::Fail } else { result.verdict };
+    CopyLoad { verdict, said: summary }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_judge::verdict::judge as judge_run;
+    use vaultquake_model::testing::{RunBuilder, node};
+    use vaultquake_model::{DefectKind, FaultKind};
+
+    #[test]
+    fn a_wrong_answer_fails_a_load_that_passed() {
+        let result = RunResult { verdict: Verdict::Pass, ..judge_run(&RunBuilder::new().build()) };
+        let read = ReadSoFar { secrets: 2, same: 9, different: 0, unanswered: 1 };
+        assert_eq!(load(&result, read).verdict, Verdict::Pass);
+        let wrong = load(&result, ReadSoFar { different: 1, ..read });
+        assert_eq!(wrong.verdict, Verdict::Fail);
+        assert!(
+            wrong.said.contains("read 11 times meanwhile: 9 answers were right, 1 were wrong"),
+            "{}",
+            wrong.said
+        );
+    }
+
+    #[test]
+    fn a_panic_before_the_upgrade_is_not_the_new_versions() {
+        let is_old = |after_ms| {
+            let lines = vec!["http: panic serving".to_owned()];
+            let defect = ServerDefect {
+                node: node("n1"),
+                kind: DefectKind::Panic,
+                after_ms: Some(after_ms),
+                times: 1,
+                lines,
+            };
+            let run = RunBuilder::new().requested(10e3, "f1.1", FaultKind::Upgrade, "each", &["n1"]);
+            let run = run.event(20e3, Event::ServerDefect(defect)).build();
+            fails_by_old_defects(&judge_run(&run), &run)
+        };
+        assert!(is_old(5e3) && !is_old(15e3));
+    }
+
+    #[test]
+    fn the_time_without_an_active_node_belongs_to_the_step_before_it() {
+        let role = |name: &str, role| Event::Role { node: node(name), role, previous_ms: 0.0 };
+        let run = RunBuilder::new()
+            .event(1e3, role("n1", Role::Active))
+            .event(1e3, role("n2", Role::Standby))
+            .requested(10e3, "f1.1", FaultKind::Upgrade, "each", &["n2"])
+            .event(10.1e3, role("n2", Role::Unreachable))
+            .requested(20e3, "f1.2", FaultKind::Upgrade, "each", &["n1"])
+            .event(20.5e3, role("n1", Role::Unreachable))
+            .event(22e3, role("n2", Role::Active))
+            .build();
+        let after = |id| active_after(&run, requested_ms(&run, id).unwrap());
+        assert_eq!(after("f1.1"), Some(0.0));
+        assert_eq!(after("f1.2"), Some(2e3));
+    }
+}

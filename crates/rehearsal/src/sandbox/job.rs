@@ -1,0 +1,125 @@
+//! What a command tells the program inside the sandbox, as one line of JSON.
+
+use super::whole_scenario::{self, OPERATORS_FOLDER, audit_log_inside};
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+use vaultquake_cluster::sandbox::SealPlan;
+use vaultquake_cluster::services::Installation;
+use vaultquake_model::{Acceptance, CopyServer, KnownFinding, Scenario, Server, SnapshotFacts};
+
+/// Has no `Debug`, because it contains the keys. All paths are absolute.
+#[derive(Serialize, Deserialize)]
+pub struct Job {
+    pub folder: PathBuf,
+    pub snapshot: PathBuf,
+    /// The folder of external plugins.
+    pub plugins: Option<PathBuf>,
+    pub facts: SnapshotFacts,
+    pub unseal_keys: Vec<String>,
+    pub threshold: usize,
+    /// With it, the keys are recovery keys.
+    pub seal: Option<SealPlan>,
+    pub run: RunPlan,
+    /// The files that the scenario needs, each with its path in the sandbox.
+    pub files: Vec<(PathBuf, PathBuf)>,
+    pub started_at: jiff::Timestamp,
+    pub task: Task,
+}
+
+/// What is decided outside about the run on the copy.
+#[derive(Serialize, Deserialize)]
+pub struct RunPlan {
+    /// What the cluster of the snapshot runs.
+    pub from: Installed,
+    /// The server that the copy is upgraded to.
+    pub to: Option<Installed>,
+    #[serde(with = "whole_scenario")]
+    pub scenario: Scenario,
+    pub known_findings: Vec<KnownFinding>,
+    pub seed: u64,
+    pub overrides: Vec<String>,
+    pub command: String,
+    pub postgres: Option<Installation>,
+    pub prometheus: Option<PathBuf>,
+}
+
+impl RunPlan {
+    pub fn new(from: Installed, scenario: Scenario) -> Self {
+        let (to, known_findings, seed, overrides, command, postgres, prometheus) = Default::default();
+        Self { from, to, scenario, known_findings, seed, overrides, command, postgres, prometheus }
+    }
+
+    pub fn last_server(&self) -> &Installed {
+        self.to.as_ref().unwrap_or(&self.from)
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub enum Task {
+    /// Write a blueprint that is like the cluster into the private folder.
+    Blueprint {
+        /// Of the cluster. The copy has only one node.
+        voters: Option<u8>,
+    },
+    Rehearse(Box<Rehearsal>),
+    /// Run the scenario. It is judged outside.
+    Run,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Rehearsal {
+    pub change: Option<String>,
+    pub checks: Vec<String>,
+    /// The folder in which these commands run; `None` if there are none.
+    pub folder_of_commands: Option<PathBuf>,
+    pub audit_logs: Vec<PathBuf>,
+    pub accepted: Vec<Acceptance>,
+    pub hide_paths: bool,
+    /// The stores of the copy stay on disk at the end.
+    pub keeps_copy: bool,
+    /// `--out` as the user gave it, for messages only. An absolute path in a container means nothing outside.
+    pub out: PathBuf,
+}
+
+impl Rehearsal {
+    pub fn audit_logs_inside(&self) -> Vec<PathBuf> {
+        self.audit_logs.iter().map(|log| audit_log_inside(log)).collect()
+    }
+
+    /// What the sandbox shows for the operator, each with its path there.
+    pub fn shown(&self) -> Vec<(PathBuf, PathBuf)> {
+        let folder = self.folder_of_commands.iter().map(|folder| (folder.clone(), OPERATORS_FOLDER.into()));
+        let commands = self.change.iter().chain(&self.checks);
+        let words =
+            commands.flat_map(|command| command.split([' ', '\t', '\n', '"', '\'', '=', '@', '<', ';']));
+        let named = words
+            .map(PathBuf::from)
+            .filter(|path| path.is_absolute() && path.is_file() && !self.audit_logs.contains(path));
+        let logs = self.audit_logs.iter().cloned().zip(self.audit_logs_inside());
+        folder.chain(named.map(|path| (path.clone(), path))).chain(logs).collect()
+    }
+}
+
+/// A server's program on this machine.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Installed {
+    pub server: Server,
+    pub binary: PathBuf,
+}
+
+impl Installed {
+    pub fn program(&self) -> (&Path, &Server) {
+        (&self.binary, &self.server)
+    }
+
+    pub fn in_words(&self) -> CopyServer {
+        let product = match self.server.product.as_str() {
+            "vault" => "Vault",
+            _ => "OpenBao",
+        };
+        CopyServer { product: product.to_owned(), version: self.server.version.clone() }
+    }
+}
+
+/// Written after the job to end it in an orderly way.
+pub const STOP: &str = "stop";

@@ -1,0 +1,343 @@
+//! What decides between GO and NO-GO, and what needs attention all the same.
+
+use super::redact::Names;
+use super::{inventory_changes, rollback, version_notes};
+use Verdict::{Fail, Inconclusive, Pass};
+use vaultquake_model::{
+    Accepted, Cause, CauseEffect, CopyFacts, CopyFinding, CopyStage, Inventory, LogLevel, Rehearsed,
+    ResourceKind, Seen, ThingRow, UpgradeReport, Verdict, is_restriction,
+};
+
+/// A step without an active node for longer than this deserves a word.
+const LONG_MS: f64 = 60_000.0;
+/// Causes that concern one mount. The row of the mount judges them.
+const OF_A_MOUNT: [&str; 7] = [
+    "engine-removed",
+    "engine-pending-removal",
+    "plugin-missing",
+    "plugin-changed",
+    "plugin-file",
+    "plugin-skipped",
+    "mount-read-only",
+];
+
+/// What a server logs when a write to its audit devices fails, which a busy machine causes too.
+const AUDIT_REFUSED: &str = "audit-refused";
+
+/// What Vault says since 1.21 of a policy that has a key twice in one block.
+const KEY_TWICE: &str = "was already set";
+const REMOVE_SECOND_KEY: &str = "The policy can no longer be parsed. Remove the second key, add its values to the first, and \
+                                 write the policy again before you upgrade.";
+
+#[derive(Default)]
+pub(super) struct Findings {
+    pub all: Vec<CopyFinding>,
+    /// Differences that may hit a client and could not be decided, each by the name that accepts it.
+    pub undecided: Vec<(String, CopyFinding)>,
+    /// The entries of `--accept` that would settle other findings, each with what it is about.
+    pub to_accept: Vec<(Accepted, String)>,
+}
+
+impl Findings {
+    pub fn add(&mut self, verdict: Verdict, what: impl Into<String>, advice: impl Into<String>) {
+        self.all.push(CopyFinding { verdict, what: what.into(), advice: advice.into() });
+    }
+
+    pub fn add_undecided(&mut self, name: String, what: String, how_to_decide: &str) {
+        self.undecided
+            .push((name, CopyFinding { verdict: Inconclusive, what, advice: how_to_decide.to_owned() }));
+    }
+}
+
+/// `report` has everything else already.
+pub(super) fn findings(
+    facts: &CopyFacts,
+    rehearsed: Rehearsed,
+    report: &UpgradeReport,
+    old: Option<&Inventory>,
+    names: &Names,
+) -> Findings {
+    let mut found = Findings::default();
+    // A known cause explains the findings after it.
+    known_causes(facts, report, &mut found);
+    finished(facts, names, &mut found);
+    things(report, &mut found);
+    // A change has an account of its own, entry by entry.
+    if rehearsed != Rehearsed::Change {
+        held(facts, report, old, names, &mut found);
+        dropped(facts, old, names, &mut found);
+    }
+    steps(facts, report, &mut found);
+    unknown_errors(report, &mut found);
+    avoided(old, names, &mut found);
+    found.all.extend(version_notes::findings(&facts.from, &facts.to));
+    if let Some(what) = version_notes::roles_without_audience(&facts.from, &facts.to, old, names) {
+        let advice =
+            "Set `bound_audiences` on these roles, or see that no JWT of their clients has the claim `aud`.";
+        found.add_undecided("bound_audiences".to_owned(), what, advice);
+    }
+    found
+}
+
+/// Whether the rehearsal itself was complete.
+fn finished(facts: &CopyFacts, names: &Names, found: &mut Findings) {
+    let was_restored = facts.before.is_some() || !facts.steps.is_empty() || !facts.isolation.is_empty();
+    if let (false, message) = rollback::isolation(facts)
+        && was_restored
+    {
+        let advice = "Check whether production was touched, and do not trust this report.";
+        found.add(Inconclusive, message, advice);
+    }
+    if let Some(end) = &facts.broken_off {
+        let why = names.text(&end.why);
+        match (end.by, end.stage) {
+            (Cause::Server, CopyStage::Upgrade) => {
+                found.add(
+                    Fail,
+                    format!("The new version failed: {why}."),
+                    "Do not upgrade before this is explained.",
+                );
+            }
+            (_, CopyStage::WayBack) => {
+                found.add(Pass, format!("The way back was not tested to its end: {why}."), "");
+            }
+            (Cause::Server, _) => {
+                let what =
+                    format!("The old version already failed in the sandbox, so nothing was upgraded: {why}.");
+                found.add(Inconclusive, what, "Check that snapshot, keys and version belong together.");
+            }
+            (Cause::Keys, _) => {
+                let what = format!("The keys do not open the snapshot: {why}.");
+                found.add(
+                    Inconclusive,
+                    what,
+                    "Pass the keys, and the seal if there is one, that its cluster had when it was taken.",
+                );
+            }
+            (Cause::Other, _) => {
+                let what =
+                    format!("The rehearsal did not finish, for a reason that is not the server's: {why}.");
+                found.add(Inconclusive, what, "Remove the reason and rehearse again.");
+            }
+        }
+    }
+    if facts.broken_off.is_none() && (facts.before.is_none() || facts.after.is_none()) {
+        let what = "The cluster was not looked at both before and after the upgrade.";
+        found.add(Inconclusive, what, "Rehearse again.");
+    }
+    if facts.before.is_some() && facts.after.is_some() && facts.control.is_none() {
+        let what =
+            "Without a restart on the old version, changes that every restart causes look like new ones.";
+        found.add(Pass, what, "");
+    }
+}
+
+/// One finding for each reason, with all things that it concerns.
+fn things(report: &UpgradeReport, found: &mut Findings) {
+    let mut reasons: Vec<(&ThingRow, Vec<String>)> = Vec::new();
+    for row in report.things.iter().filter(|row| row.verdict == Fail) {
+        let named = format!("{} {}", row.kind.words(), row.path);
+        match reasons.iter_mut().find(|(first, _)| first.why == row.why && first.advice == row.advice) {
+            Some((_, named_so_far)) => named_so_far.push(named),
+            None => reasons.push((row, vec![named])),
+        }
+    }
+    for (first, named) in reasons {
+        let verb = if named.len() == 1 { "does" } else { "do" };
+        found.add(
+            Fail,
+            format!("{} {verb} not work any more. {}", sentence(&named), first.why),
+            first.advice.clone(),
+        );
+    }
+    let unasked = report.things.iter().filter(|row| row.after == Seen::Unknown && row.before == Seen::Works);
+    let unasked: Vec<String> = unasked.map(|row| format!("{} {}", row.kind.words(), row.path)).collect();
+    if !unasked.is_empty() {
+        let what = format!("Nobody knows whether {} still work: they could not be asked.", listed(&unasked));
+        found.add(Inconclusive, what, "Rehearse again.");
+    }
+}
+
+/// What the cluster must still hold: secrets, policies, roles, keys and identities.
+fn held(
+    facts: &CopyFacts,
+    report: &UpgradeReport,
+    old: Option<&Inventory>,
+    names: &Names,
+    found: &mut Findings,
+) {
+    let different: u64 = report.secrets.iter().map(|row| row.compared - row.same).sum();
+    let secrets = |number: u64| if number == 1 { "1 secret".to_owned() } else { format!("{number} secrets") };
+    if different > 0 {
+        let first: Vec<String> = report.secrets.iter().flat_map(|row| row.different.clone()).collect();
+        let what = format!("{} missing or different afterwards: {}.", secrets(different), listed(&first));
+        found.add(Fail, what, "Do not go on before this is explained.");
+    }
+    let unread: u64 = report.secrets.iter().filter(|row| !row.is_cut).map(|row| row.not_compared).sum();
+    if unread > 0 {
+        let what = format!("{unread} secrets or folders of secrets could not be compared.");
+        found.add(Inconclusive, what, "Rehearse again.");
+    }
+    for row in report.secrets.iter().filter(|row| row.is_cut) {
+        let what = format!("Of {} only the first {} secrets were compared.", row.mount, row.compared);
+        found.add(if row.compared == 0 { Inconclusive } else { Pass }, what, "");
+    }
+    let (Some(old), Some(new)) = (old, &facts.after) else { return };
+    let is_partial = new.unread.some_settings;
+    if is_partial && !old.unread.some_settings {
+        let what = "Not all policies, roles and settings could be read after the upgrade.";
+        found.add(Inconclusive, what, "Rehearse again.");
+    }
+    let compare = "Compare them on both versions before you upgrade.";
+    for (what, paths) in inventory_changes::lost(old, new, names) {
+        // What was not read only seems to be gone.
+        let verdict = if is_partial && what.ends_with("gone") { Inconclusive } else { Fail };
+        let advice = if what.contains(KEY_TWICE) { REMOVE_SECOND_KEY } else { compare };
+        found.add(verdict, format!("{what}: {}.", listed(&paths)), advice);
+    }
+    for row in &report.counts {
+        // Leases end by themselves, and servers tidy up old certificates.
+        let is_steady = !row.what.starts_with("leases") && !row.what.starts_with("certificates");
+        if is_steady && row.before.is_some() && row.after.is_none() {
+            let what = format!("The number of {} could not be read after the upgrade.", row.what);
+            found.add(Inconclusive, what, "Rehearse again.");
+        }
+        if let (Some(before), Some(after)) = (row.before, row.after)
+            && after < before
+            && is_steady
+        {
+            let what = format!("The number of {} went from {before} to {after}.", row.what);
+            found.add(Fail, what, compare);
+        }
+    }
+    if report.answers_changed > 0 {
+        let (changed, compared) = (report.answers_changed, report.answers_compared);
+        let what = format!("Settings that are answered differently: {changed} of {compared}.");
+        found.add(Pass, what, "Check that no script of yours reads them.");
+    }
+}
+
+/// One finding for each setting that is gone. Only a restriction is known to matter.
+fn dropped(facts: &CopyFacts, old: Option<&Inventory>, names: &Names, found: &mut Findings) {
+    let (Some(old), Some(new)) = (old, &facts.after) else { return };
+    for (setting, paths) in inventory_changes::dropped(facts.before.as_ref().unwrap_or(old), old, new) {
+        let name = shown(setting, names);
+        let paths: Vec<String> = paths.iter().map(|path| names.path(path)).collect();
+        if !is_restriction(setting) {
+            let what = format!("A setting that had a value is gone: `{name}` of {}.", listed(&paths));
+            found.add_undecided(
+                setting.to_owned(),
+                what,
+                "Look up what it does, and whether a client relies on that.",
+            );
+            continue;
+        }
+        found.add(
+            Fail,
+            format!("A restriction that was set is gone: `{name}` of {}.", listed(&paths)),
+            "Restrict access in another way first, or accept it with `gone` and `setting`.",
+        );
+    }
+}
+
+/// The parts of a setting can be named after paths.
+fn shown<'s>(setting: &'s str, names: &Names) -> &'s str {
+    if names.are_hidden() && setting.contains('/') { "…" } else { setting }
+}
+
+fn steps(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings) {
+    // After a Ctrl-C, for example, nobody waited for the node any more.
+    let is_cut_off = facts.broken_off.as_ref().is_some_and(|end| end.by != Cause::Server);
+    for step in report.steps.iter().filter(|step| step.stage == CopyStage::Upgrade) {
+        let node = &step.node;
+        if step.back_ms.is_none() && is_cut_off {
+            let what = format!("The rehearsal ended before {node} was back on {}.", step.to);
+            found.add(Inconclusive, what, "Rehearse again.");
+        } else if step.back_ms.is_none() {
+            let message = step
+                .last_words
+                .first()
+                .map(|message| format!(" Its last words: {message}"))
+                .unwrap_or_default();
+            let what = format!("{node} did not come back on {}.{message}", step.to);
+            found.add(Fail, what, "Do not upgrade before this is explained.");
+        } else if let Some(ms) = step.active_ms.filter(|ms| *ms > LONG_MS) {
+            let what = format!("When {node} was upgraded, no node was active for {:.0} s.", ms / 1e3);
+            found.add(Pass, what, "Plan a maintenance window. Many certificates and leases make it longer.");
+        }
+    }
+    if let Some(load) = report.load.as_ref().filter(|load| load.verdict != Pass) {
+        found.add(load.verdict, format!("The load during the upgrade: {}", load.said), "");
+    }
+}
+
+fn known_causes(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings) {
+    let causes = facts.logs.iter().flat_map(|logs| &logs.groups).filter_map(|group| group.cause.as_ref());
+    let means_of = |ids: &[&str]| -> Vec<&str> {
+        causes
+            .clone()
+            .filter(|cause| ids.contains(&cause.id.as_str()))
+            .map(|cause| cause.means.as_str())
+            .collect()
+    };
+    let (of_a_mount, of_audit) = (means_of(&OF_A_MOUNT), means_of(&[AUDIT_REFUSED]));
+    // With no audit device that works, the new version would not have responded to the inventory.
+    let audits = report.things.iter().any(|row| row.kind == ResourceKind::Audit && row.after == Seen::Works);
+    let mut reported: Vec<&str> = Vec::new();
+    for row in report.logs.iter().filter(|row| row.effect == Some(CauseEffect::Breaks)) {
+        let means = row.means.as_str();
+        if of_a_mount.contains(&means) || reported.contains(&means) {
+            continue;
+        }
+        reported.push(means);
+        match audits && of_audit.contains(&means) {
+            true => found.add(
+                Pass,
+                "Some audit entries could not be written. Later ones could.",
+                "A busy machine causes that too.",
+            ),
+            false => found.add(Fail, means, row.advice.clone()),
+        }
+    }
+}
+
+/// Reads that would make the server panic. Whoever else sends them should know.
+fn avoided(old: Option<&Inventory>, names: &Names, found: &mut Findings) {
+    for left in old.iter().flat_map(|old| &old.not_asked).filter(|left| left.why.contains("panics")) {
+        found.add(
+            Pass,
+            format!("Not read: {}. {}.", names.path(&left.what), left.why),
+            "Configure the engine, or disable it.",
+        );
+    }
+}
+
+fn unknown_errors(report: &UpgradeReport, found: &mut Findings) {
+    let unknown =
+        report.logs.iter().filter(|row| row.effect.is_none() && row.level > LogLevel::Warning).count();
+    if unknown > 0 {
+        let kinds =
+            if unknown == 1 { "a kind of error".to_owned() } else { format!("{unknown} kinds of errors") };
+        let what = format!("The new version logs {kinds} that the old one did not.");
+        found.add(Pass, what, "Read them in the table of log messages.");
+    }
+}
+
+/// The first few names, and how many more there are.
+pub(super) fn listed(names: &[String]) -> String {
+    const SHOWN: usize = 5;
+    match names {
+        [] => "none".to_owned(),
+        [one] => one.clone(),
+        names if names.len() > SHOWN => {
+            format!("{} and {} more", names[..SHOWN].join(", "), names.len() - SHOWN)
+        }
+        [most @ .., last] => format!("{} and {last}", most.join(", ")),
+    }
+}
+
+fn sentence(names: &[String]) -> String {
+    let text = listed(names);
+    let mut letters = text.chars();
+    letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
+}

@@ -1,0 +1,161 @@
+//! From the facts of a rehearsal on a copy to the upgrade report that says GO or NO-GO.
+//!
+//! The old version is judged as it was after its own restart. What did not work then is not blamed on the upgrade.
+
+mod accepted;
+mod clients;
+mod coverage;
+mod edits;
+mod findings;
+mod headline;
+mod inventory_changes;
+mod inventory_rows;
+mod new_log_messages;
+mod plugins;
+mod redact;
+mod resource_usage;
+mod rollback;
+mod untested;
+mod user_scripts;
+mod version_notes;
+
+use accepted::Acceptances;
+use findings::Findings;
+use redact::Names;
+use vaultquake_model::{
+    Acceptance, Accepted, COPY_SHEET_VERSION, CopyFacts, CopyFinding, CopyStep, KmsOpening, RehearsalFacts,
+    RehearsalReport, Rehearsed, Seen, UpgradeReport, Verdict,
+};
+
+/// Judges only what the copy holds. With `hide_paths`, paths and names of the cluster are replaced by tokens that are the
+/// same in the whole report.
+pub fn judge(facts: &CopyFacts, hide_paths: bool) -> UpgradeReport {
+    let (mut report, undecided) = of_contents(facts, Rehearsed::Upgrade, &Names::new(facts, hide_paths));
+    report.undecided = undecided.len() as u64;
+    report.copy.findings.extend(undecided.into_iter().map(|(_, finding)| finding));
+    decide(&mut report);
+    report.copy
+}
+
+/// Judges what the copy holds and what its clients get. What the operator has accepted decides nothing.
+pub fn judge_rehearsal(
+    facts: &CopyFacts,
+    seen: &RehearsalFacts,
+    accepted: &[Acceptance],
+    hide_paths: bool,
+) -> RehearsalReport {
+    let names = Names::new(facts, hide_paths);
+    seen.clients.iter().for_each(|clients| clients::register(clients, &names));
+    let mut accepted = Acceptances::new(accepted);
+    let facts = accepted.without_what_is_gone(facts);
+    let (mut report, undecided) = of_contents(&facts, seen.rehearsed, &names);
+    (report.rehearsed, report.checks) = (seen.rehearsed, seen.checks.clone());
+    report.kms_opening = seen
+        .kms_opening
+        .clone()
+        .map(|opening| KmsOpening { address: names.path(&opening.address), ..opening });
+    if let Some(changes) = &seen.config_changes {
+        untested::of_config(&mut report.copy.not_tested, changes);
+    }
+    let mut found = Findings::default();
+    if let Some(clients) = &seen.clients {
+        let mut open = Vec::new();
+        let mut judged = clients::judge(clients, (&mut accepted, &mut open), &names, &mut found);
+        report.change = edits::judge(clients, &open, &mut judged, &mut accepted, &names, &mut found);
+        let old = facts.control.as_ref().or(facts.before.as_ref());
+        judged.things_used = coverage::things_used(clients, &report.copy.things, old, &names);
+        coverage::judge(clients, &judged, &mut report.copy, &mut accepted, &names, &mut found);
+        report.clients = Some(judged);
+    }
+    user_scripts::judge(&facts, seen, &names, &mut found);
+    for (name, finding) in std::mem::take(&mut found.undecided).into_iter().chain(undecided) {
+        if !accepted.has_difference(&name) {
+            report.undecided += 1;
+            found.to_accept.push((Accepted::Difference { name }, finding.what.clone()));
+            found.all.push(finding);
+        }
+    }
+    accepted.report(&names, &mut found);
+    seen.usage.iter().for_each(|usage| resource_usage::judge(usage, &mut report.copy));
+    // Whom it concerns comes before why.
+    report.copy.findings.splice(..0, found.all);
+    report.to_accept = if hide_paths { Vec::new() } else { found.to_accept };
+    decide(&mut report);
+    report
+}
+
+fn decide(report: &mut RehearsalReport) {
+    // Stable, so that findings of the same gravity keep their order.
+    report.copy.findings.sort_by_key(|finding| std::cmp::Reverse(finding.verdict));
+    report.copy.verdict = report.copy.findings.first().map_or(Verdict::Pass, |finding| finding.verdict);
+    report.copy.headline = headline::headline(report);
+}
+
+/// The upgrade report without its verdict and headline, and the undecided differences that are not in it yet.
+fn of_contents(
+    facts: &CopyFacts,
+    rehearsed: Rehearsed,
+    names: &Names,
+) -> (RehearsalReport, Vec<(String, CopyFinding)>) {
+    let old = facts.control.as_ref().or(facts.before.as_ref());
+    let new = facts.after.as_ref();
+    let (logs, logs_usual) = new_log_messages::new(facts, names);
+    let mut report = UpgradeReport {
+        version: COPY_SHEET_VERSION,
+        verdict: Verdict::Inconclusive,
+        headline: String::new(),
+        from: facts.from.clone(),
+        to: facts.to.clone(),
+        began_at: facts.began_at,
+        took_ms: facts.took_ms,
+        snapshot_bytes: facts.snapshot.bytes,
+        snapshot_taken_at: facts.snapshot.taken_at,
+        restore_ms: facts.snapshot.restore_ms,
+        paths_hidden: names.are_hidden(),
+        findings: Vec::new(),
+        not_tested: untested::untested(facts, rehearsed, old, names),
+        things: Vec::new(),
+        changes: Vec::new(),
+        answers_compared: 0,
+        answers_changed: 0,
+        secrets: Vec::new(),
+        counts: Vec::new(),
+        logs,
+        logs_usual,
+        steps: facts.steps.iter().map(|step| without_names(step, names)).collect(),
+        load: facts.load.clone(),
+        attempts: new_log_messages::attempts(facts, names),
+        way_back: rollback::way_back(facts, old, names),
+        isolation: rollback::isolation(facts).1,
+        kept: facts.kept.clone(),
+    };
+    if let (Some(old), Some(new)) = (old, new) {
+        report.things = inventory_rows::rows(facts, old, new, names);
+        // Removing a mount can be the purpose of a change.
+        for row in report
+            .things
+            .iter_mut()
+            .filter(|row| rehearsed == Rehearsed::Change && row.after == Seen::Missing)
+        {
+            (row.verdict, row.why, row.advice) =
+                (Verdict::Pass, "The change removes it.".to_owned(), String::new());
+        }
+        report.secrets = inventory_changes::secrets(old, new, names);
+        report.counts = inventory_changes::counts(old, new, names);
+        let first = facts.before.as_ref().unwrap_or(old);
+        let changes = inventory_changes::settings(first, facts.control.as_ref(), new, names);
+        (report.changes, report.answers_compared, report.answers_changed) =
+            (changes.rows, changes.compared, changes.changed);
+    }
+    let found = findings::findings(facts, rehearsed, &report, old, names);
+    report.findings = found.all;
+    (report.into(), found.undecided)
+}
+
+fn without_names(step: &CopyStep, names: &Names) -> CopyStep {
+    let last_words = step.last_words.iter().map(|line| names.text(line)).collect();
+    CopyStep { last_words, ..step.clone() }
+}
+
+#[cfg(test)]
+mod tests;
