@@ -1,6 +1,6 @@
 //! Which server has which options and types. This module is data, taken from the servers' sources and programs.
 
-use crate::release::{Release, Version};
+use crate::release::Release;
 use std::sync::LazyLock;
 use {Kind::*, Section::*, Servers::*};
 
@@ -66,21 +66,21 @@ pub enum Servers {
     Vault,
     OpenBao,
     /// The version is the last that is known to lack it.
-    VaultAfter(Version),
-    OpenBaoAfter(Version),
+    VaultAfter([u64; 3]),
+    OpenBaoAfter([u64; 3]),
     /// The version is the first that lacks it.
-    OpenBaoBefore(Version),
+    OpenBaoBefore([u64; 3]),
 }
 
 impl Servers {
     pub fn include(self, release: &Release) -> bool {
         match self {
             Both => true,
-            Vault => release.is_vault,
-            OpenBao => !release.is_vault,
-            VaultAfter(last) => release.is_vault && release.version > last,
-            OpenBaoAfter(last) => !release.is_vault && release.version > last,
-            OpenBaoBefore(first) => !release.is_vault && release.version < first,
+            Vault => release.is_vault(),
+            OpenBao => !release.is_vault(),
+            VaultAfter(last) => release.is_vault() && release.version.numbers > last,
+            OpenBaoAfter(last) => !release.is_vault() && release.version.numbers > last,
+            OpenBaoBefore(first) => !release.is_vault() && release.version.numbers < first,
         }
     }
 }

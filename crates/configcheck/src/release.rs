@@ -1,92 +1,81 @@
 //! The server that a configuration is checked for, and the releases on which the rules were tried.
 
 use std::fmt;
-use vaultquake_model::{Server, enterprise_edition};
-
-pub(crate) type Version = [u32; 3];
+use vaultquake_model::{Product, Version, enterprise_edition};
 
 /// The oldest first.
-const VAULT_TRIED: [Version; 3] = [[1, 19, 0], [1, 21, 4], [2, 0, 1]];
-const OPENBAO_TRIED: [Version; 2] = [[2, 6, 2], [2, 7, 2]];
+const VAULT_TRIED: [Version; 3] =
+    [Version::new([1, 19, 0]), Version::new([1, 21, 4]), Version::new([2, 0, 1])];
+const OPENBAO_TRIED: [Version; 2] = [Version::new([2, 6, 2]), Version::new([2, 7, 2])];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Release {
-    pub(crate) is_vault: bool,
+    pub product: Product,
     pub(crate) version: Version,
     pub is_enterprise: bool,
 }
 
 impl Release {
     /// `None` if the version does not begin with two numbers. `1.21` is the newest release of that series that was tried.
-    pub fn of(server: &Server) -> Option<Self> {
-        let numbers = server.version.trim_start_matches('v').split(['+', '-']).next()?.split('.');
-        let numbers: Vec<u32> = numbers.map(|number| number.parse().ok()).collect::<Option<_>>()?;
-        let newest = Self::newest(server.product == "vault");
-        let of_series = newest.tried().iter().find(|tried| tried.starts_with(&numbers));
-        let version = match numbers[..] {
-            [major, minor] => of_series.copied().unwrap_or([major, minor, 0]),
-            [major, minor, patch] => [major, minor, patch],
-            _ => return None,
-        };
-        Some(Self { version, is_enterprise: enterprise_edition(&server.version).is_some(), ..newest })
+    pub fn new(product: Product, written: &str) -> Option<Self> {
+        let version = Version::parse(written)?;
+        let of_series =
+            tried(product).iter().find(|tried| version.is_series() && tried.series() == version.series());
+        let version = of_series.copied().unwrap_or(Version::new(version.numbers));
+        Some(Self { product, version, is_enterprise: enterprise_edition(written).is_some() })
     }
 
-    /// The newest release of Vault or of OpenBao that the rules know.
-    pub fn newest(is_vault: bool) -> Self {
-        let [.., vault] = VAULT_TRIED;
-        let [.., openbao] = OPENBAO_TRIED;
-        Self { is_vault, version: if is_vault { vault } else { openbao }, is_enterprise: false }
+    /// The newest release that the rules know.
+    pub fn newest(product: Product) -> Self {
+        let tried = tried(product);
+        Self { product, version: tried[tried.len() - 1], is_enterprise: false }
+    }
+
+    pub(crate) fn is_vault(&self) -> bool {
+        self.product == Product::Vault
+    }
+
+    pub(crate) fn other_product(&self) -> Product {
+        if self.is_vault() { Product::OpenBao } else { Product::Vault }
     }
 
     /// As `--server` takes it.
     pub fn spec(&self) -> String {
-        format!("{}@{}", self.product().to_lowercase(), self.version_and_edition())
+        format!("{}@{}", self.product, self.version_and_edition())
     }
 
-    fn version_and_edition(&self) -> String {
-        dotted(self.version) + if self.is_enterprise { "+ent" } else { "" }
-    }
-
-    pub(crate) fn product(&self) -> &'static str {
-        if self.is_vault { "Vault" } else { "OpenBao" }
+    pub fn version_and_edition(&self) -> String {
+        self.version.to_string() + if self.is_enterprise { "+ent" } else { "" }
     }
 
     /// The name of an environment variable, such as `VAULT_API_ADDR`.
     pub(crate) fn variable(&self, name: &str) -> String {
-        format!("{}_{name}", if self.is_vault { "VAULT" } else { "BAO" })
+        format!("{}_{name}", self.product.binary().to_uppercase())
     }
 
-    pub(crate) fn is_vault_since(&self, major: u32, minor: u32) -> bool {
-        self.is_vault && self.version >= [major, minor, 0]
-    }
-
-    pub fn is_openbao_since(&self, version: [u32; 3]) -> bool {
-        !self.is_vault && self.version >= version
+    pub fn is_since(&self, product: Product, numbers: [u64; 3]) -> bool {
+        self.product == product && self.version.numbers >= numbers
     }
 
     /// Whether it may have options and types that are in none of our lists.
     pub(crate) fn may_have_more(&self) -> bool {
-        self.is_enterprise || self.version > Self::newest(self.is_vault).version
-    }
-
-    fn tried(&self) -> &'static [Version] {
-        if self.is_vault { &VAULT_TRIED } else { &OPENBAO_TRIED }
+        self.is_enterprise || self.version > Self::newest(self.product).version
     }
 
     pub(crate) fn caveat(&self) -> Option<String> {
-        let tried: Vec<_> = self.tried().iter().copied().map(dotted).collect();
-        let is_tried = self.tried().contains(&self.version) && !self.is_enterprise;
+        let names: Vec<_> = tried(self.product).iter().map(Version::to_string).collect();
+        let is_tried = tried(self.product).contains(&self.version) && !self.is_enterprise;
         (!is_tried)
-            .then(|| format!("how {self} differs from {}, on which the rules were tried", tried.join(", ")))
+            .then(|| format!("how {self} differs from {}, on which the rules were tried", names.join(", ")))
     }
 }
 
-fn dotted([major, minor, patch]: Version) -> String {
-    format!("{major}.{minor}.{patch}")
+fn tried(product: Product) -> &'static [Version] {
+    if product == Product::Vault { &VAULT_TRIED } else { &OPENBAO_TRIED }
 }
 
 impl fmt::Display for Release {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.product(), self.version_and_edition())
+        write!(f, "{} {}", self.product.title(), self.version_and_edition())
     }
 }

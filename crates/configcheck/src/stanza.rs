@@ -63,8 +63,8 @@ impl<'c> Config<'c> {
                 (Section::Top, "service_registration") => ("service_registration", Section::Unlisted),
                 (Section::Top, "listener") => ("listener", Section::Listener),
                 (Section::Top, "telemetry") => ("telemetry", Section::Telemetry),
-                (Section::Top, "audit") if !self.release.is_vault => ("audit", Section::Audit),
-                (Section::Top, "plugin") if !self.release.is_vault => ("plugin", Section::Unlisted),
+                (Section::Top, "audit") if !self.release.is_vault() => ("audit", Section::Audit),
+                (Section::Top, "plugin") if !self.release.is_vault() => ("plugin", Section::Unlisted),
                 (Section::Listener, "telemetry") => ("listener.telemetry", Section::ListenerTelemetry),
                 (Section::Raft, _) if entry.key == "retry_join" => ("retry_join", Section::RetryJoin),
                 _ => continue,
@@ -75,7 +75,7 @@ impl<'c> Config<'c> {
                 let section = match (name, labels.first().map(|label| label.to_lowercase()).as_deref()) {
                     ("storage" | "ha_storage", Some("raft")) => Section::Raft,
                     ("storage" | "ha_storage", Some("postgresql")) => Section::Postgres,
-                    ("storage" | "ha_storage", Some("consul")) if self.release.is_vault => Section::Consul,
+                    ("storage" | "ha_storage", Some("consul")) if self.release.is_vault() => Section::Consul,
                     _ => section,
                 };
                 self.add(Stanza { name, labels, section, at, body, label });

@@ -166,14 +166,13 @@ fn judge(output: &str, wanted: &Wanted) -> Result<String, String> {
     let of_line = |line: &str| {
         let mut words = line.split([' ', ',']);
         let first = words.next()?;
-        let product =
-            [Product::Vault, Product::OpenBao].into_iter().find(|product| product.name() == first)?;
+        let product = Product::from_title(first)?;
         Some((product, words.next()?.strip_prefix('v')?.to_owned()))
     };
     let Some((product, version)) = output.lines().find_map(of_line) else {
         return Err(format!("{} reports no version of Vault or OpenBao", wanted.image));
     };
-    let reported = format!("{} {version}", product.name());
+    let reported = format!("{} {version}", product.title());
     if version == wanted.version && wanted.product.is_none_or(|wanted| wanted == product) {
         return Ok(reported);
     }
@@ -182,7 +181,7 @@ fn judge(output: &str, wanted: &Wanted) -> Result<String, String> {
         wanted.image,
         wanted.product.unwrap_or(product).name(),
         wanted.version,
-        product.name().to_lowercase()
+        product.name()
     ))
 }
 

@@ -6,52 +6,16 @@ use crate::resources::{
 };
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{Container, Pod, PodSpec, Service};
+pub use vaultquake_model::Product;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Product {
-    Vault,
-    OpenBao,
-}
-
-impl Product {
-    /// The label that a server puts on its own pod: `true` while it leads, `false` while it follows.
-    pub fn active_label(self) -> &'static str {
-        match self {
-            Product::Vault => "vault-active",
-            Product::OpenBao => "openbao-active",
-        }
-    }
-
-    pub fn sealed_label(self) -> &'static str {
-        match self {
-            Product::Vault => "vault-sealed",
-            Product::OpenBao => "openbao-sealed",
-        }
-    }
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Product::Vault => "Vault",
-            Product::OpenBao => "OpenBao",
-        }
-    }
-
-    pub fn program(self) -> &'static str {
-        match self {
-            Product::Vault => "vault",
-            Product::OpenBao => "bao",
-        }
-    }
-
-    pub fn of_image(image: &str) -> Option<Self> {
-        let name = image.split('@').next().unwrap_or_default().to_ascii_lowercase();
-        // The name of a registry or a project may contain the other product, so the last part counts first.
-        name.rsplit('/').find_map(|part| match (part.contains("openbao"), part.contains("vault")) {
-            (true, _) => Some(Product::OpenBao),
-            (false, true) => Some(Product::Vault),
-            _ => None,
-        })
-    }
+fn product_in(image: &str) -> Option<Product> {
+    let name = image.split('@').next().unwrap_or_default().to_ascii_lowercase();
+    // The name of a registry or a project may contain the other product, so the last part counts first.
+    name.rsplit('/').find_map(|part| match (part.contains("openbao"), part.contains("vault")) {
+        (true, _) => Some(Product::OpenBao),
+        (false, true) => Some(Product::Vault),
+        _ => None,
+    })
 }
 
 /// A cluster as its objects describe it.
@@ -275,6 +239,6 @@ pub fn server_of(spec: &PodSpec) -> Option<(&Container, Product)> {
     let by_name = spec.containers.iter().filter(|it| matches!(it.name.as_str(), "vault" | "openbao"));
     by_name.chain(&spec.containers).find_map(|container| {
         let image = container.image.as_deref().unwrap_or_default();
-        Some((container, Product::of_image(image).or_else(|| Product::of_image(&container.name))?))
+        Some((container, product_in(image).or_else(|| product_in(&container.name))?))
     })
 }

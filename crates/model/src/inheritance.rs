@@ -3,37 +3,28 @@
 //! A new release takes the place of the newest listed version before it, and inherits exactly the entries of that one.
 //! An entry that names only older versions was fixed in between, so it is not inherited and its return fails.
 
-use crate::Server;
+use crate::{Server, Version};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// `fixed in 2.0.1`, among the versions of an entry, lists a version that does not have the entry.
 pub const FIXED_IN: &str = "fixed in ";
 
-/// A version in the order of releases.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Release {
-    series: (u64, u64),
-    /// `None` for a whole series, which comes before its releases.
-    patch: Option<u64>,
-    /// A beta comes before the release with its number.
-    is_final: bool,
-}
-
-impl Release {
-    fn parse(version: &str) -> Option<Self> {
-        let version = version.trim_start_matches('v').split('+').next()?;
-        let mut numbers = version.split('-').next()?.split('.').map(str::parse);
-        let series = (numbers.next()?.ok()?, numbers.next()?.ok()?);
-        Some(Self { series, patch: numbers.next().transpose().ok()?, is_final: !version.contains('-') })
-    }
-}
+/// `only 2.7.2` names a version without listing it. So no other version inherits the entry, and that version still
+/// inherits the other entries.
+pub const ONLY: &str = "only ";
 
 impl Server {
+    /// Whether a version of an entry names this server with [`ONLY`].
+    #[doc(hidden)]
+    pub fn is_only(&self, product: &str, version: &str) -> bool {
+        version.strip_prefix(ONLY).is_some_and(|version| self.is_release(product, version))
+    }
+
     /// The listed server whose entries this one inherits. `listed` are the product and version of all entries of a
     /// file. `None` if this one is listed itself, or is neither newer than all nor a later release of a listed series.
     pub fn inherits_from<'a>(&self, listed: impl IntoIterator<Item = (&'a str, &'a str)>) -> Option<Server> {
-        let own = Release::parse(&self.version)?;
+        let own = Version::parse(&self.version)?;
         let versions: Vec<&str> = listed
             .into_iter()
             .filter(|(product, _)| *product == self.product)
@@ -42,10 +33,10 @@ impl Server {
         if versions.iter().any(|version| self.is_release(&self.product, version)) {
             return None;
         }
-        let releases = versions.iter().filter_map(|version| Some((Release::parse(version)?, *version)));
+        let releases = versions.iter().filter_map(|version| Some((Version::parse(version)?, *version)));
         let (before, after): (Vec<_>, Vec<_>) = releases.partition(|(release, _)| *release <= own);
         let (newest, version) = before.into_iter().max()?;
-        (after.is_empty() || newest.series == own.series)
+        (after.is_empty() || newest.series() == own.series())
             .then(|| Server { product: self.product.clone(), version: version.to_owned() })
     }
 }
@@ -95,6 +86,7 @@ mod tests {
             assert_eq!(from(version, &listed).as_deref(), Some(heir_of), "{version}");
         }
         assert_eq!(from("2.0.1", &["1.19.0", "1.21"]).as_deref(), Some("1.21"));
+        assert_eq!(from("2.0.1", &["1.21.4", "only 2.0.0", "only 2.0.1"]).as_deref(), Some("1.21.4"));
         assert_eq!(from("2.0.2", &["1.21.4", "fixed in 2.0.1"]).as_deref(), Some("2.0.1"));
     }
 

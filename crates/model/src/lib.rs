@@ -23,6 +23,7 @@ mod spec;
 pub mod testing;
 mod upgrade_check;
 mod verdict;
+mod version;
 
 pub use account::*;
 pub use criteria::*;
@@ -95,3 +96,4 @@ pub use upgrade_check::kms_tunnel::*;
 pub use upgrade_check::observations::*;
 pub use upgrade_check::report::*;
 pub use verdict::*;
+pub use version::*;

@@ -13,7 +13,7 @@ use serde_saphyr::Spanned;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
     ACTIONS_ROW, Assertion, FIXED_IN, FaultKind, FindingConditions, InvariantId, KnownFinding,
-    NodeRoleFilter, PRODUCTS, Phase, ViolationCode,
+    NodeRoleFilter, ONLY, PRODUCTS, Phase, Version, ViolationCode,
 };
 
 pub(super) const FILE_NAME: &str = "known-findings.yaml";
@@ -204,17 +204,14 @@ fn row(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
 /// A complete version. Patterns and partial versions match no server.
 fn version(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let written = text.value.trim();
-    let (fixed, version) =
-        written.strip_prefix(FIXED_IN).map_or(("", written), |version| (FIXED_IN, version));
-    let version = version.strip_prefix('v').unwrap_or(version);
-    let release = version.split(['-', '+']).next().unwrap_or_default();
-    let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
-    let fine = release.split('.').count() == 3 && release.split('.').all(is_number);
+    let prefix = [FIXED_IN, ONLY].into_iter().find(|prefix| written.starts_with(prefix)).unwrap_or_default();
+    let version = written[prefix.len()..].trim_start_matches('v');
+    let fine = Version::parse(version).is_some_and(|version| !version.is_series());
     if !fine {
         let message = format!("no server says that its version is `{}`", shorten(written));
         checker.error(text, message, "name each version in full, such as `[\"2.7.1\", \"2.7.2\"]`");
     }
-    fine.then(|| format!("{fixed}{version}"))
+    fine.then(|| format!("{prefix}{version}"))
 }
 
 #[cfg(test)]

@@ -53,11 +53,7 @@ pub(super) fn query_version(spec: &str, path: &Path) -> Result<(Product, String)
 pub fn read_version(output: &str) -> Option<(Product, String)> {
     output.lines().find_map(|line| {
         let mut words = line.split_whitespace();
-        let product = match words.next()? {
-            "OpenBao" => Product::OpenBao,
-            "Vault" => Product::Vault,
-            _ => return None,
-        };
+        let product = Product::from_title(words.next()?)?;
         let version = words.next()?.strip_prefix('v')?;
         Some((product, version.trim_end_matches(',').to_owned()))
     })

@@ -5,6 +5,7 @@ use super::{Pin, Product, bundled, platform};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
+use vaultquake_model::Version;
 
 /// A known or cached version.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,9 +22,9 @@ pub struct Listed {
 /// from the oldest.
 pub fn list(cache: &Path, pins: &[Pin]) -> Vec<Listed> {
     let platform = platform();
-    let mut all: BTreeSet<(Product, Vec<u64>, String)> = BTreeSet::new();
+    let mut all: BTreeSet<(Product, Option<Version>, String)> = BTreeSet::new();
     let mut add =
-        |product: Product, version: &str| all.insert((product, sort_key(version), version.to_owned()));
+        |product: Product, version: &str| all.insert((product, Version::parse(version), version.to_owned()));
     let pinned: Vec<_> = pins.iter().filter(|pin| pin.platform == platform).collect();
     for pin in &pinned {
         add(pin.product, pin.version);
@@ -43,11 +44,6 @@ pub fn list(cache: &Path, pins: &[Pin]) -> Vec<Listed> {
         Listed { product, version, pinned, cached: bundled.or(path.is_file().then_some(path)) }
     });
     listed.collect()
-}
-
-/// Compares numbers by value, so that 2.10 comes after 2.9.
-fn sort_key(version: &str) -> Vec<u64> {
-    version.split(|c: char| !c.is_ascii_digit()).filter_map(|part| part.parse().ok()).collect()
 }
 
 #[cfg(test)]

@@ -91,10 +91,9 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
 }
 
 fn of_another_server(known: &Known, release: &Release) -> (String, &'static str) {
-    let newest = Release::newest(release.is_vault);
+    let newest = Release::newest(release.product);
     let comes_later = options::find(known.section, known.name, &newest).is_some();
-    let owner =
-        if comes_later { newest.to_string() } else { Release::newest(!release.is_vault).product().into() };
+    let owner = if comes_later { newest.to_string() } else { release.other_product().title().into() };
     let mend = match known.name {
         "audit" => "remove it, and enable the device with `vault audit enable`",
         _ if comes_later => "remove it, or upgrade",
@@ -133,7 +132,7 @@ pub fn types(config: &Config, checked: &mut Checked) {
             continue;
         };
         // Vault looks the type of a storage up as it is written.
-        let written = stanza.labels.first().filter(|_| release.is_vault && name.ends_with("storage"));
+        let written = stanza.labels.first().filter(|_| release.is_vault() && name.ends_with("storage"));
         let kind = written.map_or(kind.as_str(), |label| *label);
         let is_plugin = name == "seal" && config.all("plugin").any(|plugin| plugin.labels == ["kms", kind]);
         let is_replaced = matches!(name, "storage" | "ha_storage")
@@ -149,15 +148,16 @@ pub fn types(config: &Config, checked: &mut Checked) {
             continue;
         }
         let similar = nearest(kind, types.iter().copied());
-        let of_other_product = options::types(name, &Release::newest(!release.is_vault)).contains(&kind);
+        let of_other_product =
+            options::types(name, &Release::newest(release.other_product())).contains(&kind);
         let mend = match similar {
             Some(similar) => format!("did you mean `{similar}`?"),
             None if kind.contains(['$', '{']) || release.may_have_more() && !of_other_product => {
                 checked.unknown.push(format!("whether {release} has this type of `{name}` ({})", stanza.at));
                 continue;
             }
-            None if kind == "pkcs11" && release.is_vault => ENTERPRISE.to_owned(),
-            None if name == "seal" && !release.is_vault => {
+            None if kind == "pkcs11" && release.is_vault() => ENTERPRISE.to_owned(),
+            None if name == "seal" && !release.is_vault() => {
                 "it is not built in: declare its plugin with `plugin \"kms\" \"TYPE\" { … }`".to_owned()
             }
             None if name == "storage" && of_other_product => {

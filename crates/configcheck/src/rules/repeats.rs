@@ -5,6 +5,7 @@ use crate::options;
 use crate::stanza::{Config, Setting};
 use std::collections::HashMap;
 use std::path::Path;
+use vaultquake_model::Product;
 use vaultquake_model::input::{Form, Hcl};
 
 /// A file may have only one of each, and that of a later file replaces it.
@@ -28,14 +29,15 @@ fn within(hcl: &Hcl, path: &Path, config: &Config, checked: &mut Checked) {
         let same = is_assigned.then(|| spellings.insert((&entry.key, entry.form), entry.line)).flatten();
         let replaced = is_scalar.then(|| scalars.insert(&entry.key, entry.line)).flatten();
         let Some(first) = same.or(replaced) else { continue };
-        let (severity, effect) = match (same.is_some() && config.release.is_vault_since(1, 21), is_scalar) {
-            (true, _) => (Severity::Error, format!("{} does not start", config.release)),
-            (false, true) => (Severity::Warning, "only the last value counts".to_owned()),
-            (false, false) if config.release.is_vault => {
-                (Severity::Warning, "Vault 1.21 will not start".to_owned())
-            }
-            (false, false) => continue,
-        };
+        let (severity, effect) =
+            match (same.is_some() && config.release.is_since(Product::Vault, [1, 21, 0]), is_scalar) {
+                (true, _) => (Severity::Error, format!("{} does not start", config.release)),
+                (false, true) => (Severity::Warning, "only the last value counts".to_owned()),
+                (false, false) if config.release.is_vault() => {
+                    (Severity::Warning, "Vault 1.21 will not start".to_owned())
+                }
+                (false, false) => continue,
+            };
         let what = format!("{} is already set in line {first}, so {effect}", quoted(&entry.key));
         let mend =
             if is_scalar { "remove one of the two" } else { "join the two, or write blocks without `=`" };

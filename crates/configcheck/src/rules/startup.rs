@@ -3,6 +3,7 @@
 use crate::finding::{Checked, Code, Doubt};
 use crate::options::Section;
 use crate::stanza::{Config, Setting};
+use vaultquake_model::Product;
 
 const OTHER_FILES: &str = "if the server has more files, check them together";
 
@@ -77,7 +78,7 @@ pub fn listeners(config: &Config, checked: &mut Checked) {
         let missing: Vec<_> =
             ["tls_cert_file", "tls_key_file"].into_iter().filter(|key| listener.get(key).is_none()).collect();
         // Without a certificate, OpenBao gets one by ACME.
-        if !config.release.is_vault && listener.get("tls_cert_file").is_none() {
+        if !config.release.is_vault() && listener.get("tls_cert_file").is_none() {
             checked.doubt(listener.at, "tls_cert_file", Doubt::Service);
             checked
                 .unknown
@@ -116,7 +117,7 @@ pub fn seals(config: &Config, checked: &mut Checked) {
 pub fn mlock(config: &Config, checked: &mut Checked) {
     let (release, raft) = (config.release, config.last("storage").filter(|it| it.section == Section::Raft));
     match (config.get("disable_mlock"), raft) {
-        (Some(setting), _) if !release.is_vault && setting.flag() == Some(false) => {
+        (Some(setting), _) if !release.is_vault() && setting.flag() == Some(false) => {
             let what = "OpenBao has no mlock, and does not start with `disable_mlock = false`";
             checked.error(
                 Code::UnsupportedOption,
@@ -127,7 +128,7 @@ pub fn mlock(config: &Config, checked: &mut Checked) {
         }
         _ if config.surroundings.has_other_files
             || config.surroundings.has("DISABLE_MLOCK") == Some(true) => {}
-        (None, Some(raft)) if release.is_vault_since(1, 20) => {
+        (None, Some(raft)) if release.is_since(Product::Vault, [1, 20, 0]) => {
             let what = format!(
                 "with Raft, {release} does not start unless `disable_mlock` or VAULT_DISABLE_MLOCK is set"
             );

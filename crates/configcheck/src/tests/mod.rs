@@ -5,12 +5,12 @@ mod trial;
 
 use crate::{Checked, Code, Release, check_texts};
 use cases::{SOUND, cases};
-use vaultquake_model::Server;
+use vaultquake_model::Product;
 use vaultquake_model::input::ConfigText;
 
 fn try_check(release: &str, texts: &[&str]) -> Result<Checked, &'static str> {
     let (product, version) = release.split_once('@').unwrap();
-    let release = Release::of(&Server { product: product.into(), version: version.into() }).unwrap();
+    let release = Release::new(Product::from_name(product).unwrap(), version).unwrap();
     let file = |(text, name): (&&str, char)| ConfigText {
         path: format!("{name}.hcl").into(),
         text: (*text).to_owned(),

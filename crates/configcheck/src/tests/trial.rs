@@ -4,6 +4,7 @@ use super::cases::SOUND;
 use crate::host::{Host, Outcome, Start};
 use crate::{Checked, Code, Release, Trial, verify};
 use std::path::Path;
+use vaultquake_model::Product;
 use vaultquake_model::Verdict;
 use vaultquake_model::input::{ConfigText, Hcl};
 
@@ -27,7 +28,7 @@ impl<F: Fn(&str) -> Outcome> Host for Scripted<F> {
 
 fn verified(text: &str, host: Option<&dyn Host>) -> (Checked, Trial) {
     let file = ConfigText { path: "a.hcl".into(), text: text.to_owned(), has_byte_order_mark: false };
-    verify(&[file], &Release::newest(true), host).unwrap()
+    verify(&[file], &Release::newest(Product::Vault), host).unwrap()
 }
 
 fn unverified(checked: &Checked) -> String {

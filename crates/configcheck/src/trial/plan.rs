@@ -157,7 +157,7 @@ fn of_stanza<'c>(config: &Config, stanza: &Stanza<'c>, is_remote_storage: bool) 
         }
         (Section::Raft, _) => Vec::from_iter(add("performance_multiplier", "1")),
         // Without a certificate, OpenBao would order one by ACME.
-        (Section::Listener, _) if !config.release.is_vault && stanza.get("tls_cert_file").is_none() => {
+        (Section::Listener, _) if !config.release.is_vault() && stanza.get("tls_cert_file").is_none() => {
             [add("tls_cert_file", CERTIFICATE), add("tls_key_file", KEY)].into_iter().flatten().collect()
         }
         _ => Vec::new(),

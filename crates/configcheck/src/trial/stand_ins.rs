@@ -90,7 +90,7 @@ impl<'h> StandIns<'h> {
         match (key.as_str(), setting.value) {
             // A slower election would only prolong the trial.
             ("performance_multiplier", _) if matches!(setting.number(), Some(1..=100)) => (neutral, None),
-            ("disable_mlock", _) if config.release.is_vault && setting.flag() != Some(true) => {
+            ("disable_mlock", _) if config.release.is_vault() && setting.flag() != Some(true) => {
                 (Edit::Keep, Some(Doubt::Machine))
             }
             ("retry_join", _) if stanza.section == Section::Raft => self.joins_in_string(setting),

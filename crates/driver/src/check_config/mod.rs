@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, at_hand};
 use vaultquake_configcheck::host::Host;
 use vaultquake_configcheck::{Release, verify};
-use vaultquake_model::Server;
+use vaultquake_model::Product;
 use vaultquake_model::input::{ConfigText, read_server_config_texts};
 
 pub use sandboxed_server::sandbox;
@@ -53,15 +53,14 @@ fn release_of(server: &str) -> Result<(Release, Option<PathBuf>), CommandError> 
                 (binary.product, binary.version, Some(binary.path))
             }
         };
-    let release = Release::of(&Server { product: product.to_string(), version: version.clone() });
+    let release = Release::new(product, &version);
     let release =
         release.ok_or_else(|| usage(format!("--server: `{version}` is not a version such as 1.21.4")))?;
     Ok((release, program))
 }
 
 fn program_at_hand(release: &Release) -> Option<PathBuf> {
-    let ServerSpec::Version { product, version } = release.spec().parse().ok()? else { return None };
-    Some(at_hand(product, &version, &ProvisionOptions::from_env().ok()?)?.path)
+    Some(at_hand(release.product, &release.version_and_edition(), &ProvisionOptions::from_env().ok()?)?.path)
 }
 
 /// The newest Vault, unless the files mention OpenBao or do not mention Vault.
@@ -71,5 +70,5 @@ fn guess(texts: &[ConfigText]) -> Release {
             |file: &ConfigText| file.path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
         texts.iter().any(|file| name(file).contains(word) || file.text.contains(word))
     };
-    Release::newest(!mentions("bao") && mentions("vault"))
+    Release::newest(if !mentions("bao") && mentions("vault") { Product::Vault } else { Product::OpenBao })
 }

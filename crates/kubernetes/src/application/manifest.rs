@@ -50,7 +50,7 @@ pub fn metadata(own_name: &str, runner: Option<&Pod>) -> ObjectMeta {
 
 /// The pod without its name and the Agent's configuration.
 pub fn template(servers: &Installation, runner: Option<&Pod>, has_tls: bool) -> Pod {
-    let program = servers.product.program();
+    let program = servers.product.binary();
     // The sidecar logs in by itself. The token is emptied, so that nobody takes that for the loss of one.
     let init = format!(
         "echo {STARTED}; trap 'exit 143' TERM; printf 'exit_after_auth = true\\n%s' \"$AGENT_CONFIG\" > init.hcl; \

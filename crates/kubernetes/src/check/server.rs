@@ -5,7 +5,7 @@ use super::mend::{Change, Edit, Mend};
 use super::process::Process;
 use super::process::environment::is_hidden;
 use super::process::mounts::{File, is_claimed};
-use crate::installation::{Installation, Product, active_selector};
+use crate::installation::{Installation, active_selector};
 use crate::resources::items;
 use k8s_openapi::Resource;
 use k8s_openapi::api::core::v1::{ConfigMap, Service};
@@ -48,7 +48,7 @@ impl Parsed {
             has_other_files: files.is_empty() || !process.unseen.is_empty() || !process.missing.is_empty(),
         };
         let tagged = release_of(installation);
-        let release = tagged.unwrap_or(Release::newest(installation.product == Product::Vault));
+        let release = tagged.unwrap_or(Release::newest(installation.product));
         Self { texts, files, release, is_release_guessed: tagged.is_none(), surroundings }
     }
 
@@ -64,8 +64,7 @@ fn path_of(file: &File) -> PathBuf {
 /// From a tag such as `2.7.2`, `1.21.1-ent` or `1.19.0-ubi`.
 fn release_of(installation: &Installation) -> Option<Release> {
     let (_, tag) = installation.image().split('@').next()?.rsplit('/').next()?.split_once(':')?;
-    let (product, version) = (installation.product.name().to_lowercase(), tag.replacen("-ent", "+ent.", 1));
-    Release::of(&vaultquake_model::Server { product, version })
+    Release::new(installation.product, &tag.replacen("-ent", "+ent.", 1))
 }
 
 /// How the servers agree on a leader.

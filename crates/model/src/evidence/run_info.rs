@@ -1,6 +1,6 @@
 //! `run.json`: the settings of the run and the server under test. It is written before the cluster starts.
 
-use crate::{FaultKind, NodeId, Phase, Scenario, code_field};
+use crate::{FaultKind, NodeId, Phase, Product, Scenario, Version, code_field};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -87,9 +87,12 @@ impl Server {
     /// OpenBao 2.7 moved the seals of cloud providers into plugins.
     #[doc(hidden)]
     pub fn lacks_cloud_seals(&self) -> bool {
-        let mut parts = self.version.split('.').map(|part| part.parse::<u32>().ok());
-        let version = parts.next().flatten().zip(parts.next().flatten());
-        self.product == "openbao" && version.is_some_and(|version| version >= (2, 7))
+        self.product == Product::OpenBao.name()
+            && Version::parse(&self.version).is_some_and(|it| it.series() >= (2, 7))
+    }
+
+    pub fn is_vault(&self) -> bool {
+        self.product == Product::Vault.name()
     }
 
     /// Whether an entry in a list of known differences or findings concerns this server. `1.21` means every
@@ -208,9 +211,15 @@ impl NodeRoleFilter {
 }
 
 /// The names of the products in `--server` and in known findings.
-pub const PRODUCTS: [&str; 2] = ["openbao", "vault"];
+pub const PRODUCTS: [&str; 2] = [Product::OpenBao.name(), Product::Vault.name()];
 
 impl KnownFinding {
+    /// Whether the finding names this server in any way.
+    #[doc(hidden)]
+    pub fn applies_to(&self, server: &Server) -> bool {
+        self.concerns(server) || self.versions.iter().any(|version| server.is_only(&self.server, version))
+    }
+
     /// Whether the finding was seen on this server.
     pub fn concerns(&self, server: &Server) -> bool {
         self.versions.iter().any(|seen| server.is_release(&self.server, seen))

@@ -71,7 +71,7 @@ impl Report<'_> {
 
     pub fn in_words(&self) -> String {
         let it = &self.installation;
-        let (product, pods) = (it.product.name(), it.replicas());
+        let (product, pods) = (it.product.title(), it.replicas());
         let plural = if pods == 1 { "" } else { "s" };
         let mut text = format!(
             "{product} {} in namespace {}: {pods} pod{plural}, image {}\n",
@@ -143,7 +143,7 @@ impl Report<'_> {
         let stale = |it: &Accepted| json!({ "code": it.code.name(), "object": it.object, "line": it.line });
         let it = &self.installation;
         json!({
-            "product": it.product.name().to_lowercase(),
+            "product": it.product.name(),
             "statefulset": it.name(),
             "namespace": it.namespace(),
             "replicas": it.replicas(),

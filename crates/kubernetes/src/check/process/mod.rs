@@ -248,7 +248,7 @@ impl<'r> Process<'r> {
         self.is_started = true;
         let mut paths = Vec::new();
         if by_entry_point {
-            let folder = format!("/{}/config", self.installation.product.name().to_lowercase());
+            let folder = format!("/{}/config", self.installation.product.name());
             paths.extend(mounts::mounted(&self.installation, &folder).map(|_| folder.clone()));
             let mounts =
                 items(&self.installation.container.volume_mounts).iter().map(|it| it.mount_path.clone());

@@ -9,6 +9,7 @@ use k8s_openapi::api::batch::v1::CronJob;
 use k8s_openapi::api::core::v1::Service;
 use serde_json::json;
 use vaultquake_configcheck::Address;
+use vaultquake_model::Product;
 
 /// The servers label their own pods, so the pod of a lost node keeps the label of the leader.
 pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
@@ -117,7 +118,7 @@ pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {
             client.variable
         );
         // With TLS, a redirect leads to the address of a pod, which certificates seldom have.
-        let is_served = server.parsed.release.is_openbao_since([2, 7, 2])
+        let is_served = server.parsed.release.is_since(Product::OpenBao, [2, 7, 2])
             && !server.parsed.is_release_guessed
             && !server.is_tls();
         let (severity, effect, why) = match is_served {

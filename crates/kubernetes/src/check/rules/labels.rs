@@ -91,7 +91,8 @@ fn does_not_start(server: &Server, stanza: &Stanza, checked: &mut Checked) -> bo
         return false;
     } else if let Some((option, variable)) = unnamed {
         let variable = format!("{}{variable}", server.process.prefixes()[0]);
-        let advice = format!("give the container {variable}, as the chart of {} does", server.product.name());
+        let advice =
+            format!("give the container {variable}, as the chart of {} does", server.product.title());
         (format!("{}: neither `{option}` nor {variable} is set", stanza.at), Mend::by_hand(advice))
     } else if gets_token == Some(false)
         && mounted(server, "/var/run/secrets/kubernetes.io/serviceaccount/token").is_none()
@@ -187,7 +188,7 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
         Mend::set(&format!("server.extraLabels.{label}"), "true")
             .and_set("server.service.publishNotReadyAddresses", false)
     };
-    let prefix = product.name().to_lowercase();
+    let prefix = product.name();
     for service in server.services() {
         let Some((selected, value)) = needed_label(server, service) else { continue };
         let (name, is_of_leader) = (name(service), selected.ends_with("-active") && value == "true");
@@ -200,12 +201,12 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
                     .advise("each pod gets the label when it is replaced; standbys forward to the leader"),
                 (false, true) => Mend::set("server.service.standby.enabled", false)
                     .advise("first send its clients to the service of all servers"),
-                (false, false) => Mend::by_hand(format!("let it select the label of {}", product.name())),
+                (false, false) => Mend::by_hand(format!("let it select the label of {}", product.title())),
             };
             checked
                 .add(severity, Code::LabelsOfTheOtherProduct, service, format!("Every client of the service {name} is cut off"))
                 .why("it selects pods by a label that these servers do not write, so it stays empty although they are healthy")
-                .seen(format!("{name} selects {selected}, and {} writes {}", product.name(), product.active_label()))
+                .seen(format!("{name} selects {selected}, and {} writes {}", product.title(), product.active_label()))
                 .mend(mend);
         } else if product == Product::Vault
             && is_of_leader
