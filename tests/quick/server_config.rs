@@ -42,7 +42,7 @@ fn json_gives_the_same_file_as_hcl() {
                listener \"tcp\" {\n tls_disable = 1\n telemetry { unauthenticated_metrics_access = true }\n}\n\
                user_lockout \"all\" { lockout_threshold = 3 }";
     let json = r#"{ "ui": false, "ui": true, "backend": { "raft": { "path": "/b", "trailing_logs": 5 } },
-        "listener": [{ "tcp": [{ "tls_disable": 1, "telemetry": [{ "unauthenticated_metrics_access": true }] }] }],
+        "listener": [{ "tcp": { "tls_disable": 1, "telemetry": [{ "unauthenticated_metrics_access": true }] } }],
         "user_lockout": [{ "all": { "lockout_threshold": 3 } }] }"#;
     assert_eq!(of_node(json).0, of_node(hcl).0);
 }

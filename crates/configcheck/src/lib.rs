@@ -5,7 +5,7 @@
 //! Internal: the library is the crate `vaultquake`.
 
 mod finding;
-mod options;
+pub mod options;
 mod release;
 mod rules;
 mod stanza;
@@ -28,7 +28,7 @@ use vaultquake_model::input::{ConfigFile, ConfigText, Hcl};
 
 /// Applies every rule to the files of one server, given in the order in which it reads them.
 pub fn check(files: &[ConfigFile], release: &Release) -> Checked {
-    apply_rules(&Config::of(files, release, Surroundings::default()))
+    apply_rules(&Config::new(files, release, Surroundings::default()))
 }
 
 fn apply_rules(config: &Config) -> Checked {
@@ -81,7 +81,7 @@ pub fn check_texts_in(
     if let Some(why) = other_kind(&files) {
         return Err(why);
     }
-    let mut by_rules = apply_rules(&Config::of(&files, release, surroundings));
+    let mut by_rules = apply_rules(&Config::new(&files, release, surroundings));
     by_rules.findings.splice(..0, checked.findings);
     Ok(by_rules)
 }
@@ -99,7 +99,7 @@ pub fn verify(
     let parse =
         |file: &ConfigText| Some(ConfigFile { path: file.path.clone(), hcl: Hcl::parse(&file.text).ok()? });
     let files: Vec<_> = texts.iter().filter_map(parse).collect();
-    let config = Config::of(&files, release, Surroundings::default());
+    let config = Config::new(&files, release, Surroundings::default());
     // The trial disables mlock through the environment, as the real server may.
     let is_fatal =
         |finding: &Finding| finding.severity == Severity::Error && finding.code != Code::MlockUnset;
@@ -144,7 +144,7 @@ fn judge_by_text<'c>(config: &Config<'c>) -> Vec<Judged<'c>> {
 
 fn other_kind(files: &[ConfigFile]) -> Option<&'static str> {
     let has = |keys: &[&str]| files.iter().any(|file| keys.iter().any(|key| !file.hcl.all(key).is_empty()));
-    if files.iter().map(|file| count_keys(&file.hcl)).sum::<usize>() > 2_000 {
+    if files.iter().map(|file| file.hcl.count_keys()).sum::<usize>() > 2_000 {
         Some("a configuration may have at most 2,000 keys; are these the right files?")
     } else if has(&["storage", "backend"]) {
         None
@@ -155,10 +155,6 @@ fn other_kind(files: &[ConfigFile]) -> Option<&'static str> {
     } else {
         has(&["path"]).then_some("this is a policy, not the configuration of a server")
     }
-}
-
-fn count_keys(hcl: &Hcl) -> usize {
-    hcl.entries().iter().map(|entry| 1 + count_keys(&entry.value)).sum()
 }
 
 #[cfg(test)]

@@ -1,12 +1,10 @@
-//! The blocks of a configuration as a server sees them, whether they are written in HCL or in JSON.
+//! The stanzas that a release reads, each with its place and its section of the option table.
 
 use crate::finding::Place;
 use crate::options::Section;
 use crate::release::Release;
 use crate::surroundings::Surroundings;
-use serde_json::Value;
-use std::path::Path;
-use vaultquake_model::input::{Attribute, ConfigFile, Form, Hcl};
+use vaultquake_model::input::{Attribute, Block, ConfigFile, Hcl};
 
 pub struct Config<'c> {
     pub release: &'c Release,
@@ -19,6 +17,7 @@ pub struct Config<'c> {
 pub struct Stanza<'c> {
     /// Such as `storage`, also if it is written as `backend`. Empty for the top level.
     pub name: &'static str,
+    kind: Option<String>,
     pub labels: Vec<&'c str>,
     pub section: Section,
     pub at: Place<'c>,
@@ -37,12 +36,13 @@ pub struct Setting<'c> {
 }
 
 impl<'c> Config<'c> {
-    pub fn of(files: &'c [ConfigFile], release: &'c Release, surroundings: Surroundings) -> Self {
+    pub fn new(files: &'c [ConfigFile], release: &'c Release, surroundings: Surroundings) -> Self {
         let mut config = Self { release, surroundings, stanzas: Vec::new() };
         for ConfigFile { path, hcl } in files {
             let at = Place { path, line: 1 };
             config.add(Stanza {
                 name: "",
+                kind: None,
                 labels: Vec::new(),
                 section: Section::Top,
                 at,
@@ -56,9 +56,9 @@ impl<'c> Config<'c> {
     fn add(&mut self, parent: Stanza<'c>) {
         self.stanzas.push(parent.clone());
         for entry in parent.body.entries() {
-            let (name, section) = match (parent.section, entry.key.to_lowercase().as_str()) {
-                (Section::Top, "storage" | "backend") => ("storage", Section::Unlisted),
-                (Section::Top, "ha_storage" | "ha_backend") => ("ha_storage", Section::Unlisted),
+            let (name, section) = match (parent.section, entry.name().as_str()) {
+                (Section::Top, "storage") => ("storage", Section::Unlisted),
+                (Section::Top, "ha_storage") => ("ha_storage", Section::Unlisted),
                 (Section::Top, "seal") => ("seal", Section::Unlisted),
                 (Section::Top, "service_registration") => ("service_registration", Section::Unlisted),
                 (Section::Top, "listener") => ("listener", Section::Listener),
@@ -69,16 +69,25 @@ impl<'c> Config<'c> {
                 (Section::Raft, _) if entry.key == "retry_join" => ("retry_join", Section::RetryJoin),
                 _ => continue,
             };
-            for (labels, at, body) in blocks(parent.at.path, entry) {
+            for block in entry.blocks() {
+                let (kind, Block { labels, line, body }) = (block.kind(name), block);
                 let label = labels.last().copied();
                 let labels: Vec<_> = labels.iter().map(|label| label.key.as_str()).collect();
-                let section = match (name, labels.first().map(|label| label.to_lowercase()).as_deref()) {
+                let section = match (name, kind.as_deref()) {
                     ("storage" | "ha_storage", Some("raft")) => Section::Raft,
                     ("storage" | "ha_storage", Some("postgresql")) => Section::Postgres,
                     ("storage" | "ha_storage", Some("consul")) if self.release.is_vault() => Section::Consul,
                     _ => section,
                 };
-                self.add(Stanza { name, labels, section, at, body, label });
+                self.add(Stanza {
+                    name,
+                    kind,
+                    labels,
+                    section,
+                    at: Place { line, ..parent.at },
+                    body,
+                    label,
+                });
             }
         }
     }
@@ -119,30 +128,6 @@ pub(crate) fn nested(value: &Hcl) -> Vec<&Hcl> {
     [vec![value], inner].concat()
 }
 
-/// The blocks under a key, each with its labels. In JSON, the keys of an object that holds only objects are labels.
-fn blocks<'c>(path: &'c Path, entry: &'c Attribute) -> Vec<(Vec<&'c Attribute>, Place<'c>, &'c Hcl)> {
-    let bodies = match &entry.value {
-        Hcl::List(bodies) => bodies.iter().collect(),
-        body => vec![body],
-    };
-    let mut found = Vec::new();
-    for body in bodies {
-        let Hcl::Block(inner) = body else { continue };
-        let holds_objects = !inner.is_empty() && inner.iter().all(|it| matches!(it.value, Hcl::Block(_)));
-        // The options of an audit device are its only content, and no label.
-        let has_options = inner.iter().any(|it| it.key == "options");
-        if entry.form == Form::Labelled || entry.form == Form::Json && holds_objects && !has_options {
-            for label in inner {
-                let labelled = |(labels, at, body)| ([vec![label], labels].concat(), at, body);
-                found.extend(blocks(path, label).into_iter().map(labelled));
-            }
-        } else {
-            found.push((Vec::new(), Place { path, line: entry.line }, body));
-        }
-    }
-    found
-}
-
 impl<'c> Stanza<'c> {
     pub fn settings(&self) -> impl Iterator<Item = Setting<'c>> + use<'c> {
         let path = self.at.path;
@@ -159,13 +144,9 @@ impl<'c> Stanza<'c> {
         self.settings().filter(|setting| self.section.is_same(key, setting.key)).last()
     }
 
-    /// Its type in lower case, such as `tcp`. A listener and an audit device may also give it as an option.
+    /// Its type in lower case, such as `tcp`.
     pub fn kind(&self) -> Option<String> {
-        let option = self.get("type").filter(|_| matches!(self.section, Section::Listener | Section::Audit));
-        option
-            .and_then(Setting::text)
-            .or(self.labels.first().map(|&label| label.to_owned()))
-            .map(|it| it.to_lowercase())
+        self.kind.clone()
     }
 
     pub fn is(&self, kind: &str) -> bool {
@@ -179,67 +160,22 @@ impl<'c> Stanza<'c> {
 }
 
 impl Setting<'_> {
-    /// Whether a tool has yet to put the value in, or the server looks it up.
-    pub fn is_template(self) -> bool {
-        // Such as `API_ADDR`, which the Helm charts replace.
-        let is_marker =
-            |text: &str| text.contains('_') && text.chars().all(|c| c.is_ascii_uppercase() || c == '_');
-        let is_one = |text: &str| {
-            text.contains("${") || text.contains("{{") || text.starts_with('$') || is_marker(text)
-        };
-        matches!(self.value, Hcl::Scalar(Value::String(text)) if is_one(text))
-    }
-
     /// Whether it is a template, or a list or a block with one.
     pub(crate) fn has_template(self) -> bool {
-        nested(self.value).into_iter().any(|value| Setting { value, ..self }.is_template())
+        nested(self.value).into_iter().any(Hcl::is_template)
     }
 
     /// A value that is there, and no template, list or block.
     pub fn text(self) -> Option<String> {
-        match self.value {
-            Hcl::Scalar(Value::String(text)) => {
-                (!text.is_empty() && !self.is_template()).then(|| text.clone())
-            }
-            Hcl::Scalar(Value::Null) | Hcl::List(_) | Hcl::Block(_) => None,
-            Hcl::Scalar(other) => Some(other.to_string()),
-        }
+        self.value.text().filter(|_| !self.value.is_template())
     }
 
     pub fn flag(self) -> Option<bool> {
-        match (self.value, self.text()?.as_str()) {
-            (_, "0" | "f" | "F" | "false" | "False" | "FALSE") => Some(false),
-            (Hcl::Scalar(Value::Number(_)), _) | (_, "1" | "t" | "T" | "true" | "True" | "TRUE") => {
-                Some(true)
-            }
-            _ => None,
-        }
+        self.value.flag()
     }
 
     pub fn number(self) -> Option<i64> {
         self.text()?.parse().ok()
-    }
-
-    /// Servers take seconds, whole days as in `30d`, or the durations of Go, which have no days.
-    pub fn seconds(self) -> Option<f64> {
-        const UNITS: [(&str, f64); 7] =
-            [("ns", 1e-9), ("us", 1e-6), ("µs", 1e-6), ("ms", 1e-3), ("s", 1.0), ("m", 60.0), ("h", 3600.0)];
-        if let Hcl::Scalar(Value::Number(number)) = self.value {
-            return number.as_f64();
-        }
-        let text = self.text()?;
-        let (whole, scale) = text.strip_suffix('d').map_or((text.as_str(), 1.0), |days| (days, 86_400.0));
-        if let Ok(whole) = whole.parse::<i64>() {
-            return Some(whole as f64 * scale);
-        }
-        let (mut rest, mut total) = (text.trim_start_matches(['+', '-']), 0.0);
-        while !rest.is_empty() {
-            let (number, after) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit() && c != '.')?);
-            let (unit, scale) = UNITS.into_iter().find(|(unit, _)| after.starts_with(unit))?;
-            total += number.parse::<f64>().ok()? * scale;
-            rest = &after[unit.len()..];
-        }
-        Some(total)
     }
 }
 

@@ -41,7 +41,7 @@ pub fn doubt(config: &Config, stanza: &Stanza, setting: Setting) -> Option<Doubt
         (Kind::Flag | Kind::BareFlag, _) => setting.flag().is_some(),
         (Kind::Word(words), _) => words.contains(&string),
         (Kind::Number, _) => setting.number().is_some_and(|number| is_small(number as f64)),
-        (Kind::Duration, _) => !string.contains('-') && setting.seconds().is_some_and(is_small),
+        (Kind::Duration, _) => !string.contains('-') && setting.value.seconds().is_some_and(is_small),
         (Kind::Networks, _) => {
             let items = syntax::items(setting);
             !items.is_empty() && items.iter().all(|item| syntax::is_network(item))

@@ -16,6 +16,7 @@ use vaultquake_cluster::sandbox::OperatorSeal;
 use vaultquake_conformance::Divergences;
 use vaultquake_model::input::{
     Hcl, is_token, read_password, read_text, read_token, read_unseal_keys, read_unseal_or_recovery_keys,
+    typed_stanzas,
 };
 use vaultquake_model::{AttachFile, AttachSwitch, TLS_NOT_VERIFIED};
 use vaultquake_run::snapshot_copy::look_into;
@@ -166,8 +167,7 @@ fn check_attach(path: &Path, file: &AttachFile) -> Checked {
 fn check_other(path: &Path, seed: Option<u64>) -> Checked {
     let text = read_text(path).unwrap_or_default();
     let seal = Hcl::parse(&text).ok().and_then(|config| {
-        let kinds =
-            config.all("seal").into_iter().flat_map(Hcl::attributes).map(|(kind, _)| kind.to_lowercase());
+        let kinds = typed_stanzas(&config.entries(), "seal").ok()?.into_iter().map(|(kind, _)| kind);
         Some(kinds.collect::<Vec<_>>()).filter(|kinds| !kinds.is_empty())
     });
     let is_yaml = path.extension().is_some_and(|ending| ending == "yaml" || ending == "yml");

@@ -1,9 +1,10 @@
 //! Options that the server ignores, and types that it does not have.
 
 use crate::finding::{Checked, Code, Severity, quoted};
-use crate::options::{self, Known, OF_EVERY_STORAGE, Section};
+use crate::options::{self, Known, Section};
 use crate::release::Release;
 use crate::stanza::{Config, Setting, Stanza, nearest};
+use vaultquake_model::input::how_to_write_type;
 
 /// No storage, seal or registration has an option of these names.
 const NEVER_UNLISTED: [&str; 11] = [
@@ -31,7 +32,7 @@ pub fn options(config: &Config, checked: &mut Checked) {
         for setting in stanza.settings() {
             let is_read = match stanza.section {
                 Section::Unlisted => !NEVER_UNLISTED.contains(&setting.key),
-                _ if is_storage && OF_EVERY_STORAGE.contains(&setting.key) => true,
+                _ if is_storage && options::is_of_every_storage(setting.key) => true,
                 section => options::find(section, setting.key, config.release).is_some(),
             };
             // Without a type, the block is refused as a whole.
@@ -126,9 +127,7 @@ pub fn types(config: &Config, checked: &mut Checked) {
         let types = options::types(name.trim_start_matches("ha_"), release);
         let Some(kind) = stanza.kind() else {
             let what = format!("`{name}` has no type, so the server does not start");
-            let mend =
-                format!("write `{name} \"TYPE\" {{ … }}`; in JSON, the type holds an object and no list");
-            checked.error(Code::UnsupportedType, stanza.at, what, mend);
+            checked.error(Code::UnsupportedType, stanza.at, what, how_to_write_type(name));
             continue;
         };
         // Vault looks the type of a storage up as it is written.

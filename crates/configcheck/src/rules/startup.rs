@@ -35,7 +35,7 @@ pub fn storage(config: &Config, checked: &mut Checked) {
             (raft.get("path"), "path", "RAFT_PATH"),
         ]);
         let seconds =
-            |key, default| raft.get(key).map_or(Some(default), Setting::seconds).filter(|s| *s > 0.0);
+            |key, default| raft.get(key).map_or(Some(default), |it| it.value.seconds()).filter(|s| *s > 0.0);
         let intervals =
             (seconds("autopilot_reconcile_interval", 10.0), seconds("autopilot_update_interval", 2.0));
         if matches!(intervals, (Some(reconcile_s), Some(update_s)) if reconcile_s < update_s) {

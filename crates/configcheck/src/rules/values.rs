@@ -19,7 +19,7 @@ pub fn kinds(config: &Config, checked: &mut Checked) {
         for setting in stanza.settings().filter(|setting| last[setting.key] == setting.value) {
             // A server looks up `{{ GetPrivateIP }}` itself.
             let is_lookup = matches!(setting.value, Hcl::Scalar(Value::String(text)) if text.contains("Get"));
-            if setting.is_template() && !(is_lookup && setting.key.contains("addr")) {
+            if setting.value.is_template() && !(is_lookup && setting.key.contains("addr")) {
                 placeholders.push(setting.at);
             }
             let Some(known) = options::find(stanza.section, setting.key, config.release) else { continue };
@@ -76,7 +76,9 @@ fn wanted(kind: Kind, stanza: &Stanza, setting: Setting) -> Option<String> {
                 && syntax::items(setting).iter().all(|name| name.is_empty() || name.starts_with("TLS_")),
             "one string of IANA names with commas, such as \"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256\"",
         ),
-        Kind::Duration => (setting.seconds().is_some(), "a duration such as \"90s\", \"1h30m\" or \"30d\""),
+        Kind::Duration => {
+            (setting.value.seconds().is_some(), "a duration such as \"90s\", \"1h30m\" or \"30d\"")
+        }
         Kind::Text => (is_scalar, "one string"),
         Kind::Word(_)
             if stanza.section == Section::Listener && stanza.is_on("tls_disable") != Some(false) =>
@@ -118,7 +120,7 @@ pub fn pem(config: &Config, checked: &mut Checked) {
 
 pub fn lease_ttls(config: &Config, checked: &mut Checked) {
     let (default, max) = (config.get("default_lease_ttl"), config.get("max_lease_ttl"));
-    let seconds = |setting: Option<Setting>| match setting.map_or(Some(0.0), Setting::seconds) {
+    let seconds = |setting: Option<Setting>| match setting.map_or(Some(0.0), |it| it.value.seconds()) {
         Some(0.0) => Some(LEASE_TTL_S),
         other => other,
     };

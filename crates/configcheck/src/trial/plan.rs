@@ -3,7 +3,7 @@
 use super::host::{CERTIFICATE, CONTROL_ADDRESS, FOLDER, Host, KEY, Start};
 use super::stand_ins::{self, API_ADDR, CLUSTER_ADDR, Edit, STORE, StandIns};
 use crate::finding::{Doubt, Place};
-use crate::options::{OF_EVERY_STORAGE, Section};
+use crate::options::{Section, is_of_every_storage};
 use crate::stanza::{Config, Setting, Stanza};
 use serde_json::json;
 use std::ops::Range;
@@ -64,7 +64,7 @@ impl<'c> Plan<'c> {
             }
             splices.extend(of_stanza(config, stanza, is_remote_storage));
             for setting in config.values(stanza) {
-                if !is_remote_storage || OF_EVERY_STORAGE.contains(&setting.key) {
+                if !is_remote_storage || is_of_every_storage(setting.key) {
                     let (tried, doubt) = stand_ins.choose(config, stanza, setting, items.len());
                     let neutral = stand_ins::neutral(stanza, setting, items.len());
                     items.push(Item { stanza, setting, tried, doubt, neutral });
@@ -138,11 +138,12 @@ fn of_stanza<'c>(config: &Config, stanza: &Stanza<'c>, is_remote_storage: bool) 
     };
     match (stanza.section, stanza.label) {
         (Section::Top, _) => {
-            let is_replaced = |key: &str| {
-                OF_SERVICES.iter().any(|name| key.eq_ignore_ascii_case(name) && config.last(name).is_some())
-            };
-            let keys =
-                stanza.settings().filter(|it| is_replaced(it.key)).map(|it| it.written.key_span.clone());
+            let is_replaced =
+                |key: &str| OF_SERVICES.iter().any(|name| key == *name && config.last(name).is_some());
+            let keys = stanza
+                .settings()
+                .filter(|it| is_replaced(&it.written.name()))
+                .map(|it| it.written.key_span.clone());
             let values = config.values(stanza);
             let keys = keys.filter(|span| values.iter().all(|value| value.written.key_span != *span));
             keys.map(|span| Splice { path, text: left_out(10_000 + span.start), span }).collect()

@@ -53,7 +53,7 @@ impl Parsed {
     }
 
     pub fn config(&self) -> Config<'_> {
-        Config::of(&self.files, &self.release, self.surroundings.clone())
+        Config::new(&self.files, &self.release, self.surroundings.clone())
     }
 }
 

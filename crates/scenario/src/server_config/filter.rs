@@ -1,24 +1,25 @@
 //! Decides for each option of a block whether nodes get it, and notes what they do not get.
 
-use super::known_options::{Treatment, UNKNOWN, treatment};
-use super::values::{blocks, is_block, is_name, shown, text, typed};
 use serde_json::Value;
+use vaultquake_configcheck::options::{self, ForNodes, for_nodes};
 use vaultquake_model::ConfigChangeKind::{LeftOut, Replaced};
-use vaultquake_model::input::{Attribute, Form, Hcl};
+use vaultquake_model::input::{Attribute, Form, Hcl, typed_stanzas};
 use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig};
+
+const UNKNOWN: &str = "Vaultquake knows no such option in this place, so it could reach the outside";
 
 /// What makes a server look outside of its file, or makes HCL read a string beyond its closing quote.
 const INDIRECT: [&str; 4] = ["env://", "file://", "{{", "${"];
 
-/// The options that nodes get of these. `stanza` is as for [`treatment`].
+/// The options that nodes get of these. `stanza` is as for [`for_nodes`].
 pub fn filter(config: &mut ServerConfig, stanza: &str, attributes: &[&Attribute]) -> Vec<ConfigOption> {
     let mut options = Vec::new();
     for (index, attribute) in attributes.iter().enumerate() {
         // Newer servers refuse an option that HCL assigns twice in the same way. Of other repetitions the last counts.
-        let again = |other: &&&Attribute| other.key == attribute.key && !is_block(&other.value);
+        let again = |other: &&&Attribute| other.key == attribute.key && !other.value.is_block();
         let is_refused_with = |other: &&Attribute| other.form == attribute.form && other.form != Form::Json;
         let is_twice = attributes.iter().filter(again).filter(|other| is_refused_with(other)).count() > 1;
-        if !is_twice && !is_block(&attribute.value) && attributes[index + 1..].iter().any(|it| again(&it)) {
+        if !is_twice && !attribute.value.is_block() && attributes[index + 1..].iter().any(|it| again(&it)) {
             continue;
         }
         match options_for(config, stanza, attribute) {
@@ -39,7 +40,7 @@ pub fn filter(config: &mut ServerConfig, stanza: &str, attributes: &[&Attribute]
 fn options_for(
     config: &mut ServerConfig,
     stanza: &str,
-    Attribute { key, value, .. }: &Attribute,
+    attribute @ Attribute { key, value, .. }: &Attribute,
 ) -> Result<Vec<ConfigOption>, &'static str> {
     // Servers compare names by Unicode's rules, in which `ſ` is an `s`.
     if !is_name(key) {
@@ -49,33 +50,58 @@ fn options_for(
     let mut inside = |labels: Vec<String>, body: &Hcl| {
         ConfigOption::block(key, labels, filter(config, &format!("{stanza}{name}."), &body.entries()))
     };
-    match (name.as_str(), treatment(stanza, &name)) {
-        ("user_lockout", _) if is_block(value) => {
-            let named = typed(value).into_iter().filter(|(label, _)| is_name(label));
+    match (name.as_str(), for_nodes(stanza, &name)) {
+        ("user_lockout", _) if value.is_block() => {
+            let named = typed_stanzas(&[attribute], &name).map_err(|_| UNKNOWN)?;
+            let named = named.into_iter().filter(|(label, _)| is_name(label));
             Ok(named.map(|(label, body)| inside(vec![label], body)).collect())
         }
         ("custom_response_headers", _) => Ok(vec![headers(key, value)?]),
-        (_, Treatment::LookInside) if is_block(value) => {
-            Ok(blocks(value).into_iter().map(|body| inside(Vec::new(), body)).collect())
+        (_, ForNodes::LookInside) if value.is_block() => {
+            Ok(value.bodies().into_iter().map(|body| inside(Vec::new(), body)).collect())
         }
-        (_, Treatment::Keep) => {
+        (_, ForNodes::Keep) => {
             let value = plain(value)?;
             hinders_the_run(&name, &text(&value)).map_or(Ok(vec![ConfigOption::plain(key, value)]), Err)
         }
         // A single word or number is no address and no path.
-        (_, Treatment::Misspelt) => match plain(value)? {
+        (_, ForNodes::Unvetted) if is_misspelt(&name) => match plain(value)? {
             value if text(&value).chars().all(|c| c.is_ascii_alphanumeric()) && text(&value).len() <= 12 => {
                 Ok(vec![ConfigOption::plain(key, value)])
             }
             _ => Err(UNKNOWN),
         },
-        (_, Treatment::Replace(why)) => {
+        (_, ForNodes::Replace(why)) => {
             config.note(Replaced, format!("{stanza}{key}"), why);
             Ok(vec![ConfigOption { name: key.clone(), value: ConfigValue::OfNode }])
         }
-        (_, Treatment::LeaveOut(why)) => Err(why),
-        (_, Treatment::LookInside) => Err(UNKNOWN),
+        (_, ForNodes::LeaveOut(why)) => Err(why),
+        (_, ForNodes::LookInside | ForNodes::Unvetted) => Err(UNKNOWN),
     }
+}
+
+/// Whether the name differs from a harmless option by a slip of the pen.
+fn is_misspelt(name: &str) -> bool {
+    let mut harmless = options::table().filter(|known| known.for_nodes == ForNodes::Keep);
+    harmless.any(|known| known.name.len() > 7 && strsim::osa_distance(known.name, name) <= 2)
+}
+
+/// Whether the text can only be a name. Anything else may be a secret in the wrong place, or disturb a terminal.
+fn is_name(text: &str) -> bool {
+    const CHARS_MAX: usize = 64;
+    let is_part = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
+    text.starts_with(|c: char| c.is_ascii_alphabetic())
+        && text.len() <= CHARS_MAX
+        && text.chars().all(is_part)
+        && vaultquake_model::input::kind_of(text).is_none()
+}
+
+pub fn shown(name: &str) -> &str {
+    if is_name(name) { name } else { "(unreadable name)" }
+}
+
+fn text(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
 fn plain(value: &Hcl) -> Result<Value, &'static str> {
@@ -98,7 +124,7 @@ fn direct(text: &str) -> Result<&str, &'static str> {
 
 /// The headers of responses by status, which have any names.
 fn headers(name: &str, value: &Hcl) -> Result<ConfigOption, &'static str> {
-    if !is_block(value) {
+    if !value.is_block() {
         return Ok(ConfigOption::plain(direct(name)?, plain(value)?));
     }
     let options = value.attributes().into_iter().map(|(name, value)| headers(name, value));

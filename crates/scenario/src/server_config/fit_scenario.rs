@@ -1,12 +1,11 @@
 //! Makes a scenario say what the configuration says, so that it is checked and judged as it runs.
 
-use super::known_options::lists;
 use super::read::of_scenario;
-use super::values::{is_true, kept};
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use crate::validate::seal;
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Overruled, Replaced};
+use vaultquake_model::input::Hcl;
 use vaultquake_model::{Blueprint, ConfigOption, ConfigValue, Scenario, SealKind, ServerConfig, Storage};
 
 /// The stand-in for its seal. A transit seal works with every version and needs no other program.
@@ -37,8 +36,8 @@ pub(crate) fn put_in_place(
 /// A scenario that is about a seal that opens itself keeps it.
 fn fit_blueprint(config: &mut ServerConfig, names_a_seal: bool, blueprint: &mut Blueprint) {
     let of_listener = |name| kept(config.stanza("listener"), |option| option.is(name));
-    blueprint.tls.enabled = !of_listener("tls_disable").is_some_and(|value| is_true(&value));
-    blueprint.tls.min_version = of_listener("tls_min_version").unwrap_or_else(|| "tls12".to_owned());
+    blueprint.tls.enabled = of_listener("tls_disable").flag() != Some(true);
+    blueprint.tls.min_version = of_listener("tls_min_version").text().unwrap_or_else(|| "tls12".to_owned());
     if !names_a_seal {
         seal::replace(blueprint, seal_kind(config), "Your configuration decides");
     }
@@ -61,11 +60,11 @@ pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
     let storage = storage.unwrap_or_default();
     // Unlike all other names, those of the storage's options must be in lower case.
     let multiplier = kept(config.stanza("storage"), |option| option.name == "performance_multiplier");
-    let multiplier = multiplier.and_then(|value| value.parse().ok()).filter(|_| storage.is_raft());
+    let multiplier = multiplier.text().and_then(|value| value.parse().ok()).filter(|_| storage.is_raft());
     let telemetry = config.stanza("listener").iter().filter(|option| option.is("telemetry"));
     let telemetry: Vec<ConfigOption> = telemetry.flat_map(ConfigOption::options).cloned().collect();
     let open_metrics = kept(&telemetry, |option| option.is("unauthenticated_metrics_access"));
-    let open_metrics = open_metrics.is_some_and(|value| is_true(&value));
+    let open_metrics = open_metrics.flag() == Some(true);
 
     let has_storage = scenario.storage() != storage && !scenario.storage().is_raft();
     let tuning = &mut scenario.server;
@@ -112,8 +111,8 @@ pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<(), String> {
         remove(config, "listener", "tls_disable");
         config.note(Replaced, "listener.tls_disable", "a copy has TLS, so that certificates can log in");
     }
-    let level = kept(&config.options, |option| option.is("log_level")).unwrap_or_default();
-    if lists("warn warning err error", &level.trim().to_lowercase()) {
+    let level = kept(&config.options, |option| option.is("log_level")).text().unwrap_or_default();
+    if matches!(&*level.trim().to_lowercase(), "warn" | "warning" | "err" | "error") {
         config.options.retain(|option| !option.is("log_level"));
         config.note(LeftOut, "log_level", "the logs of a copy are compared");
     }
@@ -129,6 +128,14 @@ pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<(), String> {
         config.note(kind, format!("{stanza}{name}"), OF_UPLOAD);
     }
     Ok(())
+}
+
+/// The last value of an option that nodes get, or null.
+fn kept(options: &[ConfigOption], is_it: impl Fn(&ConfigOption) -> bool) -> Hcl {
+    match options.iter().rfind(|option| is_it(option)).map(|option| &option.value) {
+        Some(ConfigValue::Plain(value)) => Hcl::Scalar(value.clone()),
+        _ => Hcl::Scalar(serde_json::Value::Null),
+    }
 }
 
 fn remove(config: &mut ServerConfig, stanza: &str, name: &str) {

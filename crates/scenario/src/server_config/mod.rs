@@ -10,12 +10,10 @@
 mod describe;
 mod filter;
 mod fit_scenario;
-mod known_options;
 mod merge_files;
 mod read;
 #[cfg(test)]
 mod tests;
-mod values;
 
 pub use describe::describe_config;
 pub use fit_scenario::fit_config_to_copy;

@@ -1,19 +1,19 @@
 //! Reads a server configuration, and chooses its storage, its listener and its seal.
 
-use super::filter::filter;
-use super::known_options::{CERTIFICATES, lists};
-use super::merge_files::{merge, name_of};
-use super::values::{is_true, shown, typed, written};
+use super::filter::{filter, shown};
+use super::merge_files::merge;
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use std::path::{Path, PathBuf};
+use vaultquake_configcheck::options::{CERTIFICATES, all_types};
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Replaced};
-use vaultquake_model::input::{Attribute, ConfigFile, Hcl, InputError, at_home, read_server_config};
+use vaultquake_model::input::{
+    Attribute, ConfigFile, Hcl, InputError, at_home, read_server_config, typed_stanzas,
+};
 use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig, Storage};
 
 /// Ten times as many as a large configuration has.
 const OPTIONS_MAX: usize = 2_000;
-const SEALS: &str = "alicloudkms awskms azurekeyvault gcpckms kmip ocikms pkcs11 static transit";
 const ALL_FILES: &str = "if your servers get several files with -config, name them all, or their folder";
 
 #[derive(Debug, thiserror::Error)]
@@ -22,7 +22,11 @@ pub enum ConfigError {
     Unreadable(#[from] InputError),
     /// No node could start with it.
     #[error("{files}: {why}")]
-    Unusable { files: String, why: String },
+    Unusable {
+        files: String,
+        #[source]
+        why: vaultquake_model::error::Error,
+    },
 }
 
 /// Reads the files and folders that a server gets with `-config`.
@@ -57,33 +61,26 @@ pub(super) fn of_scenario(checker: &mut ErrorCollector, raw: &RawScenario) -> Op
 }
 
 pub(super) fn adapt(files: &[ConfigFile]) -> Result<ServerConfig, String> {
-    if files.iter().map(|file| count(&file.hcl)).sum::<usize>() > OPTIONS_MAX {
+    if files.iter().map(|file| file.hcl.count_keys()).sum::<usize>() > OPTIONS_MAX {
         return Err(format!("there are more than {OPTIONS_MAX} options; is this a server's configuration?"));
     }
     let top = merge(files);
-    let stanzas = |names: &str| -> Vec<(String, &Hcl)> {
-        let named = top.iter().filter(|attribute| lists(names, &name_of(attribute)));
-        named.flat_map(|attribute| typed(&attribute.value)).collect()
-    };
-    let is_chosen =
-        |attribute: &&Attribute| lists("storage ha_storage listener seal hsm", &name_of(attribute));
+    let stanzas = |name| typed_stanzas(&top, name);
+    let is_chosen = |it: &Attribute| matches!(&*it.name(), "storage" | "ha_storage" | "listener" | "seal");
     let others: Vec<&Attribute> = top.iter().copied().filter(|attribute| !is_chosen(attribute)).collect();
     let mut config = ServerConfig::default();
     config.options = filter(&mut config, "", &others);
-    storage(&mut config, &stanzas("storage"), &stanzas("ha_storage"))?;
-    listener(&mut config, &stanzas("listener"))?;
-    config.has_seal_plugin = stanzas("plugin").iter().any(|(kind, _)| kind == "kms");
-    seal(&mut config, &stanzas("seal hsm"))?;
+    storage(&mut config, &stanzas("storage")?, &stanzas("ha_storage")?)?;
+    listener(&mut config, &stanzas("listener")?)?;
+    let mut plugins = top.iter().filter(|it| it.name() == "plugin").flat_map(|it| it.blocks());
+    config.has_seal_plugin = plugins.any(|it| it.kind("plugin").as_deref() == Some("kms"));
+    seal(&mut config, &stanzas("seal")?)?;
     for name in ["api_addr", "cluster_addr"] {
         if !config.options.iter().chain(config.stanza("storage")).any(|option| option.is(name)) {
             config.note(Added, name, "the nodes need them; your servers may get them from their environment");
         }
     }
     Ok(config)
-}
-
-fn count(value: &Hcl) -> usize {
-    value.attributes().iter().map(|(_, value)| 1 + count(value)).sum()
 }
 
 fn storage(
@@ -116,7 +113,7 @@ fn storage(
             config.note(Added, "disable_mlock", "Vault does not start with Raft unless it is set");
         }
     }
-    if storage == Some(Storage::Postgresql) && !written(body, "ha_enabled").is_some_and(|it| is_true(&it)) {
+    if storage == Some(Storage::Postgresql) && !body.is_on("ha_enabled") {
         options.retain(|option| !option.is("ha_enabled"));
         config.note(Added, "storage.ha_enabled", "without it, every node would be active");
         config.untested_storage = Some("PostgreSQL without `ha_enabled`".to_owned());
@@ -138,16 +135,15 @@ fn storage(
 
 /// Nodes get one listener: the first that serves clients on other hosts.
 fn listener(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<(), String> {
-    let is_on = |block: &Hcl, name| written(block, name).is_some_and(|value| is_true(&value));
     let serves_clients = |(kind, body): &&(String, &Hcl)| {
         kind == "tcp"
-            && written(body, "role").as_deref() != Some("metrics_only")
-            && !body.all("telemetry").iter().any(|telemetry| is_on(telemetry, "metrics_only"))
+            && body.get("role").and_then(Hcl::text).as_deref() != Some("metrics_only")
+            && !body.all("telemetry").iter().any(|telemetry| telemetry.is_on("metrics_only"))
     };
     let is_local = |(_, body): &&(String, &Hcl)| {
         let is_loopback =
             |address: String| ["127.", "localhost", "[::1]"].iter().any(|it| address.starts_with(it));
-        written(body, "address").is_none_or(is_loopback)
+        body.get("address").and_then(Hcl::text).is_none_or(is_loopback)
     };
     let Some(chosen) = stanzas.iter().filter(serves_clients).min_by_key(is_local) else {
         return Err(format!("there is no `listener \"tcp\"` stanza that serves clients; {ALL_FILES}"));
@@ -157,12 +153,12 @@ fn listener(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<(),
         config.note(LeftOut, named, "a node has one listener, the first that serves other hosts");
     }
     let mut entries = chosen.1.entries();
-    entries.retain(|entry| !lists("type role", &name_of(entry)));
+    entries.retain(|entry| !matches!(&*entry.name(), "type" | "role"));
     let options = filter(config, "listener.", &entries);
     let has = |name| options.iter().any(|option| option.is(name) && option.value == ConfigValue::OfNode);
     let has_certificate = has("tls_cert_file") && has("tls_key_file");
-    if !is_on(chosen.1, "tls_disable") && !has_certificate {
-        if !entries.iter().any(|entry| lists("tls_acme_*", &name_of(entry))) {
+    if !chosen.1.is_on("tls_disable") && !has_certificate {
+        if !entries.iter().any(|entry| entry.name().starts_with("tls_acme_")) {
             return Err("the listener has neither `tls_disable = true` nor both `tls_cert_file` and `tls_key_file`, so a \
                         server has no certificate; check their spelling and their place"
                 .into());
@@ -176,10 +172,11 @@ fn listener(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<(),
 fn seal(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<(), String> {
     for (kind, body) in stanzas.iter().filter(|(kind, _)| kind != "shamir") {
         let named = format!("seal \"{}\"", shown(kind));
-        if !lists(SEALS, kind) && !config.has_seal_plugin {
-            return Err(format!("no server has a {named}; the types are {}", SEALS.replace(' ', ", ")));
+        let types = Vec::from_iter(all_types("seal"));
+        if !types.contains(&kind.as_str()) && !config.has_seal_plugin {
+            return Err(format!("no server has a {named}; the types are {}", types.join(", ")));
         }
-        if written(body, "disabled").is_some_and(|value| is_true(&value)) || config.seal.is_some() {
+        if body.is_on("disabled") || config.seal.is_some() {
             config.note(LeftOut, named, "the nodes have one seal, and it is not migrated");
         } else {
             config.seal = Some(shown(kind).to_owned());

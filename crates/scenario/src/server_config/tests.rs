@@ -3,6 +3,7 @@
 use super::*;
 use crate::builtin::path_of;
 use crate::{Notes, as_file, load_scenario, load_scenario_with, overrides, scenario_from_text};
+use vaultquake_configcheck::options::{self, ForNodes};
 use vaultquake_model::{Scenario, SealKind, ServerConfig, Storage};
 
 const LISTENER: &str = "listener \"tcp\" {\n tls_disable = 1\n}\n";
@@ -96,6 +97,7 @@ fn what_no_server_starts_with_is_refused_with_the_cause() {
         (&[RAFT, "listener \"tcp\" { }\ntls_disable = true"], "has no certificate"),
         (&[RAFT, LISTENER, "seal \"awskm\" { }"], "no server has a seal \"awskm\""),
         (&[RAFT, "\ntoken = hunter2"], "1.hcl:2: "),
+        (&[LISTENER, "storage { raft { } }"], "`storage` has no type"),
         (&[&many], "more than 2000 options"),
     ] {
         let said = read(texts).unwrap_err();
@@ -138,7 +140,10 @@ fn a_copy_keeps_its_own_seal_and_needs_raft() {
 
 #[test]
 fn every_harmless_option_can_be_kept() {
-    for name in known_options::HARMLESS.split_whitespace() {
+    let harmless = options::table().filter(|known| known.for_nodes == ForNodes::Keep).map(|known| known.name);
+    let harmless = std::collections::BTreeSet::from_iter(harmless);
+    assert_eq!(harmless.len(), 117, "read `ForNodes::Keep` before you let another option through");
+    for name in harmless {
         let said = fast(&[RAFT, LISTENER, &format!("{name} = 7")]).1;
         assert!(said.contains(&format!("kept: {name} = 7")), "{said}");
     }

@@ -7,10 +7,8 @@
 use super::aws_sigv4::AwsCredentials;
 use super::kms_connection::{Remote, TlsOptions};
 use super::kms_requests::{Api, Kms, Transit};
-use serde_json::Value;
-use std::collections::BTreeMap;
 use std::path::Path;
-use vaultquake_model::input::{Hcl, InputError, read_bytes, read_text};
+use vaultquake_model::input::{Hcl, InputError, read_bytes, read_text, typed_stanzas};
 
 /// The seal of the operator's cluster. Has no `Debug`, because it holds credentials.
 pub struct OperatorSeal(pub(super) KeySource, Vec<String>);
@@ -110,26 +108,20 @@ const TOKEN: Source =
 const EXPORT: &str = "`aws configure export-credentials --format env` prints their variables";
 
 struct Stanza<'e> {
-    options: BTreeMap<String, String>,
+    options: &'e Hcl,
     environment: Environment<'e>,
 }
 
-fn find<'e>(config: &Hcl, kind: &str, environment: Environment<'e>) -> Result<Stanza<'e>, String> {
-    let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let option = |(name, value): (&str, &Hcl)| Some((name.to_lowercase(), text(value.scalars().first()?)));
-    let stanzas = config.all("seal").into_iter().flat_map(Hcl::attributes).map(|(kind, block)| {
-        let options = block.attributes().into_iter().filter_map(option).collect();
-        (kind, Stanza { options, environment })
-    });
-    let (disabled, mut enabled): (Vec<_>, Vec<_>) =
-        stanzas.partition(|(_, stanza)| stanza.is_set(&written("disabled")));
-    match enabled.iter().map(|(kind, _)| *kind).collect::<Vec<_>>()[..] {
-        [only] if only.eq_ignore_ascii_case(kind) => Ok(enabled.remove(0).1),
-        [] if disabled.is_empty() => Err(format!(
+fn find<'e>(config: &'e Hcl, kind: &str, environment: Environment<'e>) -> Result<Stanza<'e>, String> {
+    let stanzas = typed_stanzas(&config.entries(), "seal")?;
+    let enabled: Vec<_> = stanzas.iter().filter(|(_, body)| !body.is_on("disabled")).collect();
+    match enabled[..] {
+        [(only, options)] if only.eq_ignore_ascii_case(kind) => Ok(Stanza { options, environment }),
+        [] if stanzas.is_empty() => Err(format!(
             "it has no `seal` stanza; copy the stanza `seal \"{kind}\"` from your servers' configuration"
         )),
         [] => Err(format!("every `seal` stanza in it is disabled, and the snapshot needs the seal `{kind}`")),
-        [other] => Err(format!(
+        [(other, _)] => Err(format!(
             "its seal is `{other}`, and that of the snapshot is `{kind}`; pass the stanza that the cluster had when the \
              snapshot was taken"
         )),
@@ -149,7 +141,7 @@ impl Stanza<'_> {
             "transit" => ("tls_client_cert_bytes tls_client_key_bytes", ""),
             _ => return Vec::new(),
         };
-        let options = options.split(' ').filter(|option| self.options.contains_key(*option));
+        let options = options.split(' ').filter(|option| self.options.get(option).is_some());
         let variables = self.variables(&Vec::from_iter(variables.split_whitespace())).into_iter();
         options.map(|option| format!("`{option}`")).chain(variables.map(|(_, name)| name)).collect()
     }
@@ -164,8 +156,8 @@ impl Stanza<'_> {
     fn with_origin(&self, source: &Source) -> Result<Option<(String, String)>, String> {
         let mut found = self.variables(source.overrides);
         if found.is_empty() {
-            let written = self.options.get(source.option).filter(|value| !value.is_empty());
-            found.extend(written.map(|value| (value.clone(), format!("`{}`", source.option))));
+            let written = self.options.get(source.option).and_then(Hcl::text);
+            found.extend(written.map(|value| (value, format!("`{}`", source.option))));
         }
         found.extend(self.variables(source.rivals));
         let Some((first, others)) = found.split_first() else {
@@ -189,7 +181,7 @@ impl Stanza<'_> {
     }
 
     fn is_set(&self, source: &Source) -> bool {
-        matches!(self.get(source), Ok(Some(value)) if matches!(&*value.to_lowercase(), "true" | "t" | "1"))
+        self.get(source).is_ok_and(|value| Hcl::Scalar(value.into()).flag() == Some(true))
     }
 
     /// Follows `env://NAME` and `file://PATH`, as servers do.

@@ -192,7 +192,7 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
     for service in server.services() {
         let Some((selected, value)) = needed_label(server, service) else { continue };
         let (name, is_of_leader) = (name(service), selected.ends_with("-active") && value == "true");
-        if !selected.starts_with(&prefix) {
+        if !selected.starts_with(prefix) {
             // Then the move is planned, and this service is what it costs.
             let severity =
                 if server.pod_labels().contains_key(selected) { Severity::Note } else { Severity::Outage };
