@@ -52,6 +52,24 @@ fn only_errors_and_warnings_that_are_not_allowed_fail() {
 }
 
 #[test]
+fn an_accept_file_excuses_only_what_it_names() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let of_others = "{ code: no-budget, reason: a }, { gone: aws, reason: a }";
+    for (keys, code, words) in [
+        ("code: unknown-option", 0, "\n  accepted: ours\n"),
+        ("code: unknown-option, match: colour", 1, "\n1 problem "),
+        ("code: unknown-option, object: '*'", 1, "\n2 problems "),
+        ("code: misplaced", 1, "stale: line 1 of --accept, misplaced, matches no finding"),
+    ] {
+        fs::write(&file, format!("accept: [{of_others}, {{ {keys}, reason: ours }}]")).unwrap();
+        let config = SOUND.replace("#top", "colour = 1\nflavour = 1");
+        let (output, printed) = check(config, &["--accept", file.path().to_str().unwrap()]);
+        assert_exit(&output, code, &[]);
+        assert!(printed.contains(words) && !printed.contains("no-budget"), "{printed}");
+    }
+}
+
+#[test]
 fn json_has_the_code_and_the_place_whatever_the_line_ends_are() {
     let twice = SOUND.replace("#top", "disable_mlock = true");
     let findings = |text: &str| {

@@ -1,14 +1,17 @@
-//! The result of a check.
+//! A finding of `check` or `kube check`, with its text and its JSON.
 
-use std::path::{Path, PathBuf};
-use vaultquake_model::Account;
+use crate::code::Code;
+use crate::mend::{Change, Mend};
+use serde_json::{Value, json};
+use std::fmt;
+use std::path::PathBuf;
 
 /// The worst come first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// The server does not start, or cannot be initialised or unsealed.
+    /// The server does not come up, clients are cut off, or data is lost.
     Error,
-    /// The server runs, but not as the file says, or an outage is waiting.
+    /// The server runs, but not as the file says, or it has less reserve than it seems to have, or needs a person.
     Warning,
     /// Good to know. It does not count as a problem.
     Note,
@@ -24,165 +27,121 @@ impl Severity {
     }
 }
 
-macro_rules! codes {
-    ($($code:ident $name:literal,)*) => {
-        /// The kind of a finding. Pipelines match its name, so a name never changes.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub enum Code { $($code),* }
-
-        impl Code {
-            pub const ALL: &[Self] = &[$(Self::$code),*];
-
-            pub fn name(self) -> &'static str {
-                match self { $(Self::$code => $name),* }
-            }
-        }
-    };
+/// The Kubernetes object that a finding is about.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Subject {
+    pub kind: &'static str,
+    pub name: String,
 }
 
-codes! {
-    Syntax "syntax",
-    ByteOrderMark "byte-order-mark",
-    SetTwice "set-twice",
-    Overridden "overridden",
-    Misplaced "misplaced",
-    UnknownOption "unknown-option",
-    UnsupportedOption "unsupported-option",
-    UnsupportedType "unsupported-type",
-    BadValue "bad-value",
-    Missing "missing",
-    MlockUnset "mlock-unset",
-    Conflict "conflict",
-    BadAddress "bad-address",
-    NoRetryJoin "no-retry-join",
-    SlowFailover "slow-failover",
-    NoHighAvailability "no-high-availability",
-    SingleAuditDevice "single-audit-device",
-    AuditCanBlock "audit-can-block",
-    Refused "refused",
+impl fmt::Display for Subject {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.kind, self.name)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     pub code: Code,
     pub severity: Severity,
-    pub file: PathBuf,
-    /// Counted from 1. What is missing has the line of the block that lacks it.
-    pub line: usize,
+    pub object: Option<Subject>,
+    /// A file and a line, counted from 1. What is missing has the line of the block that lacks it.
+    pub place: Option<(PathBuf, usize)>,
     /// The option that is misplaced or set twice, if the servers know one of that name.
     pub option: Option<&'static str>,
+    /// What will happen.
     pub what: String,
-    pub mend: String,
+    pub why: String,
+    /// Where it was seen.
+    pub seen: String,
+    pub mend: Mend,
     /// The built-in scenario that shows it.
     pub scenario: Option<&'static str>,
+    /// The command that runs this scenario with the user's configuration.
+    pub command: Option<String>,
+    /// The operator's reason why it does not count.
+    pub accepted: Option<String>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Checked {
-    /// The worst come first.
-    pub findings: Vec<Finding>,
-    /// What the files cannot show, and why.
-    pub unknown: Vec<String>,
-    /// Every value of the files, and those that the server needs from elsewhere. Only [`crate::verify`] fills it in.
-    pub values: Account,
-    /// The undecided ones of `values`.
-    pub unverified: Vec<Unverified>,
-}
+impl Finding {
+    pub fn new(severity: Severity, code: Code, what: String) -> Self {
+        let (object, place, option, why, seen, mend, scenario, command, accepted) = Default::default();
+        Self { code, severity, object, place, option, what, why, seen, mend, scenario, command, accepted }
+    }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Unverified {
-    pub file: PathBuf,
-    pub line: usize,
-    /// The name of the option or the stanza, as messages quote it.
-    pub name: String,
-    pub doubt: Doubt,
-}
+    pub fn why(&mut self, why: impl Into<String>) -> &mut Self {
+        self.why = why.into();
+        self
+    }
 
-/// Why a value is not verified.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Doubt {
-    Placeholder,
-    Environment,
-    Service,
-    Path,
-    Machine,
-    NeedsServer,
-    AfterRefusal,
-}
+    pub fn seen(&mut self, seen: impl Into<String>) -> &mut Self {
+        self.seen = seen.into();
+        self
+    }
 
-impl Doubt {
-    pub fn reason(self) -> &'static str {
-        match self {
-            Self::Placeholder => "the value is a placeholder or a template",
-            Self::Environment => "the value must come from elsewhere, such as the server's environment",
-            Self::Service => "it concerns another service, which the sandbox cannot reach",
-            Self::Path => "the path is not usable on this machine, so a stand-in was tried",
-            Self::Machine => "it depends on the addresses, users or privileges of the server's machine",
-            Self::NeedsServer => "only a start of the server can verify it",
-            Self::AfterRefusal => "the server stops at its first refusal",
+    pub fn mend(&mut self, mend: Mend) {
+        self.mend = mend;
+    }
+
+    pub fn is_problem(&self) -> bool {
+        self.severity != Severity::Note && self.accepted.is_none()
+    }
+
+    /// For a deployment, the severities are named after their effect.
+    pub fn severity_name(&self) -> &'static str {
+        match (self.severity, &self.object) {
+            (Severity::Error, Some(_)) => "outage",
+            (Severity::Warning, Some(_)) => "risk",
+            (severity, _) => severity.name(),
         }
     }
-}
 
-#[derive(Clone, Copy)]
-pub struct Place<'c> {
-    pub path: &'c Path,
-    pub line: usize,
-}
+    /// The lines below its heading, each with its label.
+    pub fn details(&self) -> Vec<(&'static str, String)> {
+        let last =
+            self.accepted.clone().map_or(("mend", self.mend.to_string()), |reason| ("accepted", reason));
+        let details = [("why", self.why.clone()), ("seen", self.seen.clone()), last];
+        details.into_iter().filter(|(_, text)| !text.is_empty()).collect()
+    }
 
-impl std::fmt::Display for Place<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}:{}", self.path.display(), self.line)
+    pub fn as_json(&self) -> Value {
+        json!({
+            "code": self.code.name(),
+            "severity": self.severity_name(),
+            "object": self.object.as_ref().map(Subject::to_string),
+            "allowed": self.accepted.is_some(),
+            "accepted": self.accepted,
+            "file": self.place.as_ref().map(|(path, _)| path.to_string_lossy()),
+            "line": self.place.as_ref().map(|(_, line)| line),
+            "what": self.what,
+            "why": self.why,
+            "seen": self.seen,
+            "mend": self.mend.to_string(),
+            "values": self.mend.values(),
+            "changes": self.mend.changes.iter().map(Change::as_json).collect::<Vec<_>>(),
+            "advice": self.mend.advice,
+            "scenario": self.scenario,
+            "command": self.command,
+        })
     }
 }
 
-impl Checked {
-    pub(crate) fn add(
-        &mut self,
-        severity: Severity,
-        code: Code,
-        at: Place,
-        what: impl Into<String>,
-        mend: impl Into<String>,
-    ) -> &mut Finding {
-        let (index, file, what, mend) = (self.findings.len(), at.path.to_owned(), what.into(), mend.into());
-        self.findings.push(Finding {
-            code,
-            severity,
-            file,
-            line: at.line,
-            option: None,
-            what,
-            mend,
-            scenario: None,
-        });
-        &mut self.findings[index]
-    }
-
-    pub(crate) fn doubt(&mut self, at: Place, name: &str, doubt: Doubt) {
-        self.unverified.push(Unverified {
-            file: at.path.to_owned(),
-            line: at.line,
-            name: quoted(name),
-            doubt,
-        });
-    }
-
-    pub(crate) fn error(&mut self, code: Code, at: Place, what: impl Into<String>, mend: impl Into<String>) {
-        self.add(Severity::Error, code, at, what, mend);
-    }
-
-    pub(crate) fn warn(&mut self, code: Code, at: Place, what: impl Into<String>, mend: impl Into<String>) {
-        self.add(Severity::Warning, code, at, what, mend);
-    }
-}
-
-/// A key or a label for a message. What does not look like the name of an option may be a pasted secret.
-pub fn quoted(name: &str) -> String {
-    let is_word = |word: &str| word.len() <= 20 && word.bytes().filter(u8::is_ascii_digit).count() <= 3;
-    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
-    match is_plain && name.len() <= 64 && name.split(['_', '-']).all(is_word) {
-        true => format!("`{name}`"),
-        false => "this name".to_owned(),
+/// A finding about an object is an item of a list. One about a file begins with its place, which editors can open.
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (what, code) = (&self.what, self.code.name());
+        let severity_or = |word| if self.accepted.is_some() { word } else { self.severity_name() };
+        let mut details = self.details().into_iter().chain(self.command.clone().map(|it| ("see it", it)));
+        if let Some(object) = &self.object {
+            writeln!(f, "{what} ({}) [{code} {object}]", severity_or("accepted"))?;
+            return details.try_for_each(|(label, text)| {
+                writeln!(f, "   {label:4}  {}", text.replace('\n', "\n         "))
+            });
+        }
+        if let Some((file, line)) = &self.place {
+            write!(f, "{}:{line}: ", file.display())?;
+        }
+        writeln!(f, "{}[{code}]: {what}", severity_or("allowed"))?;
+        details.try_for_each(|(label, text)| writeln!(f, "  {label}: {text}"))
     }
 }

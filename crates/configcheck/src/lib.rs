@@ -4,7 +4,10 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+mod checked;
+mod code;
 mod finding;
+mod mend;
 pub mod options;
 mod release;
 mod rules;
@@ -14,7 +17,10 @@ mod syntax;
 mod text_coverage;
 mod trial;
 
-pub use finding::{Checked, Code, Doubt, Finding, Place, Severity, Unverified};
+pub use checked::{Checked, Doubt, Place, Unverified};
+pub use code::Code;
+pub use finding::{Finding, Severity, Subject};
+pub use mend::{Change, Edit, Mend};
 pub use release::Release;
 pub use rules::Address;
 pub use stanza::{Config, Setting, Stanza, nearest};
@@ -35,7 +41,7 @@ fn apply_rules(config: &Config) -> Checked {
     let mut checked = Checked::default();
     checked.unknown.extend(config.release.caveat());
     rules::ALL.iter().for_each(|rule| rule(config, &mut checked));
-    checked.findings.sort_by(|a, b| (a.severity, &a.file, a.line).cmp(&(b.severity, &b.file, b.line)));
+    checked.findings.sort_by(|a, b| (a.severity, &a.place).cmp(&(b.severity, &b.place)));
     checked
 }
 
@@ -111,8 +117,8 @@ pub fn verify(
     let (trial, values) = tried.unwrap_or_else(|trial| (trial, judge_by_text(&config)));
     checked.values.add(Verdict::Inconclusive, checked.unverified.len() as u64);
     for (at, name, doubt) in values {
-        let is_about_it =
-            |it: &Finding| it.severity != Severity::Note && it.file == at.path && it.line == at.line;
+        let place = Some((at.path.to_owned(), at.line));
+        let is_about_it = |it: &Finding| it.severity != Severity::Note && it.place == place;
         let verdict = match (checked.findings.iter().any(is_about_it), doubt) {
             (true, _) => Verdict::Fail,
             (false, None) => Verdict::Pass,

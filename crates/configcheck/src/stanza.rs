@@ -1,6 +1,6 @@
 //! The stanzas that a release reads, each with its place and its section of the option table.
 
-use crate::finding::Place;
+use crate::checked::Place;
 use crate::options::Section;
 use crate::release::Release;
 use crate::surroundings::Surroundings;

@@ -1,6 +1,6 @@
 //! Which values the rules verify without a server. A value that no rule knows completely is left in doubt.
 
-use crate::finding::Doubt;
+use crate::checked::Doubt;
 use crate::options::{self, Kind, Section};
 use crate::rules::Address;
 use crate::stanza::{Config, Setting, Stanza};

@@ -2,7 +2,8 @@
 
 use serde::Deserialize;
 use std::collections::BTreeMap;
-use vaultquake_model::{CaseResult, Server};
+use vaultquake_model::input::line_and_message;
+use vaultquake_model::{CaseResult, ONLY, Server};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -46,13 +47,7 @@ impl Divergences {
         struct File {
             divergences: Vec<serde_saphyr::Spanned<Divergence>>,
         }
-        let file: File = serde_saphyr::from_str(text).map_err(|error| {
-            let why = error.without_snippet().to_string();
-            (
-                error.location().map_or(0, |at| at.line()),
-                why.split(" at line ").next().unwrap_or(&why).to_owned(),
-            )
-        })?;
+        let file: File = serde_saphyr::from_str(text).map_err(line_and_message)?;
         let cases: Vec<_> =
             crate::catalogue::all().into_iter().chain(crate::config_service::cases()).collect();
         for entry in &file.divergences {
@@ -79,6 +74,19 @@ impl Divergences {
         serde_saphyr::from_str(COMMITTED).map_err(|error| format!("known-divergences.yaml: {error}"))
     }
 
+    /// Adds a difference that the user accepts on this server, and on no later one.
+    #[doc(hidden)]
+    pub fn accept(&mut self, case: String, server: Server, reason: &str) {
+        let (versions, reason) = (vec![format!("{ONLY}{}", server.version)], format!("accepted: {reason}"));
+        self.divergences.push(Divergence {
+            case,
+            server: server.product,
+            versions,
+            also: BTreeMap::new(),
+            reason,
+        });
+    }
+
     /// The reason, if this case is listed as differing on this server.
     pub fn expected(&self, case: &str, server: &Server) -> Option<&str> {
         let fits = |known: &&Divergence| {
@@ -89,6 +97,12 @@ impl Divergences {
 
     /// The reason, if the difference is listed for this server or the server inherits it.
     pub(crate) fn listed_or_inherited(&self, case: &str, server: &Server) -> Option<String> {
+        let mut of_case = self.divergences.iter().filter(|known| known.case == case);
+        if let Some(accepted) =
+            of_case.find(|it| it.listed().any(|(product, seen)| server.is_only(product, seen)))
+        {
+            return Some(accepted.reason.clone());
+        }
         match server.inherits_from(self.divergences.iter().flat_map(Divergence::listed)) {
             Some(older) => Some(CaseResult::inherited_reason(&older.version, self.expected(case, &older)?)),
             None => self.expected(case, server).map(str::to_owned),
@@ -102,14 +116,19 @@ mod tests {
 
     #[test]
     fn a_new_release_inherits_only_what_the_newest_listed_one_has() {
-        let known = Divergences::committed().unwrap();
-        let of = |case: &str, version: &str| {
+        let mut known = Divergences::committed().unwrap();
+        known.accept("own".into(), Server { product: "openbao".into(), version: "99.0.0".into() }, "a");
+        let reason = |case: &str, version: &str| {
             known.listed_or_inherited(case, &Server { product: "openbao".into(), version: version.into() })
         };
         let (lasting, fixed) = ("sys/metrics/raft-leader", "approle/secret-id/expires");
-        assert!(of(lasting, "2.7.2").unwrap().starts_with("this metric does not exist"));
-        assert!(of(lasting, "99.0.0").unwrap().starts_with("inherited from "));
-        assert!(of(fixed, "2.7.0").is_some());
-        assert_eq!([of(fixed, "2.7.1"), of(fixed, "99.0.0"), of(lasting, "2.5.0")], [None, None, None]);
+        assert!(reason(lasting, "2.7.2").unwrap().starts_with("this metric does not exist"));
+        assert!(reason(lasting, "99.0.0").unwrap().starts_with("inherited from "));
+        assert_eq!([reason("own", "99.0.0"), reason("own", "99.0.1")], [Some("accepted: a".into()), None]);
+        assert!(reason(fixed, "2.7.0").is_some());
+        assert_eq!(
+            [reason(fixed, "2.7.1"), reason(fixed, "99.0.0"), reason(lasting, "2.5.0")],
+            [None, None, None]
+        );
     }
 }

@@ -4,52 +4,37 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::path::Path;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Level {
-    Error,
-    Warning,
-    Note,
-}
-
-pub struct Entry<'e> {
-    pub code: &'static str,
-    pub level: Level,
-    pub message: String,
-    /// With a line, counted from 1.
-    pub file: Option<(&'e Path, usize)>,
-    /// What it is about, such as `Service/vault`.
-    pub object: Option<String>,
-    /// Why it does not count.
-    pub accepted: Option<&'e str>,
-}
+use vaultquake_configcheck::{Finding, Severity};
 
 /// `remarks` are about the check as a whole, such as what it could not see.
-pub fn log(entries: &[Entry], remarks: &[(Level, String)]) -> Value {
-    let codes = Vec::from_iter(entries.iter().map(|entry| entry.code).collect::<BTreeSet<_>>());
+pub fn log(findings: &[Finding], remarks: &[(Severity, String)]) -> Value {
+    let codes = Vec::from_iter(findings.iter().map(|finding| finding.code.name()).collect::<BTreeSet<_>>());
     let rule = |code: &&str| json!({ "id": code, "shortDescription": { "text": code.replace('-', " ") } });
-    let result = |entry: &Entry| {
+    let result = |finding: &Finding| {
         let mut location = json!({});
-        if let Some((path, line)) = entry.file {
+        if let Some((path, line)) = &finding.place {
             location["physicalLocation"] =
-                json!({ "artifactLocation": { "uri": uri(path) }, "region": { "startLine": line.max(1) } });
+                json!({ "artifactLocation": { "uri": uri(path) }, "region": { "startLine": line.max(&1) } });
         }
-        if let Some(object) = &entry.object {
-            location["logicalLocations"] = json!([{ "fullyQualifiedName": object, "kind": "resource" }]);
+        if let Some(object) = &finding.object {
+            location["logicalLocations"] =
+                json!([{ "fullyQualifiedName": object.to_string(), "kind": "resource" }]);
         }
+        let stop = if finding.object.is_some() { "." } else { "" };
+        let details = finding.details().into_iter().map(|(label, detail)| format!("\n{label}: {detail}"));
         let suppression = |reason| json!({ "kind": "external", "justification": reason });
         json!({
-            "ruleId": entry.code,
-            "ruleIndex": codes.iter().position(|code| *code == entry.code),
+            "ruleId": finding.code.name(),
+            "ruleIndex": codes.iter().position(|code| *code == finding.code.name()),
             // Some hosts ignore a suppression, and would block the pull request.
-            "level": name(if entry.accepted.is_some() { Level::Note } else { entry.level }),
-            "message": { "text": entry.message },
+            "level": if finding.accepted.is_some() { Severity::Note } else { finding.severity }.name(),
+            "message": { "text": format!("{}{stop}{}", finding.what, details.collect::<String>()) },
             "locations": [location],
-            "suppressions": Vec::from_iter(entry.accepted.map(suppression)),
+            "suppressions": Vec::from_iter(finding.accepted.as_ref().map(suppression)),
         })
     };
     let notification =
-        |(level, text): &(Level, String)| json!({ "level": name(*level), "message": { "text": text } });
+        |(level, text): &(Severity, String)| json!({ "level": level.name(), "message": { "text": text } });
     json!({
         "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
         "version": "2.1.0",
@@ -60,20 +45,12 @@ pub fn log(entries: &[Entry], remarks: &[(Level, String)]) -> Value {
                 "rules": codes.iter().map(rule).collect::<Vec<_>>(),
             } },
             "invocations": [{
-                "executionSuccessful": remarks.iter().all(|(level, _)| *level != Level::Error),
+                "executionSuccessful": remarks.iter().all(|(level, _)| *level != Severity::Error),
                 "toolExecutionNotifications": remarks.iter().map(notification).collect::<Vec<_>>(),
             }],
-            "results": entries.iter().map(result).collect::<Vec<_>>(),
+            "results": findings.iter().map(result).collect::<Vec<_>>(),
         }],
     })
-}
-
-fn name(level: Level) -> &'static str {
-    match level {
-        Level::Error => "error",
-        Level::Warning => "warning",
-        Level::Note => "note",
-    }
 }
 
 /// Relative to the working directory if it is inside, because hosts look for it in the repository.
@@ -93,16 +70,20 @@ fn uri(path: &Path) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use vaultquake_configcheck::Code;
 
     #[test]
     fn a_result_names_its_rule_and_its_place_and_an_accepted_one_blocks_nothing() {
-        let entry = |code, accepted| {
-            let file = Some((Path::new("./my values/ä#.yaml"), 0));
-            Entry { code, level: Level::Error, message: "text".into(), file, object: None, accepted }
+        let finding = |code, accepted| {
+            let place = Some(("./my values/ä#.yaml".into(), 0));
+            Finding { place, accepted, ..Finding::new(Severity::Error, code, "text".into()) }
         };
-        let log = log(&[entry("b", None), entry("a", Some("known"))], &[(Level::Error, "unread".into())]);
+        let log = log(
+            &[finding(Code::Syntax, None), finding(Code::Quota, Some("known".into()))],
+            &[(Severity::Error, "unread".into())],
+        );
         let (run, results) = (&log["runs"][0], &log["runs"][0]["results"]);
-        assert_eq!(run["tool"]["driver"]["rules"][1]["id"], "b");
+        assert_eq!(run["tool"]["driver"]["rules"][1]["id"], "syntax");
         assert_eq!([&results[0]["ruleIndex"], &results[0]["level"]], [&json!(1), &json!("error")]);
         assert_eq!(
             [&results[1]["level"], &results[1]["suppressions"][0]["justification"]],

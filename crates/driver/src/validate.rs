@@ -1,11 +1,14 @@
 //! `vaultquake validate`: checks each file with the code that reads it for a command. Connects to nothing, and never
 //! prints a secret.
 
+#[rustfmt::skip] #[path = "accept_file.rs"] pub mod accept_file; // FORWARDER
+#[rustfmt::skip] #[cfg(feature = "kubernetes")] #[allow(unused_imports)] use crate::kubernetes::accepted_findings as _; // FORWARDER
+
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
-use crate::rehearse::accepted_differences;
 use crate::suite;
+use crate::validate::accept_file::AcceptFile;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
@@ -111,13 +114,11 @@ fn check_yaml(path: &Path, kind: FileKind, seed: Option<u64>, date: Option<jiff:
             let counted = format!("rules for Prometheus (alerts: {alerts}, recording rules: {recordings})");
             valid(path, counted + "; `run --rules` shows whether their functions and metrics exist")
         }),
-        #[cfg(feature = "kubernetes")]
-        FileKind::AcceptedDifferences if crate::kubernetes::accepted_findings::is_at(path) => {
-            crate::kubernetes::accepted_findings::read(path).map(|it| listed("accepted findings", it.len()))
-        }
-        FileKind::AcceptedDifferences => {
-            accepted_differences::read(path).map(|it| listed("accepted differences", it.len()))
-        }
+        FileKind::AcceptedDifferences => AcceptFile::read(path).map(|it| {
+            let findings = it.findings.len() + it.violations.len() + it.cases.len();
+            let what = if findings == 0 { "accepted differences" } else { "accepted findings" };
+            listed(what, findings + it.differences.len())
+        }),
     }
     .map_err(|errors| errors.to_string())
 }

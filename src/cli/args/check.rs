@@ -19,8 +19,11 @@ pub struct CheckArgs {
     server: Option<String>,
     /// Show findings with this code, but do not fail because of them
     #[arg(long, value_name = "CODE", value_delimiter = ',', hide_possible_values = true)]
-    #[arg(value_parser = PossibleValuesParser::new(Code::ALL.iter().map(|code| code.name())))]
+    #[arg(value_parser = PossibleValuesParser::new(Code::CONFIGURATION.iter().map(|code| code.name())))]
     allow: Vec<String>,
+    /// A YAML file of findings that do not count, each with a reason
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    accept: Option<PathBuf>,
     /// Output format
     #[arg(long, value_parser = format_parser(), default_value = "text")]
     format: CheckFormat,
@@ -30,8 +33,8 @@ pub struct CheckArgs {
 }
 
 impl From<CheckArgs> for CheckOptions {
-    fn from(CheckArgs { paths, server, allow, format, text_only }: CheckArgs) -> Self {
-        Self { paths, server, allow, format, text_only }
+    fn from(CheckArgs { paths, server, allow, accept, format, text_only }: CheckArgs) -> Self {
+        Self { paths, server, allow, accept, format, text_only }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Addresses on which a server cannot listen, or at which the others cannot reach it.
 
-use crate::finding::{Checked, Code, Severity};
+use crate::checked::{Checked, Code, Severity};
 use crate::stanza::{Config, Setting, Stanza};
 use crate::syntax;
 use core::net::IpAddr;

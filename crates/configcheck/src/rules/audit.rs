@@ -1,6 +1,6 @@
 //! Audit devices that stop the server. Only OpenBao has them in its configuration.
 
-use crate::finding::{Checked, Code, Severity};
+use crate::checked::{Checked, Code, Severity};
 use crate::stanza::{Config, Stanza};
 
 pub fn devices(config: &Config, checked: &mut Checked) {

@@ -1,7 +1,7 @@
 //! What makes an outage longer than it has to be.
 
 use super::addresses::Address;
-use crate::finding::{Checked, Code, Severity};
+use crate::checked::{Checked, Code, Severity};
 use crate::options::Section;
 use crate::stanza::{Config, Setting};
 

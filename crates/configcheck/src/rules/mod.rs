@@ -10,7 +10,7 @@ mod values;
 
 pub use addresses::Address;
 
-use crate::finding::Checked;
+use crate::checked::Checked;
 use crate::stanza::Config;
 
 pub const ALL: [fn(&Config, &mut Checked); 18] = [

@@ -1,6 +1,6 @@
 //! Options that the server ignores, and types that it does not have.
 
-use crate::finding::{Checked, Code, Severity, quoted};
+use crate::checked::{Checked, Code, Severity, quoted};
 use crate::options::{self, Known, Section};
 use crate::release::Release;
 use crate::stanza::{Config, Setting, Stanza, nearest};

@@ -1,6 +1,6 @@
 //! What is set twice.
 
-use crate::finding::{Checked, Code, Place, Severity, quoted};
+use crate::checked::{Checked, Code, Place, Severity, quoted};
 use crate::options;
 use crate::stanza::{Config, Setting};
 use std::collections::HashMap;

@@ -1,6 +1,6 @@
 //! What a server needs in order to start, and what must not be combined.
 
-use crate::finding::{Checked, Code, Doubt};
+use crate::checked::{Checked, Code, Doubt};
 use crate::options::Section;
 use crate::stanza::{Config, Setting};
 use vaultquake_model::Product;

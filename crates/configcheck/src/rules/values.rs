@@ -1,6 +1,6 @@
 //! Values that the server refuses.
 
-use crate::finding::{Checked, Code, Severity};
+use crate::checked::{Checked, Code, Severity};
 use crate::options::{self, Kind, Section};
 use crate::stanza::{Config, Setting, Stanza};
 use crate::syntax;

@@ -44,7 +44,7 @@ fn each_case_has_its_findings_and_no_others() {
 
 #[test]
 fn codes_never_change() {
-    let names: Vec<_> = Code::ALL.iter().map(|code| code.name()).collect();
+    let names: Vec<_> = Code::CONFIGURATION.iter().map(|code| code.name()).collect();
     let released = "syntax byte-order-mark set-twice overridden misplaced unknown-option unsupported-option \
                     unsupported-type bad-value missing mlock-unset conflict bad-address no-retry-join slow-failover \
                     no-high-availability single-audit-device audit-can-block";
@@ -61,7 +61,8 @@ fn the_mend_names_the_option_or_the_place_that_was_meant() {
         ("#top", "colour = 1", 4, "remove it"),
     ] {
         let found = with("vault@1.21.4", old, new).findings;
-        assert_eq!(found.iter().map(|it| (it.line, &*it.mend)).collect::<Vec<_>>(), [(line, mend)]);
+        let found = found.into_iter().map(|it| (it.place.unwrap().1, it.mend.to_string()));
+        assert_eq!(found.collect::<Vec<_>>(), [(line, mend.to_owned())]);
     }
 }
 

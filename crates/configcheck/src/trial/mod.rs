@@ -8,7 +8,7 @@ mod plan;
 mod redact;
 mod stand_ins;
 
-use crate::finding::{Checked, Code, Doubt, Place, quoted};
+use crate::checked::{Checked, Code, Doubt, Place, quoted};
 use crate::stanza::Config;
 use host::{Host, Outcome};
 use plan::{Item, Plan, minimal_start, path_in_sandbox};

@@ -2,7 +2,7 @@
 
 use super::host::{CERTIFICATE, CONTROL_ADDRESS, FOLDER, Host, KEY, Start};
 use super::stand_ins::{self, API_ADDR, CLUSTER_ADDR, Edit, STORE, StandIns};
-use crate::finding::{Doubt, Place};
+use crate::checked::{Doubt, Place};
 use crate::options::{Section, is_of_every_storage};
 use crate::stanza::{Config, Setting, Stanza};
 use serde_json::json;

@@ -1,7 +1,7 @@
 //! What replaces each value that depends on another service or on the server's machine.
 
 use super::host::{CERTIFICATE, FOLDER, Host, KEY};
-use crate::finding::Doubt;
+use crate::checked::Doubt;
 use crate::options::Section;
 use crate::stanza::{Config, Setting, Stanza};
 use crate::syntax;

@@ -9,6 +9,8 @@ use crate::exit::Exit;
 use crate::frontend::outln;
 use crate::options::{CheckFormat, CheckOptions, ServerChoice};
 use crate::server_under_test::server_binary;
+use crate::shell::shell_quote;
+use crate::validate::accept_file::AcceptFile;
 use report::Report;
 use sandboxed_server::SandboxedServer;
 use std::path::PathBuf;
@@ -24,19 +26,38 @@ pub use vaultquake_configcheck::Code;
 /// # Errors
 /// The server or a file cannot be used.
 pub fn check(options: &CheckOptions) -> Result<Exit, CommandError> {
+    let mut accepted = AcceptFile::from_option(options.accept.as_deref())?;
+    // The other entries are for `kube check`, and so not stale.
+    accepted.findings.retain(|entry| entry.object.is_none() && Code::CONFIGURATION.contains(&entry.code));
     let texts = read_server_config_texts(&options.paths).map_err(usage)?;
     let (release, named) = options.server.as_deref().map_or_else(|| Ok((guess(&texts), None)), release_of)?;
     let program = if options.text_only { None } else { named.or_else(|| program_at_hand(&release)) };
     let server = program.map(|program| SandboxedServer { program });
     let host = server.as_ref().map(|server| server as &dyn Host);
-    let (checked, trial) = verify(&texts, &release, host).map_err(usage)?;
-    let report = Report { options, release, checked, trial };
+    let (mut checked, trial) = verify(&texts, &release, host).map_err(usage)?;
+    for finding in &mut checked.findings {
+        finding.command = finding.scenario.map(|scenario| command(scenario, options, &release));
+        let is_allowed = options.allow.iter().any(|code| code == finding.code.name());
+        finding.accepted = is_allowed.then(|| "allowed with --allow".to_owned());
+    }
+    let report = Report { options, release, stale: accepted.apply(&mut checked.findings), checked, trial };
     match options.format {
         CheckFormat::Text => outln!("{}", report.in_words()),
         CheckFormat::Json => outln!("{:#}", report.as_json(&texts)),
         CheckFormat::Sarif => outln!("{:#}", report.as_sarif()),
     }
     Ok(if report.problems() == 0 { Exit::Pass } else { Exit::Failed })
+}
+
+/// The command that runs a scenario on a cluster with this configuration.
+fn command(scenario: &str, options: &CheckOptions, release: &Release) -> String {
+    let paths: Vec<_> = options.paths.iter().map(|path| shell_quote(&path.to_string_lossy())).collect();
+    let server = options.server.clone().unwrap_or_else(|| release.spec());
+    format!(
+        "vaultquake run {scenario} --config {} --server {}",
+        paths.join(" --config "),
+        shell_quote(&server)
+    )
 }
 
 /// The release, and its program if `server` names one.

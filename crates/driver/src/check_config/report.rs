@@ -1,10 +1,9 @@
 //! The result of `check` as text, JSON and SARIF.
 
 use crate::options::CheckOptions;
-use crate::sarif::{self, Entry, Level};
-use crate::shell::shell_quote;
+use crate::sarif;
+use crate::validate::accept_file::AcceptedFinding;
 use serde_json::{Value, json};
-use std::fmt::Write;
 use vaultquake_configcheck::{Checked, Finding, Release, Severity, Trial, Unverified};
 use vaultquake_model::counted;
 use vaultquake_model::input::ConfigText;
@@ -14,43 +13,26 @@ pub struct Report<'o> {
     pub release: Release,
     pub checked: Checked,
     pub trial: Trial,
+    pub stale: Vec<AcceptedFinding>,
 }
 
 impl Report<'_> {
-    fn is_allowed(&self, finding: &Finding) -> bool {
-        self.options.allow.iter().any(|code| code == finding.code.name())
-    }
-
     pub fn problems(&self) -> usize {
-        let counts = |finding: &&Finding| finding.severity != Severity::Note && !self.is_allowed(finding);
-        self.checked.findings.iter().filter(counts).count()
-    }
-
-    /// The command that shows the finding on a cluster with this configuration.
-    fn command(&self, finding: &Finding) -> Option<String> {
-        let mut command = format!("vaultquake run {}", finding.scenario?);
-        for path in &self.options.paths {
-            let _ = write!(command, " --config {}", shell_quote(&path.to_string_lossy()));
-        }
-        let server = self.options.server.clone().unwrap_or_else(|| self.release.spec());
-        Some(format!("{command} --server {}", shell_quote(&server)))
+        self.checked.findings.iter().filter(|it| it.is_problem()).count()
     }
 
     pub fn in_words(&self) -> String {
-        let mut text = String::new();
-        for finding @ Finding { code, severity, file, line, what, mend, .. } in &self.checked.findings {
-            let severity = if self.is_allowed(finding) { "allowed" } else { severity.name() };
-            let _ = writeln!(
-                text,
-                "{}:{line}: {severity}[{}]: {what}\n  mend: {mend}",
-                file.display(),
-                code.name()
-            );
-            text.extend(self.command(finding).map(|command| format!("  see it: {command}\n")));
-        }
-        text.extend(self.checked.unknown.iter().map(|unknown| format!("unknown: {unknown}\n")));
-        text.extend(self.unverified_in_words().iter().map(|line| format!("{line}\n")));
-        format!("{text}server: {}\n{}", self.trial_in_words(), self.headline())
+        let findings = self.checked.findings.iter().map(Finding::to_string);
+        let remarks = self.remarks().into_iter().map(|(_, remark)| remark + "\n");
+        findings.chain(remarks).chain([self.headline()]).collect()
+    }
+
+    fn remarks(&self) -> Vec<(Severity, String)> {
+        let unknown = self.checked.unknown.iter().map(|it| format!("unknown: {it}"));
+        let notes =
+            unknown.chain(self.unverified_in_words()).chain([format!("server: {}", self.trial_in_words())]);
+        let stale = self.stale.iter().map(|entry| (Severity::Warning, entry.stale_remark()));
+        notes.map(|note| (Severity::Note, note)).chain(stale).collect()
     }
 
     /// One line for each reason.
@@ -88,7 +70,7 @@ impl Report<'_> {
             format!("{} of {} {verb} not verified", values.undecided, counted(values.total(), "value"))
         });
         let has_allowed =
-            self.checked.findings.iter().any(|it| it.severity != Severity::Note && self.is_allowed(it));
+            self.checked.findings.iter().any(|it| it.severity != Severity::Note && it.accepted.is_some());
         let (found, link) = match (self.problems(), &self.trial) {
             (0, _) if has_allowed => ("Only allowed problems".to_owned(), "and"),
             (0, Trial::Undecided(_)) => {
@@ -107,38 +89,10 @@ impl Report<'_> {
     }
 
     pub fn as_sarif(&self) -> Value {
-        let entries = self.checked.findings.iter().map(|finding| Entry {
-            code: finding.code.name(),
-            level: match finding.severity {
-                Severity::Error => Level::Error,
-                Severity::Warning => Level::Warning,
-                Severity::Note => Level::Note,
-            },
-            message: format!("{}\nmend: {}", finding.what, finding.mend),
-            file: Some((&finding.file, finding.line)),
-            object: None,
-            accepted: self.is_allowed(finding).then_some("allowed with --allow"),
-        });
-        let unknown = self.checked.unknown.iter().map(|it| format!("unknown: {it}"));
-        let notes =
-            unknown.chain(self.unverified_in_words()).chain([format!("server: {}", self.trial_in_words())]);
-        sarif::log(&entries.collect::<Vec<_>>(), &notes.map(|note| (Level::Note, note)).collect::<Vec<_>>())
+        sarif::log(&self.checked.findings, &self.remarks())
     }
 
     pub fn as_json(&self, texts: &[ConfigText]) -> Value {
-        let finding = |finding: &Finding| {
-            json!({
-                "code": finding.code.name(),
-                "severity": finding.severity.name(),
-                "allowed": self.is_allowed(finding),
-                "file": finding.file.to_string_lossy(),
-                "line": finding.line,
-                "what": finding.what,
-                "mend": finding.mend,
-                "scenario": finding.scenario,
-                "command": self.command(finding),
-            })
-        };
         let unverified = |Unverified { file, line, name, doubt }: &Unverified| json!({ "file": file.to_string_lossy(), "line": line, "option": name.trim_matches('`'), "why": doubt.reason() });
         let result = match self.trial {
             Trial::Accepted => "accepted",
@@ -152,8 +106,9 @@ impl Report<'_> {
             "server_guessed": self.options.server.is_none(),
             "files": texts.iter().map(|file| file.path.to_string_lossy()).collect::<Vec<_>>(),
             "problems": self.problems(),
-            "findings": self.checked.findings.iter().map(finding).collect::<Vec<_>>(),
+            "findings": self.checked.findings.iter().map(Finding::as_json).collect::<Vec<_>>(),
             "unknown": self.checked.unknown,
+            "stale": self.stale.iter().map(AcceptedFinding::as_json).collect::<Vec<_>>(),
             "values": self.checked.values,
             "unverified": self.checked.unverified.iter().map(unverified).collect::<Vec<_>>(),
             "start": { "result": result, "what": self.trial_in_words() },

@@ -16,6 +16,7 @@ pub struct CheckOptions {
     pub server: Option<String>,
     /// The names of the codes that do not count.
     pub allow: Vec<String>,
+    pub accept: Option<PathBuf>,
     pub format: CheckFormat,
     /// Starts no server, even if one is at hand.
     pub text_only: bool,

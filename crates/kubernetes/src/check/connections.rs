@@ -1,6 +1,6 @@
 //! Who connects to the servers: their probes, and the programs in their namespace.
 
-use super::finding::Subject;
+use super::finding::{IntoSubject, Subject};
 use super::process::environment::{Environment, is_hidden};
 use super::process::shell::{commands, file_name, script_of};
 use super::server::Server;
@@ -25,9 +25,9 @@ impl<'s> Server<'s> {
     pub fn clients(&self) -> Vec<Client<'s>> {
         let deployments = self
             .near(&self.resources.deployments)
-            .filter_map(|it| Some((Subject::from(it), &it.spec.as_ref()?.template)));
+            .filter_map(|it| Some((it.into_subject(), &it.spec.as_ref()?.template)));
         let jobs = self.near(&self.resources.cron_jobs).filter_map(|it| {
-            Some((Subject::from(it), &it.spec.as_ref()?.job_template.spec.as_ref()?.template))
+            Some((it.into_subject(), &it.spec.as_ref()?.job_template.spec.as_ref()?.template))
         });
         let (mut clients, services) = (Vec::new(), self.services());
         for (object, template) in deployments.chain(jobs) {

@@ -5,13 +5,11 @@
 
 mod connections;
 mod finding;
-mod mend;
 mod process;
 mod rules;
 mod server;
 
-pub use finding::{Checked, Code, Finding, Severity, Subject};
-pub use mend::{Change, Edit, Mend};
+pub use finding::Checked;
 
 use crate::installation::Installation;
 use process::Process;

@@ -1,7 +1,6 @@
 //! What the rules know of the servers: their objects, their process and their parsed configuration.
 
-use super::finding::{Checked, Subject};
-use super::mend::{Change, Edit, Mend};
+use super::finding::{Change, Checked, Edit, IntoSubject, Mend, Subject};
 use super::process::Process;
 use super::process::environment::is_hidden;
 use super::process::mounts::{File, is_claimed};
@@ -171,7 +170,7 @@ impl<'s> Server<'s> {
     /// The object that holds a file of the configuration.
     pub fn holder_of(&self, path: &Path) -> Subject {
         self.file_at(path)
-            .map_or(self.set.into(), |file| Subject { kind: file.kind, name: file.object.clone() })
+            .map_or(self.set.into_subject(), |file| Subject { kind: file.kind, name: file.object.clone() })
     }
 
     /// The file to which a stanza is added.

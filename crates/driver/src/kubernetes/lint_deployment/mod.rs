@@ -1,13 +1,16 @@
 //! `vaultquake kube check`.
 
-pub mod accepted_findings;
+#[rustfmt::skip] pub mod accepted_findings {} // FORWARDER
 mod report;
 mod values_file;
 
-use super::connect::{KubeFailure, open, runtime, trouble};
+use super::connect::open;
+use crate::error::{CommandError, usage};
 use crate::exit::Exit;
-use crate::frontend::{errln, outln};
+use crate::frontend::outln;
 use crate::options::{CheckFormat, KubeCheckOptions};
+use crate::runtime::runtime;
+use crate::validate::accept_file::AcceptFile;
 use report::Report;
 use std::io::Read;
 use std::path::Path;
@@ -21,32 +24,36 @@ use vaultquake_model::input::{decode, shown};
 const BYTES_MAX: u64 = 64 << 20;
 
 pub fn check(options: &KubeCheckOptions) -> Exit {
-    checked(options).unwrap_or_else(|(exit, why)| {
-        errln!("vaultquake: {why}");
-        exit
-    })
+    checked(options).unwrap_or_else(CommandError::report)
 }
 
-fn checked(options: &KubeCheckOptions) -> Result<Exit, KubeFailure> {
-    let usage = |why: String| (Exit::Usage, why);
-    let accepted = options.accept.as_deref().map(accepted_findings::read).transpose();
-    let accepted = accepted.map_err(|errors| usage(format!("--accept:\n{errors}")))?;
+fn checked(options: &KubeCheckOptions) -> Result<Exit, CommandError> {
+    let accepted = AcceptFile::from_option(options.accept.as_deref())?;
     let values = options.values.as_deref().map(ValuesFile::read).transpose().map_err(usage)?;
     let place = &options.place;
     let resources = match options.file.as_deref() {
         Some(file) => from_file(file, place.namespace.as_deref()).map_err(usage)?,
-        None => {
-            runtime()?.block_on(async { Resources::read_all(&open(place).await?).await.map_err(trouble) })?
-        }
+        None => runtime().map_err(CommandError::setup)?.block_on(async {
+            let api = open(place).await.map_err(|(exit, why)| CommandError { exit, ..usage(why) })?;
+            Resources::read_all(&api).await.map_err(CommandError::setup)
+        })?,
     };
     let installation = Installation::find(&resources, place.statefulset.as_deref()).map_err(usage)?;
-    let report =
-        Report { installation, checked: check::check(&installation), accepted: accepted.unwrap_or_default() };
     let file = options.file.as_deref().filter(|file| *file != Path::new("-"));
+    let mut checked = check::check(&installation);
+    for finding in &mut checked.findings {
+        let origin = finding.object.as_ref().and_then(|object| resources.origin(object.kind, &object.name));
+        finding.place = match (&values, file) {
+            (Some(values), _) => Some((values.path.clone(), values.line_of(finding))),
+            (None, Some(file)) => Some((file.to_owned(), origin.map_or(1, |origin| origin.line))),
+            (None, None) => origin.and_then(|origin| Some((origin.template.as_ref()?.into(), 1))),
+        };
+    }
+    let report = Report { installation, stale: accepted.apply(&mut checked.findings), checked };
     match options.format {
         CheckFormat::Text => outln!("{}", report.in_words()),
-        CheckFormat::Json => outln!("{:#}", report.as_json(file, values.as_ref())),
-        CheckFormat::Sarif => outln!("{:#}", report.as_sarif(file, values.as_ref())),
+        CheckFormat::Json => outln!("{:#}", report.as_json()),
+        CheckFormat::Sarif => outln!("{:#}", report.as_sarif()),
     }
     Ok(report.exit())
 }
@@ -56,14 +63,13 @@ fn from_file(file: &Path, namespace: Option<&str>) -> Result<Resources, String> 
         true => ("standard input".to_owned(), Ok(Box::new(std::io::stdin()))),
         false => (shown(file), std::fs::File::open(file).map(|file| Box::new(file) as _)),
     };
-    let failed = |why: String| format!("{name}: {why}");
     let mut bytes = Vec::new();
     let read = input.and_then(|input| input.take(BYTES_MAX + 1).read_to_end(&mut bytes));
-    if read.map_err(|error| failed(error.to_string()))? as u64 > BYTES_MAX {
-        return Err(failed("it is larger than 64 MiB; give the objects of one namespace".to_owned()));
+    if read.context(&name)? as u64 > BYTES_MAX {
+        bail!("{name}: it is larger than 64 MiB; give the objects of one namespace");
     }
-    let text = decode(&bytes).map_err(|error| failed(error.to_string()))?;
-    let mut resources = Resources::parse(&text).map_err(failed)?;
+    let text = decode(&bytes).context(&name)?;
+    let mut resources = Resources::parse(&text).context(&name)?;
     // The namespace chooses among several. `helm template` writes `default` unless it is told another.
     let sets = &mut resources.stateful_sets;
     if namespace.is_some() && sets.iter().any(|set| set.metadata.namespace.as_deref() == namespace) {

@@ -1,7 +1,7 @@
 //! Finds the line of a chart's values that a finding is about.
 
 use std::path::{Path, PathBuf};
-use vaultquake_kubernetes::check::Finding;
+use vaultquake_configcheck::{Change, Edit, Finding};
 use vaultquake_model::input::read_text;
 
 pub struct ValuesFile {
@@ -27,7 +27,11 @@ impl ValuesFile {
         let indent = |line: &str| line.len() - line.trim_start().len();
         let inside =
             lines.iter().skip(1).take_while(|it| it.trim().is_empty() || indent(it) > indent(lines[0]));
-        line + finding.line.filter(|offset| is_there && *offset <= inside.count()).unwrap_or(0)
+        let offset = match finding.mend.changes.first() {
+            Some(Change::Configure { edit: Edit::Described { line: Some(line), .. }, .. }) => Some(*line),
+            _ => finding.place.as_ref().map(|(_, line)| *line),
+        };
+        line + offset.filter(|offset| is_there && *offset <= inside.count()).unwrap_or(0)
     }
 }
 

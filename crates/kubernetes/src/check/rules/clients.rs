@@ -1,7 +1,6 @@
 //! What clients of the services will notice.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::{Edit, Mend};
+use crate::check::finding::{Checked, Code, Edit, Mend, Severity};
 use crate::check::server::{Election, Server};
 use crate::installation::{active_selector, is_headless, selector_of};
 use crate::resources::{items, name};
@@ -42,10 +41,10 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
             group.iter().find(|service| active_selector(service).is_some_and(|(_, value)| value == "true"));
         let finding = match of_leader.filter(|_| may_label) {
             Some(service) => checked
-                .add(Severity::Outage, Code::NotReadyAddresses, *service, "After the loss of the leader's node, clients are still sent to its dead pod")
+                .add(Severity::Error, Code::NotReadyAddresses, *service, "After the loss of the leader's node, clients are still sent to its dead pod")
                 .why("the server itself labels its pod as active, and nobody removes the label of a dead one; about half of the writes then fail, for as long as the node is away"),
             None => checked
-                .add(Severity::Risk, Code::NotReadyAddresses, group[0], format!("Clients of {names} are sent to sealed and dead pods"))
+                .add(Severity::Warning, Code::NotReadyAddresses, group[0], format!("Clients of {names} are sent to sealed and dead pods"))
                 .why("the service keeps pods that are not ready"),
         };
         let mend = match server.unseals_itself() {
@@ -83,7 +82,7 @@ pub fn listeners(server: &Server, checked: &mut Checked) {
         format!("let a listener have `address = \"[::]:{port}\"`, or correct the targetPort of the service");
     checked
         .add(
-            Severity::Outage,
+            Severity::Error,
             Code::NoListener,
             service,
             format!("Every client of the service {} is refused", name(service)),
@@ -127,7 +126,7 @@ pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {
                 "may fail",
                 "the standbys of older releases give no snapshot; with 2.7.2 as server and client it works",
             ),
-            false => (Severity::Risk, "fails", "only the leader gives a snapshot"),
+            false => (Severity::Warning, "fails", "only the leader gives a snapshot"),
         };
         let what = format!("The job {} {effect} whenever it reaches a standby", client.object.name);
         checked

@@ -1,14 +1,14 @@
 //! Whether the server gets its configuration, starts with it and unseals.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::{Change, Edit, Mend};
+use crate::check::finding::{Change, Checked, Code, Edit, Mend, Severity};
 use crate::check::process::mounts::mounted;
 use crate::check::server::{Election, Server};
 use crate::installation::Product;
 use crate::resources::{items, name};
 use k8s_openapi::api::core::v1::ConfigMap;
 use serde_json::json;
-use vaultquake_configcheck::{self as configcheck, Code as ConfigCode, Setting, check_texts_in};
+use std::path::Path;
+use vaultquake_configcheck::{Finding, Setting, check_texts_in};
 
 pub fn files(server: &Server, checked: &mut Checked) {
     let process = server.process;
@@ -23,7 +23,7 @@ pub fn files(server: &Server, checked: &mut Checked) {
     }
     for path in &process.missing {
         checked
-            .add(Severity::Outage, Code::FileNotMounted, server.set, "The server does not start")
+            .add(Severity::Error, Code::FileNotMounted, server.set, "The server does not start")
             .why("it ends if a path after `-config` does not exist")
             .seen(format!("no volume has a file at {path}"))
             .mend(Mend::by_hand("correct the path in server.extraArgs, or mount the file with server.volumes and server.volumeMounts"));
@@ -36,7 +36,7 @@ pub fn files(server: &Server, checked: &mut Checked) {
         let volume = json!({ "name": "start-files", "emptyDir": {} });
         let mount = json!({ "name": "start-files", "mountPath": path.parent() });
         checked
-            .add(Severity::Outage, Code::ReadOnlyRoot, server.set, "The server does not start")
+            .add(Severity::Error, Code::ReadOnlyRoot, server.set, "The server does not start")
             .why("its start command writes a file, and the root of the container is read-only")
             .seen(format!("readOnlyRootFilesystem: true, and no volume at {}", path.display()))
             .mend(
@@ -63,44 +63,43 @@ pub fn rules_of_check(server: &Server, checked: &mut Checked) {
         Err(why) => return checked.not_checked.push(format!("the server's configuration: {why}")),
     };
     checked.unknown.extend(found.unknown);
-    for finding in &found.findings {
-        let severity = match (finding.code, finding.severity) {
-            (ConfigCode::NoRetryJoin | ConfigCode::SlowFailover, _) if server.replicas() < 2 => continue,
+    for mut finding in found.findings {
+        match (finding.code, finding.severity) {
+            (Code::NoRetryJoin | Code::SlowFailover, _) if server.replicas() < 2 => continue,
             // The number of replicas decides what follows from it.
-            (ConfigCode::NoHighAvailability, configcheck::Severity::Note) => continue,
-            (_, configcheck::Severity::Error) => Severity::Outage,
-            (_, configcheck::Severity::Warning) => Severity::Risk,
-            (_, configcheck::Severity::Note) => Severity::Note,
-        };
+            (Code::NoHighAvailability, Severity::Note) => continue,
+            _ => {}
+        }
         let (first, rest) = finding.what.split_at_checked(1).unwrap_or(("", &finding.what));
-        let what = first.to_uppercase() + rest;
-        checked
-            .add(severity, Code::Configuration(finding.code), server.holder_of(&finding.file), what)
-            .seen(format!("{}:{}", finding.file.display(), finding.line))
-            .line(finding.line)
-            .mend(mend_of(server, finding));
+        finding.what = first.to_uppercase() + rest;
+        if let Some((path, line)) = &finding.place {
+            finding.object = Some(server.holder_of(path));
+            finding.seen = format!("{}:{line}", path.display());
+            finding.mend = mend_of(server, &finding, path, *line);
+        }
+        checked.findings.push(finding);
     }
 }
 
-fn mend_of(server: &Server, finding: &configcheck::Finding) -> Mend {
+fn mend_of(server: &Server, finding: &Finding, path: &Path, line: usize) -> Mend {
     const RAFT: &str = "storage \"raft\"";
-    let configure = |edit| server.configure(&finding.file, edit);
-    let file = server.file_at(&finding.file);
+    let configure = |edit| server.configure(path, edit);
+    let file = server.file_at(path);
     let is_appended = file.is_some_and(|file| {
-        file.text.lines().count() == finding.line && file.text.ends_with("\ndisable_mlock = true")
+        file.text.lines().count() == line && file.text.ends_with("\ndisable_mlock = true")
     });
     match (finding.code, finding.option) {
-        (ConfigCode::SetTwice, Some(option @ "disable_mlock")) if is_appended => {
+        (Code::SetTwice, Some(option @ "disable_mlock")) if is_appended => {
             configure(Edit::Remove { option }).advise("the chart appends `disable_mlock = true` itself")
         }
-        (ConfigCode::Misplaced, Some(option @ "retry_join")) if server.election() == Election::Raft => {
+        (Code::Misplaced, Some(option @ "retry_join")) if server.election() == Election::Raft => {
             configure(Edit::Move { option, block: RAFT })
         }
-        (ConfigCode::NoRetryJoin, _) => {
+        (Code::NoRetryJoin, _) => {
             let has_tls = server.has_tls_on(server.port()).unwrap_or(server.is_tls());
             let mend = configure(Edit::Add {
                 block: Some(RAFT),
-                text: joins(server, has_tls, server.is_json(&finding.file)),
+                text: joins(server, has_tls, server.is_json(path)),
             });
             match (has_tls, server.process.variable("CACERT")) {
                 (false, _) => mend,
@@ -108,7 +107,7 @@ fn mend_of(server: &Server, finding: &configcheck::Finding) -> Mend {
                 (true, None) => mend.advise("the certificate must be valid for these names; add `leader_ca_cert_file` for a CA of your own"),
             }
         }
-        _ => configure(Edit::Described { line: Some(finding.line), text: finding.mend.clone() }),
+        _ => configure(Edit::Described { line: Some(line), text: finding.mend.to_string() }),
     }
 }
 
@@ -150,7 +149,7 @@ pub fn placeholders(server: &Server, checked: &mut Checked) {
         };
         checked
             .add(
-                Severity::Outage,
+                Severity::Error,
                 Code::PlaceholderLeft,
                 server.holder_of(setting.at.path),
                 format!("The server takes the word {word} for an address"),
@@ -171,7 +170,7 @@ pub fn mlock(server: &Server, checked: &mut Checked) {
     if let (Some(setting), false, true) = (setting, may_lock, is_decided) {
         checked
             .add(
-                Severity::Risk,
+                Severity::Warning,
                 Code::MlockDenied,
                 server.holder_of(setting.at.path),
                 "Vault does not start on a node that limits locked memory, as most do",
@@ -191,7 +190,7 @@ pub fn licence(server: &Server, checked: &mut Checked) {
         && ["LICENSE", "LICENSE_PATH"].iter().all(|it| server.lacks_variable(it));
     if server.parsed.release.is_enterprise && has_none && server.is_config_complete() {
         checked
-            .add(Severity::Outage, Code::NoLicence, server.set, "Vault Enterprise does not start")
+            .add(Severity::Error, Code::NoLicence, server.set, "Vault Enterprise does not start")
             .why("it needs a licence")
             .seen("none of `license_path`, VAULT_LICENSE and VAULT_LICENSE_PATH is set")
             .mend(Mend::by_hand("name the Secret with your licence in server.enterpriseLicense"));
@@ -215,7 +214,7 @@ pub fn seal(server: &Server, checked: &mut Checked) {
         (Some(false), None) => {
             let text = "add a `seal` stanza, such as one for the KMS of your cloud".to_owned();
             checked
-                .add(Severity::Risk, Code::UnsealedByHand, server.holder_of(server.main_file()), "After every restart of a pod, somebody has to unseal it")
+                .add(Severity::Warning, Code::UnsealedByHand, server.holder_of(server.main_file()), "After every restart of a pod, somebody has to unseal it")
                 .why("drains, evictions, updates and crashes restart pods, also at night; until then the pod serves nobody")
                 .seen("the configuration has no `seal` stanza that unseals")
                 .mend(server.configure(server.main_file(), Edit::Described { line: None, text }).advise(

@@ -1,7 +1,6 @@
 //! What drains, evictions and updates will do.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::Mend;
+use crate::check::finding::{Checked, Code, Mend, Severity};
 use crate::check::server::{Election, Server};
 use crate::installation::Product;
 use crate::resources::{is_ready, items, label, name, selects};
@@ -53,7 +52,7 @@ pub fn budget(server: &Server, checked: &mut Checked) {
         [] => {
             return checked
                 .add(
-                    Severity::Outage,
+                    Severity::Error,
                     Code::NoBudget,
                     server.set,
                     format!("Nodes that are drained together can take {lost} away"),
@@ -65,7 +64,7 @@ pub fn budget(server: &Server, checked: &mut Checked) {
         [(first, _), (second, _), ..] => {
             return checked
                 .add(
-                    Severity::Risk,
+                    Severity::Warning,
                     Code::SeveralBudgets,
                     second,
                     "No node with one of these pods can be drained",
@@ -90,10 +89,10 @@ pub fn budget(server: &Server, checked: &mut Checked) {
     let Some(((key, limit), away)) = limit.zip(allowed(spec, pods)) else { return };
     let finding = match away {
         0 => checked
-            .add(Severity::Risk, Code::BudgetOfNone, budget, "No node with one of these pods can be drained")
+            .add(Severity::Warning, Code::BudgetOfNone, budget, "No node with one of these pods can be drained")
             .why("the budget refuses every eviction, so upgrades of nodes hang until somebody deletes the pod by hand"),
         _ if away > can_miss => checked
-            .add(Severity::Outage, Code::BudgetTooLarge, budget, format!("Drains may take {away} of {pods} servers away, and {lost} with them"))
+            .add(Severity::Error, Code::BudgetTooLarge, budget, format!("Drains may take {away} of {pods} servers away, and {lost} with them"))
             .why(if is_raft { "Raft needs more than half of its voters" } else { "one server must stay" }),
         _ => return,
     };
@@ -108,7 +107,7 @@ pub fn pods(server: &Server, checked: &mut Checked) {
     {
         checked
             .add(
-                Severity::Outage,
+                Severity::Error,
                 Code::NotReady,
                 server.set,
                 format!("Only {} of {} pods exist", pods.len(), server.replicas()),
@@ -147,7 +146,7 @@ pub fn pods(server: &Server, checked: &mut Checked) {
             };
             checked
                 .add(
-                    Severity::Outage,
+                    Severity::Error,
                     Code::NotReady,
                     pod,
                     format!("{name} serves nobody, and the cluster has less reserve"),
@@ -158,7 +157,7 @@ pub fn pods(server: &Server, checked: &mut Checked) {
         } else if is_sealed {
             checked
                 .add(
-                    Severity::Outage,
+                    Severity::Error,
                     Code::SealedButReady,
                     pod,
                     format!("{name} is sealed, and counts as ready"),
@@ -198,7 +197,7 @@ pub fn update_strategy(server: &Server, checked: &mut Checked) {
     };
     checked
         .add(
-            Severity::Risk,
+            Severity::Warning,
             Code::RollingUpdate,
             server.set,
             "An update replaces the pods too fast, and the leader at any moment",
@@ -224,7 +223,7 @@ pub fn old_revisions(server: &Server, checked: &mut Checked) {
     let old: Vec<&str> = old.into_iter().map(name).collect();
     let Some(first) = old.first() else { return };
     checked
-        .add(Severity::Risk, Code::OldRevision, server.set, "The next drain or crash is an upgrade as well")
+        .add(Severity::Warning, Code::OldRevision, server.set, "The next drain or crash is an upgrade as well")
         .why("these pods still run what the StatefulSet was before its last change, and come back with what it is now")
         .seen(format!("{} are not of revision {newest}", old.join(", ")))
         .mend(Mend::by_hand(server.kubectl(&["delete", "pod", first]) + "   # one by one, the leader last"));
@@ -245,7 +244,7 @@ pub fn grace(server: &Server, checked: &mut Checked) {
         return;
     };
     checked
-        .add(Severity::Outage, Code::GraceTooShort, server.set, "A leader is killed before it can hand over")
+        .add(Severity::Error, Code::GraceTooShort, server.set, "A leader is killed before it can hand over")
         .why("the pod's time to end is over before the server is told to stop, so every planned restart is a crash")
         .seen(format!("terminationGracePeriodSeconds {grace_s}, of which preStop sleeps {sleep_s} s"))
         .mend(Mend::set("server.terminationGracePeriodSeconds", sleep_s.saturating_add(10)));

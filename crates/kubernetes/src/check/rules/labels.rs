@@ -1,7 +1,6 @@
 //! Who puts the labels on the pods by which services find the leader, and whether it may.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::{Edit, Mend};
+use crate::check::finding::{Checked, Code, Edit, Mend, Severity};
 use crate::check::process::mounts::mounted;
 use crate::check::server::{Election, Server};
 use crate::installation::{Product, is_written_by_server, selector_of};
@@ -44,7 +43,7 @@ pub fn registration(server: &Server, checked: &mut Checked) {
     if stanza.is_some_and(|stanza| stanza.is("kubernetes")) {
         let Some(seen) = missing_right(server, checked) else { return };
         return checked
-            .add(Severity::Outage, Code::RegistrationForbidden, first, what)
+            .add(Severity::Error, Code::RegistrationForbidden, first, what)
             .why("a server needs the rights to get and patch its own pod")
             .seen(seen)
             .mend(Mend::set("server.serviceAccount.serviceDiscovery.enabled", true));
@@ -69,7 +68,7 @@ pub fn registration(server: &Server, checked: &mut Checked) {
         }
     };
     checked
-        .add(Severity::Outage, Code::NoRegistration, first, what)
+        .add(Severity::Error, Code::NoRegistration, first, what)
         .why("they select a label that only the server itself writes, and only if it is told to")
         .seen("the configuration has no `service_registration \"kubernetes\"`")
         .mend(mend);
@@ -104,7 +103,7 @@ fn does_not_start(server: &Server, stanza: &Stanza, checked: &mut Checked) -> bo
     };
     checked
         .add(
-            Severity::Outage,
+            Severity::Error,
             Code::RegistrationFails,
             server.holder_of(stanza.at.path),
             "The server does not start",
@@ -195,7 +194,7 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
         if !selected.starts_with(prefix) {
             // Then the move is planned, and this service is what it costs.
             let severity =
-                if server.pod_labels().contains_key(selected) { Severity::Note } else { Severity::Outage };
+                if server.pod_labels().contains_key(selected) { Severity::Note } else { Severity::Error };
             let mend = match (is_of_leader, name.ends_with("-standby")) {
                 (true, _) => label_all(selected)
                     .advise("each pod gets the label when it is replaced; standbys forward to the leader"),

@@ -1,7 +1,6 @@
 //! Whether the servers can form a cluster that survives the loss of one.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::{Change, Edit, Mend};
+use crate::check::finding::{Change, Checked, Code, Edit, Mend, Severity};
 use crate::check::process::Process;
 use crate::check::process::environment::is_hidden;
 use crate::check::server::{Election, Parsed, Server};
@@ -21,7 +20,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
             "set `ha_enabled = \"true\"` if this storage has that option, or add an `ha_storage`".to_owned();
         return checked
             .add(
-                Severity::Outage,
+                Severity::Error,
                 Code::NoLeaderElection,
                 server.holder_of(storage.at.path),
                 "Every server is active, and they disagree about the data",
@@ -60,7 +59,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
         }
     };
     checked
-        .add(Severity::Outage, Code::TooFewReplicas, server.set, "Every restart of a pod is an outage")
+        .add(Severity::Error, Code::TooFewReplicas, server.set, "Every restart of a pod is an outage")
         .why(why)
         .seen(seen)
         .mend(mend);
@@ -87,7 +86,7 @@ pub fn identity(server: &Server, checked: &mut Checked) {
         (of(server.process, &server.config), of(&second, &Parsed::of(server, &second).config()));
     let mut report = |seen: String, mend: Mend| {
         checked
-            .add(Severity::Outage, Code::SameIdentity, server.set, "The servers cannot form a cluster")
+            .add(Severity::Error, Code::SameIdentity, server.set, "The servers cannot form a cluster")
             .why("Raft takes servers with the same id or address for one")
             .seen(seen)
             .mend(mend);
@@ -150,7 +149,7 @@ pub fn joins(server: &Server, checked: &mut Checked) {
     let text = format!("name the pods of this release in each `leader_api_addr`, such as {own}");
     checked
         .add(
-            Severity::Risk,
+            Severity::Warning,
             Code::JoinNamesNoPod,
             server.holder_of(first.at.path),
             "A new pod, or one that has lost its volume, never joins",
@@ -192,7 +191,7 @@ pub fn cluster_listener(server: &Server, checked: &mut Checked) {
     let text = format!("let a listener have `cluster_address = \"[::]:{port}\"`");
     checked
         .add(
-            Severity::Outage,
+            Severity::Error,
             Code::NoListener,
             server.holder_of(last.at.path),
             "The servers cannot form a cluster",
@@ -239,7 +238,7 @@ pub fn cluster_port(server: &Server, checked: &mut Checked) {
     };
     checked
         .add(
-            Severity::Outage,
+            Severity::Error,
             Code::ClusterPortDenied,
             *policy,
             "The servers cannot reach each other, if the network plugin enforces policies",

@@ -12,8 +12,7 @@ mod quotas;
 mod store;
 mod tls;
 
-use super::finding::{Checked, Code, Severity};
-use super::mend::Mend;
+use super::finding::{Checked, Code, Mend, Severity};
 use super::server::Server;
 
 const ALL: [fn(&Server, &mut Checked); 33] = [
@@ -58,7 +57,7 @@ pub fn apply(server: &Server, checked: &mut Checked) {
     }
     // Nothing else that is true of a server is true of this one.
     checked
-        .add(Severity::Outage, Code::DevMode, server.set, "Every restart of the server loses all data")
+        .add(Severity::Error, Code::DevMode, server.set, "Every restart of the server loses all data")
         .why("in development mode it keeps its data in memory")
         .seen("the start command has `-dev`")
         .mend(

@@ -1,7 +1,6 @@
 //! On which nodes the pods and their volumes are.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::Mend;
+use crate::check::finding::{Checked, Code, Mend, Severity};
 use crate::check::server::{Election, Server};
 use crate::resources::{fulfils, items, labels, name, named, node_of, selects};
 use k8s_openapi::api::core::v1::{
@@ -48,8 +47,10 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
             ..PodAffinityTerm::default()
         });
         let (severity, seen) = match shared {
-            Some(node) => (Severity::Outage, format!("several pods are on the node {node}")),
-            None => (Severity::Risk, format!("the pods of {} have no required anti-affinity", server.name())),
+            Some(node) => (Severity::Error, format!("several pods are on the node {node}")),
+            None => {
+                (Severity::Warning, format!("the pods of {} have no required anti-affinity", server.name()))
+            }
         };
         let lost = if server.election() == Election::Raft { "the majority" } else { "every server" };
         // The value may be a string, which Helm replaces whole, so the mend repeats the user's own rules.
@@ -101,7 +102,7 @@ pub fn volumes(server: &Server, checked: &mut Checked) {
     bound.retain(|(_, volume)| is_stuck(volume, &resources.nodes));
     if !bound.is_empty() {
         checked
-            .add(Severity::Risk, Code::VolumeCannotFollow, server.set, "A pod whose node is lost cannot start elsewhere")
+            .add(Severity::Warning, Code::VolumeCannotFollow, server.set, "A pod whose node is lost cannot start elsewhere")
             .why("its volume exists on that node only, so the server is away until the node is back or somebody deletes the claim")
             .seen(format!("{} can be used on one node only", bound.iter().map(|(claim, _)| *claim).collect::<Vec<_>>().join(", ")))
             .mend(Mend::by_hand("for new volumes, name a class that any node can mount in server.dataStorage.storageClass; they begin empty, so replace one at a time"));

@@ -1,7 +1,6 @@
 //! Whether the Pod Security Standard that the namespace enforces admits the next pod of a server.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::Mend;
+use crate::check::finding::{Checked, Code, Mend, Severity};
 use crate::check::server::Server;
 use crate::resources::{items, label, named};
 use k8s_openapi::api::core::v1::{Container, Namespace, PodSpec, SeccompProfile, Volume};
@@ -144,7 +143,7 @@ pub fn level(server: &Server, checked: &mut Checked) {
     if !violations.is_empty() {
         checked
             .add(
-                Severity::Outage,
+                Severity::Error,
                 Code::PodSecurity,
                 server.set,
                 "The next pod of a server is refused, so one that is evicted or deleted does not come back",

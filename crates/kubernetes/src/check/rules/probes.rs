@@ -1,7 +1,6 @@
 //! What each probe gets from a server in each state, and what Kubernetes then does.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::Mend;
+use crate::check::finding::{Checked, Code, Mend, Severity};
 use crate::check::server::Server;
 use k8s_openapi::api::core::v1::Probe;
 
@@ -175,7 +174,7 @@ fn understood<'p>(server: &Server, name: &str, probe: &'p Probe, checked: &mut C
         "Every server is restarted again and again"
     };
     checked
-        .add(Severity::Outage, Code::ProbeNeverPasses, server.set, effect)
+        .add(Severity::Error, Code::ProbeNeverPasses, server.set, effect)
         .why("the probe fails even for the leader")
         .seen(seen)
         .mend(Mend::by_hand(advice));
@@ -200,9 +199,9 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
         };
         if let Some(state) = standbys.into_iter().find(|state| !test.passes(*state)) {
             let (severity, who) = if state == State::Standby {
-                (Severity::Outage, "standby")
+                (Severity::Error, "standby")
             } else {
-                (Severity::Risk, "performance standby")
+                (Severity::Warning, "performance standby")
             };
             checked
                 .add(
@@ -225,15 +224,15 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
         };
         let (severity, what, why) = match (state, server.unseals_itself()) {
             (State::Sealed, Some(false)) => {
-                (Severity::Outage, "A sealed server", "each restart forgets the unseal keys entered so far")
+                (Severity::Error, "A sealed server", "each restart forgets the unseal keys entered so far")
             }
             (State::Sealed, _) => (
-                Severity::Risk,
+                Severity::Warning,
                 "A sealed server",
                 "the pauses between restarts grow to five minutes, in which it cannot be unsealed",
             ),
             _ => (
-                Severity::Risk,
+                Severity::Warning,
                 "A server that is not initialised",
                 "the pauses between restarts grow to five minutes, in which it cannot be initialised or join",
             ),
@@ -251,7 +250,7 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
     let Some(probe) = &server.container.readiness_probe else {
         return checked
             .add(
-                Severity::Outage,
+                Severity::Error,
                 Code::NoReadiness,
                 server.set,
                 "Clients are sent to sealed servers, and drains do not wait for anybody",
@@ -267,11 +266,11 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
         let who = if state == State::Sealed { "A sealed server" } else { "A server that is not initialised" };
         let (severity, why) = match server.replicas() {
             ..2 => (
-                Severity::Risk,
+                Severity::Warning,
                 "as without a readiness probe, Kubernetes reports a healthy pod while it serves nobody",
             ),
             _ => (
-                Severity::Outage,
+                Severity::Error,
                 "as without a readiness probe, clients are sent to it, and the budget lets a drain take a second server away",
             ),
         };
@@ -288,7 +287,7 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
     if let Some(state) = standbys.into_iter().find(|state| !test.passes(*state)) {
         let who = if state == State::Standby { "standbys" } else { "performance standbys" };
         checked
-            .add(Severity::Risk, Code::StandbyNotReady, server.set, format!("The {who} never become ready, so drains and updates hang"))
+            .add(Severity::Warning, Code::StandbyNotReady, server.set, format!("The {who} never become ready, so drains and updates hang"))
             .why("the budget counts them as away, and a StatefulSet that starts its pods in order waits for them")
             .seen(test.describe(NAME, state))
             .mend(mend);

@@ -1,7 +1,6 @@
 //! What the next pod of a server requests, and whether limit ranges and quotas admit that.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::{Change, Mend};
+use crate::check::finding::{Change, Checked, Code, Mend, Severity};
 use crate::check::server::Server;
 use crate::resources::{items, name, number};
 use k8s_openapi::api::core::v1::{Container, LimitRange, LimitRangeItem, PodSpec, ResourceQuota};
@@ -129,7 +128,7 @@ pub fn limit_ranges(server: &Server, checked: &mut Checked) {
                     continue;
                 };
                 checked
-                    .add(Severity::Outage, Code::LimitRange, range, REFUSED)
+                    .add(Severity::Error, Code::LimitRange, range, REFUSED)
                     .why(format!("for {resource}, the LimitRange {} makes {who} need {rule}", name(range)))
                     .seen(format!("its request is {}, and its limit {}", show(request), show(limit)))
                     .mend(Mend::by_hand(format!("change {resource} in {place}, or the LimitRange")));
@@ -224,7 +223,7 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
                 None => continue,
             };
             checked
-                .add(Severity::Outage, Code::Quota, quota, REFUSED)
+                .add(Severity::Error, Code::Quota, quota, REFUSED)
                 .why(format!(
                     "the ResourceQuota {} limits {key}, which only new pods have to meet",
                     name(quota)
@@ -240,7 +239,7 @@ pub fn resources(server: &Server, checked: &mut Checked) {
     if Side::Requests.of(server, container, "memory").is_none() {
         checked
             .add(
-                Severity::Risk,
+                Severity::Warning,
                 Code::NoMemoryRequest,
                 server.set,
                 "When a node runs out of memory, the server is among the first to be ended",

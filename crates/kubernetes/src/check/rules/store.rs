@@ -1,7 +1,6 @@
 //! Where the data of a server that stores it itself really lies.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::{Edit, Mend};
+use crate::check::finding::{Checked, Code, Edit, Mend, Severity};
 use crate::check::process::environment::is_hidden;
 use crate::check::process::mounts::{Mounted, absolute, is_claimed, mounted};
 use crate::check::server::Server;
@@ -35,7 +34,7 @@ pub fn location(server: &Server, checked: &mut Checked) {
     };
     checked
         .add(
-            Severity::Outage,
+            Severity::Error,
             Code::NoVolume,
             server.set,
             "A server cannot keep its data: it does not start, or loses it with its pod",
@@ -87,7 +86,7 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
         if server.product == Product::Vault && storage.is("raft") && is_below && !is_prepared {
             let text = format!("for a new cluster, set `path` to {}", place.mount.mount_path);
             checked
-                .add(Severity::Outage, Code::StoreFolderMissing, server.holder_of(storage.at.path), "A server with a new volume does not start")
+                .add(Severity::Error, Code::StoreFolderMissing, server.holder_of(storage.at.path), "A server with a new volume does not start")
                 .why("Vault does not make the folder of its store")
                 .seen(format!("the store is at {path}, and the volume at {}", place.mount.mount_path))
                 .mend(server.configure(storage.at.path, Edit::Described { line: Some(storage.at.line), text }).advise(
@@ -103,7 +102,7 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
     if volume.host_path.is_some() {
         checked
             .add(
-                Severity::Risk,
+                Severity::Warning,
                 Code::VolumeCannotFollow,
                 server.set,
                 "A pod that starts on another node does not find its data",
@@ -118,7 +117,7 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
         && !path.contains(&server.pod_names()[0])
     {
         checked
-            .add(Severity::Outage, Code::SharedVolume, server.set, "All servers use the same store")
+            .add(Severity::Error, Code::SharedVolume, server.set, "All servers use the same store")
             .why("each needs its own: Raft locks its files against a second server, and other storage is corrupted by one")
             .seen(format!("{path} is on the volume {}, which is the same for every pod", volume.name))
             .mend(mend.advise(SAVE_FIRST));

@@ -1,7 +1,6 @@
 //! Whether the listener, the probes and the clients agree on TLS, and whether its files are there.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::Mend;
+use crate::check::finding::{Checked, Code, Mend, Severity};
 use crate::check::process::environment::is_hidden;
 use crate::check::server::Server;
 use crate::resources::items;
@@ -14,14 +13,14 @@ pub fn schemes(server: &Server, checked: &mut Checked) {
     };
     let differs_at =
         |address: &Address| address.scheme.as_ref().is_some_and(|scheme| differs(address.port, scheme));
-    let (mut wrong, mut severity) = (Vec::new(), Severity::Risk);
+    let (mut wrong, mut severity) = (Vec::new(), Severity::Warning);
     for (name, probe) in server.probes() {
         let by_request = probe.http_get.as_ref().is_some_and(|get| {
             differs(server.port_number(&get.port), get.scheme.as_deref().unwrap_or("http"))
         });
         if by_request || server.status_address(probe).is_some_and(|address| differs_at(&address)) {
             wrong.push(format!("the {name}"));
-            severity = Severity::Outage;
+            severity = Severity::Error;
         }
     }
     server.has_read::<Deployment>("whether the injector and other clients agree on TLS", checked);
@@ -33,7 +32,7 @@ pub fn schemes(server: &Server, checked: &mut Checked) {
         });
         if client.address.scheme.as_ref().is_some_and(|scheme| differs(target, scheme)) {
             wrong.push(format!("the {} {}", client.object.kind, client.object.name));
-            severity = Severity::Outage;
+            severity = Severity::Error;
         }
     }
     // Any other address may be that of a load balancer that ends TLS.
@@ -73,7 +72,7 @@ pub fn files(server: &Server, checked: &mut Checked) {
     let mut report = |what: &str, missing: Vec<String>| {
         if !missing.is_empty() {
             checked
-                .add(Severity::Outage, Code::FileNotMounted, server.set, what)
+                .add(Severity::Error, Code::FileNotMounted, server.set, what)
                 .why("a file of TLS is on none of the container's volumes")
                 .seen(missing.join(", "))
                 .mend(Mend::by_hand(

@@ -4,7 +4,8 @@ mod admission;
 mod configuration;
 mod services;
 
-use super::{Checked, Severity, check};
+use super::finding::{Code, Severity};
+use super::{Checked, check};
 use crate::installation::Installation;
 use crate::resources::Resources;
 
@@ -60,7 +61,7 @@ fn as_vault(edits: &[Edit], tag: &str) -> String {
 /// The findings that count, such as `outage no-budget, risk quota`.
 fn problems(checked: &Checked) -> String {
     let problems = checked.findings.iter().filter(|finding| finding.severity != Severity::Note);
-    problems.map(|it| format!("{} {}", it.severity.name(), it.code.name())).collect::<Vec<_>>().join(", ")
+    problems.map(|it| format!("{} {}", it.severity_name(), it.code.name())).collect::<Vec<_>>().join(", ")
 }
 
 #[track_caller]
@@ -224,7 +225,7 @@ fn every_code_is_documented() {
     let page =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/kubernetes-check.md"))
             .unwrap();
-    for code in super::Code::all().filter(|code| !matches!(code, super::Code::Configuration(_))) {
+    for code in Code::DEPLOYMENT {
         assert!(page.contains(&format!("| `{}` |", code.name())), "{}", code.name());
     }
 }

@@ -89,7 +89,7 @@ impl Mend {
     }
 
     /// For a chart that is a dependency of another one, whose values have it under its name.
-    pub(super) fn nest(&mut self, parents: &str) {
+    pub fn nest(&mut self, parents: &str) {
         for Change::Set { key, .. }
         | Change::Append { key, .. }
         | Change::Remove { key }

@@ -1,0 +1,112 @@
+//! The result of checking a configuration.
+
+pub use crate::code::Code;
+pub use crate::finding::{Finding, Severity};
+use crate::mend::Mend;
+use std::path::{Path, PathBuf};
+use vaultquake_model::Account;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Checked {
+    /// The worst come first.
+    pub findings: Vec<Finding>,
+    /// What the files cannot show, and why.
+    pub unknown: Vec<String>,
+    /// Every value of the files, and those that the server needs from elsewhere. Only [`crate::verify`] fills it in.
+    pub values: Account,
+    /// The undecided ones of `values`.
+    pub unverified: Vec<Unverified>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unverified {
+    pub file: PathBuf,
+    pub line: usize,
+    /// The name of the option or the stanza, as messages quote it.
+    pub name: String,
+    pub doubt: Doubt,
+}
+
+/// Why a value is not verified.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Doubt {
+    Placeholder,
+    Environment,
+    Service,
+    Path,
+    Machine,
+    NeedsServer,
+    AfterRefusal,
+}
+
+impl Doubt {
+    pub fn reason(self) -> &'static str {
+        match self {
+            Self::Placeholder => "the value is a placeholder or a template",
+            Self::Environment => "the value must come from elsewhere, such as the server's environment",
+            Self::Service => "it concerns another service, which the sandbox cannot reach",
+            Self::Path => "the path is not usable on this machine, so a stand-in was tried",
+            Self::Machine => "it depends on the addresses, users or privileges of the server's machine",
+            Self::NeedsServer => "only a start of the server can verify it",
+            Self::AfterRefusal => "the server stops at its first refusal",
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+pub struct Place<'c> {
+    pub path: &'c Path,
+    pub line: usize,
+}
+
+impl std::fmt::Display for Place<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}:{}", self.path.display(), self.line)
+    }
+}
+
+impl Checked {
+    pub(crate) fn add(
+        &mut self,
+        severity: Severity,
+        code: Code,
+        at: Place,
+        what: impl Into<String>,
+        mend: impl Into<String>,
+    ) -> &mut Finding {
+        let (index, place) = (self.findings.len(), Some((at.path.to_owned(), at.line)));
+        self.findings.push(Finding {
+            place,
+            mend: Mend::by_hand(mend),
+            ..Finding::new(severity, code, what.into())
+        });
+        &mut self.findings[index]
+    }
+
+    pub(crate) fn doubt(&mut self, at: Place, name: &str, doubt: Doubt) {
+        self.unverified.push(Unverified {
+            file: at.path.to_owned(),
+            line: at.line,
+            name: quoted(name),
+            doubt,
+        });
+    }
+
+    pub(crate) fn error(&mut self, code: Code, at: Place, what: impl Into<String>, mend: impl Into<String>) {
+        self.add(Severity::Error, code, at, what, mend);
+    }
+
+    pub(crate) fn warn(&mut self, code: Code, at: Place, what: impl Into<String>, mend: impl Into<String>) {
+        self.add(Severity::Warning, code, at, what, mend);
+    }
+}
+
+/// A key or a label for a message. What does not look like the name of an option may be a pasted secret.
+pub fn quoted(name: &str) -> String {
+    let is_word = |word: &str| word.len() <= 20 && word.bytes().filter(u8::is_ascii_digit).count() <= 3;
+    let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
+    match is_plain && name.len() <= 64 && name.split(['_', '-']).all(is_word) {
+        true => format!("`{name}`"),
+        false => "this name".to_owned(),
+    }
+}

@@ -1,0 +1,277 @@
+//! The file of `--accept`: the findings that the operator accepts, each with a reason. Every command checks all entries, and
+//! uses those of its own kinds.
+
+use crate::error::{CommandError, usage};
+use serde_json::{Value, json};
+use serde_saphyr::Spanned;
+use std::collections::BTreeMap;
+use std::path::Path;
+use vaultquake_configcheck::{Code, Finding, nearest};
+use vaultquake_conformance::{Divergences, config_service};
+use vaultquake_model::error::Result;
+use vaultquake_model::input::line_and_message;
+use vaultquake_model::{Acceptance, Accepted, Effect, KnownFinding, ONLY, Product, Server, Version, ViolationCode, bail, fits_glob};
+use vaultquake_scenario::{FileErrors, read_yaml_with};
+
+/// The key that gives an entry its kind, and the keys that narrow it.
+const KINDS: [(&str, &[&str]); 7] = [
+    ("code", &["object", "match"]),
+    ("violation", &["server", "match", "expectation"]),
+    ("case", &["server"]),
+    ("access", &["client", "request", "policy"]),
+    ("gone", &["setting"]),
+    ("change", &[]),
+    ("difference", &[]),
+];
+
+type Entry = BTreeMap<String, Spanned<Option<String>>>;
+
+#[derive(serde::Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a mapping with the key `accept`")]
+struct RawFile {
+    accept: Option<Vec<Spanned<Entry>>>,
+}
+
+#[derive(Default)]
+pub struct AcceptFile {
+    /// For `check` and `kube check`.
+    pub findings: Vec<AcceptedFinding>,
+    /// For `rehearse`.
+    pub differences: Vec<Acceptance>,
+    /// For `run`.
+    pub violations: Vec<KnownFinding>,
+    /// For `conform`: the case, the server and the reason.
+    pub cases: Vec<(String, Server, String)>,
+}
+
+pub struct AcceptedFinding {
+    pub code: Code,
+    /// `KIND/NAME` or `NAME`, in which `*` stands for any characters.
+    pub object: Option<String>,
+    /// What the heading of the finding must contain.
+    text: String,
+    reason: String,
+    line: u64,
+}
+
+impl AcceptFile {
+    pub fn from_option(path: Option<&Path>) -> Result<Self, CommandError> {
+        path.map_or(Ok(Self::default()), Self::read).map_err(|errors| usage(format!("--accept:\n{errors}")))
+    }
+
+    pub fn read(path: &Path) -> Result<Self, FileErrors> {
+        read_yaml_with(path, Self::parse)
+    }
+
+    /// Gives the findings their reasons, and returns the entries that cover none.
+    pub fn apply(mut self, findings: &mut [Finding]) -> Vec<AcceptedFinding> {
+        for finding in findings.iter_mut() {
+            if let Some(entry) = self.findings.iter().find(|entry| entry.covers(finding)) {
+                finding.accepted = Some(entry.reason.clone());
+            }
+        }
+        self.findings.retain(|entry| !findings.iter().any(|finding| entry.covers(finding)));
+        self.findings
+    }
+
+    /// The built-in divergences and the accepted ones.
+    pub fn into_divergences(self) -> Result<Divergences, CommandError> {
+        let mut divergences = Divergences::committed().map_err(CommandError::setup)?;
+        self.cases.into_iter().for_each(|(case, server, reason)| divergences.accept(case, server, &reason));
+        Ok(divergences)
+    }
+
+    /// The error has the line.
+    fn parse(text: &str) -> Result<Self, (u64, String)> {
+        let raw: Option<RawFile> = serde_saphyr::from_str(text).map_err(line_and_message)?;
+        let mut file = Self::default();
+        for entry in raw.and_then(|raw| raw.accept).into_iter().flatten() {
+            let line = entry.referenced.line();
+            file.add(kind(&entry.value, line)?, &entry.value, line).map_err(|error| (line, error.into()))?;
+        }
+        Ok(file)
+    }
+
+    fn add(&mut self, kind: &str, entry: &Entry, line: u64) -> Result<()> {
+        let get = |key: &str| entry.get(key).and_then(|it| it.value.clone());
+        let filled = |key| get(key).filter(|text| !text.trim().is_empty());
+        let reason = filled("reason").ok_or("say in `reason` why this is accepted")?;
+        let reason = reason.replace(|c: char| c.is_control() && c != '\n', "\u{fffd}");
+        let (name, text) = (get(kind).unwrap_or_default(), filled("match").unwrap_or_default());
+        if entry.contains_key("match") && text.is_empty() {
+            bail!("`match` is empty, and so would match everything; add a text, or remove it");
+        }
+        match kind {
+            "code" => {
+                let codes = [Code::CONFIGURATION, Code::DEPLOYMENT].concat();
+                let code = find(&name, &codes, |it| it.name(), "no finding has this code", "each finding shows its code in brackets")?;
+                self.findings.push(AcceptedFinding { code: *code, object: get("object"), text, reason, line });
+            }
+            "violation" => {
+                let code = *find(&name, ViolationCode::ALL, |it| it.name(), "no violation has this code", "reports show the codes")?;
+                let server = server(get("server"))?;
+                self.violations.push(KnownFinding {
+                    id: format!("accepted-{}", self.violations.len() + 1),
+                    server: server.product,
+                    versions: vec![format!("{ONLY}{}", server.version)],
+                    invariant: row(code, get("expectation"))?,
+                    matches: KnownFinding::pattern(Some(code), &text),
+                    // No command is known to reproduce it, so the run folder keeps the reason as a comment.
+                    command: format!("# accepted: {}", reason.trim().replace('\n', " ")),
+                    ..KnownFinding::default()
+                });
+            }
+            "case" => {
+                let cases = Vec::from_iter(vaultquake_conformance::all().into_iter().chain(config_service::cases()));
+                find(&name, &cases, |it| it.id, "there is no such case", "`vaultquake conform --list` lists them")?;
+                self.cases.push((name, server(get("server"))?, reason));
+            }
+            _ => self.differences.push(Acceptance { what: difference(kind, name, &get)?, reason }),
+        }
+        Ok(())
+    }
+}
+
+/// A key of another kind is an error, because the entry would excuse more without it.
+fn kind(entry: &Entry, line: u64) -> Result<&'static str, (u64, String)> {
+    let is_set = |key: &str| entry.get(key).is_some_and(|it| it.value.is_some());
+    let Some((kind, further)) = KINDS.into_iter().find(|(kind, _)| is_set(kind)) else {
+        let kinds = KINDS.map(|(kind, _)| kind).join("`, `");
+        return Err((line, format!("an entry needs one of `{kinds}`")));
+    };
+    let keys = [&[kind], further, &["reason"]].concat();
+    // Generated files may have every key, with null for those that do not apply.
+    let is_known = |key: &str| KINDS.iter().any(|(kind, further)| *kind == key || further.contains(&key));
+    match entry.iter().find(|(key, _)| !keys.contains(&key.as_str()) && (is_set(key) || !is_known(key))) {
+        Some((key, value)) => {
+            let why = format!("`{}` is no key of this entry; it may have `{}`", key.escape_debug(), keys.join("`, `"));
+            Err((value.referenced.line(), why))
+        }
+        None => Ok(kind),
+    }
+}
+
+fn find<'k, T>(name: &str, known: &'k [T], name_of: fn(&T) -> &'static str, error: &str, help: &str) -> Result<&'k T> {
+    known.iter().find(|it| name_of(it) == name).ok_or_else(|| match nearest(name, known.iter().map(name_of)) {
+        Some(similar) => format!("{error}; did you mean `{similar}`?").into(),
+        None => format!("{error}; {help}").into(),
+    })
+}
+
+fn server(text: Option<String>) -> Result<Server> {
+    let is_release = |version| Version::parse(version).is_some_and(|it| !it.is_series());
+    match text.as_deref().and_then(|text| text.split_once('@')) {
+        Some((product, version)) if Product::from_name(product).is_some() && is_release(version) => {
+            Ok(Server { product: product.into(), version: version.into() })
+        }
+        _ => bail!("name one release in `server`, such as `openbao@2.7.2`"),
+    }
+}
+
+/// The row of the report. The code decides it, except for a scenario's own expectations.
+fn row(code: ViolationCode, expectation: Option<String>) -> Result<String> {
+    match (code.row() == ViolationCode::ExpectationNotMet.row(), expectation) {
+        (false, None) => Ok(code.row().to_owned()),
+        (false, Some(_)) => bail!("this code belongs to {}; remove `expectation`", code.row()),
+        (true, Some(row)) if ViolationCode::of_row(&row).any(|it| it == code) => Ok(row),
+        (true, _) => bail!("put the sentence of the expectation into `expectation`, as the report shows it"),
+    }
+}
+
+fn difference(kind: &str, name: String, get: &dyn Fn(&str) -> Option<String>) -> Result<Accepted> {
+    let access = match (kind, name.to_lowercase().as_str()) {
+        ("gone", _) => return Ok(Accepted::Gone { path: name, setting: get("setting") }),
+        ("change", _) => return Ok(Accepted::Change { path: name }),
+        ("difference", _) => return Ok(Accepted::Difference { name }),
+        (_, "lost") => Effect::Lost,
+        (_, "gained") => Effect::Gained,
+        _ => bail!("`access` is `lost` or `gained`"),
+    };
+    match ["client", "request", "policy"].map(get) {
+        [None, None, None] => bail!("this would accept everything; add `client`, `request` or `policy`"),
+        [client, request, policy] => Ok(Accepted::Access { access, client, request, policy }),
+    }
+}
+
+impl AcceptedFinding {
+    fn covers(&self, finding: &Finding) -> bool {
+        let names = |pattern: &String| {
+            let Some(object) = &finding.object else { return false };
+            let object = if pattern.contains('/') { object.to_string() } else { object.name.clone() };
+            fits_glob(&pattern.to_lowercase(), &object.to_lowercase())
+        };
+        self.code == finding.code && self.object.as_ref().is_none_or(names) && finding.what.contains(&self.text)
+    }
+
+    pub fn stale_remark(&self) -> String {
+        format!("stale: line {} of --accept, {}, matches no finding", self.line, self.code.name())
+    }
+
+    pub fn as_json(&self) -> Value {
+        json!({ "code": self.code.name(), "object": self.object, "line": self.line })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::Violation;
+
+    const FILE: &str = "accept:
+        - { access: gained, client: null, policy: ci, reason: a }
+        - { gone: auth/cert, change: null, reason: 2027 }
+        - { code: no-budget, reason: a }
+        - { case: sys/metrics/raft-leader, server: vault@2.0.1, reason: a }
+        - { violation: stale-read, match: key 1, server: openbao@2.7.2, reason: a }\n";
+
+    #[test]
+    fn one_file_has_entries_for_every_command() {
+        let file = AcceptFile::parse(FILE).unwrap();
+        let policy = Some("ci".into());
+        let access = Accepted::Access { access: Effect::Gained, client: None, request: None, policy };
+        let gone = Accepted::Gone { path: "auth/cert".into(), setting: None };
+        assert_eq!(Vec::from_iter(file.differences.into_iter().map(|it| it.what)), [access, gone]);
+        assert_eq!([file.findings.len(), file.cases.len(), file.violations.len()], [1; 3]);
+        assert!(AcceptFile::parse("accept:\n").unwrap().differences.is_empty());
+    }
+
+    #[test]
+    fn a_violation_is_accepted_only_as_named_also_when_its_run_is_replayed() {
+        let accepted = AcceptFile::parse(FILE).unwrap().violations;
+        let server = |version: &str| Server { product: "openbao".into(), version: version.into() };
+        assert_eq!(["2.7.2", "2.7.3"].map(|it| accepted[0].applies_to(&server(it))), [true, false]);
+        assert!(!accepted[0].concerns(&server("2.7.2")), "later releases would inherit it");
+        let fits = |code, text: &str| accepted[0].describes(&Violation::new(code, text.into(), vec![]));
+        assert!(fits(ViolationCode::StaleRead, "key 1") && !fits(ViolationCode::StaleRead, "key 2"));
+        assert!(!fits(ViolationCode::WritesReordered, "key 1"));
+        let saved = json!({ "findings": accepted }).to_string();
+        assert_eq!(vaultquake_scenario::known_findings_from_text("a".as_ref(), &saved).unwrap(), accepted);
+    }
+
+    #[test]
+    fn an_entry_that_is_unclear_or_accepts_too_much_is_refused_with_its_line() {
+        for (entry, why) in [
+            ("code: no-budgets, reason: a", "did you mean `no-budget`?"),
+            ("code: '*', reason: a", "in brackets"),
+            ("code: no-budget, reason: ' '", "say in `reason`"),
+            ("code: no-budget, objects: a, reason: a", "`objects`"),
+            ("code: no-budget, object: a, object: b, reason: a", "object"),
+            ("code: no-budget, match: null, reason: a", "`match` is empty"),
+            ("code: no-budget, server: vault@2.0.1, reason: a", "`server` is no key"),
+            ("code: no-budget, gone: a, reason: a", "`gone` is no key"),
+            ("violation: stale-read, reason: a", "name one release"),
+            ("violation: stale-read, server: vault@2.0, reason: a", "name one release"),
+            ("violation: expectation-not-met, server: vault@2.0.1, reason: a", "`expectation`"),
+            ("case: 'kv2/*', server: vault@2.0.1, reason: a", "no such case"),
+            ("access: lost, reason: a", "accept everything"),
+            ("access: lost, client: a", "say in `reason`"),
+            ("access: same, client: a, reason: a", "`lost`"),
+            ("access: lost, clients: a, reason: a", "`clients`"),
+            ("client: a, reason: a", "needs one of `code`"),
+            ("gone: a, client: a, reason: a", "`client` is no key"),
+        ] {
+            let (line, message) = AcceptFile::parse(&format!("{FILE}        - {{ {entry} }}\n")).err().unwrap();
+            assert!(line == 7 && message.contains(why), "{entry}: {line}: {message}");
+        }
+    }
+}
