@@ -15,8 +15,8 @@ fn check(content: impl AsRef<[u8]>, arguments: &[&str]) -> (Output, String) {
     // No server is at hand.
     command.env("VAULTQUAKE_CACHE", folder.path().join("cache")).env("PATH", "");
     let output = command.current_dir(&folder).args(["check", "my conf"]).args(arguments).output().unwrap();
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    (output, said)
+    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
+    (output, printed)
 }
 
 #[test]
@@ -45,9 +45,9 @@ fn only_errors_and_warnings_that_are_not_allowed_fail() {
             "Only allowed problems for OpenBao 2.7.2",
         ),
     ] {
-        let (output, said) = check(text, arguments);
+        let (output, printed) = check(text, arguments);
         assert_exit(&output, code, &[]);
-        assert!(said.contains(words), "{said}");
+        assert!(printed.contains(words), "{printed}");
     }
 }
 
@@ -73,9 +73,9 @@ fn an_accept_file_excuses_only_what_it_names() {
 fn json_has_the_code_and_the_place_whatever_the_line_ends_are() {
     let twice = SOUND.replace("#top", "disable_mlock = true");
     let findings = |text: &str| {
-        let (output, said) = check(text, &["--server", "vault@1.21.4", "--format", "json"]);
+        let (output, printed) = check(text, &["--server", "vault@1.21.4", "--format", "json"]);
         assert_exit(&output, 1, &[]);
-        let report: Value = serde_json::from_str(&said).unwrap();
+        let report: Value = serde_json::from_str(&printed).unwrap();
         let found = report["findings"].as_array().unwrap().iter();
         found.map(|it| format!("{} {}", it["code"].as_str().unwrap(), it["line"])).collect::<Vec<_>>()
     };

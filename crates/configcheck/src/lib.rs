@@ -112,7 +112,9 @@ pub fn verify(
     let tried = match host {
         _ if checked.findings.iter().any(is_fatal) => Err(Trial::Skipped),
         None => Err(Trial::NoServer),
-        Some(host) => trial::run(&config, texts, host, &mut checked).map_err(Trial::Undecided),
+        Some(host) => {
+            trial::run(&config, texts, host, &mut checked).map_err(|why| Trial::Undecided(why.into()))
+        }
     };
     let (trial, values) = tried.unwrap_or_else(|trial| (trial, judge_by_text(&config)));
     checked.values.add(Verdict::Inconclusive, checked.unverified.len() as u64);

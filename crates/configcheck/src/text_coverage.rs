@@ -60,7 +60,7 @@ fn is_free_and_local(config: &Config, text: &str) -> bool {
     let ports = config.all("listener").flat_map(|listener| {
         let api = Address::of_listener(listener).and_then(|address| address.port);
         let next = api.map(|port| port.wrapping_add(1));
-        [api, listener.get("cluster_address").map_or(next, |it| Address::of(it)?.port)]
+        [api, listener.get("cluster_address").map_or(next, |it| Address::from_setting(it)?.port)]
     });
     matches!(host, "127.0.0.1" | "0.0.0.0" | "[::]" | "localhost")
         && port < u16::MAX

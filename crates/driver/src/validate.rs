@@ -17,6 +17,7 @@ use vaultquake_client::describe_pem;
 use vaultquake_cluster::backend::attach::tls_of;
 use vaultquake_cluster::sandbox::OperatorSeal;
 use vaultquake_conformance::Divergences;
+use vaultquake_model::error::{Error, Result};
 use vaultquake_model::input::{
     Hcl, is_token, read_password, read_text, read_token, read_unseal_keys, read_unseal_or_recovery_keys,
     typed_stanzas,
@@ -26,7 +27,7 @@ use vaultquake_run::snapshot_copy::look_into;
 use vaultquake_scenario::{self as scenario, FileKind};
 
 /// What a valid file is, or its errors.
-type Checked = Result<String, String>;
+type Checked = Result<String>;
 
 /// `seed` and `date` choose the night of a suite, and `seed` the random faults of a scenario.
 pub fn validate(words: &[PathBuf], seed: Option<u64>, date: Option<jiff::civil::Date>) -> Exit {
@@ -62,8 +63,8 @@ fn valid(path: &Path, what: impl std::fmt::Display) -> String {
     format!("{}: valid, {what}", path.display())
 }
 
-fn error(why: impl std::fmt::Display) -> String {
-    format!("error: {why}")
+fn error(cause: impl Into<Error>) -> Error {
+    cause.into().context("error")
 }
 
 /// Reads it as `run` does, with its known findings.
@@ -74,14 +75,14 @@ fn check_scenario(path: &Path, seed: Option<u64>) -> Checked {
 }
 
 /// Prints the warnings of these scenarios with their seeds, and returns what their runs would refuse.
-fn check_runs<'p>(runs: impl Iterator<Item = (&'p LoadedScenario, u64)>) -> Result<(), String> {
+fn check_runs<'p>(runs: impl Iterator<Item = (&'p LoadedScenario, u64)>) -> Result<()> {
     let (mut warnings, mut errors) = (BTreeSet::new(), BTreeSet::new());
     for (planned, seed) in runs {
         warnings.extend(planned.warnings(seed));
         errors.extend(planned.refusal(seed));
     }
     warnings.iter().for_each(|warning| errln!("{warning}"));
-    if errors.is_empty() { Ok(()) } else { Err(Vec::from_iter(errors).join("\n")) }
+    if errors.is_empty() { Ok(()) } else { Err(Vec::from_iter(errors).join("\n").into()) }
 }
 
 fn check_suite(path: &Path, seed: Option<u64>, date: Option<jiff::civil::Date>) -> Checked {
@@ -98,10 +99,7 @@ fn check_yaml(path: &Path, kind: FileKind, seed: Option<u64>, date: Option<jiff:
         FileKind::Blueprint => scenario::load_blueprint(path)
             .map(|it| valid(path, format!("the blueprint `{}` (nodes: {})", it.name, it.nodes))),
         FileKind::Attach => {
-            return check_attach(
-                path,
-                &scenario::load_attach_file(path).map_err(|errors| errors.to_string())?,
-            );
+            return check_attach(path, &scenario::load_attach_file(path)?);
         }
         FileKind::KnownFindings => {
             scenario::load_known_findings(path).map(|it| listed("known findings", it.len()))
@@ -120,7 +118,7 @@ fn check_yaml(path: &Path, kind: FileKind, seed: Option<u64>, date: Option<jiff:
             listed(what, findings + it.differences.len())
         }),
     }
-    .map_err(|errors| errors.to_string())
+    .map_err(Into::into)
 }
 
 /// Also checks the files that it names. Missing ones are no error, because secrets often exist only where the runs are.
@@ -156,8 +154,8 @@ fn check_attach(path: &Path, file: &AttachFile) -> Checked {
         errln!("warning: {}: {TLS_NOT_VERIFIED}", path.display());
     }
     if !errors.is_empty() {
-        let errors: Vec<_> = errors.iter().map(|why| error(format!("{}: {why}", path.display()))).collect();
-        return Err(errors.join("\n"));
+        let errors: Vec<_> = errors.iter().map(|why| format!("error: {}: {why}", path.display())).collect();
+        return Err(errors.join("\n").into());
     }
     let faults = if file.disposable.is_some() { "allowed" } else { "not allowed without `disposable`" };
     let (nodes, services) = (file.nodes.len(), file.services.len());
@@ -176,7 +174,7 @@ fn check_other(path: &Path, seed: Option<u64>) -> Checked {
         describe_pem(path).map_err(error)?.to_owned()
     } else if let Some(kinds) = seal.filter(|_| !is_yaml) {
         let read: Vec<_> = kinds.iter().map(|kind| OperatorSeal::read(path, kind)).collect();
-        if let (false, Some(Err(why))) = (read.iter().any(Result::is_ok), read.first()) {
+        if let (false, Some(Err(why))) = (read.iter().any(Result::is_ok), read.into_iter().next()) {
             return Err(error(why));
         }
         "a `seal` stanza for `rehearse --seal`; other settings in the file are not read".to_owned()
@@ -196,7 +194,7 @@ fn check_other(path: &Path, seed: Option<u64>) -> Checked {
             // A file of unknown kind may hold secrets.
             errors.diagnostics.iter_mut().filter(|_| !is_yaml).for_each(|it| it.source_line.clear());
             let of_keys = read_unseal_or_recovery_keys(path).err().filter(|_| text.contains(" Key 1:"));
-            of_keys.map_or(errors.to_string(), error)
+            of_keys.map_or(errors.into(), error)
         })?;
         return check_scenario(path, seed);
     };

@@ -24,7 +24,7 @@ const PIPE_BYTES: usize = 256 << 10;
 #[derive(Debug, thiserror::Error)]
 pub enum KubeError {
     #[error("{0}")]
-    Config(String),
+    Config(#[source] vaultquake_model::error::Error),
     #[error("{what}: {message}")]
     Refused { what: String, code: u16, message: String },
     #[error("{what}: {why}")]
@@ -44,7 +44,7 @@ impl KubeError {
         self.is_code(404)
     }
 
-    fn of(what: &str, error: kube::Error) -> Self {
+    fn from_client(what: &str, error: kube::Error) -> Self {
         let what = what.to_owned();
         match error {
             kube::Error::Api(status) => {
@@ -161,35 +161,35 @@ impl KubeApi {
         let mut of_kubeconfig = None;
         let mut config = match context {
             Some(context) => {
-                let mut read = Kubeconfig::read().map_err(|error| KubeError::Config(error.to_string()))?;
+                let mut read = Kubeconfig::read().map_err(|error| KubeError::Config(error.into()))?;
                 if !read.contexts.iter().any(|known| known.name == context) {
                     let known: Vec<_> = read.contexts.iter().map(|known| known.name.as_str()).collect();
                     let known = if known.is_empty() { "no context".to_owned() } else { known.join(", ") };
                     let why = format!("the kubeconfig has no context `{context}`; it has {known}");
-                    return Err(KubeError::Config(why));
+                    return Err(KubeError::Config(why.into()));
                 }
                 of_kubeconfig = take_proxy(&mut read, context);
                 let options =
                     KubeConfigOptions { context: Some(context.to_owned()), ..KubeConfigOptions::default() };
                 let config = kube::Config::from_custom_kubeconfig(read, &options).await;
-                config.map_err(|error| KubeError::Config(error.to_string()))?
+                config.map_err(|error| KubeError::Config(error.into()))?
             }
             None => kube::Config::incluster().map_err(|_| {
                 let why = "name the context of your kubeconfig with --context; the current one is never used";
-                KubeError::Config(why.to_owned())
+                KubeError::Config(why.into())
             })?,
         };
         config.proxy_url = None;
         // A pod reaches its own API server directly.
         let variable = |name: &str| std::env::var(name).ok().filter(|_| context.is_some());
         let client = match NamedProxy::to(&config.cluster_url, of_kubeconfig, &variable) {
-            None => kube::Client::try_from(config).map_err(|error| KubeError::Config(error.to_string()))?,
+            None => kube::Client::try_from(config).map_err(|error| KubeError::Config(error.into()))?,
             Some(proxy) => {
                 let client = proxy.client(config).map_err(KubeError::Config)?;
                 let reached =
                     Self::request("the API server cannot be reached", client.apiserver_version()).await;
                 if let Err(error @ KubeError::Failed { .. }) = reached {
-                    return Err(KubeError::Config(proxy.explain(&error.to_string())));
+                    return Err(KubeError::Config(proxy.explain(&error.to_string()).into()));
                 }
                 client
             }
@@ -232,7 +232,7 @@ impl KubeApi {
     ) -> Result<T, KubeError> {
         let late = |_| KubeError::failed(what, format!("no response within {} s", ANSWER_WITHIN.as_secs()));
         let response = tokio::time::timeout(ANSWER_WITHIN, request).await.map_err(late)?;
-        response.map_err(|error| KubeError::of(what, error))
+        response.map_err(|error| KubeError::from_client(what, error))
     }
 
     /// Runs a command in a container and waits for its end. `input` becomes its standard input, which stays open until it
@@ -268,7 +268,7 @@ impl KubeApi {
             .stdin(has_input)
             .max_stdin_buf_size(PIPE_BYTES)
             .max_stdout_buf_size(PIPE_BYTES);
-        pods.exec(pod, command.to_vec(), &params).await.map_err(|error| KubeError::of(what, error))
+        pods.exec(pod, command.to_vec(), &params).await.map_err(|error| KubeError::from_client(what, error))
     }
 
     /// Runs a command in a container on these streams, until one of them ends. What it writes to its standard error
@@ -285,16 +285,16 @@ impl KubeApi {
         let mut process = self.start_in(pod, container, command, true, &what).await?;
         let streams = process.stdin().zip(process.stdout()).zip(process.stderr());
         let ((mut stdin, mut stdout), mut stderr) = streams.expect("all three were asked for");
-        let mut said = String::new();
+        let mut errors = String::new();
         let heard = async {
-            tokio::join!(tokio::io::copy(&mut stdout, &mut output), stderr.read_to_string(&mut said)).0
+            tokio::join!(tokio::io::copy(&mut stdout, &mut output), stderr.read_to_string(&mut errors)).0
         };
         let copied = tokio::select! {
             Ok(bytes) = tokio::io::copy(&mut input, &mut stdin) => Ok(bytes),
             copied = heard => copied,
         };
         copied.map_err(|error| KubeError::failed(&what, error))?;
-        if said.is_empty() { Ok(()) } else { Err(KubeError::failed(&what, said.trim())) }
+        if errors.is_empty() { Ok(()) } else { Err(KubeError::failed(&what, errors.trim())) }
     }
 
     async fn run_to_the_end(
@@ -356,7 +356,7 @@ impl KubeApi {
         let what = format!("port {port} of {pod}");
         let pods: Api<Pod> = Api::namespaced(self.client.clone(), &self.namespace);
         let mut forwarder =
-            pods.portforward(pod, &[port]).await.map_err(|error| KubeError::of(&what, error))?;
+            pods.portforward(pod, &[port]).await.map_err(|error| KubeError::from_client(&what, error))?;
         let stream = forwarder.take_stream(port);
         // The forwarder ends with its last stream.
         tokio::spawn(forwarder.join());

@@ -7,6 +7,7 @@ use kube::client::ConfigExt;
 use std::sync::Arc;
 use tower::{BoxError, ServiceBuilder, service_fn};
 use vaultquake_client::{Proxy, ProxySettings};
+use vaultquake_model::error::{Context, Result};
 
 const IN_KUBECONFIG: &str = "`proxy-url` in the kubeconfig";
 
@@ -45,15 +46,15 @@ impl NamedProxy {
         format!("{why}. To connect without {}, {}", self.setting, self.way_around)
     }
 
-    pub fn client(&self, mut config: kube::Config) -> Result<kube::Client, String> {
+    pub fn client(&self, mut config: kube::Config) -> Result<kube::Client> {
         let url = self.url.trim();
         if url.starts_with("socks5://") || url.starts_with("https://") {
             config.proxy_url = Some(url.parse().map_err(|_| format!("{} is not a URL", self.setting))?);
-            return kube::Client::try_from(config).map_err(|error| error.to_string());
+            return kube::Client::try_from(config).map_err(Into::into);
         }
         let proxy = Proxy::new(self.setting, url, self.way_around.clone());
-        let proxy = Arc::new(proxy.map_err(|why| format!("{}: {why}", self.setting))?);
-        through(proxy, config).map_err(|error| error.to_string())
+        let proxy = Arc::new(proxy.explain(|why| format!("{}: {why}", self.setting))?);
+        through(proxy, config).map_err(Into::into)
     }
 }
 

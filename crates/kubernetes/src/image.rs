@@ -1,6 +1,8 @@
 //! References to images: whether one is valid, and which one an upgrade installs.
 
 use std::fmt;
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 /// `[HOST[:PORT]/]PATH[:TAG][@DIGEST]`, by the grammar of container registries.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,7 +17,7 @@ const PRERELEASES: [&str; 4] = ["alpha", "beta", "dev", "rc"];
 
 impl Image {
     /// Kubernetes accepts any text as an image. Only the node refuses it, when the old pod is gone.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self> {
         let (rest, digest) = text.split_once('@').map_or((text, None), |(rest, digest)| (rest, Some(digest)));
         let (repository, tag) = match rest.rsplit_once(':') {
             Some((repository, tag)) if !tag.contains('/') => (repository, Some(tag)),
@@ -33,11 +35,11 @@ impl Image {
             let (tag, digest) = (tag.map(str::to_owned), digest.map(str::to_owned));
             return Ok(Self { repository: repository.to_owned(), tag, digest });
         };
-        Err(format!("`{}` is not a valid image: {why}", text.escape_debug()))
+        bail!("`{}` is not a valid image: {why}", text.escape_debug())
     }
 
     /// The image that an upgrade of `present` installs: the `named` one, or else the same with another version.
-    pub fn of_upgrade(present: &str, named: Option<&str>, version: &str) -> Result<Self, String> {
+    pub fn of_upgrade(present: &str, named: Option<&str>, version: &str) -> Result<Self> {
         match named {
             Some(named) => Self::parse(named),
             None => Self::parse(present)?.with_version(version),
@@ -45,7 +47,7 @@ impl Image {
     }
 
     /// A `v` and suffixes such as `-ubi` stay. A digest stays only with its tag, because it would overrule another.
-    fn with_version(self, version: &str) -> Result<Self, String> {
+    fn with_version(self, version: &str) -> Result<Self> {
         let old = self.tag.as_deref().unwrap_or_default();
         let has_v = old.strip_prefix('v').is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()));
         let version = version.trim_start_matches('v').replace('+', "-");
@@ -153,7 +155,7 @@ mod tests {
             ("vault@2.0.1", "its digest"),
             ("vault@sha256:00", "its digest"),
         ] {
-            assert!(Image::parse(image).unwrap_err().contains(why), "{image}");
+            assert!(Image::parse(image).unwrap_err().to_string().contains(why), "{image}");
         }
         assert!(Image::of_upgrade("vault:1.21.4", None, "2.0.1 x").is_err());
         assert!(Image::parse("Registry.example:5000/a__b/c--d.e:_1").is_ok());

@@ -13,6 +13,8 @@ use k8s_openapi::api::core::v1::{Affinity, Container, Pod, PodSpec};
 use kube::ResourceExt;
 use kube::api::LogParams;
 use std::time::{Duration, Instant};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 const CONTAINER: &str = "trial";
 /// A pod that no node takes is given up after this time.
@@ -67,7 +69,7 @@ pub async fn run(
         _ = tokio::signal::ctrl_c() => Err(TrialFailure::Interrupted),
     };
     pods.delete_with(POD, &only(&pod).grace_period(0)).await?;
-    judge(&output?, wanted).map_err(TrialFailure::Unfit)
+    judge(&output?, wanted).map_err(|why| TrialFailure::Unfit(why.into()))
 }
 
 /// The program that the StatefulSet starts. Vault's chart starts `vault`, whatever the image is.
@@ -162,7 +164,7 @@ async fn output_of(api: &KubeApi, image: &Image, within: Duration) -> Result<Str
 }
 
 /// `output` has a line like `Vault v1.21.1+ent (1a2b3c), built …`.
-fn judge(output: &str, wanted: &Wanted) -> Result<String, String> {
+fn judge(output: &str, wanted: &Wanted) -> Result<String> {
     let of_line = |line: &str| {
         let mut words = line.split([' ', ',']);
         let first = words.next()?;
@@ -170,19 +172,19 @@ fn judge(output: &str, wanted: &Wanted) -> Result<String, String> {
         Some((product, words.next()?.strip_prefix('v')?.to_owned()))
     };
     let Some((product, version)) = output.lines().find_map(of_line) else {
-        return Err(format!("{} reports no version of Vault or OpenBao", wanted.image));
+        bail!("{} reports no version of Vault or OpenBao", wanted.image);
     };
     let reported = format!("{} {version}", product.title());
     if version == wanted.version && wanted.product.is_none_or(|wanted| wanted == product) {
         return Ok(reported);
     }
-    Err(format!(
+    bail!(
         "{} has {reported}, not {} {}; name another image with --to-image, or write --to {}@{version}",
         wanted.image,
-        wanted.product.unwrap_or(product).name(),
+        wanted.product.unwrap_or(product).title(),
         wanted.version,
         product.name()
-    ))
+    )
 }
 
 #[cfg(test)]
@@ -193,17 +195,27 @@ mod tests {
     #[test]
     fn only_the_wanted_product_and_version_pass() {
         let image = Image::parse("vault:1.21.1").unwrap();
-        let of = |output, version| {
+        let judged = |output, version| {
             judge(output, &Wanted { image: &image, product: Some(Product::Vault), version })
         };
         assert_eq!(
-            of("a warning\nVault v1.21.1+ent (1a), built\n", "1.21.1+ent").unwrap(),
+            judged("a warning\nVault v1.21.1+ent (1a), built\n", "1.21.1+ent").unwrap(),
             "Vault 1.21.1+ent"
         );
-        assert!(of("Vault v1.21.1+ent (1a)", "1.21.1").unwrap_err().ends_with("--to vault@1.21.1+ent"));
-        assert!(of("Vault v1.21.10", "1.21.1").is_err());
-        assert!(of("OpenBao v2.0.1", "2.0.1").unwrap_err().contains("has OpenBao 2.0.1, not Vault 2.0.1"));
-        assert!(of("BusyBox v1.21.1", "1.21.1").unwrap_err().contains("reports no version"));
+        assert!(
+            judged("Vault v1.21.1+ent (1a)", "1.21.1")
+                .unwrap_err()
+                .to_string()
+                .ends_with("--to vault@1.21.1+ent")
+        );
+        assert!(judged("Vault v1.21.10", "1.21.1").is_err());
+        assert!(
+            judged("OpenBao v2.0.1", "2.0.1")
+                .unwrap_err()
+                .to_string()
+                .contains("has OpenBao 2.0.1, not Vault 2.0.1")
+        );
+        assert!(judged("BusyBox v1.21.1", "1.21.1").unwrap_err().to_string().contains("reports no version"));
     }
 
     #[test]

@@ -7,6 +7,7 @@ use crate::resources::{
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{Container, Pod, PodSpec, Service};
 pub use vaultquake_model::Product;
+use vaultquake_model::error::Result;
 
 fn product_in(image: &str) -> Option<Product> {
     let name = image.split('@').next().unwrap_or_default().to_ascii_lowercase();
@@ -40,16 +41,16 @@ pub struct Services {
 
 impl<'r> Installation<'r> {
     /// Finds the StatefulSet with this name, or the only one with servers.
-    pub fn find(resources: &'r Resources, wanted: Option<&str>) -> Result<Self, String> {
+    pub fn find(resources: &'r Resources, wanted: Option<&str>) -> Result<Self, String /* FORWARDER */> {
         let sets: Vec<&StatefulSet> = resources.stateful_sets.iter().collect();
         let names = |sets: &[&StatefulSet]| sets.iter().map(|set| name(*set)).collect::<Vec<_>>().join(", ");
         let is_wanted = |set: &&'r StatefulSet| match wanted {
             Some(wanted) => name(*set) == wanted,
-            None => Self::of(resources, set).is_some_and(|found| found.is_labelled_as_server()),
+            None => Self::new(resources, set).is_some_and(|found| found.is_labelled_as_server()),
         };
         let found: Vec<&StatefulSet> = sets.iter().copied().filter(is_wanted).collect();
         let why = match (found.as_slice(), wanted) {
-            ([set], _) => match Self::of(resources, set) {
+            ([set], _) => match Self::new(resources, set) {
                 Some(found) => return Ok(found),
                 None => format!(
                     "no container of the StatefulSet `{}` has an image of Vault or OpenBao",
@@ -72,10 +73,10 @@ impl<'r> Installation<'r> {
                 format!("several StatefulSets have servers; name one with --statefulset: {}", names(several))
             }
         };
-        Err(why)
+        Err(why.into())
     }
 
-    fn of(resources: &'r Resources, set: &'r StatefulSet) -> Option<Self> {
+    fn new(resources: &'r Resources, set: &'r StatefulSet) -> Option<Self> {
         let spec = set.spec.as_ref()?;
         let pod_spec = spec.template.spec.as_ref()?;
         let (container, product) = server_of(pod_spec)?;
@@ -161,7 +162,7 @@ impl<'r> Installation<'r> {
         api.and_then(|port| port.container_port.try_into().ok()).unwrap_or(8200)
     }
 
-    /// Whether the API uses TLS, as the clients in its container are told.
+    /// Whether the API uses TLS, according to the variables of the clients in its container.
     pub fn is_tls(&self) -> bool {
         match ["VAULT_ADDR", "BAO_ADDR"].into_iter().find_map(|name| self.variable(name)) {
             Some(address) => address.starts_with("https"),

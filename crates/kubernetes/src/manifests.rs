@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use serde_saphyr::{DuplicateKeyPolicy, Options};
+use vaultquake_model::error::Result;
 
 /// What `helm` prints before the objects, with `template` of a chart from a registry and with `install --dry-run`.
 const PREAMBLE: [&str; 12] = [
@@ -32,7 +33,7 @@ pub struct Origin {
 }
 
 /// Every document that is not empty. A list gives its items.
-pub fn split(text: &str) -> Result<Vec<(Origin, Value)>, String> {
+pub fn split(text: &str) -> Result<Vec<(Origin, Value)>> {
     let mut documents = vec![(1, String::new())];
     for (number, line) in (1..).zip(text.lines().take_while(|line| *line != "NOTES:")) {
         let after_marker =
@@ -55,7 +56,7 @@ pub fn split(text: &str) -> Result<Vec<(Origin, Value)>, String> {
 }
 
 /// The error quotes nothing, because the text may have secrets.
-pub(crate) fn parse(document: &str, first_line: usize) -> Result<Value, String> {
+pub(crate) fn parse(document: &str, first_line: usize) -> Result<Value> {
     let mut options = Options::default();
     // As `kubectl` reads it: `0644` is a file mode, and charts repeat labels.
     options.legacy_octal_numbers = true;
@@ -67,7 +68,7 @@ pub(crate) fn parse(document: &str, first_line: usize) -> Result<Value, String> 
         .or_else(|_| serde_saphyr::from_str_with_options(document, options))
         .map_err(|error| {
             let line = first_line + error.location().map_or(0, |at| (at.line() as usize).saturating_sub(1));
-            format!("line {line} is not valid YAML")
+            format!("line {line} is not valid YAML").into()
         })
 }
 

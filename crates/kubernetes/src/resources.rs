@@ -17,6 +17,8 @@ use k8s_openapi::serde::de::DeserializeOwned;
 use k8s_openapi::{Metadata, Resource};
 use serde_json::Value;
 use std::collections::BTreeMap;
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 pub type Labels = BTreeMap<String, String>;
 
@@ -78,16 +80,13 @@ resources! {
 
 impl Resources {
     /// Reads YAML or JSON: single objects, several documents, or the lists that `kubectl get -o yaml` prints.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self> {
         let documents = manifests::split(text)?;
         if !documents.iter().any(|(_, document)| document["kind"].is_string()) {
             let is_values =
                 documents.iter().any(|(_, it)| it["server"].is_object() || it["global"].is_object());
             let hint = "; these look like the values of a chart, so check what `helm template` makes of them";
-            return Err(format!(
-                "there are no Kubernetes objects in it{}",
-                if is_values { hint } else { "" }
-            ));
+            bail!("there are no Kubernetes objects in it{}", if is_values { hint } else { "" });
         }
         let mut resources = Self::default();
         for (origin, document) in documents {
@@ -124,7 +123,7 @@ impl Resources {
     /// Reads the servers, and what decides where their pods may run. Kinds that may not be read are noted.
     pub async fn read(api: &KubeApi) -> Result<Self, KubeError> {
         let mut all = Self { is_live: true, unread: vec![Secret::KIND], ..Self::default() };
-        // Without these two nothing can be said.
+        // Without these two nothing can be checked.
         all.stateful_sets = api.namespaced().list("").await?;
         all.pods = api.namespaced().list("").await?;
         all.services = all.if_allowed(api.namespaced().list("").await)?;
@@ -285,7 +284,7 @@ mod tests {
         assert!(named(&read.services, "b").is_some() && read.unreadable.is_empty());
         assert_eq!(read.origin("Pod", "c"), Some(&Origin { line: 5, template: Some("x/pod.yaml".into()) }));
         assert!(Resources::parse("just: text").is_err() && Resources::parse("").is_err());
-        assert!(Resources::parse("server: { ha: {} }").err().unwrap().contains("helm template"));
+        assert!(Resources::parse("server: { ha: {} }").err().unwrap().to_string().contains("helm template"));
     }
 
     #[test]
@@ -315,7 +314,7 @@ mod tests {
         assert_eq!(read.unreadable, [first, "the document in line 5 has no `kind`"]);
         assert!(!read.knows::<StatefulSet>() && read.knows::<Pod>());
         let broken = Resources::parse("kind: Pod\n---\nkind: Pod\ntoken: hunter2: x\n").err();
-        assert_eq!(broken.as_deref(), Some("line 4 is not valid YAML"));
+        assert_eq!(broken.map(String::from).as_deref(), Some("line 4 is not valid YAML"));
     }
 
     #[test]

@@ -4,13 +4,15 @@ use crate::rbac_role::{ACCOUNT, ApiAction, OPERATOR, Scope, operator_rights, pod
 use crate::resources::name;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 /// What is missing if a scenario drains and no node is named.
 pub const WITHOUT_DRAINS: &str =
     "The rights to drain are left out: add --node NAME for each node that may be drained.";
 
 /// Cluster-wide rules come last, under a line that says so.
-pub fn manifest(scope: &Scope, actions: &BTreeSet<ApiAction>) -> Result<String, String> {
+pub fn manifest(scope: &Scope, actions: &BTreeSet<ApiAction>) -> Result<String, String /* FORWARDER */> {
     check_names(scope)?;
     let (pod, operator, namespace) =
         (pod_rights(scope, actions), operator_rights(scope, actions), scope.namespace);
@@ -42,7 +44,7 @@ pub fn manifest(scope: &Scope, actions: &BTreeSet<ApiAction>) -> Result<String, 
 }
 
 /// They stand in comments and commands too.
-fn check_names(scope: &Scope) -> Result<(), String> {
+fn check_names(scope: &Scope) -> Result<()> {
     let nodes = scope.nodes.iter().map(|node| ("--node", node.as_str()));
     for (option, name) in
         [("--namespace", scope.namespace), ("--statefulset", scope.set)].into_iter().chain(nodes)
@@ -50,10 +52,10 @@ fn check_names(scope: &Scope) -> Result<(), String> {
         let is_in_word = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
         let is_allowed = |c: char| is_in_word(c) || c == '-' || (c == '.' && option != "--namespace");
         if !(name.starts_with(is_in_word) && name.ends_with(is_in_word) && name.chars().all(is_allowed)) {
-            return Err(format!(
+            bail!(
                 "{option}: `{}` is no name in Kubernetes; write one name of lower-case letters, digits and `-`",
                 name.escape_debug()
-            ));
+            );
         }
     }
     Ok(())
@@ -102,7 +104,11 @@ mod tests {
     use crate::rbac_role::IMAGE_TRIAL;
     use crate::resources::{Resources, items, named};
 
-    fn printed(namespace: &str, nodes: &[&str], actions: &[ApiAction]) -> Result<String, String> {
+    fn printed(
+        namespace: &str,
+        nodes: &[&str],
+        actions: &[ApiAction],
+    ) -> Result<String, String /* FORWARDER */> {
         let (pods, nodes) =
             (["vault-0".into(), "vault-1".into()], Vec::from_iter(nodes.iter().map(|it| it.to_string())));
         manifest(
@@ -164,7 +170,12 @@ mod tests {
                 "{text}"
             );
         }
-        assert!(printed("a\nkind: x", &[], &[]).unwrap_err().starts_with("--namespace: `a\\nkind: x`"));
-        assert!(printed("a", &["node-1,node-2"], &[]).unwrap_err().starts_with("--node:"));
+        assert!(
+            printed("a\nkind: x", &[], &[])
+                .unwrap_err()
+                .to_string()
+                .starts_with("--namespace: `a\\nkind: x`")
+        );
+        assert!(printed("a", &["node-1,node-2"], &[]).unwrap_err().to_string().starts_with("--node:"));
     }
 }

@@ -88,8 +88,8 @@ mod tests {
     #[test]
     fn a_file_of_vault_benchmark_is_named_as_one() {
         let text = "duration = \"30s\"\n\ntest \"kvv2_write\" \"settings\" {\n  weight = 100\n}\n";
-        let said = scenario_from_text(Path::new("benchmark.hcl"), text).unwrap_err().to_string();
-        assert!(said.contains("the configuration of vault-benchmark, not a scenario"), "{said}");
+        let message = scenario_from_text(Path::new("benchmark.hcl"), text).unwrap_err().to_string();
+        assert!(message.contains("the configuration of vault-benchmark, not a scenario"), "{message}");
         assert!(!is_of_benchmark("summary: >-\n  test \"one\" thing\n"));
     }
 

@@ -65,10 +65,10 @@ mod tests {
 
     #[test]
     fn reads_what_the_programs_say() {
-        let said = "OpenBao v2.7.2 (9e0a0d3c), committed 2026-10-26T20:32:27Z\n";
-        assert_eq!(read_version(said), Some((Product::OpenBao, "2.7.2".to_owned())));
-        let said = "WARNING: something\nVault v1.20.1 (abc), built 2025-07-01\n";
-        assert_eq!(read_version(said), Some((Product::Vault, "1.20.1".to_owned())));
+        let output = "OpenBao v2.7.2 (9e0a0d3c), committed 2026-10-26T20:32:27Z\n";
+        assert_eq!(read_version(output), Some((Product::OpenBao, "2.7.2".to_owned())));
+        let output = "WARNING: something\nVault v1.20.1 (abc), built 2025-07-01\n";
+        assert_eq!(read_version(output), Some((Product::Vault, "1.20.1".to_owned())));
         assert_eq!(read_version("Consul v1.2.3\n"), None);
         assert_eq!(read_version("OpenBao 2.7.2\n"), None);
         assert_eq!(read_version(""), None);

@@ -29,7 +29,7 @@ enum Expected {
 }
 
 impl Expected {
-    fn of(
+    fn new(
         product: Product,
         version: &str,
         on_path_version: Option<String>,
@@ -63,7 +63,7 @@ pub(super) fn from_cache(
     options: &ProvisionOptions,
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerBinary, ServerError> {
-    let expected = Expected::of(product, version, on_path_version, options)?;
+    let expected = Expected::new(product, version, on_path_version, options)?;
     if let Expected::Pinned(pin) = expected
         && let Some(path) = bundled::verified(product, version, pin, progress)
     {
@@ -89,7 +89,7 @@ pub(super) fn from_cache(
 
 /// The program of this version, if it can be had without a download.
 pub(super) fn installed(product: Product, version: &str, options: &ProvisionOptions) -> Option<ServerBinary> {
-    let expected = Expected::of(product, version, None, options).ok()?;
+    let expected = Expected::new(product, version, None, options).ok()?;
     let slot = Slot::new(&options.cache, product, version);
     let bundled = match expected {
         Expected::Pinned(pin) => {

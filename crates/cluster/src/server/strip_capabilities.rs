@@ -65,6 +65,6 @@ mod tests {
             origin: Origin::Path,
         };
         let cache = folder.path().join("cache");
-        assert_eq!(unmarked(own.clone(), &cache, &mut |said| panic!("{said}")).unwrap(), own);
+        assert_eq!(unmarked(own.clone(), &cache, &mut |message| panic!("{message}")).unwrap(), own);
     }
 }

@@ -13,7 +13,7 @@ pub struct Address {
 
 impl Address {
     /// `None` for a template.
-    pub fn of(setting: Setting) -> Option<Self> {
+    pub fn from_setting(setting: Setting) -> Option<Self> {
         Self::parse(&setting.text()?)
     }
 
@@ -29,7 +29,7 @@ impl Address {
 
     pub fn of_listener(listener: &Stanza) -> Option<Self> {
         let default = Self { scheme: None, host: "127.0.0.1".to_owned(), port: Some(8200) };
-        listener.get("address").map_or(Some(default), Self::of).filter(|_| listener.is("tcp"))
+        listener.get("address").map_or(Some(default), Self::from_setting).filter(|_| listener.is("tcp"))
     }
 
     pub fn is_loopback(&self) -> bool {
@@ -85,7 +85,7 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
     let clustering = config.get("disable_clustering").or(storage.and_then(|it| it.get("disable_clustering")));
     let has_clustering = clustering.is_none_or(|setting| setting.flag() == Some(false));
     let is_remote = |join: &Stanza| {
-        let leader = join.get("leader_api_addr").and_then(Address::of);
+        let leader = join.get("leader_api_addr").and_then(Address::from_setting);
         join.get("auto_join").is_some() || leader.is_some_and(|it| !it.is_loopback())
     };
     let has_remote_peers = config.all("retry_join").any(is_remote);
@@ -94,7 +94,9 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
         |key, variable| config.get(key).filter(|_| config.surroundings.has(variable) != Some(true));
     let (api, cluster) = (in_force("api_addr", "API_ADDR"), in_force("cluster_addr", "CLUSTER_ADDR"));
     for (setting, key, is_cluster) in [(api, "api_addr", false), (cluster, "cluster_addr", true)] {
-        let Some((setting, address)) = setting.and_then(|it| Some((it, Address::of(it)?))) else { continue };
+        let Some((setting, address)) = setting.and_then(|it| Some((it, Address::from_setting(it)?))) else {
+            continue;
+        };
         let own = "write the address at which the other nodes and clients reach this node";
         let url = "write a URL such as https://HOST:PORT, without a space";
         let is_bad = setting.text().is_some_and(|text| syntax::is_bad_url(&text));
@@ -131,7 +133,8 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
 
 pub fn joins(config: &Config, checked: &mut Checked) {
     let ports: Vec<_> = config.all("listener").filter_map(Address::of_listener).map(|it| it.port).collect();
-    let cluster_port = config.get("cluster_addr").and_then(Address::of).map_or(Some(8201), |it| it.port);
+    let cluster_port =
+        config.get("cluster_addr").and_then(Address::from_setting).map_or(Some(8201), |it| it.port);
     for join in config.all("retry_join") {
         let (leader, auto_join) = (join.get("leader_api_addr"), join.get("auto_join"));
         if leader.is_none() && auto_join.is_none() {
@@ -142,7 +145,9 @@ pub fn joins(config: &Config, checked: &mut Checked) {
                 "this `retry_join` has both `leader_api_addr` and `auto_join`, so the server does not start";
             checked.error(Code::Conflict, join.at, what, "give each its own `retry_join`");
         }
-        let Some((setting, address)) = leader.and_then(|it| Some((it, Address::of(it)?))) else { continue };
+        let Some((setting, address)) = leader.and_then(|it| Some((it, Address::from_setting(it)?))) else {
+            continue;
+        };
         let is_bad = setting.text().is_some_and(|text| syntax::is_bad_url(&text));
         let (what, mend) = if address.scheme.is_none() || is_bad {
             ("is no URL", "write a URL such as https://HOST:8200")

@@ -11,7 +11,8 @@ pub fn raft(config: &Config, checked: &mut Checked) {
     let Some(raft) = config.raft() else { return };
     // As `ha_storage`, Raft has no `retry_join`. One in the wrong place has its own finding.
     if raft.name == "storage" && config.stanzas.iter().all(|stanza| stanza.get("retry_join").is_none()) {
-        let is_alone = config.get("cluster_addr").and_then(Address::of).is_some_and(|it| it.is_loopback());
+        let is_alone =
+            config.get("cluster_addr").and_then(Address::from_setting).is_some_and(|it| it.is_loopback());
         let severity = if is_alone { Severity::Note } else { Severity::Warning };
         let what = "there is no `retry_join`, so a node with an empty disk stays out until somebody joins it by hand";
         let mend = "add `retry_join { leader_api_addr = \"https://HOST:8200\" }` to this block for each node";

@@ -2,7 +2,7 @@
 
 use crate::checked::{Checked, Code, Doubt};
 use crate::options::Section;
-use crate::stanza::{Config, Setting};
+use crate::stanza::Config;
 use vaultquake_model::Product;
 
 const OTHER_FILES: &str = "if the server has more files, check them together";

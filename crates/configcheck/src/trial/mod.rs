@@ -14,6 +14,7 @@ use host::{Host, Outcome};
 use plan::{Item, Plan, minimal_start, path_in_sandbox};
 use redact::redact;
 use stand_ins::Edit;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::input::ConfigText;
 
 /// A value or a whole stanza, with the reason why it is not verified.
@@ -37,15 +38,15 @@ pub fn run<'c>(
     texts: &'c [ConfigText],
     host: &dyn Host,
     checked: &mut Checked,
-) -> Result<(Trial, Vec<Judged<'c>>), String> {
+) -> Result<(Trial, Vec<Judged<'c>>)> {
     let plan = Plan::new(config, texts, host);
     let (trial, otherwise) = match host.start(&plan.start(plan.items.len(), true)) {
         Outcome::Accepted => (Trial::Accepted, None),
-        Outcome::Undecided(why) => return Err(why),
+        Outcome::Undecided(why) => return Err(why.into()),
         Outcome::Refused { has_started, message } => {
             let shown = redact(&message, config);
             let cause = cause(&plan, host, has_started, &message);
-            let cause = cause.map_err(|why| format!("it refused (`{shown}`), but {why}"))?;
+            let cause = cause.explain(|why| format!("it refused (`{shown}`), but {why}"))?;
             let effect = if has_started { "does not become active" } else { "does not start" };
             let (at, name, mend) = match cause {
                 Some(Item { setting, .. }) => {

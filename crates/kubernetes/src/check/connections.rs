@@ -34,7 +34,7 @@ impl<'s> Server<'s> {
             let containers =
                 template.spec.iter().flat_map(|pod| pod.containers.iter().chain(items(&pod.init_containers)));
             clients.extend(containers.filter_map(|container| {
-                let environment = Environment::of(self, container, 0);
+                let environment = Environment::new(self, container, 0);
                 let (variable, text) =
                     ADDRESSES.into_iter().find_map(|name| Some((name, environment.get(name)?)))?;
                 let address = Address::parse(text)?;

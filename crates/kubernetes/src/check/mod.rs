@@ -17,8 +17,8 @@ use server::{Parsed, Server};
 
 /// Applies every rule.
 pub fn check(installation: &Installation) -> Checked {
-    let process = Process::of(installation, 0);
-    let parsed = Parsed::of(installation, &process);
+    let process = Process::new(installation, 0);
+    let parsed = Parsed::new(installation, &process);
     let server =
         Server { installation: *installation, process: &process, parsed: &parsed, config: parsed.config() };
     let mut checked =

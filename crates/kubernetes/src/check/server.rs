@@ -28,7 +28,7 @@ pub struct Parsed {
 }
 
 impl Parsed {
-    pub fn of(installation: &Installation, process: &Process) -> Self {
+    pub fn new(installation: &Installation, process: &Process) -> Self {
         let text = |file: &File| ConfigText {
             path: path_of(file),
             text: file.text.clone(),

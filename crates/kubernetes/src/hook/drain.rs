@@ -9,6 +9,8 @@ use kube::ResourceExt;
 use kube::api::ListParams;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 /// The annotation of a node that was drained here. Its value is the pod that the fault was aimed at.
 const DRAINED: &str = "vaultquake-drained";
@@ -43,7 +45,7 @@ pub fn listed<'p>(pods: impl IntoIterator<Item = &'p Pod>) -> String {
 }
 
 /// Those of a node's pods that a drain evicts, or why it must not begin.
-fn to_evict(mut pods: Vec<Pod>, consent: DrainConsent) -> Result<Vec<Pod>, String> {
+fn to_evict(mut pods: Vec<Pod>, consent: DrainConsent) -> Result<Vec<Pod>> {
     pods.retain(|pod| !stays(pod));
     let loses_data = |pod: &&Pod| {
         let mut volumes = pod.spec.iter().flat_map(|spec| items(&spec.volumes));
@@ -66,7 +68,7 @@ fn to_evict(mut pods: Vec<Pod>, consent: DrainConsent) -> Result<Vec<Pod>, Strin
     let refusals = refusals.iter().filter(|(pods, ..)| !pods.is_empty());
     let why: String =
         refusals.map(|(pods, what, way_out)| format!("\n  {what}: {pods}; {way_out}")).collect();
-    if why.is_empty() { Ok(pods) } else { Err(format!("`kubectl drain` would refuse it too{why}")) }
+    if why.is_empty() { Ok(pods) } else { bail!("`kubectl drain` would refuse it too{why}") }
 }
 
 fn not_drained(node: &str, why: impl ToString) -> KubeError {
@@ -201,21 +203,30 @@ mod tests {
 
     #[test]
     fn a_bare_pod_is_never_evicted() {
-        let why = to_evict(vec![pod("debug", "", true)], CAREFUL).unwrap_err();
+        let why = to_evict(vec![pod("debug", "", true)], CAREFUL).unwrap_err().to_string();
         assert!(
             why.contains("replace these pods: shop/debug;") && why.contains("volumes: shop/debug;"),
             "{why}"
         );
         let consent = DrainConsent { emptydir_data: true, ..CAREFUL };
-        assert!(!to_evict(vec![pod("debug", "", true)], consent).unwrap_err().contains("emptyDir"));
+        assert!(
+            !to_evict(vec![pod("debug", "", true)], consent).unwrap_err().to_string().contains("emptyDir")
+        );
     }
 
     #[test]
     fn the_emptydir_data_of_others_needs_a_consent() {
         let pods = || vec![pod("cache", "ReplicaSet", true), pod("vault-0", "StatefulSet", true)];
-        assert!(to_evict(pods(), CAREFUL).unwrap_err().contains("volumes: shop/cache; if they may"));
+        assert!(
+            to_evict(pods(), CAREFUL).unwrap_err().to_string().contains("volumes: shop/cache; if they may")
+        );
         let of_another_release = DrainConsent { servers: "another", ..CAREFUL };
-        assert!(to_evict(pods(), of_another_release).unwrap_err().contains("shop/cache, shop/vault-0"));
+        assert!(
+            to_evict(pods(), of_another_release)
+                .unwrap_err()
+                .to_string()
+                .contains("shop/cache, shop/vault-0")
+        );
         assert_eq!(to_evict(pods(), DrainConsent { emptydir_data: true, ..CAREFUL }).unwrap().len(), 2);
     }
 }

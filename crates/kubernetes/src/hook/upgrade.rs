@@ -9,6 +9,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Patch, PatchParams};
 use serde_json::json;
+use vaultquake_model::error::Error;
 
 /// The image that an upgrade to `version` installs. Refuses an upgrade that would not go one pod at a time.
 pub fn image_of_upgrade(
@@ -17,11 +18,11 @@ pub fn image_of_upgrade(
     version: &str,
 ) -> Result<Image, KubeError> {
     let unchanged =
-        |why: String| KubeError::failed(&format!("the StatefulSet {} is not changed", servers.name()), why);
+        |why: Error| KubeError::failed(&format!("the StatefulSet {} is not changed", servers.name()), why);
     let strategy = servers.spec.update_strategy.as_ref().and_then(|strategy| strategy.type_.as_deref());
     if strategy != Some("OnDelete") {
         let why = "Kubernetes would replace all pods by itself; set `server.updateStrategyType: OnDelete` in the chart's values";
-        return Err(unchanged(why.to_owned()));
+        return Err(unchanged(why.into()));
     }
     Image::of_upgrade(servers.image(), named, version).map_err(unchanged)
 }

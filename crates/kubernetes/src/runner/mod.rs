@@ -200,7 +200,7 @@ impl Runner {
 
     /// Returns once the pod waits for the program. `progress` gets what Kubernetes says meanwhile.
     pub async fn wait_until_it_runs(&self, progress: impl Fn(&str)) -> Result<(), KubeError> {
-        let (began, mut moved, mut told) = (Instant::now(), Instant::now(), String::new());
+        let (began, mut moved, mut reported) = (Instant::now(), Instant::now(), String::new());
         let what = format!("the runner pod {} does not start", self.pod);
         loop {
             let pod = self.pods().get(&self.pod).await?;
@@ -220,9 +220,9 @@ impl Runner {
             if is_over {
                 return Err(KubeError::failed(&what, self.explain(&pod, &why).await));
             }
-            if began.elapsed() > SILENT_START && why != told {
+            if began.elapsed() > SILENT_START && why != reported {
                 progress(&format!("{} waits: {why}", self.pod));
-                told = why;
+                reported = why;
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }

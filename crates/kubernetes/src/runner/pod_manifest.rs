@@ -8,6 +8,7 @@ use crate::installation::Installation;
 use crate::rbac_role::{ACCOUNT, RUNNER};
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::json;
+use vaultquake_model::error::Result;
 
 pub const CONTAINER: &str = "runner";
 /// Everything is below this folder. It ends with the pod.
@@ -49,7 +50,11 @@ fn processor() -> &'static str {
 }
 
 /// The error says what is wrong with the patch.
-pub fn manifest(name: &str, servers: &Installation, placement: &Placement) -> Result<Pod, String> {
+pub fn manifest(
+    name: &str,
+    servers: &Installation,
+    placement: &Placement,
+) -> Result<Pod, String /* FORWARDER */> {
     let about = |field: &str| json!({ "fieldRef": { "fieldPath": format!("metadata.{field}") } });
     // On a node without a server or another runner, the load takes no processor time from any.
     let apart = [json!(servers.spec.selector), json!({ "matchLabels": { OURS: "runner" } })].map(|pods| {

@@ -3,6 +3,8 @@
 use crate::manifests;
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Map, Value, json};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 /// The lists of a pod that are merged item by item, and the field that identifies an item. Other lists are replaced.
 const MERGE_KEYS: [(&str, &str); 13] = [
@@ -27,15 +29,15 @@ const DIRECTIVE: &str = "$patch";
 pub struct PodPatch(Map<String, Value>);
 
 impl PodPatch {
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, String /* FORWARDER */> {
         match manifests::parse(text, 1)? {
             Value::Object(fields) if fields.get("kind").is_none_or(|kind| kind == "Pod") => Ok(Self(fields)),
-            _ => Err("it must be one part of a Pod, such as `spec: { priorityClassName: low }`".to_owned()),
+            _ => Err("it must be one part of a Pod, such as `spec: { priorityClassName: low }`".into()),
         }
     }
 
     /// The pod with the changes. It keeps its labels and owners, by which it is found and removed.
-    pub fn apply(&self, pod: &Pod) -> Result<Pod, String> {
+    pub fn apply(&self, pod: &Pod) -> Result<Pod> {
         let mut merged = json!(pod);
         merge(&mut merged, "", &Value::Object(self.0.clone()))?;
         manifests::tidy(&mut merged);
@@ -45,14 +47,12 @@ impl PodPatch {
             format!("`{}` must be {expected}", error.path())
         })?;
         if let Some(path) = unknown_field(&merged, &json!(changed)) {
-            return Err(format!("a Pod has no field `{}`", path.trim_start_matches('.')));
+            bail!("a Pod has no field `{}`", path.trim_start_matches('.'));
         }
         let (own, theirs) = (&pod.metadata, &mut changed.metadata);
         let differs = |new: &Option<String>, old: &Option<String>| new.is_some() && new != old;
         if differs(&theirs.name, &own.name) || differs(&theirs.namespace, &own.namespace) {
-            return Err(
-                "the name and the namespace cannot be changed; remove them from `metadata`".to_owned()
-            );
+            return Err("the name and the namespace cannot be changed; remove them from `metadata`".into());
         }
         theirs.name.clone_from(&own.name);
         theirs.owner_references.clone_from(&own.owner_references);
@@ -60,13 +60,10 @@ impl PodPatch {
         let containers = changed.spec.as_ref().map_or(&[][..], |spec| &spec.containers);
         for own in pod.spec.iter().flat_map(|spec| &spec.containers).map(|own| &own.name) {
             if !containers.iter().any(|container| container.name == *own) {
-                return Err(format!("the container `{own}` cannot be removed"));
+                bail!("the container `{own}` cannot be removed");
             }
             if let Some(other) = containers.iter().find(|container| container.image.is_none()) {
-                return Err(format!(
-                    "the container `{}` has no image; the one to change is named `{own}`",
-                    other.name
-                ));
+                bail!("the container `{}` has no image; the one to change is named `{own}`", other.name);
             }
         }
         Ok(changed)
@@ -74,7 +71,7 @@ impl PodPatch {
 }
 
 /// `field` is the name under which both values stand.
-fn merge(target: &mut Value, field: &str, patch: &Value) -> Result<(), String> {
+fn merge(target: &mut Value, field: &str, patch: &Value) -> Result<()> {
     let key = MERGE_KEYS.iter().find(|(list, _)| *list == field).map(|(_, key)| *key);
     match (patch, key) {
         (Value::Object(changes), _) => {
@@ -85,7 +82,7 @@ fn merge(target: &mut Value, field: &str, patch: &Value) -> Result<(), String> {
                     *target = Value::Null;
                     return Ok(());
                 }
-                Some(_) => return Err(format!("`{DIRECTIVE}` must be `merge`, `replace` or `delete`")),
+                Some(_) => bail!("`{DIRECTIVE}` must be `merge`, `replace` or `delete`"),
             }
             for (field, change) in changes.iter().filter(|(field, _)| *field != DIRECTIVE) {
                 merge(&mut target[field], field, change)?;
@@ -127,7 +124,7 @@ fn unknown_field(written: &Value, read: &Value) -> Option<String> {
 mod tests {
     use super::*;
 
-    fn patched(text: &str) -> Result<Value, String> {
+    fn patched(text: &str) -> Result<Value> {
         let pod = json!({
             "metadata": { "name": "p", "labels": { "vaultquake": "runner" }, "annotations": { "a": "1", "b": "2" } },
             "spec": {
@@ -186,7 +183,7 @@ mod tests {
             ("spec: { $patch: hunter2 }", "`$patch` must be"),
             ("metadata: { name: hunter2 }", "cannot be changed"),
         ] {
-            let error = patched(text).unwrap_err();
+            let error = patched(text).unwrap_err().to_string();
             assert!(error.contains(why) && !error.contains("hunter2"), "{text}: {error}");
         }
     }

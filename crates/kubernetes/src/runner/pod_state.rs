@@ -60,19 +60,19 @@ pub fn state_of(pod: &Pod, container: &str, events: &[Event]) -> PodState {
     if own.is_some_and(|own| own.state.as_ref().is_some_and(|state| state.running.is_some())) {
         return PodState::Running;
     }
-    let said = |event: &Event| phrase(&event.reason, &event.message);
+    let describe = |event: &Event| phrase(&event.reason, &event.message);
     let mut conditions = items(&status.conditions).iter();
     if let Some(unscheduled) = conditions.find(|it| it.type_ == "PodScheduled" && it.status == "False") {
         return match events.iter().find(|it| NODE_COMES.contains(&it.reason.as_deref().unwrap_or_default())) {
-            Some(promise) => PodState::Starting(said(promise)),
+            Some(promise) => PodState::Starting(describe(promise)),
             None => PodState::Blocked(phrase(&unscheduled.reason, &unscheduled.message)),
         };
     }
     // The scheduler's are out of date by now.
     let of_node = events.iter().filter(|event| event.reason.as_deref() != Some("FailedScheduling"));
     match of_node.max_by_key(|event| event.last_timestamp.clone()) {
-        Some(last) if last.type_.as_deref() == Some("Warning") => PodState::Blocked(said(last)),
-        Some(last) => PodState::Starting(said(last)),
+        Some(last) if last.type_.as_deref() == Some("Warning") => PodState::Blocked(describe(last)),
+        Some(last) => PodState::Starting(describe(last)),
         None => PodState::Starting(status.phase.unwrap_or_else(|| "Pending".to_owned())),
     }
 }

@@ -338,8 +338,9 @@ mod tests {
     fn capabilities(text: &str) -> Vec<(String, Vec<Value>)> {
         let policy = Hcl::parse(text).unwrap();
         let rules = policy.all("path").into_iter().flat_map(Hcl::attributes);
-        let of = |rule: &Hcl| rule.all("capabilities").into_iter().flat_map(Hcl::scalars).cloned().collect();
-        rules.map(|(path, rule)| (path.to_owned(), of(rule))).collect()
+        let listed =
+            |rule: &Hcl| rule.all("capabilities").into_iter().flat_map(Hcl::scalars).cloned().collect();
+        rules.map(|(path, rule)| (path.to_owned(), listed(rule))).collect()
     }
 
     #[test]

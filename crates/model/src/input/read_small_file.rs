@@ -88,10 +88,10 @@ mod tests {
     #[test]
     fn a_missing_path_is_not_quoted_but_its_folder_is_named() {
         let folder = tempfile::tempdir().unwrap();
-        let said = read_text(&folder.path().join("hunter2")).unwrap_err().to_string();
-        assert_eq!(said, format!("there is no such file below {}", folder.path().display()));
-        let said = read_text(folder.path()).unwrap_err().to_string();
-        assert!(said.starts_with(&folder.path().display().to_string()), "{said}");
+        let message = read_text(&folder.path().join("hunter2")).unwrap_err().to_string();
+        assert_eq!(message, format!("there is no such file below {}", folder.path().display()));
+        let message = read_text(folder.path()).unwrap_err().to_string();
+        assert!(message.starts_with(&folder.path().display().to_string()), "{message}");
         assert_eq!(shown(Path::new("s.madeUpMadeUpMadeUpMadeU")), "(a token, not a path)");
         assert_eq!(shown(Path::new("/nowhere/token")), "/nowhere/token");
     }
@@ -101,7 +101,10 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("latin");
         std::fs::write(&path, b"a\nk\xE4se").unwrap();
-        let said = read_text(&path).unwrap_err().to_string();
-        assert!(said.starts_with(&format!("{}:2: ", path.display())) && said.contains("UTF-8"), "{said}");
+        let message = read_text(&path).unwrap_err().to_string();
+        assert!(
+            message.starts_with(&format!("{}:2: ", path.display())) && message.contains("UTF-8"),
+            "{message}"
+        );
     }
 }

@@ -110,7 +110,10 @@ mod tests {
         let path = folder.path().join("vault.hcl");
         fs::write(&path, "\u{feff}ui = true\r\ntoken = hunter2\r\n").unwrap();
         assert!(read_server_config_texts(&[&path]).unwrap()[0].has_byte_order_mark);
-        let said = read_server_config(&[&path]).unwrap_err().to_string();
-        assert_eq!(said, format!("{}:2: a value that is no number or boolean needs quotes", path.display()));
+        let message = read_server_config(&[&path]).unwrap_err().to_string();
+        assert_eq!(
+            message,
+            format!("{}:2: a value that is no number or boolean needs quotes", path.display())
+        );
     }
 }

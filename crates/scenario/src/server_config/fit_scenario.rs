@@ -5,6 +5,7 @@ use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use crate::validate::seal;
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Overruled, Replaced};
+use vaultquake_model::error::Result;
 use vaultquake_model::input::Hcl;
 use vaultquake_model::{Blueprint, ConfigOption, ConfigValue, Scenario, SealKind, ServerConfig, Storage};
 
@@ -92,14 +93,14 @@ pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
 ///
 /// # Errors
 /// The configuration is not that of a cluster with Raft storage.
-pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<(), String> {
+pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<(), String /* FORWARDER */> {
     const OF_UPLOAD: &str = "the snapshot is uploaded, and a root token is made from your keys";
     let (blueprint, deployment) = (&mut scenario.blueprint, &mut scenario.server.deployment);
     let Some(config) = &mut deployment.config else { return Ok(()) };
     if !deployment.storage.is_raft() || config.untested_storage.is_some() {
         let why = "a snapshot comes from Raft storage, and this configuration has another storage; name the \
                    configuration of the cluster that the snapshot is from";
-        return Err(why.to_owned());
+        return Err(why.into());
     }
     if let Some(kind) = config.seal.take() {
         let named = format!("seal \"{kind}\"");

@@ -7,10 +7,11 @@ use crate::raw::RawScenario;
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::options::{CERTIFICATES, all_types};
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Replaced};
+use vaultquake_model::error::Result;
 use vaultquake_model::input::{
     Attribute, ConfigFile, Hcl, InputError, at_home, read_server_config, typed_stanzas,
 };
-use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig, Storage};
+use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig, Storage, bail};
 
 /// Ten times as many as a large configuration has.
 const OPTIONS_MAX: usize = 2_000;
@@ -60,9 +61,9 @@ pub(super) fn of_scenario(checker: &mut ErrorCollector, raw: &RawScenario) -> Op
     read.map(Some).map_err(refused).ok()
 }
 
-pub(super) fn adapt(files: &[ConfigFile]) -> Result<ServerConfig, String> {
+pub(super) fn adapt(files: &[ConfigFile]) -> Result<ServerConfig> {
     if files.iter().map(|file| file.hcl.count_keys()).sum::<usize>() > OPTIONS_MAX {
-        return Err(format!("there are more than {OPTIONS_MAX} options; is this a server's configuration?"));
+        bail!("there are more than {OPTIONS_MAX} options; is this a server's configuration?");
     }
     let top = merge(files);
     let stanzas = |name| typed_stanzas(&top, name);
@@ -83,15 +84,11 @@ pub(super) fn adapt(files: &[ConfigFile]) -> Result<ServerConfig, String> {
     Ok(config)
 }
 
-fn storage(
-    config: &mut ServerConfig,
-    stanzas: &[(String, &Hcl)],
-    for_ha: &[(String, &Hcl)],
-) -> Result<(), String> {
+fn storage(config: &mut ServerConfig, stanzas: &[(String, &Hcl)], for_ha: &[(String, &Hcl)]) -> Result<()> {
     let (kind, body) = match stanzas {
         [only] => only,
         [] => {
-            return Err(format!("there is no `storage` stanza, without which no server starts; {ALL_FILES}"));
+            bail!("there is no `storage` stanza, without which no server starts; {ALL_FILES}");
         }
         _ => {
             return Err(
@@ -134,7 +131,7 @@ fn storage(
 }
 
 /// Nodes get one listener: the first that serves clients on other hosts.
-fn listener(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<(), String> {
+fn listener(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<()> {
     let serves_clients = |(kind, body): &&(String, &Hcl)| {
         kind == "tcp"
             && body.get("role").and_then(Hcl::text).as_deref() != Some("metrics_only")
@@ -146,7 +143,7 @@ fn listener(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<(),
         body.get("address").and_then(Hcl::text).is_none_or(is_loopback)
     };
     let Some(chosen) = stanzas.iter().filter(serves_clients).min_by_key(is_local) else {
-        return Err(format!("there is no `listener \"tcp\"` stanza that serves clients; {ALL_FILES}"));
+        bail!("there is no `listener \"tcp\"` stanza that serves clients; {ALL_FILES}");
     };
     for (number, other) in (1..).zip(stanzas).filter(|(_, other)| !std::ptr::eq(*other, chosen)) {
         let named = format!("listener {number} (\"{}\")", shown(&other.0));
@@ -169,12 +166,12 @@ fn listener(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<(),
     Ok(())
 }
 
-fn seal(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<(), String> {
+fn seal(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<()> {
     for (kind, body) in stanzas.iter().filter(|(kind, _)| kind != "shamir") {
         let named = format!("seal \"{}\"", shown(kind));
         let types = Vec::from_iter(all_types("seal"));
         if !types.contains(&kind.as_str()) && !config.has_seal_plugin {
-            return Err(format!("no server has a {named}; the types are {}", types.join(", ")));
+            bail!("no server has a {named}; the types are {}", types.join(", "));
         }
         if body.is_on("disabled") || config.seal.is_some() {
             config.note(LeftOut, named, "the nodes have one seal, and it is not migrated");

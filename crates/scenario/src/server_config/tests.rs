@@ -4,28 +4,29 @@ use super::*;
 use crate::builtin::path_of;
 use crate::{Notes, as_file, load_scenario, load_scenario_with, overrides, scenario_from_text};
 use vaultquake_configcheck::options::{self, ForNodes};
+use vaultquake_model::error::Result;
 use vaultquake_model::{Scenario, SealKind, ServerConfig, Storage};
 
 const LISTENER: &str = "listener \"tcp\" {\n tls_disable = 1\n}\n";
 const RAFT: &str = "storage \"raft\" {\n path = \"/data\"\n}\n";
 
 /// Each text is a file of one folder.
-fn read(texts: &[&str]) -> Result<ServerConfig, String> {
+fn read(texts: &[&str]) -> Result<ServerConfig> {
     let folder = tempfile::tempdir().unwrap();
     for (number, text) in texts.iter().enumerate() {
         std::fs::write(folder.path().join(format!("{number}.hcl")), text).unwrap();
     }
-    read_config(&[folder.path().to_owned()]).map_err(|error| error.to_string())
+    read_config(&[folder.path().to_owned()]).map_err(Into::into)
 }
 
-fn scenario(name: &str, texts: &[&str]) -> Result<Scenario, String> {
-    load_scenario_with(&path_of(&format!("{name}.yaml")), &read(texts)?).map_err(|errors| errors.to_string())
+fn scenario(name: &str, texts: &[&str]) -> Result<Scenario> {
+    load_scenario_with(&path_of(&format!("{name}.yaml")), &read(texts)?).map_err(Into::into)
 }
 
 fn fast(texts: &[&str]) -> (Scenario, String) {
     let scenario = scenario("failover/leader-kill-fast", texts).unwrap();
-    let said = describe_config(&scenario).join("\n");
-    (scenario, said)
+    let printed = describe_config(&scenario).join("\n");
+    (scenario, printed)
 }
 
 #[test]
@@ -40,16 +41,16 @@ fn the_timing_is_that_of_the_file_even_if_it_is_the_default() {
     ] {
         assert_eq!(multiplier(ignored), None, "{ignored}");
     }
-    let said = fast(&[LISTENER, RAFT]).1;
-    assert!(said.contains("not taken from the scenario: performance_multiplier"), "{said}");
+    let printed = fast(&[LISTENER, RAFT]).1;
+    assert!(printed.contains("not taken from the scenario: performance_multiplier"), "{printed}");
 }
 
 #[test]
 fn tls_is_that_of_the_listener_for_other_hosts() {
     let public = "listener \"tcp\" { address = \"[::]:8200\", tls_cert_file = \"c\", tls_key_file = \"k\" }";
-    let (scenario, said) = fast(&[RAFT, LISTENER, public]);
+    let (scenario, printed) = fast(&[RAFT, LISTENER, public]);
     assert_eq!((scenario.blueprint.tls.enabled, &*scenario.blueprint.tls.min_version), (true, "tls12"));
-    assert!(said.contains("not tested: listener 1 (\"tcp\")"), "{said}");
+    assert!(printed.contains("not tested: listener 1 (\"tcp\")"), "{printed}");
     assert!(!fast(&[RAFT, LISTENER]).0.blueprint.tls.enabled);
 }
 
@@ -60,21 +61,22 @@ fn a_seal_gets_a_stand_in_only_where_a_server_would_read_it() {
     assert_eq!(kind("seal \"static\" { current_key = \"env://KEY\" }"), SealKind::Static);
     assert_eq!(kind("seal \"awskms\" { disabled = \"true\" }"), SealKind::Shamir);
     assert_eq!(kind("telemetry { seal \"awskms\" { } }"), SealKind::Shamir);
-    let refused = scenario("recovery/total-loss", &[RAFT, LISTENER, "seal \"gcpckms\" { }"]).unwrap_err();
+    let refused =
+        scenario("recovery/total-loss", &[RAFT, LISTENER, "seal \"gcpckms\" { }"]).unwrap_err().to_string();
     assert!(refused.contains("cannot be judged with a transit seal"), "{refused}");
 }
 
 #[test]
 fn the_file_selects_the_storage_and_another_one_is_marked_as_untested() {
-    let of = |storage: &str| {
+    let chosen = |storage: &str| {
         let scenario = fast(&[LISTENER, storage]).0;
         (scenario.storage(), scenario.deployment().config.as_ref().unwrap().untested_storage.is_some())
     };
-    assert_eq!(of("backend \"consul\" { }"), (Storage::Consul, false));
-    assert_eq!(of("storage \"postgresql\" { ha_enabled = \"true\" }"), (Storage::Postgresql, false));
-    assert_eq!(of("storage \"postgresql\" { }"), (Storage::Postgresql, true));
-    assert_eq!(of("storage \"dynamodb\" { }"), (Storage::Raft, true));
-    assert_eq!(of("storage \"consul\" { }\nha_backend \"etcd\" { }"), (Storage::Consul, true));
+    assert_eq!(chosen("backend \"consul\" { }"), (Storage::Consul, false));
+    assert_eq!(chosen("storage \"postgresql\" { ha_enabled = \"true\" }"), (Storage::Postgresql, false));
+    assert_eq!(chosen("storage \"postgresql\" { }"), (Storage::Postgresql, true));
+    assert_eq!(chosen("storage \"dynamodb\" { }"), (Storage::Raft, true));
+    assert_eq!(chosen("storage \"consul\" { }\nha_backend \"etcd\" { }"), (Storage::Consul, true));
 }
 
 #[test]
@@ -82,9 +84,9 @@ fn files_are_merged_as_by_a_server() {
     let first =
         "storage \"file\" { }\nmax_lease_ttl = \"2h\"\nui = true\ncache_size = 1\nlog_level = \"warn\"";
     let second = "max_lease_ttl = 60\nui = false\ncache_size = 2";
-    let said = fast(&[first, second, RAFT, LISTENER]).1;
+    let printed = fast(&[first, second, RAFT, LISTENER]).1;
     let kept = "kept: max_lease_ttl = \"2h\", ui = true, log_level = \"warn\", cache_size = 2, listener.tls_disable = 1\n";
-    assert!(said.contains(kept) && !said.contains("\"file\""), "{said}");
+    assert!(printed.contains(kept) && !printed.contains("\"file\""), "{printed}");
 }
 
 #[test]
@@ -100,8 +102,8 @@ fn what_no_server_starts_with_is_refused_with_the_cause() {
         (&[LISTENER, "storage { raft { } }"], "`storage` has no type"),
         (&[&many], "more than 2000 options"),
     ] {
-        let said = read(texts).unwrap_err();
-        assert!(said.contains(why) && !said.contains("hunter2"), "{said}");
+        let printed = read(texts).unwrap_err().to_string();
+        assert!(printed.contains(why) && !printed.contains("hunter2"), "{printed}");
     }
 }
 
@@ -120,8 +122,8 @@ fn a_scenario_names_its_configuration_and_is_written_with_it() {
     assert_eq!(scenario_from_text("elsewhere.yaml".as_ref(), &written).unwrap(), scenario, "{written}");
     for (named, why) in [("./other.hcl", "no such file"), ("[]", "is empty"), ("{ a: b }", "a path such as")]
     {
-        let said = scenario_from_text(&path, &text.replace("./vault.hcl", named)).unwrap_err().to_string();
-        assert!(said.contains(why) && said.contains("x.yaml:4"), "{said}");
+        let printed = scenario_from_text(&path, &text.replace("./vault.hcl", named)).unwrap_err().to_string();
+        assert!(printed.contains(why) && printed.contains("x.yaml:4"), "{printed}");
     }
 }
 
@@ -130,8 +132,11 @@ fn a_copy_keeps_its_own_seal_and_needs_raft() {
     let mut copy = fast(&[RAFT, LISTENER, "seal \"awskms\" { }"]).0;
     fit_config_to_copy(&mut copy).unwrap();
     assert_eq!((copy.blueprint.seal.kind, copy.blueprint.tls.enabled), (SealKind::Shamir, true));
-    let said = describe_config(&copy).join("\n");
-    assert!(said.contains("replaced: listener.tls_disable") && !said.contains("stands in"), "{said}");
+    let printed = describe_config(&copy).join("\n");
+    assert!(
+        printed.contains("replaced: listener.tls_disable") && !printed.contains("stands in"),
+        "{printed}"
+    );
     assert!(fit_config_to_copy(&mut fast(&[LISTENER, "storage \"file\" { }"]).0).is_err());
     let plain = load_scenario(&path_of("failover/leader-kill.yaml")).unwrap();
     let mut same = plain.clone();
@@ -144,7 +149,7 @@ fn every_harmless_option_can_be_kept() {
     let harmless = std::collections::BTreeSet::from_iter(harmless);
     assert_eq!(harmless.len(), 117, "read `ForNodes::Keep` before you let another option through");
     for name in harmless {
-        let said = fast(&[RAFT, LISTENER, &format!("{name} = 7")]).1;
-        assert!(said.contains(&format!("kept: {name} = 7")), "{said}");
+        let printed = fast(&[RAFT, LISTENER, &format!("{name} = 7")]).1;
+        assert!(printed.contains(&format!("kept: {name} = 7")), "{printed}");
     }
 }

@@ -10,20 +10,18 @@ use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_t
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
-use std::error::Error;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::input::read_bytes;
 
 /// A seal encrypts keys and digests, which have a few hundred bytes.
 pub(super) const BODY_BYTES_MAX: usize = 64 << 10;
 const RESPONSE_WITHIN: Duration = Duration::from_secs(15);
-
-type Failed = Box<dyn Error + Send + Sync>;
 
 /// The `tls_*` options of a stanza.
 #[derive(Default)]
@@ -49,11 +47,11 @@ pub(super) struct Remote {
 }
 
 impl Remote {
-    pub fn new(address: &str, options: &TlsOptions) -> Result<Self, String> {
+    pub fn new(address: &str, options: &TlsOptions) -> Result<Self> {
         const NO_ADDRESS: &str = "the address of its KMS is not of the form https://HOST:PORT";
         let url = reqwest::Url::parse(address).map_err(|_| NO_ADDRESS)?;
         if !matches!(url.scheme(), "http" | "https") || url.authority().contains('@') {
-            return Err(NO_ADDRESS.to_owned());
+            return Err(NO_ADDRESS.into());
         }
         let (host, port) = url.host_str().zip(url.port_or_known_default()).ok_or(NO_ADDRESS)?;
         let host = host.trim_matches(['[', ']']).to_owned();
@@ -74,7 +72,7 @@ impl Remote {
     }
 
     /// The error says why there is no response.
-    pub async fn send(&self, request: Request<Full<Bytes>>) -> Result<Response<Bytes>, String> {
+    pub async fn send(&self, request: Request<Full<Bytes>>) -> Result<Response<Bytes>> {
         let sent = async {
             let stream = TcpStream::connect((self.host.as_str(), self.port)).await?;
             match &self.tls {
@@ -84,17 +82,14 @@ impl Remote {
         };
         let sent = tokio::time::timeout(RESPONSE_WITHIN, sent).await;
         let sent = sent.map_err(|_| format!("no response within {} s", RESPONSE_WITHIN.as_secs()))?;
-        sent.map_err(|error| match error.source() {
-            Some(source) => format!("{error}: {source}"),
-            None => error.to_string(),
-        })
+        sent.explain(|error| error.source().map_or(error.to_string(), |source| format!("{error}: {source}")))
     }
 }
 
 async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
     request: Request<Full<Bytes>>,
-) -> Result<Response<Bytes>, Failed> {
+) -> Result<Response<Bytes>> {
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     // It ends when the sender and the response are dropped.
     tokio::spawn(connection);
@@ -102,29 +97,29 @@ async fn exchange(
     Ok(Response::from_parts(head, Limited::new(body, BODY_BYTES_MAX).collect().await?.to_bytes()))
 }
 
-fn pem<T: PemObject>(what: &str, path: &Path) -> Result<Vec<T>, String> {
+fn pem<T: PemObject>(what: &str, path: &Path) -> Result<Vec<T>> {
     let bytes = read_bytes(path)
-        .map_err(|error| format!("{what}: {error}; copy the file from a server, and name the copy"))?;
+        .explain(|error| format!("{what}: {error}; copy the file from a server, and name the copy"))?;
     // The parser's own message may quote the file.
     let found: Option<Vec<T>> = T::pem_slice_iter(&bytes).map(Result::ok).collect();
     found
         .filter(|found| !found.is_empty())
-        .ok_or_else(|| format!("{what} is not in {} as PEM", path.display()))
+        .ok_or_else(|| format!("{what} is not in {} as PEM", path.display()).into())
 }
 
-fn trusted(options: &TlsOptions) -> Result<Vec<CertificateDer<'static>>, String> {
+fn trusted(options: &TlsOptions) -> Result<Vec<CertificateDer<'static>>> {
     const WHAT: &str = "the CA of the KMS";
     match (&options.ca_cert, &options.ca_path) {
         (Some(file), _) => pem(WHAT, Path::new(file)),
         (None, Some(folder)) => {
-            let files = std::fs::read_dir(folder).map_err(|error| format!("{WHAT}: {folder}: {error}"))?;
+            let files = std::fs::read_dir(folder).explain(|error| format!("{WHAT}: {folder}: {error}"))?;
             Ok(files.flatten().filter_map(|file| pem(WHAT, &file.path()).ok()).flatten().collect())
         }
         (None, None) => Ok(rustls_native_certs::load_native_certs().certs),
     }
 }
 
-fn client_config(options: &TlsOptions) -> Result<ClientConfig, String> {
+fn client_config(options: &TlsOptions) -> Result<ClientConfig> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let mut verifier = Verifier { trust: None, algorithms: provider.signature_verification_algorithms };
     if !options.skips_verify {
@@ -135,16 +130,15 @@ fn client_config(options: &TlsOptions) -> Result<ClientConfig, String> {
         verifier.trust = Some((certificates, chains));
     }
     let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
-    let builder = builder.map_err(|error| error.to_string())?;
-    let builder = builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
+    let builder = builder?.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
     match (&options.client_cert, &options.client_key) {
         (None, None) => Ok(builder.with_no_client_auth()),
         (Some(cert), Some(key)) => {
             let chain = pem("the certificate of `tls_client_cert`", Path::new(cert))?;
             let key = pem::<PrivateKeyDer>("the key of `tls_client_key`", Path::new(key))?.remove(0);
-            builder.with_client_auth_cert(chain, key).map_err(|error| format!("`tls_client_key`: {error}"))
+            builder.with_client_auth_cert(chain, key).context("`tls_client_key`")
         }
-        _ => Err("`tls_client_cert` and `tls_client_key` are only of use together".to_owned()),
+        _ => Err("`tls_client_cert` and `tls_client_key` are only of use together".into()),
     }
 }
 
@@ -223,8 +217,8 @@ mod tests {
         ] {
             let request = Request::get("/v1/sys/health").body(Full::default()).unwrap();
             let sent = Remote::new(&kms.endpoint.url, &options).unwrap().send(request).await;
-            let said = sent.map_or_else(|why| why, |response| response.status().to_string());
-            assert!(said.contains(expected), "{said}");
+            let message = sent.map_or_else(String::from, |response| response.status().to_string());
+            assert!(message.contains(expected), "{message}");
         }
     }
 }

@@ -112,7 +112,7 @@ impl Kms {
     pub async fn send(&self, operation: Operation, fields: Map<String, Value>) -> Result<Bytes, KmsFailure> {
         let sent = match self.request(operation, fields) {
             Ok(request) => self.remote.send(request).await,
-            Err(error) => Err(error.to_string()),
+            Err(error) => Err(error.into()),
         };
         let (address, asked) = (&self.remote.address, operation.words());
         let (status, why) = match sent {
@@ -158,7 +158,7 @@ impl Kms {
 
     /// The message of an error response in one line. AWS quotes a request whose signature is wrong, with its session token.
     fn error_of(&self, body: &[u8]) -> String {
-        let said = match serde_json::from_slice::<Value>(body) {
+        let message = match serde_json::from_slice::<Value>(body) {
             Ok(body) => {
                 let of_aws = ["__type", "message", "Message"].map(|name| &body[name]);
                 let parts = body["errors"].as_array().into_iter().flatten().chain(of_aws);
@@ -166,12 +166,12 @@ impl Kms {
             }
             Err(_) => String::from_utf8_lossy(body).into_owned(),
         };
-        let said = self.secrets().iter().fold(said, |said, secret| said.replace(secret, "…"));
-        let said = said.split_whitespace().collect::<Vec<_>>().join(" ");
-        if said.is_empty() {
+        let message = self.secrets().iter().fold(message, |message, secret| message.replace(secret, "…"));
+        let message = message.split_whitespace().collect::<Vec<_>>().join(" ");
+        if message.is_empty() {
             "no error text".to_owned()
         } else {
-            said.chars().take(ERROR_CHARS_MAX).collect()
+            message.chars().take(ERROR_CHARS_MAX).collect()
         }
     }
 

@@ -8,6 +8,8 @@ use super::aws_sigv4::AwsCredentials;
 use super::kms_connection::{Remote, TlsOptions};
 use super::kms_requests::{Api, Kms, Transit};
 use std::path::Path;
+use vaultquake_model::bail;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::input::{Hcl, InputError, read_bytes, read_text, typed_stanzas};
 
 /// The seal of the operator's cluster. Has no `Debug`, because it holds credentials.
@@ -39,16 +41,17 @@ impl OperatorSeal {
     pub fn read(path: &Path, kind: &str) -> Result<Self, InputError> {
         let config =
             Hcl::parse(&read_text(path)?).map_err(|error| InputError::at(path, error.line, error.why))?;
-        Self::of(&config, kind, &|name| std::env::var(name).ok()).map_err(|why| InputError::new(path, why))
+        Self::from_config(&config, kind, &|name| std::env::var(name).ok())
+            .map_err(|why| InputError::new(path, why))
     }
 
-    pub(super) fn of(config: &Hcl, kind: &str, environment: Environment) -> Result<Self, String> {
+    pub(super) fn from_config(config: &Hcl, kind: &str, environment: Environment) -> Result<Self> {
         let stanza = find(config, kind, environment)?;
         let source = match kind {
             "transit" => KeySource::Kms(Box::new(transit(&stanza)?)),
             "awskms" => KeySource::Kms(Box::new(aws(&stanza)?)),
             "static" => KeySource::Static(static_keys(&stanza)?),
-            _ => return Err(format!("the seal `{kind}` is not supported")),
+            _ => bail!("the seal `{kind}` is not supported"),
         };
         Ok(Self(source, stanza.unused(kind)))
     }
@@ -112,22 +115,20 @@ struct Stanza<'e> {
     environment: Environment<'e>,
 }
 
-fn find<'e>(config: &'e Hcl, kind: &str, environment: Environment<'e>) -> Result<Stanza<'e>, String> {
+fn find<'e>(config: &'e Hcl, kind: &str, environment: Environment<'e>) -> Result<Stanza<'e>> {
     let stanzas = typed_stanzas(&config.entries(), "seal")?;
     let enabled: Vec<_> = stanzas.iter().filter(|(_, body)| !body.is_on("disabled")).collect();
     match enabled[..] {
         [(only, options)] if only.eq_ignore_ascii_case(kind) => Ok(Stanza { options, environment }),
-        [] if stanzas.is_empty() => Err(format!(
+        [] if stanzas.is_empty() => bail!(
             "it has no `seal` stanza; copy the stanza `seal \"{kind}\"` from your servers' configuration"
-        )),
-        [] => Err(format!("every `seal` stanza in it is disabled, and the snapshot needs the seal `{kind}`")),
-        [(other, _)] => Err(format!(
+        ),
+        [] => bail!("every `seal` stanza in it is disabled, and the snapshot needs the seal `{kind}`"),
+        [(other, _)] => bail!(
             "its seal is `{other}`, and that of the snapshot is `{kind}`; pass the stanza that the cluster had when the \
              snapshot was taken"
-        )),
-        _ => Err(format!(
-            "it has several seals that are not disabled; keep only the snapshot's, of type `{kind}`"
-        )),
+        ),
+        _ => bail!("it has several seals that are not disabled; keep only the snapshot's, of type `{kind}`"),
     }
 }
 
@@ -153,7 +154,7 @@ impl Stanza<'_> {
     }
 
     /// The value, and the option or the variable that has it.
-    fn with_origin(&self, source: &Source) -> Result<Option<(String, String)>, String> {
+    fn with_origin(&self, source: &Source) -> Result<Option<(String, String)>> {
         let mut found = self.variables(source.overrides);
         if found.is_empty() {
             let written = self.options.get(source.option).and_then(Hcl::text);
@@ -167,16 +168,16 @@ impl Stanza<'_> {
             value.trim_end_matches('/') == first.0.trim_end_matches('/') || first.0 == format!("env://{name}")
         };
         match others.iter().find(|other| !is_same(other)) {
-            Some((_, other)) => Err(format!(
+            Some((_, other)) => bail!(
                 "{} and {other} differ, and it depends on the server which of them counts; keep only the one that your \
                  servers use",
                 first.1
-            )),
+            ),
             None => Ok(Some(first.clone())),
         }
     }
 
-    fn get(&self, source: &Source) -> Result<Option<String>, String> {
+    fn get(&self, source: &Source) -> Result<Option<String>> {
         Ok(self.with_origin(source)?.map(|(value, _)| value))
     }
 
@@ -185,35 +186,35 @@ impl Stanza<'_> {
     }
 
     /// Follows `env://NAME` and `file://PATH`, as servers do.
-    fn bytes(&self, source: &Source) -> Result<Option<Vec<u8>>, String> {
+    fn bytes(&self, source: &Source) -> Result<Option<Vec<u8>>> {
         let (Some(value), option) = (self.get(source)?, source.option) else { return Ok(None) };
         if let Some(name) = value.strip_prefix("env://") {
             let unset = || format!("`{option}` names the environment variable {name}, which is not set");
-            return (self.environment)(name).map(|value| Some(value.into_bytes())).ok_or_else(unset);
+            return Ok(Some((self.environment)(name).ok_or_else(unset)?.into_bytes()));
         }
         match value.strip_prefix("file://") {
             Some(path) => {
-                read_bytes(Path::new(path)).map(Some).map_err(|error| format!("`{option}`: {error}"))
+                read_bytes(Path::new(path)).map(Some).explain(|error| format!("`{option}`: {error}"))
             }
             None => Ok(Some(value.into_bytes())),
         }
     }
 
-    fn text(&self, source: &Source) -> Result<Option<String>, String> {
+    fn text(&self, source: &Source) -> Result<Option<String>> {
         match self.bytes(source)?.map(|bytes| String::from_utf8_lossy(&bytes).trim().to_owned()) {
             Some(text) if !text.bytes().all(|byte| byte.is_ascii_graphic()) => {
-                Err(format!("`{}` contains a space or a character that is not ASCII", source.option))
+                bail!("`{}` contains a space or a character that is not ASCII", source.option)
             }
             text => Ok(text.filter(|text| !text.is_empty())),
         }
     }
 
-    fn required(&self, source: &Source) -> Result<String, String> {
-        self.text(source)?.ok_or_else(|| missing(source))
+    fn required(&self, source: &Source) -> Result<String> {
+        self.text(source)?.ok_or_else(|| missing(source).into())
     }
 
     /// A name that becomes part of a path or of a node's configuration.
-    fn name(&self, source: &Source) -> Result<String, String> {
+    fn name(&self, source: &Source) -> Result<String> {
         let name = self.required(source)?.trim_matches('/').to_owned();
         let is_plain = |part: &str| {
             !matches!(part, "" | "." | "..")
@@ -221,10 +222,9 @@ impl Stanza<'_> {
         };
         match name.split('/').all(is_plain) {
             true => Ok(name),
-            false => Err(format!(
-                "`{}` may only have letters, digits and `-_.:@+~` between its slashes",
-                source.option
-            )),
+            false => {
+                bail!("`{}` may only have letters, digits and `-_.:@+~` between its slashes", source.option)
+            }
         }
     }
 }
@@ -236,7 +236,7 @@ fn missing(source: &Source) -> String {
 
 /// The address of the KMS, and where its token is. A client's token goes only to that client's server, and the seal's own
 /// token only to the seal's own address.
-fn address_and_token(stanza: &Stanza) -> Result<(String, Source<'static>), String> {
+fn address_and_token(stanza: &Stanza) -> Result<(String, Source<'static>)> {
     let is_exported = |source: &Source| !stanza.variables(source.rivals).is_empty();
     if is_exported(&ADDRESS) && is_exported(&TOKEN) {
         let address = stanza.required(&overridden("address", ADDRESS.rivals))?;
@@ -255,23 +255,21 @@ fn address_and_token(stanza: &Stanza) -> Result<(String, Source<'static>), Strin
     let address = stanza.required(&Source { defaults: &defaults, ..ADDRESS })?;
     let origin = |address: &str| reqwest::Url::parse(address).ok().map(|url| url.origin());
     match stanza.variables(&defaults).first() {
-        Some((server, name)) if origin(server) != origin(&address) => Err(format!(
+        Some((server, name)) if origin(server) != origin(&address) => bail!(
             "{variable} is not sent to the KMS, because {name} names another server; put the token of the seal into \
              VAULT_TRANSIT_SEAL_TOKEN"
-        )),
+        ),
         _ => Ok((address, token)),
     }
 }
 
-fn transit(stanza: &Stanza) -> Result<Kms, String> {
+fn transit(stanza: &Stanza) -> Result<Kms> {
     // A stanza that names whom to trust is not weakened by variables that were set for another server.
     let names_trust = stanza.get(&written("tls_ca_cert"))?.or(stanza.get(&written("tls_ca_path"))?).is_some();
     let unless_named = |variables: &'static [&str]| if names_trust { &[] } else { variables };
     let pem = or_else("tls_ca_cert_bytes", unless_named(&["BAO_CACERT_BYTES", "VAULT_CACERT_BYTES"]));
     if let (Some((_, name)), false) = (stanza.with_origin(&pem)?, names_trust) {
-        return Err(format!(
-            "{name} is not supported; write its value into a file, and name that with `tls_ca_cert`"
-        ));
+        bail!("{name} is not supported; write its value into a file, and name that with `tls_ca_cert`");
     }
     let tls = TlsOptions {
         ca_cert: stanza.get(&or_else("tls_ca_cert", unless_named(&["BAO_CACERT", "VAULT_CACERT"])))?,
@@ -300,22 +298,22 @@ fn transit(stanza: &Stanza) -> Result<Kms, String> {
     Ok(Kms { remote, api: Api::Transit(transit) })
 }
 
-fn aws_address(stanza: &Stanza, region: &str) -> Result<String, String> {
+fn aws_address(stanza: &Stanza, region: &str) -> Result<String> {
     let endpoint = Source { rivals: &["AWSKMS_ENDPOINT"], ..overridden("endpoint", &["AWS_KMS_ENDPOINT"]) };
     let of_sdk = stanza.variables(&["AWS_ENDPOINT_URL_KMS", "AWS_ENDPOINT_URL"]).into_iter().next();
     match (stanza.text(&endpoint)?, of_sdk) {
         (Some(endpoint), _) if endpoint.contains("://") => Ok(endpoint),
         (Some(host), _) => Ok(format!("https://{host}")),
-        (None, Some((_, name))) => Err(format!(
+        (None, Some((_, name))) => bail!(
             "{name} is set, and it depends on the server whether it counts; name the address of the KMS with `endpoint` \
              or AWS_KMS_ENDPOINT"
-        )),
+        ),
         (None, None) if region.starts_with("cn-") => Ok(format!("https://kms.{region}.amazonaws.com.cn")),
         (None, None) => Ok(format!("https://kms.{region}.amazonaws.com")),
     }
 }
 
-fn aws(stanza: &Stanza) -> Result<Kms, String> {
+fn aws(stanza: &Stanza) -> Result<Kms> {
     const REGION: Source = or_else("region", &["AWS_REGION", "AWS_DEFAULT_REGION"]);
     let key =
         stanza.name(&overridden("kms_key_id", &["VAULT_AWSKMS_SEAL_KEY_ID", "AWSKMS_WRAPPER_KEY_ID"]))?;
@@ -324,7 +322,7 @@ fn aws(stanza: &Stanza) -> Result<Kms, String> {
     let region = stanza.text(&written("region"))?.or(of_key).or(stanza.text(&REGION)?);
     let region = region.ok_or_else(|| missing(&REGION))?;
     if !region.chars().all(|c| c.is_ascii_alphanumeric() || c == '-') {
-        return Err("`region` is not the name of a region, such as eu-west-1".to_owned());
+        return Err("`region` is not the name of a region, such as eu-west-1".into());
     }
     let address = aws_address(stanza, &region)?;
     let tls = TlsOptions { ca_cert: (stanza.environment)("AWS_CA_BUNDLE"), ..TlsOptions::default() };
@@ -337,17 +335,17 @@ fn aws(stanza: &Stanza) -> Result<Kms, String> {
     let (Some(access_key), Some(secret_key)) =
         (part("access_key", "AWS_ACCESS_KEY_ID")?, part("secret_key", "AWS_SECRET_ACCESS_KEY")?)
     else {
-        return Err(format!(
+        bail!(
             "its seal needs `access_key` and `secret_key`, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Profiles and \
              the role of an instance are not used; {EXPORT}"
-        ));
+        );
     };
     let credentials =
         AwsCredentials { access_key, secret_key, session_token: part("session_token", "AWS_SESSION_TOKEN")? };
     Ok(Kms { remote: Remote::new(&address, &tls)?, api: Api::Aws { key, region, credentials } })
 }
 
-fn static_keys(stanza: &Stanza) -> Result<Vec<StaticKey>, String> {
+fn static_keys(stanza: &Stanza) -> Result<Vec<StaticKey>> {
     const KEYS: [(&str, Source, Source); 2] = [
         (
             "current",
@@ -367,7 +365,7 @@ fn static_keys(stanza: &Stanza) -> Result<Vec<StaticKey>, String> {
                 let id = stanza.get(id)?.ok_or_else(|| missing(id))?;
                 keys.push(StaticKey { role: (*role).to_owned(), id, key });
             }
-            None if keys.is_empty() => return Err(missing(source)),
+            None if keys.is_empty() => return Err(missing(source).into()),
             None => {}
         }
     }
@@ -380,9 +378,9 @@ mod tests {
 
     const TRANSIT: &str = "address = \"http://127.0.0.1:1\"\nmount_path = \"a/b/\"\nkey_name = \"unseal\"\n";
 
-    fn read(text: &str, kind: &str, variables: &[(&str, &str)]) -> Result<KeySource, String> {
+    fn read(text: &str, kind: &str, variables: &[(&str, &str)]) -> Result<KeySource> {
         let environment = |name: &str| variables.iter().find(|set| set.0 == name).map(|set| set.1.to_owned());
-        OperatorSeal::of(&Hcl::parse(text).unwrap(), kind, &environment).map(|seal| seal.0)
+        OperatorSeal::from_config(&Hcl::parse(text).unwrap(), kind, &environment).map(|seal| seal.0)
     }
 
     fn kms(text: &str, kind: &str, variables: &[(&str, &str)]) -> Kms {
@@ -455,7 +453,7 @@ mod tests {
             let text = format!("seal \"transit\" {{\nmount_path = \"t\"\nkey_name = \"k\"\n{options}\n}}");
             match refusal {
                 Some(expected) => {
-                    let why = read(&text, "transit", &variables).err().unwrap();
+                    let why = read(&text, "transit", &variables).err().unwrap().to_string();
                     assert!(why.contains(expected) && !why.contains("hunter2"), "{variables:?}: {why}");
                 }
                 None => {
@@ -482,7 +480,7 @@ mod tests {
             let text = format!("seal \"awskms\" {{ {keys}, {option} }}");
             match read(&text, "awskms", &[(variable, "http://127.0.0.1:2")]) {
                 Ok(KeySource::Kms(kms)) => kms.remote.address,
-                other => other.err().unwrap(),
+                other => other.err().unwrap().to_string(),
             }
         };
         let endpoint = "endpoint = \"http://127.0.0.1:1\"";
@@ -497,7 +495,7 @@ mod tests {
     fn a_role_that_is_not_assumed_is_named() {
         let options = r#"kms_key_id = "k", region = "a", access_key = "a", secret_key = "b", role_arn = "r""#;
         let config = Hcl::parse(&format!("seal \"awskms\" {{ {options} }}")).unwrap();
-        assert_eq!(OperatorSeal::of(&config, "awskms", &|_| None).unwrap().unused(), ["`role_arn`"]);
+        assert_eq!(OperatorSeal::from_config(&config, "awskms", &|_| None).unwrap().unused(), ["`role_arn`"]);
     }
 
     #[test]
@@ -534,7 +532,7 @@ mod tests {
             (aws("region = \"a\"\nsecret_key = \"hunter2\""), "awskms", "export-credentials"),
             ("seal \"static\" { current_key = \"hunter2\" }".to_owned(), "static", "no `current_key_id`"),
         ] {
-            let why = read(&text, kind, &[]).err().unwrap_or_else(|| panic!("{text}"));
+            let why = read(&text, kind, &[]).err().unwrap_or_else(|| panic!("{text}")).to_string();
             assert!(why.contains(expected) && !why.contains("hunter2"), "{text}: {why}");
         }
     }

@@ -228,7 +228,7 @@ mod tests {
             "seal \"transit\" {{ address = \"{}\", token = \"hunter2\", mount_path = \"t\", key_name = \"k\" }}",
             kms.endpoint.url
         );
-        let seal = OperatorSeal::of(&Hcl::parse(&text).unwrap(), "transit", &|_| None).unwrap();
+        let seal = OperatorSeal::from_config(&Hcl::parse(&text).unwrap(), "transit", &|_| None).unwrap();
         (kms, KmsRelay::new(seal).unwrap())
     }
 

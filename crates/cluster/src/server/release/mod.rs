@@ -43,13 +43,13 @@ impl VaultReleases {
 
     /// HashiCorp's own releases, or those of the mirror that `VAULTQUAKE_VAULT_MIRROR` names.
     pub fn from_env() -> Self {
-        Self::told(std::env::var_os(MIRROR), std::env::var_os(KEY))
+        Self::from_variables(std::env::var_os(MIRROR), std::env::var_os(KEY))
     }
 
-    fn told(mirror: Option<OsString>, key: Option<OsString>) -> Self {
-        let said = |value: Option<OsString>| value.filter(|value| !value.is_empty());
-        let mirror = said(mirror).map(|mirror| mirror.to_string_lossy().into_owned());
-        Self { key: said(key).map(PathBuf::from), ..Self::at(mirror.as_deref().unwrap_or(OFFICIAL)) }
+    fn from_variables(mirror: Option<OsString>, key: Option<OsString>) -> Self {
+        let not_empty = |value: Option<OsString>| value.filter(|value| !value.is_empty());
+        let mirror = not_empty(mirror).map(|mirror| mirror.to_string_lossy().into_owned());
+        Self { key: not_empty(key).map(PathBuf::from), ..Self::at(mirror.as_deref().unwrap_or(OFFICIAL)) }
     }
 
     /// The address of a version's folder, with a slash at the end.

@@ -18,6 +18,8 @@ use values_file::ValuesFile;
 use vaultquake_kubernetes::check;
 use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::resources::Resources;
+use vaultquake_model::bail;
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::input::{decode, shown};
 
 /// More than all objects of a large namespace.
@@ -58,7 +60,7 @@ fn checked(options: &KubeCheckOptions) -> Result<Exit, CommandError> {
     Ok(report.exit())
 }
 
-fn from_file(file: &Path, namespace: Option<&str>) -> Result<Resources, String> {
+fn from_file(file: &Path, namespace: Option<&str>) -> Result<Resources> {
     let (name, input): (String, std::io::Result<Box<dyn Read>>) = match file == Path::new("-") {
         true => ("standard input".to_owned(), Ok(Box::new(std::io::stdin()))),
         false => (shown(file), std::fs::File::open(file).map(|file| Box::new(file) as _)),
@@ -70,7 +72,7 @@ fn from_file(file: &Path, namespace: Option<&str>) -> Result<Resources, String> 
     }
     let text = decode(&bytes).context(&name)?;
     let mut resources = Resources::parse(&text).context(&name)?;
-    // The namespace chooses among several. `helm template` writes `default` unless it is told another.
+    // The namespace chooses among several. `helm template` writes `default` unless it is given another.
     let sets = &mut resources.stateful_sets;
     if namespace.is_some() && sets.iter().any(|set| set.metadata.namespace.as_deref() == namespace) {
         sets.retain(|set| set.metadata.namespace.as_deref() == namespace);

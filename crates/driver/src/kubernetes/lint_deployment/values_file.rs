@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::{Change, Edit, Finding};
+use vaultquake_model::error::{Context, Result};
 use vaultquake_model::input::read_text;
 
 pub struct ValuesFile {
@@ -10,11 +11,8 @@ pub struct ValuesFile {
 }
 
 impl ValuesFile {
-    pub fn read(path: &Path) -> Result<Self, String> {
-        Ok(Self {
-            path: path.to_owned(),
-            text: read_text(path).map_err(|error| format!("--values: {error}"))?,
-        })
+    pub fn read(path: &Path) -> Result<Self> {
+        Ok(Self { path: path.to_owned(), text: read_text(path).context("--values")? })
     }
 
     pub fn line_of(&self, finding: &Finding) -> usize {

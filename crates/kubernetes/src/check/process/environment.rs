@@ -17,7 +17,7 @@ pub struct Environment {
 
 impl Environment {
     /// As the pod with this index among the servers gets it. Its addresses are made up.
-    pub fn of(installation: &Installation, container: &Container, index: usize) -> Self {
+    pub fn new(installation: &Installation, container: &Container, index: usize) -> Self {
         let pod = installation.pod_names().get(index).cloned().unwrap_or_default();
         let mut own = Self::default();
         own.set("HOSTNAME", pod.clone());

@@ -42,9 +42,9 @@ pub struct Process<'r> {
 
 impl<'r> Process<'r> {
     /// That of the pod with this index.
-    pub fn of(installation: &Installation<'r>, index: usize) -> Self {
+    pub fn new(installation: &Installation<'r>, index: usize) -> Self {
         let container = installation.container;
-        let environment = Environment::of(installation, container, index);
+        let environment = Environment::new(installation, container, index);
         let mut words: Vec<String> =
             container.command.clone().unwrap_or_else(|| vec!["docker-entrypoint.sh".into()]);
         words.extend(items(&container.args).iter().cloned());
@@ -143,7 +143,7 @@ impl<'r> Process<'r> {
                 _ => Some(true),
             };
             if runs == Some(false) {
-                let skipped = Sed::of(&words).into_iter().flat_map(|sed| sed.substitutions);
+                let skipped = Sed::parse(&words).into_iter().flat_map(|sed| sed.substitutions);
                 self.unset_placeholders.extend(skipped.map(|(placeholder, ..)| placeholder.to_owned()));
                 continue;
             }
@@ -175,7 +175,7 @@ impl<'r> Process<'r> {
             self.script(&file.text);
         } else if let ("cp" | "mv", [from, to], true) = (program, &paths[..], is_certain) {
             self.write(to, self.content(from));
-        } else if let Some(sed) = Sed::of(words).filter(|_| is_certain) {
+        } else if let Some(sed) = Sed::parse(words).filter(|_| is_certain) {
             if sed.is_in_place {
                 self.write(sed.path, self.edited(&sed));
             }
@@ -216,7 +216,7 @@ impl<'r> Process<'r> {
             Some((program, [text])) if program == "echo" && !is_hidden(text) => {
                 vec![of_script(format!("\n{text}"))]
             }
-            Some(_) => vec![Sed::of(words).map_or(Content::InImage, |sed| self.edited(&sed))],
+            Some(_) => vec![Sed::parse(words).map_or(Content::InImage, |sed| self.edited(&sed))],
             None => vec![Content::InImage],
         };
         let mut parts = command.appends.then(|| self.content(&path)).into_iter().chain(added);

@@ -11,7 +11,7 @@ pub struct Sed<'w> {
 
 impl<'w> Sed<'w> {
     /// `None` for any other command.
-    pub fn of(words: &'w [String]) -> Option<Self> {
+    pub fn parse(words: &'w [String]) -> Option<Self> {
         let (_, arguments) = words.split_first().filter(|(program, _)| *program == "sed")?;
         let (flags, operands): (Vec<&String>, Vec<_>) = arguments.iter().partition(|it| it.starts_with('-'));
         let (path, scripts) = operands.split_last().filter(|(_, scripts)| !scripts.is_empty())?;

@@ -175,7 +175,7 @@ pub fn mlock(server: &Server, checked: &mut Checked) {
                 server.holder_of(setting.at.path),
                 "Vault does not start on a node that limits locked memory, as most do",
             )
-            .why("it is told to lock all of its memory, and lacks the capability IPC_LOCK")
+            .why("it is set to lock all of its memory, and lacks the capability IPC_LOCK")
             .seen(format!("{}: `disable_mlock` is false", setting.at))
             .mend(
                 server

@@ -245,7 +245,7 @@ pub fn grace(server: &Server, checked: &mut Checked) {
     };
     checked
         .add(Severity::Error, Code::GraceTooShort, server.set, "A leader is killed before it can hand over")
-        .why("the pod's time to end is over before the server is told to stop, so every planned restart is a crash")
+        .why("the pod's time to end is over before the server gets the signal to stop, so every planned restart is a crash")
         .seen(format!("terminationGracePeriodSeconds {grace_s}, of which preStop sleeps {sleep_s} s"))
         .mend(Mend::set("server.terminationGracePeriodSeconds", sleep_s.saturating_add(10)));
 }

@@ -69,7 +69,7 @@ pub fn registration(server: &Server, checked: &mut Checked) {
     };
     checked
         .add(Severity::Error, Code::NoRegistration, first, what)
-        .why("they select a label that only the server itself writes, and only if it is told to")
+        .why("they select a label that only the server itself writes, and only if it is configured to")
         .seen("the configuration has no `service_registration \"kubernetes\"`")
         .mend(mend);
 }

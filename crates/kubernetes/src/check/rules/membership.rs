@@ -81,9 +81,9 @@ pub fn identity(server: &Server, checked: &mut Checked) {
             value("CLUSTER_ADDR", config.get("cluster_addr")),
         ]
     };
-    let second = Process::of(server, 1);
+    let second = Process::new(server, 1);
     let ([id, address], [second_id, second_address]) =
-        (of(server.process, &server.config), of(&second, &Parsed::of(server, &second).config()));
+        (of(server.process, &server.config), of(&second, &Parsed::new(server, &second).config()));
     let mut report = |seen: String, mend: Mend| {
         checked
             .add(Severity::Error, Code::SameIdentity, server.set, "The servers cannot form a cluster")
@@ -119,7 +119,7 @@ fn is_stray(server: &Server, address: &Address) -> Option<bool> {
     match rest {
         [] => {}
         [namespace, ..] if *namespace == server.namespace() => {}
-        // `helm template` writes `default` unless it is told another.
+        // `helm template` writes `default` unless it is given another.
         [_, "svc", ..] => {
             return (is_own && (server.resources.is_live || server.namespace() != "default")).then_some(true);
         }
@@ -134,7 +134,7 @@ fn is_stray(server: &Server, address: &Address) -> Option<bool> {
 /// Addresses that were copied from a release with another name or namespace.
 pub fn joins(server: &Server, checked: &mut Checked) {
     let joins: Vec<_> = server.config.all("retry_join").collect();
-    let addresses = joins.iter().map(|join| join.get("leader_api_addr").and_then(Address::of));
+    let addresses = joins.iter().map(|join| join.get("leader_api_addr").and_then(Address::from_setting));
     let stray: Vec<_> = addresses.map(|it| it.map_or(Some(false), |it| is_stray(server, &it))).collect();
     let (Some(first), false, 2..) = (joins.first(), stray.contains(&Some(false)), server.replicas()) else {
         return;
@@ -181,7 +181,7 @@ pub fn cluster_listener(server: &Server, checked: &mut Checked) {
     // Without `cluster_address`, it is the port after that of the API.
     let may_be_open = |listener: &Stanza| {
         let (address, wanted) = match listener.get("cluster_address") {
-            Some(setting) => (Address::of(setting), port),
+            Some(setting) => (Address::from_setting(setting), port),
             None => (Address::of_listener(listener), port.saturating_sub(1)),
         };
         address.is_none_or(|it| it.port == Some(wanted) && !it.is_loopback())

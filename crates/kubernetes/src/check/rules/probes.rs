@@ -38,7 +38,7 @@ enum Test<'p> {
 }
 
 impl<'p> Test<'p> {
-    fn of(server: &Server, probe: &'p Probe) -> Option<Self> {
+    fn from_probe(server: &Server, probe: &'p Probe) -> Option<Self> {
         let Some(get) = &probe.http_get else {
             let words = server.probe_command(probe).unwrap_or_default();
             let only_runs = probe.tcp_socket.is_some()
@@ -132,7 +132,7 @@ fn standby_states(server: &Server) -> Vec<State> {
 
 /// `None` if it is unknown, or if it fails in every state.
 fn understood<'p>(server: &Server, name: &str, probe: &'p Probe, checked: &mut Checked) -> Option<Test<'p>> {
-    let test = Test::of(server, probe);
+    let test = Test::from_probe(server, probe);
     let port = probe.http_get.as_ref().map(|it| &it.port).or(probe.tcp_socket.as_ref().map(|it| &it.port));
     let address = server.status_address(probe);
     let port = port.and_then(|port| server.port_number(port)).or(address.and_then(|it| it.port));

@@ -49,7 +49,7 @@ impl Side {
     }
 
     /// What a container has once the defaults are filled in. A limit without a request is a request too.
-    fn of(self, server: &Server, container: &Container, resource: &str) -> Option<u128> {
+    fn amount(self, server: &Server, container: &Container, resource: &str) -> Option<u128> {
         let own = container.resources.clone().unwrap_or_default();
         let default = |(_, item): (_, &LimitRangeItem)| {
             let limit = in_map(&item.default, resource).or(in_map(&item.max, resource));
@@ -67,7 +67,7 @@ impl Side {
     fn of_pod(self, server: &Server, pod: &PodSpec, resource: &str) -> u128 {
         let (sidecars, before): (Vec<_>, Vec<_>) =
             items(&pod.init_containers).iter().partition(|it| it.restart_policy.is_some());
-        let of = |container| self.of(server, container, resource).unwrap_or(0);
+        let of = |container| self.amount(server, container, resource).unwrap_or(0);
         before
             .into_iter()
             .map(of)
@@ -103,7 +103,7 @@ pub fn limit_ranges(server: &Server, checked: &mut Checked) {
                         (
                             format!("the container {}", it.name),
                             where_to_set(server, &it.name),
-                            sides.map(|side| side.of(server, it, resource)),
+                            sides.map(|side| side.amount(server, it, resource)),
                         )
                     })
                     .collect(),
@@ -142,7 +142,7 @@ fn applying<'s>(server: &Server<'s>, checked: &mut Checked) -> Vec<&'s ResourceQ
     let applies = |quota: &&ResourceQuota| {
         let Some(spec) = &quota.spec else { return false };
         let is_best_effort = containers(server).all(|it| {
-            ["cpu", "memory"].iter().all(|resource| Side::Requests.of(server, it, resource).is_none())
+            ["cpu", "memory"].iter().all(|resource| Side::Requests.amount(server, it, resource).is_none())
         });
         let class = server.pod_spec().priority_class_name.as_ref();
         let selected = spec.scope_selector.iter().flat_map(|it| items(&it.match_expressions));
@@ -185,8 +185,9 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
             else {
                 continue;
             };
-            let lacking = containers(server)
-                .find(|it| matches!(resource, "cpu" | "memory") && side.of(server, it, resource).is_none());
+            let lacking = containers(server).find(|it| {
+                matches!(resource, "cpu" | "memory") && side.amount(server, it, resource).is_none()
+            });
             let of =
                 |pod: &PodSpec| if resource == "pods" { 1_000 } else { side.of_pod(server, pod, resource) };
             let own = server
@@ -236,7 +237,7 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
 
 pub fn resources(server: &Server, checked: &mut Checked) {
     let (container, name) = (server.container, server.container_name());
-    if Side::Requests.of(server, container, "memory").is_none() {
+    if Side::Requests.amount(server, container, "memory").is_none() {
         checked
             .add(
                 Severity::Warning,

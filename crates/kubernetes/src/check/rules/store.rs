@@ -50,7 +50,7 @@ pub fn default_consul(server: &Server, checked: &mut Checked) {
         .config
         .last("storage")
         .filter(|it| it.is("consul"))
-        .and_then(|it| Address::of(it.get("address")?));
+        .and_then(|it| Address::from_setting(it.get("address")?));
     if address.is_some_and(|it| server.process.environment.get("HOST_IP") == Some(&it.host)) {
         let what = "whether every node has the agent of Consul that the storage needs; for Raft, set server.ha.raft.enabled \
                     before the first start";

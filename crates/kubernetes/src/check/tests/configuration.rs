@@ -146,7 +146,7 @@ fn what_cannot_be_seen_is_unknown_and_not_missing() {
     let found =
         hidden(&[(SEAL, ""), (END, &secret("seal \"transit\" { token = \"hunter2\" token = \"hunter2\" }"))]);
     assert_eq!(
-        (problems(&found), found.findings[0].object.to_string()),
+        (problems(&found), found.findings[0].object.as_ref().unwrap().to_string()),
         ("risk set-twice".into(), "Secret/more".into())
     );
     assert!(!format!("{found:?}").contains("hunter2"));

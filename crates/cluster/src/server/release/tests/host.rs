@@ -1,4 +1,4 @@
-//! A server on 127.0.0.1 that offers its files in the same layout as HashiCorp. It can be told to fail in several
+//! A server on 127.0.0.1 that offers its files in the same layout as HashiCorp. It can fail in several
 //! ways.
 
 use rustls::ServerConfig;

@@ -176,7 +176,7 @@ fn a_file_with_the_right_hash_may_still_be_no_package() {
         world.zip = zip;
         world.put_zip(Reply::Whole);
         let error = world.refused("1.21.1");
-        assert!(matches!(&error, ReleaseError::Package { why: said } if said.contains(why)), "{error}");
+        assert!(matches!(&error, ReleaseError::Package { why: message } if message.contains(why)), "{error}");
     }
 }
 
@@ -266,10 +266,11 @@ fn https_takes_a_certificate_that_this_machine_trusts() {
 
 #[test]
 fn the_environment_names_a_mirror_and_a_key() {
-    let told = |mirror: &str, key: &str| VaultReleases::told(Some(mirror.into()), Some(key.into()));
-    let none = told("", "");
+    let from_variables =
+        |mirror: &str, key: &str| VaultReleases::from_variables(Some(mirror.into()), Some(key.into()));
+    let none = from_variables("", "");
     assert_eq!((none.address.as_str(), none.key), (super::OFFICIAL, None));
-    let both = told("http://127.0.0.1:0/a/", "/k.asc");
+    let both = from_variables("http://127.0.0.1:0/a/", "/k.asc");
     assert_eq!(both.folder("1.0.0").unwrap().as_str(), "http://127.0.0.1:0/a/1.0.0/");
     assert_eq!(both.key, Some("/k.asc".into()));
     for (mirror, why) in [
@@ -277,7 +278,7 @@ fn the_environment_names_a_mirror_and_a_key() {
         ("ftp://mirror.example/vault", "neither with http://"),
         ("https://me:secret@mirror.example/vault?x=1", "can follow"),
     ] {
-        let error = told(mirror, "").folder("1.0.0").unwrap_err().to_string();
+        let error = from_variables(mirror, "").folder("1.0.0").unwrap_err().to_string();
         assert!(error.contains(why) && error.contains("/VERSION/") && !error.contains("secret"), "{error}");
     }
 }
