@@ -98,9 +98,11 @@ impl Finding {
 
     /// The lines below its heading, each with its label.
     pub fn details(&self) -> Vec<(&'static str, String)> {
-        let last =
-            self.accepted.clone().map_or(("mend", self.mend.to_string()), |reason| ("accepted", reason));
-        let details = [("why", self.why.clone()), ("seen", self.seen.clone()), last];
+        // The mend of an object can take many lines, so it gives way to the reason.
+        let shows_mend = self.accepted.is_none() || self.object.is_none();
+        let mend = ("mend", if shows_mend { self.mend.to_string() } else { String::new() });
+        let accepted = ("accepted", self.accepted.clone().unwrap_or_default());
+        let details = [("why", self.why.clone()), ("seen", self.seen.clone()), mend, accepted];
         details.into_iter().filter(|(_, text)| !text.is_empty()).collect()
     }
 

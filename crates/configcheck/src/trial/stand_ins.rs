@@ -16,7 +16,7 @@ pub const STORE: &str = "/var/lib";
 const HA_STORE: &str = "/var/tmp";
 
 /// Options that are left out, because they make the server contact something. A name that ends with `_` is a beginning.
-const OF_SERVICES: &str = "kms hsm entropy cloud initialize reporting kms_library enable_multiseal auto_join \
+const OF_SERVICES: &str = "kms entropy cloud initialize reporting kms_library enable_multiseal auto_join \
                            circonus_ stackdriver_ tls_acme_";
 const OF_THE_MACHINE: &str = "socket_user socket_group license_path observations";
 const FOLDERS: &str = "plugin_directory plugin_tmpdir post_unseal_trace_directory reporting_scan_directory";
