@@ -83,7 +83,7 @@ fn program<'s>(servers: &Installation<'s>) -> Option<&'s str> {
 /// It has what decides whether a server's pod is admitted and can pull its image, but no volume, variable or token.
 fn manifest(servers: &Installation, wanted: &Wanted) -> Pod {
     let theirs = servers.pod_spec();
-    let program = program(servers).unwrap_or(wanted.product.unwrap_or(servers.product).program());
+    let program = program(servers).unwrap_or(wanted.product.unwrap_or(servers.product).binary());
     let container = Container {
         name: CONTAINER.to_owned(),
         image: Some(wanted.image.to_string()),

@@ -129,7 +129,7 @@ pub fn pods(server: &Server, checked: &mut Checked) {
             "-it",
             name,
             "--",
-            product.unwrap_or(server.product).program(),
+            product.unwrap_or(server.product).binary(),
             "operator",
             "unseal",
         ]);
