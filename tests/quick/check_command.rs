@@ -15,8 +15,8 @@ fn check(content: impl AsRef<[u8]>, arguments: &[&str]) -> (Output, String) {
     // No server is at hand.
     command.env("VAULTQUAKE_CACHE", folder.path().join("cache")).env("PATH", "");
     let output = command.current_dir(&folder).args(["check", "my conf"]).args(arguments).output().unwrap();
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    (output, said)
+    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
+    (output, printed)
 }
 
 #[test]
@@ -45,9 +45,27 @@ fn only_errors_and_warnings_that_are_not_allowed_fail() {
             "Only allowed problems for OpenBao 2.7.2",
         ),
     ] {
-        let (output, said) = check(text, arguments);
+        let (output, printed) = check(text, arguments);
         assert_exit(&output, code, &[]);
-        assert!(said.contains(words), "{said}");
+        assert!(printed.contains(words), "{printed}");
+    }
+}
+
+#[test]
+fn an_accept_file_excuses_only_what_it_names() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let of_others = "{ code: no-budget, reason: a }, { gone: aws, reason: a }";
+    for (keys, code, words) in [
+        ("code: unknown-option", 0, "\n  accepted: ours\n"),
+        ("code: unknown-option, match: colour", 1, "\n1 problem "),
+        ("code: unknown-option, object: '*'", 1, "\n2 problems "),
+        ("code: misplaced", 1, "stale: line 1 of --accept, misplaced, matches no finding"),
+    ] {
+        fs::write(&file, format!("accept: [{of_others}, {{ {keys}, reason: ours }}]")).unwrap();
+        let config = SOUND.replace("#top", "colour = 1\nflavour = 1");
+        let (output, printed) = check(config, &["--accept", file.path().to_str().unwrap()]);
+        assert_exit(&output, code, &[]);
+        assert!(printed.contains(words) && !printed.contains("no-budget"), "{printed}");
     }
 }
 
@@ -55,9 +73,9 @@ fn only_errors_and_warnings_that_are_not_allowed_fail() {
 fn json_has_the_code_and_the_place_whatever_the_line_ends_are() {
     let twice = SOUND.replace("#top", "disable_mlock = true");
     let findings = |text: &str| {
-        let (output, said) = check(text, &["--server", "vault@1.21.4", "--format", "json"]);
+        let (output, printed) = check(text, &["--server", "vault@1.21.4", "--format", "json"]);
         assert_exit(&output, 1, &[]);
-        let report: Value = serde_json::from_str(&said).unwrap();
+        let report: Value = serde_json::from_str(&printed).unwrap();
         let found = report["findings"].as_array().unwrap().iter();
         found.map(|it| format!("{} {}", it["code"].as_str().unwrap(), it["line"])).collect::<Vec<_>>()
     };

@@ -4,8 +4,11 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+mod checked;
+mod code;
 mod finding;
-mod options;
+mod mend;
+pub mod options;
 mod release;
 mod rules;
 mod stanza;
@@ -14,7 +17,10 @@ mod syntax;
 mod text_coverage;
 mod trial;
 
-pub use finding::{Checked, Code, Doubt, Finding, Place, Severity, Unverified};
+pub use checked::{Checked, Doubt, Place, Unverified};
+pub use code::Code;
+pub use finding::{Finding, Severity, Subject};
+pub use mend::{Change, Edit, Mend};
 pub use release::Release;
 pub use rules::Address;
 pub use stanza::{Config, Setting, Stanza, nearest};
@@ -28,14 +34,14 @@ use vaultquake_model::input::{ConfigFile, ConfigText, Hcl};
 
 /// Applies every rule to the files of one server, given in the order in which it reads them.
 pub fn check(files: &[ConfigFile], release: &Release) -> Checked {
-    apply_rules(&Config::of(files, release, Surroundings::default()))
+    apply_rules(&Config::new(files, release, Surroundings::default()))
 }
 
 fn apply_rules(config: &Config) -> Checked {
     let mut checked = Checked::default();
     checked.unknown.extend(config.release.caveat());
     rules::ALL.iter().for_each(|rule| rule(config, &mut checked));
-    checked.findings.sort_by(|a, b| (a.severity, &a.file, a.line).cmp(&(b.severity, &b.file, b.line)));
+    checked.findings.sort_by(|a, b| (a.severity, &a.place).cmp(&(b.severity, &b.place)));
     checked
 }
 
@@ -81,7 +87,7 @@ pub fn check_texts_in(
     if let Some(why) = other_kind(&files) {
         return Err(why);
     }
-    let mut by_rules = apply_rules(&Config::of(&files, release, surroundings));
+    let mut by_rules = apply_rules(&Config::new(&files, release, surroundings));
     by_rules.findings.splice(..0, checked.findings);
     Ok(by_rules)
 }
@@ -99,20 +105,22 @@ pub fn verify(
     let parse =
         |file: &ConfigText| Some(ConfigFile { path: file.path.clone(), hcl: Hcl::parse(&file.text).ok()? });
     let files: Vec<_> = texts.iter().filter_map(parse).collect();
-    let config = Config::of(&files, release, Surroundings::default());
+    let config = Config::new(&files, release, Surroundings::default());
     // The trial disables mlock through the environment, as the real server may.
     let is_fatal =
         |finding: &Finding| finding.severity == Severity::Error && finding.code != Code::MlockUnset;
     let tried = match host {
         _ if checked.findings.iter().any(is_fatal) => Err(Trial::Skipped),
         None => Err(Trial::NoServer),
-        Some(host) => trial::run(&config, texts, host, &mut checked).map_err(Trial::Undecided),
+        Some(host) => {
+            trial::run(&config, texts, host, &mut checked).map_err(|why| Trial::Undecided(why.into()))
+        }
     };
     let (trial, values) = tried.unwrap_or_else(|trial| (trial, judge_by_text(&config)));
     checked.values.add(Verdict::Inconclusive, checked.unverified.len() as u64);
     for (at, name, doubt) in values {
-        let is_about_it =
-            |it: &Finding| it.severity != Severity::Note && it.file == at.path && it.line == at.line;
+        let place = Some((at.path.to_owned(), at.line));
+        let is_about_it = |it: &Finding| it.severity != Severity::Note && it.place == place;
         let verdict = match (checked.findings.iter().any(is_about_it), doubt) {
             (true, _) => Verdict::Fail,
             (false, None) => Verdict::Pass,
@@ -144,7 +152,7 @@ fn judge_by_text<'c>(config: &Config<'c>) -> Vec<Judged<'c>> {
 
 fn other_kind(files: &[ConfigFile]) -> Option<&'static str> {
     let has = |keys: &[&str]| files.iter().any(|file| keys.iter().any(|key| !file.hcl.all(key).is_empty()));
-    if files.iter().map(|file| count_keys(&file.hcl)).sum::<usize>() > 2_000 {
+    if files.iter().map(|file| file.hcl.count_keys()).sum::<usize>() > 2_000 {
         Some("a configuration may have at most 2,000 keys; are these the right files?")
     } else if has(&["storage", "backend"]) {
         None
@@ -155,10 +163,6 @@ fn other_kind(files: &[ConfigFile]) -> Option<&'static str> {
     } else {
         has(&["path"]).then_some("this is a policy, not the configuration of a server")
     }
-}
-
-fn count_keys(hcl: &Hcl) -> usize {
-    hcl.entries().iter().map(|entry| 1 + count_keys(&entry.value)).sum()
 }
 
 #[cfg(test)]

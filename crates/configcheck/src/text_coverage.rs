@@ -1,6 +1,6 @@
 //! Which values the rules verify without a server. A value that no rule knows completely is left in doubt.
 
-use crate::finding::Doubt;
+use crate::checked::Doubt;
 use crate::options::{self, Kind, Section};
 use crate::rules::Address;
 use crate::stanza::{Config, Setting, Stanza};
@@ -41,7 +41,7 @@ pub fn doubt(config: &Config, stanza: &Stanza, setting: Setting) -> Option<Doubt
         (Kind::Flag | Kind::BareFlag, _) => setting.flag().is_some(),
         (Kind::Word(words), _) => words.contains(&string),
         (Kind::Number, _) => setting.number().is_some_and(|number| is_small(number as f64)),
-        (Kind::Duration, _) => !string.contains('-') && setting.seconds().is_some_and(is_small),
+        (Kind::Duration, _) => !string.contains('-') && setting.value.seconds().is_some_and(is_small),
         (Kind::Networks, _) => {
             let items = syntax::items(setting);
             !items.is_empty() && items.iter().all(|item| syntax::is_network(item))
@@ -60,7 +60,7 @@ fn is_free_and_local(config: &Config, text: &str) -> bool {
     let ports = config.all("listener").flat_map(|listener| {
         let api = Address::of_listener(listener).and_then(|address| address.port);
         let next = api.map(|port| port.wrapping_add(1));
-        [api, listener.get("cluster_address").map_or(next, |it| Address::of(it)?.port)]
+        [api, listener.get("cluster_address").map_or(next, |it| Address::from_setting(it)?.port)]
     });
     matches!(host, "127.0.0.1" | "0.0.0.0" | "[::]" | "localhost")
         && port < u16::MAX

@@ -6,52 +6,17 @@ use crate::resources::{
 };
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{Container, Pod, PodSpec, Service};
+pub use vaultquake_model::Product;
+use vaultquake_model::error::Result;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Product {
-    Vault,
-    OpenBao,
-}
-
-impl Product {
-    /// The label that a server puts on its own pod: `true` while it leads, `false` while it follows.
-    pub fn active_label(self) -> &'static str {
-        match self {
-            Product::Vault => "vault-active",
-            Product::OpenBao => "openbao-active",
-        }
-    }
-
-    pub fn sealed_label(self) -> &'static str {
-        match self {
-            Product::Vault => "vault-sealed",
-            Product::OpenBao => "openbao-sealed",
-        }
-    }
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Product::Vault => "Vault",
-            Product::OpenBao => "OpenBao",
-        }
-    }
-
-    pub fn program(self) -> &'static str {
-        match self {
-            Product::Vault => "vault",
-            Product::OpenBao => "bao",
-        }
-    }
-
-    pub fn of_image(image: &str) -> Option<Self> {
-        let name = image.split('@').next().unwrap_or_default().to_ascii_lowercase();
-        // The name of a registry or a project may contain the other product, so the last part counts first.
-        name.rsplit('/').find_map(|part| match (part.contains("openbao"), part.contains("vault")) {
-            (true, _) => Some(Product::OpenBao),
-            (false, true) => Some(Product::Vault),
-            _ => None,
-        })
-    }
+fn product_in(image: &str) -> Option<Product> {
+    let name = image.split('@').next().unwrap_or_default().to_ascii_lowercase();
+    // The name of a registry or a project may contain the other product, so the last part counts first.
+    name.rsplit('/').find_map(|part| match (part.contains("openbao"), part.contains("vault")) {
+        (true, _) => Some(Product::OpenBao),
+        (false, true) => Some(Product::Vault),
+        _ => None,
+    })
 }
 
 /// A cluster as its objects describe it.
@@ -76,16 +41,16 @@ pub struct Services {
 
 impl<'r> Installation<'r> {
     /// Finds the StatefulSet with this name, or the only one with servers.
-    pub fn find(resources: &'r Resources, wanted: Option<&str>) -> Result<Self, String> {
+    pub fn find(resources: &'r Resources, wanted: Option<&str>) -> Result<Self, String /* FORWARDER */> {
         let sets: Vec<&StatefulSet> = resources.stateful_sets.iter().collect();
         let names = |sets: &[&StatefulSet]| sets.iter().map(|set| name(*set)).collect::<Vec<_>>().join(", ");
         let is_wanted = |set: &&'r StatefulSet| match wanted {
             Some(wanted) => name(*set) == wanted,
-            None => Self::of(resources, set).is_some_and(|found| found.is_labelled_as_server()),
+            None => Self::new(resources, set).is_some_and(|found| found.is_labelled_as_server()),
         };
         let found: Vec<&StatefulSet> = sets.iter().copied().filter(is_wanted).collect();
         let why = match (found.as_slice(), wanted) {
-            ([set], _) => match Self::of(resources, set) {
+            ([set], _) => match Self::new(resources, set) {
                 Some(found) => return Ok(found),
                 None => format!(
                     "no container of the StatefulSet `{}` has an image of Vault or OpenBao",
@@ -108,10 +73,10 @@ impl<'r> Installation<'r> {
                 format!("several StatefulSets have servers; name one with --statefulset: {}", names(several))
             }
         };
-        Err(why)
+        Err(why.into())
     }
 
-    fn of(resources: &'r Resources, set: &'r StatefulSet) -> Option<Self> {
+    fn new(resources: &'r Resources, set: &'r StatefulSet) -> Option<Self> {
         let spec = set.spec.as_ref()?;
         let pod_spec = spec.template.spec.as_ref()?;
         let (container, product) = server_of(pod_spec)?;
@@ -197,7 +162,7 @@ impl<'r> Installation<'r> {
         api.and_then(|port| port.container_port.try_into().ok()).unwrap_or(8200)
     }
 
-    /// Whether the API uses TLS, as the clients in its container are told.
+    /// Whether the API uses TLS, according to the variables of the clients in its container.
     pub fn is_tls(&self) -> bool {
         match ["VAULT_ADDR", "BAO_ADDR"].into_iter().find_map(|name| self.variable(name)) {
             Some(address) => address.starts_with("https"),
@@ -275,6 +240,6 @@ pub fn server_of(spec: &PodSpec) -> Option<(&Container, Product)> {
     let by_name = spec.containers.iter().filter(|it| matches!(it.name.as_str(), "vault" | "openbao"));
     by_name.chain(&spec.containers).find_map(|container| {
         let image = container.image.as_deref().unwrap_or_default();
-        Some((container, Product::of_image(image).or_else(|| Product::of_image(&container.name))?))
+        Some((container, product_in(image).or_else(|| product_in(&container.name))?))
     })
 }

@@ -1,9 +1,10 @@
 //! Options that the server ignores, and types that it does not have.
 
-use crate::finding::{Checked, Code, Severity, quoted};
-use crate::options::{self, Known, OF_EVERY_STORAGE, Section};
+use crate::checked::{Checked, Code, Severity, quoted};
+use crate::options::{self, Known, Section};
 use crate::release::Release;
 use crate::stanza::{Config, Setting, Stanza, nearest};
+use vaultquake_model::input::how_to_write_type;
 
 /// No storage, seal or registration has an option of these names.
 const NEVER_UNLISTED: [&str; 11] = [
@@ -31,7 +32,7 @@ pub fn options(config: &Config, checked: &mut Checked) {
         for setting in stanza.settings() {
             let is_read = match stanza.section {
                 Section::Unlisted => !NEVER_UNLISTED.contains(&setting.key),
-                _ if is_storage && OF_EVERY_STORAGE.contains(&setting.key) => true,
+                _ if is_storage && options::is_of_every_storage(setting.key) => true,
                 section => options::find(section, setting.key, config.release).is_some(),
             };
             // Without a type, the block is refused as a whole.
@@ -91,10 +92,9 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
 }
 
 fn of_another_server(known: &Known, release: &Release) -> (String, &'static str) {
-    let newest = Release::newest(release.is_vault);
+    let newest = Release::newest(release.product);
     let comes_later = options::find(known.section, known.name, &newest).is_some();
-    let owner =
-        if comes_later { newest.to_string() } else { Release::newest(!release.is_vault).product().into() };
+    let owner = if comes_later { newest.to_string() } else { release.other_product().title().into() };
     let mend = match known.name {
         "audit" => "remove it, and enable the device with `vault audit enable`",
         _ if comes_later => "remove it, or upgrade",
@@ -127,13 +127,11 @@ pub fn types(config: &Config, checked: &mut Checked) {
         let types = options::types(name.trim_start_matches("ha_"), release);
         let Some(kind) = stanza.kind() else {
             let what = format!("`{name}` has no type, so the server does not start");
-            let mend =
-                format!("write `{name} \"TYPE\" {{ … }}`; in JSON, the type holds an object and no list");
-            checked.error(Code::UnsupportedType, stanza.at, what, mend);
+            checked.error(Code::UnsupportedType, stanza.at, what, how_to_write_type(name));
             continue;
         };
         // Vault looks the type of a storage up as it is written.
-        let written = stanza.labels.first().filter(|_| release.is_vault && name.ends_with("storage"));
+        let written = stanza.labels.first().filter(|_| release.is_vault() && name.ends_with("storage"));
         let kind = written.map_or(kind.as_str(), |label| *label);
         let is_plugin = name == "seal" && config.all("plugin").any(|plugin| plugin.labels == ["kms", kind]);
         let is_replaced = matches!(name, "storage" | "ha_storage")
@@ -149,15 +147,16 @@ pub fn types(config: &Config, checked: &mut Checked) {
             continue;
         }
         let similar = nearest(kind, types.iter().copied());
-        let of_other_product = options::types(name, &Release::newest(!release.is_vault)).contains(&kind);
+        let of_other_product =
+            options::types(name, &Release::newest(release.other_product())).contains(&kind);
         let mend = match similar {
             Some(similar) => format!("did you mean `{similar}`?"),
             None if kind.contains(['$', '{']) || release.may_have_more() && !of_other_product => {
                 checked.unknown.push(format!("whether {release} has this type of `{name}` ({})", stanza.at));
                 continue;
             }
-            None if kind == "pkcs11" && release.is_vault => ENTERPRISE.to_owned(),
-            None if name == "seal" && !release.is_vault => {
+            None if kind == "pkcs11" && release.is_vault() => ENTERPRISE.to_owned(),
+            None if name == "seal" && !release.is_vault() => {
                 "it is not built in: declare its plugin with `plugin \"kms\" \"TYPE\" { … }`".to_owned()
             }
             None if name == "storage" && of_other_product => {

@@ -4,6 +4,7 @@ use super::cases::SOUND;
 use crate::host::{Host, Outcome, Start};
 use crate::{Checked, Code, Release, Trial, verify};
 use std::path::Path;
+use vaultquake_model::Product;
 use vaultquake_model::Verdict;
 use vaultquake_model::input::{ConfigText, Hcl};
 
@@ -27,7 +28,7 @@ impl<F: Fn(&str) -> Outcome> Host for Scripted<F> {
 
 fn verified(text: &str, host: Option<&dyn Host>) -> (Checked, Trial) {
     let file = ConfigText { path: "a.hcl".into(), text: text.to_owned(), has_byte_order_mark: false };
-    verify(&[file], &Release::newest(true), host).unwrap()
+    verify(&[file], &Release::newest(Product::Vault), host).unwrap()
 }
 
 fn unverified(checked: &Checked) -> String {
@@ -92,7 +93,7 @@ fn a_refusal_gets_the_line_of_its_cause_and_quotes_no_value() {
     let text = SOUND.replace("#listener", "role = \"a,hunter2\"");
     let (checked, trial) = verified(&text, Some(&refuses_if(|text| text.contains("role ="))));
     let [finding] = &checked.findings[..] else { panic!("{checked:?}") };
-    assert_eq!((trial, finding.code, finding.line), (Trial::Refused, Code::Refused, 15));
+    assert_eq!((trial, finding.code, finding.place.as_ref().unwrap().1), (Trial::Refused, Code::Refused, 15));
     assert!(finding.what.ends_with("the value of `role`: unknown word … in \"…\""), "{}", finding.what);
     assert_eq!((checked.values.harmless, checked.values.harmful), (0, 1));
 }

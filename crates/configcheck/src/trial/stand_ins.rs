@@ -1,7 +1,7 @@
 //! What replaces each value that depends on another service or on the server's machine.
 
 use super::host::{CERTIFICATE, FOLDER, Host, KEY};
-use crate::finding::Doubt;
+use crate::checked::Doubt;
 use crate::options::Section;
 use crate::stanza::{Config, Setting, Stanza};
 use crate::syntax;
@@ -16,7 +16,7 @@ pub const STORE: &str = "/var/lib";
 const HA_STORE: &str = "/var/tmp";
 
 /// Options that are left out, because they make the server contact something. A name that ends with `_` is a beginning.
-const OF_SERVICES: &str = "kms hsm entropy cloud initialize reporting kms_library enable_multiseal auto_join \
+const OF_SERVICES: &str = "kms entropy cloud initialize reporting kms_library enable_multiseal auto_join \
                            circonus_ stackdriver_ tls_acme_";
 const OF_THE_MACHINE: &str = "socket_user socket_group license_path observations";
 const FOLDERS: &str = "plugin_directory plugin_tmpdir post_unseal_trace_directory reporting_scan_directory";
@@ -90,7 +90,7 @@ impl<'h> StandIns<'h> {
         match (key.as_str(), setting.value) {
             // A slower election would only prolong the trial.
             ("performance_multiplier", _) if matches!(setting.number(), Some(1..=100)) => (neutral, None),
-            ("disable_mlock", _) if config.release.is_vault && setting.flag() != Some(true) => {
+            ("disable_mlock", _) if config.release.is_vault() && setting.flag() != Some(true) => {
                 (Edit::Keep, Some(Doubt::Machine))
             }
             ("retry_join", _) if stanza.section == Section::Raft => self.joins_in_string(setting),

@@ -9,13 +9,15 @@ use crate::exit::Exit;
 use crate::frontend::outln;
 use crate::options::{CheckFormat, CheckOptions, ServerChoice};
 use crate::server_under_test::server_binary;
+use crate::shell::shell_quote;
+use crate::validate::accept_file::AcceptFile;
 use report::Report;
 use sandboxed_server::SandboxedServer;
 use std::path::PathBuf;
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, at_hand};
 use vaultquake_configcheck::host::Host;
 use vaultquake_configcheck::{Release, verify};
-use vaultquake_model::Server;
+use vaultquake_model::Product;
 use vaultquake_model::input::{ConfigText, read_server_config_texts};
 
 pub use sandboxed_server::sandbox;
@@ -24,19 +26,38 @@ pub use vaultquake_configcheck::Code;
 /// # Errors
 /// The server or a file cannot be used.
 pub fn check(options: &CheckOptions) -> Result<Exit, CommandError> {
+    let mut accepted = AcceptFile::from_option(options.accept.as_deref())?;
+    // The other entries are for `kube check`, and so not stale.
+    accepted.findings.retain(|entry| entry.object.is_none() && Code::CONFIGURATION.contains(&entry.code));
     let texts = read_server_config_texts(&options.paths).map_err(usage)?;
     let (release, named) = options.server.as_deref().map_or_else(|| Ok((guess(&texts), None)), release_of)?;
     let program = if options.text_only { None } else { named.or_else(|| program_at_hand(&release)) };
     let server = program.map(|program| SandboxedServer { program });
     let host = server.as_ref().map(|server| server as &dyn Host);
-    let (checked, trial) = verify(&texts, &release, host).map_err(usage)?;
-    let report = Report { options, release, checked, trial };
+    let (mut checked, trial) = verify(&texts, &release, host).map_err(usage)?;
+    for finding in &mut checked.findings {
+        finding.command = finding.scenario.map(|scenario| command(scenario, options, &release));
+        let is_allowed = options.allow.iter().any(|code| code == finding.code.name());
+        finding.accepted = is_allowed.then(|| "allowed with --allow".to_owned());
+    }
+    let report = Report { options, release, stale: accepted.apply(&mut checked.findings), checked, trial };
     match options.format {
         CheckFormat::Text => outln!("{}", report.in_words()),
         CheckFormat::Json => outln!("{:#}", report.as_json(&texts)),
         CheckFormat::Sarif => outln!("{:#}", report.as_sarif()),
     }
     Ok(if report.problems() == 0 { Exit::Pass } else { Exit::Failed })
+}
+
+/// The command that runs a scenario on a cluster with this configuration.
+fn command(scenario: &str, options: &CheckOptions, release: &Release) -> String {
+    let paths: Vec<_> = options.paths.iter().map(|path| shell_quote(&path.to_string_lossy())).collect();
+    let server = options.server.clone().unwrap_or_else(|| release.spec());
+    format!(
+        "vaultquake run {scenario} --config {} --server {}",
+        paths.join(" --config "),
+        shell_quote(&server)
+    )
 }
 
 /// The release, and its program if `server` names one.
@@ -53,15 +74,14 @@ fn release_of(server: &str) -> Result<(Release, Option<PathBuf>), CommandError> 
                 (binary.product, binary.version, Some(binary.path))
             }
         };
-    let release = Release::of(&Server { product: product.to_string(), version: version.clone() });
+    let release = Release::new(product, &version);
     let release =
         release.ok_or_else(|| usage(format!("--server: `{version}` is not a version such as 1.21.4")))?;
     Ok((release, program))
 }
 
 fn program_at_hand(release: &Release) -> Option<PathBuf> {
-    let ServerSpec::Version { product, version } = release.spec().parse().ok()? else { return None };
-    Some(at_hand(product, &version, &ProvisionOptions::from_env().ok()?)?.path)
+    Some(at_hand(release.product, &release.version_and_edition(), &ProvisionOptions::from_env().ok()?)?.path)
 }
 
 /// The newest Vault, unless the files mention OpenBao or do not mention Vault.
@@ -71,5 +91,5 @@ fn guess(texts: &[ConfigText]) -> Release {
             |file: &ConfigText| file.path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
         texts.iter().any(|file| name(file).contains(word) || file.text.contains(word))
     };
-    Release::newest(!mentions("bao") && mentions("vault"))
+    Release::newest(if !mentions("bao") && mentions("vault") { Product::Vault } else { Product::OpenBao })
 }

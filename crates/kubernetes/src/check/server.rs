@@ -1,11 +1,10 @@
 //! What the rules know of the servers: their objects, their process and their parsed configuration.
 
-use super::finding::{Checked, Subject};
-use super::mend::{Change, Edit, Mend};
+use super::finding::{Change, Checked, Edit, IntoSubject, Mend, Subject};
 use super::process::Process;
 use super::process::environment::is_hidden;
 use super::process::mounts::{File, is_claimed};
-use crate::installation::{Installation, Product, active_selector};
+use crate::installation::{Installation, active_selector};
 use crate::resources::items;
 use k8s_openapi::Resource;
 use k8s_openapi::api::core::v1::{ConfigMap, Service};
@@ -29,7 +28,7 @@ pub struct Parsed {
 }
 
 impl Parsed {
-    pub fn of(installation: &Installation, process: &Process) -> Self {
+    pub fn new(installation: &Installation, process: &Process) -> Self {
         let text = |file: &File| ConfigText {
             path: path_of(file),
             text: file.text.clone(),
@@ -48,12 +47,12 @@ impl Parsed {
             has_other_files: files.is_empty() || !process.unseen.is_empty() || !process.missing.is_empty(),
         };
         let tagged = release_of(installation);
-        let release = tagged.unwrap_or(Release::newest(installation.product == Product::Vault));
+        let release = tagged.unwrap_or(Release::newest(installation.product));
         Self { texts, files, release, is_release_guessed: tagged.is_none(), surroundings }
     }
 
     pub fn config(&self) -> Config<'_> {
-        Config::of(&self.files, &self.release, self.surroundings.clone())
+        Config::new(&self.files, &self.release, self.surroundings.clone())
     }
 }
 
@@ -64,8 +63,7 @@ fn path_of(file: &File) -> PathBuf {
 /// From a tag such as `2.7.2`, `1.21.1-ent` or `1.19.0-ubi`.
 fn release_of(installation: &Installation) -> Option<Release> {
     let (_, tag) = installation.image().split('@').next()?.rsplit('/').next()?.split_once(':')?;
-    let (product, version) = (installation.product.name().to_lowercase(), tag.replacen("-ent", "+ent.", 1));
-    Release::of(&vaultquake_model::Server { product, version })
+    Release::new(installation.product, &tag.replacen("-ent", "+ent.", 1))
 }
 
 /// How the servers agree on a leader.
@@ -172,7 +170,7 @@ impl<'s> Server<'s> {
     /// The object that holds a file of the configuration.
     pub fn holder_of(&self, path: &Path) -> Subject {
         self.file_at(path)
-            .map_or(self.set.into(), |file| Subject { kind: file.kind, name: file.object.clone() })
+            .map_or(self.set.into_subject(), |file| Subject { kind: file.kind, name: file.object.clone() })
     }
 
     /// The file to which a stanza is added.

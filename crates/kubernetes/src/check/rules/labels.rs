@@ -1,7 +1,6 @@
 //! Who puts the labels on the pods by which services find the leader, and whether it may.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::{Edit, Mend};
+use crate::check::finding::{Checked, Code, Edit, Mend, Severity};
 use crate::check::process::mounts::mounted;
 use crate::check::server::{Election, Server};
 use crate::installation::{Product, is_written_by_server, selector_of};
@@ -44,7 +43,7 @@ pub fn registration(server: &Server, checked: &mut Checked) {
     if stanza.is_some_and(|stanza| stanza.is("kubernetes")) {
         let Some(seen) = missing_right(server, checked) else { return };
         return checked
-            .add(Severity::Outage, Code::RegistrationForbidden, first, what)
+            .add(Severity::Error, Code::RegistrationForbidden, first, what)
             .why("a server needs the rights to get and patch its own pod")
             .seen(seen)
             .mend(Mend::set("server.serviceAccount.serviceDiscovery.enabled", true));
@@ -69,8 +68,8 @@ pub fn registration(server: &Server, checked: &mut Checked) {
         }
     };
     checked
-        .add(Severity::Outage, Code::NoRegistration, first, what)
-        .why("they select a label that only the server itself writes, and only if it is told to")
+        .add(Severity::Error, Code::NoRegistration, first, what)
+        .why("they select a label that only the server itself writes, and only if it is configured to")
         .seen("the configuration has no `service_registration \"kubernetes\"`")
         .mend(mend);
 }
@@ -91,7 +90,8 @@ fn does_not_start(server: &Server, stanza: &Stanza, checked: &mut Checked) -> bo
         return false;
     } else if let Some((option, variable)) = unnamed {
         let variable = format!("{}{variable}", server.process.prefixes()[0]);
-        let advice = format!("give the container {variable}, as the chart of {} does", server.product.name());
+        let advice =
+            format!("give the container {variable}, as the chart of {} does", server.product.title());
         (format!("{}: neither `{option}` nor {variable} is set", stanza.at), Mend::by_hand(advice))
     } else if gets_token == Some(false)
         && mounted(server, "/var/run/secrets/kubernetes.io/serviceaccount/token").is_none()
@@ -103,7 +103,7 @@ fn does_not_start(server: &Server, stanza: &Stanza, checked: &mut Checked) -> bo
     };
     checked
         .add(
-            Severity::Outage,
+            Severity::Error,
             Code::RegistrationFails,
             server.holder_of(stanza.at.path),
             "The server does not start",
@@ -187,25 +187,25 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
         Mend::set(&format!("server.extraLabels.{label}"), "true")
             .and_set("server.service.publishNotReadyAddresses", false)
     };
-    let prefix = product.name().to_lowercase();
+    let prefix = product.name();
     for service in server.services() {
         let Some((selected, value)) = needed_label(server, service) else { continue };
         let (name, is_of_leader) = (name(service), selected.ends_with("-active") && value == "true");
-        if !selected.starts_with(&prefix) {
+        if !selected.starts_with(prefix) {
             // Then the move is planned, and this service is what it costs.
             let severity =
-                if server.pod_labels().contains_key(selected) { Severity::Note } else { Severity::Outage };
+                if server.pod_labels().contains_key(selected) { Severity::Note } else { Severity::Error };
             let mend = match (is_of_leader, name.ends_with("-standby")) {
                 (true, _) => label_all(selected)
                     .advise("each pod gets the label when it is replaced; standbys forward to the leader"),
                 (false, true) => Mend::set("server.service.standby.enabled", false)
                     .advise("first send its clients to the service of all servers"),
-                (false, false) => Mend::by_hand(format!("let it select the label of {}", product.name())),
+                (false, false) => Mend::by_hand(format!("let it select the label of {}", product.title())),
             };
             checked
                 .add(severity, Code::LabelsOfTheOtherProduct, service, format!("Every client of the service {name} is cut off"))
                 .why("it selects pods by a label that these servers do not write, so it stays empty although they are healthy")
-                .seen(format!("{name} selects {selected}, and {} writes {}", product.name(), product.active_label()))
+                .seen(format!("{name} selects {selected}, and {} writes {}", product.title(), product.active_label()))
                 .mend(mend);
         } else if product == Product::Vault
             && is_of_leader

@@ -1,7 +1,6 @@
 //! What the next pod of a server requests, and whether limit ranges and quotas admit that.
 
-use crate::check::finding::{Checked, Code, Severity};
-use crate::check::mend::{Change, Mend};
+use crate::check::finding::{Change, Checked, Code, Mend, Severity};
 use crate::check::server::Server;
 use crate::resources::{items, name, number};
 use k8s_openapi::api::core::v1::{Container, LimitRange, LimitRangeItem, PodSpec, ResourceQuota};
@@ -50,7 +49,7 @@ impl Side {
     }
 
     /// What a container has once the defaults are filled in. A limit without a request is a request too.
-    fn of(self, server: &Server, container: &Container, resource: &str) -> Option<u128> {
+    fn amount(self, server: &Server, container: &Container, resource: &str) -> Option<u128> {
         let own = container.resources.clone().unwrap_or_default();
         let default = |(_, item): (_, &LimitRangeItem)| {
             let limit = in_map(&item.default, resource).or(in_map(&item.max, resource));
@@ -68,7 +67,7 @@ impl Side {
     fn of_pod(self, server: &Server, pod: &PodSpec, resource: &str) -> u128 {
         let (sidecars, before): (Vec<_>, Vec<_>) =
             items(&pod.init_containers).iter().partition(|it| it.restart_policy.is_some());
-        let of = |container| self.of(server, container, resource).unwrap_or(0);
+        let of = |container| self.amount(server, container, resource).unwrap_or(0);
         before
             .into_iter()
             .map(of)
@@ -104,7 +103,7 @@ pub fn limit_ranges(server: &Server, checked: &mut Checked) {
                         (
                             format!("the container {}", it.name),
                             where_to_set(server, &it.name),
-                            sides.map(|side| side.of(server, it, resource)),
+                            sides.map(|side| side.amount(server, it, resource)),
                         )
                     })
                     .collect(),
@@ -129,7 +128,7 @@ pub fn limit_ranges(server: &Server, checked: &mut Checked) {
                     continue;
                 };
                 checked
-                    .add(Severity::Outage, Code::LimitRange, range, REFUSED)
+                    .add(Severity::Error, Code::LimitRange, range, REFUSED)
                     .why(format!("for {resource}, the LimitRange {} makes {who} need {rule}", name(range)))
                     .seen(format!("its request is {}, and its limit {}", show(request), show(limit)))
                     .mend(Mend::by_hand(format!("change {resource} in {place}, or the LimitRange")));
@@ -143,7 +142,7 @@ fn applying<'s>(server: &Server<'s>, checked: &mut Checked) -> Vec<&'s ResourceQ
     let applies = |quota: &&ResourceQuota| {
         let Some(spec) = &quota.spec else { return false };
         let is_best_effort = containers(server).all(|it| {
-            ["cpu", "memory"].iter().all(|resource| Side::Requests.of(server, it, resource).is_none())
+            ["cpu", "memory"].iter().all(|resource| Side::Requests.amount(server, it, resource).is_none())
         });
         let class = server.pod_spec().priority_class_name.as_ref();
         let selected = spec.scope_selector.iter().flat_map(|it| items(&it.match_expressions));
@@ -186,8 +185,9 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
             else {
                 continue;
             };
-            let lacking = containers(server)
-                .find(|it| matches!(resource, "cpu" | "memory") && side.of(server, it, resource).is_none());
+            let lacking = containers(server).find(|it| {
+                matches!(resource, "cpu" | "memory") && side.amount(server, it, resource).is_none()
+            });
             let of =
                 |pod: &PodSpec| if resource == "pods" { 1_000 } else { side.of_pod(server, pod, resource) };
             let own = server
@@ -224,7 +224,7 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
                 None => continue,
             };
             checked
-                .add(Severity::Outage, Code::Quota, quota, REFUSED)
+                .add(Severity::Error, Code::Quota, quota, REFUSED)
                 .why(format!(
                     "the ResourceQuota {} limits {key}, which only new pods have to meet",
                     name(quota)
@@ -237,10 +237,10 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
 
 pub fn resources(server: &Server, checked: &mut Checked) {
     let (container, name) = (server.container, server.container_name());
-    if Side::Requests.of(server, container, "memory").is_none() {
+    if Side::Requests.amount(server, container, "memory").is_none() {
         checked
             .add(
-                Severity::Risk,
+                Severity::Warning,
                 Code::NoMemoryRequest,
                 server.set,
                 "When a node runs out of memory, the server is among the first to be ended",
