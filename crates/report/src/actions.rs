@@ -1,9 +1,11 @@
 //! The actions of the timeline as rows of a table. No escaping and no markup here.
 
+use crate::document::Shape::{self, Number, Prose, Short};
 use crate::number_format;
 use vaultquake_model::{ActionRow, RunResult};
 
-pub const HEADINGS: [&str; 5] = ["Action", "Node", "At", "Took", "Answer"];
+pub const COLUMNS: [(&str, Shape); 5] =
+    [("Action", Prose), ("Node", Short), ("At", Number), ("Took", Number), ("Answer", Prose)];
 
 pub fn rows(result: &RunResult) -> Vec<Vec<String>> {
     result.actions.iter().map(row).collect()

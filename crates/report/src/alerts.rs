@@ -1,29 +1,28 @@
 //! What each alert did, for every medium. No markup here.
 
+use crate::document::Shape::Prose;
+use crate::document::Style::Code;
+use crate::document::{Layout, Row, Table, row};
 use crate::{labels, notable, number_format};
 use vaultquake_model::{
     AlertRow, Firing, Incident, IncidentRow, ObjectiveId, ObjectiveRow, RunResult, Verdict,
 };
 
-pub const HEADINGS: [&str; 6] = ["Alert", "Rule", "Expression", "Waits", "Must fire", "Fired"];
-
-pub const INCIDENT_HEADINGS: [&str; 5] = ["Incident", "From", "Lasted", "Reported by", "Verdict"];
-
 /// A cell names so many firings. `result.json` has all.
 const FIRINGS_MAX: usize = 9;
 
-/// One row for each rule, matching the headings.
-pub fn rows(result: &RunResult) -> Vec<Vec<String>> {
+pub fn rules(result: &RunResult) -> Table {
     let firings = result.alert_coverage().map_or(&[][..], |coverage| &coverage.firings);
-    result.alerts.iter().map(|rule| row(rule, firings)).collect()
+    let columns = ["Alert", "Rule", "Expression", "Waits", "Must fire", "Fired"].map(|name| (name, Prose));
+    Table::new(&columns, result.alerts.iter().map(|rule| row(rule, firings))).layout(Layout::Rules)
 }
 
 pub fn incidents(result: &RunResult) -> &[IncidentRow] {
     result.alert_coverage().map_or(&[], |coverage| &coverage.incidents)
 }
 
-/// At most `most` rows, matching their headings. Those that did not pass are kept.
-pub fn incident_rows(result: &RunResult, most: usize) -> Vec<Vec<String>> {
+/// At most `most` rows. Those that did not pass are kept.
+pub fn incident_table(result: &RunResult, most: usize) -> Table {
     let cells = |row: &IncidentRow| {
         let Incident { start_ms, end_ms, has_ended, .. } = row.incident;
         let report = |firing: &Firing| {
@@ -49,10 +48,11 @@ pub fn incident_rows(result: &RunResult, most: usize) -> Vec<Vec<String>> {
             format!("{}: {}", row.verdict, row.note),
         ]
     };
-    notable::highest(incidents(result), most, |row| f64::from(row.verdict as u8))
-        .into_iter()
-        .map(cells)
-        .collect()
+    let shown = notable::highest(incidents(result), most, |row| f64::from(row.verdict as u8));
+    let columns = ["Incident", "From", "Lasted", "Reported by", "Verdict"].map(|name| (name, Prose));
+    Table::new(&columns, shown.into_iter().map(cells))
+        .layout(Layout::Incidents)
+        .out_of(incidents(result).len(), "incidents in result.json; those that did not pass are shown first")
 }
 
 /// What the headline says about the incidents, unless all were shown harmless.
@@ -103,7 +103,7 @@ pub fn findings(result: &RunResult) -> Vec<String> {
 const LABELS: &str = "nodes are scraped with job=\"vault\" and instance=\"n1\" and so on, unless the scenario sets \
                       labels: `alerts: { labels: { job: NAME } }`";
 
-fn row(row: &AlertRow, firings: &[Firing]) -> Vec<String> {
+fn row(row: &AlertRow, firings: &[Firing]) -> Row {
     let wait = match row.wait_ms < row.documented_wait_ms {
         true => format!(
             "{} of {}",
@@ -116,7 +116,7 @@ fn row(row: &AlertRow, firings: &[Firing]) -> Vec<String> {
         Some(ms) => format!("within {} after the fault", number_format::duration(ms)),
         None => "no".to_owned(),
     };
-    vec![row.alert.clone(), row.form.name().to_owned(), row.expr.clone(), wait, expected, fired(row, firings)]
+    row![&row.alert, row.form.name(), Code.text(&row.expr), wait, expected, fired(row, firings)]
 }
 
 fn fired(row: &AlertRow, firings: &[Firing]) -> String {

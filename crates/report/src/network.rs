@@ -1,19 +1,27 @@
 //! Network faults and reads from nodes that were cut off, in words for every medium. Compares the requested
 //! disturbance with what probe packets showed. No markup here.
 
+use crate::document::Shape::{self, Number, Short};
 use crate::{notable, number_format};
 use vaultquake_model::{FaultRow, LinkRow, NetworkRow, ProbeRow, RunResult, StaleReads};
 
-pub const LINK_HEADINGS: [&str; 6] = ["Fault", "Direction", "Requested", "Before", "During", "After"];
-pub const STALE_HEADINGS: [&str; 8] = [
-    "Fault",
-    "Node",
-    "Cut off for",
-    "Reads answered",
-    "Last answer after",
-    "Stale reads",
-    "Maximum staleness",
-    "Time to catch up after the heal",
+pub const LINK_COLUMNS: [(&str, Shape); 6] = [
+    ("Fault", Short),
+    ("Direction", Short),
+    ("Requested", Short),
+    ("Before", Number),
+    ("During", Number),
+    ("After", Number),
+];
+pub const STALE_COLUMNS: [(&str, Shape); 8] = [
+    ("Fault", Short),
+    ("Node", Short),
+    ("Cut off for", Number),
+    ("Reads answered", Number),
+    ("Last answer after", Number),
+    ("Stale reads", Number),
+    ("Maximum staleness", Number),
+    ("Time to catch up after the heal", Number),
 ];
 
 /// One sentence for each network fault.

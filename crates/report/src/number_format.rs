@@ -171,6 +171,16 @@ fn grouped(text: &str) -> String {
     }
 }
 
+/// For example `1.28 GB`.
+pub fn bytes(bytes: u64) -> String {
+    match bytes as f64 {
+        few if few < 1e3 => counted(bytes, "byte"),
+        some if some < 1e6 => format!("{} kB", three_digits(some / 1e3)),
+        many if many < 1e9 => format!("{} MB", three_digits(many / 1e6)),
+        most => format!("{} GB", three_digits(most / 1e9)),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

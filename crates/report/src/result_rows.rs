@@ -2,11 +2,9 @@
 //! escaping and no markup here.
 
 use crate::{number_format, slo_labels, violations};
-use serde::Serialize;
 use vaultquake_model::{Breakdown, InvariantRow, ObjectiveRow, RunResult, Verdict};
 
-/// A promise with the measured value. All texts are raw, so escape them for the medium.
-#[derive(Clone, Debug, Serialize)]
+/// A promise with the measured value.
 pub struct Row {
     pub id: String,
     pub title: String,
@@ -20,6 +18,8 @@ pub struct Row {
     pub interval: String,
     /// For example `12,000 samples`.
     pub samples: String,
+    /// The same without the noun.
+    pub sample_count: String,
     pub verdict: Verdict,
     pub has_limit: bool,
     /// The name of the verdict, unless there is no limit.
@@ -29,7 +29,6 @@ pub struct Row {
 }
 
 /// The same metric for one part of the run.
-#[derive(Clone, Debug, Serialize)]
 pub struct Part {
     pub name: String,
     pub measured: String,
@@ -85,6 +84,7 @@ pub fn objective(row: &ObjectiveRow) -> Row {
         measured: measured(row.measured, &row.unit, row.interval),
         interval: interval(row.measured, row.interval, &row.unit),
         samples: samples(row.samples),
+        sample_count: number_format::count(row.samples),
         verdict: row.verdict,
         has_limit: row.has_limit(),
         verdict_word: if row.has_limit() { row.verdict.name() } else { "not judged" },
@@ -184,6 +184,21 @@ fn with_all_violations(result: &RunResult, reason: &str) -> String {
         reason.starts_with(&name).then(|| violations::headline(row))?.map(|worst| name + &worst)
     });
     headline.unwrap_or_else(|| reason.to_owned())
+}
+
+/// The items by their key, in the order in which the keys first occur.
+pub fn grouped<'a, T>(
+    items: impl IntoIterator<Item = &'a T>,
+    key: fn(&T) -> &str,
+) -> Vec<(&'a str, Vec<&'a T>)> {
+    let mut groups: Vec<(&str, Vec<&T>)> = Vec::new();
+    for item in items {
+        match groups.iter_mut().find(|(known, _)| *known == key(item)) {
+            Some((_, group)) => group.push(item),
+            None => groups.push((key(item), vec![item])),
+        }
+    }
+    groups
 }
 
 #[cfg(test)]

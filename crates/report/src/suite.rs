@@ -1,11 +1,14 @@
 //! The runs of one night together: as a comment on a pull request, for a terminal, and at the top of an index page.
 //! Each run has its own report.
 
-use crate::markdown::{escape, icon};
-use crate::{labels, number_format, result_rows, sanitize, summary_sentence};
-use minijinja::value::Serde;
-use minijinja::{Value, context};
-use serde::Serialize;
+use crate::document::ParagraphKind::{CutLine, Lead, Line, Normal, Small};
+use crate::document::SectionKind::{Folded, Main, Unfolded};
+use crate::document::Shape::{Number, Prose, Short};
+use crate::document::Style::{Badge, Muted, Plain};
+use crate::document::{
+    self, Block, Layout, Span, Table, Text, banner, each, group, icon, indented, list, more, row,
+};
+use crate::{labels, number_format, result_rows, summary_sentence};
 use std::fmt::Write;
 use vaultquake_model::{LeftOut, LeftOutFor, RunResult, SuiteEnd, SuiteReport, SuiteRun, Verdict};
 
@@ -24,34 +27,34 @@ pub fn said(result: &RunResult) -> String {
     let failed: Vec<_> = failed.map(|(id, ..)| id.as_str()).collect();
     let reasons = result_rows::reasons(result);
     let gravest = reasons.iter().find(|reason| failed.iter().any(|id| reason.starts_with(id)));
-    let told = gravest.or(reasons.first());
-    told.map_or_else(|| summary_sentence::sentence(result, None), |reason| reason.to_string())
+    let reason = gravest.or(reasons.first());
+    reason.map_or_else(|| summary_sentence::sentence(result, None), |reason| reason.to_string())
 }
 
 /// The result of the whole night, in the order of the exit codes. A failure of the harness comes first, because it
 /// can hide failures of the server.
-fn gravest(report: &SuiteReport) -> (&'static str, &'static str) {
+fn gravest(report: &SuiteReport) -> (Option<Verdict>, &'static str) {
     let any = |verdict| report.count(verdict) > 0;
     if any(None) {
-        ("❗", "VAULTQUAKE FAILED")
+        (None, "VAULTQUAKE FAILED")
     } else if any(Some(Verdict::Fail)) {
-        (icon(Verdict::Fail), "FAIL")
+        (Some(Verdict::Fail), "FAIL")
     } else if any(Some(Verdict::Inconclusive)) || report.runs.is_empty() || report.end != SuiteEnd::Whole {
-        (icon(Verdict::Inconclusive), "INCONCLUSIVE")
+        (Some(Verdict::Inconclusive), "INCONCLUSIVE")
     } else {
-        (icon(Verdict::Pass), "PASS")
+        (Some(Verdict::Pass), "PASS")
     }
 }
 
 /// For example `34 runs: 30 passed, 1 failed, 3 inconclusive`, and how the night ended.
 fn counts(report: &SuiteReport) -> String {
-    let of = [
+    let kinds = [
         (Some(Verdict::Pass), "passed"),
         (Some(Verdict::Fail), "failed"),
         (Some(Verdict::Inconclusive), "inconclusive"),
         (None, "in which Vaultquake failed"),
     ];
-    let counted = of.map(|(verdict, word)| (report.count(verdict), word));
+    let counted = kinds.map(|(verdict, word)| (report.count(verdict), word));
     let counted: Vec<_> = counted
         .into_iter()
         .filter(|(count, _)| *count > 0)
@@ -101,8 +104,8 @@ fn word(run: &SuiteRun) -> &'static str {
 fn left_out(report: &SuiteReport) -> Vec<(LeftOutFor, Vec<&LeftOut>)> {
     use LeftOutFor::{Budget, Interrupted, NotReached, Rotation, Skipped, Unsupported};
     let reasons = [Budget, Skipped, Interrupted, NotReached, Unsupported, Rotation];
-    let of = |reason| report.left_out.iter().filter(|left| left.reason == reason).collect::<Vec<_>>();
-    reasons.map(|reason| (reason, of(reason))).into_iter().filter(|(_, left)| !left.is_empty()).collect()
+    let with = |reason| report.left_out.iter().filter(|left| left.reason == reason).collect::<Vec<_>>();
+    reasons.map(|reason| (reason, with(reason))).into_iter().filter(|(_, left)| !left.is_empty()).collect()
 }
 
 /// Leaves out the reason if the heading gives it.
@@ -113,38 +116,17 @@ fn line(left: &LeftOut) -> String {
 /// Short GitHub-flavoured Markdown: the headline, a table, and the scenarios that did not run. It always fits into a
 /// comment.
 pub fn suite_markdown(report: &SuiteReport) -> String {
-    let mut text = String::new();
-    let (sign, word) = gravest(report);
-    let _ = writeln!(text, "## {sign} {word}: {}\n", escape(&counts(report)));
-    let _ = writeln!(text, "{}.", escape(&about(report)));
-    let runs = by_gravity(report);
+    let (verdict, word) = gravest(report);
     let (passed, others): (Vec<_>, Vec<_>) =
-        runs.into_iter().partition(|run| run.verdict == Some(Verdict::Pass));
-    if !others.is_empty() {
-        let _ = writeln!(text);
-        table(&mut text, &others);
-    }
-    if !passed.is_empty() {
-        let _ = writeln!(text, "\n<details><summary>{} passed</summary>\n", passed.len());
-        table(&mut text, &passed);
-        let _ = writeln!(text, "\n</details>");
-    }
-    for (reason, left) in left_out(report) {
-        let heading = format!("Not run, {}: {}", reason.words(), left.len());
-        // Scenarios of other nights are left out on purpose, so their list is folded.
-        let is_quiet = reason == LeftOutFor::Rotation;
-        let _ = match is_quiet {
-            true => writeln!(text, "\n<details><summary>{heading}</summary>\n"),
-            false => writeln!(text, "\n**{heading}**\n"),
-        };
-        for left in left.iter().take(LEFT_OUT_MAX) {
-            let _ = writeln!(text, "- {}", escape(&line(left)));
-        }
-        more(&mut text, left.len(), LEFT_OUT_MAX);
-        if is_quiet {
-            let _ = writeln!(text, "\n</details>");
-        }
-    }
+        by_gravity(report).into_iter().partition(|run| run.verdict == Some(Verdict::Pass));
+    let summary = group![
+        Block::Title(format!("{} {word}: {}", sign(verdict), counts(report))),
+        Normal.text(about(report) + "."),
+        table(&others),
+        (!passed.is_empty()).then(|| Folded.titled(format!("{} passed", passed.len()), table(&passed))),
+        not_run(report, LEFT_OUT_MAX),
+    ];
+    let mut text = document::markdown::render(&summary, document::markdown::CHARACTERS_MAX);
     if text.len() > BYTES_MAX {
         let line_end = text.as_bytes()[..BYTES_MAX].iter().rposition(|byte| *byte == b'\n').unwrap_or(0);
         text.truncate(line_end);
@@ -153,116 +135,70 @@ pub fn suite_markdown(report: &SuiteReport) -> String {
     text
 }
 
-fn table(text: &mut String, runs: &[&SuiteRun]) {
-    let _ = writeln!(text, "| | Scenario | Backend | Seed | Took | Result |\n|---|---|---|---|---|---|");
-    for run in runs.iter().take(RUNS_MAX) {
-        let item = &run.item;
-        let pair =
-            item.upgrade.as_ref().map(|pair| format!("<br>{} → {}", escape(&pair.from), escape(&pair.to)));
-        let _ = writeln!(
-            text,
-            "| {} {} | {}{} | {} | {} | {} | {} |",
-            run.verdict.map_or("❗", icon),
-            word(run).to_lowercase(),
-            escape(&item.scenario),
-            pair.unwrap_or_default(),
-            item.backend.name(),
-            run.seed,
-            number_format::duration(run.took_ms),
-            escape(&run.said)
-        );
-    }
-    more(text, runs.len(), RUNS_MAX);
+fn sign(verdict: Option<Verdict>) -> &'static str {
+    verdict.map_or("❗", icon)
 }
 
-fn more(text: &mut String, total: usize, shown: usize) {
-    if total > shown {
-        let _ = writeln!(text, "\n… {} more in suite.json", total - shown);
-    }
+fn upgrade(run: &SuiteRun) -> Text {
+    run.item.upgrade.as_ref().map(|it| Muted.text(format!("{} → {}", it.from, it.to))).unwrap_or_default()
 }
 
-const COLUMNS: usize = 100;
+fn table(runs: &[&SuiteRun]) -> Table {
+    let rows = runs.iter().map(|run| {
+        let verdict = format!("{} {}", sign(run.verdict), word(run).to_lowercase());
+        let scenario = Plain.text(&run.item.scenario) + upgrade(run).between(Span::Break, "");
+        let took = number_format::duration(run.took_ms);
+        row![verdict, scenario, run.item.backend.name(), run.seed.to_string(), took, &run.said]
+    });
+    let columns = ["", "Scenario", "Backend", "Seed", "Took", "Result"].map(|name| (name, Short));
+    Table::new(&columns, rows).cut(RUNS_MAX, "in suite.json")
+}
+
+fn not_run(report: &SuiteReport, most: usize) -> Block {
+    each(left_out(report), |(reason, left)| {
+        // Scenarios of other nights are left out on purpose, so their list is folded.
+        let fold = if reason == LeftOutFor::Rotation { Folded } else { Unfolded };
+        let lines = list(left.iter().take(most).map(|left| Muted.text(line(left))));
+        let body = group![lines, more(left.len(), most, "in suite.json")];
+        fold.titled(format!("Not run, {}: {}", reason.words(), left.len()), body)
+    })
+}
 
 /// One line for each run, the most serious results first, then the scenarios that did not run. Ends with a line
 /// break.
 pub fn suite_terminal(report: &SuiteReport, colour: bool) -> String {
-    let mut lines = Vec::new();
-    for run in by_gravity(report) {
-        let line = format!("{}  {}", run.item, run.said);
-        let code = match run.verdict {
-            Some(Verdict::Pass) => "1;32",
-            Some(Verdict::Inconclusive) => "1;33",
-            Some(Verdict::Fail) | None => "1;31",
+    let runs = each(by_gravity(report), |run| {
+        let word = Badge(run.verdict.unwrap_or(Verdict::Fail)).text(format!("{:<12}", word(run)));
+        CutLine.text(word + format!("  {}  {}", run.item, run.said))
+    });
+    let not_run = each(left_out(report), |(reason, left)| {
+        let heading = Line.text(format!("not run, {}: {}", reason.words(), left.len()));
+        let lines = indented(2, each(left, |left| CutLine.text(line(left))));
+        group![heading, (reason != LeftOutFor::Rotation).then_some(lines)]
+    });
+    let verdict = Line.text(format!("{}: {}", gravest(report).1, counts(report)));
+    document::terminal::render(&group![runs, not_run, Block::Gap, verdict, Line.text(about(report))], colour)
+}
+
+/// The top of the index page.
+pub fn page(report: &SuiteReport) -> Block {
+    let rows = by_gravity(report).into_iter().map(|run| {
+        let failed = Badge(Verdict::Fail).text("Vaultquake failed");
+        let verdict = run.verdict.map_or(failed, |verdict| labels::badge(verdict, true));
+        let scenario = match (run.folder.clone(), run.item.scenario.clone()) {
+            (Some(folder), text) => Text::from(Span::Link { folder, text }),
+            (None, text) => Text::from(text),
         };
-        let padded = format!("{:<12}", word(run));
-        let painted = if colour { format!("\x1b[{code}m{padded}\x1b[0m") } else { padded };
-        lines.push(format!("{painted}  {}", crate::terminal::fit(&sanitize::visible(&line), COLUMNS - 14)));
-    }
-    for (reason, left) in left_out(report) {
-        lines.push(format!("not run, {}: {}", reason.words(), left.len()));
-        let shown = if reason == LeftOutFor::Rotation { 0 } else { left.len() };
-        for left in left.iter().take(shown) {
-            lines.push(format!("  {}", crate::terminal::fit(&sanitize::visible(&line(left)), COLUMNS - 2)));
-        }
-    }
-    let (_, word) = gravest(report);
-    lines.push(format!("\n{word}: {}\n{}", counts(report), about(report)));
-    lines.join("\n") + "\n"
-}
-
-#[derive(Serialize)]
-struct PageRow {
-    verdict: &'static str,
-    scenario: String,
-    upgrade: String,
-    backend: &'static str,
-    took: String,
-    said: String,
-    /// Empty if there is no folder.
-    folder: String,
-}
-
-#[derive(Serialize)]
-struct PageLeft {
-    heading: String,
-    quiet: bool,
-    lines: Vec<String>,
-}
-
-/// The values for the template of the index page.
-pub fn page(report: &SuiteReport) -> Value {
-    let rows = by_gravity(report).into_iter().map(|run| PageRow {
-        verdict: run.verdict.map_or("harness", Verdict::name),
-        scenario: run.item.scenario.clone(),
-        upgrade: run
-            .item
-            .upgrade
-            .as_ref()
-            .map(|pair| format!("{} → {}", pair.from, pair.to))
-            .unwrap_or_default(),
-        backend: run.item.backend.name(),
-        took: number_format::duration(run.took_ms),
-        said: run.said.clone(),
-        folder: run.folder.clone().unwrap_or_default(),
+        let took = number_format::duration(run.took_ms);
+        row![verdict, scenario + upgrade(run), run.item.backend.name(), took, &run.said]
     });
-    let left = left_out(report).into_iter().map(|(reason, left)| PageLeft {
-        heading: format!("{} not run: {}", left.len(), reason.words()),
-        quiet: reason == LeftOutFor::Rotation,
-        lines: left.into_iter().map(line).collect(),
-    });
-    let (_, word) = gravest(report);
-    let class = match word {
-        "PASS" => "pass",
-        "INCONCLUSIVE" => "inconclusive",
-        _ => "fail",
-    };
-    context! {
-        word => word,
-        class => class,
-        counts => counts(report),
-        about => about(report),
-        summary => &report.summary,
-        rows => Serde(rows.collect::<Vec<_>>()),
-        left => Serde(left.collect::<Vec<_>>()),
-    }
+    let columns =
+        [("Verdict", Short), ("Scenario", Short), ("Backend", Short), ("Took", Number), ("Result", Prose)];
+    let runs = group![Table::new(&columns, rows).layout(Layout::Compact), not_run(report, usize::MAX)];
+    let (verdict, word) = gravest(report);
+    let head = group![Lead.text(counts(report)), Normal.text(about(report)), Small.text(&report.summary)];
+    group![
+        banner(verdict.unwrap_or(Verdict::Fail), word, Text::default(), head),
+        Main.titled("Last night, most serious results first", runs),
+    ]
 }

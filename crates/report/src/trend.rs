@@ -1,39 +1,36 @@
 //! Runs in the order of time: for a terminal, and as the index page of a folder of runs.
 
 use crate::chart::trend_line;
-use crate::{chart, number_format, sanitize, slo_labels};
-use minijinja::syntax::SyntaxConfig;
-use minijinja::value::Serde;
-use minijinja::{Environment, Value, context};
-use serde::Serialize;
-use std::fmt::Write;
-use vaultquake_model::{Change, FigureTrend, PastRun, ScenarioTrend, SuiteReport};
+use crate::document::SectionKind::Main;
+use crate::document::Shape::{Number, Prose, Short};
+use crate::document::Style::{Badge, Muted, Plain};
+use crate::document::{self, Block, Layout, Span, Table, Text, each, group, row};
+use crate::{labels, number_format, slo_labels, suite, summary_sentence};
+use vaultquake_model::{Change, FigureTrend, PastRun, ScenarioTrend, SuiteReport, Verdict};
 
-const TEMPLATE: &str = include_str!("templates/trend.html");
-const MACROS: &str = include_str!("templates/macros.html");
-const STYLE: &str = include_str!("templates/style.css");
+const METHOD: &str = "The band covers three deviations around the median of the earlier runs (scaled median absolute \
+    deviation). It needs at least five earlier runs. A ring marks a value that is inconclusive for another reason than \
+    being close to its promise: it is shown but not counted. Whether a change is better or worse depends on the promise.";
 
 /// One line for each metric. Ends with a line break.
 pub fn trends(trends: &[ScenarioTrend]) -> String {
-    let mut text = String::new();
-    for trend in trends {
-        let _ = writeln!(text, "\n{} ({})", trend.scenario, trend.conditions);
-        let _ =
-            writeln!(text, "  {:<20} {:>5} {:>14} {:>27}", "metric", "runs", "last", "range of earlier runs");
-        for row in &trend.figures {
-            let last = row.points.last().map_or(f64::NAN, |point| point.value);
-            let _ = writeln!(
-                text,
-                "  {:<20} {:>5} {:>14} {:>27}  {}",
-                row.id,
-                row.points.len(),
-                format!("{} {}", number_format::three_digits(last), row.unit),
-                band(row),
-                row.change.words()
-            );
-        }
-    }
-    sanitize::visible_lines(&text)
+    let columns = [
+        ("metric", Short),
+        ("runs", Number),
+        ("last", Number),
+        ("range of earlier runs", Number),
+        ("", Short),
+    ];
+    let row = |it: &FigureTrend| row![&it.id, it.points.len().to_string(), last(it), band(it), change(it)];
+    let sections = each(trends, |ScenarioTrend { scenario, conditions, figures, .. }| {
+        Main.titled(format!("{scenario} ({conditions})"), Table::new(&columns, figures.iter().map(row)))
+    });
+    document::terminal::render(&sections, false)
+}
+
+fn last(row: &FigureTrend) -> String {
+    let last = row.points.last().map_or(f64::NAN, |point| point.value);
+    format!("{} {}", number_format::three_digits(last), row.unit)
 }
 
 fn band(row: &FigureTrend) -> String {
@@ -45,96 +42,56 @@ fn band(row: &FigureTrend) -> String {
     )
 }
 
-#[derive(Serialize)]
-struct RunRow {
-    folder: String,
-    started: String,
-    scenario: String,
-    backend: String,
-    verdict: &'static str,
-    sentence: String,
-}
-
-#[derive(Serialize)]
-struct TrendRow {
-    id: String,
-    title: String,
-    runs: usize,
-    last: String,
-    band: String,
-    change: &'static str,
-    class: &'static str,
-    chart: Value,
-}
-
-#[derive(Serialize)]
-struct TrendSection {
-    scenario: String,
-    conditions: String,
-    rows: Vec<TrendRow>,
+fn change(row: &FigureTrend) -> Text {
+    let style = match row.change {
+        Change::Better => Badge(Verdict::Pass),
+        Change::Worse => Badge(Verdict::Fail),
+        Change::Other => Badge(Verdict::Inconclusive),
+        Change::NoneShown | Change::TooFewRuns | Change::NotCounted => Muted,
+    };
+    style.text(row.change.words())
 }
 
 /// The index page of a folder of runs: the last night, every run with its verdict and report, and every metric over
 /// time.
 pub fn index(runs: &[PastRun], trends: &[ScenarioTrend], suite: Option<&SuiteReport>) -> String {
-    let style = format!("{}{STYLE}", chart::style_sheet());
-    let sections: Vec<_> = trends.iter().enumerate().map(|(number, trend)| section(number, trend)).collect();
-    let rows: Vec<_> = runs.iter().rev().map(run_row).collect();
-    let suite = suite.map(crate::suite::page);
-    let style = Value::from_safe_string(style);
-    let page = context! { style => style, suite => suite, runs => Serde(rows), sections => Serde(sections) };
-    let page = render(&page)
-        // The template is compiled in, and a test renders it. If it fails all the same, the page says so.
-        .unwrap_or_else(|problem| {
-            format!(
-                "<!doctype html>\n<title>runs</title>\n<p>The page could not be rendered: {problem}.</p>\n"
-            )
-        });
-    sanitize::visible_lines(&page)
-}
-
-fn render(context: &Value) -> Result<String, minijinja::Error> {
-    let mut environment = Environment::new();
-    environment.set_syntax(SyntaxConfig::builder().trim_blocks(true).lstrip_blocks(true).build()?);
-    environment.add_template("macros.html", MACROS)?;
-    environment.add_template("trend.html", TEMPLATE)?;
-    environment.get_template("trend.html")?.render(context)
-}
-
-fn run_row(run: &PastRun) -> RunRow {
-    let result = &run.result;
-    RunRow {
-        folder: run.folder.clone(),
-        started: result.started_at.strftime("%Y-%m-%d %H:%M:%S").to_string(),
-        scenario: result.scenario.clone(),
-        backend: result.backend.clone(),
-        verdict: result.verdict.name(),
-        sentence: crate::summary_sentence::sentence(result, None),
-    }
-}
-
-fn section(number: usize, trend: &ScenarioTrend) -> TrendSection {
-    let rows = trend.figures.iter().enumerate().map(|(place, row)| {
-        let last = row.points.last().map_or(f64::NAN, |point| point.value);
-        TrendRow {
-            id: row.id.clone(),
-            title: slo_labels::title(&row.id),
-            runs: row.points.len(),
-            last: format!("{} {}", number_format::three_digits(last), row.unit),
-            band: band(row),
-            change: row.change.words(),
-            class: match row.change {
-                Change::Better => "pass",
-                Change::Worse => "fail",
-                Change::Other => "inconclusive",
-                Change::NoneShown | Change::TooFewRuns | Change::NotCounted => "quiet",
-            },
-            chart: Value::from_safe_string(trend_line(&format!("t{number}-{place}"), row)),
-        }
+    let rows = runs.iter().rev().map(|PastRun { folder, result, .. }| {
+        let text = result.started_at.strftime("%Y-%m-%d %H:%M:%S").to_string();
+        let (link, verdict) =
+            (Span::Link { folder: folder.clone(), text }, labels::badge(result.verdict, true));
+        row![link, &result.scenario, verdict, &result.backend, summary_sentence::sentence(result, None)]
     });
-    TrendSection {
-        scenario: trend.scenario.clone(),
-        conditions: trend.conditions.clone(),
-        rows: rows.collect(),
-    }
+    let columns = [
+        ("Started (UTC)", Short),
+        ("Scenario", Short),
+        ("Verdict", Short),
+        ("Backend", Short),
+        ("Result", Prose),
+    ];
+    let table = Table::new(&columns, rows).layout(Layout::Compact);
+    let page = group![
+        suite.map_or_else(|| Block::Title(format!("{} runs", runs.len())), suite::page),
+        Main.titled(format!("All {} runs in this folder, newest first", runs.len()), table),
+        each(trends.iter().enumerate(), |(number, trend)| section(number, trend)),
+        Block::Footer(METHOD),
+    ];
+    document::html::render("Metrics across runs", &page)
+}
+
+fn section(number: usize, trend: &ScenarioTrend) -> Block {
+    let rows = trend.figures.iter().enumerate().map(|(place, row)| {
+        let name = Plain.text(slo_labels::title(&row.id)) + Muted.text(&row.id);
+        let chart = Span::Block(Block::Svg(trend_line(&format!("t{number}-{place}"), row)));
+        row![name, row.points.len().to_string(), chart, last(row), band(row), change(row)]
+    });
+    let columns = [
+        ("Metric", Prose),
+        ("Runs", Number),
+        ("Over time", Short),
+        ("Last", Number),
+        ("Range of earlier runs", Number),
+        ("Last run", Short),
+    ];
+    let title = Plain.text(&trend.scenario) + " " + Muted.text(&trend.conditions);
+    Main.titled(title, Table::new(&columns, rows).layout(Layout::Compact))
 }

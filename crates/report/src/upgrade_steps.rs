@@ -1,18 +1,19 @@
 //! The rehearsal of an upgrade, for the person who decides about the real one. For every medium, without markup.
 
+use crate::document::Shape::{self, Number, Short};
 use crate::number_format;
 use vaultquake_model::{
     Account, ConfigurationChange, Rehearsal, RunResult, SnapshotFirst, UpgradeStep, Verdict,
 };
 
-pub const HEADINGS: [&str; 7] = [
-    "Step",
-    "Node",
-    "Version",
-    "Back after",
-    "Every voter healthy after",
-    "Longest outage",
-    "Served in the pause after",
+pub const COLUMNS: [(&str, Shape); 7] = [
+    ("Step", Short),
+    ("Node", Short),
+    ("Version", Short),
+    ("Back after", Number),
+    ("Every voter healthy after", Number),
+    ("Longest outage", Number),
+    ("Served in the pause after", Number),
 ];
 
 /// Whether the new version needs more than the old one.
@@ -58,7 +59,7 @@ pub fn meaning(rehearsal: &Rehearsal) -> &'static str {
     }
 }
 
-/// One row for each step, matching the headings.
+/// One row for each step, matching the columns.
 pub fn rows(rehearsal: &Rehearsal) -> Vec<Vec<String>> {
     rehearsal.steps.iter().map(row).collect()
 }

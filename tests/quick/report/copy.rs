@@ -18,13 +18,13 @@ fn the_upgrade_reports_look_as_reviewed() {
 #[test]
 fn the_report_begins_with_the_clients() {
     let no_go = upgrade_check::judge_rehearsal(&copy_facts(), &client_facts(vec![lost_access()]), &[], false);
-    insta::assert_snapshot!("clients-no-go.markdown", report::upgrade_report_markdown(&no_go));
+    insta::assert_snapshot!("clients-no-go.markdown", report::rehearsal_markdown(&no_go));
     let mut hostile = lost_access();
     hostile.path = "<b>@everyone</b>".into();
     let upgrade = upgrade_check::judge_rehearsal(&copy_facts(), &client_facts(vec![hostile]), &[], false);
     assert!(
-        !report::upgrade_report_html(&upgrade).contains("<b>")
-            && !report::upgrade_report_markdown(&upgrade).contains("@everyone")
+        !report::rehearsal_html(&upgrade).contains("<b>")
+            && !report::rehearsal_markdown(&upgrade).contains("@everyone")
     );
 }
 

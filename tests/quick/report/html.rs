@@ -21,7 +21,7 @@ fn every_page_names_everything_and_fetches_nothing() {
         }
         let command = result.command.replace('/', "&#x2f;");
         assert!(page.contains(&command), "{name} lacks the command that repeats it");
-        assert!(page.contains("Rendered by Vaultquake"), "{name} was not laid out by its templates");
+        assert!(page.contains("Rendered by Vaultquake"), "{name} lacks its footer");
         self_contained(name, &page);
         balanced(name, &page);
     }
@@ -164,7 +164,7 @@ fn no_text_from_outside_becomes_markup() {
     assert!(page.contains("&lt;script&gt;alert(1)"), "the evidence is shown as text");
     assert!(!page.contains("<script") && !page.contains("<svg onload"));
     assert!(!page.contains('\u{1b}') && !page.contains('\u{202e}'));
-    assert!(page.contains("Rendered by Vaultquake"), "it was laid out by its templates");
+    assert!(page.contains("Rendered by Vaultquake"), "the page is complete");
     balanced("hostile", &page);
 }
 

@@ -124,7 +124,7 @@ fn the_index_leads_to_each_run_of_the_night() {
     }
     assert!(!page.contains("<script"), "{page}");
     assert!(page.contains("Vaultquake failed") && page.contains("ramp on docker: it takes about 4m38s"));
-    assert!(page.contains("<header class=\"fail\">"));
+    assert!(page.contains("<header class=\"verdict fail\">"));
 }
 
 #[test]

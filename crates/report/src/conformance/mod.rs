@@ -1,14 +1,10 @@
 //! A conformance result for people and for CI: terminal, JUnit, Markdown, and one HTML page with the matrix.
 
 mod junit;
-mod markdown;
-mod page;
-mod terminal;
+mod reports;
 
 pub use junit::junit;
-pub use markdown::markdown;
-pub use page::html;
-pub use terminal::terminal;
+pub use reports::{html, markdown, terminal};
 
 use vaultquake_model::{CaseOutcome, CaseResult, CaseStatus, ServerConformance};
 

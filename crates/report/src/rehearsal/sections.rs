@@ -1,22 +1,22 @@
-//! The sections of the upgrade report without any markup.
+//! The sections of a rehearsal's report.
 
-use super::section::{Section, Shape};
+use super::topic::{Rank, Topic};
 use super::{clients, evidence};
+use crate::document::Shape::{Prose, Short};
+use crate::document::Table;
 use vaultquake_model::{
     ChangeReport, CopyFinding, EditRow, NotTested, RehearsalReport, Rehearsed, UpgradeReport, Verdict,
 };
 
-/// All sections that have something to say.
-pub(super) fn sections(whole: &RehearsalReport) -> Vec<Section> {
+pub(super) fn sections(whole: &RehearsalReport) -> Vec<Topic> {
     let (report, is_upgrade) = (&whole.copy, whole.rehearsed == Rehearsed::Upgrade);
     let mut sections = vec![against(whole)];
-    sections.extend(clients::log(whole).map(Section::first));
+    sections.extend(clients::log(whole).map(|log| log.ranked(Rank::Summary)));
     sections.extend([not_tested(report), attention(report, is_upgrade)]);
     sections.extend(is_upgrade.then(|| way_back(report)));
     sections.extend(whole.change.as_ref().map(edits));
     sections.extend(clients::sections(whole));
     sections.extend(evidence::sections(whole));
-    sections.retain(|section| !section.rows.is_empty() || section.columns.is_empty());
     sections
 }
 
@@ -25,7 +25,7 @@ fn findings(report: &UpgradeReport, wanted: impl Fn(&CopyFinding) -> bool) -> Ve
     findings.map(|finding| vec![finding.what.clone(), finding.advice.clone()]).collect()
 }
 
-fn against(whole: &RehearsalReport) -> Section {
+fn against(whole: &RehearsalReport) -> Topic {
     let report = &whole.copy;
     let intro = match whole
         .clients
@@ -35,13 +35,13 @@ fn against(whole: &RehearsalReport) -> Section {
         true => "Mend each of these, or accept it with --accept, and rehearse again.",
         false => "",
     };
-    let columns = [("Finding", Shape::Text), ("What to do", Shape::Text)];
+    let columns = [("Finding", Prose), ("What to do", Prose)];
     let rows = findings(report, |finding| finding.verdict != Verdict::Pass);
-    Section { rows, decides: true, ..Section::new("Why not", intro, &columns).first() }
+    Topic::new("Why not", intro, Table::new(&columns, rows)).ranked(Rank::Decisive)
 }
 
-fn not_tested(report: &UpgradeReport) -> Section {
-    let columns = [("Not tested", Shape::Text), ("Used by", Shape::Text), ("How to test it", Shape::Text)];
+fn not_tested(report: &UpgradeReport) -> Topic {
+    let columns = [("Not tested", Prose), ("Used by", Prose), ("How to test it", Prose)];
     let row = |part: &NotTested| {
         let used_by = match part.used_by.len() {
             0 => String::new(),
@@ -57,20 +57,21 @@ fn not_tested(report: &UpgradeReport) -> Section {
     };
     let intro = "The copy had no network, so that it could not touch production. The following parts can fail although \
                  everything else works.";
-    Section::new("Not tested", intro, &columns).with(report.not_tested.iter().map(row).collect()).first()
+    Topic::new("Not tested", intro, Table::new(&columns, report.not_tested.iter().map(row)))
+        .ranked(Rank::Summary)
 }
 
-fn attention(report: &UpgradeReport, is_upgrade: bool) -> Section {
-    let columns = [("Change", Shape::Text), ("What to do", Shape::Text)];
+fn attention(report: &UpgradeReport, is_upgrade: bool) -> Topic {
+    let columns = [("Change", Prose), ("What to do", Prose)];
     let rows = findings(report, |finding| finding.verdict == Verdict::Pass);
     let (title, intro) = match is_upgrade {
         true => ("Before the upgrade", "These changes do not prevent the upgrade, but need a look."),
         false => ("Before the change", "None of this prevents it."),
     };
-    Section::new(title, intro, &columns).with(rows).first()
+    Topic::new(title, intro, Table::new(&columns, rows)).ranked(Rank::Summary)
 }
 
-fn edits(change: &ChangeReport) -> Section {
+fn edits(change: &ChangeReport) -> Topic {
     let row = |row: &EditRow| {
         let outcome = match (row.verdict, &row.accepted) {
             (_, Some(_)) => "accepted",
@@ -85,15 +86,10 @@ fn edits(change: &ChangeReport) -> Section {
         "Entries of the store that were written: {}. Each belongs to one of these edits.",
         change.entries
     );
-    let columns = [
-        ("Outcome", Shape::Short),
-        ("Edit", Shape::Text),
-        ("Before → after", Shape::Text),
-        ("Why", Shape::Text),
-    ];
-    Section::new("What the change touched", intro, &columns).with(change.edits.iter().map(row).collect())
+    let columns = [("Outcome", Short), ("Edit", Prose), ("Before → after", Prose), ("Why", Prose)];
+    Topic::new("What the change touched", intro, Table::new(&columns, change.edits.iter().map(row)))
 }
 
-fn way_back(report: &UpgradeReport) -> Section {
-    Section::new("Way back", report.way_back.said.clone(), &[]).first()
+fn way_back(report: &UpgradeReport) -> Topic {
+    Topic::new("Way back", report.way_back.said.clone(), Table::default()).ranked(Rank::Summary)
 }

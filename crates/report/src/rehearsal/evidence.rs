@@ -1,14 +1,15 @@
 //! The sections for the engineer: each part of the cluster before and after, the steps, and what changed.
 
-use super::section::Shape::{Number, Short, Text};
-use super::section::{Section, bytes};
-use crate::number_format;
+use super::topic::Topic;
+use crate::document::Shape::{Number, Prose, Short};
+use crate::document::Table;
+use crate::number_format::{self, bytes};
 use vaultquake_model::{
     AttemptRow, CopyStage, CopyStep, CountRow, KmsOpening, KmsOutcome, KmsRequests, LogLevel, LogRow,
     RehearsalReport, SecretsRow, Seen, SettingsChange, ThingRow, UpgradeReport, Verdict,
 };
 
-pub(super) fn sections(whole: &RehearsalReport) -> Vec<Section> {
+pub(super) fn sections(whole: &RehearsalReport) -> Vec<Topic> {
     let report = &whole.copy;
     let mut sections = vec![
         things(report, whole.clients.as_ref().map_or(&[], |clients| &clients.things_used)),
@@ -35,7 +36,7 @@ fn seen(seen: Seen, is_used: bool) -> &'static str {
 }
 
 /// `used` has the places of the rows that clients used.
-fn things(report: &UpgradeReport, used: &[usize]) -> Section {
+fn things(report: &UpgradeReport, used: &[usize]) -> Topic {
     let mut rows: Vec<(usize, &ThingRow)> = report.things.iter().enumerate().collect();
     // What needs a look comes first.
     rows.sort_by_key(|(_, row)| match row.verdict {
@@ -65,13 +66,13 @@ fn things(report: &UpgradeReport, used: &[usize]) -> Section {
     };
     let columns = [
         ("Part", Short),
-        ("Path", Text),
+        ("Path", Prose),
         ("Type", Short),
         ("Before", Short),
         ("After", Short),
-        ("Why", Text),
+        ("Why", Prose),
     ];
-    Section::new("What your cluster contains", intro, &columns).with(rows.into_iter().map(row).collect())
+    Topic::new("What your cluster contains", intro, Table::new(&columns, rows.into_iter().map(row)))
 }
 
 fn stage(stage: CopyStage) -> &'static str {
@@ -83,7 +84,7 @@ fn stage(stage: CopyStage) -> &'static str {
     }
 }
 
-fn steps(report: &UpgradeReport) -> Section {
+fn steps(report: &UpgradeReport) -> Topic {
     let time = |ms: Option<f64>, none: &str| ms.map_or_else(|| none.to_owned(), number_format::duration);
     let row = |step: &CopyStep| {
         let outage = match (step.outage_ms, &step.outage_of) {
@@ -112,10 +113,10 @@ fn steps(report: &UpgradeReport) -> Section {
         ("Peak memory", Number),
     ];
     let intro = report.load.as_ref().map(|load| format!("Load: {}", load.said)).unwrap_or_default();
-    Section::new("Step by step", intro, &columns).with(report.steps.iter().map(row).collect())
+    Topic::new("Step by step", intro, Table::new(&columns, report.steps.iter().map(row)))
 }
 
-fn secrets(report: &UpgradeReport) -> Section {
+fn secrets(report: &UpgradeReport) -> Topic {
     let row = |row: &SecretsRow| {
         let counts =
             [row.compared, row.same, row.compared - row.same, row.not_compared].map(number_format::count);
@@ -125,25 +126,25 @@ fn secrets(report: &UpgradeReport) -> Section {
         cells
     };
     let columns = [
-        ("Mount", Text),
+        ("Mount", Prose),
         ("Compared", Number),
         ("Same", Number),
         ("Different", Number),
         ("Not compared", Number),
-        ("First that differ", Text),
+        ("First that differ", Prose),
     ];
     let intro = "Values were compared by digests with a random key that no longer exists.";
-    Section::new("Secrets", intro, &columns).with(report.secrets.iter().map(row).collect())
+    Topic::new("Secrets", intro, Table::new(&columns, report.secrets.iter().map(row)))
 }
 
-fn counts(report: &UpgradeReport) -> Section {
+fn counts(report: &UpgradeReport) -> Topic {
     let number = |number: Option<u64>| number.map_or_else(|| "unknown".to_owned(), number_format::count);
     let row = |row: &CountRow| vec![row.what.clone(), number(row.before), number(row.after)];
-    let columns = [("Number of", Text), ("Before", Number), ("After", Number)];
-    Section::new("Numbers", "", &columns).with(report.counts.iter().map(row).collect())
+    let columns = [("Number of", Prose), ("Before", Number), ("After", Number)];
+    Topic::new("Numbers", "", Table::new(&columns, report.counts.iter().map(row)))
 }
 
-fn changes(report: &UpgradeReport) -> Section {
+fn changes(report: &UpgradeReport) -> Topic {
     let (changed, compared) =
         (number_format::count(report.answers_changed), number_format::count(report.answers_compared));
     let intro = format!("{changed} of {compared} answers about settings differ afterwards.");
@@ -154,14 +155,15 @@ fn changes(report: &UpgradeReport) -> Section {
         };
         vec![format!("{}{further}", change.path), change.change.clone()]
     };
-    let rows = report.changes.iter().map(row).collect();
-    let mut section = Section::new("Changed settings", intro, &[("Path", Text), ("Change", Text)]).with(rows);
+    let rows = report.changes.iter().map(row);
+    let mut section =
+        Topic::new("Changed settings", intro, Table::new(&[("Path", Prose), ("Change", Prose)], rows));
     let shown: u64 = report.changes.iter().map(|change| change.further + 1).sum();
-    section.more += report.answers_changed.saturating_sub(shown) as usize;
+    section.table.left_out += report.answers_changed.saturating_sub(shown) as usize;
     section
 }
 
-fn logs(report: &UpgradeReport) -> Section {
+fn logs(report: &UpgradeReport) -> Topic {
     let row = |row: &LogRow| {
         let level = match row.level {
             LogLevel::Warning => "warning",
@@ -181,31 +183,31 @@ fn logs(report: &UpgradeReport) -> Section {
         ]
     };
     let columns =
-        [("Level", Short), ("Message", Text), ("Times", Number), ("Nodes", Short), ("What it means", Text)];
+        [("Level", Short), ("Message", Prose), ("Times", Number), ("Nodes", Short), ("What it means", Prose)];
     let intro = format!(
         "Only the new version logs these. {} further new lines are usual after a restart or without a network.",
         number_format::count(report.logs_usual)
     );
-    Section::new("New log messages", intro, &columns).with(report.logs.iter().map(row).collect())
+    Topic::new("New log messages", intro, Table::new(&columns, report.logs.iter().map(row)))
 }
 
 /// The proof of isolation, and what the copy would have done to the world.
-fn sandbox(report: &UpgradeReport) -> Section {
+fn sandbox(report: &UpgradeReport) -> Topic {
     let mut intro = report.isolation.clone();
     if report.attempts.is_empty() {
-        return Section::new("The sandbox", intro, &[]);
+        return Topic::new("The sandbox", intro, Table::default());
     }
     intro.push_str(" None of the following attempts got out.");
     let row = |row: &AttemptRow| {
-        let stages: Vec<&str> = row.stages.iter().map(|of| stage(*of)).collect();
+        let stages: Vec<&str> = row.stages.iter().map(|it| stage(*it)).collect();
         vec![row.what.clone(), row.by.clone(), number_format::count(row.times), stages.join(", ")]
     };
-    let columns = [("The copy tried to", Text), ("By", Text), ("Times", Number), ("During", Text)];
-    Section::new("The sandbox", intro, &columns).with(report.attempts.iter().map(row).collect())
+    let columns = [("The copy tried to", Prose), ("By", Prose), ("Times", Number), ("During", Prose)];
+    Topic::new("The sandbox", intro, Table::new(&columns, report.attempts.iter().map(row)))
 }
 
 /// Every request that the copy sent to its KMS.
-fn opening(opening: &KmsOpening) -> Section {
+fn opening(opening: &KmsOpening) -> Topic {
     let row = |row: &KmsRequests| {
         let outcome = match row.outcome {
             KmsOutcome::Passed => "passed",
@@ -223,12 +225,12 @@ fn opening(opening: &KmsOpening) -> Section {
         number_format::duration(opening.open_ms)
     );
     let columns =
-        [("Request", Text), ("Outcome", Short), ("Times", Number), ("First, UTC", Short), ("Last", Short)];
-    Section::new("The opening to the KMS", intro, &columns).with(opening.requests.iter().map(row).collect())
+        [("Request", Prose), ("Outcome", Short), ("Times", Number), ("First, UTC", Short), ("Last", Short)];
+    Topic::new("The opening to the KMS", intro, Table::new(&columns, opening.requests.iter().map(row)))
 }
 
-fn kept(report: &UpgradeReport) -> Section {
-    let rows = report.kept.iter().map(|kept| vec![kept.clone()]).collect();
+fn kept(report: &UpgradeReport) -> Topic {
+    let rows = report.kept.iter().map(|kept| vec![kept.clone()]);
     let intro = "These parts of the copy were not removed. They contain your production data.";
-    Section::new("Kept", intro, &[("What", Text)]).with(rows)
+    Topic::new("Kept", intro, Table::new(&[("What", Prose)], rows))
 }

@@ -1,18 +1,19 @@
 //! The sections about the clients: what became of the audit logs, every response that differs, and the operator's checks.
 
-use super::section::Section;
-use super::section::Shape::{Number, Short, Text};
+use super::topic::Topic;
+use crate::document::Shape::{Number, Prose, Short};
+use crate::document::Table;
 use crate::number_format::{count, counted};
 use vaultquake_model::{
     CheckRun, ClientReport, DifferenceRow, Effect, LogFate, RehearsalReport, ResponseSeen,
 };
 
-pub(super) fn sections(report: &RehearsalReport) -> Vec<Section> {
+pub(super) fn sections(report: &RehearsalReport) -> Vec<Topic> {
     let clients = report.clients.iter().flat_map(|clients| [affected(clients), responses(clients)]);
     clients.chain([checks(&report.checks)]).collect()
 }
 
-pub(super) fn log(report: &RehearsalReport) -> Option<Section> {
+pub(super) fn log(report: &RehearsalReport) -> Option<Topic> {
     let log = report.clients.as_ref()?.log.as_ref()?;
     // Rounded down, so that 100 % is all.
     let share = |times: u64| format!("{} %", (times * 1000 / log.requests.max(1)) as f64 / 10.0);
@@ -49,8 +50,8 @@ pub(super) fn log(report: &RehearsalReport) -> Option<Section> {
     let rows: Vec<_> = rest
         .map(|(fate, times)| vec![why(*fate).to_owned(), format!("{} ({})", count(*times), share(*times))])
         .collect();
-    let columns: &[_] = if rows.is_empty() { &[] } else { &[("The rest", Text), ("Requests", Number)] };
-    Some(Section::new("The audit log", intro, columns).with(rows))
+    let columns: &[_] = if rows.is_empty() { &[] } else { &[("The rest", Prose), ("Requests", Number)] };
+    Some(Topic::new("The audit log", intro, Table::new(columns, rows)))
 }
 
 fn why(fate: LogFate) -> &'static str {
@@ -85,14 +86,14 @@ pub(super) fn in_short(clients: &ClientReport) -> Vec<String> {
     [("Refused", &clients.losing), ("More access", &clients.gaining)].into_iter().filter_map(line).collect()
 }
 
-fn affected(clients: &ClientReport) -> Section {
+fn affected(clients: &ClientReport) -> Topic {
     let rows = [("lose access", &clients.losing), ("gain access", &clients.gaining)].into_iter();
     let rows =
         rows.flat_map(|(what, names)| names.iter().map(move |name| vec![name.clone(), what.to_owned()]));
-    Section::new("Clients concerned", "", &[("Client", Text), ("Would", Short)]).with(rows.collect())
+    Topic::new("Clients concerned", "", Table::new(&[("Client", Prose), ("Would", Short)], rows))
 }
 
-fn responses(clients: &ClientReport) -> Section {
+fn responses(clients: &ClientReport) -> Topic {
     let response = |seen: &ResponseSeen| match seen.status {
         0 => "the connection is closed".to_owned(),
         status => format!("{status} {}", seen.error).trim_end().to_owned(),
@@ -133,19 +134,24 @@ fn responses(clients: &ClientReport) -> Section {
             count(clients.represented)
         );
     }
-    let columns =
-        [("Access", Short), ("Client", Text), ("Request", Text), ("Before → after", Text), ("Rule", Text)];
+    let columns = [
+        ("Access", Short),
+        ("Client", Prose),
+        ("Request", Prose),
+        ("Before → after", Prose),
+        ("Rule", Prose),
+    ];
     let columns: &[_] = if clients.differences.is_empty() { &[] } else { &columns };
     let mut section =
-        Section::new("Responses", intro, columns).with(clients.differences.iter().map(row).collect());
-    section.more += clients.differences_left_out as usize;
+        Topic::new("Responses", intro, Table::new(columns, clients.differences.iter().map(row)));
+    section.table.left_out += clients.differences_left_out as usize;
     section
 }
 
-fn checks(checks: &[CheckRun]) -> Section {
+fn checks(checks: &[CheckRun]) -> Topic {
     let ended =
         |code: Option<i32>| code.map_or("no end in time".to_owned(), |code| format!("exit code {code}"));
     let row = |(number, run): (u32, &CheckRun)| vec![number.to_string(), ended(run.before), ended(run.after)];
     let columns = [("Check", Short), ("Before", Short), ("After", Short)];
-    Section::new("Your checks", "", &columns).with((1..).zip(checks).map(row).collect())
+    Topic::new("Your checks", "", Table::new(&columns, (1..).zip(checks).map(row)))
 }

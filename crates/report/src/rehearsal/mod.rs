@@ -1,0 +1,95 @@
+//! The report of a rehearsal on the copy of one particular cluster. All formats show the same sections in the same order:
+//! the decision, what speaks against it, what was not tested, then the evidence.
+
+mod clients;
+mod evidence;
+mod sections;
+mod topic;
+
+use crate::document::ParagraphKind::{Lead, Normal};
+use crate::document::Style::Strong;
+use crate::document::{self, Block, Format, banner, each, group, list};
+use vaultquake_model::{RehearsalReport, Rehearsed, UpgradeReport, Verdict};
+
+pub fn rehearsal_html(whole: &RehearsalReport) -> String {
+    let report = &whole.copy;
+    let meaning = Normal.text(match report.verdict {
+        Verdict::Pass => "Read what was not tested before you decide.",
+        Verdict::Fail => "This would happen to your cluster.",
+        Verdict::Inconclusive => "This rehearsal does not show that it is safe.",
+    });
+    let clients = whole.clients.as_ref().map(clients::in_short).unwrap_or_default();
+    let head = group![Lead.text(&report.headline), if clients.is_empty() { meaning } else { list(clients) }];
+    let head = banner(report.verdict, word(report), title(whole).into(), head);
+    let page = group![head, Block::Facts(about(report)), body(whole, Format::Html)];
+    document::html::render(&format!("{}: {}", word(report), title(whole)), &page)
+}
+
+/// For a ticket or a pull request.
+pub fn rehearsal_markdown(whole: &RehearsalReport) -> String {
+    let report = &whole.copy;
+    let headline = Lead.text(Strong.text(&report.headline));
+    let head = banner(report.verdict, &format!("{}:", word(report)), title(whole).into(), headline);
+    let text = group![head, body(whole, Format::Markdown), Block::Facts(about(report))];
+    document::markdown::render(&text, document::markdown::CHARACTERS_MAX)
+}
+
+/// Ends with a line break.
+pub fn rehearsal_terminal(whole: &RehearsalReport, colour: bool) -> String {
+    let report = &whole.copy;
+    let head = banner(report.verdict, word(report), Strong.text(title(whole)), Lead.text(&report.headline));
+    document::terminal::render(&group![head, body(whole, Format::Terminal)], colour)
+}
+
+fn body(whole: &RehearsalReport, format: Format) -> Block {
+    each(sections::sections(whole), |topic| topic.section(format).into())
+}
+
+/// The report of a rehearsal without clients, as a page.
+pub fn copy_html(report: &UpgradeReport) -> String {
+    rehearsal_html(&report.clone().into())
+}
+
+/// The report of a rehearsal without clients, in Markdown.
+pub fn copy_markdown(report: &UpgradeReport) -> String {
+    rehearsal_markdown(&report.clone().into())
+}
+
+/// The report of a rehearsal without clients, for a terminal.
+pub fn copy_terminal(report: &UpgradeReport, colour: bool) -> String {
+    rehearsal_terminal(&report.clone().into(), colour)
+}
+
+fn word(report: &UpgradeReport) -> &'static str {
+    match report.verdict {
+        Verdict::Pass => "GO",
+        Verdict::Fail => "NO-GO",
+        Verdict::Inconclusive => "INCONCLUSIVE",
+    }
+}
+
+fn title(report: &RehearsalReport) -> String {
+    let (from, to) = (&report.copy.from, &report.copy.to);
+    match report.rehearsed {
+        Rehearsed::Change => format!("A change on {} {}", from.product, from.version),
+        _ => format!("{} {} → {} {}", from.product, from.version, to.product, to.version),
+    }
+}
+
+/// Names and values for the top of the report.
+fn about(report: &UpgradeReport) -> Vec<(&'static str, String)> {
+    const TIME: &str = "%Y-%m-%d %H:%M UTC";
+    let began = report.began_at.strftime(TIME).to_string();
+    let mut about = vec![("Rehearsed", began), ("Took", crate::number_format::duration(report.took_ms))];
+    about.push(("Snapshot", crate::number_format::bytes(report.snapshot_bytes)));
+    if let Some(taken) = report.snapshot_taken_at {
+        about.push(("Snapshot taken", taken.strftime(TIME).to_string()));
+    }
+    if let Some(ms) = report.restore_ms {
+        about.push(("Restored in", crate::number_format::duration(ms)));
+    }
+    if report.paths_hidden {
+        about.push(("Paths", "replaced by tokens".to_owned()));
+    }
+    about
+}

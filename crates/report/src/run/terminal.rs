@@ -1,0 +1,195 @@
+//! The result of one run, or of several, for a terminal.
+
+use super::sections;
+use crate::document::ParagraphKind::{Hanging, Lead, Line, Normal};
+use crate::document::Shape::{Number, Prose, Short};
+use crate::document::Style::{Badge, Muted, Plain, Strong};
+use crate::document::terminal::{COLUMNS, fit, render};
+use crate::document::{Block, Row, Table, Text, banner, each, group, indented, list, more, row};
+use crate::number_format::{count, counted, duration};
+use crate::{alerts, labels, notable, result_rows, summary_sentence, upgrade_steps, violations};
+use unicode_width::UnicodeWidthStr;
+use vaultquake_model::{ALERTED_ROW, Failover, InvariantId, ObjectiveId, RunResult, TRAFFIC_ROW, Verdict};
+
+const SCENARIO_COLUMNS: usize = 40;
+const KINDS_MAX: usize = 5;
+const EVIDENCE_LINES_MAX: usize = 3;
+const LINES_MAX: usize = 20;
+const FAILOVERS_MAX: usize = 8;
+
+/// One run: verdict, summary, reasons, table, violations and failovers. Ends with a line break.
+pub fn terminal(result: &RunResult, colour: bool) -> String {
+    let about = format!("backend {}, seed {}, {}", result.backend, result.seed, duration(result.duration_ms));
+    let title = Strong.text(fit(&result.scenario, SCENARIO_COLUMNS)) + "  " + Muted.text(about);
+    let (reasons, alerts) = (result_rows::reasons(result), alerts::findings(result));
+    let head = group![
+        Lead.text(summary_sentence::sentence(result, None)),
+        list(reasons.iter().take(LINES_MAX).map(|reason| Strong.text(reason))),
+        more(reasons.len(), LINES_MAX, "reasons in the report"),
+        upgrade(result),
+    ];
+    let inherited = result.invariants.iter().flat_map(|row| &row.metrics).flat_map(|it| &it.inherited);
+    let details = group![
+        violated(result),
+        each(inherited, |finding| Hanging.text(Strong.text(finding.to_string()))),
+        each(alerts.iter().take(LINES_MAX), |finding| Hanging.text(Strong.text(finding))),
+        more(alerts.len(), LINES_MAX, "alerts in the report"),
+        each(notable::failovers(result, FAILOVERS_MAX), failover),
+        Normal.text(notable::all_failovers(result, FAILOVERS_MAX).unwrap_or_default()),
+    ];
+    let head = banner(result.verdict, labels::verdict_word(result.verdict), title, head);
+    render(&group![head, Block::Gap, promises(result), indented(2, details)], colour)
+}
+
+/// One line for each step of an upgrade, below GO or NO-GO.
+fn upgrade(result: &RunResult) -> Option<Block> {
+    let upgrade = result.rehearsal.as_ref()?;
+    let steps = each(upgrade_steps::rows(upgrade).iter().take(LINES_MAX), |row| {
+        let [step, node, version, back, whole, outage, served] = &row[..] else { return group![] };
+        Hanging.text(format!(
+            "{step} {node}: {version}; back after {back}, every voter healthy after {whole}; longest outage \
+             {outage}; served after that: {served}"
+        ))
+    });
+    let headline = format!("rehearsal: {}", upgrade_steps::headline(result, upgrade));
+    Some(group![
+        Block::Gap,
+        Hanging.text(Badge(result.verdict).text(headline)),
+        Hanging.text(upgrade_steps::snapshot(upgrade).unwrap_or_default()),
+        steps,
+        Hanging.text(upgrade_steps::usage(result).unwrap_or_default()),
+    ])
+}
+
+/// One line for each of several runs, and the counts at the end.
+pub fn terminal_many(results: &[RunResult], colour: bool) -> String {
+    let rows = results.iter().map(|result| {
+        let word = Badge(result.verdict).text(format!("{:<12}", labels::verdict_word(result.verdict)));
+        let why = result_rows::reasons(result).into_iter().next();
+        let why = why.unwrap_or_else(|| summary_sentence::sentence(result, None));
+        row![word, &result.scenario, format!("{:>9}", duration(result.duration_ms)), Muted.text(why)]
+    });
+    let mut table = Table::new(&[("", Short), ("", Short), ("", Number), ("", Prose)], rows);
+    let widest =
+        |column: usize| table.rows.iter().map(|row| row.cells[column].unstyled().width()).fold(0, usize::max);
+    let (name, took) = (widest(1).min(28), widest(2));
+    table.widths_max = vec![12, name, took, COLUMNS.saturating_sub(12 + name + took + 6)];
+    let [passed, failed, open] = [Verdict::Pass, Verdict::Fail, Verdict::Inconclusive]
+        .map(|verdict| results.iter().filter(|result| result.verdict == verdict).count());
+    let all = counted(results.len() as u64, "scenario");
+    let counts = format!("{all}: {passed} passed, {failed} failed, {open} inconclusive");
+    render(&group![table, Line.text(counts)], colour)
+}
+
+const ID_COLUMNS: usize = 20;
+/// People look up ids, so a long one is shown in full and takes its room from the interval.
+const ID_COLUMNS_MAX: usize = 25;
+
+fn promises(result: &RunResult) -> Block {
+    if result_rows::nothing_was_judged(result) {
+        return Line.text("  Nothing was judged: there is no objective and no invariant with data.");
+    }
+    let rows = rows(result);
+    let ids = rows.iter().map(|row| row.id.width()).filter(|width| *width <= ID_COLUMNS_MAX);
+    let id_width = ids.fold(ID_COLUMNS, usize::max);
+    let rows = rows.into_iter().map(|Promise { id, gating, cells, verdict, note }| {
+        let (mark, style) = if gating { ('*', Strong) } else { (' ', Plain) };
+        let cells = [format!("{mark} {}", fit(&id, id_width))].into_iter().chain(cells);
+        let cells = cells.map(|cell| style.text(cell)).chain([verdict]).collect();
+        // An expectation of the scenario's own is a sentence, which the column cuts off.
+        let note = match note {
+            _ if id.width() <= id_width => note,
+            _ if note.is_empty() => id,
+            _ => format!("{id}: {note}"),
+        };
+        Row { cells, note, group: None }
+    });
+    let columns = [
+        ("  promise", Short),
+        ("limit", Short),
+        ("measured", Short),
+        ("interval", Short),
+        ("samples", Number),
+        ("verdict", Short),
+    ];
+    // With the blanks between them, the columns fill the line.
+    let widths_max = vec![id_width + 2, 12, 14, 41 - id_width, 8, 12];
+    let unexercised = result_rows::unexercised(result);
+    let untested = |(id, reason): &(String, String)| Hanging.text(Muted.text(format!("{id}: {reason}")));
+    let legend = group![
+        Line.text(Muted.text("* decides the verdict; the other rows are shown for information")),
+        Normal.text(Muted.text(result_rows::without_limits(result).unwrap_or_default())),
+        (!unexercised.is_empty()).then(|| Line.text(Muted.text("not tested by this scenario:"))),
+        indented(2, each(unexercised.iter().take(LINES_MAX), untested)),
+        more(unexercised.len(), LINES_MAX, "of them in the report"),
+    ];
+    group![Table { widths_max, ..Table::new(&columns, rows) }, indented(2, legend)]
+}
+
+/// An objective or an invariant.
+struct Promise {
+    id: String,
+    gating: bool,
+    /// Limit, measured, interval and samples.
+    cells: [String; 4],
+    verdict: Text,
+    note: String,
+}
+
+/// Deciding rows come first.
+fn rows(result: &RunResult) -> Vec<Promise> {
+    let objectives = result_rows::objectives(result).into_iter().map(|row| {
+        // A deciding row that passes still names the worst of its routes.
+        let names_a_part = row.gating && row.parts.iter().any(|part| row.note.starts_with(&part.name));
+        let explained =
+            [ObjectiveId::FailoverTakeover.name(), ObjectiveId::ClientStartup.name(), TRAFFIC_ROW];
+        let has_note = row.verdict != Verdict::Pass || names_a_part || explained.contains(&row.id.as_str());
+        let verdict = if row.has_limit { row.verdict } else { Verdict::Inconclusive };
+        Promise {
+            id: row.id,
+            gating: row.gating,
+            cells: [row.promised, row.measured, row.interval, row.sample_count],
+            verdict: labels::badge_style(verdict, row.gating).text(row.verdict_word),
+            note: if has_note { row.note } else { String::new() },
+        }
+    });
+    let invariants = result_rows::invariants(result).into_iter().map(|row| {
+        let nothing = row.checked == 0 && row.violations.is_empty();
+        let measured = if nothing { "no data".to_owned() } else { violations::counted(row) };
+        // The note of `no-leak` says what was not measured.
+        let has_note = row.verdict != Verdict::Pass || row.id == InvariantId::NoLeak.name();
+        Promise {
+            id: row.id.clone(),
+            gating: row.gating,
+            cells: ["always".to_owned(), measured, String::new(), count(row.checked)],
+            verdict: labels::badge_style(row.verdict, row.gating).text(row.verdict.name()),
+            note: if has_note { row.note.clone() } else { String::new() },
+        }
+    });
+    let mut rows = Vec::from_iter(objectives.chain(invariants));
+    rows.sort_by_key(|row| !row.gating);
+    rows
+}
+
+/// Without the violations of incidents, which the note of `alerts` has.
+fn violated(result: &RunResult) -> Block {
+    let rows = result_rows::invariants(result).into_iter();
+    each(rows.filter(|row| !row.violations.is_empty() && row.id != ALERTED_ROW), |row| {
+        let heading = Hanging.text(Strong.text(format!("{}: {}", row.id, result_rows::invariant_line(row))));
+        group![Block::Gap, heading, sections::violations(row, KINDS_MAX, EVIDENCE_LINES_MAX, "the report")]
+    })
+}
+
+fn failover(failover: &Failover) -> Block {
+    let Failover { fault, phases_ms: phases, resolution_ms, .. } = failover;
+    let steps = sections::in_order([
+        ("first error", phases.first_error),
+        ("elected", phases.elected),
+        ("active", phases.active),
+        ("first read", phases.first_read),
+        ("first write", phases.first_write),
+        ("every voter healthy", phases.redundant),
+    ]);
+    let steps = steps.map(|(name, time)| format!("{name} {time}")).join(" → ");
+    Hanging.text(format!("failover after {fault}: {steps} (±{})", duration(*resolution_ms)))
+}
