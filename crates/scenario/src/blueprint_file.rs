@@ -53,7 +53,7 @@ pub(super) fn find_blueprint_at(
             }
         };
     }
-    let folder = checker.source.path.parent().unwrap_or(Path::new(""));
+    let folder = checker.source.folder();
     let source = Source::read(&folder.join(name)).map_err(|error| {
         let message = format!("the blueprint `{}`: {}", shorten(name), error.message);
         let help = error.help.replace(&format!("{}/", folder.display()), "");

@@ -7,17 +7,20 @@ use crate::yaml::{Text, shorten};
 use serde_saphyr::{Location, Spanned};
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
+use std::path::PathBuf;
 use std::str::FromStr;
 use vaultquake_model::{QuantityError, Span};
 
 pub(super) struct ErrorCollector<'a> {
     pub source: &'a Source,
+    /// Where programs run, and where the paths of configurations and rules start.
+    pub folder: PathBuf,
     found: Vec<Diagnostic>,
 }
 
 impl<'a> ErrorCollector<'a> {
     pub fn new(source: &'a Source) -> Self {
-        Self { source, found: Vec::new() }
+        Self { source, folder: source.folder().to_owned(), found: Vec::new() }
     }
 
     pub fn error<T>(&mut self, at: &Spanned<T>, message: impl Into<String>, help: impl Into<String>) {

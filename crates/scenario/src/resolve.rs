@@ -83,8 +83,17 @@ fn parse_and_check(
     refuse_other_kinds(source)?;
     let raw: RawScenario = yaml::parse(source)?;
     let mut checker = ErrorCollector::new(source);
+    checker.folder = working_folder(source, &raw);
     let scenario = check(&mut checker, &raw, config, rules);
     checker.finish(scenario)
+}
+
+pub(crate) fn working_folder(source: &Source, raw: &RawScenario) -> PathBuf {
+    match raw.folder.as_ref().map(|text| Path::new(&text.value)) {
+        Some(folder) if crate::builtin::shipped_name(folder).is_some() => folder.to_owned(),
+        Some(folder) => source.folder().join(folder),
+        None => source.folder().to_owned(),
+    }
 }
 
 /// Checked first. In a file of another kind, every key would be reported as unknown.
@@ -261,7 +270,7 @@ fn check_steps_fit(
 }
 
 fn blueprint_file(checker: &ErrorCollector, text: &Text) -> Option<PathBuf> {
-    let folder = checker.source.path.parent().unwrap_or(Path::new(""));
+    let folder = checker.source.folder();
     text.value.contains('/').then(|| folder.join(&text.value))
 }
 

@@ -59,6 +59,10 @@ impl Source {
         }
     }
 
+    pub fn folder(&self) -> &Path {
+        self.path.parent().unwrap_or(Path::new(""))
+    }
+
     pub fn confidential(self) -> Self {
         Self { confidential: true, ..self }
     }

@@ -1,7 +1,8 @@
 //! `run --for`: stretches the steady phase or the random faults of a scenario to a long run.
 
 use std::time::Duration;
-use vaultquake_model::{FaultKind, Scenario, Span};
+use vaultquake_model::error::Result;
+use vaultquake_model::{FaultKind, Scenario, Span, bail};
 
 /// A weekend. The journal is in memory while a run is judged.
 pub const LENGTH_MAX: Span = Span::from_secs(72 * 3600);
@@ -15,7 +16,7 @@ const SPARE_TOKEN_LIFE: Duration = Duration::from_secs(3600);
 ///
 /// # Errors
 /// Why it cannot be stretched, with a way out.
-pub fn stretch(scenario: &mut Scenario, length: Span) -> Result<Vec<String>, String> {
+pub fn stretch(scenario: &mut Scenario, length: Span) -> Result<Vec<String>> {
     check(scenario, length)?;
     let what = match &mut scenario.random {
         Some(random) => {
@@ -44,34 +45,30 @@ pub fn stretch(scenario: &mut Scenario, length: Span) -> Result<Vec<String>, Str
     Ok(changes)
 }
 
-fn check(scenario: &Scenario, length: Span) -> Result<(), String> {
+fn check(scenario: &Scenario, length: Span) -> Result<()> {
     const INSTEAD: &str = "name a steady or random scenario, such as `read-latency` or `long-haul`";
     if length < Span::from_secs(1) || length > LENGTH_MAX {
-        return Err(format!("--for must be between 1s and {LENGTH_MAX}; use --repeat for more"));
+        bail!("--for must be between 1s and {LENGTH_MAX}; use --repeat for more");
     }
     if scenario.load.iter().any(|load| load.rate.ramp_length().is_some()) {
-        return Err(format!(
-            "--for cannot stretch a ramp, which ends when it has found the limit; {INSTEAD}"
-        ));
+        bail!("--for cannot stretch a ramp, which ends when it has found the limit; {INSTEAD}");
     }
     if !scenario.timeline.is_empty() || !scenario.actions.is_empty() {
-        return Err(format!(
-            "--for cannot stretch a `timeline`, whose steps have fixed times; use --repeat, or {INSTEAD}"
-        ));
+        bail!("--for cannot stretch a `timeline`, whose steps have fixed times; use --repeat, or {INSTEAD}");
     }
     let Some(random) = &scenario.random else { return Ok(()) };
     if random.faults.iter().any(|(kind, _)| *kind == FaultKind::FillData) {
         let why = "its small disk would fill by itself in a long run";
-        return Err(format!("--for does not work with `fill-data`: {why}; remove it from `random.faults`"));
+        bail!("--for does not work with `fill-data`: {why}; remove it from `random.faults`");
     }
     let mean_s = (random.every.from.0 + random.every.to.0).as_secs_f64() / 2.0;
     let faults = length.0.as_secs_f64() / mean_s;
     if faults > FAULTS_MAX {
         let longest = Span::from_secs((FAULTS_MAX * mean_s) as u64);
-        return Err(format!(
+        bail!(
             "--for {length} would draw about {faults:.0} faults, and the limit is {FAULTS_MAX}; use at most \
              --for {longest}, or raise `random.every`"
-        ));
+        );
     }
     Ok(())
 }
@@ -123,7 +120,7 @@ mod tests {
             ("soak/random-nodes.yaml", hours(72), "at most --for 2d2h"),
         ] {
             let mut scenario = shipped(name);
-            let refusal = stretch(&mut scenario, length).unwrap_err();
+            let refusal = stretch(&mut scenario, length).unwrap_err().to_string();
             assert!(refusal.contains(why), "{refusal}");
             assert_eq!(scenario, shipped(name));
         }

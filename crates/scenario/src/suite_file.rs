@@ -122,7 +122,7 @@ fn group(checker: &mut ErrorCollector, raw: &RawGroup, paths: Paths) -> Option<G
 
 /// Must lead to a scenario. A renamed folder would otherwise be left out of every night unnoticed.
 fn path(checker: &mut ErrorCollector, text: &Text, paths: Paths) -> Option<PathBuf> {
-    let folder = checker.source.path.parent().unwrap_or(Path::new(""));
+    let folder = checker.source.folder();
     let word = Path::new(text.value.trim());
     if paths == Paths::AsWritten {
         return Some(folder.join(word));

@@ -252,7 +252,7 @@ pub(super) fn file(checker: &mut ErrorCollector, key: &str, wanted: &str, text: 
         checker.error(text, format!("`{key}`: {why}"), "a relative path starts at the folder of this file");
         PathBuf::new()
     });
-    let path = checker.source.path.parent().unwrap_or(Path::new("")).join(path);
+    let path = checker.source.folder().join(path);
     // If the file exists, the value is a path, even if it looks like a secret.
     if let Some(kind) = kind_of(value).filter(|_| !path.exists()) {
         checker.error(

@@ -5,13 +5,6 @@ use vaultquake_model::{
     Balancer, BalancerKind, ClientKind, ClientPath, ConfigFile, HealthCheck, RunningClient,
 };
 
-/// The keys of a scenario file; empty if there is neither a balancer nor a client.
-pub(super) fn keys(path: &ClientPath) -> String {
-    let lists = [("balancers", balancers(path)), ("clients", clients(path))];
-    let lists = lists.into_iter().filter(|(_, lines)| !lines.is_empty());
-    lists.map(|(key, lines)| format!("{key}:\n  - {{ {} }}\n", lines.join(" }\n  - { "))).collect()
-}
-
 pub(crate) fn balancers(path: &ClientPath) -> Vec<String> {
     let line = |Balancer { id, kind, program }: &Balancer| {
         let options = match kind {

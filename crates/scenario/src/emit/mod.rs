@@ -1,27 +1,22 @@
-//! Writes a scenario as a file. The inverse of reading one.
+//! Writes a scenario that has no file, for callers of the library and for runs on a snapshot. Other runs derive their
+//! schedule from the scenario's own file (`shrink::source`).
 
-pub(crate) mod action;
 pub(crate) mod blueprint;
 pub(crate) mod client_path;
 mod left_out;
-mod request;
+pub(crate) mod node;
+mod step;
+
+pub use node::Notes;
+pub(crate) use step::step;
 
 use crate::find_blueprint;
-use std::fmt::{Display, Write};
+use node::{Node, map};
+use serde_json::json;
+use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Arrivals, AuditDevice, Between, Blueprint, ByteRate, Connections, Cut, FaultKind, HandOver, LinkFault,
-    Load, Objective, RatePlan, ResourceFault, RestoreInto, Scenario, SealKind, Shape, Share, Span, Step,
-    Target,
+    Action, ActionKind, Assertion, Blueprint, Objective, RatePlan, Recovery, Scenario, SealKind, bail,
 };
-
-/// Comments for the file.
-#[derive(Default)]
-pub struct Notes {
-    /// Lines at the top of the file.
-    pub head: Vec<String>,
-    /// One comment for each step. Missing and empty ones are left out.
-    pub steps: Vec<String>,
-}
 
 /// The text of a file that describes this scenario. `blueprint_beside` is the path of the blueprint's file relative to
 /// it; built-in blueprints need none. `random` is left out, because the timeline contains the drawn faults.
@@ -45,50 +40,30 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     if !scenario.deployment().rules.files.is_empty() {
         return Err("its blueprint names files of rules".into());
     }
-    let mut text: String = notes.head.iter().map(|line| format!("# {line}\n")).collect();
-    text += &cluster_keys(scenario, blueprint_beside);
-    text += &client_path::keys(&scenario.deployment().client_path);
-    text += "load:\n";
-    for (index, load) in scenario.load.iter().enumerate() {
-        let options = scenario.load_options(index).map(request::keys).transpose()?;
-        let _ = writeln!(text, "  - {}", load_line(load, &options.unwrap_or_default())?);
-    }
-    let mut line = |key: &str, value: Option<&dyn Display>| {
-        if let Some(value) = value {
-            let _ = writeln!(text, "{key}: {value}");
-        }
-    };
-    line("keys", scenario.keys.as_ref().map(|keys| keys as &dyn Display));
-    line("lease_ttl", scenario.lease_ttl.as_ref().map(|ttl| ttl as &dyn Display));
-    line("warm_up", Some(&scenario.warm_up));
-    line("steady", Some(&scenario.steady));
-    text += &timeline(scenario, notes);
-    let recovery = &scenario.recovery;
-    let into = match recovery.restore_into {
-        RestoreInto::One => String::new(),
-        other => format!(", restore_into: {}", other.name()),
-    };
-    let _ = writeln!(text, "recovery: {{ within: {}, hold: {}{into} }}", recovery.within, recovery.hold);
-    if let Some(abort) = &scenario.abort_when {
-        let _ = writeln!(text, "abort_when: {{ outage: {} }}", abort.outage);
-    }
-    let own = scenario.own_expectations.iter().map(action::expectation);
-    let expected: Vec<String> = scenario.expect.iter().cloned().chain(own).collect();
-    let _ = writeln!(text, "expect: [{}]", expected.join(", "));
-    if !scenario.tags.is_empty() {
-        let _ = writeln!(text, "tags: [{}]", scenario.tags.join(", "));
-    }
-    Ok(text)
+    let mut file = cluster(scenario, blueprint_beside);
+    let loads = (0..scenario.load.len()).map(|index| load(scenario, index));
+    file.set("load", Node::List(loads.collect::<Result<_>>()?));
+    let Scenario { keys, lease_ttl, warm_up, steady, timeline, actions, expect, .. } = scenario;
+    file.merge(map! { "keys" => keys, "lease_ttl" => lease_ttl, "warm_up" => warm_up, "steady" => steady });
+    file.set("timeline", Node::List(timeline.iter().map(step).chain(actions.iter().map(action)).collect()));
+    let Recovery { within, hold, restore_into } = scenario.recovery;
+    file.set(
+        "recovery",
+        map! { "within" => within, "hold" => hold, "restore_into" => changed(restore_into) },
+    );
+    let own = scenario.own_expectations.iter().map(expectation);
+    file.set("expect", Node::List(expect.iter().map(|id| json!(id).into()).chain(own).collect()));
+    file.merge(map! { "abort_when" => scenario.abort_when, "tags" => scenario.tags });
+    Ok(file.to_file(notes))
 }
 
 /// The keys above `load`, which name the scenario and describe its cluster.
-fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
-    let blueprint = &scenario.blueprint;
+fn cluster(scenario: &Scenario, blueprint_beside: &str) -> Node {
+    let (blueprint, deployment) = (&scenario.blueprint, scenario.deployment());
     // The scenario may have replaced parts of its blueprint.
     let documented = scenario.documented_blueprint();
-    let config = scenario.deployment().config.as_ref();
     let of_built_in = find_blueprint(&blueprint.name).ok().and_then(|mut built_in| {
-        if config.is_some() {
+        if deployment.config.is_some() {
             let Blueprint { tls, seal, deviations, .. } = blueprint.clone();
             built_in = Blueprint { tls, seal, deviations, ..built_in };
         }
@@ -96,180 +71,98 @@ fn cluster_keys(scenario: &Scenario, blueprint_beside: &str) -> String {
         let devices = built_in.audit.clone();
         (Blueprint { audit: blueprint.audit.clone(), ..built_in } == documented).then_some(devices)
     });
-    let is_built_in = of_built_in.is_some();
-    let mut text = String::new();
-    let mut line = |key: &str, value: &dyn Display| {
-        let _ = writeln!(text, "{key}: {value}");
-    };
-    line("name", &scenario.name);
-    line("summary", &quoted(&scenario.summary));
-    line("blueprint", &if is_built_in { &blueprint.name } else { blueprint_beside });
-    if scenario.replaced.nodes.is_some() {
-        line("nodes", &blueprint.nodes);
+    let named = if of_built_in.is_some() { &blueprint.name } else { blueprint_beside };
+    let mut file = map! { "name" => scenario.name, "summary" => scenario.summary, "blueprint" => named };
+    set_overrides(&mut file, scenario);
+    file.merge(map! {
+        "audit" => Some(&blueprint.audit).filter(|own| of_built_in.as_ref() != Some(own)),
+        "postgresql" => deployment.asynchronous_commit.then(|| json!({ "synchronous_commit": "off" })),
+        "seed" => scenario.seed,
+    });
+    if let Some(fill) = &deployment.fill {
+        let ttl = (fill.leases > 0).then_some(fill.ttl);
+        file.set("fill", map! { "secrets" => fill.secrets, "leases" => fill.leases, "ttl" => ttl });
     }
-    let own = |objective: &&Objective| scenario.replaced.objectives.contains_key(&objective.id);
-    let own: Vec<_> = blueprint.objectives.iter().filter(own).map(objective_words).collect();
-    if !own.is_empty() {
-        line("objectives", &format!("[{}]", own.join(", ")));
-    }
-    if !blueprint.audit.is_empty() && of_built_in.as_ref() != Some(&blueprint.audit) {
-        let device =
-            |device: &AuditDevice| format!("{{ kind: {}, name: {} }}", device.kind.name(), device.name);
-        let devices: Vec<_> = blueprint.audit.iter().map(device).collect();
-        line("audit", &format!("[{}]", devices.join(", ")));
-    }
-    if let Some(fill) = &scenario.deployment().fill {
-        line("fill", &crate::validate::fill::as_written(fill));
-    }
-    if !scenario.storage().is_raft() {
-        line("storage", &scenario.storage().name());
-    }
-    if scenario.deployment().asynchronous_commit {
-        line("postgresql", &"{ synchronous_commit: off }");
-    }
-    if let Some(seed) = scenario.seed {
-        line("seed", &seed);
-    }
-    let multiplier = scenario.server.performance_multiplier.map(|it| format!("performance_multiplier: {it}"));
-    let trailing = scenario.server.trailing_logs.map(|count| format!("trailing_logs: {count}"));
-    let path = |path: &std::path::PathBuf| quoted(&path.to_string_lossy());
-    let config =
-        config.map(|it| format!("config: [{}]", Vec::from_iter(it.paths.iter().map(path)).join(", ")));
-    // A configuration has its own multiplier.
-    let settings: Vec<String> = config.or(multiplier).into_iter().chain(trailing).collect();
-    if !settings.is_empty() {
-        line("server", &format!("{{ {} }}", settings.join(", ")));
-    }
-    if let Some(options) = scenario.deployment().membership.autopilot.words() {
-        line("autopilot", &format!("{{ {options} }}"));
-    }
-    text
+    let braced = |entries: &String| Node::Verbatim(format!("{{ {entries} }}"));
+    deployment.membership.autopilot.words().inspect(|options| file.set("autopilot", braced(options)));
+    let path = &deployment.client_path;
+    file.set("balancers", Node::List(client_path::balancers(path).iter().map(braced).collect()));
+    file.set("clients", Node::List(client_path::clients(path).iter().map(braced).collect()));
+    file
 }
 
-fn timeline(scenario: &Scenario, notes: &Notes) -> String {
-    let mut text = String::new();
-    if !scenario.timeline.is_empty() || !scenario.actions.is_empty() {
-        text += "timeline:\n";
-    }
-    for (index, step) in scenario.timeline.iter().enumerate() {
-        let note = notes.steps.get(index).filter(|note| !note.is_empty());
-        let note = note.map(|note| format!(" # {note}")).unwrap_or_default();
-        let _ = writeln!(text, "  - {{ {} }}{note}", step_words(step).join(", "));
-    }
-    for action in &scenario.actions {
-        let _ = writeln!(text, "  - {}", action::action(action));
-    }
-    text
-}
-
-/// Any text as a JSON string, which is also valid YAML.
-fn quoted(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
-}
-
-fn objective_words(objective: &Objective) -> String {
-    let Objective { id, target, source, words } = objective;
-    let words = words.as_ref().map(|words| format!(", words: {}", quoted(words))).unwrap_or_default();
-    format!("{{ id: {id}, target: {}, source: {}{words} }}", quoted(&target.to_string()), quoted(source))
-}
-
-fn load_line(load: &Load, options: &str) -> Result<String, String> {
-    let RatePlan::Constant(rate) = load.rate else { return Err("its load is a ramp".into()) };
-    let arrivals = match load.arrivals {
-        Arrivals::Constant => "",
-        Arrivals::Poisson => ", arrivals: poisson",
-    };
-    let connections = match load.connections {
-        Connections::Kept => "",
-        Connections::Fresh => ", connections: fresh",
-    };
-    Ok(format!(
-        "{{ workload: {}, route: {}, rate: {rate}{arrivals}{connections}{options} }}",
-        load.workload, load.route
-    ))
-}
-
-/// `key: value` pairs in the usual order.
-fn step_words(step: &Step) -> Vec<String> {
-    let mut words = vec![format!("at: {}", step.at)];
-    let mut word = |key: &str, value: &dyn Display| words.push(format!("{key}: {value}"));
-    if !step.jitter.0.is_zero() {
-        word("jitter", &step.jitter);
-    }
-    match step.link.as_ref().map(|link| &link.shape) {
-        Some(Shape::Grudge(map)) => {
-            let deaf = map.iter().map(|(deaf, silenced)| {
-                let silenced: Vec<_> = silenced.iter().map(|node| node.as_str()).collect();
-                format!("{deaf}: [{}]", silenced.join(", "))
-            });
-            word("partition", &format!("{{ {} }}", deaf.collect::<Vec<_>>().join(", ")));
+/// Sets the keys of the cluster that the command line can change.
+pub(crate) fn set_overrides(file: &mut Node, scenario: &Scenario) {
+    file.set("nodes", json!(scenario.replaced.nodes.and(Some(scenario.blueprint.nodes))).into());
+    let own =
+        scenario.blueprint.objectives.iter().filter(|it| scenario.replaced.objectives.contains_key(&it.id));
+    let own = own.map(|Objective { id, target, source, words }| {
+        map! { "id" => id, "target" => target.to_string(), "source" => source, "words" => words }
+    });
+    file.set("objectives", Node::List(own.collect()));
+    file.set("storage", json!(changed(scenario.storage())).into());
+    let tuning = &scenario.server;
+    let mut server = match &scenario.deployment().config {
+        Some(config) => {
+            map! { "config" => Vec::from_iter(config.paths.iter().map(|it| it.to_string_lossy())) }
         }
-        _ => match &step.target {
-            Target::Several(targets) => {
-                let targets: Vec<_> = targets.iter().map(Target::to_string).collect();
-                word(step.fault.name(), &format!("[{}]", targets.join(", ")));
-            }
-            target => word(step.fault.name(), target),
+        None => map! {
+            "performance_multiplier" => tuning.performance_multiplier,
+            "open_metrics" => changed(tuning.open_metrics),
         },
-    }
-    if let Some(link) = &step.link {
-        link_words(link, &mut word);
-    }
-    match step.strain {
-        Some(ResourceFault::SlowDisk { writes }) => word("writes", &writes),
-        Some(ResourceFault::Cpu { cores }) => word("cpus", &cores),
-        Some(ResourceFault::Memory { limit }) => word("memory", &limit),
-        Some(ResourceFault::SlowAnswers { delay }) => word("delay", &delay),
-        Some(ResourceFault::Clock { by_s }) => word("by", &format!("{by_s}s")),
-        Some(ResourceFault::FullDisk(_) | ResourceFault::NoNetwork) | None => {}
-    }
-    if let Some(ttl) = step.ttl.filter(|_| step.fault != FaultKind::Revoke) {
-        word("ttl", &ttl);
-    }
-    if let Some(count) = step.count {
-        word("count", &count);
-    }
-    if let Some(heal_after) = step.heal_after {
-        word("heal_after", &heal_after);
-    }
-    if let Some(rest) = step.rest {
-        word("rest", &rest);
-    }
-    if step.hand_over == Some(HandOver::StepDown) {
-        word("hand_over", &HandOver::StepDown.name());
-    }
-    if step.times > 1 {
-        word("times", &step.times);
-        word("every", &step.every);
-    }
-    if !step.when.is_due() {
-        word("when", &step.when.name());
-    }
-    words
+    };
+    server.set("trailing_logs", json!(tuning.trailing_logs).into());
+    let is_empty = matches!(&server, Node::Map(entries) if entries.is_empty());
+    file.set("server", if is_empty { json!(null).into() } else { server });
 }
 
-fn link_words(link: &LinkFault, word: &mut impl FnMut(&str, &dyn Display)) {
-    if link.between != Between::Peers {
-        word("between", &link.between.name());
+pub(crate) fn load(scenario: &Scenario, index: usize) -> Result<Node> {
+    let (load, options) = (&scenario.load[index], scenario.load_options(index).cloned().unwrap_or_default());
+    let RatePlan::Constant(rate) = load.rate else { bail!("its load is a ramp") };
+    let mut line = map! {
+        "workload" => load.workload, "route" => load.route, "rate" => rate,
+        "arrivals" => changed(load.arrivals), "connections" => changed(load.connections),
+        "name" => options.name, "size" => options.size, "token_ttl" => options.token_ttl,
+    };
+    let Some(request) = options.request else { return Ok(line) };
+    if request.is_redacted {
+        bail!("run folders do not keep the bodies of its requests");
     }
-    let impairment = &link.impairment;
-    if impairment.cut == Some(Cut::Reject) {
-        word("how", &"reject");
-    }
-    if let Some(flap) = link.flap {
-        word("flap", &flap);
-    }
-    for (key, span) in [("delay", impairment.delay), ("spread", impairment.spread)] {
-        if span != Span::default() {
-            word(key, &span);
-        }
-    }
-    if impairment.loss > 0.0 {
-        word("loss", &Share(impairment.loss));
-    }
-    if let Some(bytes_per_s) = impairment.bytes_per_s {
-        word("bandwidth", &ByteRate(bytes_per_s));
-    }
+    line.merge(map! {
+        "method" => request.method, "path" => request.path, "body" => request.body,
+        "as" => request.bearer, "status" => request.statuses, "returns" => request.returns,
+    });
+    let setup = request.setup.iter().map(|setup| map! { "write" => setup.write, "data" => setup.data });
+    line.set("setup", Node::List(setup.collect()));
+    Ok(line)
+}
+
+fn action(Action { at, deed, node, actor, status, within }: &Action) -> Node {
+    let mut line = map! { "at" => at };
+    line.merge(match deed {
+        ActionKind::Read { path } => map! { "read" => path },
+        ActionKind::List { path } => map! { "list" => path },
+        ActionKind::Delete { path } => map! { "delete" => path },
+        ActionKind::Write { path, data } => map! { "write" => path, "data" => data },
+        ActionKind::Snapshot { name } => map! { "snapshot" => name },
+        ActionKind::Restore { name } => map! { "restore" => name },
+        ActionKind::Policy { name, rules } => map! { "policy" => name, "rules" => rules },
+        ActionKind::Settings(step) => map! { "settings" => step },
+        ActionKind::Run(program) => map! { "run" => program.command },
+    });
+    line.merge(map! { "node" => node, "as" => actor, "status" => status, "within" => within });
+    line
+}
+
+fn expectation(Assertion { path, list, on, status, within, actor, fields }: &Assertion) -> Node {
+    let verb = if *list { "list" } else { "read" };
+    let mut line = map! { verb => path, "on" => on, "status" => status, "within" => within, "as" => actor };
+    fields.iter().for_each(|field| line.merge(json!({ &field.name: field.condition }).into()));
+    line
+}
+
+fn changed<T: Default + PartialEq>(value: T) -> Option<T> {
+    (value != T::default()).then_some(value)
 }
 
 #[cfg(test)]
@@ -278,6 +171,7 @@ mod tests {
     use crate::builtin::path_of;
     use crate::{find_scenarios, load_scenario, scenario_from_text, with_faults_drawn};
     use std::path::Path;
+    use vaultquake_model::Load;
 
     #[test]
     fn what_the_scenario_replaces_in_its_blueprint_is_written() {
@@ -300,7 +194,10 @@ mod tests {
         let mut written = 0;
         let mutants = Path::new("../../tests/mutants/scenarios");
         for path in find_scenarios(&[path_of(""), mutants.into()]).unwrap() {
-            let scenario = with_faults_drawn(&load_scenario(&path).unwrap(), 42);
+            let source = Node::parse(&crate::source_file::Source::read(&path).unwrap().text).unwrap();
+            let scenario = load_scenario(&path).unwrap();
+            assert_eq!(scenario_from_text(&path, &source.to_file(&Notes::default())).unwrap(), scenario);
+            let scenario = with_faults_drawn(&scenario, 42);
             let notes = Notes { head: vec!["Once more.".into()], steps: vec![String::new(), "n2".into()] };
             let Ok(text) = as_file(&scenario, "./small.yaml", &notes) else {
                 let of_its_own = |load: &Load| load.rate.ramp_length().is_some();

@@ -146,6 +146,10 @@ pub(super) struct RawScenario {
     #[serde(default)]
     #[schemars(with = "Option<Vec<NameText>>")]
     pub tags: Option<Vec<Text>>,
+    /// The folder in which programs run, and at which the paths of configurations and rules start. Default: that of this file.
+    #[serde(default)]
+    #[schemars(with = "Option<String>")]
+    pub folder: Option<Text>,
 }
 
 /// Server settings that differ from the server's defaults.

@@ -10,10 +10,12 @@ mod recorded_schedule;
 mod reductions;
 mod replay_files;
 mod search;
+mod source;
 #[cfg(test)]
 mod tests;
 
 pub use failure_match::{Outcome, failed_rows, outcome};
 pub use recorded_schedule::{SCHEDULE, Schedule, happened};
-pub use replay_files::{SMALLEST, save_schedule, save_smallest};
+pub use replay_files::{SMALLEST, save_schedule, save_smallest, schedule_path};
 pub use search::{Rate, Shrunk, Smallest, shrink};
+pub use source::ScenarioSource;

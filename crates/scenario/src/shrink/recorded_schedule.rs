@@ -16,9 +16,7 @@ pub struct Schedule {
 /// and for a long run that no file can describe.
 pub fn happened(run: &SavedRun) -> Option<Schedule> {
     let planned = &run.info.scenario.timeline;
-    // Then each step is one fault, and both have the same number.
-    let is_gated = |step: &Step| !step.when.is_due() && step.times == 1 && step.target != Target::Each;
-    if planned.is_empty() || !fits_a_file(&run.info.scenario) || !planned.iter().all(is_gated) {
+    if !has_schedule(&run.info.scenario) {
         return None;
     }
     let began_ms = run.journal.iter().find_map(|entry| match entry.event {
@@ -27,7 +25,7 @@ pub fn happened(run: &SavedRun) -> Option<Schedule> {
     })?;
     let (mut timeline, mut steps, mut left_out) = (Vec::new(), Vec::new(), 0);
     for (number, step) in (1..).zip(planned) {
-        match Fault::of(run, &format!("f{number}")) {
+        match Fault::find(run, &format!("f{number}")) {
             Some(fault) => {
                 let at = span(fault.requested_ms - began_ms);
                 let held = fault.heal_requested_ms.map(|healed_ms| span(healed_ms - fault.requested_ms));
@@ -64,9 +62,12 @@ pub fn happened(run: &SavedRun) -> Option<Schedule> {
     Some(Schedule { scenario, notes: Notes { head, steps } })
 }
 
-/// A timeline has a limited number of steps, and a scenario a limited length.
-fn fits_a_file(scenario: &Scenario) -> bool {
-    scenario.timeline.len() <= STEPS_MAX
+pub(super) fn has_schedule(scenario: &Scenario) -> bool {
+    // Then each step is one fault, and both have the same number.
+    let is_gated = |step: &Step| !step.when.is_due() && step.times == 1 && step.target != Target::Each;
+    // A timeline has a limited number of steps, and a scenario a limited length.
+    (1..=STEPS_MAX).contains(&scenario.timeline.len())
+        && scenario.timeline.iter().all(is_gated)
         && scenario.stretched_to().is_none_or(|length| length <= Span::from_secs(3600))
 }
 
@@ -90,7 +91,7 @@ struct Fault<'r> {
 
 impl<'r> Fault<'r> {
     /// `None` if the fault did not start or did not take effect.
-    fn of(run: &'r SavedRun, id: &str) -> Option<Self> {
+    fn find(run: &'r SavedRun, id: &str) -> Option<Self> {
         let mut found = None;
         let mut applied = false;
         let mut heal_requested_ms = None;

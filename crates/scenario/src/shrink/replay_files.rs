@@ -2,7 +2,8 @@
 
 use super::recorded_schedule::{SCHEDULE, Schedule, happened, named};
 use super::search::{Shrunk, Smallest};
-use crate::{Notes, as_file};
+use super::source::{SOURCE, derive, has_secrets};
+use crate::{Notes, as_file, load_scenario};
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -23,14 +24,21 @@ pub fn save_schedule(folder: &RunFolder, run: &SavedRun) -> Result<Option<PathBu
     else {
         return Ok(None);
     };
-    // A scenario that cannot be written to a separate file is repeated from its own file.
-    let Ok(text) = as_file(&scenario, &beside(), &notes) else { return Ok(None) };
+    let derived = derive(&folder.private().join(SOURCE), &scenario, &notes);
+    let is_private = derived.is_some() && has_secrets(&scenario);
+    let Some(text) = derived.or_else(|| as_file(&scenario, &beside(), &notes).ok()) else { return Ok(None) };
     if !run.info.known_findings.is_empty() {
         let findings = json!({ "findings": run.info.known_findings });
         let text = serde_json::to_string_pretty(&findings).expect("model types serialise");
         folder.write_whole(KNOWN_FINDINGS, text.as_bytes())?;
     }
-    folder.write_whole(SCHEDULE, text.as_bytes()).map(Some)
+    write(folder, SCHEDULE, &text, is_private).map(Some)
+}
+
+/// Where the schedule of a run is, if it has one. One with the bodies of requests is in the private folder.
+pub fn schedule_path(folder: &RunFolder) -> PathBuf {
+    let private = folder.private().join(SCHEDULE);
+    if private.is_file() { private } else { folder.root().join(SCHEDULE) }
 }
 
 /// Writes the smallest schedule; `rows` are the rows that failed.
@@ -63,9 +71,22 @@ pub fn save_smallest(
         timeline: smallest.steps.clone(),
         ..schedule.clone()
     };
-    let text = as_file(&scenario, &beside(), &Notes { head, steps: Vec::new() })
-        .expect("what was read from a written schedule can be written");
-    folder.write_whole(SMALLEST, text.as_bytes())
+    let (path, notes) = (schedule_path(folder), Notes { head, steps: Vec::new() });
+    // A caller of the library may pass a scenario that is not the folder's schedule.
+    let is_saved = load_scenario(&path).is_ok_and(|saved| saved == *schedule);
+    let text = match is_saved.then(|| derive(&path, &scenario, &notes)).flatten() {
+        Some(text) => text,
+        None => as_file(&scenario, &beside(), &notes).map_err(|why| RecordError {
+            path: path.with_file_name(SMALLEST),
+            source: std::io::Error::other(format!("the scenario differs from {SCHEDULE}, and {why}")),
+        })?,
+    };
+    write(folder, SMALLEST, &text, path.starts_with(folder.private()))
+}
+
+fn write(folder: &RunFolder, name: &str, text: &str, is_private: bool) -> Result<PathBuf, RecordError> {
+    let write = if is_private { RunFolder::write_secret } else { RunFolder::write_whole };
+    write(folder, name, text.as_bytes())
 }
 
 fn beside() -> String {

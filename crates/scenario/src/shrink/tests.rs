@@ -5,7 +5,8 @@ use super::*;
 use crate::{as_file, scenario_from_text};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use vaultquake_model::record::RunFolder;
 use vaultquake_model::{FaultKind, Span, Step, Target, Verdict, When};
 
 fn step(at_s: u64, fault: FaultKind, target: Target) -> Step {
@@ -229,4 +230,64 @@ fn only_a_failure_in_the_same_row_counts() {
     assert_eq!(outcome(&result, &rows()), Outcome::Holds);
     verdict(&mut result, "no-lost-writes", Verdict::Fail);
     assert_eq!(failed_rows(&result), rows());
+}
+
+/// Records a run of the file, and reads its smallest schedule. That must be the same scenario, but for the faults.
+fn shrunk_from(path: &Path, rules: Option<&crate::RuleSet>, folder: &RunFolder) -> PathBuf {
+    let mut run = run();
+    let mut planned = crate::load_scenario_given(path, None, rules).unwrap();
+    planned.timeline = run.info.scenario.timeline.clone();
+    ScenarioSource::read(path).unwrap().keep(folder, &planned, rules).unwrap();
+    planned.blueprint_file.iter().for_each(|file| folder.keep_blueprint(file).unwrap());
+    run.info.scenario = planned.clone();
+    let loads = run.info.scenario.deployment_mut().load.iter_mut();
+    loads.flat_map(|load| &mut load.request).for_each(|request| request.redact());
+    assert_eq!(save_schedule(folder, &run).unwrap(), Some(schedule_path(folder)));
+    let schedule = crate::load_scenario(&schedule_path(folder)).unwrap();
+    let smallest = search(&schedule.timeline, 1, &mut |_| Some(Outcome::Fails)).smallest.unwrap();
+    let path = save_smallest(folder, &schedule, &smallest, &rows(), None).unwrap();
+    let read = crate::load_scenario(&path).unwrap();
+    (planned.name, planned.blueprint_file) = (read.name.clone(), read.blueprint_file.clone());
+    (planned.timeline, planned.seed, planned.random) = (smallest.steps, Some(42), None);
+    assert_eq!(read, planned);
+    path
+}
+
+#[test]
+fn a_schedule_keeps_everything_of_its_source_and_shares_no_secret() {
+    let place = tempfile::tempdir().unwrap();
+    let write = |name: &str, text: &str| {
+        std::fs::write(place.path().join(name), text).unwrap();
+        place.path().join(name)
+    };
+    let rules = write("a.yml", "groups: [{ name: g, rules: [{ alert: A, expr: up == 0 }] }]");
+    let rules = crate::load_rules(&[rules]).unwrap();
+    let blueprint = include_str!("../../shipped/blueprints/alphapulse.yaml");
+    write("own.yaml", blueprint);
+    write("watched.yaml", &format!("{blueprint}rule_files: [a.yml]\n"));
+    let program =
+        "  - { workload: program, route: *to, rate: 1/s, command: [sleep, 1.10, '007', 'a, b: #'] }";
+    let request = "  - { workload: request, name: a, route: any, rate: 1/s, method: POST, path: a, \
+                   body: { word: hunter2, text: '1', number: 1, none: ~ } }";
+    for (blueprint, more, rules) in [
+        ("alphapulse", "seal: transit\nserver: { open_metrics: true }", None),
+        ("alphapulse", "alerts: { rule_files: [a.yml] }", None),
+        ("alphapulse", "", Some(&rules)),
+        ("./watched.yaml", "alerts: { scale: 0.5 }", Some(&rules)),
+        ("./own.yaml", program, None),
+        ("./own.yaml", request, None),
+    ] {
+        let text = format!(
+            "name: x # hunter2\nsummary: One, two.\n\"blueprint\": {blueprint}\nexpect: [no-lost-writes]\n\
+             random: {{ for: 60s, every: 9s to 12s, lasts: 3s to 5s, faults: {{ kill: 1 }} }}\n\
+             load:\n  - {{ workload: kv2.write, route: &to leader, rate: 20/s }}\n{more}\n"
+        );
+        let out = tempfile::tempdir().unwrap();
+        let folder = RunFolder::make(out.path()).unwrap();
+        let smallest = shrunk_from(&write("x.yaml", &text), rules, &folder);
+        assert_eq!(smallest.starts_with(folder.private()), more == request);
+        for shared in std::fs::read_dir(out.path()).unwrap() {
+            assert!(!std::fs::read_to_string(shared.unwrap().path()).unwrap_or_default().contains("hunter2"));
+        }
+    }
 }

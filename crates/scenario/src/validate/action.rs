@@ -1,7 +1,7 @@
 //! Checks the actions of a timeline: one thing per action, a path of the API, known nodes, snapshots before their
 //! restore, and settings that are changed before they are read.
 
-use super::program::{command, folder_of, only_known_places};
+use super::program::{command, only_known_places};
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::action::RawAction;
 use crate::yaml::{Text, shorten};
@@ -212,7 +212,7 @@ fn program(checker: &mut ErrorCollector, raw: &RawAction) -> Option<Program> {
         );
         return None;
     }
-    let folder = folder_of(checker).to_string_lossy().into_owned();
+    let folder = checker.folder.to_string_lossy().into_owned();
     Some(Program { command, folder, timeout, failed: Vec::new(), requires: None, found: None, server: None })
 }
 

@@ -231,7 +231,7 @@ fn kind_and_program(checker: &mut ErrorCollector, raw: &RawClient) -> Option<(Cl
         }
         (None, Some(words)) => {
             let command = program::command(checker, words, &program::FILLED_IN)?;
-            let folder = program::folder_of(checker).to_string_lossy().into_owned();
+            let folder = checker.folder.to_string_lossy().into_owned();
             return Some((ClientKind::Command, Program { folder, ..running(command) }));
         }
         _ => (
@@ -314,7 +314,7 @@ fn refuse<T>(checker: &mut ErrorCollector, given: Option<&Spanned<T>>, message: 
 
 /// The path is absolute, so that a schedule in a run folder finds the file too.
 fn read(checker: &mut ErrorCollector, text: &Text) -> Option<ConfigFile> {
-    let path = program::folder_of(checker).join(&text.value);
+    let path = checker.folder.join(&text.value);
     let read = vaultquake_model::input::read_text(&path);
     let help = "the path is relative to the folder of this file";
     let text = read.map_err(|error| checker.error(text, format!("the configuration: {error}"), help)).ok()?;

@@ -50,12 +50,6 @@ pub(crate) fn number_below_a_fill(
     None
 }
 
-/// The line of a scenario file, without its key.
-pub(crate) fn as_written(fill: &Fill) -> String {
-    let ttl = if fill.leases > 0 { format!(", ttl: {}", fill.ttl) } else { String::new() };
-    format!("{{ secrets: {}, leases: {}{ttl} }}", fill.secrets, fill.leases)
-}
-
 #[cfg(test)]
 mod tests {
     use crate::{Notes, as_file, scenario_from_text};

@@ -6,7 +6,6 @@ use crate::raw::{RawLoad, RawRequirement};
 use crate::yaml::{Text, shorten};
 use serde_saphyr::{Location, Spanned};
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
 use vaultquake_model::{Program, Rate, RatePlan, Requirement, Span, Workload};
 
 /// The time limit of every operation of the load.
@@ -44,14 +43,9 @@ pub(crate) fn check(
     };
     let (command, timeout) = (command?, timeout?);
     not_too_many(checker, raw, rate, timeout)?;
-    let folder = folder_of(checker).to_string_lossy().into_owned();
+    let folder = checker.folder.to_string_lossy().into_owned();
     let (failed, requires) = (failed?, requires?);
     Some(Some(Program { command, folder, timeout, failed, requires, found: None, server: None }))
-}
-
-/// The folder of the file, in which its programs run.
-pub(crate) fn folder_of<'c>(checker: &ErrorCollector<'c>) -> &'c Path {
-    checker.source.path.parent().unwrap_or(Path::new(""))
 }
 
 fn no_program_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Option<Workload>) -> bool {
@@ -103,7 +97,7 @@ fn check_program(checker: &mut ErrorCollector, text: &Text) -> bool {
         checker.error(text, message, "write a name, a path with a slash, or `{server}`");
         return false;
     }
-    let path = folder_of(checker).join(word);
+    let path = checker.folder.join(word);
     if shipped_text(&path).is_some() {
         return true;
     }

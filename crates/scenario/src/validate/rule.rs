@@ -8,7 +8,7 @@ use crate::raw::rules::{RawLabels, RawRule, RawRuleFile};
 use crate::source_file::Source;
 use crate::yaml::{self, Text, shorten};
 use serde_saphyr::Spanned;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use vaultquake_model::{
     AlertOptions, AlertRule, Labels, RecordingRule, RuleExtras, Span, WorkingExpression, prometheus_duration,
     scaled_expression,
@@ -50,10 +50,9 @@ impl RuleSet {
     /// The paths are relative to the file that names them. Returns whether all could be read.
     pub(crate) fn add_files(&mut self, checker: &mut ErrorCollector, names: &[Text]) -> bool {
         checker.no_duplicates(names, "file");
-        let folder = checker.source.path.parent().unwrap_or(Path::new(""));
         let mut are_read = true;
         for name in names {
-            let added = match Source::read(&folder.join(&name.value)) {
+            let added = match Source::read(&checker.folder.join(&name.value)) {
                 Ok(source) => self.add_file(&source),
                 Err(error) => {
                     let message = format!("the rules `{}`: {}", shorten(&name.value), error.message);
