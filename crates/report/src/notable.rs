@@ -14,6 +14,12 @@ pub fn highest<T>(items: &[T], most: usize, rank: impl Fn(&T) -> f64) -> Vec<&T>
     ranked.into_iter().map(|(index, _)| &items[index]).collect()
 }
 
+/// The first and the last reasons. A long run can have one for each fault, and the judge puts those in the middle.
+pub fn reasons(reasons: &[String], most: usize) -> impl Iterator<Item = &String> {
+    let (first, left_out) = (most / 4, reasons.len().saturating_sub(most));
+    reasons.iter().take(first).chain(reasons.iter().skip(first + left_out))
+}
+
 /// Whether a fault had no effect, or was not healed.
 pub fn went_wrong(fault: &FaultRow) -> bool {
     fault.applied_ms.is_none() || (fault.healed_ms.is_none() && !fault.kind.is_one_shot())

@@ -169,12 +169,7 @@ pub fn reasons(result: &RunResult) -> Vec<String> {
         };
         return vec![why.to_owned()];
     }
-    let mut reasons: Vec<&String> = result.reasons.iter().collect();
-    // Reports cut long lists, and a long run can have a reason for each of its faults.
-    if reasons.len() > 20 {
-        reasons.sort_by_key(|reason| reason.starts_with("fault ") || reason.contains(" that fault "));
-    }
-    reasons.into_iter().map(|reason| with_all_violations(result, reason)).collect()
+    result.reasons.iter().map(|reason| with_all_violations(result, reason)).collect()
 }
 
 /// The result gives one violation as the reason. Reports also say how many there were.

@@ -1,16 +1,16 @@
 //! The history by load, and by operation and route. The harness's own failover probe belongs to no load.
 
-use super::Timing;
+use super::{Facts, Timing};
 use crate::history::History;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use vaultquake_model::record::SavedRun;
-use vaultquake_model::{Load, Operation, Route, TrafficSource, Workload};
+use vaultquake_model::{Load, Operation, Route, Workload};
 
 pub struct LoadOps<'a> {
     pub load: &'a Load,
     pub name: String,
-    /// Sorted by planned send time. Only [`super::Facts::of`] fills it.
+    /// Sorted by planned send time. Only [`Facts::of`] fills it.
     pub ops: Vec<&'a Operation>,
     /// One for each operation, in the same order.
     pub timings: Arc<Vec<Timing>>,
@@ -21,7 +21,7 @@ pub struct Part<'a> {
     pub op: Workload,
     pub route: Route,
     pub name: String,
-    /// Sorted by planned send time. Only [`super::Facts::of`] fills it.
+    /// Sorted by planned send time. Only [`Facts::of`] fills it.
     pub ops: Vec<&'a Operation>,
     /// One for each operation, in the same order.
     pub timings: Arc<Vec<Timing>>,
@@ -54,36 +54,35 @@ pub(super) fn loads(run: &SavedRun) -> Vec<LoadOps<'_>> {
     scenario.load.iter().enumerate().map(of).collect()
 }
 
-impl LoadOps<'_> {
-    pub(crate) fn operation(&self) -> &str {
-        operation_in(&self.name)
-    }
-}
-
 impl Part<'_> {
     pub(super) fn has(&self, load: &LoadOps) -> bool {
         (self.op, &self.route, &self.name) == (load.load.workload, &load.load.route, &load.name)
     }
 
-    pub(crate) fn operation(&self) -> &str {
-        operation_in(&self.name)
+    /// The place in the scenario of the first of its loads.
+    pub(super) fn load_index(&self, facts: &Facts) -> usize {
+        facts.loads.iter().position(|load| self.has(load)).expect("a part is made from its loads")
+    }
+
+    pub(crate) fn operation(&self, facts: &Facts) -> String {
+        facts.operation_name(self.load_index(facts))
     }
 }
 
-/// Whether the name is that of a load with the requests of an audit log.
-pub(super) fn is_logged(name: &str) -> bool {
-    operation_in(name).split_once(' ').is_some_and(|(_, own)| own == TrafficSource::LOAD_NAME)
+impl Facts<'_> {
+    /// The workload of a load, and its own name if it has one.
+    pub(crate) fn operation_name(&self, load: usize) -> String {
+        let scenario = &self.run.info.scenario;
+        let workload = scenario.load[load].workload;
+        let name = scenario.load_options(load).and_then(|options| options.name.as_ref());
+        name.map_or_else(|| workload.to_string(), |name| format!("{workload} {name}"))
+    }
 }
 
-/// The workload, and the load's own name if it has one.
-fn operation_in(name: &str) -> &str {
-    name.rsplit_once(" via ").map_or(name, |(operation, _)| operation)
-}
-
-pub(super) fn parts<'a>(loads: &[LoadOps], history: &History) -> Vec<Part<'a>> {
+pub(super) fn parts<'a>(run: &SavedRun, loads: &[LoadOps], history: &History) -> Vec<Part<'a>> {
     // A run may end before the first login of an audit log is due.
-    let counts = |(index, load): &(usize, &LoadOps)| {
-        !is_logged(&load.name) || history.of_loads([*index]).has(|_| true)
+    let counts = |(index, _): &(usize, &LoadOps)| {
+        !run.info.scenario.is_from_audit_log(*index) || history.of_loads([*index]).has(|_| true)
     };
     let loads = loads.iter().enumerate().filter(counts).map(|(_, load)| load);
     let alike: BTreeSet<_> = loads.map(|load| (load.load.workload, &load.load.route, &load.name)).collect();

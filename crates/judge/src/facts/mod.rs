@@ -96,6 +96,14 @@ use vaultquake_model::{
     Entry, Event, Failover, FaultKind, Load, NodeId, Operation, Outage, Phase, Route, Workload,
 };
 
+/// A cluster that lost its leader needs about this long to elect another. So a fault can be felt this long after its end.
+pub(crate) const ELECTION_MS: f64 = 15_000.0;
+
+/// A duration in a note.
+pub(crate) fn seconds(ms: f64) -> String {
+    format!("{:.1} s", ms / 1e3)
+}
+
 pub struct Facts<'a> {
     pub run: &'a SavedRun,
     /// Sorted by time. A phase ends where the next one begins.
@@ -164,7 +172,7 @@ impl<'a> Facts<'a> {
             settled,
             forwarding: forwarding::of(run),
             control: control_probe::windows(run),
-            parts: history_by_load::parts(&loads, &index.history),
+            parts: history_by_load::parts(run, &loads, &index.history),
             loads,
             writes: Vec::new(),
             outages: Vec::new(),
@@ -282,6 +290,11 @@ impl<'a> Facts<'a> {
     ) -> impl Iterator<Item = &FaultFact> {
         let others = self.faults.iter().filter(move |other| other.id != fault.id);
         others.filter(move |other| other.is_felt_in(from_ms, to_ms))
+    }
+
+    /// When the first disturbing fault was requested.
+    pub(crate) fn first_fault_ms(&self) -> Option<f64> {
+        self.disturbing_faults().map(|fault| fault.requested_ms).reduce(f64::min)
     }
 
     /// When the last disturbing fault was over. `None` if there was none, or if one is not over yet.

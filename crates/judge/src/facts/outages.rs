@@ -9,7 +9,6 @@
 //! completes, or with the last request if nothing was served any more. Healthy traffic also has such time spans, as
 //! long as a latency. Only longer ones are listed.
 
-use super::history_by_load::is_logged;
 use super::{Facts, FaultFact, Part, Spans};
 use crate::history::{Request, Requests, Served};
 use rayon::prelude::*;
@@ -23,7 +22,8 @@ const LISTED_OUTAGE_OF_PROGRAMS_MS: f64 = 1_000.0;
 pub(super) fn outages(facts: &Facts) -> Vec<Outage> {
     let causes = causes(facts);
     let of_part = |part: &Part| -> Vec<Outage> {
-        let (ops, is_logged) = (&facts.of_part(part), is_logged(&part.name));
+        let ops = &facts.of_part(part);
+        let is_logged = facts.run.info.scenario.is_from_audit_log(part.load_index(facts));
         windows(ops)
             .map(|(start_us, end_us)| (start_us as f64 / 1e3, end_us as f64 / 1e3))
             .filter(|(start_ms, end_ms)| end_ms - start_ms >= LISTED_OUTAGE_MS)
@@ -32,7 +32,7 @@ pub(super) fn outages(facts: &Facts) -> Vec<Outage> {
             .filter(|window| !is_our_delay(ops, *window))
             .filter(|window| part.op != Workload::Program || is_outage_of_a_program(ops, *window))
             .map(|(start_ms, end_ms)| Outage {
-                operation: part.operation().into(),
+                operation: part.operation(facts),
                 route: part.route.to_string(),
                 start_ms,
                 end_ms,

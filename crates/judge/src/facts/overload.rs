@@ -3,7 +3,7 @@
 //! The CPU time of the servers counts as overload only if the load already filled the machine in the steady phase. A server
 //! that begins to spin after a fault, or under a storm or a ramp, has no excuse.
 
-use super::{Facts, Spans};
+use super::{ELECTION_MS, Facts, Spans};
 use vaultquake_model::{Event, Phase};
 
 /// A machine is full if this share of its cores is in use.
@@ -16,8 +16,6 @@ const CAUSE_SHARE: f64 = 0.25;
 const WINDOWS_MIN: usize = 3;
 /// An overload must cover this share of the outages, or of the time before a fault that found no target, to explain them.
 const COVERED_SHARE: f64 = 0.8;
-/// A cluster that lost its leader needs about this long to elect another.
-const ELECTION_MS: f64 = 15_000.0;
 
 /// CPU time in seconds, of one window or of several.
 #[derive(Clone, Copy, Default)]
@@ -77,7 +75,7 @@ impl Facts<'_> {
     /// The overload that may be why the run missed a promise: one for most of the time since the first fault, or during the
     /// outages, or before a fault that could not be applied.
     pub(crate) fn overload(&self) -> Option<Overload> {
-        let first_ms = self.disturbing_faults().map(|fault| fault.requested_ms).reduce(f64::min);
+        let first_ms = self.first_fault_ms();
         let within = |spans: Spans<()>| {
             let windows = self.cpu_use(|from_ms, to_ms| spans.touching(from_ms, to_ms).next().is_some());
             self.starved(&windows, COVERED_SHARE)

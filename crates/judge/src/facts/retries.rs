@@ -1,13 +1,11 @@
 //! Which requests an Agent, a Proxy or a balancer may have sent to the servers more than once. The load sees only the response to
 //! the last attempt, and an earlier attempt may have taken effect although it failed.
 
-use super::{Facts, KeyOp};
+use super::{ELECTION_MS, Facts, KeyOp};
 use vaultquake_model::{BalancerKind, ClientKind, ClientPath, Outcome, Route};
 
 /// An Agent waits at least this long before a retry, and no balancer gives an attempt up sooner.
 const RETRY_AFTER_MS: f64 = 1_000.0;
-/// Attempts can fail at once for this long after a fault, until there is a new leader.
-const FELT_FOR_MS: f64 = 15_000.0;
 
 impl Facts<'_> {
     /// The program that may have repeated the request, such as ``the Agent `a` ``. It needs a reason: a fault, or a slow attempt.
@@ -17,7 +15,7 @@ impl Facts<'_> {
         let was_sent = op.outcome != Outcome::Failed || shape.status.is_some();
         let has_reason = || {
             op.done_ms() - op.sent_ms() >= RETRY_AFTER_MS
-                || self.faults.iter().any(|fault| fault.is_felt_in(op.sent_ms() - FELT_FOR_MS, op.done_ms()))
+                || self.faults.iter().any(|fault| fault.is_felt_in(op.sent_ms() - ELECTION_MS, op.done_ms()))
         };
         let what = self.retrying_program(id).filter(|_| was_sent && has_reason())?;
         Some(format!("the {what} `{id}`"))

@@ -88,7 +88,8 @@ impl Aftermath<'_> {
     /// not count if it is long, or the longest, so that the figure is never below the route's longest outage.
     fn served_ms(&self, part: &Part, ops: &Requests) -> f64 {
         let route = part.route.to_string();
-        let is_its = |outage: &&Outage| outage.operation == part.operation() && outage.route == route;
+        let operation = part.operation(self);
+        let is_its = |outage: &&Outage| outage.operation == operation && outage.route == route;
         let is_in_time = |outage: &&Outage| self.applied_ms < outage.end_ms && outage.start_ms < self.led_ms;
         let mut outages: Vec<&Outage> = self.outages.iter().filter(is_its).filter(is_in_time).collect();
         let least_ms = longest_outage_ms(outages.iter().copied()).min(RELAPSE_MS);

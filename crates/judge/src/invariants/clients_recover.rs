@@ -51,8 +51,7 @@ fn check_programs(facts: &Facts) -> Checked {
         note: note.to_owned(),
         violations: Vec::new(),
     };
-    let faults_ms = facts.disturbing_faults().map(|fault| fault.requested_ms);
-    let Some(first_fault_ms) = faults_ms.min_by(f64::total_cmp) else {
+    let Some(first_fault_ms) = facts.first_fault_ms() else {
         return nothing("no node was disturbed");
     };
     let Some(over_ms) = held_from_ms(facts) else { return nothing("no request was sent after the faults") };

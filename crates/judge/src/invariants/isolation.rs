@@ -172,7 +172,7 @@ fn shares<'f>(facts: &Facts<'f>) -> Vec<Share<'f>> {
     if !has_data(facts) {
         return Vec::new();
     }
-    let first = facts.disturbing_faults().map(|fault| fault.requested_ms).reduce(f64::min);
+    let first = facts.first_fault_ms();
     let Some(first_ms) = first else { return vec![share("in all", 0.0, f64::INFINITY, all())] };
     let over_ms = facts.last_fault_over_ms().unwrap_or(f64::INFINITY);
     let mut shares = vec![share("before the faults", 0.0, first_ms, all())];

@@ -2,7 +2,7 @@
 //! working.
 
 use super::{Checked, line, sentences, violation};
-use crate::facts::Facts;
+use crate::facts::{Facts, seconds};
 use vaultquake_model::{Event, Verdict, ViolationCode as Code};
 
 /// The server counts in whole seconds.
@@ -32,10 +32,6 @@ pub fn check(facts: &Facts) -> Checked {
     }
     found.note = sentences(notes);
     found
-}
-
-fn seconds(ms: f64) -> String {
-    format!("{:.1} s", ms / 1e3)
 }
 
 fn of_logins(made: &Event, found: &mut Checked) -> String {

@@ -1,9 +1,9 @@
 //! Whether every incident raised an alert, and whether each rule fired when it should and only then.
 
-use super::incident_alerts::{concerns, judge_incidents, seconds, sentence};
+use super::incident_alerts::{concerns, judge_incidents, sentence};
 use super::measurement::{Judged, Measurement};
 use crate::facts::{
-    Activation, CONTAMINATED_SHARE_MAX, Contamination, DEFAULT_CONTAMINATION_MS, Facts, RuleSeen,
+    Activation, CONTAMINATED_SHARE_MAX, Contamination, DEFAULT_CONTAMINATION_MS, Facts, RuleSeen, seconds,
 };
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -54,7 +54,7 @@ fn longest_outage(
     let ids: BTreeSet<&String> = faults.iter().map(|fault| &fault.id).collect();
     let is_explained = |outage: &Outage| outage.fault.as_ref().is_some_and(|fault| ids.contains(fault));
     let of_part = |part: &Part| {
-        let (operation, route) = (part.operation(), part.route.to_string());
+        let (operation, route) = (part.operation(facts), part.route.to_string());
         let is_its =
             |outage: &&Outage| is_explained(outage) && outage.operation == operation && outage.route == route;
         let outages: Vec<&Outage> = facts.outages.iter().filter(is_its).collect();

@@ -1,6 +1,6 @@
 //! Judges each incident by the alerts that reported it: which, for which instance, how late, and whether they lasted.
 
-use crate::facts::{Activation, Facts, RuleSeen};
+use crate::facts::{Activation, ELECTION_MS, Facts, RuleSeen, seconds};
 use vaultquake_model::{
     ALERTED_ROW, Account, AlertCoverage, Incident, IncidentKind, IncidentRow, InvariantMetrics, InvariantRow,
     Role, Verdict, Violation,
@@ -8,8 +8,6 @@ use vaultquake_model::{
 
 /// Prometheus notices a change within this time: a scrape, its timeout, an evaluation, and one second to spare.
 const NOTICE_MS: f64 = 4_000.0;
-/// After an alert has ended because a node or a leader came back, an election may still take this long.
-const ELECTION_MS: f64 = 15_000.0;
 
 /// `None` if no alerts were watched, or if nothing happened and nothing fired.
 pub(crate) fn incidents_row(facts: &Facts) -> Option<InvariantRow> {
@@ -42,10 +40,6 @@ pub(crate) fn incidents_row(facts: &Facts) -> Option<InvariantRow> {
 pub(super) fn sentence(row: &IncidentRow) -> String {
     let at_least = if row.incident.has_ended { "" } else { "at least " };
     format!("{} for {at_least}{}: {}", row.incident.subject(), seconds(row.incident.length_ms()), row.note)
-}
-
-pub(super) fn seconds(ms: f64) -> String {
-    format!("{:.1} s", ms / 1e3)
 }
 
 pub(super) fn judge_incidents(facts: &Facts, rules: &[RuleSeen], doubts: &[String]) -> Vec<IncidentRow> {

@@ -18,14 +18,14 @@ fn rows_of(facts: &Facts, index: usize) -> Vec<LoadRow> {
         let planned = planned(facts, index, span).unwrap_or(tally.latencies.count() as f64);
         total += planned;
         if tally.latencies.count() > 0 || planned >= 1.0 {
-            rows.push(tally.row(load, span.phase.name(), planned));
+            rows.push(tally.row(facts, index, span.phase.name(), planned));
         }
         all.add(&within(counted_ms, span.start_ms));
         all.add(&tally);
         counted_ms = span.end_ms.max(span.start_ms);
     }
     all.add(&within(counted_ms, f64::INFINITY));
-    rows.push(all.row(load, "all", total));
+    rows.push(all.row(facts, index, "all", total));
     rows
 }
 
@@ -77,10 +77,11 @@ impl Tally {
         self.conflicts += other.conflicts;
     }
 
-    fn row(&self, load: &LoadOps, phase: &str, planned: f64) -> LoadRow {
+    fn row(&self, facts: &Facts, index: usize, phase: &str, planned: f64) -> LoadRow {
+        let load = &facts.loads[index];
         LoadRow {
             name: load.name.clone(),
-            operation: load.operation().into(),
+            operation: facts.operation_name(index),
             route: load.load.route.to_string(),
             phase: phase.into(),
             planned: planned.round() as u64,

@@ -37,7 +37,7 @@ mod thin_load;
 mod upgrade_gate;
 
 pub use chart_data::picture;
-pub use run_validity::{EXCUSED, UNFINISHED};
+pub use run_validity::Unfinished;
 pub use thin_load::thin_load;
 
 use crate::facts::{Facts, IndexedRun, Sizes, stale_reads};
@@ -103,21 +103,33 @@ impl FolderJudge {
     }
 
     pub fn result_and_picture(&self) -> (RunResult, ChartData) {
+        self.result_and_picture_so_far(None)
+    }
+
+    /// For a run that may have no end yet.
+    pub fn result_and_picture_so_far(&self, unfinished: Option<Unfinished>) -> (RunResult, ChartData) {
         self.threads.install(|| {
             let facts = self.indexed.facts();
-            rayon::join(|| result(&facts), || chart_data::of(&facts))
+            rayon::join(|| result_so_far(&facts, unfinished), || chart_data::of(&facts))
         })
     }
 }
 
 fn result(facts: &Facts) -> RunResult {
-    let validity = run_validity::reasons(facts);
+    result_so_far(facts, None)
+}
+
+fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
+    let unfinished = unfinished.filter(|_| !facts.run.journal.is_empty() && !facts.run.ended());
+    let validity = run_validity::reasons(facts, unfinished);
     let ((mut invariants, lost), load) =
         rayon::join(|| invariants(facts, validity.is_empty()), || load_rows::load_rows(facts));
     let mut objectives = objectives(facts, &invariants, lost);
     objectives.retain(|row| !is_invalidated_by_restore(&facts.run.info.scenario, &row.id));
     if validity.iter().any(|reason| reason.ours) {
-        objectives.iter_mut().for_each(|row| excuse_the_server(row, EXCUSED));
+        let is_early = unfinished.is_some() && harness_failed(facts.run).is_none();
+        let why = if is_early { "missed so far" } else { "missed, but Vaultquake itself had a problem" };
+        objectives.iter_mut().for_each(|row| excuse_the_server(row, why));
     }
     excuse_for_missing_fault(facts, &mut objectives);
     noisy_host::excuse_for_busy_machine(facts, &mut objectives, &mut invariants);
@@ -201,7 +213,7 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
     let together = guarded(|| check_together(facts, |id| !is_undone(id) && has_row(id))).unwrap_or_default();
     let checked = InvariantId::ALL.into_par_iter().with_max_len(1).filter(|id| has_row(*id)).map(|id| {
         let found = match together.iter().find(|(done, _)| *done == id) {
-            _ if is_undone(id) => Err(AFTER_A_RESTORE.to_owned()),
+            _ if is_undone(id) => Err(AFTER_A_RESTORE.into()),
             Some((_, found)) => Ok(found.clone()),
             None => guarded(|| (Checker::new(id).check)(facts)),
         };
@@ -218,12 +230,12 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
                 }
                 row
             }
-            Err(why) => unjudged(id.name(), gating, why),
+            Err(why) => unjudged(id.name(), gating, why.into()),
         });
     }
     match guarded(|| of_the_scenario(facts)) {
         Ok(own) => rows.extend(own.into_iter().map(|(id, found)| judged(&id, true, found, &knowledge).0)),
-        Err(why) => rows.push(unjudged("expectations of the scenario", true, why)),
+        Err(why) => rows.push(unjudged("expectations of the scenario", true, why.into())),
     }
     (rows, lost)
 }
@@ -242,7 +254,7 @@ fn objectives(facts: &Facts, invariants: &[InvariantRow], lost: u64) -> Vec<Obje
         .par_iter()
         .map(|promise| {
             let row = guarded(|| objectives::judge(facts, promise, &lost));
-            let row = row.unwrap_or_else(|why| objectives::unjudged(promise, why));
+            let row = row.unwrap_or_else(|why| objectives::unjudged(promise, why.into()));
             let info = &facts.run.info;
             ObjectiveRow { exercised: is_exercised(&info.scenario, info.backend_kind(), &row.id), ..row }
         })

@@ -2,7 +2,7 @@
 
 use super::missed_shares::is_missed_without;
 use super::{excuse, excuse_the_server};
-use crate::facts::{Facts, FaultFact, OverloadCause, Spans};
+use crate::facts::{ELECTION_MS, Facts, FaultFact, OverloadCause, Spans};
 use crate::history::{Request, Shape};
 use crate::objectives::{had_no_failover, promises};
 use vaultquake_model::{
@@ -11,8 +11,6 @@ use vaultquake_model::{
     Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
 };
 
-/// An election and the start of a node can go on for this long after a fault.
-const FELT_FOR_MS: f64 = 15_000.0;
 /// These say only that something took too long. The other violations of their invariants have no excuse.
 const TOO_LATE: [Code; 4] =
     [Code::StormLoginsUnserved, Code::StormLeasesRemain, Code::NodesAgreedLate, Code::RaftIndexBehind];
@@ -98,7 +96,7 @@ fn felt_faults<'f>(facts: &'f Facts) -> Spans<&'f FaultFact> {
 
 /// A busy machine causes no redirect and no refused connection, but it prolongs those that a fault causes.
 fn is_excused(faults: &Spans<&FaultFact>, op: &Request) -> bool {
-    let (from_ms, to_ms) = (op.sent_ms() - FELT_FOR_MS, op.done_ms());
+    let (from_ms, to_ms) = (op.sent_ms() - ELECTION_MS, op.done_ms());
     let of_a_fault = matches!(op.error, Some(ErrorKind::Redirect | ErrorKind::ConnectRefused))
         && faults.touching(from_ms, to_ms).any(|fault| fault.is_felt_in(from_ms, to_ms));
     of_a_fault || !op.needs_no_slowness()

@@ -7,7 +7,7 @@ use crate::facts::{Facts, FaultFact};
 use crate::history::Total;
 use crate::objectives;
 use std::collections::BTreeMap;
-use vaultquake_model::{Arrivals, Event, FaultKind, Load, Phase, SUCCESSES_MIN, Target, Verdict};
+use vaultquake_model::{Arrivals, Event, FaultKind, Load, Phase, SUCCESSES_MIN, Span, Target, Verdict};
 
 /// If a smaller share of a load was recorded, it did not run as planned.
 const RECORDED_SHARE_MIN: f64 = 0.95;
@@ -15,10 +15,15 @@ const RECORDED_SHARE_MIN: f64 = 0.95;
 /// this. It would falsify latencies, so those are checked where they are judged.
 const LATE_SHARE_MAX: f64 = 0.1;
 
-/// The reason of a run whose journal has no end.
-pub const UNFINISHED: &str = "the run did not finish: Vaultquake was killed or is still running";
-/// The note of a missed objective, if any reason is [`Reason::ours`].
-pub const EXCUSED: &str = "missed, but Vaultquake itself had a problem";
+const NOT_JUDGED: &str = "not judged, because it is checked at the end: the read-back of the writes, and the audit files, \
+                          logs and stored data that are still on disk. A row that passes covers only the time so far";
+
+/// Why a journal has no end. The folder does not show it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Unfinished {
+    InProgress,
+    Killed,
+}
 
 /// Why the run cannot pass.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,8 +33,8 @@ pub struct Reason {
     pub ours: bool,
 }
 
-pub fn reasons(facts: &Facts) -> Vec<Reason> {
-    let ours = harness(facts).into_iter().map(|text| Reason { text, ours: true });
+pub fn reasons(facts: &Facts, unfinished: Option<Unfinished>) -> Vec<Reason> {
+    let ours = harness(facts, unfinished).into_iter().map(|text| Reason { text, ours: true });
     let about_the_run =
         stops(facts).into_iter().chain(faults(facts)).chain(shut_out(facts)).chain(surroundings(facts));
     let about_the_run = about_the_run.chain(super::stand_ins::doubts(&facts.run.info));
@@ -39,15 +44,25 @@ pub fn reasons(facts: &Facts) -> Vec<Reason> {
     ours.chain(about_the_run.map(|text| Reason { text, ours: false })).collect()
 }
 
-fn harness(facts: &Facts) -> Vec<String> {
+fn harness(facts: &Facts, unfinished: Option<Unfinished>) -> Vec<String> {
     let run = facts.run;
     let mut reasons = Vec::new();
     if run.journal.is_empty() {
         reasons.push("the journal is missing or empty".into());
     } else if !run.ended() {
-        reasons.push(UNFINISHED.into());
+        let so_far = Span::from_secs((facts.end_ms / 1e3) as u64);
+        reasons.push(match unfinished {
+None => "the run did not finish: Vaultquake was killed or is still running".into(),
+Some(Unfinished::InProgress) => format!("the run is in progress: this report covers its first {so_far}"),
+Some(Unfinished::Killed) => format!("the run did not finish: Vaultquake was killed after {so_far}, or this is a copy of its folder"),
+});
+        reasons.extend(unfinished.map(|_| NOT_JUDGED.to_owned()));
     }
-    reasons.extend(run.damage.iter().map(|damage| format!("the run folder is damaged: {damage}")));
+    // The last line of a run in progress is just being written. The released `SavedRun` has its damage only as text.
+    let is_alive = unfinished == Some(Unfinished::InProgress);
+    let damage =
+        run.damage.iter().filter(|damage| !(is_alive && damage.ends_with("the last line is cut off")));
+    reasons.extend(damage.map(|damage| format!("the run folder is damaged: {damage}")));
     for (_, event) in facts.events() {
         if let Event::HarnessError { reason } = event {
             reasons.push(format!("Vaultquake failed: {reason}"));
@@ -163,7 +178,7 @@ fn why_invalid(fault: &FaultFact) -> Option<String> {
 /// after.
 fn surroundings(facts: &Facts) -> Vec<String> {
     let mut reasons = Vec::new();
-    let Some(first_ms) = facts.disturbing_faults().map(|fault| fault.requested_ms).reduce(f64::min) else {
+    let Some(first_ms) = facts.first_fault_ms() else {
         return reasons;
     };
     // Followers fall behind in a storm, and autopilot reports them as unhealthy. So the state before the storm

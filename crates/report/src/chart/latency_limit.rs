@@ -4,8 +4,8 @@ use vaultquake_model::{Bound, ObjectiveId, RunResult, Unit};
 
 /// The promised 99th percentile for the operation of a load in microseconds, and a label for it.
 pub fn promised_p99_us(result: &RunResult, load: &str) -> Option<(f64, String)> {
-    let (operation, _) = operation_and_route(result, load);
-    let id = match crate::labels::workload_of(&operation) {
+    let load = result.load.iter().find(|row| row.name == load)?;
+    let id = match crate::labels::workload_of(&load.operation) {
         "kv1.read" | "kv2.read" | "request.read" => ObjectiveId::ReadP99.name(),
         "kv1.write" | "kv2.write" | "request.write" => ObjectiveId::WriteP99.name(),
         _ => return None,
@@ -18,13 +18,4 @@ pub fn promised_p99_us(result: &RunResult, load: &str) -> Option<(f64, String)> 
         _ => return None,
     };
     (us > 0.0).then(|| (us, format!("p99 promised {}", row.target)))
-}
-
-/// The operation and the route of a load. Its name is `operation via route`.
-pub fn operation_and_route(result: &RunResult, load: &str) -> (String, String) {
-    if let Some(row) = result.load.iter().find(|row| row.name == load) {
-        return (row.operation.clone(), row.route.clone());
-    }
-    let (operation, route) = load.split_once(" via ").unwrap_or((load, ""));
-    (operation.to_owned(), route.to_owned())
 }

@@ -3,7 +3,7 @@
 use super::Size;
 use super::axis::{Area, latency_axis, number_axis};
 use super::buckets::{Bucket, buckets};
-use super::latency_limit::{operation_and_route, promised_p99_us};
+use super::latency_limit::promised_p99_us;
 use super::legend::Entry;
 use super::palette::ColourRole;
 use super::scale::{Linear, Log, apart, joined, ticks};
@@ -109,8 +109,8 @@ fn close(path: &mut Path, open: &mut Option<f64>, y: &Linear) {
 }
 
 fn outages<'a>(result: &'a RunResult, load: &str) -> Vec<&'a Outage> {
-    let (operation, route) = operation_and_route(result, load);
-    result.outages.iter().filter(|outage| outage.operation == operation && outage.route == route).collect()
+    let Some(load) = result.load.iter().find(|row| row.name == load) else { return Vec::new() };
+    result.outages.iter().filter(|it| it.operation == load.operation && it.route == load.route).collect()
 }
 
 /// Marks an outage, and writes its length into the gap if there is room.

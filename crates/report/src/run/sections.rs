@@ -11,7 +11,7 @@ use vaultquake_model::{InvariantRow, RunResult};
 
 pub fn reasons(result: &RunResult, most: usize) -> Block {
     let reasons = result_rows::reasons(result);
-    group![list(reasons.iter().take(most)), more(reasons.len(), most, "reasons in result.json")]
+    group![list(notable::reasons(&reasons, most)), more(reasons.len(), most, "reasons in result.json")]
 }
 
 pub fn upgrade(result: &RunResult, most: usize) -> Option<Block> {

@@ -24,7 +24,7 @@ pub fn terminal(result: &RunResult, colour: bool) -> String {
     let (reasons, alerts) = (result_rows::reasons(result), alerts::findings(result));
     let head = group![
         Lead.text(summary_sentence::sentence(result, None)),
-        list(reasons.iter().take(LINES_MAX).map(|reason| Strong.text(reason))),
+        list(notable::reasons(&reasons, LINES_MAX).map(|reason| Strong.text(reason))),
         more(reasons.len(), LINES_MAX, "reasons in the report"),
         upgrade(result),
     ];

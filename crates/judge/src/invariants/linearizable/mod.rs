@@ -169,7 +169,7 @@ pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
     let violations = listed(violations, |_, violation| violation);
     let when = |condition: bool, text: String| if condition { text } else { String::new() };
     let last_observed_ms = history.last_observed_us as f64 / 1e3;
-    let first_fault_ms = facts.disturbing_faults().map(|fault| fault.requested_ms).reduce(f64::min);
+    let first_fault_ms = facts.first_fault_ms();
     let missed_the_faults =
         history.observations > 0 && first_fault_ms.is_some_and(|t_ms| last_observed_ms < t_ms);
     let first_retry = retries.iter().min_by_key(|(key, retry)| (retry.op.sent_us, *key));
