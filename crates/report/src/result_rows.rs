@@ -217,8 +217,8 @@ mod tests {
 
     #[test]
     fn a_row_that_fails_begins_with_its_worst_violation() {
-        let said = "n1 was deposed and went on, 4 times. 1,234 checked, 4 violations";
-        assert_eq!(invariant_line(&row(Verdict::Fail, None)), said);
+        let expected = "n1 was deposed and went on, 4 times. 1,234 checked, 4 violations";
+        assert_eq!(invariant_line(&row(Verdict::Fail, None)), expected);
     }
 
     #[test]

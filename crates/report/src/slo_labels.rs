@@ -18,7 +18,7 @@ pub fn title(id: &str) -> String {
         }
         _ => labels::title(id),
     };
-    if let Some(routed) = RoutedObjective::of(id) {
+    if let Some(routed) = RoutedObjective::from_id(id) {
         return format!("{known}, via {}", routed.route);
     }
     match ServiceLevel::of(id).filter(|_| known == id) {
@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn ordinals_end_as_in_english() {
-        let said = [1.0, 12.0, 13.0, 22.0, 91.0, 93.0, 95.0, 99.9].map(ordinal);
-        assert_eq!(said, ["1st", "12th", "13th", "22nd", "91st", "93rd", "95th", "99.9th"]);
+        let ordinals = [1.0, 12.0, 13.0, 22.0, 91.0, 93.0, 95.0, 99.9].map(ordinal);
+        assert_eq!(ordinals, ["1st", "12th", "13th", "22nd", "91st", "93rd", "95th", "99.9th"]);
     }
 }

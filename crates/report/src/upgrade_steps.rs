@@ -69,14 +69,14 @@ pub fn rows(rehearsal: &Rehearsal) -> Vec<Vec<String>> {
 pub fn snapshot(rehearsal: &Rehearsal) -> Option<String> {
     let SnapshotFirst { node, bytes, sha256, took_ms, trouble } = rehearsal.snapshot.as_ref()?;
     let through = node.as_ref().map(|node| format!(", through {node}")).unwrap_or_default();
-    let said = match trouble {
+    let outcome = match trouble {
         Some(why) => format!("none: {why}"),
         None => {
             let (digest, took) = (sha256.get(..12).unwrap_or(sha256), number_format::duration(*took_ms));
             format!("{} bytes in {took}, complete, SHA-256 {digest}…", number_format::count(*bytes))
         }
     };
-    Some(format!("Snapshot before the upgrade{through}: {said}"))
+    Some(format!("Snapshot before the upgrade{through}: {outcome}"))
 }
 
 fn row(step: &UpgradeStep) -> Vec<String> {
@@ -139,7 +139,7 @@ pub fn changes(rehearsal: &Rehearsal) -> Option<(String, Vec<String>)> {
 
 /// One sentence for each step in which requests failed.
 pub fn errors(rehearsal: &Rehearsal) -> Vec<String> {
-    let told = |step: &UpgradeStep| {
+    let sentence = |step: &UpgradeStep| {
         let kinds =
             step.unserved.iter().map(|kind| format!("{} {}", number_format::count(kind.count), kind.error));
         let kinds: Vec<_> = kinds.collect();
@@ -147,5 +147,5 @@ pub fn errors(rehearsal: &Rehearsal) -> Vec<String> {
             format!("Requests without success while {} was upgraded: {}.", step.node, kinds.join(", "))
         })
     };
-    rehearsal.steps.iter().filter_map(told).collect()
+    rehearsal.steps.iter().filter_map(sentence).collect()
 }

@@ -219,8 +219,8 @@ mod tests {
     fn equal_violations_are_counted_with_the_time_of_the_first() {
         let one = |sent_ms| violation("node n2 let tenant t3 read tenant t1's secret", "n2", sent_ms);
         let row = row(Verdict::Fail, vec![one(12_100), one(12_300), one(14_000)]);
-        let said = "node n2 let tenant t3 read tenant t1's secret, 3 times from 12.10 s";
-        assert_eq!(headline(&row).as_deref(), Some(said));
+        let expected = "node n2 let tenant t3 read tenant t1's secret, 3 times from 12.10 s";
+        assert_eq!(headline(&row).as_deref(), Some(expected));
         assert_eq!(counted(&row), "3 violations");
     }
 

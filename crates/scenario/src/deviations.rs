@@ -74,8 +74,8 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
         scenario.deployment().membership.autopilot.words().map(|words| format!("autopilot with {words}")),
     );
     if scenario.server.open_metrics {
-        let told = "metrics are given to everybody (unauthenticated_metrics_access), the server's default asks for a token";
-        overrides.push(told.to_owned());
+        let sentence = "metrics are given to everybody (unauthenticated_metrics_access), the server's default asks for a token";
+        overrides.push(sentence.to_owned());
     }
     if let Some(watch) = &scenario.alerts {
         let rules = &scenario.deployment().rules;

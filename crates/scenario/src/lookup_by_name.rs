@@ -171,7 +171,7 @@ mod tests {
         "soak/restart.yaml",
     ];
 
-    fn of(word: &str) -> NameMatch {
+    fn matching(word: &str) -> NameMatch {
         meant(Path::new(word), FILES.into_iter())
     }
 
@@ -179,18 +179,21 @@ mod tests {
     fn a_scenario_is_found_by_its_name_or_its_path_in_a_checkout() {
         let kill = NameMatch::One("failover/leader-kill.yaml".into());
         for word in ["leader-kill", "failover/leader-kill", "scenarios/failover/leader-kill.yaml"] {
-            assert_eq!(of(word), kill, "{word}");
+            assert_eq!(matching(word), kill, "{word}");
         }
-        assert_eq!(of("failover/"), NameMatch::One("failover".into()));
-        assert_eq!(of("scenarios"), NameMatch::One(String::new()));
-        assert_eq!(of("nightly"), NameMatch::One("nightly.yaml".into()));
+        assert_eq!(matching("failover/"), NameMatch::One("failover".into()));
+        assert_eq!(matching("scenarios"), NameMatch::One(String::new()));
+        assert_eq!(matching("nightly"), NameMatch::One("nightly.yaml".into()));
         // The scenario is meant, not the blueprint of the same name.
-        assert_eq!(of("config"), NameMatch::One("keys/config.yaml".into()));
+        assert_eq!(matching("config"), NameMatch::One("keys/config.yaml".into()));
     }
 
     #[test]
     fn an_ambiguous_name_is_refused_and_a_misspelt_one_gets_a_suggestion() {
-        assert_eq!(of("restart"), NameMatch::Several(vec!["seals/restart".into(), "soak/restart".into()]));
+        assert_eq!(
+            matching("restart"),
+            NameMatch::Several(vec!["seals/restart".into(), "soak/restart".into()])
+        );
         for (word, near) in [
             ("leader-kil", Some("leader-kill")),
             ("failover/leader_kill.yaml", Some("failover/leader-kill")),
@@ -200,7 +203,7 @@ mod tests {
             ("/failover", None),
             ("", None),
         ] {
-            assert_eq!(of(word), NameMatch::Nothing { near: near.map(str::to_owned) }, "{word}");
+            assert_eq!(matching(word), NameMatch::Nothing { near: near.map(str::to_owned) }, "{word}");
         }
     }
 

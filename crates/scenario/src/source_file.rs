@@ -28,19 +28,19 @@ impl Source {
         if let Some(text) = shipped_text(path) {
             return Ok(Self::new(path, text));
         }
-        let trouble = |message: &str, help: String| Diagnostic::of_file(path, message, help);
+        let file_error = |message: &str, help: String| Diagnostic::of_file(path, message, help);
         let metadata = fs::metadata(path).map_err(|error| match error.kind() {
-            std::io::ErrorKind::NotFound => trouble("there is no such file", nearest_name_help(path)),
-            _ => trouble("it cannot be read", error.to_string()),
+            std::io::ErrorKind::NotFound => file_error("there is no such file", nearest_name_help(path)),
+            _ => file_error("it cannot be read", error.to_string()),
         })?;
         if !metadata.is_file() {
-            return Err(trouble("this is not a file", "name a YAML file".into()));
+            return Err(file_error("this is not a file", "name a YAML file".into()));
         }
         let mut bytes = Vec::new();
         // Limits what is actually read: the file may grow, and some files report no correct length.
         fs::File::open(path)
             .and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes))
-            .map_err(|error| trouble("it cannot be read", error.to_string()))?;
+            .map_err(|error| file_error("it cannot be read", error.to_string()))?;
         Self::from_bytes(path, bytes)
     }
 

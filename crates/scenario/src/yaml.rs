@@ -246,8 +246,8 @@ fn syntax(message: &str, confidential: bool) -> (String, String) {
         let help = "put text that contains `: ` in quotes, and check the indentation of this line";
         return ("a second `:` is not allowed here".into(), help.into());
     }
-    let said = if confidential { String::new() } else { format!(": {}", shorten(message)) };
-    (format!("this is not valid YAML{said}"), String::new())
+    let detail = if confidential { String::new() } else { format!(": {}", shorten(message)) };
+    (format!("this is not valid YAML{detail}"), String::new())
 }
 
 /// Translates type names of serde and the parser into plain words.

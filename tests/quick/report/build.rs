@@ -145,19 +145,19 @@ pub fn load_row(name: &str, phase: &str, sent: u64, failed: u64, unknown: u64) -
     }
 }
 
-/// `trouble` gives failed and unknown operations of the second that starts at a time in ms.
+/// `errors` gives failed and unknown operations of the second that starts at a time in ms.
 pub fn series(
     name: &str,
     from_ms: u64,
     to_ms: u64,
     rate: u64,
     p50_us: u64,
-    trouble: impl Fn(f64) -> (u64, u64),
+    errors: impl Fn(f64) -> (u64, u64),
 ) -> Series {
     let seconds = (from_ms..to_ms).step_by(1000).map(|t| {
         // A fixed ripple, so that pictures and snapshots are the same every time.
         let ripple = (t / 1000 * 7919) % 100;
-        let (failed, unknown) = trouble(t as f64);
+        let (failed, unknown) = errors(t as f64);
         let p50_us = p50_us + ripple * 4;
         let slow = failed > 5;
         Second {

@@ -103,7 +103,7 @@ fn the_texts_look_as_reviewed() {
 }
 
 #[test]
-fn only_surprises_and_trouble_turn_ci_red() {
+fn only_surprises_and_errors_turn_ci_red() {
     let parsed = Report::deserialize_from_str(&conformance::junit(&sample())).unwrap();
     let red = |status: &TestCaseStatus| matches!(status, TestCaseStatus::NonSuccess { .. });
     let names: Vec<_> = parsed.test_suites[0]

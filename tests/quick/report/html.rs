@@ -1,4 +1,4 @@
-//! The page as a whole: complete, self-contained, well-formed, and safe whatever a server said.
+//! The page as a whole: complete, self-contained, well-formed, and safe whatever a server sent.
 
 use super::fixtures;
 use std::path::Path;

@@ -128,7 +128,7 @@ fn the_index_leads_to_each_run_of_the_night() {
 }
 
 #[test]
-fn what_failed_is_told_before_what_only_casts_doubt() {
+fn what_failed_is_reported_before_what_only_casts_doubt() {
     let (mut result, _) = super::fixtures::lost_writes();
     let failed = report::said(&result);
     assert!(failed.starts_with("no-lost-writes") || failed.starts_with("failover.rpo"), "{failed}");

@@ -150,7 +150,7 @@ fn markdown_stays_below_a_megabyte_and_says_what_it_left_out() {
 }
 
 #[test]
-fn markdown_neither_formats_nor_mentions_what_a_server_said() {
+fn markdown_neither_formats_nor_mentions_what_a_server_sent() {
     let (mut result, _) = fixtures::lost_writes();
     result.reasons = vec!["@everyone <img src=x> [click](http://evil) | **bold** `code`".into()];
     let text = report::markdown(&result);
@@ -190,9 +190,9 @@ fn a_snapshot_that_came_back_whole_is_in_the_sentence_with_its_time() {
         metrics: None,
     };
     result.invariants.push(row(Verdict::Pass));
-    let said = "a snapshot contained all 10,760 versions; the cluster restored from it served requests 9.7 s after the \
+    let expected = "a snapshot contained all 10,760 versions; the cluster restored from it served requests 9.7 s after the \
                 upload; none of";
-    assert!(report::said(&result).contains(said), "{}", report::said(&result));
+    assert!(report::said(&result).contains(expected), "{}", report::said(&result));
     *result.invariants.last_mut().unwrap() = row(Verdict::Inconclusive);
     assert!(!report::said(&result).contains("a snapshot contained"));
 }
@@ -218,9 +218,9 @@ fn the_report_of_an_upgrade_begins_with_its_snapshot() {
     let rehearsal =
         |snapshot| Rehearsal { go: false, snapshot, steps: vec![], compared: None, changes: vec![] };
     result.rehearsal = Some(rehearsal(Some(snapshot.clone())));
-    let said = "Snapshot before the upgrade, through n1: 546,369 bytes in 230 ms, complete, SHA-256";
+    let expected = "Snapshot before the upgrade, through n1: 546,369 bytes in 230 ms, complete, SHA-256";
     for text in [report::markdown(&result), report::terminal(&result, false)] {
-        assert!(text.contains(said), "{text}");
+        assert!(text.contains(expected), "{text}");
     }
     let refused = SnapshotFirst { trouble: Some("no space left".into()), ..snapshot };
     result.rehearsal = Some(rehearsal(Some(refused)));

@@ -15,8 +15,8 @@ pub fn line(info: &RunInfo) -> String {
 /// What differs between the two sets, or within one of them. One sentence each.
 pub fn differing(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
     let mut found = Vec::new();
-    type Said = fn(&RunInfo) -> String;
-    let aspects: [(&str, Said); 6] = [
+    type Describe = fn(&RunInfo) -> String;
+    let aspects: [(&str, Describe); 6] = [
         ("the machine", |info| {
             let machine = &info.machine;
             let (cores, cpu, mib, kernel) =
@@ -29,8 +29,8 @@ pub fn differing(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
         ("the version of Vaultquake", |info| info.vaultquake.clone()),
         (SCENARIO, what_it_does),
     ];
-    for (what, said) in aspects {
-        let of = |runs: &[PastRun]| runs.iter().map(|run| said(&run.info)).collect::<BTreeSet<_>>();
+    for (what, describe) in aspects {
+        let of = |runs: &[PastRun]| runs.iter().map(|run| describe(&run.info)).collect::<BTreeSet<_>>();
         let (in_a, in_b) = (of(a), of(b));
         if in_a.len() == 1 && in_a == in_b {
             continue;
@@ -42,8 +42,8 @@ pub fn differing(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
             );
             continue;
         }
-        let told = |set: BTreeSet<String>| set.into_iter().collect::<Vec<_>>().join(" and ");
-        found.push(format!("{what}: {} in A, {} in B", told(in_a), told(in_b)));
+        let joined = |set: BTreeSet<String>| set.into_iter().collect::<Vec<_>>().join(" and ");
+        found.push(format!("{what}: {} in A, {} in B", joined(in_a), joined(in_b)));
     }
     found
 }

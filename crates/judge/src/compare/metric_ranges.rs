@@ -14,7 +14,9 @@ pub fn spreads(results: &[RunResult]) -> Vec<ScenarioSpread> {
     several
         .map(|(scenario, results)| {
             let mut values: BTreeMap<&str, (&str, Vec<f64>)> = BTreeMap::new();
-            for figure in results.iter().copied().flat_map(metrics::of).filter(|figure| figure.counts) {
+            for figure in
+                results.iter().copied().flat_map(metrics::from_result).filter(|figure| figure.counts)
+            {
                 values.entry(figure.id).or_insert_with(|| (figure.unit, Vec::new())).1.push(figure.value);
             }
             let figures =

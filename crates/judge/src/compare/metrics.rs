@@ -17,7 +17,7 @@ pub struct Metric<'r> {
     pub verdict: Verdict,
 }
 
-pub fn of(result: &RunResult) -> impl Iterator<Item = Metric<'_>> {
+pub fn from_result(result: &RunResult) -> impl Iterator<Item = Metric<'_>> {
     result.objectives.iter().filter_map(|row| {
         Some(Metric {
             id: &row.id,
@@ -42,7 +42,7 @@ fn direction_without_limit(row: &ObjectiveRow) -> Direction {
     use ObjectiveId::{DbTtl, PkiTtl, Quorum, TlsMin, TokenTtl};
     let is_errors = ServiceLevel::of(&row.id).is_some_and(|level| level.figure == LevelFigure::Errors);
     let is_amount = [Unit::Percent, Unit::PerSecond].iter().any(|unit| unit.name() == row.unit);
-    match ObjectiveId::of(&row.id) {
+    match ObjectiveId::from_id(&row.id) {
         Some(TokenTtl | DbTtl | PkiTtl) => Direction::Neither,
         Some(TlsMin | Quorum) => Direction::Higher,
         _ if is_amount && !is_errors => Direction::Higher,
@@ -106,7 +106,7 @@ mod tests {
         let mut counts = |verdict, interval| {
             let row = &mut result.objectives[0];
             (row.verdict, row.interval, row.measured) = (verdict, interval, Some(60.1));
-            of(&result).next().unwrap().counts
+            from_result(&result).next().unwrap().counts
         };
         assert!(counts(Verdict::Pass, None) && counts(Verdict::Fail, None));
         assert!(counts(Verdict::Inconclusive, Some([59.9, 60.2])));

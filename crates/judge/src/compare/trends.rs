@@ -32,7 +32,7 @@ fn metrics_of(runs: &[&PastRun]) -> Vec<FigureTrend> {
     for run in runs {
         let all = run.result.server.all();
         let server = all.iter().map(|server| server.version.as_str()).collect::<Vec<_>>().join(" → ");
-        for Metric { id, unit, direction, value, counts, verdict } in metrics::of(&run.result) {
+        for Metric { id, unit, direction, value, counts, verdict } in metrics::from_result(&run.result) {
             let (started_at, server) = (run.result.started_at, server.clone());
             let point = TrendPoint { started_at, value, verdict, counts, server };
             found.entry(id).or_insert_with(|| (unit, direction, Vec::new())).2.push(point);

@@ -108,7 +108,7 @@ struct Values<'r> {
 
 fn values(runs: &[PastRun]) -> BTreeMap<&str, Values<'_>> {
     let mut values = BTreeMap::new();
-    for figure in runs.iter().flat_map(|run| metrics::of(&run.result)) {
+    for figure in runs.iter().flat_map(|run| metrics::from_result(&run.result)) {
         let Metric { id, unit, direction, value, counts, .. } = figure;
         let of = values.entry(id).or_insert_with(|| Values {
             unit,

@@ -116,12 +116,12 @@ impl<'a> Facts<'a> {
                 doubts.push("the alerts were not watched until the end".to_owned());
                 None
             }
-            Some((longest_gap_ms, missing, troubles)) => {
+            Some((longest_gap_ms, missing, errors)) => {
                 if longest_gap_ms > GAP_MAX_MS {
                     let seconds = longest_gap_ms / 1e3;
                     doubts.push(format!("there is no data from Prometheus for {seconds:.1} s"));
                 }
-                doubts.extend(troubles.iter().cloned());
+                doubts.extend(errors.iter().cloned());
                 Some(missing)
             }
         };

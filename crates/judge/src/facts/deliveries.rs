@@ -42,11 +42,11 @@ pub struct LastLook<'a> {
 /// One for each client of the scenario, also if nothing was seen of it.
 pub fn deliveries(run: &SavedRun) -> Vec<Deliveries<'_>> {
     let clients = &run.info.scenario.deployment().client_path.clients;
-    clients.iter().map(|client| Deliveries::of(&client.id, &run.journal)).collect()
+    clients.iter().map(|client| Deliveries::from_journal(&client.id, &run.journal)).collect()
 }
 
 impl<'a> Deliveries<'a> {
-    fn of(client: &'a str, journal: &'a [Entry]) -> Self {
+    fn from_journal(client: &'a str, journal: &'a [Entry]) -> Self {
         let mut it = Self { client, ..Self::default() };
         for entry in journal {
             let seen = match &entry.event {

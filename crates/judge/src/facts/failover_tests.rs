@@ -43,7 +43,7 @@ fn an_answer_that_was_on_its_way_does_not_count() {
 
 #[test]
 fn a_write_that_the_old_leader_still_took_is_not_the_first_of_the_new_one() {
-    // A leader that was told to stop rejects one request, but still serves what a follower forwards to it.
+    // A leader that was asked to stop rejects one request, but still serves what a follower forwards to it.
     let found = failovers(
         kill_run()
             .probe(12_005.0, "n3", Response::refused(1.0))

@@ -152,7 +152,7 @@ pub(super) fn faults(run: &SavedRun) -> Vec<FaultFact> {
                 heal_failed: None,
                 network: link.as_ref().map(|link| {
                     let all: Vec<_> = running_at(run, &faults, t_ms).into_iter().cloned().collect();
-                    NetworkFact::of(link, &all, nodes)
+                    NetworkFact::new(link, &all, nodes)
                 }),
                 strain: *strain,
             }),

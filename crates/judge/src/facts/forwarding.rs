@@ -15,12 +15,12 @@ pub struct AppliedIndex {
     pub applied: Option<u64>,
 }
 
-pub(super) fn of(run: &SavedRun) -> Vec<NodeId> {
-    let told = run.journal.iter().filter_map(|entry| match &entry.event {
+pub(super) fn nodes(run: &SavedRun) -> Vec<NodeId> {
+    let recorded = run.journal.iter().filter_map(|entry| match &entry.event {
         Event::StandbysForward { nodes } => Some(nodes),
         _ => None,
     });
-    told.flatten().cloned().collect()
+    recorded.flatten().cloned().collect()
 }
 
 impl Facts<'_> {

@@ -20,9 +20,9 @@ fn with_context<T>(run: &SavedRun, sizes: Sizes, read: impl FnOnce(&Context) -> 
 }
 
 impl Index {
-    pub fn of(run: &SavedRun, sizes: Sizes) -> Arc<Self> {
-        let history = with_context(run, sizes, |context| History::of(&run.history, context));
-        Arc::new(Self { history, health: HealthChecks::of(&run.journal) })
+    pub fn from_run(run: &SavedRun, sizes: Sizes) -> Arc<Self> {
+        let history = with_context(run, sizes, |context| History::from_operations(&run.history, context));
+        Arc::new(Self { history, health: HealthChecks::from_journal(&run.journal) })
     }
 }
 

@@ -38,7 +38,7 @@ impl Leadership {
 
     /// Whether the node of this request led from before it was sent until after its response.
     pub fn answered(&self, op: &Operation) -> bool {
-        Terms::cover(self.terms.of(op.node.as_ref()), op.sent_us, op.done_us)
+        Terms::cover(self.terms.led_by(op.node.as_ref()), op.sent_us, op.done_us)
     }
 }
 

@@ -33,9 +33,10 @@ impl<'a> Facts<'a> {
 
     /// Autopilot is polled, so a `join` or `remove-peer` can be newer than its last response.
     fn voters_at(&self, t_ms: f64) -> Option<Vec<&NodeId>> {
-        let said = Voters::at(&self.voters, t_ms)?;
-        let mut voters: Vec<_> = said.all().collect();
-        let is_newer = |it: &&FaultFact| it.applied_ms().is_some_and(|ms| (said.t_ms..=t_ms).contains(&ms));
+        let reported = Voters::at(&self.voters, t_ms)?;
+        let mut voters: Vec<_> = reported.all().collect();
+        let is_newer =
+            |it: &&FaultFact| it.applied_ms().is_some_and(|ms| (reported.t_ms..=t_ms).contains(&ms));
         for change in self.faults.iter().filter(|it| it.kind.is_of_members()).filter(is_newer) {
             voters.retain(|node| !change.nodes.contains(node));
             voters.extend(change.nodes.iter().filter(|_| change.kind == FaultKind::Join));

@@ -150,14 +150,14 @@ impl<'a> Facts<'a> {
 
     /// Without the lists of operations, like the facts of a folder.
     pub(crate) fn in_memory(run: &'a SavedRun, sizes: Sizes) -> Self {
-        Self::new(run, Index::of(run, sizes))
+        Self::new(run, Index::from_run(run, sizes))
     }
 
     fn new(run: &'a SavedRun, index: Arc<Index>) -> Self {
         let end_ms = end_ms(run, &index);
         let faults = faults::faults(run);
         let roles = roles::tracks(run);
-        let voters = voters::Voters::of(run);
+        let voters = voters::Voters::from_run(run);
         let (redundancy, settled) = Redundancy::with_and_without_dead(run, &faults, &voters);
         let loads = history_by_load::loads(run);
         let load_end_ms =
@@ -170,7 +170,7 @@ impl<'a> Facts<'a> {
             roles,
             redundancy,
             settled,
-            forwarding: forwarding::of(run),
+            forwarding: forwarding::nodes(run),
             control: control_probe::windows(run),
             parts: history_by_load::parts(run, &loads, &index.history),
             loads,

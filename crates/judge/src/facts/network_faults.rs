@@ -22,7 +22,7 @@ pub struct NetworkFact {
 }
 
 impl NetworkFact {
-    pub(super) fn of(asked: &LinkFault, all: &[NodeId], hit: &[NodeId]) -> Self {
+    pub(super) fn new(asked: &LinkFault, all: &[NodeId], hit: &[NodeId]) -> Self {
         Self {
             asked: asked.clone(),
             without_quorum: asked.without_quorum(all, hit).into_iter().collect(),

@@ -26,7 +26,7 @@ impl HealthCheck {
 pub struct HealthChecks(BTreeMap<NodeId, Vec<HealthCheck>>);
 
 impl HealthChecks {
-    pub(super) fn of(journal: &[Entry]) -> Self {
+    pub(super) fn from_journal(journal: &[Entry]) -> Self {
         let mut checks = Self::default();
         journal.iter().for_each(|entry| _ = checks.take(entry));
         checks

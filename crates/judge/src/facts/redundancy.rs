@@ -29,7 +29,7 @@ fn voters(run: &SavedRun) -> usize {
 }
 
 impl Redundancy {
-    pub(super) fn of(run: &SavedRun) -> Self {
+    pub(super) fn from_run(run: &SavedRun) -> Self {
         let nodes = voters(run);
         // Autopilot may promote non-voters of an attached cluster.
         let may_grow = !run.info.backend_kind().owns_nodes();
@@ -60,17 +60,18 @@ impl Redundancy {
     pub(super) fn with_and_without_dead(
         run: &SavedRun,
         faults: &[FaultFact],
-        said: &[Voters],
+        reported: &[Voters],
     ) -> (Self, Self) {
-        let counted = Self::of(run);
+        let counted = Self::from_run(run);
         if !run.info.scenario.changes_members() {
             return (counted.clone(), counted);
         }
-        let said_ms = said.iter().map(|voters| voters.t_ms);
-        let mut times_ms: Vec<f64> = said_ms.chain(faults.iter().filter_map(FaultFact::applied_ms)).collect();
+        let reported_ms = reported.iter().map(|voters| voters.t_ms);
+        let mut times_ms: Vec<f64> =
+            reported_ms.chain(faults.iter().filter_map(FaultFact::applied_ms)).collect();
         times_ms.sort_by(f64::total_cmp);
         let state = |t_ms: f64| {
-            let (voters, running) = (Voters::at(said, t_ms)?, running_at(run, faults, t_ms));
+            let (voters, running) = (Voters::at(reported, t_ms)?, running_at(run, faults, t_ms));
             let is_settled = running.iter().all(|node| voters.healthy.contains(node));
             // Autopilot takes a dead node for healthy at first.
             let is_full = is_settled
@@ -93,7 +94,7 @@ impl Redundancy {
         self.heard_ms.get(first).copied().filter(|t_ms| *t_ms < until_ms)
     }
 
-    /// The moment from which redundancy was full without interruption until `until_ms`. Autopilot must have said so
+    /// The moment from which redundancy was full without interruption until `until_ms`. Autopilot must have reported so
     /// at or after `from_ms`. Earlier responses are no evidence, and an autopilot that no longer responds gives none.
     /// The last such time span counts, because autopilot can still report full redundancy shortly after a node is
     /// lost.
@@ -146,26 +147,26 @@ mod tests {
 
     #[test]
     fn a_promoted_non_voter_adds_to_the_redundancy_of_an_attached_cluster() {
-        let said = |healthy| Event::Redundancy { voters: 4, healthy, failure_tolerance: 1 };
-        let mut run = steady_run().event(5e3, said(3)).event(7e3, said(4)).build();
+        let reported = |healthy| Event::Redundancy { voters: 4, healthy, failure_tolerance: 1 };
+        let mut run = steady_run().event(5e3, reported(3)).event(7e3, reported(4)).build();
         run.info.backend = "attach".into();
-        let redundancy = Redundancy::of(&run);
+        let redundancy = Redundancy::from_run(&run);
         assert_eq!((redundancy.full_at(6e3), redundancy.full_at(8e3)), (Some(false), Some(true)));
     }
 
     #[test]
     fn an_attached_cluster_has_as_many_voters_as_it_began_with() {
-        let said =
+        let reported =
             |voters| Event::Redundancy { voters, healthy: voters, failure_tolerance: (voters - 1) / 2 };
-        let mut run = steady_run().event(1.0, said(5)).event(2e3, said(3)).build();
+        let mut run = steady_run().event(1.0, reported(5)).event(2e3, reported(3)).build();
         // The values of a cluster of three do not count.
-        let said = |entry: &Entry| (1.0..=2e3).contains(&entry.t_ms);
-        run.journal.retain(|entry| !matches!(entry.event, Event::Redundancy { .. }) || said(entry));
+        let reported = |entry: &Entry| (1.0..=2e3).contains(&entry.t_ms);
+        run.journal.retain(|entry| !matches!(entry.event, Event::Redundancy { .. }) || reported(entry));
         run.info.backend = "attach".into();
-        let redundancy = Redundancy::of(&run);
+        let redundancy = Redundancy::from_run(&run);
         assert_eq!((redundancy.full_at(1e3), redundancy.full_at(3e3)), (Some(true), Some(false)));
         run.info.backend = "process".into();
-        let redundancy = Redundancy::of(&run);
+        let redundancy = Redundancy::from_run(&run);
         assert_eq!((redundancy.full_at(1e3), redundancy.full_at(3e3)), (Some(false), Some(true)));
     }
 }

@@ -52,7 +52,7 @@ pub(super) struct Cuts<'f> {
 }
 
 impl<'f> Cuts<'f> {
-    pub fn of(facts: &'f Facts) -> Self {
+    pub fn from_facts(facts: &'f Facts) -> Self {
         let (mut all, mut first_ms) = (Vec::new(), BTreeMap::new());
         for (fault, network) in facts.faults.iter().filter_map(|fault| Some((fault, fault.network.as_ref()?)))
         {
@@ -145,7 +145,7 @@ impl Lacking {
 
 /// One row for each fault and each node that it cut off. If there were other reads, one more row for them.
 pub fn stale_reads(facts: &Facts) -> Vec<StaleReads> {
-    let (cuts, reads) = (Cuts::of(facts), facts.of_loads(|load| load.workload.reads_a_secret()));
+    let (cuts, reads) = (Cuts::from_facts(facts), facts.of_loads(|load| load.workload.reads_a_secret()));
     let mut rows = Vec::new();
     for (place, cut) in cuts.all.iter().enumerate() {
         let (from_ms, to_ms) = cut.extent_ms();

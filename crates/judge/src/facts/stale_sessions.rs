@@ -45,7 +45,7 @@ pub(super) fn find(secret: &KeyHistory, mut take: impl FnMut(Anomaly)) -> u64 {
         let of_value = ages_of_values(chunk);
         let earlier = || carried.iter().map(|(age, op)| (*age, op));
         let writes = earlier().filter(is_write).collect();
-        let writes = Newer::of(with_ages(writes, chunk.writes.iter().copied(), &of_value));
+        let writes = Newer::new(with_ages(writes, chunk.writes.iter().copied(), &of_value));
         let operations = with_ages(earlier().collect(), chunk.ops.iter(), &of_value);
         reads += find_among(&operations, &writes, carried.len(), &mut take);
         if !chunk.is_last {
@@ -96,7 +96,7 @@ fn find_among(
         let missed = op.client().and_then(|client| {
             let own = own.entry((client, is_read)).or_insert_with(|| {
                 let by_client = by_client.get_or_insert_with(|| group_by_client(operations));
-                Newer::of(
+                Newer::new(
                     by_client[&Some(client)].iter().copied().filter(|it| is_read || is_write(it)).collect(),
                 )
             });
@@ -223,7 +223,7 @@ struct Newer<'a> {
 }
 
 impl<'a> Newer<'a> {
-    fn of(mut operations: Vec<VersionedOp<'a>>) -> Self {
+    fn new(mut operations: Vec<VersionedOp<'a>>) -> Self {
         operations.sort_by_key(|(age, _)| age.from);
         let mut first: Vec<&KeyOp> = operations.iter().map(|(_, op)| *op).collect();
         for i in (1..first.len()).rev() {

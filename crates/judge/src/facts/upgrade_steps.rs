@@ -40,7 +40,7 @@ impl Facts<'_> {
             node: node.clone(),
             led: self.role_at(node, fault.requested_ms) == Some(Role::Active),
             from: from.clone(),
-            to: self.version_said(node, fault.requested_ms),
+            to: self.reported_version(node, fault.requested_ms),
             back_ms: fault.healed_ms().map(|healed_ms| healed_ms - fault.requested_ms),
             whole_ms: rest.map(|rest| rest.start_ms - fault.requested_ms),
             outage_ms: worst.map_or(0.0, length_ms),
@@ -55,7 +55,7 @@ impl Facts<'_> {
     }
 
     /// The first version that the node reported after `from_ms`.
-    fn version_said(&self, node: &NodeId, from_ms: f64) -> Option<String> {
+    fn reported_version(&self, node: &NodeId, from_ms: f64) -> Option<String> {
         self.events().find_map(|(t_ms, event)| match event {
             Event::NodeVersion { node: of, version } if of == node && t_ms >= from_ms => {
                 Some(version.clone())

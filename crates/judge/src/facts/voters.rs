@@ -3,7 +3,7 @@
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Event, NodeId};
 
-/// What autopilot said at one moment.
+/// What autopilot reported at one moment.
 pub(super) struct Voters<'r> {
     pub t_ms: f64,
     pub healthy: &'r [NodeId],
@@ -12,18 +12,18 @@ pub(super) struct Voters<'r> {
 }
 
 impl<'r> Voters<'r> {
-    pub fn of(run: &'r SavedRun) -> Vec<Self> {
-        let said = run.journal.iter().filter_map(|entry| match &entry.event {
+    pub fn from_run(run: &'r SavedRun) -> Vec<Self> {
+        let reported = run.journal.iter().filter_map(|entry| match &entry.event {
             Event::Voters { healthy, unhealthy, failure_tolerance } => {
                 Some(Self { t_ms: entry.t_ms, healthy, unhealthy, failure_tolerance: *failure_tolerance })
             }
             _ => None,
         });
-        said.collect()
+        reported.collect()
     }
 
-    pub fn at(said: &[Self], t_ms: f64) -> Option<&Self> {
-        said.iter().rfind(|voters| voters.t_ms <= t_ms)
+    pub fn at(reported: &[Self], t_ms: f64) -> Option<&Self> {
+        reported.iter().rfind(|voters| voters.t_ms <= t_ms)
     }
 
     pub fn all(&self) -> impl Iterator<Item = &'r NodeId> + use<'r> {

@@ -143,7 +143,7 @@ impl<'a> Values<'a> {
     /// The place of what an operation stored or found. `None` if its response does not show it.
     pub fn age(&self, op: &Operation) -> Option<Age> {
         let key = op.key?;
-        age_of(&KeyOp::of(op, 0, false), |value| self.0.get(&(key, value)).map(|value| value.age))
+        age_of(&KeyOp::from_operation(op, 0, false), |value| self.0.get(&(key, value)).map(|value| value.age))
     }
 }
 

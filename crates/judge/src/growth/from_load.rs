@@ -117,7 +117,7 @@ pub fn lease_slope(info: &RunInfo, samples: &Samples, shape: &Shape) -> f64 {
     let [before, after] = [shape.middle_ms, shape.middle_ms + half_ms].map(|from_ms| {
         let within =
             samples.calm.iter().filter(|sample| (from_ms..=from_ms + half_ms).contains(&sample.t_ms));
-        quantile(within.filter_map(|sample| sample.of(Gauge::Leases)), 0.5)
+        quantile(within.filter_map(|sample| sample.value(Gauge::Leases)), 0.5)
     });
     match after - before {
         rise if rise.is_nan() => {

@@ -46,7 +46,7 @@ pub struct Assessment {
 }
 
 pub fn assess(info: &RunInfo, journal: &[Entry]) -> Assessment {
-    let samples = Samples::of(info, journal);
+    let samples = Samples::from_journal(info, journal);
     let step_ms = (samples.all.last().map_or(0.0, |last| last.t_ms) / STEPS as f64).floor() + 1.0;
     let judge = Judge { info, samples: &samples };
     let (mut series, mut active_judged) = (Vec::new(), BTreeSet::new());
@@ -160,7 +160,7 @@ fn unjudged(
 ) -> GrowthSeries {
     let mut steps: Vec<Vec<f64>> = vec![Vec::new(); STEPS];
     for sample in own {
-        steps[((sample.t_ms / step_ms) as usize).min(STEPS - 1)].extend(sample.of(gauge));
+        steps[((sample.t_ms / step_ms) as usize).min(STEPS - 1)].extend(sample.value(gauge));
     }
     let values = || own.iter().filter_map(|sample| sample.usage.used.get(&gauge).copied());
     let watched_s = stretches.iter().map(Stretch::watched_ms).fold(0.0, f64::max) / 1e3;
@@ -260,7 +260,7 @@ fn levels(samples: &Samples) -> BTreeMap<Gauge, u64> {
     let late = samples.calm.iter().filter(|sample| {
         sample.t_ms >= middle_ms && sample.usage.role == Role::Active && sample.usage.started_ms >= 0.0
     });
-    let median = |gauge| (gauge, quantile(late.clone().filter_map(|sample| sample.of(gauge)), 0.5));
+    let median = |gauge| (gauge, quantile(late.clone().filter_map(|sample| sample.value(gauge)), 0.5));
     let medians = Gauge::ALL.into_iter().map(median).filter(|(_, value)| value.is_finite());
     medians.map(|(gauge, value)| (gauge, value as u64)).collect()
 }

@@ -17,7 +17,7 @@ pub struct Sample<'r> {
 }
 
 impl Sample<'_> {
-    pub fn of(&self, gauge: Gauge) -> Option<f64> {
+    pub fn value(&self, gauge: Gauge) -> Option<f64> {
         self.usage.used.get(&gauge).map(|value| *value as f64)
     }
 }
@@ -41,7 +41,7 @@ pub struct Stretch<'r> {
 }
 
 impl<'r> Samples<'r> {
-    pub fn of(info: &RunInfo, journal: &'r [Entry]) -> Self {
+    pub fn from_journal(info: &RunInfo, journal: &'r [Entry]) -> Self {
         let mut all: Vec<Sample> = Vec::new();
         let mut upgraded: BTreeMap<&NodeId, Vec<(f64, bool)>> = BTreeMap::new();
         let mut requested: BTreeMap<&str, f64> = BTreeMap::new();
@@ -114,7 +114,7 @@ impl<'r> Stretch<'r> {
     }
 
     pub fn points(&self) -> Vec<Point> {
-        self.samples.iter().filter_map(|sample| Some((sample.t_ms, sample.of(self.gauge)?))).collect()
+        self.samples.iter().filter_map(|sample| Some((sample.t_ms, sample.value(self.gauge)?))).collect()
     }
 
     pub fn watched_ms(&self) -> f64 {

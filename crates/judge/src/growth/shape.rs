@@ -45,7 +45,7 @@ pub struct Shape {
 
 /// `points` are in order of time, and at least [`POINTS_MIN`]. A rise below `material` in half a window does not count.
 /// No window is shorter than that of a series of `span_min_ms`.
-pub fn of(points: &[Point], material: f64, span_min_ms: f64) -> Shape {
+pub fn classify(points: &[Point], material: f64, span_min_ms: f64) -> Shape {
     let mut length = (points.len() as f64 * WINDOW) as usize;
     let mut shape = fit(&points[points.len() - length..], material);
     // Ever shorter windows at the end find a rise that began late.

@@ -32,7 +32,7 @@ fn series(curve: Curve, (minutes, count): (f64, usize), seed: u64) -> Vec<Point>
 /// The shares of the series that were found level, rising and steady.
 fn shares(name: &str, curve: Curve) -> [f64; 3] {
     let runs = RUNS.into_iter().flat_map(|run| (0..SEEDS).map(move |seed| series(curve, run, seed)));
-    let kinds: Vec<Kind> = runs.map(|points| shape::of(&points, MATERIAL, 300e3).kind).collect();
+    let kinds: Vec<Kind> = runs.map(|points| shape::classify(&points, MATERIAL, 300e3).kind).collect();
     let share = |kind| kinds.iter().filter(|found| **found == kind).count() as f64 / kinds.len() as f64;
     let shares = [Kind::Level, Kind::Rising, Kind::Steady].map(share);
     println!("| {name} | {} |", shares.map(|share| format!("{:.1} %", share * 100.0)).join(" | "));
@@ -111,7 +111,7 @@ fn a_small_leak_is_hardly_ever_ruled_out() {
     for curve in curves {
         let mib = curve(1.0, 0.0, 0.0);
         let is_ruled_out = |(run, seed): &((f64, usize), u64)| {
-            let shape = shape::of(&series(curve, *run, *seed), MATERIAL, 300e3);
+            let shape = shape::classify(&series(curve, *run, *seed), MATERIAL, 300e3);
             shape.kind == Kind::Level && shape.slope_max < mib / (run.0 * 60e3)
         };
         let runs = RUNS.into_iter().flat_map(|run| (0..SEEDS).map(move |seed| (run, seed)));

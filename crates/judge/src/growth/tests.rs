@@ -79,8 +79,8 @@ fn a_leak_has_a_date_and_decides_a_long_run_once_it_has_lasted() {
     assert_eq!((short.verdict, short.gating, long.gating), (Verdict::Fail, false, true));
     let [violation] = &long.violations[..] else { panic!("{long:?}") };
     assert_eq!((violation.code(), violation.evidence_lines().len()), (Some("open-file-leak"), 2));
-    let said = "the number of open files on n2 grows by 3,600 an hour and reaches the limit of open files (20,000) in 5 h, on ";
-    assert!(violation.summary.starts_with(said), "{}", violation.summary);
+    let text = "the number of open files on n2 grows by 3,600 an hour and reaches the limit of open files (20,000) in 5 h, on ";
+    assert!(violation.summary.starts_with(text), "{}", violation.summary);
     let date = series(&long, Gauge::OpenFiles).reaches_limit_at.unwrap();
     let after_s = date.duration_since(leak(15).info.started_at).as_secs();
     assert!((19_969..=19_970).contains(&after_s), "{after_s}");
@@ -210,8 +210,8 @@ fn a_node_that_cannot_be_seen_is_not_passed() {
         }
     }));
     assert_eq!(row.verdict, Verdict::Inconclusive);
-    let said = "not measured: memory, goroutines, open files of n3: the token may not read sys/metrics";
-    assert!(row.note.contains(said), "{}", row.note);
+    let text = "not measured: memory, goroutines, open files of n3: the token may not read sys/metrics";
+    assert!(row.note.contains(text), "{}", row.note);
 }
 
 /// n2 is upgraded after half the run, and then has more connections. Each process gains 1 MiB a second in its first minute.
@@ -236,9 +236,9 @@ fn versions_are_compared_at_the_same_age() {
     let summary = |run: SavedRun| judge(&run).growth().unwrap().versions.clone().unwrap().summary;
     let more: fn(bool, f64) -> f64 = |is_new, _| if is_new { 50.0 } else { 0.0 };
     assert!(summary(upgraded(2, 0.0, |_, _| 0.0)).starts_with("The new version was not seen to need more"));
-    let said = summary(upgraded(2, 0.0, more));
-    assert!(said.starts_with("The new version needs more for the same load: memory of a standby"), "{said}");
-    assert!(said.ends_with("The active node was not compared."), "{said}");
+    let text = summary(upgraded(2, 0.0, more));
+    assert!(text.starts_with("The new version needs more for the same load: memory of a standby"), "{text}");
+    assert!(text.ends_with("The active node was not compared."), "{text}");
     assert!(summary(upgraded(2, -86_400e3, more)).contains("was not compared: they had no processes"));
 }
 

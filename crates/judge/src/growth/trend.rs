@@ -62,7 +62,7 @@ impl Judge<'_> {
             return None;
         }
         let usual = shape::quantile(points.iter().map(|point| point.1), 0.5);
-        let mut shape = shape::of(&points, material(gauge, usual), span_min_ms(gauge));
+        let mut shape = shape::classify(&points, material(gauge, usual), span_min_ms(gauge));
         shape.slope_max = shape.slope_max.max(resolution(gauge) / (shape.until_ms - shape.from_ms));
         let limit = limit(stretch, &shape);
         let room = (limit.value() as f64 - shape.value).max(0.0);

@@ -52,7 +52,7 @@ fn row(stretches: &[Stretch], gauge: Gauge, role: Role) -> Option<VersionUsageRo
     {
         return None;
     }
-    let of = |side: &[&Sample], gauge, share| quantile(side.iter().filter_map(|it| it.of(gauge)), share);
+    let of = |side: &[&Sample], gauge, share| quantile(side.iter().filter_map(|it| it.value(gauge)), share);
     let (old_value, new_value) = (of(&old, gauge, 0.5), of(&new, gauge, 0.5));
     // The new version comes later. By then the load holds more leases, and each outage has made it open connections.
     let more = |gauge| (of(&new, gauge, 0.5) - of(&old, gauge, 0.5)).max(0.0);

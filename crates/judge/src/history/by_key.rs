@@ -70,7 +70,7 @@ impl Pile<'_> {
         for (key, count) in counts {
             match keys.groups.last_mut() {
                 _ if count > chunk => {
-                    keys.hot.push((key, Plan::of(chunk, |take| self.each_of(key, take))));
+                    keys.hot.push((key, Plan::build(chunk, |take| self.each_of(key, take))));
                     room = 0;
                 }
                 Some(group) if count <= room => (*group, room) = (*group.start()..=key, room - count),
@@ -109,7 +109,7 @@ impl Pile<'_> {
 }
 
 impl Keyed {
-    pub fn of(piles: Piles<COLUMNS>, chunk: usize, scratch: &Scratch, shapes: &[Shape]) -> Self {
+    pub fn from_piles(piles: Piles<COLUMNS>, chunk: usize, scratch: &Scratch, shapes: &[Shape]) -> Self {
         let keys = |number| Pile { piles: &piles, number, scratch, shapes }.keys(chunk);
         Self { keys: (0..piles.count()).into_par_iter().with_max_len(1).map(keys).collect(), piles }
     }

@@ -32,7 +32,7 @@ pub(super) const COLUMNS: usize = 10;
 
 impl KeyOp {
     /// It has no shape.
-    pub(crate) fn of(operation: &Operation, at: u32, by_leader: bool) -> Self {
+    pub(crate) fn from_operation(operation: &Operation, at: u32, by_leader: bool) -> Self {
         OperationRef::with(operation, |it| Self::new(it, it.expected, at, 0, by_leader))
     }
 

@@ -27,7 +27,7 @@ impl Future {
         expected_version: u64::MAX,
     };
 
-    fn of(op: &KeyOp) -> Self {
+    fn from_operation(op: &KeyOp) -> Self {
         let version = op.version().filter(|_| op.is_ok()).unwrap_or(u64::MAX);
         let age = match op.op.kv_version() {
             _ if op.error == Some(ErrorKind::NotFound) && op.op.reads_a_secret() => 0,
@@ -105,7 +105,7 @@ struct Draft {
 
 impl Plan {
     /// `each` calls its argument for every operation, in the order of the history.
-    pub fn of(length: usize, each: impl Fn(&mut dyn FnMut(&KeyOp))) -> Self {
+    pub fn build(length: usize, each: impl Fn(&mut dyn FnMut(&KeyOp))) -> Self {
         let mut drafts = drafts(length, &each);
         let foreign = drafts.iter().flat_map(|draft| &draft.foreign);
         let mut shared: HashMap<u64, SentValue> = foreign.map(|value| (*value, SentValue::UNSEEN)).collect();
@@ -159,7 +159,7 @@ fn drafts(length: usize, each: &impl Fn(&mut dyn FnMut(&KeyOp))) -> Vec<Draft> {
             last_sent = None;
         }
         draft.length += 1;
-        draft.lowest = draft.lowest.min(Future::of(op));
+        draft.lowest = draft.lowest.min(Future::from_operation(op));
         draft.last_sent_us = draft.last_sent_us.max(op.sent_us);
         draft.has_values |= op.op.kv_version() == Some(1);
         if let Some(value) = op.sent_value() {

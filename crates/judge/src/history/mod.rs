@@ -87,7 +87,7 @@ pub struct History {
 }
 
 impl History {
-    pub fn of(operations: &[Operation], context: &Context) -> Self {
+    pub fn from_operations(operations: &[Operation], context: &Context) -> Self {
         let shapes = Mutex::new(Shapes::default());
         let mut sorter = Sorter::new(context, Scratch::default(), operations.len() as u64);
         let mut batch = Batch::default();

@@ -36,7 +36,7 @@ impl Deref for Request<'_> {
 
 impl<'h> Request<'h> {
     #[inline(always)]
-    fn of(row: [u64; 8], shapes: &'h [Shape]) -> Self {
+    fn from_row(row: [u64; 8], shapes: &'h [Shape]) -> Self {
         let Times { id, due_us, sent_us, done_us, at, shape, number } = Times::from_row(row);
         Self { id, due_us, sent_us, done_us, at, shape: &shapes[shape as usize], number, time_us: row[TIME] }
     }
@@ -139,7 +139,7 @@ impl<'h> Requests<'h> {
         blocks.flat_map(move |(block, rows)| {
             rows.map(
                 #[inline(always)]
-                move |row| Request::of(block.row(row), shapes),
+                move |row| Request::from_row(block.row(row), shapes),
             )
         })
     }
@@ -182,7 +182,7 @@ impl<'h> Requests<'h> {
                 counts.add(summary.counts);
             } else if let Some((block, rows)) = open(summary, &us, self.scratch) {
                 for times in rows.map(|row| Times::from_row(block.row(row))) {
-                    counts.add(Counts::of(&times, self.shapes[times.shape as usize].is_served));
+                    counts.add(Counts::from_times(&times, self.shapes[times.shape as usize].is_served));
                 }
             }
         }
@@ -282,7 +282,7 @@ impl<'h> Iterator for Sorted<'h> {
         let mut head = self.heads.peek_mut()?;
         let Reverse((_, _, place)) = *head;
         let (block, rows) = self.open[place].as_mut()?;
-        let request = Request::of(block.row(rows.next()?), self.shapes);
+        let request = Request::from_row(block.row(rows.next()?), self.shapes);
         if Range::is_empty(rows) {
             PeekMut::pop(head);
             self.open[place] = None;

@@ -22,7 +22,7 @@ pub struct Shape {
 }
 
 impl Shape {
-    pub fn of(operation: &Operation) -> Self {
+    pub fn from_operation(operation: &Operation) -> Self {
         let &Operation { load, op, outcome, error, status, .. } = operation;
         Self {
             load,
@@ -102,7 +102,7 @@ impl Terms {
         Self(led.map(|(node, led)| (node, led.into_iter().map(in_us).collect())).collect())
     }
 
-    pub fn of(&self, node: Option<&NodeId>) -> &[Range<u64>] {
+    pub fn led_by(&self, node: Option<&NodeId>) -> &[Range<u64>] {
         self.0.iter().find(|(id, _)| Some(id) == node).map_or(&[], |(_, led)| led)
     }
 
@@ -123,7 +123,7 @@ mod tests {
         fn a_term_includes_both_of_its_ends_and_no_more(from_us in 1..1u64 << 40, length_us in 0..1u64 << 30) {
             let (node, to_us) = (NodeId::new("n1"), from_us + length_us);
             let terms = Terms::new([(node.clone(), vec![(from_us as f64 / 1e3, to_us as f64 / 1e3)])].into_iter());
-            let covers = |sent_us, done_us| Terms::cover(terms.of(Some(&node)), sent_us, done_us);
+            let covers = |sent_us, done_us| Terms::cover(terms.led_by(Some(&node)), sent_us, done_us);
             assert!(covers(from_us, to_us) && !covers(from_us - 1, to_us) && !covers(from_us, to_us + 1));
         }
     }

@@ -142,8 +142,8 @@ impl<'c> Batch<'c> {
         terms: &'c Terms,
         shapes: &Mutex<Shapes>,
     ) -> (u32, &'c [Range<u64>]) {
-        let shape = Shape::of(&it.to_operation());
-        let led = terms.of(shape.node.as_ref());
+        let shape = Shape::from_operation(&it.to_operation());
+        let led = terms.led_by(shape.node.as_ref());
         let Shapes { all, by_code } = &mut *shapes.lock().unwrap();
         let alike = by_code.entry(code).or_default();
         let number =
@@ -250,7 +250,7 @@ impl Sorter {
         self.request_ids.finish(&mut scratch);
         self.of_engines.finish(&mut scratch);
         let [secrets, ciphertexts] = [self.secrets, self.ciphertexts]
-            .map(|piles| Keyed::of(piles, self.sizes.chunk, &scratch, &shapes));
+            .map(|piles| Keyed::from_piles(piles, self.sizes.chunk, &scratch, &shapes));
         let Self { totals, loads, writes, key_versions, request_ids, of_engines, .. } = self;
         History {
             file,

@@ -47,7 +47,7 @@ impl Times {
     }
 }
 
-/// What can be said of some requests without reading them again.
+/// What can be known of some requests without reading them again.
 #[derive(Clone, Copy, Default)]
 pub struct Counts {
     pub all: u64,
@@ -58,7 +58,7 @@ pub struct Counts {
 
 impl Counts {
     #[inline(always)]
-    pub fn of(times: &Times, is_served: bool) -> Self {
+    pub fn from_times(times: &Times, is_served: bool) -> Self {
         let lag_max_ms = times.sent_us as f64 / 1e3 - times.due_us as f64 / 1e3;
         Self { all: 1, unserved: u64::from(!is_served), lag_max_ms }
     }
@@ -106,7 +106,7 @@ impl Timeline {
     #[inline(always)]
     pub fn push(&mut self, time_us: u64, times: Times, is_served: bool, block: usize, scratch: &mut Scratch) {
         self.unpacked.push(times.to_row(time_us));
-        self.counts.add(Counts::of(&times, is_served));
+        self.counts.add(Counts::from_times(&times, is_served));
         self.has_pause |= is_served && Served::add(&mut self.served, times.due_us, times.done_us).is_some();
         self.late_us = self.late_us.max(times.sent_us.saturating_sub(time_us));
         self.early_us = self.early_us.max(time_us.saturating_sub(times.sent_us.min(times.done_us)));

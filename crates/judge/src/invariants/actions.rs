@@ -80,7 +80,7 @@ fn excuse(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> O
     if ended.unsent.is_some() {
         return Some("the server was not asked".to_owned());
     }
-    if ended.status == Some(429) && ended.said.iter().any(|said| said.contains("quota")) {
+    if ended.status == Some(429) && ended.said.iter().any(|error| error.contains("quota")) {
         return Some("a quota refused it".to_owned());
     }
     let changes = matches!(action.deed, ActionKind::Write { .. } | ActionKind::Delete { .. });

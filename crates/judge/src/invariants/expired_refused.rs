@@ -93,11 +93,11 @@ fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
             evidence.extend((*count <= EVIDENCE_MAX).then(|| line_at(facts, op.at)));
         }
     }
-    let told = |(node, (count, evidence))| {
+    let describe = |(node, (count, evidence))| {
         let summary = format!("{count} handshakes with {node} were refused while its certificate was good");
         violation(Code::ValidCertificateRefused, summary, evidence)
     };
-    refused.into_iter().map(told).collect()
+    refused.into_iter().map(describe).collect()
 }
 
 /// Nodes that stopped serving although nothing else disturbed the cluster. Nodes with a valid certificate must serve
@@ -142,8 +142,9 @@ fn not_served_again(facts: &Facts, fault: &FaultFact) -> Vec<String> {
             .filter(|op| op.node.as_ref() == Some(*node) && op.is_served);
         after.take(SERVED_AGAIN_MIN).count() < SERVED_AGAIN_MIN
     };
-    let told = |node: &NodeId| format!("too few clients connected to {node} after the heal of {}", fault.id);
-    fault.nodes.iter().filter(thin).map(told).collect()
+    let describe =
+        |node: &NodeId| format!("too few clients connected to {node} after the heal of {}", fault.id);
+    fault.nodes.iter().filter(thin).map(describe).collect()
 }
 
 #[cfg(test)]

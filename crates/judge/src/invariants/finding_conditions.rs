@@ -13,7 +13,7 @@ pub fn fit(facts: &Facts, when: &FindingConditions, violation: &Violation) -> bo
         || violation
             .evidence_lines()
             .iter()
-            .filter_map(|line| Occasion::of(line))
+            .filter_map(|line| Occasion::parse(line))
             .any(|it| it.fits(facts, when))
 }
 
@@ -25,7 +25,7 @@ struct Occasion {
 }
 
 impl Occasion {
-    fn of(line: &str) -> Option<Self> {
+    fn parse(line: &str) -> Option<Self> {
         #[derive(Deserialize)]
         struct Line {
             node: Option<NodeId>,

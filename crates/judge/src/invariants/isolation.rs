@@ -257,8 +257,8 @@ mod tests {
         let (passed, found) = verdict(check, &run(right));
         let each = Probe::all(2).count();
         assert_eq!((passed, found.checked as usize), (Verdict::Pass, each * 8));
-        let said = format!("before the faults {0} of {0} combinations", each * 3);
-        assert!(found.note.starts_with(&said), "{}", found.note);
+        let expected = format!("before the faults {0} of {0} combinations", each * 3);
+        assert!(found.note.starts_with(&expected), "{}", found.note);
         assert!(found.note.contains(&format!("during them {0} of {0}", each * 2)), "{}", found.note);
     }
 

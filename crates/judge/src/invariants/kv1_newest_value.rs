@@ -13,7 +13,7 @@ pub enum WriteStatus {
     Gone,
     /// The key holds a value that was already there before the write was sent.
     Undone,
-    /// Another write may have replaced it, so nothing can be said.
+    /// Another write may have replaced it, so nothing can be concluded.
     Replaced,
 }
 
@@ -25,7 +25,7 @@ pub struct HeldValue {
 }
 
 impl HeldValue {
-    pub fn of(secret: &KeyHistory, digest: &str) -> Self {
+    pub fn find(secret: &KeyHistory, digest: &str) -> Self {
         Self { value: value_of(digest), sent: secret.value(value_of(digest)) }
     }
 }

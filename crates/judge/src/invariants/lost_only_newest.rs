@@ -135,9 +135,9 @@ mod tests {
         assert!(found.note.starts_with("no acknowledged write is lost"), "{}", found.note);
         let (passed, found) = verdict(check, &without(lost_run(&MAJORITY), &[48, 49]));
         assert_eq!(passed, Verdict::Pass);
-        let said = "2 acknowledged writes are lost, the newest: the first of them had been acknowledged 199 ms before the \
+        let expected = "2 acknowledged writes are lost, the newest: the first of them had been acknowledged 199 ms before the \
                     nodes were lost";
-        assert_eq!(found.note, said);
+        assert_eq!(found.note, expected);
     }
 
     #[test]

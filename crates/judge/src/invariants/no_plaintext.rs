@@ -29,8 +29,8 @@ pub fn check(facts: &Facts) -> Checked {
         search.secrets,
         search.forms.len()
     );
-    let told: u64 = search.hits.iter().map(|hit| hit.times).sum();
-    let more = search.hits_total.saturating_sub(told);
+    let listed: u64 = search.hits.iter().map(|hit| hit.times).sum();
+    let more = search.hits_total.saturating_sub(listed);
     let more = if more > 0 { format!("{more} more were found") } else { String::new() };
     let note = sentences(doubts.into_iter().chain([more, extent]));
     let violations = of_servers

@@ -184,10 +184,10 @@ mod tests {
     fn run(compared: u32, differing: &[[u16; 2]]) -> SavedRun {
         let differences = differing.iter().map(difference).collect();
         let (settled_late, details) = (1, ComparisonDetails::default());
-        of(Event::NodesCompared { compared, settled_late, left_out: Vec::new(), differences, details })
+        run_with(Event::NodesCompared { compared, settled_late, left_out: Vec::new(), differences, details })
     }
 
-    fn of(compared: Event) -> SavedRun {
+    fn run_with(compared: Event) -> SavedRun {
         steady_run().event(30_000.0, compared).build()
     }
 
@@ -195,7 +195,7 @@ mod tests {
     fn agreed(details: ComparisonDetails) -> SavedRun {
         let settled_late = details.late.len() as u32;
         let (left_out, differences) = (Vec::new(), Vec::new());
-        of(Event::NodesCompared { compared: 200, settled_late, left_out, differences, details })
+        run_with(Event::NodesCompared { compared: 200, settled_late, left_out, differences, details })
     }
 
     fn late(behind: &str, at_least_ms: f64) -> SavedRun {

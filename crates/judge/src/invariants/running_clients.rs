@@ -95,8 +95,8 @@ fn tokens(seen: &Deliveries) -> String {
 }
 
 fn log_words(seen: &Deliveries, errors: &str) -> String {
-    let said = if errors.is_empty() { String::new() } else { format!(" says \"{errors}\" and") };
-    format!("; its log{said} is private/clients/{}/log", seen.client)
+    let quote = if errors.is_empty() { String::new() } else { format!(" says \"{errors}\" and") };
+    format!("; its log{quote} is private/clients/{}/log", seen.client)
 }
 
 #[cfg(test)]

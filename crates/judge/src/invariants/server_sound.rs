@@ -32,7 +32,7 @@ struct End<'f> {
     t_ms: f64,
     node: &'f NodeId,
     how: &'f str,
-    said: &'f [String],
+    log_tail: &'f [String],
     evidence: Vec<String>,
 }
 
@@ -53,7 +53,7 @@ pub fn check(facts: &Facts) -> Checked {
                 } else if *killed {
                     doubts.push(format!("somebody else ended {node}: {how}"));
                 } else {
-                    ends.push(End { t_ms, node, how, said, evidence: vec![line(entry)] });
+                    ends.push(End { t_ms, node, how, log_tail: said, evidence: vec![line(entry)] });
                 }
             }
             Event::NotBack(RecoveryFailure { node, ended: Some(how), said, .. }) => {
@@ -61,7 +61,7 @@ pub fn check(facts: &Facts) -> Checked {
                 match ends.iter_mut().find(|end| end.node == node && end.how == how) {
                     Some(end) => end.evidence.push(line(entry)),
                     None if ended_under(facts, node, t_ms).is_some() => {}
-                    None => ends.push(End { t_ms, node, how, said, evidence: vec![line(entry)] }),
+                    None => ends.push(End { t_ms, node, how, log_tail: said, evidence: vec![line(entry)] }),
                 }
             }
             Event::NotBack(not_back) => silent.push((entry, not_back)),
@@ -70,18 +70,18 @@ pub fn check(facts: &Facts) -> Checked {
     }
     let mut violations: Vec<Violation> =
         ends.into_iter().map(|end| describe_end(facts, end, &mut defects)).collect();
-    for told in silent {
-        match excuse(facts, told, !violations.is_empty()) {
-            Some(excuse) => doubts.push(format!("{} did not come back, {excuse}", told.1.node)),
-            None => violations.push(describe_silence(told)),
+    for finding in silent {
+        match excuse(facts, finding, !violations.is_empty()) {
+            Some(excuse) => doubts.push(format!("{} did not come back, {excuse}", finding.1.node)),
+            None => violations.push(describe_silence(finding)),
         }
     }
-    for told in defects {
-        let (_, defect) = told;
+    for finding in defects {
+        let (_, defect) = finding;
         let under = defect.after_ms.and_then(|after_ms| taken_from(facts, &defect.node, after_ms));
         match under.filter(|_| gives_up(defect)) {
             Some(fault) => notes.push(format!("{} {} under {fault}", defect.node, defect.kind.words())),
-            None => violations.push(describe_defect(told)),
+            None => violations.push(describe_defect(finding)),
         }
     }
     match read {
@@ -132,13 +132,14 @@ fn gives_up(defect: &ServerDefect) -> bool {
 
 /// Adds the defect from the server's log that explains this end. It is then not reported again.
 fn describe_end(facts: &Facts, end: End, defects: &mut Vec<JournalEvent<ServerDefect>>) -> Violation {
-    let End { t_ms, node, how, said, mut evidence } = end;
+    let End { t_ms, node, how, log_tail, mut evidence } = end;
     let ended_it = |(_, defect): &JournalEvent<ServerDefect>| {
         let is_before = defect.after_ms.is_none_or(|after_ms| after_ms <= t_ms);
         defect.node == *node && defect.kind.ends_the_process() && is_before
     };
     let defect = defects.iter().rposition(ended_it).map(|at| defects.remove(at));
-    let why = defect.and_then(|(_, defect)| defect.lines.first().map(String::as_str)).or(exit_reason(said));
+    let why =
+        defect.and_then(|(_, defect)| defect.lines.first().map(String::as_str)).or(exit_reason(log_tail));
     evidence.extend(defect.map(|(entry, _)| line(entry)));
     let changed = changed_before(facts, node, t_ms).unwrap_or_default();
     violation(
@@ -198,10 +199,10 @@ fn excuse(
 
 fn describe_silence((entry, not_back): JournalEvent<RecoveryFailure>) -> Violation {
     let RecoveryFailure { node, why, said, .. } = not_back;
-    let said = exit_reason(said).map(|said| format!("; it last said: {said}")).unwrap_or_default();
+    let logged = exit_reason(said).map(|line| format!("; it last said: {line}")).unwrap_or_default();
     violation(
         Code::ServerNotBack,
-        format!("{node} serves no requests although its fault is over: {why}{said}"),
+        format!("{node} serves no requests although its fault is over: {why}{logged}"),
         vec![line(entry)],
     )
 }
@@ -303,7 +304,7 @@ mod tests {
             kill_run()
                 .event(25e3, Event::HealRequested { fault: "f1".into() })
                 .event(41e3, logs_read(&[]))
-                .event(39e3, Event::NotBack(RecoveryFailure { node: node("n1"), ..told(not_back(None)) }))
+                .event(39e3, Event::NotBack(RecoveryFailure { node: node("n1"), ..failure(not_back(None)) }))
         };
         let violation = only(killed());
         assert!(violation.summary.ends_with("it stays sealed; it last said: core: it hangs"));
@@ -313,9 +314,9 @@ mod tests {
         assert!(found.note.contains("while f2 (pause n3) went on"), "{}", found.note);
     }
 
-    fn told(event: Event) -> RecoveryFailure {
-        let Event::NotBack(told) = event else { panic!("{event:?}") };
-        told
+    fn failure(event: Event) -> RecoveryFailure {
+        let Event::NotBack(failure) = event else { panic!("{event:?}") };
+        failure
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //! The snapshot must contain every write that was acknowledged before it was requested, with the acknowledged value.
 //! Writes that were under way may be missing. Every version in the snapshot must come from a request of the load,
 //! with the value of that request, and must have been sent before the snapshot was complete. KV version 1 keeps only the
-//! newest value of a key, so nothing is said about writes that another one may have replaced.
+//! newest value of a key, so nothing is concluded about writes that another one may have replaced.
 
 use super::kv1_newest_value::{Foreign, HeldValue, WriteStatus, fate, foreign};
 use super::no_lost_writes::{RETAINED_VERSIONS, is_emptied};
@@ -102,7 +102,7 @@ struct Compared {
 }
 
 impl Compared {
-    fn of(facts: &Facts, add: impl Fn(&mut Self, &KeyHistory) + Sync) -> Self {
+    fn from_facts(facts: &Facts, add: impl Fn(&mut Self, &KeyHistory) + Sync) -> Self {
         facts.history().by_secret(add).into_iter().fold(Self::default(), |mut all, other| {
             all.senders.extend(other.senders);
             Self { checked: all.checked + other.checked, lacking: all.lacking.merge(other.lacking), ..all }
@@ -134,7 +134,7 @@ impl Taken {
 
 fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
     let (restored, reused) = (restored(facts), &facts.survey().reused_versions);
-    let Compared { checked, lacking, senders } = Compared::of(facts, |compared, secret| {
+    let Compared { checked, lacking, senders } = Compared::from_facts(facts, |compared, secret| {
         let Some((&key, held)) = restored.get_key_value(&secret.key) else { return };
         let values: BTreeMap<u64, u64> =
             held.versions.iter().map(|(version, digest)| (*version, value_of(digest))).collect();
@@ -200,9 +200,9 @@ fn compare_values(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
         _ => None,
     });
     let restored: BTreeMap<u32, (&Entry, Option<&str>)> = restored.collect();
-    let Compared { checked, lacking, senders } = Compared::of(facts, |compared, secret| {
+    let Compared { checked, lacking, senders } = Compared::from_facts(facts, |compared, secret| {
         let Some((&key, (_, digest))) = restored.get_key_value(&secret.key) else { return };
-        let held = digest.map(|digest| HeldValue::of(secret, digest));
+        let held = digest.map(|digest| HeldValue::find(secret, digest));
         let sender = held.and_then(|held| held.sent.write);
         compared.senders.extend(sender.and_then(|write| Some(((key, write.value()?), write))));
         secret.each(|op| match fate(op, held.as_ref()) {

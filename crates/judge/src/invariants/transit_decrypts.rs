@@ -50,7 +50,7 @@ struct Named {
 }
 
 impl Named {
-    fn of(op: &Request) -> Self {
+    fn from_request(op: &Request) -> Self {
         Self { done_us: op.done_us, at: op.at, version: op.number }
     }
 }
@@ -67,7 +67,7 @@ struct Wrong {
 struct Rotations(Vec<(Option<u64>, u64)>);
 
 impl Rotations {
-    fn of(facts: &Facts) -> Self {
+    fn from_facts(facts: &Facts) -> Self {
         let all = facts.history().key_versions().iter().filter(|op| op.op == Workload::TransitRotate);
         let mut all: Vec<_> = all.map(|op| (op.number, op.sent_us)).collect();
         all.sort_unstable();
@@ -113,16 +113,16 @@ struct Found<'f> {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let (nodes, rotations) = (responses_by_node(facts), Rotations::of(facts));
+    let (nodes, rotations) = (responses_by_node(facts), Rotations::from_facts(facts));
     let found = facts
         .history()
         .by_ciphertexts(|found: &mut Found, group| found.add(facts, group, &nodes, &rotations));
     let Found { ciphertexts, checked, unfinished, mut wrong } =
         found.into_iter().fold(Found::default(), Found::merge);
     if let Some(newest) = facts.history().key_versions().iter().max_by_key(|op| (op.number, op.at)) {
-        let (newest, highest) = (Named::of(&newest), newest.number.unwrap_or_default());
-        for (node, said) in &nodes {
-            if let Some(known) = said.done.flatten().filter(|known| *known < highest) {
+        let (newest, highest) = (Named::from_request(&newest), newest.number.unwrap_or_default());
+        for (node, responses) in &nodes {
+            if let Some(known) = responses.done.flatten().filter(|known| *known < highest) {
                 let doubt = rotations.doubt(newest);
                 let summary = format!(
                     "{node} knows only version {known} of the key, but version {highest}{doubt} was acknowledged"
@@ -140,8 +140,9 @@ pub fn check(facts: &Facts) -> Checked {
     let refused =
         refused.then(|| facts.history().all().iter()).into_iter().flatten().filter(|op| is_refused(op));
     let by_standbys = refused.filter(|op| !is_by_leader(facts, op)).count();
-    let unfinished =
-        nodes.iter().filter(|(node, said)| said.done.flatten().is_none() || unfinished.contains(*node));
+    let unfinished = nodes
+        .iter()
+        .filter(|(node, responses)| responses.done.flatten().is_none() || unfinished.contains(*node));
     let unfinished: Vec<&str> = unfinished.map(|(node, _)| node.as_str()).collect();
     let (rotations, is_enough) = (rotations.0.len(), ciphertexts >= CIPHERTEXTS_MIN && unfinished.is_empty());
     let note = sentences([
@@ -171,7 +172,7 @@ fn is_refused(op: &Shape) -> bool {
 }
 
 fn is_by_leader(facts: &Facts, op: &Request) -> bool {
-    Terms::cover(facts.leadership().terms.of(op.node.as_ref()), op.sent_us, op.done_us)
+    Terms::cover(facts.leadership().terms.led_by(op.node.as_ref()), op.sent_us, op.done_us)
 }
 
 fn responses_by_node<'f>(facts: &'f Facts) -> Responses<'f> {
@@ -192,7 +193,7 @@ fn responses_by_node<'f>(facts: &'f Facts) -> Responses<'f> {
             _ => {}
         }
     }
-    nodes.values_mut().for_each(|said| said.digests.sort_by_key(|(number, _)| *number));
+    nodes.values_mut().for_each(|responses| responses.digests.sort_by_key(|(number, _)| *number));
     nodes
 }
 
@@ -236,8 +237,8 @@ impl<'f> Found<'f> {
     fn at_the_end(&mut self, made: &Made, nodes: &Responses<'f>) {
         let order = Order::AtTheEnd { ciphertext: made.number };
         let mut refusing: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        for (node, said) in nodes {
-            if let Some(digest) = said.digest(made.number) {
+        for (node, responses) in nodes {
+            if let Some(digest) = responses.digest(made.number) {
                 self.checked += 1;
                 if made.op.value() != Some(value_of(digest)) {
                     let wrong = made.wrong(Code::WrongPlaintext, None, |what| {
@@ -245,7 +246,7 @@ impl<'f> Found<'f> {
                     });
                     self.wrong.push(order, Wrong { last_line: Some(format!("digest {digest}")), ..wrong });
                 }
-            } else if let Some(why) = said.refused.get(&made.number) {
+            } else if let Some(why) = responses.refused.get(&made.number) {
                 self.checked += 1;
                 refusing.entry(why).or_default().push(node.as_str());
             } else {
@@ -305,7 +306,7 @@ fn versions_through_the_leader(facts: &Facts, rotations: &Rotations, wrong: &mut
                 );
             }
             Some((_, newest)) if version <= newest => {}
-            _ => under_way.push(Reverse(Named::of(&op))),
+            _ => under_way.push(Reverse(Named::from_request(&op))),
         }
     }
 }

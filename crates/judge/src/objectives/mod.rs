@@ -119,11 +119,11 @@ pub fn judge(facts: &Facts, promise: &Promise, lost: &LostWrites) -> ObjectiveRo
     if let Some(why) = only_with_raft(&promise.id).filter(|_| !storage.is_raft()) {
         return row(promise, Measurement::unknown(format!("not judged: with {storage} {why}")).into());
     }
-    let not_on_a_copy = ObjectiveId::of(&promise.id).and_then(|id| id.criterion().not_on_a_copy);
+    let not_on_a_copy = ObjectiveId::from_id(&promise.id).and_then(|id| id.criterion().not_on_a_copy);
     if let Some(why) = not_on_a_copy.filter(|_| facts.run.info.scenario.deployment().from_snapshot) {
         return unjudged(promise, why.into());
     }
-    let judged = match (ServiceLevel::of(&promise.id), ObjectiveId::of(&promise.id)) {
+    let judged = match (ServiceLevel::of(&promise.id), ObjectiveId::from_id(&promise.id)) {
         (Some(level), _) => service_level::judge(facts, bound, &level),
         (None, Some(id)) => measure(facts, id, bound, promise, lost),
         (None, None) => Measurement::unknown("").into(),
@@ -132,7 +132,7 @@ pub fn judge(facts: &Facts, promise: &Promise, lost: &LostWrites) -> ObjectiveRo
 }
 
 fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost: &LostWrites) -> Judged {
-    let route = RoutedObjective::of(&promise.id).map(|routed| routed.route);
+    let route = RoutedObjective::from_id(&promise.id).map(|routed| routed.route);
     let route = route.as_ref();
     match id {
         ObjectiveId::ThroughputNode => throughput::node(facts, bound),

@@ -11,7 +11,7 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
     let marks = marks(facts.run);
     let of_failover = |failover: &Failover| {
-        let figure = Takeover::of(facts, &marks, failover).map(|takeover| takeover.judge(&bound, unit));
+        let figure = Takeover::measure(facts, &marks, failover).map(|takeover| takeover.judge(&bound, unit));
         let unknown = || Measurement::unknown("no server's log says that a node took over");
         (failover.fault.clone(), figure.unwrap_or_else(unknown))
     };
@@ -33,7 +33,7 @@ struct Takeover<'f> {
 }
 
 impl<'f> Takeover<'f> {
-    fn of(facts: &Facts, marks: &[LogMark], failover: &'f Failover) -> Option<Self> {
+    fn measure(facts: &Facts, marks: &[LogMark], failover: &'f Failover) -> Option<Self> {
         let fault = facts.faults.iter().rev().find(|fault| fault.id == failover.fault)?;
         let (leader, applied_ms) = (failover.new_leader.as_ref()?, fault.applied_ms()?);
         let is_its = |mark: &LogMark, kind| mark.node == *leader && mark.mark == kind;
@@ -102,9 +102,9 @@ mod tests {
     fn the_later_of_the_first_write_and_the_last_lease_counts() {
         let restored_at =
             |t_ms| kill_run().probe(22_990.0, "n2", Response::refused(1.0)).log("n2", t_ms, RESTORED);
-        let said = "n2 was elected 10.30 s after the fault; from then, first write served after 0.70 s, leases restored after 0.20 s";
-        check(restored_at(22_501.0), "< 1 s", Pass, said);
-        check(restored_at(22_501.0), "< 500 ms", Fail, said);
+        let expected = "n2 was elected 10.30 s after the fault; from then, first write served after 0.70 s, leases restored after 0.20 s";
+        check(restored_at(22_501.0), "< 1 s", Pass, expected);
+        check(restored_at(22_501.0), "< 500 ms", Fail, expected);
         check(restored_at(26_301.0), "< 1 s", Fail, "leases restored after 4.00 s");
     }
 

@@ -10,7 +10,7 @@ struct NodeRestart<'f> {
     node: &'f NodeId,
     opened: bool,
     starts: u32,
-    said: Option<&'f str>,
+    exit_reason: Option<&'f str>,
     hung: bool,
 }
 
@@ -21,7 +21,8 @@ pub fn auto(facts: &Facts, bound: Bound) -> Judged {
         let why = "the run used a Shamir seal, which needs a manual unseal, here sent by Vaultquake; `seal: transit` tests this";
         return Measurement::unknown(why).into();
     }
-    let returns: Vec<NodeRestart> = facts.events().filter_map(|(at_ms, event)| of(at_ms, event)).collect();
+    let returns: Vec<NodeRestart> =
+        facts.events().filter_map(|(at_ms, event)| restart(at_ms, event)).collect();
     let parts = returns.iter().map(|back| (back.node.to_string(), figure(back, &bound))).collect();
     let mut judged = Judged::worst(&bound, parts, "no node was restarted");
     judged.figure.samples = returns.len() as u64;
@@ -30,23 +31,23 @@ pub fn auto(facts: &Facts, bound: Bound) -> Judged {
         let why = format!("{} of {expected} nodes that were down were seen to come back", returns.len());
         judged.figure = judged.figure.doubted(why);
     }
-    let told: Vec<String> = returns.iter().filter_map(|back| way_back(back, facts)).collect();
-    if !told.is_empty() {
+    let notes: Vec<String> = returns.iter().filter_map(|back| way_back(back, facts)).collect();
+    if !notes.is_empty() {
         let before = std::mem::take(&mut judged.figure.note);
-        let all = Some(before).into_iter().filter(|note| !note.is_empty()).chain(told);
+        let all = Some(before).into_iter().filter(|note| !note.is_empty()).chain(notes);
         judged.figure.note = all.collect::<Vec<_>>().join("; ");
     }
     judged
 }
 
-fn of(at_ms: f64, event: &Event) -> Option<NodeRestart<'_>> {
+fn restart(at_ms: f64, event: &Event) -> Option<NodeRestart<'_>> {
     match event {
         Event::CameBack { node, opened, starts, said, hung, .. } => Some(NodeRestart {
             at_ms,
             node,
             opened: *opened,
             starts: *starts,
-            said: said.as_deref(),
+            exit_reason: said.as_deref(),
             hung: *hung,
         }),
         _ => None,
@@ -68,9 +69,9 @@ fn figure(back: &NodeRestart, bound: &Bound) -> Measurement {
 /// What a node did while it could not reach its key. Empty if it could reach it at once.
 fn way_back(back: &NodeRestart, facts: &Facts) -> Option<String> {
     let node = back.node;
-    let did = match (back.said, back.hung) {
-        (Some(said), _) => format!(
-            "{node} exited without its key and was started {} times, as a supervisor would ({said})",
+    let did = match (back.exit_reason, back.hung) {
+        (Some(reason), _) => format!(
+            "{node} exited without its key and was started {} times, as a supervisor would ({reason})",
             back.starts
         ),
         (None, true) => format!("{node} waited for its key and served no request"),

@@ -14,10 +14,10 @@ const PERCENTILES: [f64; 16] =
     [0.0, 10.0, 25.0, 50.0, 60.0, 70.0, 80.0, 90.0, 95.0, 97.5, 99.0, 99.5, 99.9, 99.95, 99.99, 100.0];
 
 pub fn picture(run: &SavedRun) -> ChartData {
-    of(&Facts::in_memory(run, Sizes::default()))
+    from_facts(&Facts::in_memory(run, Sizes::default()))
 }
 
-pub(super) fn of(facts: &Facts) -> ChartData {
+pub(super) fn from_facts(facts: &Facts) -> ChartData {
     let objective_ms = facts.contamination_ms();
     let terms = facts.events().filter_map(|(t_ms, event)| match event {
         Event::Term { term, .. } => Some((t_ms, *term)),

@@ -89,7 +89,7 @@ pub(super) fn excuse_for_connection_limit(facts: &Facts, rows: &mut [ObjectiveRo
             bound.holds(measured - CutOff::trial_gap(outage).as_secs_f64() * second)
         });
         let is_share_ours = has_ours && is_missed_without(facts, &promise, is_ours) == Some(false);
-        if is_share_ours || is_near && outages.contains(&ObjectiveId::of(&row.id)) {
+        if is_share_ours || is_near && outages.contains(&ObjectiveId::from_id(&row.id)) {
             excuse_the_server(row, "missed, but Vaultquake's limit of connections may be the reason");
         }
     }

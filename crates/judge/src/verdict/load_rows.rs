@@ -11,7 +11,8 @@ pub fn load_rows(facts: &Facts) -> Vec<LoadRow> {
 
 fn rows_of(facts: &Facts, index: usize) -> Vec<LoadRow> {
     let (load, mut rows) = (&facts.loads[index], Vec::new());
-    let within = |start_ms, end_ms| Tally::of(facts.of_load(load).unsorted_within(start_ms, end_ms));
+    let within =
+        |start_ms, end_ms| Tally::from_requests(facts.of_load(load).unsorted_within(start_ms, end_ms));
     let (mut total, mut all, mut counted_ms) = (0.0, Tally::default(), 0.0);
     for span in facts.phases.iter().filter(|span| (Phase::WarmUp..=Phase::Recovery).contains(&span.phase)) {
         let tally = within(span.start_ms, span.end_ms);
@@ -54,7 +55,7 @@ struct Tally {
 }
 
 impl Tally {
-    fn of<'h>(ops: impl Iterator<Item = Request<'h>>) -> Self {
+    fn from_requests<'h>(ops: impl Iterator<Item = Request<'h>>) -> Self {
         let (mut tally, mut send_lags, mut latencies) = <(Self, Recorder, Recorder)>::default();
         ops.for_each(|op| {
             // An operation without a node for its route was due but never sent.

@@ -13,8 +13,8 @@ pub(super) fn is_missed_without(
 ) -> Option<bool> {
     let (id, bound) = (promise.id.as_str(), promise.target?);
     let level = ServiceLevel::of(id).filter(|level| !level.is_latency());
-    let of_logins = ObjectiveId::of(id) == Some(ObjectiveId::AuthSuccess);
-    if level.is_none() && !of_logins && ObjectiveId::of(id) != Some(ObjectiveId::Availability) {
+    let of_logins = ObjectiveId::from_id(id) == Some(ObjectiveId::AuthSuccess);
+    if level.is_none() && !of_logins && ObjectiveId::from_id(id) != Some(ObjectiveId::Availability) {
         return None;
     }
     let is_included = |part: &&Part| match &level {
@@ -25,7 +25,7 @@ pub(super) fn is_missed_without(
     let (from_ms, until_ms) =
         span.map_or((facts.judged_from_ms(), f64::INFINITY), |span| (span.start_ms, span.end_ms));
     let of_errors = level.as_ref().is_some_and(|level| matches!(level.figure, LevelFigure::Errors));
-    let route = RoutedObjective::of(id).map(|routed| routed.route);
+    let route = RoutedObjective::from_id(id).map(|routed| routed.route);
     Some(facts.parts_via(route.as_ref()).filter(is_included).any(|part| {
         let ops = facts.of_part(part);
         let errors = ops.within(from_ms, until_ms).filter(|op| !op.is_served && !is_excused(op)).count();

@@ -68,7 +68,7 @@ pub fn judge(run: &SavedRun) -> RunResult {
 /// The same, with the data for the charts. This takes less time than making them one after the other.
 pub fn judge_and_picture(run: &SavedRun) -> (RunResult, ChartData) {
     let facts = Facts::in_memory(run, Sizes::default());
-    rayon::join(|| result(&facts), || chart_data::of(&facts))
+    rayon::join(|| result(&facts), || chart_data::from_facts(&facts))
 }
 
 /// Each thread needs some tens of megabytes, and reading the history keeps no more of them busy.
@@ -99,7 +99,7 @@ impl FolderJudge {
     }
 
     pub fn picture(&self) -> ChartData {
-        self.threads.install(|| chart_data::of(&self.indexed.facts()))
+        self.threads.install(|| chart_data::from_facts(&self.indexed.facts()))
     }
 
     pub fn result_and_picture(&self) -> (RunResult, ChartData) {
@@ -110,7 +110,7 @@ impl FolderJudge {
     pub fn result_and_picture_so_far(&self, unfinished: Option<Unfinished>) -> (RunResult, ChartData) {
         self.threads.install(|| {
             let facts = self.indexed.facts();
-            rayon::join(|| result_so_far(&facts, unfinished), || chart_data::of(&facts))
+            rayon::join(|| result_so_far(&facts, unfinished), || chart_data::from_facts(&facts))
         })
     }
 }

@@ -31,7 +31,7 @@ pub(super) fn excuse_for_busy_machine(
     let Some(why) = facts.host_overload().map(|why| format!("missed, but {why}")) else { return };
     let (promises, faults) = (promises(facts), felt_faults(facts));
     let is_certain_miss =
-        |id: &str| ObjectiveId::of(id) == Some(ObjectiveId::FailoverMttr) && had_no_failover(facts);
+        |id: &str| ObjectiveId::from_id(id) == Some(ObjectiveId::FailoverMttr) && had_no_failover(facts);
     let is_missed = |row: &ObjectiveRow| {
         row.verdict == Verdict::Fail || row.breakdown.iter().any(|it| it.verdict == Verdict::Fail)
     };
@@ -107,7 +107,7 @@ fn is_certain(facts: &Facts, violation: &Violation) -> bool {
     let is = |code: Code| violation.code() == Some(code.name());
     let shows_it = |line: &String| {
         if let Ok(op) = serde_json::from_str::<Operation>(line) {
-            return Shape::of(&op).needs_no_slowness();
+            return Shape::from_operation(&op).needs_no_slowness();
         }
         if let Ok(WrongSetting { node, t_ms, .. }) = serde_json::from_str(line) {
             // A leader is never behind.

@@ -307,7 +307,7 @@ fn load_rows_add_up_and_the_probe_is_in_none() {
 }
 
 #[test]
-fn operations_that_were_never_recorded_are_trouble_of_the_harness() {
+fn operations_that_were_never_recorded_are_an_error_of_the_harness() {
     let mut thin = passing();
     // A third of the steady reads is missing. The plan still says how many there should be.
     thin.history.retain(|op| op.op.stores_a_version() || !(5_000_000..8_333_000).contains(&op.due_us));

@@ -99,7 +99,7 @@ impl Criterion {
     }
 
     pub fn find(id: &str) -> Option<&'static Criterion> {
-        let objective = ObjectiveId::of(id).map(ObjectiveId::criterion);
+        let objective = ObjectiveId::from_id(id).map(ObjectiveId::criterion);
         objective.or_else(|| InvariantId::from_name(id).map(InvariantId::criterion))
     }
 }
@@ -113,7 +113,9 @@ pub fn is_invalidated_by_restore(scenario: &Scenario, id: &str) -> bool {
 /// Whether a run of the scenario should produce data for a criterion or service level. If not, missing data is no gap in
 /// its evidence.
 pub fn is_exercised(scenario: &Scenario, backend: BackendKind, id: &str) -> bool {
-    if RoutedObjective::of(id).is_some_and(|routed| !scenario.load.iter().any(|load| routed.includes(load))) {
+    if RoutedObjective::from_id(id)
+        .is_some_and(|routed| !scenario.load.iter().any(|load| routed.includes(load)))
+    {
         return false;
     }
     if !scenario.storage().is_raft() && only_with_raft(id).is_some() {

@@ -20,7 +20,7 @@ impl RoutedObjective {
         ObjectiveId::AuthSuccess,
     ];
 
-    pub fn of(id: &str) -> Option<Self> {
+    pub fn from_id(id: &str) -> Option<Self> {
         Self::OBJECTIVES.into_iter().find_map(|objective| {
             let route = Route::named(id.strip_prefix(objective.name())?.strip_prefix('.')?)?;
             Some(Self { objective, route })
@@ -40,8 +40,8 @@ impl RoutedObjective {
 
 impl ObjectiveId {
     /// The objective of an id, with or without a route.
-    pub fn of(id: &str) -> Option<Self> {
-        Self::from_name(id).or_else(|| RoutedObjective::of(id).map(|routed| routed.objective))
+    pub fn from_id(id: &str) -> Option<Self> {
+        Self::from_name(id).or_else(|| RoutedObjective::from_id(id).map(|routed| routed.objective))
     }
 }
 
@@ -53,13 +53,13 @@ mod tests {
     fn a_route_follows_the_id_of_an_objective_that_is_measured_by_route() {
         let (objective, route) = (ObjectiveId::FailoverMttr, Route::Service("lb.example".into()));
         assert_eq!(
-            RoutedObjective::of("failover.mttr.service:lb.example"),
+            RoutedObjective::from_id("failover.mttr.service:lb.example"),
             Some(RoutedObjective { objective, route })
         );
-        assert_eq!(ObjectiveId::of("availability.leader"), Some(ObjectiveId::Availability));
+        assert_eq!(ObjectiveId::from_id("availability.leader"), Some(ObjectiveId::Availability));
         for id in ["failover.mttr", "failover.mttr.haproxy", "failover.mttr.service:", "failover.rpo.leader"]
         {
-            assert_eq!(RoutedObjective::of(id), None, "{id}");
+            assert_eq!(RoutedObjective::from_id(id), None, "{id}");
         }
     }
 }

@@ -135,9 +135,9 @@ impl RunComparison {
 
     /// Whether at least one metric had enough runs.
     pub fn has_enough_runs(&self) -> bool {
-        let told =
+        let is_decided =
             |figure: &FigureComparison| !matches!(figure.change, Change::TooFewRuns | Change::NotCounted);
-        self.scenarios.iter().any(|scenario| scenario.figures.iter().any(told))
+        self.scenarios.iter().any(|scenario| scenario.figures.iter().any(is_decided))
     }
 
     #[deprecated = "use `has_enough_runs`"]

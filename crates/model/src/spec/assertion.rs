@@ -192,7 +192,7 @@ impl Assertion {
         match (status, &response.said[..]) {
             (307, _) => "307 (a redirect to the leader)".to_owned(),
             (_, []) => status.to_string(),
-            (_, said) => format!("{status} ({})", said.join("; ")),
+            (_, errors) => format!("{status} ({})", errors.join("; ")),
         }
     }
 

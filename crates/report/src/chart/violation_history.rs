@@ -84,7 +84,7 @@ fn words(op: &Operation) -> String {
         shortened.map_or_else(|| "no version".to_owned(), |digest| format!("value {digest}"))
     };
     let version = op.version.map_or_else(value, |version| format!("version {version}"));
-    let told = match (op.op, op.outcome) {
+    let outcome = match (op.op, op.outcome) {
         (_, Outcome::Unknown) => "never answered".to_owned(),
         (Workload::Kv2Read, Outcome::Ok) if op.digest.is_none() => format!("found {version} deleted"),
         (Workload::Kv1Read | Workload::Kv2Read, Outcome::Ok) => format!("found {version}"),
@@ -101,5 +101,5 @@ fn words(op: &Operation) -> String {
     };
     let on = op.expected.map(|expected| format!(" on version {expected}")).unwrap_or_default();
     let by = op.node.as_ref().map(|node| format!(" by {node}")).unwrap_or_default();
-    format!("{}{on}{by}: {told}", op.op)
+    format!("{}{on}{by}: {outcome}", op.op)
 }

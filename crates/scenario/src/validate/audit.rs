@@ -114,9 +114,9 @@ mod tests {
         assert_eq!(kinds, [AuditKind::File, AuditKind::Socket]);
         assert_eq!(scenario.blueprint.audit_files().count(), 1);
         assert_eq!(scenario.timeline[0].target, Target::Collector);
-        let said =
+        let expected =
             "audit devices: the file `main`, and the socket `stream`, to a collector that the harness runs";
-        assert_eq!(overrides(&scenario), [said]);
+        assert_eq!(overrides(&scenario), [expected]);
     }
 
     #[test]

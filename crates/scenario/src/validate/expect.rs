@@ -53,7 +53,7 @@ pub(crate) fn check(
 
 /// Why the route that an objective names is not measured, and how to fix it.
 fn unused_route(id: &str, features: &ScenarioFeatures) -> Option<(String, String)> {
-    let routed = RoutedObjective::of(id)?;
+    let routed = RoutedObjective::from_id(id)?;
     if features.load?.iter().any(|load| routed.includes(load)) {
         return None;
     }
@@ -68,7 +68,7 @@ fn unused_route(id: &str, features: &ScenarioFeatures) -> Option<(String, String
 fn is_not_promised(checker: &mut ErrorCollector, text: &Text, features: &ScenarioFeatures) -> bool {
     let id = text.value.as_str();
     let Some(blueprint) = features.blueprint else { return false };
-    let needs_a_promise = match ObjectiveId::of(id) {
+    let needs_a_promise = match ObjectiveId::from_id(id) {
         Some(objective) => !objective.criterion().limit_from_scenario,
         None => ServiceLevel::of(id).is_some(),
     };

@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn mistakes_are_named_and_large_numbers_point_to_it() {
-        for (line, said) in [
+        for (line, expected) in [
             ("fill: {}", "fills nothing"),
             ("fill: { secrets: 5, ttl: 2h }", "add `leases`"),
             ("fill: { leases: 5, ttl: 769h }", "from 1h to 768h"),
@@ -85,7 +85,7 @@ mod tests {
             ("timeline: [{ at: 0s, storm: leases, count: 9, ttl: 768h }]", "`fill` creates"),
         ] {
             let errors = parse(line).unwrap_err();
-            assert!(errors.contains(said), "{errors}");
+            assert!(errors.contains(expected), "{errors}");
         }
     }
 }

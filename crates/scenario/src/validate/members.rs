@@ -58,25 +58,25 @@ impl Members<'_> {
         let number = self.founders + self.joined + 1;
         let is_new = |node: &&&NodeId| node.as_str().get(1..).and_then(|it| it.parse().ok()) >= Some(number);
         let has_dead = self.has_unnamed_dead || !self.dead.is_empty();
-        let said = |message: String, help: &str| Some((message, help.to_owned()));
+        let error = |message: String, help: &str| Some((message, help.to_owned()));
         match fault {
-            FaultKind::Lose | FaultKind::Upgrade | FaultKind::Downgrade => said(
+            FaultKind::Lose | FaultKind::Upgrade | FaultKind::Downgrade => error(
                 format!("`{fault}` cannot be combined with nodes that join or stay down"),
                 "use a scenario of its own for each, and give every `kill` and `stop` here a `heal_after`",
             ),
-            _ if step.changes_members() && step.times > 1 => said(
+            _ if step.changes_members() && step.times > 1 => error(
                 format!("this `{fault}` is never healed, so it cannot be repeated"),
                 "write one step for each node",
             ),
             FaultKind::Join if self.joined >= JOINS_MAX => {
-                said(format!("more than {JOINS_MAX} nodes join"), "split the scenario")
+                error(format!("more than {JOINS_MAX} nodes join"), "split the scenario")
             }
-            FaultKind::Join if step.target.to_string() != format!("n{number}") => said(
+            FaultKind::Join if step.target.to_string() != format!("n{number}") => error(
                 format!("`{}` is not the next free id", shorten(&step.target.to_string())),
                 &format!("write `join: n{number}`; to replace a node under its old id, use `lose`"),
             ),
             FaultKind::Join => None,
-            _ if named.iter().any(|node| is_new(&node)) => said(
+            _ if named.iter().any(|node| is_new(&node)) => error(
                 format!("{} has not joined yet", named.iter().find(is_new)?),
                 "move this step behind the `join`, and let it wait with `when: whole`",
             ),
@@ -84,13 +84,13 @@ impl Members<'_> {
                 if !has_dead
                     || !(self.has_unnamed_dead || named.iter().all(|node| self.dead.contains(node))) =>
             {
-                said(
+                error(
                     "`remove-peer` needs a dead node".to_owned(),
                     "kill or stop the node in an earlier step, without `heal_after`",
                 )
             }
             FaultKind::RemovePeer => None,
-            _ => said(
+            _ => error(
                 format!("{} is already down for good", named.iter().find(|node| self.dead.contains(node))?),
                 "the earlier step has no `heal_after`; add one, or aim at another node",
             ),

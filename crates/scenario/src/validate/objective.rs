@@ -68,7 +68,7 @@ pub(crate) fn normalise_percentile_id(text: &Text) -> Text {
 /// Whether the text is one of the `known` ids or names a service level. Reports it if it is neither.
 pub(crate) fn is_known(checker: &mut ErrorCollector, text: &Text, what: &str, known: &[&str]) -> bool {
     let id = text.value.as_str();
-    if known.contains(&id) || RoutedObjective::of(id).is_some() {
+    if known.contains(&id) || RoutedObjective::from_id(id).is_some() {
         return true;
     }
     match ServiceLevel::of(id).map(|level| level.to_string()) {
@@ -111,7 +111,7 @@ fn undecidable(level: &ServiceLevel, target: &Bound) -> Option<&'static str> {
 
 /// The units in which an objective can be promised.
 fn fitting_units(id: &str) -> &'static [Unit] {
-    match ObjectiveId::of(id) {
+    match ObjectiveId::from_id(id) {
         Some(objective) => objective.criterion().units,
         None if ServiceLevel::of(id).is_some_and(|level| !level.is_latency()) => &[Unit::Percent],
         None => &Unit::TIMES,

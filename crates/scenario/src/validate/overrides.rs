@@ -11,7 +11,7 @@ const SOURCE: &str = "scenario";
 /// With an even number, a cluster survives the loss of no more nodes than with one node less.
 const NODES: [u8; 4] = [1, 3, 5, 7];
 
-/// Returns what the blueprint said before. `None`: an error was found.
+/// Returns what the blueprint had before. `None`: an error was found.
 pub(crate) fn put_in_place(
     checker: &mut ErrorCollector,
     raw: &RawScenario,

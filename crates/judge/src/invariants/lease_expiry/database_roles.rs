@@ -30,7 +30,7 @@ pub(super) struct Watch<'f> {
 }
 
 impl<'f> Watch<'f> {
-    pub fn of(facts: &Facts<'f>) -> Self {
+    pub fn from_facts(facts: &Facts<'f>) -> Self {
         let mut watch = Self { was_reached: false, tracks: BTreeMap::new(), away: Vec::new(), left: None };
         let mut away_from = None;
         for entry in &facts.run.journal {

@@ -21,7 +21,7 @@ const BUSY_MS_MAX: f64 = 10_000.0;
 pub(super) struct Grace<'f> {
     control: &'f [ControlWindow],
     /// Start, end, and the time that the server has after the end. Sorted by time.
-    troubles: Vec<(f64, f64, f64)>,
+    disruptions: Vec<(f64, f64, f64)>,
     /// How long each acknowledged request that used the database took.
     requests: Spans<f64>,
     without_leader_ms: f64,
@@ -29,15 +29,15 @@ pub(super) struct Grace<'f> {
 }
 
 impl<'f> Grace<'f> {
-    pub fn of(facts: &'f Facts, watch: &Watch, operations: &[&Operation]) -> Self {
+    pub fn new(facts: &'f Facts, watch: &Watch, operations: &[&Operation]) -> Self {
         let leaderless = leaderless(facts);
-        let mut troubles: Vec<_> =
+        let mut disruptions: Vec<_> =
             leaderless.iter().map(|&(from_ms, to_ms)| (from_ms, to_ms, GRACE_MS)).collect();
         let retry = |(from_ms, to_ms): (f64, f64)| {
             (from_ms, to_ms, GRACE_MS + next_attempt_within_ms(to_ms - from_ms))
         };
-        troubles.extend(watch.away.iter().copied().map(retry));
-        troubles.sort_by(|a, b| a.0.total_cmp(&b.0));
+        disruptions.extend(watch.away.iter().copied().map(retry));
+        disruptions.sort_by(|a, b| a.0.total_cmp(&b.0));
         let length = |spans: &[(f64, f64)]| {
             spans.iter().map(|(from_ms, to_ms)| to_ms.min(facts.end_ms) - from_ms).sum::<f64>()
         };
@@ -46,7 +46,7 @@ impl<'f> Grace<'f> {
             without_leader_ms: length(&leaderless),
             without_database_ms: length(&watch.away),
             requests: requests(operations),
-            troubles,
+            disruptions,
         }
     }
 
@@ -58,7 +58,7 @@ impl<'f> Grace<'f> {
     /// The time until which a role may exist if its lease ended at `end_ms`.
     pub fn until_ms(&self, end_ms: f64) -> f64 {
         let mut until_ms = end_ms + GRACE_MS;
-        for (from_ms, to_ms, granted_ms) in &self.troubles {
+        for (from_ms, to_ms, granted_ms) in &self.disruptions {
             if *from_ms > until_ms {
                 break;
             }
@@ -80,7 +80,7 @@ impl<'f> Grace<'f> {
 
     pub fn is_undisturbed(&self, end_ms: f64) -> bool {
         let until_ms = end_ms + GRACE_MS;
-        self.troubles.iter().all(|(from_ms, to_ms, _)| *from_ms > until_ms || *to_ms < end_ms)
+        self.disruptions.iter().all(|(from_ms, to_ms, _)| *from_ms > until_ms || *to_ms < end_ms)
     }
 
     pub fn note(&self) -> String {

@@ -52,18 +52,18 @@ struct Tally {
     unfinished: usize,
     unseen: usize,
     late_ms: f64,
-    late_after_trouble_ms: f64,
+    late_after_disruption_ms: f64,
     /// Late, but perhaps only because the machine was busy or the database slow.
     undecided: usize,
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let watch = Watch::of(facts);
+    let watch = Watch::from_facts(facts);
     let operations: Vec<_> = facts.read_operations(Workload::is_of_the_database).collect();
     let operations: Vec<&Operation> = operations.iter().map(Cow::as_ref).collect();
     let leases = leases(&operations);
     let by_subject: BySubject = leases.iter().rev().map(|lease| (lease.subject, lease)).collect();
-    let grace = Grace::of(facts, &watch, &operations);
+    let grace = Grace::new(facts, &watch, &operations);
     let mut tally = Tally::default();
     let mut violations = Vec::new();
     for lease in &leases {
@@ -94,7 +94,7 @@ pub fn check(facts: &Facts) -> Checked {
     let coverage = if missing.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
     let note = sentences(missing.into_iter().chain([
         documented(facts),
-        told(facts, &operations, &leases, &tally),
+        note(facts, &operations, &leases, &tally),
         grace.note(),
         orphan_note,
     ]));
@@ -165,7 +165,7 @@ fn check_lease(lease: &Lease, watch: &Watch, grace: &Grace, tally: &mut Tally) -
     let late_ms = (alive_ms - end_ms).max(0.0);
     let worst = match grace.is_undisturbed(end_ms) {
         true => &mut tally.late_ms,
-        false => &mut tally.late_after_trouble_ms,
+        false => &mut tally.late_after_disruption_ms,
     };
     *worst = worst.max(late_ms);
     violations
@@ -302,7 +302,7 @@ fn documented(facts: &Facts) -> String {
     format!("documented credential TTL {}, tested with {tested}", engine.default_ttl)
 }
 
-fn told(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tally) -> String {
+fn note(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tally) -> String {
     let tried = |wanted| {
         let is =
             move |event: &Event| matches!(event, Event::CredentialsTried { worked, .. } if *worked == wanted);
@@ -320,7 +320,7 @@ fn told(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tall
         true => String::new(),
         false => format!(" through {}", revokers.join(", ")),
     };
-    let mut told = format!(
+    let mut note = format!(
         "{} leases: {} expired, {} were revoked{through}, {renewed} renewals; {} logins with them succeeded",
         leases.len(),
         tally.ran_out,
@@ -337,13 +337,14 @@ fn told(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tall
         (tally.unseen, "could not be observed"),
     ] {
         if count > 0 {
-            told += &format!(", {count} {what}");
+            note += &format!(", {count} {what}");
         }
     }
     let ms = |late_ms: f64| Span::from_ms(late_ms.round() as u64);
-    told += &format!("; users were removed at most {} after their lease ended", ms(tally.late_ms));
-    if tally.late_after_trouble_ms > 0.0 {
-        told += &format!(", or {} if no node led or the database was down", ms(tally.late_after_trouble_ms));
+    note += &format!("; users were removed at most {} after their lease ended", ms(tally.late_ms));
+    if tally.late_after_disruption_ms > 0.0 {
+        note +=
+            &format!(", or {} if no node led or the database was down", ms(tally.late_after_disruption_ms));
     }
-    told
+    note
 }

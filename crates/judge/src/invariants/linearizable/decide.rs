@@ -42,7 +42,7 @@ pub fn decide(steps: &[Step]) -> Decision {
 /// The search gives up after `configurations`. `work` grows by the number of steps that it looked at.
 pub fn decide_within(steps: &[Step], configurations: usize, work: &mut usize) -> Decision {
     *work += steps.len();
-    match Key::of(steps) {
+    match Key::from_steps(steps) {
         Ok(key) => decide_key(&key, configurations, work),
         Err(contradiction) => Decision::Violation(Counterexample::Answers(contradiction)),
     }

@@ -72,7 +72,7 @@ impl Piece {
     /// The decision, and if `wants_fewest`, the least number of unseen plain writes with which the piece is linearizable.
     fn decide(&self, wants_fewest: bool) -> (Decision, usize) {
         let steps = self.renumbered();
-        let mut key = match Key::of(&steps) {
+        let mut key = match Key::from_steps(&steps) {
             Ok(key) => key,
             Err(contradiction) => {
                 return (Decision::Violation(self.restore(Counterexample::Answers(contradiction))), 0);
@@ -205,7 +205,7 @@ impl Pieces {
         let unordered = self.unordered_from.unwrap_or(piece.steps.len())..piece.steps.len();
         self.add_spare_writes(&mut piece);
         let is_chain = |key: Key| solve(&key) == Chain::Linearizable;
-        if !self.is_uncut && Key::of(&piece.renumbered()).is_ok_and(is_chain) {
+        if !self.is_uncut && Key::from_steps(&piece.renumbered()).is_ok_and(is_chain) {
             return (Decision::Linearizable, piece);
         }
         // A counterexample, and how far a search gets, depend on the order.

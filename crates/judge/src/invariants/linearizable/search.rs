@@ -53,7 +53,7 @@ struct Configuration {
 
 /// Gives up after `bound` configurations. Adds the number of steps that it looked at to `work`.
 pub fn search(key: &Key, bound: usize, work: &mut usize) -> Search {
-    let order = Order::of(key);
+    let order = Order::new(key);
     let start =
         Configuration { low: 0, ahead: vec![], newest: 0, status: Status::Live, taken: Taken::default() };
     let mut seen = HashSet::from([start.clone()]);
@@ -92,7 +92,7 @@ struct Order<'k, 's> {
 }
 
 impl<'k, 's> Order<'k, 's> {
-    fn of(key: &'k Key<'s>) -> Self {
+    fn new(key: &'k Key<'s>) -> Self {
         let tells = |step: &Step| !matches!(step.kind, Kind::Refused { conflict: None, .. });
         let mut closed: Vec<usize> =
             (0..key.steps.len()).filter(|&i| !key.steps[i].is_open() && tells(&key.steps[i])).collect();

@@ -41,7 +41,7 @@ pub fn solve(key: &Key) -> Chain {
     let newest = key.newest();
     let (mut earliest, latest, mut conflicts) = bounds(key);
 
-    let (until, mut pool) = (until(newest, &latest), Pool::of(key));
+    let (until, mut pool) = (until(newest, &latest), Pool::from_key(key));
     if let Err(version) = pool.fill(key, &until, &mut earliest) {
         return Chain::NoMaker(version);
     }
@@ -85,7 +85,7 @@ pub fn solve(key: &Key) -> Chain {
 
 /// The least number of plain writes with an unknown outcome that must have created a version. `None` if there are too few.
 pub fn unseen_writes_needed(key: &Key) -> Option<usize> {
-    let mut pool = Pool::of(key);
+    let mut pool = Pool::from_key(key);
     let all = pool.plain.len();
     if key.makers.contains(&None) {
         let (mut earliest, latest, _) = bounds(key);
@@ -196,7 +196,7 @@ struct Pool {
 }
 
 impl Pool {
-    fn of(key: &Key) -> Self {
+    fn from_key(key: &Key) -> Self {
         let mut plain = Vec::new();
         let mut exact = HashMap::new();
         // From the last one back, so that the earliest one remains.

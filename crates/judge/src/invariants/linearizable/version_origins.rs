@@ -55,7 +55,7 @@ impl Contradiction {
 }
 
 impl<'s> Key<'s> {
-    pub fn of(steps: &'s [Step]) -> Result<Self, Contradiction> {
+    pub fn from_steps(steps: &'s [Step]) -> Result<Self, Contradiction> {
         let newest = newest_version(steps)?;
         // The request that sent each value.
         let mut senders: HashMap<u64, usize> = HashMap::with_capacity(steps.len() / 2);

@@ -104,7 +104,7 @@ pub(super) struct Found<'a> {
     pub note: String,
 }
 
-/// Counts of acknowledged writes, by what could be said about them.
+/// Counts of acknowledged writes, by what could be concluded about them.
 #[derive(Default)]
 struct Tally {
     checked: u64,
@@ -158,7 +158,7 @@ impl<'a> Compared<'a> {
         let (key, is_emptied) = (secret.key, is_emptied(facts, secret));
         let prepare = |read: &Read<'a>| {
             let Read { held: Held::Value(Some(digest)), .. } = read else { return None };
-            let held = HeldValue::of(secret, digest);
+            let held = HeldValue::find(secret, digest);
             self.senders.extend(held.sent.write.map(|write| ((key, *digest), write)));
             Some(held)
         };

@@ -38,7 +38,7 @@ fn passes_when_everything_acknowledged_is_there() {
 }
 
 #[test]
-fn trimmed_versions_are_counted_and_said() {
+fn trimmed_versions_are_counted_and_reported() {
     let run = kill_run().build();
     let (verdict, found) = verdict(&run);
     let acks = run.history.iter().filter(|op| op.op.stores_a_version() && op.is_ok()).count() as u64;

@@ -35,7 +35,7 @@ struct Found<'f> {
 }
 
 impl<'f> Found<'f> {
-    fn of(facts: &'f Facts) -> Self {
+    fn from_facts(facts: &'f Facts) -> Self {
         let mut found = Self { authority: None, certificates: BTreeMap::new(), lists: BTreeMap::new() };
         let bytes = |text: &str| STANDARD.decode(text).unwrap_or_default();
         for (_, event) in facts.events() {
@@ -55,7 +55,7 @@ impl<'f> Found<'f> {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let found = Found::of(facts);
+    let found = Found::from_facts(facts);
     let role = facts.run.info.scenario.blueprint.mount(|engine| match engine {
         Engine::Pki(pki) => Some(pki),
         _ => None,
@@ -93,7 +93,7 @@ pub fn check(facts: &Facts) -> Checked {
             ));
         }
     }
-    let revocations = Revocations::of(&operations);
+    let revocations = Revocations::from_operations(&operations);
     for (node, der) in &found.lists {
         revocations.compare(node, der, authority, &mut violations);
     }
@@ -167,7 +167,7 @@ struct Revocations<'f> {
 }
 
 impl<'f> Revocations<'f> {
-    fn of(operations: &'f [Cow<Operation>]) -> Self {
+    fn from_operations(operations: &'f [Cow<Operation>]) -> Self {
         let asked = || {
             let revocations = operations.iter().map(Cow::as_ref).filter(|op| op.op == Workload::PkiRevoke);
             revocations.filter_map(|op| Some((op.subject.as_deref()?, op)))

@@ -37,7 +37,7 @@ struct Lifetime {
 }
 
 pub fn check(facts: &Facts, subject: &Subject) -> Found {
-    let lifetime = Lifetime::of(subject);
+    let lifetime = Lifetime::from_subject(subject);
     let (mut violations, late_ms) = sightings(facts, subject, &lifetime);
     let ends_ms = lifetime.dead_from_ms;
     violations.extend(renewals(facts, subject, &lifetime));
@@ -78,7 +78,7 @@ pub fn check(facts: &Facts, subject: &Subject) -> Found {
 }
 
 impl Lifetime {
-    fn of(subject: &Subject) -> Self {
+    fn from_subject(subject: &Subject) -> Self {
         let made_ms = subject.minted.t_ms;
         let mut lives = vec![Life { from_ms: made_ms, until_ms: made_ms + subject.ttl_ms }];
         let mut story = Vec::new();

@@ -57,7 +57,7 @@ pub fn has_data(facts: &Facts) -> bool {
 pub fn check(facts: &Facts) -> Checked {
     let mut total = Checked { checked: 0, coverage: Verdict::Pass, note: String::new(), violations: vec![] };
     let mut notes = Vec::new();
-    for subject in facts.run.journal.iter().filter_map(|minted| Subject::of(facts, minted)) {
+    for subject in facts.run.journal.iter().filter_map(|minted| Subject::from_entry(facts, minted)) {
         let Found { checked, note } = match subject.end {
             EndRule::Uses(uses) => uses::check(facts, &subject, *uses),
             _ => lifetime::check(facts, &subject),
@@ -76,7 +76,7 @@ pub fn check(facts: &Facts) -> Checked {
 }
 
 impl<'a> Subject<'a> {
-    fn of(facts: &Facts<'a>, minted: &'a Entry) -> Option<Self> {
+    fn from_entry(facts: &Facts<'a>, minted: &'a Entry) -> Option<Self> {
         let Event::Minted { subject: name, credential, ttl_ms, documented_ttl_ms, end, .. } = &minted.event
         else {
             return None;

@@ -204,8 +204,8 @@ fn a_periodic_token_ends_once_it_is_no_longer_renewed() {
 
 #[test]
 fn one_use_too_many_or_too_few_fails() {
-    let run = |told: &[Option<bool>]| {
-        let acts: Vec<_> = told
+    let run = |outcome: &[Option<bool>]| {
+        let acts: Vec<_> = outcome
             .iter()
             .enumerate()
             .map(|(turn, granted)| {
@@ -232,8 +232,8 @@ fn one_use_too_many_or_too_few_fails() {
 #[test]
 fn a_revocation_reaches_every_node_and_no_orphan() {
     let revoked = || EndRule::RevokedWith("s".into());
-    let run = |end, told, alive: &dyn Fn(&str, f64) -> Option<bool>| {
-        subject("s", end, &[(CredentialAction::Revoke, 5e3, "n2", told)], alive).build()
+    let run = |end, outcome, alive: &dyn Fn(&str, f64) -> Option<bool>| {
+        subject("s", end, &[(CredentialAction::Revoke, 5e3, "n2", outcome)], alive).build()
     };
     let (passed, found) = verdict(&run(revoked(), Some(true), &|_, t_ms| Some(t_ms < 5e3)));
     assert_eq!((passed, found.note.as_str()), (Verdict::Pass, "s: revoked through n2"));
