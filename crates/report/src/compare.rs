@@ -3,7 +3,7 @@
 use crate::document::ParagraphKind::Line;
 use crate::document::SectionKind::Main;
 use crate::document::Shape::{Number, Short};
-use crate::document::{self, Block, Row, Table, each, group};
+use crate::document::{self, Block, Row, Table, each, group, row};
 use crate::{labels, number_format};
 use vaultquake_model::{
     Change, FigureComparison, FigureSpread, RunComparison, Sample, ScenarioComparison, ScenarioSpread,

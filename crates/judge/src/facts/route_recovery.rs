@@ -49,11 +49,11 @@ pub(super) struct Aftermath<'f> {
 impl Aftermath<'_> {
     pub fn routes(&self, facts: &Facts, is_to_survivor: impl Fn(&Shape) -> bool) -> Vec<RouteRecovery> {
         let writing = facts.parts.iter().filter(|part| part.op.stores_a_version());
-        writing.map(|part| self.route(part, &facts.of_part(part), &is_to_survivor)).collect()
+        writing.map(|part| self.route(facts, part, &is_to_survivor)).collect()
     }
 
-    fn route(&self, part: &Part, ops: &Requests, is_to_survivor: &impl Fn(&Shape) -> bool) -> RouteRecovery {
-        let is_service = part.route.is_service();
+    fn route(&self, facts: &Facts, part: &Part, is_to_survivor: &impl Fn(&Shape) -> bool) -> RouteRecovery {
+        let (ops, is_service) = (&facts.of_part(part), part.route.is_service());
         let relapse_ms =
             is_service.then(|| end_of_longest_failure(ops.within(self.applied_ms, self.until_ms))).flatten();
         let from_ms = relapse_ms.map_or(self.led_ms, |end_ms| end_ms.max(self.led_ms));
@@ -80,15 +80,15 @@ impl Aftermath<'_> {
             differs: is_service || self.back_ms.is_some_and(fails_late),
             last_failure_ms: last_failure_ms.map_or(0.0, |sent_ms| (sent_ms - self.applied_ms).max(0.0)),
             first_write_ms: first.map(|op| op.done_ms() - self.applied_ms),
-            served_ms: if self.is_notice { self.served_ms(part, ops) } else { 0.0 },
+            served_ms: if self.is_notice { self.served_ms(facts, part, ops) } else { 0.0 },
         }
     }
 
     /// The time between consecutive writes that were both acknowledged before another node led. A stall among them does
     /// not count if it is long, or the longest, so that the figure is never below the route's longest outage.
-    fn served_ms(&self, part: &Part, ops: &Requests) -> f64 {
+    fn served_ms(&self, facts: &Facts, part: &Part, ops: &Requests) -> f64 {
         let route = part.route.to_string();
-        let operation = part.operation(self);
+        let operation = part.operation(facts);
         let is_its = |outage: &&Outage| outage.operation == operation && outage.route == route;
         let is_in_time = |outage: &&Outage| self.applied_ms < outage.end_ms && outage.start_ms < self.led_ms;
         let mut outages: Vec<&Outage> = self.outages.iter().filter(is_its).filter(is_in_time).collect();

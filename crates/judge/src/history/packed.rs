@@ -31,7 +31,7 @@ impl<const N: usize> Layout<N> {
     }
 
     /// The narrowest one for these distances. With zeros as the lowest numbers, it can be widened.
-    pub fn new(lowest: [u64; N], distances: [u64; N]) -> Self {
+    pub fn spanning(lowest: [u64; N], distances: [u64; N]) -> Self {
         Self::new(lowest, distances.map(width_of))
     }
 
@@ -42,7 +42,8 @@ impl<const N: usize> Layout<N> {
 
     #[inline(always)]
     pub fn widen_for(&mut self, distances: [u64; N]) {
-        *self = Self::new(self.lowest, std::array::from_fn(|column| distances[column] | self.masks[column]));
+        *self =
+            Self::spanning(self.lowest, std::array::from_fn(|column| distances[column] | self.masks[column]));
     }
 
     /// What [`Self::put`] needs for that many rows.
@@ -106,7 +107,7 @@ pub fn pack<const N: usize>(
             bits[column] |= distance ^ distance << 1;
         }
     }
-    let layout = Layout::new(middle, bits);
+    let layout = Layout::spanning(middle, bits);
     let lowest = std::array::from_fn(|column| middle[column].wrapping_sub(layout.masks[column].div_ceil(2)));
     let layout = Layout { lowest, ..layout };
     layout.store(rows.len(), scratch, |bytes| {

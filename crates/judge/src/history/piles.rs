@@ -36,7 +36,7 @@ impl<const N: usize> Piles<N> {
     pub fn new(count: usize, block: usize) -> Self {
         Self {
             piles: (0..count).map(|_| Pile::default()).collect(),
-            layout: Layout::new([0; N], [0; N]),
+            layout: Layout::spanning([0; N], [0; N]),
             block,
         }
     }

@@ -1,6 +1,6 @@
 //! A row for each load and phase, and one for the whole run, including the warm-up.
 
-use crate::facts::{Facts, Latencies, LoadOps, PhaseSpan, Recorder};
+use crate::facts::{Facts, Latencies, PhaseSpan, Recorder};
 use crate::history::Request;
 use rayon::prelude::*;
 use vaultquake_model::{ErrorKind, LoadRow, Outcome, Phase, RatePlan};

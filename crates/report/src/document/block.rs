@@ -51,7 +51,7 @@ pub enum SectionKind {
     Unfolded,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub enum ParagraphKind {
     Normal,
     /// The sentence that sums a report up.
@@ -146,7 +146,7 @@ pub enum Span {
     Block(Block),
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub enum Style {
     Plain,
     Strong,

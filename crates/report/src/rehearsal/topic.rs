@@ -11,7 +11,7 @@ pub(super) struct Topic {
     rank: Rank,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 pub(super) enum Rank {
     /// Only Markdown cuts it.
     Decisive,
