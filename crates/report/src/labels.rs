@@ -1,6 +1,5 @@
 //! Plain words for ids, verdicts, faults and products. Nothing is judged here.
 
-use crate::document::{Style, Text};
 use vaultquake_model::{ACTIONS_ROW, Criterion, FaultKind, FaultRow, Server, Servers, Target, Verdict};
 
 /// The heading for an objective or invariant, or the id itself if it is unknown.
@@ -11,24 +10,6 @@ pub fn title(id: &str) -> &str {
         None if id == vaultquake_model::ALERTED_ROW => "Outages and lost nodes raise an alert",
         None => id,
     }
-}
-
-/// The id of an expectation of the scenario's own is already a title, and is not repeated.
-pub fn title_with_id(id: &str) -> Text {
-    if title(id) == id { id.into() } else { Text::from(title(id)) + " " + Style::Code.text(id) }
-}
-
-pub fn badge_style(verdict: Verdict, decides: bool) -> Style {
-    if decides { Style::Badge(verdict) } else { Style::QuietBadge(verdict) }
-}
-
-/// A verdict on a page. Its sign makes it readable without colour.
-pub fn badge(verdict: Verdict, decides: bool) -> Text {
-    badge_style(verdict, decides).text(match verdict {
-        Verdict::Pass => "✓ pass",
-        Verdict::Fail => "✕ fail",
-        Verdict::Inconclusive => "? inconclusive",
-    })
 }
 
 /// How the metric is measured, or what the invariant says. Empty for an unknown id.

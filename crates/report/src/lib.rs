@@ -18,6 +18,7 @@ mod result_rows;
 mod run;
 mod sanitize;
 mod slo_labels;
+mod styled_labels;
 mod suite;
 mod summary_sentence;
 mod trend;

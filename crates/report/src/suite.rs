@@ -8,6 +8,7 @@ use crate::document::Style::{Badge, Muted, Plain};
 use crate::document::{
     self, Block, Layout, Span, Table, Text, banner, each, group, icon, indented, list, more, row,
 };
+use crate::styled_labels::badge;
 use crate::{labels, number_format, result_rows, summary_sentence};
 use std::fmt::Write;
 use vaultquake_model::{LeftOut, LeftOutFor, RunResult, SuiteEnd, SuiteReport, SuiteRun, Verdict};
@@ -184,7 +185,7 @@ pub fn suite_terminal(report: &SuiteReport, colour: bool) -> String {
 pub fn page(report: &SuiteReport) -> Block {
     let rows = by_gravity(report).into_iter().map(|run| {
         let failed = Badge(Verdict::Fail).text("Vaultquake failed");
-        let verdict = run.verdict.map_or(failed, |verdict| labels::badge(verdict, true));
+        let verdict = run.verdict.map_or(failed, |verdict| badge(verdict, true));
         let scenario = match (run.folder.clone(), run.item.scenario.clone()) {
             (Some(folder), text) => Text::from(Span::Link { folder, text }),
             (None, text) => Text::from(text),

@@ -5,7 +5,8 @@ use crate::document::SectionKind::Main;
 use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Badge, Muted, Plain};
 use crate::document::{self, Block, Layout, Span, Table, Text, each, group, row};
-use crate::{labels, number_format, slo_labels, suite, summary_sentence};
+use crate::styled_labels::badge;
+use crate::{number_format, slo_labels, suite, summary_sentence};
 use vaultquake_model::{Change, FigureTrend, PastRun, ScenarioTrend, SuiteReport, Verdict};
 
 const METHOD: &str = "The band covers three deviations around the median of the earlier runs (scaled median absolute \
@@ -57,8 +58,7 @@ fn change(row: &FigureTrend) -> Text {
 pub fn index(runs: &[PastRun], trends: &[ScenarioTrend], suite: Option<&SuiteReport>) -> String {
     let rows = runs.iter().rev().map(|PastRun { folder, result, .. }| {
         let text = result.started_at.strftime("%Y-%m-%d %H:%M:%S").to_string();
-        let (link, verdict) =
-            (Span::Link { folder: folder.clone(), text }, labels::badge(result.verdict, true));
+        let (link, verdict) = (Span::Link { folder: folder.clone(), text }, badge(result.verdict, true));
         row![link, &result.scenario, verdict, &result.backend, summary_sentence::sentence(result, None)]
     });
     let columns = [

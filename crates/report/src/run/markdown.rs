@@ -6,6 +6,7 @@ use crate::document::SectionKind::Main;
 use crate::document::Shape::Short;
 use crate::document::Style::{Code, Plain, Strong};
 use crate::document::{self, Block, Span, Table, banner, group, icon, more, row};
+use crate::styled_labels::title_with_id;
 use crate::violations::headline;
 use crate::{labels, notable, result_rows, summary_sentence};
 use vaultquake_model::RunResult;
@@ -61,7 +62,7 @@ fn invariants(result: &RunResult) -> Option<Block> {
     let items = rows.iter().take(ROWS_MAX).map(|row| {
         let text = Plain.text(icon(row.verdict))
             + " "
-            + labels::title_with_id(&row.id)
+            + title_with_id(&row.id)
             + if row.gating { " (decides): " } else { " (for information): " }
             + Strong.text(row.verdict.name())
             + headline(row).map_or(Plain.text(", "), |worst| Plain.text(worst).between(": ", ". "))

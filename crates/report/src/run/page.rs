@@ -7,6 +7,7 @@ use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Code, Limit, Measured, Muted, Note, Plain, Strong, Tag};
 use crate::document::{self, Block, Layout, Row, Span, Table, Text, banner, each, group, more, row};
 use crate::number_format::{count, counted, latency, moment};
+use crate::styled_labels::{badge, title_with_id};
 use crate::violations::{Kind, headline, kinds};
 use crate::{labels, notable, result_rows, summary_sentence};
 use vaultquake_model::{ChartData, FaultKind, InvariantRow, Outcome, RunResult};
@@ -122,7 +123,7 @@ fn objectives(result: &RunResult, detail: Detail) -> Block {
             name + Muted.text(row.meaning) + Note.text(row.note) + parts,
             Limit.text(row.promised) + Muted.text(row.source),
             Measured.text(row.measured) + Muted.text(basis),
-            if row.has_limit { labels::badge(row.verdict, row.gating) } else { Muted.text(row.verdict_word) },
+            if row.has_limit { badge(row.verdict, row.gating) } else { Muted.text(row.verdict_word) },
         ];
         let group = if row.gating { "These decide the verdict" } else { "Shown for information" };
         Row { group: (previous.replace(row.gating) != Some(row.gating)).then_some(group), ..cells }
@@ -179,7 +180,7 @@ fn invariant(row: &InvariantRow, detail: Detail) -> Block {
         Block::List(kinds.iter().take(detail.kinds).enumerate().map(violation).collect()),
         more(kinds.len(), detail.kinds, "kinds of violations in result.json"),
     ];
-    let title = labels::badge(row.verdict, row.gating) + " " + labels::title_with_id(&row.id);
+    let title = badge(row.verdict, row.gating) + " " + title_with_id(&row.id);
     Article.titled(title + decides(row.gating), body)
 }
 

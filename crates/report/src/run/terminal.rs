@@ -7,6 +7,7 @@ use crate::document::Style::{Badge, Muted, Plain, Strong};
 use crate::document::terminal::{COLUMNS, fit, render};
 use crate::document::{Block, Row, Table, Text, banner, each, group, indented, list, more, row};
 use crate::number_format::{count, counted, duration};
+use crate::styled_labels::badge_style;
 use crate::{alerts, labels, notable, result_rows, summary_sentence, upgrade_steps, violations};
 use unicode_width::UnicodeWidthStr;
 use vaultquake_model::{ALERTED_ROW, Failover, InvariantId, ObjectiveId, RunResult, TRAFFIC_ROW, Verdict};
@@ -149,7 +150,7 @@ fn rows(result: &RunResult) -> Vec<Promise> {
             id: row.id,
             gating: row.gating,
             cells: [row.promised, row.measured, row.interval, row.sample_count],
-            verdict: labels::badge_style(verdict, row.gating).text(row.verdict_word),
+            verdict: badge_style(verdict, row.gating).text(row.verdict_word),
             note: if has_note { row.note } else { String::new() },
         }
     });
@@ -162,7 +163,7 @@ fn rows(result: &RunResult) -> Vec<Promise> {
             id: row.id.clone(),
             gating: row.gating,
             cells: ["always".to_owned(), measured, String::new(), count(row.checked)],
-            verdict: labels::badge_style(row.verdict, row.gating).text(row.verdict.name()),
+            verdict: badge_style(row.verdict, row.gating).text(row.verdict.name()),
             note: if has_note { row.note.clone() } else { String::new() },
         }
     });
