@@ -93,6 +93,14 @@ use vaultquake_model::{
     Entry, Event, Failover, FaultKind, Load, NodeId, Operation, Outage, Phase, Route, Workload,
 };
 
+/// A cluster that lost its leader needs about this long to elect another. So a fault can be felt this long after its end.
+pub(crate) const ELECTION_MS: f64 = 15_000.0;
+
+/// A duration in a note.
+pub(crate) fn seconds(ms: f64) -> String {
+    format!("{:.1} s", ms / 1e3)
+}
+
 pub struct Facts<'a> {
     pub run: &'a SavedRun,
     /// Sorted by time. A phase ends where the next one begins.
@@ -134,14 +142,14 @@ impl<'a> Facts<'a> {
     }
 
     pub(crate) fn in_memory(run: &'a SavedRun, sizes: Sizes) -> Self {
-        Self::new(run, Index::of(run, sizes))
+        Self::new(run, Index::from_run(run, sizes))
     }
 
     fn new(run: &'a SavedRun, index: Arc<Index>) -> Self {
         let end_ms = end_ms(run, &index);
         let faults = faults::faults(run);
         let roles = roles::tracks(run);
-        let voters = voters::Voters::of(run);
+        let voters = voters::Voters::from_run(run);
         let (redundancy, settled) = Redundancy::with_and_without_dead(run, &faults, &voters);
         let loads = history_by_load::loads(run);
         let load_end_ms =
@@ -154,9 +162,9 @@ impl<'a> Facts<'a> {
             roles,
             redundancy,
             settled,
-            forwarding: forwarding::of(run),
+            forwarding: forwarding::nodes(run),
             control: control_probe::windows(run),
-            parts: history_by_load::parts(&loads, &index.history),
+            parts: history_by_load::parts(run, &loads, &index.history),
             loads,
             outages: Vec::new(),
             failovers: Vec::new(),
@@ -272,6 +280,11 @@ impl<'a> Facts<'a> {
     ) -> impl Iterator<Item = &FaultFact> {
         let others = self.faults.iter().filter(move |other| other.id != fault.id);
         others.filter(move |other| other.is_felt_in(from_ms, to_ms))
+    }
+
+    /// When the first disturbing fault was requested.
+    pub(crate) fn first_fault_ms(&self) -> Option<f64> {
+        self.disturbing_faults().map(|fault| fault.requested_ms).reduce(f64::min)
     }
 
     /// When the last disturbing fault was over. `None` if there was none, or if one is not over yet.

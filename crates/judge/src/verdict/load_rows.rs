@@ -1,6 +1,6 @@
 //! A row for each load and phase, and one for the whole run, including the warm-up.
 
-use crate::facts::{Facts, Latencies, LoadOps, PhaseSpan, Recorder};
+use crate::facts::{Facts, Latencies, PhaseSpan, Recorder};
 use crate::history::Request;
 use rayon::prelude::*;
 use vaultquake_model::{ErrorKind, LoadRow, Outcome, Phase, RatePlan};
@@ -11,21 +11,22 @@ pub fn load_rows(facts: &Facts) -> Vec<LoadRow> {
 
 fn rows_of(facts: &Facts, index: usize) -> Vec<LoadRow> {
     let (load, mut rows) = (&facts.loads[index], Vec::new());
-    let within = |start_ms, end_ms| Tally::of(facts.of_load(load).unsorted_within(start_ms, end_ms));
+    let within =
+        |start_ms, end_ms| Tally::from_requests(facts.of_load(load).unsorted_within(start_ms, end_ms));
     let (mut total, mut all, mut counted_ms) = (0.0, Tally::default(), 0.0);
     for span in facts.phases.iter().filter(|span| (Phase::WarmUp..=Phase::Recovery).contains(&span.phase)) {
         let tally = within(span.start_ms, span.end_ms);
         let planned = planned(facts, index, span).unwrap_or(tally.latencies.count() as f64);
         total += planned;
         if tally.latencies.count() > 0 || planned >= 1.0 {
-            rows.push(tally.row(load, span.phase.name(), planned));
+            rows.push(tally.row(facts, index, span.phase.name(), planned));
         }
         all.add(&within(counted_ms, span.start_ms));
         all.add(&tally);
         counted_ms = span.end_ms.max(span.start_ms);
     }
     all.add(&within(counted_ms, f64::INFINITY));
-    rows.push(all.row(load, "all", total));
+    rows.push(all.row(facts, index, "all", total));
     rows
 }
 
@@ -54,7 +55,7 @@ struct Tally {
 }
 
 impl Tally {
-    fn of<'h>(ops: impl Iterator<Item = Request<'h>>) -> Self {
+    fn from_requests<'h>(ops: impl Iterator<Item = Request<'h>>) -> Self {
         let (mut tally, mut send_lags, mut latencies) = <(Self, Recorder, Recorder)>::default();
         ops.for_each(|op| {
             // An operation without a node for its route was due but never sent.
@@ -77,10 +78,11 @@ impl Tally {
         self.conflicts += other.conflicts;
     }
 
-    fn row(&self, load: &LoadOps, phase: &str, planned: f64) -> LoadRow {
+    fn row(&self, facts: &Facts, index: usize, phase: &str, planned: f64) -> LoadRow {
+        let load = &facts.loads[index];
         LoadRow {
             name: load.name.clone(),
-            operation: load.operation().into(),
+            operation: facts.operation_name(index),
             route: load.load.route.to_string(),
             phase: phase.into(),
             planned: planned.round() as u64,
