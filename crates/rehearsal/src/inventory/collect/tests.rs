@@ -141,7 +141,7 @@ async fn in_a_large_response_only_a_setting_that_is_gone_is_reported() {
     let with = async |config: Value, last_ttl: u32| {
         let mut mounts: Value =
             (0..200).map(|n| (format!("m{n:03}/"), json!({ "type": "pki", "config": config }))).collect();
-        mounts["m199/"]["config"]["ttl"] = last_ttl.into();
+        mounts["m199/"]["config"]["max_ttl"] = last_ttl.into();
         let server = Scripted::start(move |what, _| {
             Some(match what {
                 "GET sys/mounts" => (200, json!({ "data": mounts })),
@@ -154,9 +154,9 @@ async fn in_a_large_response_only_a_setting_that_is_gone_is_reported() {
         Some(taken(&server.await, &options).await)
     };
     let mut facts = vaultquake_model::testing::copy_facts();
-    (facts.before, facts.control) = (with(json!({ "ttl": 60 }), 60).await, None);
-    facts.after = with(json!({ "added": true, "ttl": 60 }), 0).await;
+    (facts.before, facts.control) = (with(json!({ "max_ttl": 60 }), 60).await, None);
+    facts.after = with(json!({ "added": true, "max_ttl": 60 }), 0).await;
     let findings = crate::verdict::judge(&facts, false).findings;
     let gone: Vec<_> = findings.iter().map(|it| &it.what).filter(|what| what.contains("is gone")).collect();
-    assert_eq!(gone, ["A setting that had a value is gone: `m199//config/ttl` of sys/mounts."]);
+    assert_eq!(gone, ["A restriction that was set is gone: `m199//config/max_ttl` of sys/mounts."]);
 }
