@@ -11,7 +11,7 @@ use memory::{peak_mb, reset_peak, resident_mb};
 use std::time::Instant;
 use synthetic::{Shape, keys, run_of};
 use vaultquake_judge::facts::Facts;
-use vaultquake_judge::invariants::{CHECKERS, Checker};
+use vaultquake_judge::invariants::{Checker};
 use vaultquake_model::Verdict;
 
 const SCENARIO: &str = "scenarios/consistency/leader-kill-contended.yaml";
@@ -20,7 +20,7 @@ fn main() {
     // `cargo bench linearizable -- 1000000` measures a single size.
     let asked: Vec<usize> = std::env::args().filter_map(|argument| argument.parse().ok()).collect();
     let sizes = if asked.is_empty() { vec![100_000, 1_000_000, 10_000_000] } else { asked };
-    let checker = CHECKERS.iter().find(|checker| checker.id == "linearizable").expect("it is registered");
+    let checker = &Checker::new(vaultquake_model::InvariantId::Linearizable);
     println!(
         "{:>12} {:>9} {:>11} {:>10} {:>9} {:>12} {:>11}",
         "operations", "keys", "ordering s", "judging s", "ns each", "history MB", "beyond MB"

@@ -318,11 +318,9 @@ pub mod record {
 }
 
 pub mod report {
-    pub use crate::released::results::{
-        html, index, junit, markdown, said, spreads, terminal, terminal_many, trends,
-    };
+    pub use crate::released::results::{html, index, junit, markdown, said, terminal, terminal_many};
     pub use vaultquake_report::{
-        comparison, copy_html, copy_markdown, copy_terminal, suite_markdown, suite_terminal,
+        comparison, copy_html, copy_markdown, copy_terminal, spreads, suite_markdown, suite_terminal, trends,
     };
 
     pub mod conformance {

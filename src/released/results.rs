@@ -13,13 +13,14 @@ use vaultquake_scenario::{self as files, FileErrors, Notes, shrink};
 
 twin! {
     #[derive(Clone, Debug, PartialEq)]
-    Violation = model::Violation { summary: String, known: Option<String>, evidence: Vec<String>; } inner { code: None } by NewerFields;
+    Violation = model::Violation { summary: String, known: Option<String>, evidence: Vec<String>; }
+    inner { code: None, stands_for: 0 } by NewerFields;
 
     #[derive(Clone, Debug, Default, PartialEq)]
     KnownFinding = model::KnownFinding {
         id: String, server: String, versions: Vec<String>, invariant: String, command: String, scenarios: Vec<String>,
         always: bool, when: FindingConditions;; matches: String
-    } inner { code: None, matches: None } by NewerFields;
+    } inner { code: None, matches: None, accepted_for: None } by NewerFields;
 
     #[derive(Clone, Debug, PartialEq)]
     InvariantRow = model::InvariantRow {
@@ -65,6 +66,8 @@ impl NewerFields for Violation {
     fn pack(&mut self, inner: &model::Violation) { self.evidence.extend(inner.code().map(tag)) }
     fn unpack(&self, inner: &mut model::Violation) {
         (inner.code, inner.evidence) = (self.code().map(Into::into), self.evidence_lines().into());
+        let count = self.summary.strip_suffix(" more violations").filter(|_| self.evidence.is_empty());
+        inner.stands_for = count.and_then(|count| count.parse().ok()).unwrap_or(0);
     }
 }
 

@@ -28,7 +28,7 @@ pub fn run_all(group: &mut Group) {
     ];
     let mut trials =
         Vec::from(tests.map(|(name, test)| group.trial(name, Vault::find, move |vault| test(&vault))));
-    let with_consul = || find_consul().map_err(Unmet::Missing).and_then(|_| Vault::find());
+    let with_consul = || find_consul().map_err(|why| Unmet::Missing(why.into())).and_then(|_| Vault::find());
     trials.push(group.trial("consul_survives_every_fault", with_consul, |vault| faults_of_consul(&vault)));
     trials.push(group.trial("the_watch_sees_connections_and_name_look_ups", can_watch, |()| watch_sees()));
     let trials = group

@@ -71,7 +71,7 @@ fn each_package_holds_the_files_that_it_is_built_from() {
             all.insert(path);
         }
     }
-    for path in ["shipped/failover/leader-kill.yaml", "helpers.yaml", "src/templates/report.html"] {
+    for path in ["shipped/failover/leader-kill.yaml", "helpers.yaml", "src/document/style.css"] {
         assert!(all.contains(Path::new(path)), "{path} was not looked for");
     }
 }

@@ -23,9 +23,8 @@ impl JwtKey {
     }
 
     /// A new key, and its public half as PEM.
-    pub fn with_public_pem() -> Result<(Self, String), String> {
-        // FORWARDER
-        let pair = rcgen::KeyPair::generate().map_err(vaultquake_model::error::Error::from)?; // FORWARDER
+    pub fn with_public_pem() -> Result<(Self, String)> {
+        let pair = rcgen::KeyPair::generate()?;
         Ok((Self::from_pkcs8(pair.serialized_der())?, pair.public_key_pem()))
     }
 

@@ -61,7 +61,7 @@ impl CaseContext {
 
     /// Whether the server is HashiCorp Vault, for preparations that only Vault's documents require.
     pub fn is_vault(&self) -> bool {
-        self.subject.server.product == "vault"
+        self.subject.server.is_vault()
     }
 
     /// The same node, with another token.

@@ -179,7 +179,7 @@ impl ServerUnderTest {
 
     /// Enterprise is billed by its clients. A Vault whose settings the token may not read is taken to count them.
     async fn counts_clients(&self) -> bool {
-        if self.server.product != "vault" {
+        if !self.server.is_vault() {
             return false;
         }
         let settings = self.operator().get("sys/internal/counters/config").await;

@@ -10,7 +10,10 @@ use vaultquake_configcheck::{Code, Finding, nearest};
 use vaultquake_conformance::{Divergences, config_service};
 use vaultquake_model::error::Result;
 use vaultquake_model::input::line_and_message;
-use vaultquake_model::{Acceptance, Accepted, Effect, KnownFinding, ONLY, Product, Server, Version, ViolationCode, bail, fits_glob};
+use vaultquake_model::{
+    Acceptance, Accepted, Effect, KnownFinding, ONLY, Product, Server, Version, ViolationCode, bail,
+    fits_glob,
+};
 use vaultquake_scenario::{FileErrors, read_yaml_with};
 
 /// The key that gives an entry its kind, and the keys that narrow it.
@@ -104,26 +107,51 @@ impl AcceptFile {
         match kind {
             "code" => {
                 let codes = [Code::CONFIGURATION, Code::DEPLOYMENT].concat();
-                let code = find(&name, &codes, |it| it.name(), "no finding has this code", "each finding shows its code in brackets")?;
-                self.findings.push(AcceptedFinding { code: *code, object: get("object"), text, reason, line });
+                let code = find(
+                    &name,
+                    &codes,
+                    |it| it.name(),
+                    "no finding has this code",
+                    "each finding shows its code in brackets",
+                )?;
+                self.findings.push(AcceptedFinding {
+                    code: *code,
+                    object: get("object"),
+                    text,
+                    reason,
+                    line,
+                });
             }
             "violation" => {
-                let code = *find(&name, ViolationCode::ALL, |it| it.name(), "no violation has this code", "reports show the codes")?;
+                let code = *find(
+                    &name,
+                    ViolationCode::ALL,
+                    |it| it.name(),
+                    "no violation has this code",
+                    "reports show the codes",
+                )?;
                 let server = server(get("server"))?;
                 self.violations.push(KnownFinding {
                     id: format!("accepted-{}", self.violations.len() + 1),
                     server: server.product,
                     versions: vec![format!("{ONLY}{}", server.version)],
                     invariant: row(code, get("expectation"))?,
-                    matches: KnownFinding::pattern(Some(code), &text),
-                    // No command is known to reproduce it, so the run folder keeps the reason as a comment.
-                    command: format!("# accepted: {}", reason.trim().replace('\n', " ")),
+                    code: Some(code.name().into()),
+                    matches: Some(text).filter(|text| !text.is_empty()),
+                    accepted_for: Some(reason.trim().replace('\n', " ")),
                     ..KnownFinding::default()
                 });
             }
             "case" => {
-                let cases = Vec::from_iter(vaultquake_conformance::all().into_iter().chain(config_service::cases()));
-                find(&name, &cases, |it| it.id, "there is no such case", "`vaultquake conform --list` lists them")?;
+                let cases =
+                    Vec::from_iter(vaultquake_conformance::all().into_iter().chain(config_service::cases()));
+                find(
+                    &name,
+                    &cases,
+                    |it| it.id,
+                    "there is no such case",
+                    "`vaultquake conform --list` lists them",
+                )?;
                 self.cases.push((name, server(get("server"))?, reason));
             }
             _ => self.differences.push(Acceptance { what: difference(kind, name, &get)?, reason }),
@@ -144,17 +172,29 @@ fn kind(entry: &Entry, line: u64) -> Result<&'static str, (u64, String)> {
     let is_known = |key: &str| KINDS.iter().any(|(kind, further)| *kind == key || further.contains(&key));
     match entry.iter().find(|(key, _)| !keys.contains(&key.as_str()) && (is_set(key) || !is_known(key))) {
         Some((key, value)) => {
-            let why = format!("`{}` is no key of this entry; it may have `{}`", key.escape_debug(), keys.join("`, `"));
+            let why = format!(
+                "`{}` is no key of this entry; it may have `{}`",
+                key.escape_debug(),
+                keys.join("`, `")
+            );
             Err((value.referenced.line(), why))
         }
         None => Ok(kind),
     }
 }
 
-fn find<'k, T>(name: &str, known: &'k [T], name_of: fn(&T) -> &'static str, error: &str, help: &str) -> Result<&'k T> {
-    known.iter().find(|it| name_of(it) == name).ok_or_else(|| match nearest(name, known.iter().map(name_of)) {
-        Some(similar) => format!("{error}; did you mean `{similar}`?").into(),
-        None => format!("{error}; {help}").into(),
+fn find<'k, T>(
+    name: &str,
+    known: &'k [T],
+    name_of: fn(&T) -> &'static str,
+    error: &str,
+    help: &str,
+) -> Result<&'k T> {
+    known.iter().find(|it| name_of(it) == name).ok_or_else(|| {
+        match nearest(name, known.iter().map(name_of)) {
+            Some(similar) => format!("{error}; did you mean `{similar}`?").into(),
+            None => format!("{error}; {help}").into(),
+        }
     })
 }
 
@@ -200,7 +240,9 @@ impl AcceptedFinding {
             let object = if pattern.contains('/') { object.to_string() } else { object.name.clone() };
             fits_glob(&pattern.to_lowercase(), &object.to_lowercase())
         };
-        self.code == finding.code && self.object.as_ref().is_none_or(names) && finding.what.contains(&self.text)
+        self.code == finding.code
+            && self.object.as_ref().is_none_or(names)
+            && finding.what.contains(&self.text)
     }
 
     pub fn stale_remark(&self) -> String {
@@ -270,7 +312,8 @@ mod tests {
             ("client: a, reason: a", "needs one of `code`"),
             ("gone: a, client: a, reason: a", "`client` is no key"),
         ] {
-            let (line, message) = AcceptFile::parse(&format!("{FILE}        - {{ {entry} }}\n")).err().unwrap();
+            let (line, message) =
+                AcceptFile::parse(&format!("{FILE}        - {{ {entry} }}\n")).err().unwrap();
             assert!(line == 7 && message.contains(why), "{entry}: {line}: {message}");
         }
     }

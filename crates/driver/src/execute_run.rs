@@ -86,6 +86,11 @@ pub fn execute_run(
         terminal.line(&added);
         request.overrides.push(added);
     }
+    if let Some(source) = &planned.source
+        && let Err(error) = source.keep(&folder, &request.scenario, planned.rules.as_ref())
+    {
+        return harness_error(error.to_string());
+    }
     let throttling = Throttling::of_runner_pod();
     let ended = match snapshot {
         Some(snapshot) => {

@@ -3,6 +3,7 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+pub mod accept_file;
 pub mod attach;
 pub mod check_config;
 mod client_programs;

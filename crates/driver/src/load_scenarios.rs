@@ -7,6 +7,7 @@ use vaultquake_judge::verdict::thin_load;
 use vaultquake_model::error::Result;
 use vaultquake_model::{KnownFinding, Scenario, ServerConfig};
 use vaultquake_run::runner::{RunError, check_scenario};
+use vaultquake_scenario::shrink::ScenarioSource;
 use vaultquake_scenario::{
     RuleSet, find_known_findings, find_scenarios, load_known_findings, load_rules, load_scenario_given,
     read_config, stretch, with_faults_drawn,
@@ -15,6 +16,7 @@ use vaultquake_scenario::{
 #[derive(Clone)]
 pub struct LoadedScenario {
     pub path: PathBuf,
+    pub source: Option<ScenarioSource>,
     pub scenario: Scenario,
     pub known_findings: Vec<KnownFinding>,
     /// The rules of `--rules`, with which it was read.
@@ -100,6 +102,7 @@ pub fn load_scenarios_with(
         });
         match read {
             Ok((scenario, known_findings)) => planned.push(LoadedScenario {
+                source: ScenarioSource::read(&path),
                 path,
                 scenario,
                 known_findings,

@@ -86,7 +86,14 @@ mod tests {
             Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/failover/leader-kill-fast.yaml");
         let mut scenario = load_scenario(&path).unwrap();
         scenario.expect = expect.iter().map(|id| id.to_string()).collect();
-        LoadedScenario { path, scenario, known_findings: vec![], rules: None, stretched: vec![] }
+        LoadedScenario {
+            path,
+            source: None,
+            scenario,
+            known_findings: vec![],
+            rules: None,
+            stretched: vec![],
+        }
     }
 
     fn places(rounds: &[Round]) -> Vec<(u16, Vec<(usize, u64)>)> {

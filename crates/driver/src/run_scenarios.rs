@@ -1,5 +1,6 @@
 //! Runs the scenarios of a command line: checks the options, finds what they need, and runs the jobs.
 
+use crate::accept_file::AcceptFile;
 use crate::client_programs::{SearchPath, find_programs};
 use crate::error::{CommandError, usage};
 use crate::execute_run::{RunOutcome, execute_run};
@@ -48,6 +49,8 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     }
     let (first_seed, found) = (first_seed(options)?, planned.len());
     use_config(options, &mut planned)?;
+    let accepted = AcceptFile::from_option(options.accept.as_deref())?.violations;
+    planned.iter_mut().for_each(|planned| planned.known_findings.extend_from_slice(&accepted));
     if options.seed.is_some() {
         planned.iter_mut().for_each(|planned| planned.scenario.seed = None);
     }
@@ -168,9 +171,11 @@ fn find_requirements(
         let is_in_kubernetes =
             matches!(&target.backend, BackendChoice::Attach { file, .. } if pod_command(file).is_some());
         storage::check_consul(&planned.scenario, target)
-            .and_then(|()| {
-                if is_in_kubernetes { Ok(place_clients_in_pods(&mut planned.scenario)?) } else { Ok(()) }
-            })
+            .and_then(
+                |()| {
+                    if is_in_kubernetes { place_clients_in_pods(&mut planned.scenario) } else { Ok(()) }
+                },
+            )
             .and_then(|()| find_programs(&mut planned.scenario, target.program.as_deref(), &search_path))
             .inspect_err(|why| skip(planned, why))
             .is_ok()

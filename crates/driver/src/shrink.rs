@@ -1,5 +1,6 @@
 //! `vaultquake shrink`: runs ever smaller schedules of a failed run, and keeps the smallest one that still fails.
 
+use crate::client_programs::{SearchPath, find_programs};
 use crate::error::{CommandError, usage};
 use crate::execute_run::request;
 use crate::exit::Exit;
@@ -31,7 +32,7 @@ type Save<'a> = dyn Fn(&Smallest, Option<&Shrunk>) -> Result<PathBuf, RecordErro
 pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
     let folder = RunFolder::at(&options.run);
     let (past, rows) = failed_run(&folder)?;
-    let planned = match load_scenarios(&[folder.root().join(shrink::SCHEDULE)], None) {
+    let planned = match load_scenarios(&[shrink::schedule_path(&folder)], None) {
         Ok(mut planned) => planned.remove(0),
         Err(errors) => {
             errln!("{errors}");
@@ -45,10 +46,13 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
     if crate::storage::needs_postgres(&planned.scenario, &run_options) {
         target.find_postgres(&mut |text| terminal.line(text))?;
     }
+    let mut runnable = planned.clone();
+    find_programs(&mut runnable.scenario, target.program.as_deref(), &SearchPath::of_this_machine())
+        .map_err(CommandError::setup)?;
     let _lock = terminal.lock_machine()?;
     let search = Search {
         options: &run_options,
-        planned: &planned,
+        planned: &runnable,
         target: &target,
         rows: &rows,
         seed: planned.scenario.seed.unwrap_or(past.info.seed),
@@ -96,13 +100,15 @@ fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), Command
         let way = "run its schedule.yaml with --snapshot, and remove faults from it by hand";
         return Err(usage(format!("{shown}: a run on the copy of a snapshot cannot be shrunk; {way}")));
     }
-    if !folder.root().join(shrink::SCHEDULE).is_file() {
+    if !shrink::schedule_path(folder).is_file() {
         let why = match past.info.scenario.stretched_to().and(past.info.scenario.random) {
             Some(_) => {
                 "a run of more than 100 faults or one hour cannot be shrunk; repeat it with the same --seed and a shorter \
                  --for, which begins with the same faults"
             }
-            None => "it has no schedule.yaml: only runs with random faults (`random`) can be shrunk",
+            None => {
+                "it has no schedule.yaml: only runs with random faults (`random`) can be shrunk, and those with request bodies need private/"
+            }
         };
         return Err(usage(format!("{shown}: {why}")));
     }

@@ -36,8 +36,7 @@ pub fn needs_postgres(scenario: &Scenario, options: &RunOptions) -> bool {
 
 /// Why the scenario is skipped, if the run would start a Consul and there is none.
 pub fn check_consul(scenario: &Scenario, target: &ServerUnderTest) -> Result<()> {
-    let can_use_it =
-        matches!(target.backend, BackendChoice::Process { .. }) && target.server.product == "vault";
+    let can_use_it = matches!(target.backend, BackendChoice::Process { .. }) && target.server.is_vault();
     if scenario.storage() == Storage::Consul && can_use_it {
         find_consul()?;
     }

@@ -16,8 +16,7 @@ pub fn report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
             let _ = rustix::process::setpriority_process(None, 19);
         }
         let state = if was_alive { Unfinished::InProgress } else { Unfinished::Killed };
-        let _ = state; // FORWARDER
-        let (judged, picture) = judge_only(folder)?;
+        let (judged, picture) = judge_only(folder, state)?;
         let _lock = lock_reports(folder);
         // The run may have ended meanwhile.
         if !folder.result_json().exists() {

@@ -1,14 +1,11 @@
 //! `vaultquake validate`: checks each file with the code that reads it for a command. Connects to nothing, and never
 //! prints a secret.
 
-#[rustfmt::skip] #[path = "accept_file.rs"] pub mod accept_file; // FORWARDER
-#[rustfmt::skip] #[cfg(feature = "kubernetes")] #[allow(unused_imports)] use crate::kubernetes::accepted_findings as _; // FORWARDER
-
+use crate::accept_file::AcceptFile;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::suite;
-use crate::validate::accept_file::AcceptFile;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
@@ -23,7 +20,7 @@ use vaultquake_model::input::{
     typed_stanzas,
 };
 use vaultquake_model::{AttachFile, TLS_NOT_VERIFIED};
-use vaultquake_run::snapshot_copy::look_into;
+use vaultquake_rehearsal::snapshot::look_into;
 use vaultquake_scenario::{self as scenario, FileKind};
 
 /// What a valid file is, or its errors.
@@ -39,7 +36,7 @@ pub fn validate(words: &[PathBuf], seed: Option<u64>, date: Option<jiff::civil::
         }
     };
     let validate_one = |path: &PathBuf| {
-        let kind = FileKind::of(path);
+        let kind = FileKind::detect(path);
         let exit =
             match kind.map_or_else(|| check_other(path, seed), |kind| check_yaml(path, kind, seed, date)) {
                 Ok(text) => {

@@ -6,7 +6,7 @@ use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 use vaultquake_judge::facts::Sizes;
-use vaultquake_judge::verdict::{FolderJudge, harness_failed};
+use vaultquake_judge::verdict::{FolderJudge, Unfinished, harness_failed};
 use vaultquake_model::record::{ReadError, RecordError, RunFolder, RunSource, SavedRun};
 use vaultquake_model::secret_scan::{RunSecrets, Search};
 use vaultquake_model::{ChartData, RunResult};
@@ -93,9 +93,12 @@ pub fn judge_and_report(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
 }
 
 /// Judges the folder and writes nothing.
-pub(crate) fn judge_only(folder: &RunFolder) -> Result<(JudgedRun, ChartData), ReportError> {
+pub(crate) fn judge_only(
+    folder: &RunFolder,
+    state: Unfinished,
+) -> Result<(JudgedRun, ChartData), ReportError> {
     let judge = read(folder)?;
-    let (result, picture) = judge.result_and_picture();
+    let (result, picture) = judge.result_and_picture_so_far(Some(state));
     Ok((JudgedRun::new(judge.run(), result), picture))
 }
 

@@ -9,8 +9,3 @@ mod history;
 pub mod invariants;
 pub mod objectives;
 pub mod verdict;
-
-// FORWARDER
-#[cfg(not(test))]
-#[path = "../../rehearsal/src/verdict/mod.rs"]
-pub mod upgrade_check;

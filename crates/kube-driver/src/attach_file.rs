@@ -169,7 +169,7 @@ pub fn run_here(args: &RunOptions) -> Result<Exit, KubeFailure> {
         let api = open(&options.place).await?;
         let resources = Resources::read(&api).await.map_err(setup_failed)?;
         let layout = Installation::find(&resources, options.place.statefulset.as_deref())
-            .map_err(|why| (Exit::Usage, why))?;
+            .map_err(|why| (Exit::Usage, why.into()))?;
         check_features(&api, options).await?;
         check_faults(&api, &layout, args, &planned).await?;
         let name = format!("{}-{}", layout.namespace(), layout.name());

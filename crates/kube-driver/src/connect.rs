@@ -24,6 +24,3 @@ pub async fn open(place: &KubeLocation) -> Result<KubeApi, KubeFailure> {
 pub fn setup_failed(error: impl std::fmt::Display) -> KubeFailure {
     (Exit::Trouble, error.to_string())
 }
-
-// FORWARDER
-pub use setup_failed as trouble;

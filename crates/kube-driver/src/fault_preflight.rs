@@ -148,7 +148,7 @@ async fn check_upgrade(
     is_one_of_several: bool,
 ) -> Result<(), KubeFailure> {
     let to = version_for_hooks(args).map_err(|error| (Exit::Usage, error.why))?;
-    let product = if to.product == "vault" { Product::Vault } else { Product::OpenBao };
+    let product = if to.is_vault() { Product::Vault } else { Product::OpenBao };
     let named = args.kube.to_image.as_deref();
     if named.is_none() && product != servers.product {
         // Nobody has asked for this upgrade. The run refuses that scenario, and goes on with the others.
@@ -159,10 +159,10 @@ async fn check_upgrade(
             "the servers' image {} is {}, and the upgrade is to {}@{}; name the version with --to, as in `--to {}@VERSION`, or \
              the image of the other product with --to-image",
             servers.image(),
-            servers.product.name(),
+            servers.product.title(),
             to.product,
             to.version,
-            servers.product.name().to_lowercase()
+            servers.product.name()
         );
         return Err((Exit::Usage, why));
     }

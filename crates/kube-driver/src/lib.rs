@@ -32,6 +32,10 @@ use vaultquake_driver::options::{LoadFrom, RunOptions};
 
 pub fn run(options: &RunOptions) -> Exit {
     let done = match options.kube.load_from {
+        _ if options.accept.is_some() => Err((
+            Exit::Usage,
+            "--accept does not work on Kubernetes; put a known-findings.yaml beside the scenario".to_owned(),
+        )),
         _ if !options.rules.is_empty() => {
             Err((Exit::Usage, "--rules does not work on Kubernetes; use the backend `process`".to_owned()))
         }
@@ -50,7 +54,3 @@ pub fn run(options: &RunOptions) -> Exit {
         exit
     })
 }
-
-// FORWARDER
-pub use lint_deployment::accepted_findings::is_at;
-use vaultquake_driver::*;

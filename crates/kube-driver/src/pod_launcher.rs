@@ -56,7 +56,7 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, KubeFailure> {
         let api = open(&options.place).await?;
         let resources = Resources::read(&api).await.map_err(setup_failed)?;
         let layout = Installation::find(&resources, options.place.statefulset.as_deref())
-            .map_err(|why| (Exit::Usage, why))?;
+            .map_err(|why| (Exit::Usage, why.into()))?;
         if planned.iter().any(|planned| planned.scenario.possible_steps().next().is_some()) {
             allowed(&api, &layout, options).await?;
         }
@@ -117,7 +117,7 @@ async fn allowed(api: &KubeApi, layout: &Installation<'_>, options: &KubeOptions
             .await
             .map_err(|error| (Exit::Usage, error.to_string()));
     }
-    let program = layout.product.program();
+    let program = layout.product.binary();
     let command = format!("{program} status -tls-skip-verify -format=json");
     let mut id = "ID".to_owned();
     for pod in layout.pod_names() {

@@ -77,7 +77,7 @@ impl Inputs {
     }
 }
 
-pub fn bad_patch(options: &KubeOptions, why: &str) -> KubeFailure {
+pub fn bad_patch(options: &KubeOptions, why: &vaultquake_model::error::Error) -> KubeFailure {
     let path = options.runner_patch.clone().unwrap_or_default();
     (Exit::Usage, format!("--runner-patch: {}: {why}", path.display()))
 }

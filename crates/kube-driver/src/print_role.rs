@@ -50,7 +50,8 @@ fn text(
     let (set, pods) = servers(place)?;
     let namespace =
         place.namespace.as_deref().ok_or_else(|| usage("name the namespace with --namespace NAME".into()))?;
-    let text = manifest(&Scope { namespace, set: &set, pods: &pods, nodes }, &actions).map_err(usage)?;
+    let text = manifest(&Scope { namespace, set: &set, pods: &pods, nodes }, &actions)
+        .map_err(|why| usage(why.into()))?;
     // The text itself usually goes into a pipe.
     if nodes.is_empty() && actions.contains(&ApiAction::Drain) {
         errln!("{WITHOUT_DRAINS}");
@@ -66,8 +67,8 @@ fn servers(place: &KubeLocation) -> Result<(String, Vec<String>), KubeFailure> {
     runtime()?.block_on(async {
         let mut resources = Resources::default();
         resources.stateful_sets = open(place).await?.namespaced().list("").await.map_err(setup_failed)?;
-        let servers =
-            Installation::find(&resources, place.statefulset.as_deref()).map_err(|why| (Exit::Usage, why))?;
+        let servers = Installation::find(&resources, place.statefulset.as_deref())
+            .map_err(|why| (Exit::Usage, why.into()))?;
         Ok((servers.name().to_owned(), servers.pod_names()))
     })
 }

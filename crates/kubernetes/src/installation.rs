@@ -41,7 +41,7 @@ pub struct Services {
 
 impl<'r> Installation<'r> {
     /// Finds the StatefulSet with this name, or the only one with servers.
-    pub fn find(resources: &'r Resources, wanted: Option<&str>) -> Result<Self, String /* FORWARDER */> {
+    pub fn find(resources: &'r Resources, wanted: Option<&str>) -> Result<Self> {
         let sets: Vec<&StatefulSet> = resources.stateful_sets.iter().collect();
         let names = |sets: &[&StatefulSet]| sets.iter().map(|set| name(*set)).collect::<Vec<_>>().join(", ");
         let is_wanted = |set: &&'r StatefulSet| match wanted {

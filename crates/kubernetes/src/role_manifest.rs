@@ -12,7 +12,7 @@ pub const WITHOUT_DRAINS: &str =
     "The rights to drain are left out: add --node NAME for each node that may be drained.";
 
 /// Cluster-wide rules come last, under a line that says so.
-pub fn manifest(scope: &Scope, actions: &BTreeSet<ApiAction>) -> Result<String, String /* FORWARDER */> {
+pub fn manifest(scope: &Scope, actions: &BTreeSet<ApiAction>) -> Result<String> {
     check_names(scope)?;
     let (pod, operator, namespace) =
         (pod_rights(scope, actions), operator_rights(scope, actions), scope.namespace);
@@ -104,11 +104,7 @@ mod tests {
     use crate::rbac_role::IMAGE_TRIAL;
     use crate::resources::{Resources, items, named};
 
-    fn printed(
-        namespace: &str,
-        nodes: &[&str],
-        actions: &[ApiAction],
-    ) -> Result<String, String /* FORWARDER */> {
+    fn printed(namespace: &str, nodes: &[&str], actions: &[ApiAction]) -> Result<String> {
         let (pods, nodes) =
             (["vault-0".into(), "vault-1".into()], Vec::from_iter(nodes.iter().map(|it| it.to_string())));
         manifest(

@@ -38,7 +38,3 @@ pub mod facts;
 pub mod verdict;
 
 pub mod leftovers;
-
-// FORWARDER
-mod active_node;
-pub use inventory::crawl;

@@ -33,7 +33,3 @@ pub use rehearsal::{
 pub use run::{html, markdown, terminal, terminal_many};
 pub use suite::{said, suite_markdown, suite_terminal};
 pub use trend::{index, trends};
-
-pub use rehearsal::rehearsal_html as upgrade_report_html; // FORWARDER
-pub use rehearsal::rehearsal_markdown as upgrade_report_markdown; // FORWARDER
-pub use rehearsal::rehearsal_terminal as upgrade_report_terminal; // FORWARDER

@@ -203,7 +203,7 @@ mod tests {
 
     fn row(verdict: Verdict, known: Option<&str>) -> InvariantRow {
         let summary = "n1 was deposed and went on".to_owned();
-        let violation = Violation { summary, known: known.map(str::to_owned), code: None, evidence: vec![] };
+        let violation = Violation { summary, known: known.map(str::to_owned), ..Violation::default() };
         InvariantRow {
             id: "single-leader".into(),
             gating: true,

@@ -11,9 +11,3 @@ pub mod observe;
 pub mod runner;
 mod snapshot;
 pub mod watchdog;
-
-// FORWARDER
-extern crate vaultquake_rehearsal as vaultquake_inventory;
-pub mod snapshot_copy {
-    pub use vaultquake_rehearsal::{leftovers::remove_copy, snapshot::look_into};
-}

@@ -32,7 +32,7 @@ const OWN_KEYS: [(FileKind, &[&str]); 7] = [
 
 impl FileKind {
     /// `None` if nothing in the file or its name points to a kind.
-    pub fn of(path: &Path) -> Option<Self> {
+    pub fn detect(path: &Path) -> Option<Self> {
         let source = Source::read(path).ok()?;
         if yaml::has_rules(&source) {
             return Some(Self::Rules);

@@ -153,6 +153,7 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
         invariant: invariant?,
         code,
         matches,
+        accepted_for: None,
         command: command?,
         scenarios: scenarios.into_iter().collect::<Option<_>>()?,
         always: raw.always.value,

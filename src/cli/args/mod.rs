@@ -1,6 +1,5 @@
 //! The commands as users type them. The options of those that the driver carries out are in its module `options`.
 
-mod check;
 mod kube;
 mod scenarios;
 mod traffic;
@@ -13,8 +12,8 @@ use clap::{ArgAction, Args, Parser, Subcommand};
 use clap_complete::Shell;
 use std::path::PathBuf;
 use vaultquake_driver::options::{
-    AttachInitOptions, ConformOptions, ConnectionOptions, KubeHookOptions, RehearseOptions, RunOptions,
-    ServerChoice, ShrinkOptions, SnapshotOptions, path_parser,
+    AttachInitOptions, CheckOptions, ConformOptions, ConnectionOptions, KubeHookOptions, RehearseOptions,
+    RunOptions, ServerChoice, ShrinkOptions, SnapshotOptions, path_parser,
 };
 
 /// Tests whether a HashiCorp Vault or OpenBao cluster survives failures, and reports what held.
@@ -39,7 +38,7 @@ pub enum Command {
     /// Rehearse an upgrade or a change on a copy of your own cluster, in a sandbox without a network
     Rehearse(Box<RehearseOptions>),
     /// Say what will go wrong with a server configuration; a server at hand is tried with it in a sandbox
-    Check(check::CheckArgs),
+    Check(CheckOptions),
     /// Check scenarios and other files, and show their plans without running them
     Validate(ValidateArgs),
     /// List the built-in scenarios and their requirements; `copy` writes one to edit

@@ -10,7 +10,7 @@ pub fn kube(command: Command) -> Exit {
     use crate::cli::args::KubeCommand;
     use vaultquake_kube_driver as kubernetes;
     match command {
-        Command::Kube { command: KubeCommand::Check(args) } => kubernetes::check(&args.into()),
+        Command::Kube { command: KubeCommand::Check(args) } => kubernetes::check(&args),
         Command::Kube { command: KubeCommand::Clean { place, drain } } => kubernetes::clean(&place, &drain),
         Command::Kube { command: KubeCommand::Role { scenarios, place, node, features } } => {
             kubernetes::role(&scenarios, &place, &node, &features)

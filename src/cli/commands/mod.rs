@@ -42,7 +42,7 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Conform(args) => conform::conform(&args),
         Command::Rehearse(args) => rehearse::rehearse(&args),
         Command::Sandbox { inside } => rehearse::sandbox(inside),
-        Command::Check(args) => check_config::check(&args.into()).unwrap_or_else(CommandError::report),
+        Command::Check(args) => check_config::check(&args).unwrap_or_else(CommandError::report),
         Command::CheckSandbox { inside } => check_config::sandbox(inside),
         Command::Validate(args) => validate::validate(&args),
         Command::Scenarios(args) => scenarios::scenarios(&args),

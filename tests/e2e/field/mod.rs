@@ -16,7 +16,9 @@ pub fn run_all(group: &mut Group) {
     group.prefer_threads(1);
     let vault = || program("VAULTQUAKE_VAULT");
     let with_postgres = move || Ok((vault()?, default_postgres().map(|_| Storage::Postgresql)?));
-    let with_consul = move || Ok((vault()?, find_consul().map(|_| Storage::Consul).map_err(Unmet::Missing)?));
+    let with_consul = move || {
+        Ok((vault()?, find_consul().map(|_| Storage::Consul).map_err(|why| Unmet::Missing(why.into()))?))
+    };
     let weekly = [
         "a_leader_kill_passes_on_consul",
         "a_standby_that_stays_away_does_not_pass",

@@ -1,27 +1,27 @@
 //! The report about an upgrade of one particular cluster: how it looks, and that nothing in it formats or mentions.
 
-use vaultquake_judge::upgrade_check;
 use vaultquake_model::testing::{client_facts, copy_facts, lost_access, moved_copy};
+use vaultquake_rehearsal::verdict;
 use vaultquake_report as report;
 
 #[test]
 fn the_upgrade_reports_look_as_reviewed() {
-    let go = upgrade_check::judge(&copy_facts(), false);
+    let go = verdict::judge(&copy_facts(), false);
     insta::assert_snapshot!("copy-go.terminal", report::copy_terminal(&go, false));
-    let no_go = upgrade_check::judge(&moved_copy(), false);
+    let no_go = verdict::judge(&moved_copy(), false);
     insta::assert_snapshot!("copy-no-go.terminal", report::copy_terminal(&no_go, false));
     insta::assert_snapshot!("copy-no-go.markdown", report::copy_markdown(&no_go));
-    let hidden = upgrade_check::judge(&moved_copy(), true);
+    let hidden = verdict::judge(&moved_copy(), true);
     insta::assert_snapshot!("copy-hidden.markdown", report::copy_markdown(&hidden));
 }
 
 #[test]
 fn the_report_begins_with_the_clients() {
-    let no_go = upgrade_check::judge_rehearsal(&copy_facts(), &client_facts(vec![lost_access()]), &[], false);
+    let no_go = verdict::judge_rehearsal(&copy_facts(), &client_facts(vec![lost_access()]), &[], false);
     insta::assert_snapshot!("clients-no-go.markdown", report::rehearsal_markdown(&no_go));
     let mut hostile = lost_access();
     hostile.path = "<b>@everyone</b>".into();
-    let upgrade = upgrade_check::judge_rehearsal(&copy_facts(), &client_facts(vec![hostile]), &[], false);
+    let upgrade = verdict::judge_rehearsal(&copy_facts(), &client_facts(vec![hostile]), &[], false);
     assert!(
         !report::rehearsal_html(&upgrade).contains("<b>")
             && !report::rehearsal_markdown(&upgrade).contains("@everyone")
@@ -30,7 +30,7 @@ fn the_report_begins_with_the_clients() {
 
 #[test]
 fn the_page_has_every_section_and_no_script() {
-    let no_go = upgrade_check::judge(&moved_copy(), false);
+    let no_go = verdict::judge(&moved_copy(), false);
     let page = report::copy_html(&no_go).replace("&#x2f;", "/");
     for part in ["NO-GO", "Why not", "Not tested", "Way back", "Step by step", "cloud/aws", "secret/shop/017"]
     {
@@ -45,7 +45,7 @@ fn text_of_a_server_cannot_format_anything() {
     for resource in facts.after.iter_mut().flat_map(|after| &mut after.things) {
         resource.plugin = "<b>@everyone</b>".into();
     }
-    let upgrade = upgrade_check::judge(&facts, false);
+    let upgrade = verdict::judge(&facts, false);
     assert!(!report::copy_html(&upgrade).contains("<b>"));
     let markdown = report::copy_markdown(&upgrade);
     assert!(!markdown.contains("<b>") && !markdown.contains("@everyone"));

@@ -105,6 +105,7 @@ fn no_text_from_outside_becomes_markup() {
         summary: evil.into(),
         known: Some(evil.into()),
         code: None,
+        stands_for: 0,
         evidence: vec![evil.into()],
     });
     for text in [&mut result.scenario, &mut result.summary, &mut result.backend, &mut result.command] {

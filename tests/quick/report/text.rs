@@ -133,6 +133,7 @@ fn markdown_stays_below_a_megabyte_and_says_what_it_left_out() {
             summary: format!("{} is gone {}", "x".repeat(key + 1), "|".repeat(2_000)),
             known: None,
             code: None,
+            stands_for: 0,
             evidence: vec!["`".repeat(900); 10],
         })
         .collect();

@@ -13,6 +13,7 @@
 //! * **Certificates are renamed into place.** A new certificate and key are written beside the old files
 //!   first, so no server reads half a file. The key of a run's certificate authority stays in memory.
 
+mod active_node;
 pub mod attach;
 pub mod capabilities;
 mod credentials;
@@ -38,6 +39,7 @@ pub mod storage_stanza;
 mod storage_trait;
 mod wipe_storage;
 
+pub use active_node::active_node;
 pub use capabilities::Capability;
 pub use credentials::{Credentials, TenantAccess};
 pub use error::ClusterError;

@@ -10,8 +10,8 @@ use reqwest::{Method, Url};
 use serde_json::Value;
 use vaultquake_client::{Client, ClientError, explain_unreachable};
 use vaultquake_cluster::backend::attach::unusable;
+use vaultquake_model::Product;
 use vaultquake_model::error::Result;
-use vaultquake_model::identify_product;
 
 pub(super) struct Discovery {
     /// For the guess of a systemd unit.
@@ -77,7 +77,7 @@ pub(super) async fn discover(connection: &Connection) -> Result<Discovery, Comma
         keep_one_leader(&mut nodes);
     }
     Ok(Discovery {
-        product: identify_product(&health).unwrap_or("vault"),
+        product: Product::from_health(&health).map_or("vault", Product::name),
         cluster_id: health["cluster_id"].as_str().map(str::to_owned),
         needs_keys: status["type"] == "shamir",
         nodes,

@@ -4,13 +4,13 @@ mod report;
 mod sandboxed_server;
 mod server_output;
 
+use crate::accept_file::AcceptFile;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::frontend::outln;
 use crate::options::{CheckFormat, CheckOptions, ServerChoice};
 use crate::server_under_test::server_binary;
 use crate::shell::shell_quote;
-use crate::validate::accept_file::AcceptFile;
 use report::Report;
 use sandboxed_server::SandboxedServer;
 use std::path::PathBuf;
@@ -21,7 +21,7 @@ use vaultquake_model::Product;
 use vaultquake_model::input::{ConfigText, read_server_config_texts};
 
 pub use sandboxed_server::sandbox;
-pub use vaultquake_configcheck::Code;
+use vaultquake_configcheck::Code;
 
 /// # Errors
 /// The server or a file cannot be used.

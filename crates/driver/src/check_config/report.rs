@@ -1,8 +1,8 @@
 //! The result of `check` as text, JSON and SARIF.
 
+use crate::accept_file::AcceptedFinding;
 use crate::options::CheckOptions;
 use crate::sarif;
-use crate::validate::accept_file::AcceptedFinding;
 use serde_json::{Value, json};
 use vaultquake_configcheck::{Checked, Finding, Release, Severity, Trial, Unverified};
 use vaultquake_model::counted;

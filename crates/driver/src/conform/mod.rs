@@ -3,6 +3,7 @@
 mod existing_server;
 mod service;
 
+use crate::accept_file::AcceptFile;
 use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
@@ -59,6 +60,7 @@ pub fn conform(args: &ConformOptions) -> Exit {
 
 fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Result<Exit, CommandError> {
     let progress = &mut |text: &str| terminal.line(text);
+    let divergences = AcceptFile::from_option(args.accept.as_deref())?.into_divergences()?;
     check_out(&args.out).map_err(CommandError::setup)?;
     let runtime =
         tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(CommandError::setup)?;
@@ -72,7 +74,6 @@ fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Resu
         None => services::fetch_or_find(&options, progress).map_err(|error| error.to_string()),
         Some(_) => Err("PostgreSQL that the server can reach".to_owned()),
     };
-    let divergences = Divergences::committed().map_err(CommandError::setup)?;
     let _machine =
         machine::lock::exclusive(&mut |holder| terminal.line(holder)).map_err(CommandError::setup)?;
     let started_at = jiff::Timestamp::now();

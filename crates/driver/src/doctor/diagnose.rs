@@ -218,11 +218,11 @@ fn postgres(probes: &Probes) -> Diagnosis {
 }
 
 /// Callers of the library build [`Probes`] by literal, so Consul is not among them.
-pub(super) fn consul(found: Result<std::path::PathBuf, String>) -> Diagnosis {
+pub(super) fn consul(found: vaultquake_model::error::Result<std::path::PathBuf>) -> Diagnosis {
     const NAME: &str = "Consul";
     match found {
         Ok(at) => works(NAME, format!("at {}, as the storage of HashiCorp Vault", at.display())),
-        Err(way_out) => missing(NAME, "none; scenarios with this storage are skipped", way_out),
+        Err(way_out) => missing(NAME, "none; scenarios with this storage are skipped", way_out.to_string()),
     }
 }
 

@@ -57,6 +57,9 @@ pub struct ConformOptions {
     /// nothing
     #[arg(long)]
     pub prove: bool,
+    /// A YAML file of findings that do not count, each with a reason
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub accept: Option<PathBuf>,
     /// Fail with exit code 3 when this machine cannot run a case, instead of skipping it
     #[arg(long)]
     #[serde(skip)]

@@ -67,6 +67,9 @@ pub struct RunOptions {
     /// Let a Prometheus evaluate your alerting rules during the run; a file with `groups`, or a PrometheusRule
     #[arg(long, value_name = "FILE")]
     pub rules: Vec<PathBuf>,
+    /// A YAML file of findings that do not count, each with a reason
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub accept: Option<PathBuf>,
     /// Fail with exit code 3 when this machine cannot run a scenario, instead of skipping it
     #[arg(long)]
     pub deny_skips: bool,

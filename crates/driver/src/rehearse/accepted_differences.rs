@@ -6,8 +6,6 @@ use vaultquake_model::{Accepted, RehearsalReport};
 /// Keeps the proposal below the size of a file that can be read.
 const PROPOSED_MAX: usize = 2_000;
 
-#[rustfmt::skip] pub fn read(path: &std::path::Path) -> Result<Vec<vaultquake_model::Acceptance>, vaultquake_scenario::FileErrors> { Ok(crate::validate::accept_file::AcceptFile::read(path)?.differences) } // FORWARDER
-
 /// An entry without a reason for each finding that can be accepted. `None` if there is none, or names are hidden.
 pub fn proposal(report: &RehearsalReport) -> Option<String> {
     let entry = |(what, about): &(Accepted, String)| {

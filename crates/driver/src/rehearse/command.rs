@@ -1,7 +1,7 @@
 //! `vaultquake rehearse` outside the sandbox: what is tested, and with which servers.
 
-use super::accepted_differences;
 use super::sandbox_launcher::CheckedSnapshot;
+use crate::accept_file::AcceptFile;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios};
@@ -22,8 +22,7 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
             "a rehearsal never touches a running cluster: save a snapshot of it with {SAVE}, and pass the file with --snapshot"
         )));
     }
-    let accepted = options.accept.as_deref().map(accepted_differences::read).transpose();
-    let accepted = accepted.map_err(|error| usage(format!("--accept:\n{error}")))?.unwrap_or_default();
+    let accepted = AcceptFile::from_option(options.accept.as_deref())?.differences;
     let audit_logs = preflight::audit_logs(&options.audit_log).map_err(usage)?;
     let config = load_config(&options.config)?;
     let has_commands = options.change.is_some() || !options.check.is_empty();
@@ -75,7 +74,7 @@ fn planned(
     };
     let paths = find_named(&[name.into()]).map_err(CommandError::setup)?;
     let mut planned = load_scenarios(&paths, None).map_err(CommandError::setup)?.remove(0);
-    let used = planned.use_config(config).and_then(|()| Ok(fit_config_to_copy(&mut planned.scenario)?));
+    let used = planned.use_config(config).and_then(|()| fit_config_to_copy(&mut planned.scenario));
     used.map_err(|why| usage(format!("--config: {why}")))?;
     let scenario = &mut planned.scenario;
     // The copy brings its own audit devices.

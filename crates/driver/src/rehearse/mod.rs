@@ -6,7 +6,7 @@
 //!
 //! This module has their options, output and exit codes. The steps are in [`vaultquake_rehearsal`].
 
-pub(crate) mod accepted_differences;
+mod accepted_differences;
 mod blueprint;
 mod command;
 mod logged_traffic;

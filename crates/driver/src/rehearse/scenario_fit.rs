@@ -36,7 +36,7 @@ impl CheckedSnapshot {
             }
             _ => Some(AS_PROCESSES.to_owned()),
         };
-        let fitted = refused.map_or_else(|| fit_config_to_copy(scenario), Err);
+        let fitted = refused.map_or_else(|| fit_config_to_copy(scenario), |why| Err(why.into()));
         fitted.context("it cannot run on the copy of a snapshot")?;
         scenario.deployment.from_snapshot = true;
         scenario.deployment.traffic.clone_from(&self.traffic);

@@ -96,9 +96,9 @@ fn write_sheet(sheet: &RehearsalReport, folder: &RunFolder, out: &Path) -> Resul
     let json = serde_json::to_string_pretty(sheet)? + "\n";
     let written = folder
         .write_whole(JSON, json.as_bytes())
-        .and_then(|_| folder.write_whole(MARKDOWN, report::upgrade_report_markdown(sheet).as_bytes()))
-        .and_then(|_| folder.write_whole(HTML, report::upgrade_report_html(sheet).as_bytes()));
-    outln!("{}", report::upgrade_report_terminal(sheet, wants_colour()));
+        .and_then(|_| folder.write_whole(MARKDOWN, report::rehearsal_markdown(sheet).as_bytes()))
+        .and_then(|_| folder.write_whole(HTML, report::rehearsal_html(sheet).as_bytes()));
+    outln!("{}", report::rehearsal_terminal(sheet, wants_colour()));
     written?;
     let shown = out.join(folder.root().file_name().unwrap_or_default());
     outln!("sheet: {}", shown.join(HTML).display());

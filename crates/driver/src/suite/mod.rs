@@ -8,6 +8,7 @@
 mod plan;
 mod runner;
 
+use crate::accept_file::AcceptFile;
 use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::errln;
@@ -56,9 +57,11 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
     })
 }
 
-/// Applies `--config`, and leaves out the scenarios that do not work with it.
+/// Applies `--accept` and `--config`, and leaves out the scenarios that do not work with that configuration.
 fn with_config(mut plan: Plan, options: &RunOptions) -> Result<Plan, CommandError> {
     let config = load_config(&options.config)?;
+    let accepted = AcceptFile::from_option(options.accept.as_deref())?.violations;
+    plan.tonight.iter_mut().for_each(|entry| entry.planned.known_findings.extend_from_slice(&accepted));
     plan.tonight.retain_mut(|entry| {
         let Err(why) = entry.planned.use_config(config.as_ref()) else { return true };
         if !plan.left_out.iter().any(|left| left.item == entry.item) {

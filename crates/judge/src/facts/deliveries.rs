@@ -41,7 +41,7 @@ pub struct LastLook<'a> {
 
 /// One for each client of the scenario, also if nothing was seen of it.
 pub fn deliveries(run: &SavedRun) -> Vec<Deliveries<'_>> {
-    let clients = &run.info.scenario.deployment().client_path.clients;
+    let clients = &run.info.scenario.deployment.client_path.clients;
     clients.iter().map(|client| Deliveries::from_journal(&client.id, &run.journal)).collect()
 }
 

@@ -1,6 +1,6 @@
 //! The history by load, and by operation and route. The harness's own failover probe belongs to no load.
 
-use super::{Facts};
+use super::Facts;
 use crate::history::History;
 use std::collections::BTreeSet;
 use vaultquake_model::record::SavedRun;
@@ -20,10 +20,7 @@ pub struct Part {
 
 pub(super) fn loads(run: &SavedRun) -> Vec<LoadOps<'_>> {
     let scenario = &run.info.scenario;
-    let of = |(index, load)| LoadOps {
-        load,
-        name: scenario.load_name(index),
-    };
+    let of = |(index, load)| LoadOps { load, name: scenario.load_name(index) };
     scenario.load.iter().enumerate().map(of).collect()
 }
 

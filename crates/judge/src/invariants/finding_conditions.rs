@@ -10,11 +10,7 @@ const FELT_FOR_MS: f64 = 5_000.0;
 
 pub fn fit(facts: &Facts, when: &FindingConditions, violation: &Violation) -> bool {
     *when == FindingConditions::default()
-        || violation
-            .evidence_lines()
-            .iter()
-            .filter_map(|line| Occasion::parse(line))
-            .any(|it| it.fits(facts, when))
+        || violation.evidence.iter().filter_map(|line| Occasion::parse(line)).any(|it| it.fits(facts, when))
 }
 
 /// Time and node of an event, read from a line of the journal or history.

@@ -49,7 +49,7 @@ impl<'a> KnownFindings<'a> {
             servers.all().iter().filter_map(|server| server.inherits_from(listed())).collect();
         let (mut findings, mut inherited) = (Vec::new(), BTreeMap::new());
         for finding in &info.known_findings {
-            if servers.all().iter().any(|server| finding.concerns(server)) {
+            if servers.all().iter().any(|server| finding.applies_to(server)) {
                 findings.push(finding);
             } else if let Some(older) = older.iter().find(|older| finding.concerns(older)) {
                 findings.push(finding);
@@ -64,22 +64,6 @@ impl<'a> KnownFindings<'a> {
     }
 }
 
-const MORE: &str = " more violations";
-
-/// Stands for violations that were only counted. It has neither code nor evidence.
-pub(super) fn standing_for(count: u64) -> Option<Violation> {
-    (count > 0).then(|| Violation {
-        summary: format!("{count}{MORE}"),
-        known: None,
-        code: None,
-        evidence: Vec::new(),
-    })
-}
-
-fn stands_for(violation: &Violation) -> Option<usize> {
-    violation.summary.strip_suffix(MORE).filter(|_| violation.evidence.is_empty())?.parse().ok()
-}
-
 /// Makes a row from the result of a checker, and counts the violations that are not known.
 pub fn judged(
     id: &str,
@@ -88,8 +72,8 @@ pub fn judged(
     knowledge: &KnownFindings,
 ) -> (InvariantRow, u64) {
     let findings: Vec<_> = knowledge.findings.iter().filter(|finding| finding.invariant == id).collect();
-    let counted: usize = found.violations.iter().filter_map(stands_for).sum();
-    found.violations.retain(|violation| stands_for(violation).is_none());
+    let counted: usize = found.violations.iter().map(|violation| violation.stands_for).sum();
+    found.violations.retain(|violation| violation.stands_for == 0);
     for violation in &mut found.violations {
         let finding = findings.iter().find(|finding| knowledge.excuses(finding, violation));
         violation.known = finding.map(|finding| finding.id.clone());
@@ -114,6 +98,9 @@ pub fn judged(
         let excused: Vec<_> =
             excused.into_iter().map(|(id, times)| format!("{id} excuses {times}")).collect();
         notes.push(format!("known findings: {}", excused.join(", ")));
+        let is_used = |id| found.violations.iter().any(|violation| violation.known.as_ref() == Some(id));
+        let used = findings.iter().filter(|it| is_used(&it.id));
+        notes.extend(used.filter_map(|it| Some(format!("{}: {}", it.id, it.accepted_for.as_ref()?))));
     }
 
     let was_judged = knowledge.valid && found.coverage != Verdict::Inconclusive;
@@ -180,7 +167,9 @@ mod tests {
             server: "openbao".into(),
             versions: vec!["2.7.2".into()],
             invariant: "single-leader".into(),
-            matches: "both answer".into(),
+            code: None,
+            matches: Some("both answer".into()),
+            accepted_for: None,
             command: "vaultquake run x.yaml".into(),
             scenarios: vec!["tested".into()],
             always,
@@ -234,7 +223,7 @@ mod tests {
 
     #[test]
     fn the_row_says_how_many_each_entry_excused() {
-        let other = KnownFinding { id: "K2".into(), matches: "n3".into(), ..finding(false) };
+        let other = KnownFinding { id: "K2".into(), matches: Some("n3".into()), ..finding(false) };
         let summaries = ["both answer", "n3 hangs", "both answer", "something else"];
         let (row, _) = row_of(&summaries, vec![finding(false), other], Verdict::Pass, true);
         assert_eq!(row.note, "known findings: K1 excuses 2, K2 excuses 1");
@@ -311,7 +300,7 @@ mod tests {
 
     #[test]
     fn one_violation_may_show_several_findings() {
-        let other = KnownFinding { id: "K2".into(), matches: "n1 and n2".into(), ..finding(true) };
+        let other = KnownFinding { id: "K2".into(), matches: Some("n1 and n2".into()), ..finding(true) };
         let (both, unknown) =
             row_of(&["n1 and n2 both answer"], vec![finding(true), other], Verdict::Pass, true);
         assert_eq!((both.verdict, unknown), (Verdict::Pass, 0), "{}", both.note);

@@ -202,7 +202,7 @@ fn listed<K: Ord, T, V: Into<Option<Violation>>>(
 ) -> Vec<Violation> {
     let (items, omitted) = found.finish();
     let violations = items.into_iter().filter_map(|(order, item)| describe(order, item).into());
-    violations.chain(known_findings::standing_for(omitted)).collect()
+    violations.chain(Violation::standing_for(omitted)).collect()
 }
 
 /// Why requests may be missing from the history. A value that nobody wrote then proves nothing.

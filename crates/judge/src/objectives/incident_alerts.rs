@@ -20,9 +20,7 @@ pub(crate) fn incidents_row(facts: &Facts) -> Option<InvariantRow> {
     }
     let account: Account = incidents.iter().map(|row| row.verdict).collect();
     let missed = incidents.iter().filter(|row| row.verdict == Verdict::Fail);
-    let violations = missed
-        .map(|row| Violation { summary: sentence(row), known: None, code: None, evidence: Vec::new() })
-        .collect();
+    let violations = missed.map(|row| Violation { summary: sentence(row), ..Violation::default() }).collect();
     let mut metrics = InvariantMetrics::default();
     metrics.alerts = Some(Box::new(AlertCoverage { incidents, firings }));
     let none =

@@ -120,7 +120,7 @@ pub fn judge(facts: &Facts, promise: &Promise, lost: &LostWrites) -> ObjectiveRo
         return row(promise, Measurement::unknown(format!("not judged: with {storage} {why}")).into());
     }
     let not_on_a_copy = ObjectiveId::from_id(&promise.id).and_then(|id| id.criterion().not_on_a_copy);
-    if let Some(why) = not_on_a_copy.filter(|_| facts.run.info.scenario.deployment().from_snapshot) {
+    if let Some(why) = not_on_a_copy.filter(|_| facts.run.info.scenario.deployment.from_snapshot) {
         return unjudged(promise, why.into());
     }
     let judged = match (ServiceLevel::of(&promise.id), ObjectiveId::from_id(&promise.id)) {

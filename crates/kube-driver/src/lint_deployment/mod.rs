@@ -1,20 +1,19 @@
 //! `vaultquake kube check`.
 
-#[rustfmt::skip] pub mod accepted_findings {} // FORWARDER
 mod report;
 mod values_file;
 
 use super::connect::open;
-use crate::error::{CommandError, usage};
-use crate::exit::Exit;
-use crate::frontend::outln;
-use crate::options::{CheckFormat, KubeCheckOptions};
-use crate::runtime::runtime;
-use crate::validate::accept_file::AcceptFile;
 use report::Report;
 use std::io::Read;
 use std::path::Path;
 use values_file::ValuesFile;
+use vaultquake_driver::accept_file::AcceptFile;
+use vaultquake_driver::error::{CommandError, usage};
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::outln;
+use vaultquake_driver::options::{CheckFormat, KubeCheckOptions};
+use vaultquake_driver::runtime::runtime;
 use vaultquake_kubernetes::check;
 use vaultquake_kubernetes::installation::Installation;
 use vaultquake_kubernetes::resources::Resources;

@@ -50,11 +50,7 @@ fn processor() -> &'static str {
 }
 
 /// The error says what is wrong with the patch.
-pub fn manifest(
-    name: &str,
-    servers: &Installation,
-    placement: &Placement,
-) -> Result<Pod, String /* FORWARDER */> {
+pub fn manifest(name: &str, servers: &Installation, placement: &Placement) -> Result<Pod> {
     let about = |field: &str| json!({ "fieldRef": { "fieldPath": format!("metadata.{field}") } });
     // On a node without a server or another runner, the load takes no processor time from any.
     let apart = [json!(servers.spec.selector), json!({ "matchLabels": { OURS: "runner" } })].map(|pods| {

@@ -29,7 +29,7 @@ const DIRECTIVE: &str = "$patch";
 pub struct PodPatch(Map<String, Value>);
 
 impl PodPatch {
-    pub fn parse(text: &str) -> Result<Self, String /* FORWARDER */> {
+    pub fn parse(text: &str) -> Result<Self> {
         match manifests::parse(text, 1)? {
             Value::Object(fields) if fields.get("kind").is_none_or(|kind| kind == "Pod") => Ok(Self(fields)),
             _ => Err("it must be one part of a Pod, such as `spec: { priorityClassName: low }`".into()),

@@ -64,8 +64,6 @@ impl Product {
         }
     }
 
-    #[rustfmt::skip]    pub fn program(self) -> &'static str { self.binary() } // FORWARDER
-
     /// From the body of `sys/health`; `None` if it does not show which.
     ///
     /// OpenBao began with version 2. Vault has a version 2 as well, but it always has the field `enterprise`.
@@ -91,8 +89,6 @@ impl fmt::Display for Product {
         f.pad(self.name())
     }
 }
-
-#[rustfmt::skip] pub fn identify_product(health: &Value) -> Option<&'static str> { Product::from_health(health).map(Product::name) } // FORWARDER
 
 /// The edition in a version of Vault Enterprise, such as `ent.hsm` in `1.21.1+ent.hsm`.
 pub fn enterprise_edition(version: &str) -> Option<&str> {

@@ -165,6 +165,9 @@ pub struct KnownFinding {
     /// The text that its summary must contain.
     #[serde(rename = "match", skip_serializing_if = "Option::is_none")]
     pub matches: Option<String>,
+    /// The reason, if it is an entry of `--accept`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub accepted_for: Option<String>,
     /// The command that reproduces it.
     pub command: String,
     /// The names of the scenarios in which an `always` finding must be seen.
@@ -218,7 +221,6 @@ pub const PRODUCTS: [&str; 2] = [Product::OpenBao.name(), Product::Vault.name()]
 
 impl KnownFinding {
     /// Whether the finding names this server in any way.
-    #[doc(hidden)]
     pub fn applies_to(&self, server: &Server) -> bool {
         self.concerns(server) || self.versions.iter().any(|version| server.is_only(&self.server, version))
     }

@@ -148,7 +148,7 @@ pub struct InvariantMetrics {
     pub alerts: Option<Box<crate::AlertCoverage>>,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Violation {
     pub summary: String,
     /// The id of the known finding that matches.
@@ -158,6 +158,9 @@ pub struct Violation {
     pub code: Option<String>,
     /// Lines of the journal or history that prove it.
     pub evidence: Vec<String>,
+    /// For the last of a checker's cut list: how many violations were only counted.
+    #[serde(skip)]
+    pub stands_for: usize,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -290,7 +290,12 @@ impl ViolationCode {
 
 impl Violation {
     pub fn new(code: ViolationCode, summary: String, evidence: Vec<String>) -> Self {
-        Self { summary, known: None, code: Some(code.name().into()), evidence }
+        Self { summary, known: None, code: Some(code.name().into()), evidence, stands_for: 0 }
+    }
+
+    pub fn standing_for(count: u64) -> Option<Self> {
+        let summary = format!("{count} more violations");
+        (count > 0).then(|| Self { summary, stands_for: count as usize, ..Self::default() })
     }
 
     pub fn code(&self) -> Option<&str> {

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::sandbox::SealPlan;
 use vaultquake_cluster::services::Installation;
+use vaultquake_model::Product;
 use vaultquake_model::{Acceptance, CopyServer, KnownFinding, Scenario, Server, SnapshotFacts};
 
 /// Has no `Debug`, because it contains the keys. All paths are absolute.
@@ -113,10 +114,7 @@ impl Installed {
     }
 
     pub fn in_words(&self) -> CopyServer {
-        let product = match self.server.product.as_str() {
-            "vault" => "Vault",
-            _ => "OpenBao",
-        };
+        let product = Product::from_name(&self.server.product).unwrap_or(Product::OpenBao).title();
         CopyServer { product: product.to_owned(), version: self.server.version.clone() }
     }
 }

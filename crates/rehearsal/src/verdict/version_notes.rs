@@ -3,19 +3,13 @@
 
 use super::redact::Names;
 use serde_json::Value;
-use vaultquake_model::{CopyFinding, CopyServer, Inventory, ResourceKind, Verdict};
-
-/// The numbers of a version: `1.21.0-beta1` becomes `[1, 21, 0]`.
-fn numbers(version: &str) -> [u64; 3] {
-    let mut parts =
-        version.trim_start_matches('v').split(['.', '-', '+']).map(|part| part.parse().unwrap_or(0));
-    std::array::from_fn(|_| parts.next().unwrap_or(0))
-}
+use vaultquake_model::{CopyFinding, CopyServer, Inventory, Product, ResourceKind, Verdict, Version};
 
 /// Whether the upgrade crosses this version of the product.
-fn crosses(from: &CopyServer, to: &CopyServer, product: &str, version: [u64; 3]) -> bool {
-    let was_before = from.product != product || numbers(&from.version) < version;
-    to.product == product && was_before && numbers(&to.version) >= version
+fn crosses(from: &CopyServer, to: &CopyServer, product: Product, version: [u64; 3]) -> bool {
+    let numbers = |text| Version::parse(text).map_or([0; 3], |version| version.numbers);
+    let was_before = from.product != product.title() || numbers(&from.version) < version;
+    to.product == product.title() && was_before && numbers(&to.version) >= version
 }
 
 pub(super) fn findings(from: &CopyServer, to: &CopyServer) -> Vec<CopyFinding> {
@@ -23,7 +17,7 @@ pub(super) fn findings(from: &CopyServer, to: &CopyServer) -> Vec<CopyFinding> {
     let mut note = |what: &str, advice: &str| {
         found.push(CopyFinding { verdict: Verdict::Pass, what: what.to_owned(), advice: advice.to_owned() });
     };
-    if from.product == "Vault" && to.product == "OpenBao" {
+    if from.product == Product::Vault.title() && to.product == Product::OpenBao.title() {
         note(
             "New tokens look different: `s.…` instead of `hvs.…`. Old tokens stay valid.",
             "Change programs and log filters that recognise tokens by their beginning.",
@@ -33,25 +27,25 @@ pub(super) fn findings(from: &CopyServer, to: &CopyServer) -> Vec<CopyFinding> {
             "Change the selectors of the services before the leader is replaced, or they lose all their pods.",
         );
     }
-    if crosses(from, to, "Vault", [1, 20, 0]) {
+    if crosses(from, to, Product::Vault, [1, 20, 0]) {
         note(
             "Since Vault 1.20 a node with integrated storage does not start unless `disable_mlock` is set.",
             "Add `disable_mlock = true` to the configuration of every node.",
         );
     }
-    if crosses(from, to, "Vault", [1, 20, 3]) {
+    if crosses(from, to, Product::Vault, [1, 20, 3]) {
         note(
             "Since Vault 1.20.3 JSON bodies are limited. A text of more than 1 MB is refused.",
             "If clients send larger values, test them first.",
         );
     }
-    if crosses(from, to, "Vault", [2, 0, 0]) || crosses(from, to, "OpenBao", [2, 5, 3]) {
+    if crosses(from, to, Product::Vault, [2, 0, 0]) || crosses(from, to, Product::OpenBao, [2, 5, 3]) {
         note(
             "`generate-root` and `rekey` now need a token, unless the configuration allows them without one.",
             "Change your emergency procedures, or set the listener's option before you need it.",
         );
     }
-    if crosses(from, to, "OpenBao", [2, 7, 0]) {
+    if crosses(from, to, Product::OpenBao, [2, 7, 0]) {
         note(
             "Since OpenBao 2.7 the seals of the clouds and PKCS#11 are plugins.",
             "If your nodes unseal themselves, install the KMS plugin before the upgrade, or they stay sealed.",
@@ -67,7 +61,7 @@ pub(super) fn roles_without_audience(
     old: Option<&Inventory>,
     names: &Names,
 ) -> Option<String> {
-    let old = old.filter(|_| crosses(from, to, "Vault", [1, 17, 0]))?;
+    let old = old.filter(|_| crosses(from, to, Product::Vault, [1, 17, 0]))?;
     let without = old.of_kind(ResourceKind::Role).filter(|role| {
         let audiences = role.settings.get("bound_audiences");
         role.settings.get("role_type").and_then(Value::as_str) == Some("jwt")

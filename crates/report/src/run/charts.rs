@@ -93,7 +93,7 @@ fn failover(result: &RunResult, failover: &Failover, index: usize) -> Block {
 
 /// A chart of the operations in the evidence, if there are several on one secret.
 pub fn violation(violation: &Violation, id: &str) -> Option<Block> {
-    let lines = violation.evidence_lines().iter();
+    let lines = violation.evidence.iter();
     let operations: Vec<Operation> = lines.filter_map(|line| serde_json::from_str(line).ok()).collect();
     let first = operations.first()?.key?;
     let one_secret = operations.iter().all(|op| op.key == Some(first));

@@ -164,7 +164,7 @@ fn invariant(row: &InvariantRow, detail: Detail) -> Block {
             + example.known.as_ref().map(|id| Tag.text(format!("known: {id}"))).unwrap_or_default();
         let chart =
             (index < detail.drawn_kinds).then(|| charts::violation(example, &format!("{}-{index}", row.id)));
-        let lines = example.evidence_lines();
+        let lines = &example.evidence;
         let evidence = group![
             Block::Evidence(lines.iter().take(detail.evidence_lines).cloned().collect()),
             more(lines.len(), detail.evidence_lines, "lines in result.json"),

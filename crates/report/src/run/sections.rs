@@ -100,7 +100,7 @@ pub fn stale_reads(result: &RunResult, most: usize) -> Option<Block> {
 pub fn violations(row: &InvariantRow, kinds_max: usize, lines_max: usize, place: &str) -> Block {
     let kinds = crate::violations::kinds(row);
     let shown = each(kinds.iter().take(kinds_max), |kind| {
-        let lines = kind.example.evidence_lines();
+        let lines = &kind.example.evidence;
         let evidence = group![
             kind.example.code().map(|code| Line.text(Plain.text("code: ") + Code.text(code))),
             Block::Evidence(lines.iter().take(lines_max).cloned().collect()),

@@ -3,7 +3,6 @@
 
 use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
 use crate::snapshot::{self, SNAPSHOT};
-use crate::snapshot_copy::look_into;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -12,6 +11,7 @@ use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::machine::blocking;
 use vaultquake_model::error::Result;
 use vaultquake_model::{Action, ActionEnded, ActionKind, Event};
+use vaultquake_rehearsal::snapshot::look_into;
 
 /// A snapshot of the largest store that the harness writes takes a few seconds.
 const SNAPSHOT_WITHIN: Duration = Duration::from_secs(60);

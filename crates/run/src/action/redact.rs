@@ -15,11 +15,6 @@ pub struct Redactor {
 }
 
 impl Redactor {
-    // FORWARDER
-    pub fn of(access: &Credentials) -> Self {
-        Self::new(access)
-    }
-
     pub fn new(access: &Credentials) -> Self {
         let keys = access.unseal_keys.iter().chain(&access.recovery_keys).chain(&access.retired_keys);
         let tenants = access.tenants.iter().flat_map(|tenant| [&tenant.secret_id, &tenant.token]);

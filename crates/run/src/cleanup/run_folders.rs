@@ -2,13 +2,13 @@
 
 use super::docker_leftovers::clean_made;
 use super::{CleanError, Cleaned};
-use crate::snapshot_copy::remove_copy;
 use crate::watchdog::undo;
 use std::fs;
 use std::path::Path;
 use vaultquake_cluster::machine::{FileLock, unmount_left};
 use vaultquake_cluster::services;
 use vaultquake_model::record::{RunFolder, RunSource, find_run_folders};
+use vaultquake_rehearsal::leftovers::remove_copy;
 
 /// Does the work of the watchdog, and removes the containers and the servers' data of a run that did not end.
 /// `say` gets each step on a cluster as it is done.

@@ -52,8 +52,7 @@ pub struct RunningPath {
 }
 
 impl RunningPath {
-    pub async fn start(setting: &Setting<'_>) -> Result<Self, String> {
-        // FORWARDER
+    pub async fn start(setting: &Setting<'_>) -> Result<Self> {
         let (wanted, mut path) = (&setting.scenario.deployment.client_path, Self::default());
         if wanted.is_empty() {
             return Ok(path);
@@ -61,7 +60,7 @@ impl RunningPath {
         if wanted.has_pods() {
             if let Err(why) = path.start_pods(setting).await {
                 path.close(setting.journal).await;
-                return Err(why.into()); // FORWARDER
+                return Err(why);
             }
             return Ok(path);
         }

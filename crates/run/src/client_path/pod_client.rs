@@ -27,8 +27,7 @@ pub fn pod_command(file: &AttachFile) -> Option<&str> {
 }
 
 /// Makes every client a pod that uses a service. The error says what cannot be one.
-pub fn place_clients_in_pods(scenario: &mut Scenario) -> Result<(), String> {
-    // FORWARDER
+pub fn place_clients_in_pods(scenario: &mut Scenario) -> Result<()> {
     let path = &scenario.deployment.client_path;
     if !path.balancers.is_empty() {
         bail!("`balancers` need `--backend process`; on Kubernetes, use the route `service:active`");

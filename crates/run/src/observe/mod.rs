@@ -52,7 +52,7 @@ pub use forwarding::{forwards, note_forwarding};
 pub use read_back::{ReadSource, read_back, read_restored};
 pub use server_logs::look_through_logs;
 pub use tls_versions::probe_tls;
-pub use vaultquake_inventory::crawl::writable;
+pub use vaultquake_rehearsal::inventory::crawl::writable;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

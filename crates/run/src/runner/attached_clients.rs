@@ -7,6 +7,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::bootstrap::{Identities, Logins, Progress};
+use vaultquake_model::Product;
 use vaultquake_model::{FaultKind, Scenario, Workload};
 
 /// Chooses as whom the tenants log in, and says what that costs. OpenBao counts no clients, so nothing stays there.
@@ -17,7 +18,7 @@ pub(super) async fn choose_logins(
     steps: &dyn Progress,
 ) -> Result<Logins, RunError> {
     let nodes = cluster.nodes().len();
-    if cluster.product() == "openbao" {
+    if cluster.product() == Product::OpenBao.name() {
         return Ok(Logins::NewIdentities);
     }
     // These faults can log in with roles of their own: a revocation with one for each node.

@@ -10,8 +10,7 @@ use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::backend::{Cluster, HealthSource};
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    AttachSource, FaultKind, InvariantId, NodeId, Scenario, Server, Span, bail, enterprise_edition,
-    identify_product,
+    AttachSource, FaultKind, InvariantId, NodeId, Product, Scenario, Server, Span, bail, enterprise_edition,
 };
 
 const DECIDED_WITHIN: Duration = Duration::from_secs(15);
@@ -150,13 +149,13 @@ fn check_upgrade(
     source: AttachSource,
 ) -> Result<()> {
     let version = health["version"].as_str().unwrap_or_default();
-    let Some(now) = identify_product(health).filter(|_| !version.is_empty()) else {
+    let Some(now) = Product::from_health(health).map(Product::name).filter(|_| !version.is_empty()) else {
         bail!(
             "{id} does not report its product and version in sys/health, so an upgrade could neither be checked nor \
              known to be safe: use the address of a listener without `redact_version`"
         );
     };
-    if now == "openbao" && to.product != now {
+    if now == Product::OpenBao.name() && to.product != now {
         bail!(
             "{id} is openbao and would become {}, which finds none of its mounts in a store of OpenBao",
             to.product

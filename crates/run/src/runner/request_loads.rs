@@ -4,7 +4,6 @@
 use super::run_error::setup_failed;
 use super::{RunError, Testbed};
 use crate::action::{Names, Redactor, creations, request_refusal, setup_actions};
-use futures_util::TryFutureExt;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -66,7 +65,7 @@ pub(super) async fn prepare(
             let ttl = scenario.load_options(index).and_then(|options| options.token_ttl);
             let preset =
                 Preset::new(load.workload, ttl.unwrap_or(scenario.blueprint.approle.token_ttl)).await;
-            presets.insert(load.workload, preset.map_err(failed)?);
+            presets.insert(load.workload, preset.map_err(|why| failed(why.into()))?);
         }
         let (options, preset) = (scenario.load_options(index), presets.get(&load.workload));
         let described = options.and_then(|options| options.request.as_ref());
@@ -81,7 +80,7 @@ pub(super) async fn prepare(
         }
         let spec = filled(spec, &names);
         let clean =
-            |error: &Error| Redactor::of(access).with_values_of(secrets(&spec)).clean(&error.to_string());
+            |error: &Error| Redactor::new(access).with_values_of(secrets(&spec)).clean(&error.to_string());
         // Several lines may need the same mount.
         for setup in &spec.setup {
             if !written.contains(setup) {
@@ -93,7 +92,7 @@ pub(super) async fn prepare(
         let (size, certificate) =
             (options.and_then(|it| it.size), preset.and_then(|it| it.certificate.clone()));
         let work = RequestWork::new(engine.keys.clone(), &spec, size, certificate);
-        let tried = patiently(|| work.try_once(&load_client, TRIAL_WITHIN).err_into()).await;
+        let tried = patiently(|| work.try_once(&load_client, TRIAL_WITHIN)).await;
         tried.map_err(|why| {
             let (method, path) = (spec.method.name(), &spec.path);
             let help = if preset.is_some() { "" } else { way_out(&why.to_string(), spec.bearer) };

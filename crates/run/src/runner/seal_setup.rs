@@ -29,7 +29,7 @@ impl SealSetup {
     ) -> Result<Self, RunError> {
         match scenario.blueprint.seal.kind {
             SealKind::Shamir => Ok(Self { stanza: None, kms: None }),
-            SealKind::Static if server.product == "vault" => {
+            SealKind::Static if server.is_vault() => {
                 let what = "HashiCorp Vault has no static seal; only OpenBao has one".to_owned();
                 Err(RunError::Unsupported { backend, what })
             }

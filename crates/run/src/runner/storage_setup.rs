@@ -20,7 +20,7 @@ pub(super) fn refuse_unsupported(scenario: &Scenario, server: &Server, nodes: No
     let storage = scenario.storage();
     let (backend, unsupported) = match nodes {
         Nodes::Processes => {
-            let lacks_it = storage == Storage::Consul && server.product != "vault";
+            let lacks_it = storage == Storage::Consul && !server.is_vault();
             (
                 "process",
                 lacks_it.then(|| "only HashiCorp Vault has Consul storage: add --server vault".to_owned()),
@@ -54,7 +54,7 @@ pub(super) async fn start(
     let plan = StoragePlan {
         deployment: &scenario.deployment,
         nodes: scenario.blueprint.nodes.into(),
-        is_vault: server.product == "vault",
+        is_vault: server.is_vault(),
         has_links: scenario.timeline.iter().any(|step| step.disturbs_storage() && step.fault.is_of_links()),
         private,
     };

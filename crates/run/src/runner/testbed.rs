@@ -152,7 +152,7 @@ impl Testbed {
         let (choice, scenario) = (&choice.to_inner(), &scenario.to_inner());
         storage_setup::refuse_unsupported(scenario, server, choice.nodes())?;
         membership::check_storage(scenario)?;
-        let audit_by_api = server.product == "vault";
+        let audit_by_api = server.is_vault();
         let tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
         match choice {
             BackendChoice::Behind { backend, front } => {

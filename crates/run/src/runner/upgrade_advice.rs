@@ -15,7 +15,7 @@ pub(super) fn remarks(scenario: &Scenario, from: &Server, is_attached: bool) -> 
     let steps_down = scenario
         .possible_steps()
         .any(|step| step.fault == FaultKind::StepDown || step.hand_over == Some(HandOver::StepDown));
-    let against_advice = (scenario.replaces_versions() && from.product == "vault" && steps_down).then_some(
+    let against_advice = (scenario.replaces_versions() && from.is_vault() && steps_down).then_some(
         "this scenario makes the leader step down during an upgrade; HashiCorp advises against that, and to stop the \
          leader instead, as `upgrade/rolling` does",
     );

@@ -11,4 +11,5 @@ mod process;
 mod undo;
 
 pub use process::{Watchdog, WatchdogError, main, spawn};
-pub use undo::{AttachRecord, CleanupReport, active_node, possible_leftovers, undo};
+pub use undo::{AttachRecord, CleanupReport, possible_leftovers, undo};
+pub use vaultquake_cluster::backend::active_node;

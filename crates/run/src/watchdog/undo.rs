@@ -4,11 +4,13 @@
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::time::Duration;
-use vaultquake_client::{Client, ClientError, wait_until};
+use vaultquake_client::Client;
 use vaultquake_cluster::backend::attach::{
     AttachCluster, HOOK_WITHIN, HookProcess, OpenFault, OpenIntent, intents_file, open_intents,
 };
-use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, HostFault, Hosts, Node, Signal};
+use vaultquake_cluster::backend::{
+    Cluster, ClusterError, Credentials, HostFault, Hosts, Node, Signal, active_node,
+};
 use vaultquake_cluster::bootstrap::{
     CreatedResource, ResourceLog, join, joins_by_itself, made_file, remove, unseal,
 };
@@ -294,23 +296,6 @@ async fn manual_steps(cluster: &AttachCluster, id: &NodeId) -> String {
         Some(_) => String::new(),
         None => format!("; {id} at {url} does not answer: start it by hand"),
     }
-}
-
-/// Waits for a node that claims to be the leader.
-pub async fn active_node(nodes: &[Node], within: Duration) -> Result<&Node, ClientError> {
-    wait_until("a node is active", within, EVERY, || async {
-        for node in nodes {
-            let Ok(client) = Client::new(&node.endpoint) else { continue };
-            let asked = tokio::time::timeout(Duration::from_secs(1), client.get("sys/leader")).await;
-            if let Ok(Ok(response)) = asked
-                && vaultquake_model::is_active(&response.body)
-            {
-                return Ok(node);
-            }
-        }
-        Err("no node claims to be the leader".to_owned())
-    })
-    .await
 }
 
 #[cfg(test)]

@@ -59,7 +59,7 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
 
 /// The keys above `load`, which name the scenario and describe its cluster.
 fn cluster(scenario: &Scenario, blueprint_beside: &str) -> Node {
-    let (blueprint, deployment) = (&scenario.blueprint, scenario.deployment());
+    let (blueprint, deployment) = (&scenario.blueprint, &scenario.deployment);
     // The scenario may have replaced parts of its blueprint.
     let documented = scenario.documented_blueprint();
     let of_built_in = find_blueprint(&blueprint.name).ok().and_then(|mut built_in| {
@@ -102,7 +102,7 @@ pub(crate) fn set_overrides(file: &mut Node, scenario: &Scenario) {
     file.set("objectives", Node::List(own.collect()));
     file.set("storage", json!(changed(scenario.storage())).into());
     let tuning = &scenario.server;
-    let mut server = match &scenario.deployment().config {
+    let mut server = match &scenario.deployment.config {
         Some(config) => {
             map! { "config" => Vec::from_iter(config.paths.iter().map(|it| it.to_string_lossy())) }
         }

@@ -93,7 +93,7 @@ pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
 ///
 /// # Errors
 /// The configuration is not that of a cluster with Raft storage.
-pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<(), String /* FORWARDER */> {
+pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<()> {
     const OF_UPLOAD: &str = "the snapshot is uploaded, and a root token is made from your keys";
     let (blueprint, deployment) = (&mut scenario.blueprint, &mut scenario.deployment);
     let Some(config) = &mut deployment.config else { return Ok(()) };

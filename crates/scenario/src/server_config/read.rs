@@ -4,7 +4,7 @@ use super::filter::{filter, shown};
 use super::merge_files::merge;
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use vaultquake_configcheck::options::{CERTIFICATES, all_types};
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Replaced};
 use vaultquake_model::error::Result;
@@ -48,7 +48,7 @@ pub(super) fn of_scenario(checker: &mut ErrorCollector, raw: &RawScenario) -> Op
     let Some(named) = raw.server.as_ref().and_then(|server| server.config.as_ref()) else {
         return Some(None);
     };
-    let folder = checker.source.path.parent().unwrap_or(Path::new(""));
+    let folder = &checker.folder;
     let path = |text: &String| folder.join(at_home(text.into()).unwrap_or_else(|_| text.into()));
     let paths: Vec<PathBuf> = named.value.paths().iter().map(path).collect();
     if paths.is_empty() || named.value.paths().iter().any(String::is_empty) {

@@ -36,7 +36,7 @@ impl ScenarioSource {
         scenario: &Scenario,
         rules: Option<&RuleSet>,
     ) -> Result<(), RecordError> {
-        let deployment = scenario.deployment();
+        let deployment = &scenario.deployment;
         // No file can name a snapshot or an audit log.
         let is_needed = has_schedule(scenario) && !deployment.from_snapshot && deployment.traffic.is_none();
         let Some(mut file) = is_needed.then(|| Node::parse(&self.text)).flatten() else { return Ok(()) };

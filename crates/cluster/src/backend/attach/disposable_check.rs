@@ -5,7 +5,7 @@ use crate::backend::Node;
 use reqwest::Method;
 use std::time::Duration;
 use vaultquake_client::Client;
-use vaultquake_model::{AttachSource, NodeId, identify_product};
+use vaultquake_model::{AttachSource, NodeId, Product};
 
 /// Whether the cluster may be disturbed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,7 +41,7 @@ pub async fn health(node: &Node) -> Option<serde_json::Value> {
 
 /// `vault`, `openbao` or `unknown`, from the body of `sys/health`.
 pub fn product_of(health: &serde_json::Value) -> &'static str {
-    identify_product(health).unwrap_or("unknown")
+    Product::from_health(health).map_or("unknown", Product::name)
 }
 
 /// The ids must be identical: an id that differs in one character belongs to another cluster.

@@ -20,8 +20,7 @@ pub async fn check_service(
     cluster_id: Option<&str>,
     patience: Duration,
     source: AttachSource,
-) -> Result<(), String> {
-    // FORWARDER
+) -> Result<()> {
     let (name, url) = (format!("the service `{}`", service.id), &service.endpoint.url);
     let (began, mut agreed) = (Instant::now(), 0);
     while agreed < CONNECTIONS {
@@ -77,9 +76,7 @@ mod tests {
         })
         .await;
         let service = Node { id: NodeId::new("haproxy"), endpoint: server.endpoint.clone() };
-        check_service(&service, Some("ours"), patience, AttachSource::File)
-            .await
-            .map_err(vaultquake_model::error::Error::from) // FORWARDER
+        check_service(&service, Some("ours"), patience, AttachSource::File).await
     }
 
     #[tokio::test]

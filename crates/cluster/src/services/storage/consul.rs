@@ -24,10 +24,9 @@ const ENDED_WITHIN: Duration = Duration::from_secs(20);
 const EVERY: Duration = Duration::from_millis(50);
 
 /// The program that `VAULTQUAKE_CONSUL` names, or else the one on PATH. The error contains the way out.
-pub fn find_consul() -> Result<PathBuf, String> {
-    // FORWARDER
+pub fn find_consul() -> Result<PathBuf> {
     let variable = |name| std::env::var_os(name).unwrap_or_default();
-    find(Path::new(&variable(VARIABLE)), &variable("PATH")).map_err(String::from) // FORWARDER
+    find(Path::new(&variable(VARIABLE)), &variable("PATH"))
 }
 
 fn find(named: &Path, search_path: &OsStr) -> Result<PathBuf> {

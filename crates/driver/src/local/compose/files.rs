@@ -1,8 +1,6 @@
 //! Renders the Compose file and writes the files that it needs.
 
 use super::{API_PORT, CLUSTER_PORT, COMPOSE_FILE, ComposeError, FIRST_PORT, nodes_of};
-use minijinja::syntax::SyntaxConfig;
-use minijinja::{Environment, context};
 use std::fs::{self, DirBuilder};
 use std::net::Ipv4Addr;
 use std::os::unix::fs::DirBuilderExt;
@@ -16,36 +14,53 @@ use vaultquake_model::{Blueprint, Disk, ServerTuning};
 pub const HELPERS: &str = include_str!("../../../helpers.yaml");
 
 /// The Compose file of a blueprint. `image` is the default image.
-///
-/// # Errors
-/// The template cannot be rendered, which is a bug.
 pub fn render(blueprint: &Blueprint, image: &str) -> Result<String, ComposeError> {
     render_at(blueprint, image, FIRST_PORT)
 }
 
 /// Like [`render`], but publishes the first node on `first_port` and each further node on the port two higher.
-///
-/// # Errors
-/// The template cannot be rendered, which is a bug.
 pub fn render_at(blueprint: &Blueprint, image: &str, first_port: u16) -> Result<String, ComposeError> {
-    let broken = |error: minijinja::Error| ComposeError::Failed(format!("the Compose file: {error}"));
-    let nodes: Vec<_> = nodes_of(blueprint, first_port)
-        .into_iter()
-        .map(|node| context! { id => node.id, container => node.container, host_port => node.host_port })
-        .collect();
-    let mut environment = Environment::new();
-    let blocks =
-        SyntaxConfig::builder().trim_blocks(true).lstrip_blocks(true).keep_trailing_newline(true).build();
-    environment.set_syntax(blocks.map_err(broken)?);
-    let of = context! {
-        name => &blueprint.name,
-        summary => &blueprint.summary,
-        tls => blueprint.tls.enabled,
-        api_port => API_PORT,
-        image,
-        nodes,
-    };
-    environment.render_str(include_str!("cluster.yaml.jinja"), of).map_err(broken)
+    let Blueprint { name, summary, .. } = blueprint;
+    let mut file = format!("# {summary}
+#
+# Written by `vaultquake compose {name}` from the blueprint; edit the blueprint, not this file. The node configurations
+# and certificates must be in the same folder: `vaultquake compose {name} --out DIR` writes all files there, the keys with
+# mode 0600. Then, in DIR:
+#
+#     docker-compose up -d                              (or `docker compose up -d`)
+#     vaultquake compose {name} --out . --bootstrap
+#     vaultquake run SCENARIO --backend attach --cluster cluster.yaml
+#
+# VAULTQUAKE_IMAGE selects any image with `bao` on its PATH. Without a registry, build one with
+# `vaultquake server image`.
+services:
+");
+    for node in nodes_of(blueprint, first_port) {
+        let (id, container, host_port) = (node.id, node.container, node.host_port);
+        file += &format!(
+            r#"  {id}:
+    image: ${{VAULTQUAKE_IMAGE:-{image}}}
+    container_name: {container}
+    hostname: {id}
+    entrypoint: ["bao", "server", "-config=/node/server.hcl"]
+    working_dir: /node
+    # The user who wrote the keys can read them, and owns the files that the node writes.
+    user: "${{VAULTQUAKE_UID:-0}}:${{VAULTQUAKE_GID:-0}}"
+    environment: {{ HOME: /node, TZ: UTC, CHECKPOINT_DISABLE: "1", AWS_EC2_METADATA_DISABLED: "true", OPTOUT_LICENSE_REPORTING: "true" }}
+    # No automatic restart: a stopped node stays down until a command starts it.
+    restart: "no"
+    ports: ["127.0.0.1:{host_port}:{API_PORT}"]
+    volumes:
+      - ./{id}:/node
+"#
+        );
+        if blueprint.tls.enabled {
+            file.extend(
+                ["pem", "key"].map(|kind| format!("      - ./tls/{id}.{kind}:/tls/{id}.{kind}:ro\n")),
+            );
+        }
+    }
+    Ok(file)
 }
 
 /// Writes the Compose file, node configurations and certificates into `out`.

@@ -37,8 +37,7 @@ fn every_client_must_be_back() {
         let row = InvariantRow { id, gating: true, verdict, checked: 1, note, violations, metrics: None };
         objection(kill_run(), &[row], true).map(|row| row.verdict)
     };
-    let exited =
-        |known| vec![Violation { summary: "app has exited".into(), known, code: None, evidence: vec![] }];
+    let exited = |known| vec![Violation { summary: "app has exited".into(), known, ..Violation::default() }];
     assert_eq!(verdict(Pass, vec![]), None);
     assert_eq!(verdict(Inconclusive, vec![]), Some(Inconclusive));
     assert_eq!(verdict(Fail, exited(None)), Some(Fail));

@@ -62,8 +62,7 @@ impl RequestWork {
     }
 
     /// Sends one request that is not recorded. The error says why it was no success, in words of the server too.
-    pub async fn try_once(&self, client: &LoadClient, deadline: Duration) -> Result<(), String> {
-        // FORWARDER
+    pub async fn try_once(&self, client: &LoadClient, deadline: Duration) -> Result<()> {
         // Connections belong to the runtime that opened them, so the load must not inherit these.
         let shown = self.certificate.as_ref().map(|certificate| certificate.apart_from(client));
         let sent = self.send(shown.as_ref().unwrap_or(client), 0, deadline).await;

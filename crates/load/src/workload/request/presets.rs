@@ -24,8 +24,7 @@ pub struct Preset {
 
 impl Preset {
     /// `token_ttl` is that of the tokens that logins give.
-    pub async fn new(workload: Workload, token_ttl: Span) -> Result<Self, String> {
-        // FORWARDER
+    pub async fn new(workload: Workload, token_ttl: Span) -> Result<Self> {
         let ttl = token_ttl.0.as_secs();
         let (mut certificate, mut kubernetes) = (None, None);
         let request = match workload {

@@ -12,7 +12,6 @@ use super::restore::OPENS_WITHIN;
 use super::seal;
 use super::secret_scan::find_leak;
 use super::truncate_audit::keep_audit_short;
-use crate::active_node::active_node;
 use crate::inventory::collect::{self, Options};
 use jiff::Timestamp;
 use serde_json::json;
@@ -21,6 +20,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
+use vaultquake_cluster::backend::active_node;
 use vaultquake_cluster::backend::process::{ProcessCluster, StartGuard};
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node};
 use vaultquake_cluster::bootstrap::{

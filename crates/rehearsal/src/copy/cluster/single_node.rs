@@ -1,7 +1,6 @@
 //! The copy as a cluster of one node: the restore, starts on copies of its store, and the rollback.
 
 use super::{CopiedCluster, cause_of, first_end, first_node, take};
-use crate::active_node::active_node;
 use crate::copy::baseline_restart::serve_again;
 use crate::copy::generate_root::make_root_token;
 use crate::copy::lift_quotas::lift_quotas;
@@ -14,6 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
+use vaultquake_cluster::backend::active_node;
 use vaultquake_cluster::backend::process::ProcessCluster;
 use vaultquake_cluster::backend::{Cluster, ClusterError, DataDir, LinkNeeds, Node};
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
@@ -43,7 +43,7 @@ impl SingleNode {
         let mut blueprint = scenario.blueprint.clone();
         // The store brings its own audit devices.
         (blueprint.nodes, blueprint.audit) = (1, Vec::new());
-        let audit_by_api = server.product == "vault";
+        let audit_by_api = server.is_vault();
         let tuning = copied.tuned(ServerTuning {
             audit_by_api,
             performance_multiplier: Some(1),

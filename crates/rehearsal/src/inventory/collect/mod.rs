@@ -18,6 +18,7 @@ use reqwest::Method;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
+use vaultquake_model::Product;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
     INVENTORY_VERSION, Inventory, KeyShares, NotAsked, NotRead, Resource, ResourceKind, ThingState,
@@ -110,11 +111,7 @@ pub async fn take(client: &Client, options: &Options) -> Result<Inventory, Clien
 }
 
 fn product(health: &serde_json::Value) -> &'static str {
-    match vaultquake_model::identify_product(health) {
-        Some("vault") => "Vault",
-        Some(_) => "OpenBao",
-        None => "unknown",
-    }
+    Product::from_health(health).map_or("unknown", Product::title)
 }
 
 async fn voters(client: &Client) -> Option<u8> {

@@ -1,8 +1,8 @@
 //! Finds the leader of a cluster.
 
+use super::Node;
 use std::time::Duration;
 use vaultquake_client::{Client, ClientError, wait_until};
-use vaultquake_cluster::backend::Node; // FORWARDER
 
 const EVERY: Duration = Duration::from_millis(100);
 
