@@ -11,7 +11,7 @@ use memory::{peak_mb, reset_peak, resident_mb};
 use std::time::Instant;
 use synthetic::{Shape, keys, run_of};
 use vaultquake_judge::facts::Facts;
-use vaultquake_judge::invariants::{Checker};
+use vaultquake_judge::invariants::Checker;
 use vaultquake_model::Verdict;
 
 const SCENARIO: &str = "scenarios/consistency/leader-kill-contended.yaml";

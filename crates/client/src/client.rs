@@ -301,7 +301,14 @@ where
     F: FnMut() -> P,
     P: Future<Output = Result<T, String>>,
 {
-    tracing::info!("waiting until {what}, at most {:.0} s", within.as_secs_f64());
+    // These are not generic, so they are compiled once.
+    fn log_start(what: &str, within: Duration) {
+        tracing::info!("waiting until {what}, at most {:.0} s", within.as_secs_f64());
+    }
+    fn log_status(what: &str, last: &str) {
+        tracing::debug!("waiting until {what}; last status: {}", request_log::redact_status(last));
+    }
+    log_start(what, within);
     let (began, mut logged) = (Instant::now(), String::new());
     loop {
         let left = within.saturating_sub(began.elapsed());
@@ -311,7 +318,7 @@ where
             Err(_) => "no answer in time".to_owned(),
         };
         if last != logged {
-            tracing::debug!("waiting until {what}; last status: {}", request_log::redact_status(&last));
+            log_status(what, &last);
             logged.clone_from(&last);
         }
         if began.elapsed() >= within {

@@ -41,7 +41,7 @@ pub enum Concurrency {
     Alone,
 }
 
-type Run = Arc<dyn Fn(CaseContext) -> BoxFuture<'static, Checked> + Send + Sync>;
+type Run = dyn Fn(CaseContext) -> BoxFuture<'static, Checked> + Send + Sync;
 
 /// One documented behaviour.
 #[derive(Clone)]
@@ -52,7 +52,7 @@ pub struct Case {
     /// One line that states the documented behaviour.
     pub meaning: &'static str,
     pub company: Concurrency,
-    pub(super) run: Run,
+    pub(super) run: Arc<Run>,
 }
 
 /// Cases, in the order in which they were added.
@@ -72,8 +72,12 @@ impl Cases {
     ) where
         F: Future<Output = Checked> + Send + 'static,
     {
-        let run: Run = Arc::new(move |ctx| Box::pin(run(ctx)));
-        self.cases.push(Case { id, source, meaning, company: Concurrency::Any, run });
+        self.push(id, source, meaning, Box::new(move |ctx| Box::pin(run(ctx))));
+    }
+
+    /// Not generic, so it is compiled once and not for each case.
+    fn push(&mut self, id: &'static str, source: Source, meaning: &'static str, run: Box<Run>) {
+        self.cases.push(Case { id, source, meaning, company: Concurrency::Any, run: run.into() });
     }
 
     /// Adds a case that disturbs the whole cluster.

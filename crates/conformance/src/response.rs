@@ -47,31 +47,30 @@ impl Response {
     pub fn is_one_of(&self, statuses: &[u16]) -> Checked<&Self> {
         let found = statuses.contains(&self.received.status);
         let documented = statuses.iter().map(u16::to_string).collect::<Vec<_>>().join(" or ");
-        self.look(CheckedPart::Status, found, format!("status {documented}"), || self.status_and_errors())
+        self.look(CheckedPart::Status, found, format!("status {documented}"), &|| self.status_and_errors())
     }
 
     /// Expects any status of success.
     pub fn succeeds(&self) -> Checked<&Self> {
         let found = (200..300).contains(&self.received.status);
-        self.look(CheckedPart::Status, found, "success".into(), || self.status_and_errors())
+        self.look(CheckedPart::Status, found, "success".into(), &|| self.status_and_errors())
     }
 
     /// Expects this value at `pointer`.
     pub fn has(&self, pointer: &str, value: impl Into<Value>) -> Checked<&Self> {
         let value = value.into();
         let found = self.received.body.pointer(pointer) == Some(&value);
-        self.look(
-            CheckedPart::Field(pointer.into()),
-            found,
-            format!("{pointer} is {}", shown(&value)),
-            || self.value_at(pointer),
-        )
+        self.field(pointer, found, &format!("is {}", shown(&value)))
     }
 
     /// Expects a value at `pointer` for which `holds` is true. `words` describes it for the report.
     pub fn that(&self, pointer: &str, words: &str, holds: impl FnOnce(&Value) -> bool) -> Checked<&Self> {
         let found = self.received.body.pointer(pointer).is_some_and(holds);
-        self.look(CheckedPart::Field(pointer.into()), found, format!("{pointer} {words}"), || {
+        self.field(pointer, found, words)
+    }
+
+    fn field(&self, pointer: &str, found: bool, words: &str) -> Checked<&Self> {
+        self.look(CheckedPart::Field(pointer.into()), found, format!("{pointer} {words}"), &|| {
             self.value_at(pointer)
         })
     }
@@ -85,7 +84,7 @@ impl Response {
             Some(Value::Object(fields)) => fields.is_empty(),
             Some(_) => false,
         };
-        self.look(CheckedPart::Absence(pointer.into()), found, format!("nothing at {pointer}"), || {
+        self.look(CheckedPart::Absence(pointer.into()), found, format!("nothing at {pointer}"), &|| {
             self.value_at(pointer)
         })
     }
@@ -97,7 +96,7 @@ impl Response {
             CheckedPart::Item(pointer.into(), item.into()),
             found,
             format!("{pointer} lists `{item}`"),
-            || self.value_at(pointer),
+            &|| self.value_at(pointer),
         )
     }
 
@@ -105,16 +104,14 @@ impl Response {
     /// this case.
     pub fn lists_drawn(&self, pointer: &str, item: &str) -> Checked<&Self> {
         let found = self.items(pointer).any(|there| text_of(there) == item);
-        self.look(CheckedPart::Field(pointer.into()), found, format!("{pointer} lists `{item}`"), || {
-            self.value_at(pointer)
-        })
+        self.field(pointer, found, &format!("lists `{item}`"))
     }
 
     /// Expects that no list at `pointer` contains this item.
     pub fn does_not_list(&self, pointer: &str, item: &str) -> Checked<&Self> {
         let found = !self.items(pointer).any(|there| text_of(there) == item);
         let documented = format!("{pointer} does not list `{item}`");
-        self.look(CheckedPart::NoItem(pointer.into(), item.into()), found, documented, || {
+        self.look(CheckedPart::NoItem(pointer.into(), item.into()), found, documented, &|| {
             self.value_at(pointer)
         })
     }
@@ -122,7 +119,7 @@ impl Response {
     /// Expects an error text of the server that contains these words, in upper or lower case.
     pub fn error_has(&self, words: &str) -> Checked<&Self> {
         let found = self.errors().to_lowercase().contains(&words.to_lowercase());
-        self.look(CheckedPart::Field("/errors".into()), found, format!("an error with `{words}`"), || {
+        self.look(CheckedPart::Field("/errors".into()), found, format!("an error with `{words}`"), &|| {
             self.status_and_errors()
         })
     }
@@ -132,10 +129,15 @@ impl Response {
     pub fn header(&self, name: &str, words: &str, holds: impl FnOnce(&str) -> bool) -> Checked<&Self> {
         let value = self.received.headers[name].as_str();
         let found = value.is_some_and(holds);
-        self.look(CheckedPart::Header(name.into()), found, format!("header {name} {words}"), || match value {
-            Some(value) => format!("header {name}: {}", cut(value)),
-            None => format!("no header {name}"),
-        })
+        self.look(
+            CheckedPart::Header(name.into()),
+            found,
+            format!("header {name} {words}"),
+            &|| match value {
+                Some(value) => format!("header {name}: {}", cut(value)),
+                None => format!("no header {name}"),
+            },
+        )
     }
 
     /// Returns the text at `pointer`, for a later request.
@@ -146,7 +148,7 @@ impl Response {
             CheckedPart::Field(pointer.into()),
             text.is_some(),
             format!("a string at {pointer}"),
-            || self.kind_at(pointer),
+            &|| self.kind_at(pointer),
         )?;
         Ok(text.unwrap_or_default().to_owned())
     }
@@ -158,7 +160,7 @@ impl Response {
             CheckedPart::Field(pointer.into()),
             number.is_some(),
             format!("a number at {pointer}"),
-            || self.kind_at(pointer),
+            &|| self.kind_at(pointer),
         )?;
         Ok(number.unwrap_or_default())
     }
@@ -170,7 +172,7 @@ impl Response {
             CheckedPart::Field(pointer.into()),
             value.is_some(),
             format!("a value at {pointer}"),
-            || self.kind_at(pointer),
+            &|| self.kind_at(pointer),
         )?;
         Ok(value.cloned().unwrap_or_default())
     }
@@ -195,7 +197,7 @@ impl Response {
         look: CheckedPart,
         found: bool,
         documented: String,
-        observed: impl FnOnce() -> String,
+        observed: &dyn Fn() -> String,
     ) -> Checked<&Self> {
         self.recorder.looked(&self.id, look, found);
         if found {
