@@ -32,10 +32,10 @@ impl<'a> NodeSetup<'a> {
     pub fn new(
         blueprint: &'a Blueprint,
         tuning: &'a ServerTuning,
+        deployment: Deployment,
         private: &'a Path,
         logs: &'a Path,
     ) -> Self {
-        let deployment = Deployment::default();
         Self { blueprint, tuning, deployment, private, logs, disks: &[], seal: None, collector_port: None }
     }
 

@@ -110,7 +110,7 @@ impl ServerUnderTest {
         let made = ResourceLog::open(&made_file(&private)).map_err(failed)?;
         // No case measures a failover, so elections can use the fastest timing.
         let tuning = ServerTuning { performance_multiplier: Some(1), ..ServerTuning::default() };
-        let setup = NodeSetup::new(blueprint, &tuning, &private, &logs);
+        let setup = NodeSetup::new(blueprint, &tuning, Default::default(), &private, &logs);
         let mut subject = Self { server, postgres, ..Self::without_servers(private.clone(), made, &run_id) };
         let binary = match choice {
             SubjectChoice::Process { binary } => {

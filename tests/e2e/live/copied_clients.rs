@@ -13,6 +13,9 @@ use vaultquake_cluster::machine::lock;
 use vaultquake_model::RehearsalReport;
 
 const SECRET: &str = "hunter2-of-the-shop";
+const CONFIG: &str = r#"max_lease_ttl = "777h"
+    storage "raft" { path = "/data", performance_multiplier = 1 }
+    listener "tcp" { tls_cert_file = "/tls.crt", tls_key_file = "/tls.key" }"#;
 const SHOP: &str = r#"path "kv/{{identity.entity.metadata.team}}/*" { capabilities = ["read"] }
     path "transit/+/orders" { capabilities = ["update"] }
     path "auth/token/create" { capabilities = ["update"], allowed_parameters = { "policies" = [] } }"#;
@@ -159,8 +162,12 @@ pub fn learn_what_a_change_does_to_them() {
     assert_eq!((&log["requests"], &log["fates"]), (&json!(11), &json!({ "replayed": 11 })));
     assert!(log["hashes_recognised"].as_u64() >= Some(2), "`shop` is a policy and a team: {log}");
 
-    fs::write(place.join("check.sh"), "bao read auth/jwt/role/deploy").unwrap();
-    let (ended, changed) = rehearse(&place, "changed", &["--change", CHANGE, "--check", "sh check.sh"]);
+    // The check passes only on a node that has the user's configuration.
+    fs::write(place.join("vault.hcl"), CONFIG).unwrap();
+    let check = "bao read sys/mounts/kv/tune | grep -q 777h && bao read auth/jwt/role/deploy";
+    fs::write(place.join("check.sh"), check).unwrap();
+    let (ended, changed) =
+        rehearse(&place, "changed", &["--change", CHANGE, "--check", "sh check.sh", "--config", "vault.hcl"]);
     ended.expect_code(1);
     let found: Vec<&str> = changed.copy.findings.iter().map(|finding| finding.what.as_str()).collect();
     for expected in [

@@ -235,8 +235,7 @@ impl Testbed {
             disks: &disk_needs(&scenario.timeline),
             seal: seal.stanza.as_ref(),
             collector_port: collector.as_ref().map(Collector::port),
-            deployment: with_spare_nodes(scenario),
-            ..NodeSetup::new(&scenario.blueprint, tuning, &private, &logs)
+            ..NodeSetup::new(&scenario.blueprint, tuning, with_spare_nodes(scenario), &private, &logs)
         };
         let owner = Owner { run_id: run_id.to_owned(), lock: absolute(folder.lock())? };
         let cluster = setup.containers(owner, image, upgrade_to).await.map_err(setup_failed)?;
@@ -274,8 +273,7 @@ impl Testbed {
             disks: &disk_needs(&scenario.timeline),
             seal: seal.stanza.as_ref(),
             collector_port: collector.as_ref().map(Collector::port),
-            deployment: with_spare_nodes(scenario),
-            ..NodeSetup::new(&scenario.blueprint, tuning, &private, &logs)
+            ..NodeSetup::new(&scenario.blueprint, tuning, with_spare_nodes(scenario), &private, &logs)
         };
         let (cluster, ports) =
             setup.processes(binary, upgrade_to, link_needs(&scenario.timeline)).map_err(setup_failed)?;

@@ -63,8 +63,9 @@ async fn keep(
     stop: &Stop,
 ) -> Result<(), UpError> {
     let logs = folder.logs();
-    let setup = NodeSetup::new(&request.blueprint, &request.tuning, folder.root(), &logs);
-    let (cluster, _ports) = NodeSetup { deployment: request.deployment.clone(), ..setup }
+    let setup =
+        NodeSetup::new(&request.blueprint, &request.tuning, request.deployment.clone(), folder.root(), &logs);
+    let (cluster, _ports) = setup
         .processes(&request.binary, None, LinkNeeds::default())
         .map_err(|error| UpError::Failed(error.to_string()))?;
     let cluster = Arc::new(cluster);

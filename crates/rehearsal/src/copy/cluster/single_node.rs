@@ -51,7 +51,7 @@ impl SingleNode {
         });
         let absolute = |path| std::path::absolute(path).context("cannot find the run folder");
         let (private, logs) = (absolute(place.private())?, absolute(place.logs())?);
-        let setup = NodeSetup::new(&blueprint, &tuning, &private, &logs);
+        let setup = NodeSetup::new(&blueprint, &tuning, scenario.deployment.clone(), &private, &logs);
         let (cluster, _ports) = setup.processes(binary, None, LinkNeeds::default())?;
         let store = cluster.store(&first_node(&cluster)?.id).ok_or("a node has no store")?;
         Ok(Self { cluster: copied.confine(cluster)?, store, _ports })
