@@ -2,9 +2,10 @@
 
 use crate::diagnostic::{Diagnostic, FileErrors};
 use crate::source_file::Source;
+use crate::spanned::Spanned;
 use crate::suggest::{choice, list, nearest, suggest};
 use crate::yaml::{Text, shorten};
-use serde_saphyr::{Location, Spanned};
+use serde_saphyr::Location;
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;

@@ -6,10 +6,10 @@ use crate::error_collector::ErrorCollector;
 use crate::misleading_characters::name_in_errors;
 use crate::schema_values::{FaultText, InvariantText, NameText, NodePartText, PhaseText, ViolationCodeText};
 use crate::source_file::Source;
+use crate::spanned::Spanned;
 use crate::yaml::{self, Text, shorten};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_saphyr::Spanned;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
     ACTIONS_ROW, Assertion, FIXED_IN, FaultKind, FindingConditions, InvariantId, KnownFinding,
@@ -43,7 +43,7 @@ struct RawFinding {
     server: Text,
     /// The exact versions on which it was seen, and optionally the one that ended it, as `fixed in 2.0.1`. A version
     /// that is newer than all in the file inherits the findings of the newest.
-    #[schemars(with = "Vec<String>", length(min = 1))]
+    #[schemars(length(min = 1))]
     versions: Spanned<Vec<Text>>,
     /// What it violates: an invariant, `actions`, or the sentence of an expectation as the report shows it.
     #[schemars(with = "InvariantText")]
@@ -54,14 +54,11 @@ struct RawFinding {
     code: Option<Text>,
     /// Accept only violations whose summary contains this text. Keep the text as specific as possible.
     #[serde(default, rename = "match")]
-    #[schemars(with = "Option<String>")]
     matches: Option<Text>,
     /// Command that reproduces it.
-    #[schemars(with = "String")]
     command: Text,
     /// `true`: a run of one of its scenarios fails if the finding does not occur, because this file is then out of
     /// date.
-    #[schemars(with = "bool")]
     always: Spanned<bool>,
     /// Names of the scenarios in which an `always` finding must occur.
     #[serde(default)]

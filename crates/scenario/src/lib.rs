@@ -39,6 +39,7 @@ mod schema_values;
 mod server_config;
 pub mod shrink;
 mod source_file;
+mod spanned;
 mod stretch;
 mod suggest;
 mod suite_file;

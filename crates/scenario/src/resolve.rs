@@ -7,6 +7,7 @@ use crate::misleading_characters::name_in_errors;
 use crate::raw::step::RawStep;
 use crate::raw::{RawAbortWhen, RawRecovery, RawScenario};
 use crate::source_file::Source;
+use crate::spanned::Spanned;
 use crate::validate::client_path;
 use crate::validate::rule::RuleSet;
 use crate::validate::{
@@ -15,7 +16,6 @@ use crate::validate::{
 };
 use crate::yaml::Text;
 use crate::{detect_server_config, random_timeline, server_config, yaml};
-use serde_saphyr::Spanned;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{
     AbortWhen, Action, ActionKind, Blueprint, Deployment, InvariantId, Load, Membership, RandomFaults,

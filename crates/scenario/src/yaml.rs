@@ -3,10 +3,11 @@
 use crate::diagnostic::Diagnostic;
 use crate::schema_values;
 use crate::source_file::Source;
+use crate::spanned::Spanned;
 use crate::suggest::{list, nearest};
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_saphyr::options::{DuplicateKeyPolicy, MergeKeyPolicy};
-use serde_saphyr::{Error, Location, Options, Spanned};
+use serde_saphyr::{Error, Location, Options};
 
 /// A word or quantity with its place in the file. It is interpreted later, so that all errors of a file can be reported at
 /// once.

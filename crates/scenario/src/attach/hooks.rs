@@ -9,10 +9,10 @@ use super::hook_presets::{Commands, Details, HOST, ID, PEERS, in_docker, in_kube
 use crate::error_collector::ErrorCollector;
 use crate::raw::attach::{RawAttach, RawNode, RawSharedHooks, RawWrittenHooks};
 use crate::schema_values::{DOCKER, KUBERNETES, READY, SYSTEMD};
+use crate::spanned::Spanned;
 use crate::suggest::suggest;
 use crate::yaml::Text;
 use reqwest::Url;
-use serde_saphyr::Spanned;
 use std::collections::BTreeSet;
 use vaultquake_model::AttachNode;
 

@@ -3,16 +3,15 @@
 use super::shared_keys::{OneOf, keys_of};
 use super::step::RawStep;
 use crate::schema_values::*;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
 use schemars::JsonSchema;
-use serde::de::value::{MapAccessDeserializer, StrDeserializer};
+use serde::Deserialize;
+use serde::de::value::{MapAccessDeserializer, StrDeserializer, StringDeserializer};
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, Visitor};
-use serde::{Deserialize, forward_to_deserialize_any};
 use serde_json::Value;
-use serde_saphyr::Spanned;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::marker::PhantomData;
 use std::sync::LazyLock;
 
 /// The entries of a timeline, each kind in the order of the file.
@@ -26,10 +25,10 @@ pub(crate) struct RawTimeline {
 impl From<Vec<Spanned<RawEntry>>> for RawTimeline {
     fn from(entries: Vec<Spanned<RawEntry>>) -> Self {
         let (mut faults, mut actions) = (Vec::new(), Vec::new());
-        for Spanned { value, referenced, defined } in entries {
+        for Spanned { value, referenced } in entries {
             match value {
-                RawEntry::Fault(fault) => faults.push(Spanned::new(*fault, referenced, defined)),
-                RawEntry::Action(action) => actions.push(Spanned::new(*action, referenced, defined)),
+                RawEntry::Fault(fault) => faults.push(Spanned::new(*fault, referenced)),
+                RawEntry::Action(action) => actions.push(Spanned::new(*action, referenced)),
             }
         }
         Self { faults, actions }
@@ -61,7 +60,6 @@ pub(crate) struct RawAction {
     pub at: Text,
     /// Writes `data` to this path of the API, such as `sys/mounts/old`.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub write: Option<Text>,
     /// For `write`: the body of the request.
     #[serde(default)]
@@ -69,20 +67,17 @@ pub(crate) struct RawAction {
     pub data: Option<Spanned<Value>>,
     /// Deletes this path.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub delete: Option<Text>,
     /// Reads this path. The body of the answer is not kept.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub read: Option<Text>,
     /// Lists this path.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub list: Option<Text>,
     /// Runs a program with these arguments, without a shell. `{server}` is the program of the server. Address, token
     /// and certificates are in the environment, as for the workload `program`. It must exit with code 0.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<String>>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub run: Option<Spanned<Vec<Text>>>,
     /// For `run`: time after which it is stopped, together with everything that it started. At most 1m; defaults to
     /// 10s.
@@ -99,24 +94,22 @@ pub(crate) struct RawAction {
     pub restore: Option<Text>,
     /// Creates or replaces the policy with this name; see `rules`.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub policy: Option<Text>,
     /// For `policy`: its rules, in the language of the server.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub rules: Option<Text>,
     /// `change` writes every setting that Vaultquake knows and changes it, `check` reads all of them on every node,
     /// and `remove` removes them. See `settings-kept`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["change", "check", "remove"]))]
+    #[schemars(extend("enum" = ["change", "check", "remove"]))]
     pub settings: Option<Text>,
     /// Node that receives the request: `leader`, `follower`, or a node id such as n2. Defaults to `leader`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("pattern" = "^(leader|follower|n[1-9][0-9]*)$"))]
+    #[schemars(extend("pattern" = "^(leader|follower|n[1-9][0-9]*)$"))]
     pub node: Option<Text>,
     /// Whose token is used: `tenant` or `operator`. Defaults to `tenant`.
     #[serde(default, rename = "as")]
-    #[schemars(with = "Option<String>", extend("enum" = ["tenant", "operator"]))]
+    #[schemars(extend("enum" = ["tenant", "operator"]))]
     pub actor: Option<Text>,
     /// Expected status of the answer, such as 403. By default any success will do.
     #[serde(default)]
@@ -203,39 +196,8 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for Resumed<A> {
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, A::Error> {
         match self.value.take() {
-            Some(text) => seed.deserialize(UnspannedText { text, error: PhantomData }),
+            Some(text) => seed.deserialize(StringDeserializer::new(text)),
             None => self.rest.next_value_seed(seed),
         }
-    }
-}
-
-/// A text that was already read. It has lost its place in the file.
-struct UnspannedText<E> {
-    text: String,
-    error: PhantomData<E>,
-}
-
-impl<'de, E: de::Error> Deserializer<'de> for UnspannedText<E> {
-    type Error = E;
-
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, E> {
-        visitor.visit_string(self.text)
-    }
-
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, E> {
-        visitor.visit_some(self)
-    }
-
-    fn deserialize_newtype_struct<V: Visitor<'de>>(
-        self,
-        _name: &'static str,
-        visitor: V,
-    ) -> Result<V::Value, E> {
-        visitor.visit_newtype_struct(self)
-    }
-
-    forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf unit unit_struct
-        seq tuple tuple_struct map struct enum identifier ignored_any
     }
 }

@@ -2,11 +2,11 @@
 //! so they are written for authors of attach files.
 
 use crate::schema_values::ReadyHooksText;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::{Deserializer, MapAccess, Visitor, value::MapAccessDeserializer};
-use serde_saphyr::Spanned;
 use std::collections::BTreeMap;
 use std::fmt;
 use vaultquake_model::HookName;
@@ -17,11 +17,10 @@ use vaultquake_model::HookName;
 #[schemars(rename = "attach")]
 pub(crate) struct RawAttach {
     /// The nodes of the cluster.
-    #[schemars(with = "Vec<RawNode>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub nodes: Spanned<Vec<RawNode>>,
     /// Hooks for all nodes: the name of ready-made hooks, or commands. Hooks of a single node take precedence.
     #[serde(default)]
-    #[schemars(with = "Option<RawSharedHooks>")]
     pub hooks: Option<Spanned<RawSharedHooks>>,
     /// Load balancers in front of the nodes, or services of Kubernetes. A load with `route: service:active` goes through the one
     /// with the id `active`.
@@ -30,29 +29,23 @@ pub(crate) struct RawAttach {
     /// Shell commands that each start `vaultquake remote-runner --cluster FILE` on another machine, 31 at most. Those
     /// machines share the reads with this one.
     #[serde(default)]
-    #[schemars(with = "Vec<String>")]
     pub runners: Vec<Text>,
     /// A file in the format of `/etc/hosts` with the current addresses of nodes that move. It is read for each new
     /// connection.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub addresses: Option<Text>,
     /// The CA certificate (PEM or DER) that signed the nodes' certificates, or a folder of them; needed for https
     /// addresses. Paths are relative to this file; `~/` is the home folder.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub ca_cert: Option<Text>,
     /// A client certificate (PEM or DER), if the cluster requires one.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub client_cert: Option<Text>,
     /// The key of the client certificate.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub client_key: Option<Text>,
     /// Host name in the nodes' certificates, if it is not the host in their addresses.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub tls_server_name: Option<Text>,
     /// Accept every certificate, as VAULT_SKIP_VERIFY does. Any server could then get the token. Reports say so.
     #[serde(default)]
@@ -62,19 +55,15 @@ pub(crate) struct RawAttach {
     pub use_proxy: bool,
     /// The namespace in which everything is created and used.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub namespace: Option<Text>,
     /// HTTP headers for every request, such as those that a proxy in front of the nodes needs.
     #[serde(default)]
-    #[schemars(with = "Option<BTreeMap<String, String>>")]
     pub headers: Option<BTreeMap<String, Text>>,
     /// A file with a token: the token alone, `VAULT_TOKEN=…`, or the JSON output of a login or of `operator init`.
-    #[schemars(with = "String")]
     pub token_file: Text,
     /// A file with one unseal key per line, or with the output of `operator init`. Without it no node is restarted or
     /// sealed.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub unseal_keys_file: Option<Text>,
     /// A PostgreSQL database in which the server may create roles.
     #[serde(default)]
@@ -82,12 +71,11 @@ pub(crate) struct RawAttach {
     /// A folder that every node can write to and this machine can read. During a run, an additional audit device writes
     /// a file there. Needs `disposable`, and a server that creates audit devices through its API (Vault).
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub audit_dir: Option<Text>,
     /// The `cluster_id` from `sys/health`. Without it, or with the id of another cluster, Vaultquake does nothing
     /// destructive.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("format" = "uuid"))]
+    #[schemars(extend("format" = "uuid"))]
     pub disposable: Option<Text>,
     /// Whether an upgrade may turn Vault into OpenBao. Once OpenBao has led, only a snapshot leads back.
     #[serde(default)]
@@ -100,14 +88,12 @@ pub(crate) struct RawAttach {
 #[schemars(rename = "attach-node")]
 pub(crate) struct RawNode {
     /// Id of the node in reports.
-    #[schemars(with = "String")]
     pub id: Text,
     /// Scheme, host and port of its API.
-    #[schemars(with = "String", extend("format" = "uri"))]
+    #[schemars(extend("format" = "uri"))]
     pub api_addr: Text,
     /// Host name in its certificate, if it differs from that of the other nodes.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub tls_server_name: Option<Text>,
     /// Shell commands that control the node; any subset. Each is run by `sh -c` with VQ_NODE, VQ_PEERS and VQ_VERSION in its
     /// environment, and must exit with status 0 within 30 s, or three minutes if they heal.
@@ -115,15 +101,12 @@ pub(crate) struct RawNode {
     pub hooks: Option<RawHooks>,
     /// Its audit file. Checkers that need it are inconclusive without it.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub audit_file: Option<Text>,
     /// Its log.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub log_file: Option<Text>,
     /// Its storage folder.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub data_dir: Option<Text>,
 }
 
@@ -136,10 +119,9 @@ pub(crate) struct RawNode {
 #[schemars(rename = "attach-service")]
 pub(crate) struct RawService {
     /// The name of the service in routes and reports.
-    #[schemars(with = "String")]
     pub id: Text,
     /// Scheme, host and port.
-    #[schemars(with = "String", extend("format" = "uri"))]
+    #[schemars(extend("format" = "uri"))]
     pub api_addr: Text,
 }
 
@@ -152,51 +134,39 @@ macro_rules! with_hooks {
             $($own)*
             /// Kills the process (SIGKILL).
             #[serde(default)]
-            #[schemars(with = "Option<String>")]
             kill: Option<Text>,
             /// Stops the process (SIGTERM).
             #[serde(default)]
-            #[schemars(with = "Option<String>")]
             stop: Option<Text>,
             /// Starts it; heals `kill` and `stop`.
             #[serde(default)]
-            #[schemars(with = "Option<String>")]
             start: Option<Text>,
             /// Suspends the process (SIGSTOP).
             #[serde(default)]
-            #[schemars(with = "Option<String>")]
             pause: Option<Text>,
             /// Resumes the process; heals `pause`.
             #[serde(default)]
-            #[schemars(with = "Option<String>")]
             resume: Option<Text>,
             #[$isolate]
             #[serde(default)]
-            #[schemars(with = "Option<String>")]
             isolate: Option<Text>,
             /// Heals `isolate` and changes no other firewall rule.
             #[serde(default, rename = "heal-isolate")]
-            #[schemars(with = "Option<String>")]
             heal_isolate: Option<Text>,
             /// Sets the clock of the node's host ahead by VQ_SHIFT_S seconds, or back if that is negative.
             #[serde(default, rename = "shift-clock")]
-            #[schemars(with = "Option<String>")]
             shift_clock: Option<Text>,
             /// Sets the clock right again; heals `shift-clock`.
             #[serde(default, rename = "heal-clock")]
-            #[schemars(with = "Option<String>")]
             heal_clock: Option<Text>,
             /// Replaces the program with version VQ_VERSION and starts it.
             #[serde(default)]
-            #[schemars(with = "Option<String>")]
             upgrade: Option<Text>,
             /// Ends the host of the node, as if its power were cut.
             #[serde(default, rename = "lose-host")]
-            #[schemars(with = "Option<String>")]
             lose_host: Option<Text>,
             /// Starts the host again; heals `lose-host`.
             #[serde(default, rename = "heal-host")]
-            #[schemars(with = "Option<String>")]
             heal_host: Option<Text>,
         }
 
@@ -256,41 +226,33 @@ with_hooks! {
         pub ready: Option<Text>,
         /// For `systemd-over-ssh`: the systemd unit of the server. Defaults to `vault`.
         #[serde(default)]
-        #[schemars(with = "Option<String>")]
         pub unit: Option<Text>,
         /// For `systemd-over-ssh`: the user who logs in. The user needs `sudo` without a password. Defaults to the user that
         /// SSH chooses.
         #[serde(default)]
-        #[schemars(with = "Option<String>")]
         pub user: Option<Text>,
         /// For `systemd-over-ssh`: the file with the private SSH key, relative to this file; `~/` is the home folder. Defaults
         /// to the key that SSH chooses.
         #[serde(default)]
-        #[schemars(with = "Option<String>")]
         pub key: Option<Text>,
         /// For `docker`: name of a node's container, such as `openbao-{id}`. Defaults to `{id}`.
         #[serde(default)]
-        #[schemars(with = "Option<String>")]
         pub container: Option<Text>,
         /// For `kubernetes`: the context of your kubeconfig. Only in a pod it may be missing, which then uses its own service
         /// account.
         #[serde(default)]
-        #[schemars(with = "Option<String>")]
         pub context: Option<Text>,
         /// For `kubernetes`: the namespace of the pods. The id of each node is the name of its pod.
         #[serde(default)]
-        #[schemars(with = "Option<String>")]
         pub namespace: Option<Text>,
         /// For `kubernetes`: the nodes of Kubernetes that may be drained, separated by commas. Their other pods are evicted too.
         #[serde(default)]
-        #[schemars(with = "Option<String>")]
         pub drain: Option<Text>,
         /// For `kubernetes`: whether a drain may evict pods that have emptyDir volumes, whose data is then lost.
         #[serde(default)]
         pub delete_emptydir_data: bool,
         /// For `kubernetes`: the image that an upgrade installs. Defaults to the same image with the new version as its tag.
         #[serde(default)]
-        #[schemars(with = "Option<String>")]
         pub image: Option<Text>,
         /// For `kubernetes`: whether faults may delete the volumes of pods.
         #[serde(default)]
@@ -309,13 +271,10 @@ with_hooks! {
 #[schemars(rename = "attach-postgres")]
 pub(crate) struct RawPostgres {
     /// URL from this machine, without a password.
-    #[schemars(with = "String")]
     pub url: Text,
     /// URL from the server under test, without a password.
-    #[schemars(with = "String")]
     pub server_url: Text,
     /// A file that contains only the password.
-    #[schemars(with = "String")]
     pub password_file: Text,
 }
 

@@ -3,10 +3,10 @@
 
 use super::rules::RawRule;
 use crate::schema_values::*;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_saphyr::Spanned;
 
 /// A documented deployment: topology, seal, TLS, secret engines, policies, authentication, audit and objectives as in
 /// its document. Every deviation is listed.
@@ -15,17 +15,15 @@ use serde_saphyr::Spanned;
 #[schemars(rename = "blueprint")]
 pub(crate) struct RawBlueprint {
     /// `blueprint`.
-    #[schemars(with = "String", extend("enum" = ["blueprint"]))]
+    #[schemars(extend("enum" = ["blueprint"]))]
     #[expect(dead_code, reason = "looked at before the rest of the file is read")]
     pub kind: Text,
     /// Name by which scenarios refer to it.
     #[schemars(with = "NameText")]
     pub name: Text,
     /// One sentence that describes it.
-    #[schemars(with = "String")]
     pub summary: Text,
     /// The document that it follows.
-    #[schemars(with = "String")]
     pub source: Text,
     /// Number of nodes; their ids are n1 to nN.
     #[schemars(with = "u8", range(min = 1, max = 9))]
@@ -41,14 +39,14 @@ pub(crate) struct RawBlueprint {
     #[schemars(with = "u16", range(min = 1, max = 1000))]
     pub tenants: Text,
     /// Secret engines.
-    #[schemars(with = "Vec<RawMount>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub mounts: Spanned<Vec<RawMount>>,
     /// Policies.
     pub policies: Vec<RawPolicy>,
     /// How applications log in.
     pub approle: RawAppRole,
     /// What the document promises.
-    #[schemars(with = "Vec<RawObjective>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub objectives: Spanned<Vec<RawObjective>>,
     /// The documented alerts, as rules for Prometheus.
     #[serde(default)]
@@ -73,7 +71,7 @@ pub(crate) struct RawBlueprint {
 #[schemars(rename = "seal")]
 pub(crate) struct RawSeal {
     /// `shamir`: unsealed by hand with key shares.
-    #[schemars(with = "String", extend("enum" = ["shamir"]))]
+    #[schemars(extend("enum" = ["shamir"]))]
     pub kind: Text,
     /// Number of key shares.
     #[schemars(with = "u8", range(min = 1, max = 10))]
@@ -92,7 +90,7 @@ pub(crate) struct RawTls {
     pub enabled: bool,
     /// Oldest TLS version that nodes accept. Defaults to `tls13`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["tls12", "tls13"]))]
+    #[schemars(extend("enum" = ["tls12", "tls13"]))]
     pub min_version: Option<Text>,
 }
 
@@ -104,7 +102,7 @@ pub(crate) struct RawAudit {
     /// `file` or `socket`. A `socket` device sends its entries over TCP to a collector that is started with the run;
     /// the timeline calls it `collector`. Where no collector is started, as with a Compose file, `socket` devices are
     /// left out.
-    #[schemars(with = "String", extend("enum" = ["file", "socket"]))]
+    #[schemars(extend("enum" = ["file", "socket"]))]
     pub kind: Text,
     /// Its name.
     #[schemars(with = "NameText")]
@@ -117,10 +115,9 @@ pub(crate) struct RawAudit {
 #[schemars(rename = "mount")]
 pub(crate) struct RawMount {
     /// Where it is mounted, without slashes at the ends.
-    #[schemars(with = "String")]
     pub path: Text,
     /// `kv`, `transit`, `pki` or `database`.
-    #[schemars(with = "String", extend("enum" = ["kv", "transit", "pki", "database"]))]
+    #[schemars(extend("enum" = ["kv", "transit", "pki", "database"]))]
     pub engine: Text,
     /// For `kv`: 2 keeps old versions of a secret, 1 only its newest value. With 1, less can be judged.
     #[serde(default)]
@@ -129,16 +126,15 @@ pub(crate) struct RawMount {
     /// For `kv`: folders for the secrets of the load, used in turn; `{tenant_id}` is replaced. Defaults to a folder for
     /// each tenant, `tenants/{tenant_id}/exchanges`.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<String>>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub folders: Option<Spanned<Vec<Text>>>,
     /// For `kv`: who writes secrets: `tenant`, or `operator` if the policy lets applications only read. Defaults to
     /// `tenant`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["tenant", "operator"]))]
+    #[schemars(extend("enum" = ["tenant", "operator"]))]
     pub writer: Option<Text>,
     /// For `transit` and `pki`: `true` if the document names the engine but configures nothing in it.
     #[serde(default)]
-    #[schemars(with = "Option<bool>")]
     pub empty: Option<Spanned<bool>>,
     /// For `transit`: name of the key that is created; all clients encrypt with it.
     #[serde(default)]
@@ -146,11 +142,9 @@ pub(crate) struct RawMount {
     pub key: Option<Text>,
     /// For `pki`: the certificate authority that is created.
     #[serde(default)]
-    #[schemars(with = "Option<RawAuthority>")]
     pub ca: Option<Spanned<RawAuthority>>,
     /// For `pki`: the role that issues certificates.
     #[serde(default)]
-    #[schemars(with = "Option<RawPkiRole>")]
     pub role: Option<Spanned<RawPkiRole>>,
     /// For `database`: name of the connection to a PostgreSQL that is started with the run.
     #[serde(default)]
@@ -166,7 +160,7 @@ pub(crate) struct RawMount {
     pub max_ttl: Option<Text>,
     /// For `database`: the roles for which credentials are issued.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<RawDatabaseRole>>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub roles: Option<Spanned<Vec<RawDatabaseRole>>>,
 }
 
@@ -183,7 +177,6 @@ pub(crate) struct RawDatabaseRole {
     pub name: Text,
     /// Privileges of the credentials: the text between GRANT and TO. Without it they can only log in.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub grants: Option<Text>,
 }
 
@@ -193,7 +186,6 @@ pub(crate) struct RawDatabaseRole {
 #[schemars(rename = "certificate-authority")]
 pub(crate) struct RawAuthority {
     /// Its name.
-    #[schemars(with = "String")]
     pub common_name: Text,
     /// How long it is valid.
     #[schemars(with = "DurationText")]
@@ -212,7 +204,6 @@ pub(crate) struct RawPkiRole {
     #[schemars(with = "NameText")]
     pub name: Text,
     /// The only host name for which it issues certificates.
-    #[schemars(with = "String")]
     pub domain: Text,
     /// Validity of a certificate unless a shorter one is requested.
     #[schemars(with = "DurationText")]
@@ -228,10 +219,8 @@ pub(crate) struct RawPkiRole {
 #[schemars(rename = "policy")]
 pub(crate) struct RawPolicy {
     /// Its name.
-    #[schemars(with = "String")]
     pub name: Text,
     /// HCL; `{tenant_id}` is replaced.
-    #[schemars(with = "String")]
     pub rules: Text,
 }
 
@@ -242,13 +231,10 @@ pub(crate) struct RawPolicy {
 pub(crate) struct RawAppRole {
     /// Mount path of the auth method. Defaults to `approle`.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub mount: Option<Text>,
     /// The role's name; one role per tenant when it contains `{tenant_id}`.
-    #[schemars(with = "String")]
     pub role: Text,
     /// Names of the policies of its tokens.
-    #[schemars(with = "Vec<String>")]
     pub policies: Vec<Text>,
     /// TTL of a token unless it is renewed.
     #[schemars(with = "DurationText")]
@@ -272,11 +258,9 @@ pub(crate) struct RawObjective {
     pub target: Text,
     /// The document that promises it. Defaults to the blueprint's document, or to `scenario` in a scenario.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub source: Option<Text>,
     /// The exact words of the document.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub words: Option<Text>,
 }
 
@@ -286,12 +270,9 @@ pub(crate) struct RawObjective {
 #[schemars(rename = "deviation")]
 pub(crate) struct RawDeviation {
     /// What the document says.
-    #[schemars(with = "String")]
     pub documented: Text,
     /// What is tested.
-    #[schemars(with = "String")]
     pub tested: Text,
     /// Why.
-    #[schemars(with = "String")]
     pub why: Text,
 }

@@ -1,10 +1,10 @@
 //! The raw form of `balancers` and `clients`. The doc comments are written for authors of scenarios.
 
 use crate::schema_values::*;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_saphyr::Spanned;
 
 /// A real load balancer in front of the nodes. A load or a client reaches it with `route: service:ID`.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -18,19 +18,16 @@ pub(crate) struct RawBalancer {
     #[schemars(with = "NameText")]
     pub id: Text,
     /// `haproxy` or `nginx`. If it is not installed, the scenario is skipped.
-    #[schemars(with = "String", extend("enum" = ["haproxy", "nginx"]))]
+    #[schemars(extend("enum" = ["haproxy", "nginx"]))]
     pub program: Text,
     /// For `haproxy`: your haproxy.cfg, relative to this file. Its addresses and certificates are replaced.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub config: Option<Text>,
     /// With `config`: the `frontend`, `listen` or `backend` of the cluster, if the file has several.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub section: Option<Text>,
     /// For `haproxy` without `config`: the health check.
     #[serde(default)]
-    #[schemars(with = "Option<RawHealthCheck>")]
     pub check: Option<Spanned<RawHealthCheck>>,
     /// For `nginx`: failed requests after which a node is avoided. Defaults to 1.
     #[serde(default)]
@@ -52,7 +49,6 @@ pub(crate) struct RawBalancer {
 #[schemars(rename = "health-check")]
 pub(crate) struct RawHealthCheck {
     /// Defaults to `/v1/sys/health`, which only the active node passes.
-    #[schemars(with = "Option<String>")]
     pub path: Option<Text>,
     /// The status that passes. Defaults to 200.
     #[schemars(with = "Option<u16>")]
@@ -78,12 +74,12 @@ pub(crate) struct RawClient {
     pub id: Text,
     /// `agent` or `proxy` of the server under test.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["agent", "proxy"]))]
+    #[schemars(extend("enum" = ["agent", "proxy"]))]
     pub program: Option<Text>,
     /// In place of `program`: your own program and its arguments. It keeps writing the secret at VQ_MOUNT and VQ_PATH
     /// into the file VQ_SECRET_FILE.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<String>>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub command: Option<Spanned<Vec<Text>>>,
     /// The one address that it gets at its start: `leader`, `standby`, a node id, or `service:ID` of a balancer or of a
     /// client above it. With `service:all`, `service:active` or `service:standby`, an Agent is a pod of Kubernetes.
@@ -91,7 +87,6 @@ pub(crate) struct RawClient {
     pub route: Text,
     /// With `program`: your configuration, relative to this file. Its addresses, login and templates are replaced.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub config: Option<Text>,
     /// For `agent`: replaces `static_secret_render_interval`. Without `config` it defaults to 1s.
     #[serde(default)]

@@ -1,11 +1,11 @@
 //! The raw form of `expect`: names of objectives and invariants, and expectations of the scenario's own.
 
 use crate::schema_values::*;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, Visitor};
-use serde_saphyr::Spanned;
 use std::borrow::Cow;
 use std::fmt;
 
@@ -20,10 +20,10 @@ pub(crate) struct RawExpect {
 impl From<Vec<Spanned<RawExpected>>> for RawExpect {
     fn from(entries: Vec<Spanned<RawExpected>>) -> Self {
         let (mut named, mut own) = (Vec::new(), Vec::new());
-        for Spanned { value, referenced, defined } in entries {
+        for Spanned { value, referenced } in entries {
             match value {
-                RawExpected::Named(name) => named.push(Spanned::new(name, referenced, defined)),
-                RawExpected::Own(raw) => own.push(Spanned::new(*raw, referenced, defined)),
+                RawExpected::Named(name) => named.push(Spanned::new(name, referenced)),
+                RawExpected::Own(raw) => own.push(Spanned::new(*raw, referenced)),
             }
         }
         Self { named, own }

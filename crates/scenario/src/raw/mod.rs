@@ -14,6 +14,7 @@ pub(crate) mod step;
 pub(crate) mod suite;
 
 use crate::schema_values::*;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
 use action::{RawEntry, RawTimeline};
 use autopilot::RawAutopilot;
@@ -22,7 +23,6 @@ use expectation::{RawExpect, RawExpected};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::{Deserializer, MapAccess, Visitor, value::MapAccessDeserializer};
-use serde_saphyr::Spanned;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -33,18 +33,16 @@ use std::fmt;
 pub(super) struct RawScenario {
     /// `scenario`; may be omitted.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["scenario"]))]
+    #[schemars(extend("enum" = ["scenario"]))]
     #[expect(dead_code, reason = "looked at before the rest of the file is read")]
     pub kind: Option<Text>,
     /// Name of the scenario in reports, run folders and tests.
     #[schemars(with = "NameText")]
     pub name: Text,
     /// One sentence that says what must hold.
-    #[schemars(with = "String")]
     pub summary: Text,
     /// The documented deployment under test: the name of a built-in blueprint, or the path of a file. A path contains a
     /// slash and is relative to this file.
-    #[schemars(with = "String")]
     pub blueprint: Text,
     /// Number of nodes, if it differs from the blueprint. Reports show both. An attached cluster keeps its nodes.
     #[serde(default)]
@@ -52,7 +50,7 @@ pub(super) struct RawScenario {
     pub nodes: Option<Text>,
     /// Your own objectives. They replace those of the blueprint with the same id; reports show both.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<RawObjective>>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub objectives: Option<Spanned<Vec<RawObjective>>>,
     /// Seed for all random choices, so that the file can repeat one particular run. `--seed` overrides it.
     #[serde(default)]
@@ -63,12 +61,12 @@ pub(super) struct RawScenario {
     /// `static`, a file next to each node contains it. With these three types the nodes unseal themselves. In the
     /// timeline, `kms` is the service that keeps the key.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["shamir", "transit", "awskms", "static"]))]
+    #[schemars(extend("enum" = ["shamir", "transit", "awskms", "static"]))]
     pub seal: Option<Text>,
     /// Where the nodes keep their data. For `postgresql` and `consul`, one such server is started beside the cluster; the
     /// timeline calls it `storage`. Defaults to `raft`. `--storage` overrides it.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["raft", "postgresql", "consul"]))]
+    #[schemars(extend("enum" = ["raft", "postgresql", "consul"]))]
     pub storage: Option<Text>,
     /// Settings of PostgreSQL as the storage.
     #[serde(default)]
@@ -76,14 +74,13 @@ pub(super) struct RawScenario {
     /// Audit devices that replace those of the blueprint. For a device of kind `socket`, a collector is started beside the
     /// cluster; the timeline calls it `collector`.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<RawAudit>>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub audit: Option<Spanned<Vec<RawAudit>>>,
     /// Server settings that differ from the server's defaults. Reports show them beside the promises.
     #[serde(default)]
     pub server: Option<RawServer>,
     /// Secrets and leases that are in the store before the load begins. The filled store is saved for later runs.
     #[serde(default)]
-    #[schemars(with = "Option<fill::RawFill>")]
     pub fill: Option<Spanned<fill::RawFill>>,
     /// Real load balancers that are started in front of the nodes. Each is a route: `service:ID`.
     #[serde(default)]
@@ -93,7 +90,7 @@ pub(super) struct RawScenario {
     #[serde(default)]
     pub clients: Vec<client_path::RawClient>,
     /// What clients do during all phases.
-    #[schemars(with = "Vec<RawLoad>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub load: Spanned<Vec<Spanned<RawLoad>>>,
     /// Number of secrets that all loads share. With few secrets, requests compete for the same ones. The default is so
     /// high that the server still keeps every version when it is read back, and that no two check-and-sets compete.
@@ -116,7 +113,6 @@ pub(super) struct RawScenario {
     pub steady: Option<Text>,
     /// Options of Raft's autopilot, such as its cleanup of dead servers.
     #[serde(default)]
-    #[schemars(with = "Option<RawAutopilot>")]
     pub autopilot: Option<Spanned<RawAutopilot>>,
     /// Faults and actions, and when they happen.
     #[serde(default)]
@@ -125,18 +121,15 @@ pub(super) struct RawScenario {
     /// Random faults, chosen with the run's seed, instead of a timeline. The run folder lists the chosen faults in
     /// `schedule.yaml`, which can be run as a scenario.
     #[serde(default)]
-    #[schemars(with = "Option<RawRandom>")]
     pub random: Option<Spanned<RawRandom>>,
     /// What happens after the last fault.
     #[serde(default)]
     pub recovery: Option<RawRecovery>,
     /// Starts a Prometheus that scrapes every node and evaluates the blueprint's alerts, or those of `rule_files`.
     #[serde(default)]
-    #[schemars(with = "Option<RawAlerts>")]
     pub alerts: Option<Spanned<RawAlerts>>,
     /// When to stop the run early. All faults are then healed, and the verdict is at best inconclusive.
     #[serde(default)]
-    #[schemars(with = "Option<RawAbortWhen>")]
     pub abort_when: Option<Spanned<RawAbortWhen>>,
     /// The objectives and invariants that decide the verdict, and expectations of your own. Reports show all other
     /// objectives and invariants for information.
@@ -148,7 +141,6 @@ pub(super) struct RawScenario {
     pub tags: Option<Vec<Text>>,
     /// The folder in which programs run, and at which the paths of configurations and rules start. Default: that of this file.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub folder: Option<Text>,
 }
 
@@ -160,7 +152,6 @@ pub(super) struct RawServer {
     /// Your own server configuration, as the server gets it with `-config`: a file, a folder, or a list of them, relative to
     /// this file. It decides timing, limits, TLS, the seal and the storage. `--config` replaces it.
     #[serde(default)]
-    #[schemars(with = "Option<RawPaths>")]
     pub config: Option<Spanned<RawPaths>>,
     /// Multiplier for Raft's timeouts, 1 to 10. With the server's default of 5, writes stop for about 11 s after the leader
     /// is killed.
@@ -175,7 +166,6 @@ pub(super) struct RawServer {
     /// `true`: nodes serve metrics without a token (`unauthenticated_metrics_access`), even while they are sealed. By
     /// default a token is required, and a sealed node cannot check it.
     #[serde(default)]
-    #[schemars(with = "Option<bool>")]
     pub open_metrics: Option<bool>,
 }
 
@@ -203,7 +193,7 @@ impl RawPaths {
 #[schemars(rename = "postgresql")]
 pub(super) struct RawPostgresql {
     /// With `off`, PostgreSQL acknowledges a commit before it has written it. Its default is `on`.
-    #[schemars(with = "String", extend("enum" = ["on", "off"]))]
+    #[schemars(extend("enum" = ["on", "off"]))]
     pub synchronous_commit: Text,
 }
 
@@ -219,7 +209,6 @@ pub(super) struct RawAlerts {
     pub scale: Option<Text>,
     /// The alerts that must fire; no other may. Without this key, any alert may fire after the first fault.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<RawExpectedAlert>>")]
     pub fires: Option<Vec<Spanned<RawExpectedAlert>>>,
     /// Files whose rules replace those of the blueprint: `groups` as Prometheus reads them, or a PrometheusRule object.
     /// Relative to this file.
@@ -238,7 +227,6 @@ pub(super) struct RawAlerts {
 #[schemars(rename = "expected-alert")]
 pub(super) struct RawExpectedAlert {
     /// Its name in the rules. The second rule of the same name is `NAME#2`.
-    #[schemars(with = "String")]
     pub alert: Text,
     /// Maximum time from the first fault until the alert fires, in real time.
     #[schemars(with = "DurationText")]
@@ -261,17 +249,16 @@ pub(super) struct RawLoad {
     #[schemars(with = "RouteText")]
     pub route: Text,
     /// A fixed request rate, or a ramp.
-    #[schemars(with = "RawRate")]
     pub rate: Spanned<RawRate>,
     /// `constant` (equal intervals between requests) or `poisson` (random intervals, as from independent clients). Defaults
     /// to `constant`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["constant", "poisson"]))]
+    #[schemars(extend("enum" = ["constant", "poisson"]))]
     pub arrivals: Option<Text>,
     /// `kept` reuses open connections. `fresh` opens a new connection for each request, so latency includes the handshake;
     /// clients check the certificate of a node only when they connect. Defaults to `kept`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["kept", "fresh"]))]
+    #[schemars(extend("enum" = ["kept", "fresh"]))]
     pub connections: Option<Text>,
     /// For `program`: the program and its arguments, run once for each request, without a shell. A plain name is searched
     /// for beside the clients of `doctor` and on PATH; a path with a slash is relative to this file. `{server}` (the program
@@ -279,7 +266,7 @@ pub(super) struct RawLoad {
     /// in the environment (VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT, and the same with BAO_); a value to write is on standard
     /// input.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<String>>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub command: Option<Spanned<Vec<Text>>>,
     /// For `program`: time after which it is stopped, together with everything that it started. At most 10s, which is also
     /// the default.
@@ -293,7 +280,6 @@ pub(super) struct RawLoad {
     pub failed: Option<Spanned<Vec<Text>>>,
     /// For `program`: a requirement that this machine must meet.
     #[serde(default)]
-    #[schemars(with = "Option<RawRequirement>")]
     pub requires: Option<Spanned<RawRequirement>>,
     /// For `request`: the name of this line in reports. Needed for two requests with the same route.
     #[serde(default)]
@@ -301,12 +287,11 @@ pub(super) struct RawLoad {
     pub name: Option<Text>,
     /// For `request`. Defaults to POST with a body, and to GET without one.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["GET", "LIST", "POST", "PUT", "PATCH", "DELETE"]))]
+    #[schemars(extend("enum" = ["GET", "LIST", "POST", "PUT", "PATCH", "DELETE"]))]
     pub method: Option<Text>,
     /// For `request`: what follows `/v1/`. `{mount}`, `{prefix}`, `{tenant}`, `{path}` (one of the load's secrets), `{key}`
     /// (a random number below `keys`), `{n}` (a counter) and `{random}` are replaced.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub path: Option<Text>,
     /// For `request`: the body, or the query of GET, LIST and DELETE. Beside the placeholders of `path`, a body can have
     /// `{value}` (a new secret of `size`), `{base64}`, `{role_id}` and `{secret_id}`. Run folders do not keep it.
@@ -324,15 +309,12 @@ pub(super) struct RawLoad {
     /// For `request`: a field that a successful response has, such as `data.ciphertext`. For a login it defaults to
     /// `auth.client_token`.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub returns: Option<Text>,
     /// For `request`: what the operator writes once before the load, such as a mount and a role.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<RawSetup>>")]
     pub setup: Option<Spanned<Vec<RawSetup>>>,
     /// The size of `{value}` and `{base64}`, or for KV reads and writes that of the load's secrets, such as `4KiB`.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub size: Option<Text>,
     /// For `approle.login` and the other built-in logins: the TTL of their tokens, at most 768h. Defaults to the blueprint's
     /// `token_ttl`. The tenants log in with AppRole, so on `approle.login` it replaces that.
@@ -350,7 +332,6 @@ pub(super) struct RawLoad {
 #[schemars(rename = "setup")]
 pub(super) struct RawSetup {
     /// What follows `/v1/`.
-    #[schemars(with = "String")]
     pub write: Text,
     /// The body. Run folders do not keep it.
     #[serde(default)]
@@ -367,10 +348,9 @@ pub(super) struct RawSetup {
 #[schemars(rename = "requirement")]
 pub(super) struct RawRequirement {
     /// A program and its arguments; it is searched for in the same places as the client program.
-    #[schemars(with = "Vec<String>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub command: Spanned<Vec<Text>>,
     /// How to install what is missing; shown when the scenario is skipped.
-    #[schemars(with = "String")]
     pub get: Text,
 }
 
@@ -398,7 +378,6 @@ pub(super) struct RawRamp {
     #[schemars(with = "RateText")]
     pub to: Text,
     /// Increase from one stage to the next: a rate such as `200/s`, or a factor such as `x1.5`.
-    #[schemars(with = "String")]
     pub step: Text,
     /// How long each stage lasts.
     #[schemars(with = "DurationText")]
@@ -435,7 +414,7 @@ pub(super) struct RawRandom {
     /// `keep`: each fault leaves a majority, and the next starts once every voter is healthy again. `may-break`: faults may
     /// break the quorum, and the next starts as soon as the cluster has a leader. Defaults to `keep`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["keep", "may-break"]))]
+    #[schemars(extend("enum" = ["keep", "may-break"]))]
     pub quorum: Option<Text>,
 }
 
@@ -455,7 +434,7 @@ pub(super) struct RawRecovery {
     /// For `snapshot-equal`: `one` restores the snapshot on one node. `all` restores it on as many nodes as the cluster has,
     /// as after a total loss; `node-agreement` then compares those nodes. Defaults to `one`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["one", "all"]))]
+    #[schemars(extend("enum" = ["one", "all"]))]
     pub restore_into: Option<Text>,
 }
 

@@ -1,10 +1,10 @@
 //! Rules for Prometheus before they are checked: in a blueprint, in a file of rules, or in a PrometheusRule object.
 
+use crate::spanned::Spanned;
 use crate::yaml::Text;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use serde_saphyr::Spanned;
 use std::collections::BTreeMap;
 
 pub(crate) type RawLabels = BTreeMap<String, Text>;
@@ -19,36 +19,28 @@ pub(crate) type RawLabels = BTreeMap<String, Text>;
 pub(crate) struct RawRule {
     /// Name of the alert.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub alert: Option<Text>,
     /// The same as `alert`, with letters and digits only.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub name: Option<Text>,
     /// For a recording rule: the name of the metric that it makes.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub record: Option<Text>,
     /// The expression exactly as in the document. Leave it out if the document only describes the alert.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub expr: Option<Text>,
     /// An expression that works on a real server, if the documented one does not or there is none. Both are loaded, and
     /// the alert is judged by this one.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub working: Option<Text>,
     /// Why the documented expression does not work, or how the description was interpreted.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub why: Option<Text>,
     /// How long the expression must hold before the alert fires. Defaults to 0s.
     #[serde(default, rename = "for")]
-    #[schemars(with = "Option<String>")]
     pub wait: Option<Text>,
     /// How long the alert goes on firing after the expression has stopped holding.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub keep_firing_for: Option<Text>,
     /// Labels of the alert, or of the recorded series.
     #[serde(default)]
@@ -60,7 +52,6 @@ pub(crate) struct RawRule {
     pub annotations: Option<BTreeMap<String, IgnoredAny>>,
     /// The document that requires it. Defaults to the blueprint's document.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub source: Option<Text>,
 }
 

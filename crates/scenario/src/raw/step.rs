@@ -3,13 +3,13 @@
 
 use super::shared_keys::{OneOf, keys_of};
 use crate::schema_values::{BandwidthText, BytesText, DurationText, RateText, ShareText};
+use crate::spanned::Spanned;
 use crate::yaml::Text;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Deserialize;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer, StrDeserializer};
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Value, json};
-use serde_saphyr::Spanned;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -84,7 +84,7 @@ pub(crate) struct RawOptions {
     /// For `upgrade` and `downgrade` of a leader: with `stop` it hands over leadership as it stops, with `step-down` before
     /// it stops. Defaults to `stop`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["stop", "step-down"]))]
+    #[schemars(extend("enum" = ["stop", "step-down"]))]
     pub hand_over: Option<Text>,
     /// For `each`: how long the recovered cluster is left alone before the next node is disturbed. During this time every
     /// node must serve every request.
@@ -105,18 +105,17 @@ pub(crate) struct RawOptions {
     pub memory: Option<Text>,
     /// For `clock`: how far it is set ahead, or back if negative: `5m`, `-5m`.
     #[serde(default)]
-    #[schemars(with = "Option<String>")]
     pub by: Option<Text>,
     /// For faults that cut the network: `peers` cuts nodes off from each other, and clients still reach all of them;
     /// `clients` cuts clients off from the node; `both` does both. For `isolate`, `storage` cuts the node off from
     /// PostgreSQL or Consul. Defaults to `peers`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["peers", "clients", "both", "storage"]))]
+    #[schemars(extend("enum" = ["peers", "clients", "both", "storage"]))]
     pub between: Option<Text>,
     /// For faults that cut the network: `black-hole` drops all traffic silently, `reject` resets and refuses connections.
     /// Defaults to `black-hole`.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["black-hole", "reject"]))]
+    #[schemars(extend("enum" = ["black-hole", "reject"]))]
     pub how: Option<Text>,
     /// For faults that cut the network: the link flaps with this period, at least 2s. It is cut for half of each period and
     /// healed for the other half, until `heal_after`.
@@ -146,7 +145,7 @@ pub(crate) struct RawOptions {
     /// Delays the fault until the previous faults are over and the cluster is `whole` (every voter is healthy) or `led` (it
     /// has a leader). By default the fault does not wait.
     #[serde(default)]
-    #[schemars(with = "Option<String>", extend("enum" = ["led", "whole"]))]
+    #[schemars(extend("enum" = ["led", "whole"]))]
     pub when: Option<Text>,
     /// Total number of injections. Defaults to 1.
     #[serde(default)]
@@ -267,7 +266,7 @@ impl<'de> Deserialize<'de> for RawAim {
 }
 
 fn placed<T>(read: Spanned<T>, aim: fn(T) -> RawAim) -> Spanned<RawAim> {
-    Spanned::new(aim(read.value), read.referenced, read.defined)
+    Spanned::new(aim(read.value), read.referenced)
 }
 
 impl JsonSchema for RawStep {

@@ -2,10 +2,10 @@
 //! they are written for authors of suites.
 
 use crate::schema_values::*;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_saphyr::Spanned;
 
 /// Groups of scenarios that run at night, a time limit for all of them, and the rotation between nights.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -13,19 +13,18 @@ use serde_saphyr::Spanned;
 #[schemars(rename = "suite")]
 pub(crate) struct RawSuite {
     /// `suite`.
-    #[schemars(with = "String", extend("enum" = ["suite"]))]
+    #[schemars(extend("enum" = ["suite"]))]
     pub kind: Text,
     /// Name of the suite in reports.
     #[schemars(with = "NameText")]
     pub name: Text,
     /// One sentence that says what the suite is for.
-    #[schemars(with = "String")]
     pub summary: Text,
     /// Time limit for all runs of a night together. Runs that would end too late are not started, and reports list them.
     #[schemars(with = "DurationText")]
     pub within: Text,
     /// The groups, in the order in which they run. If time is short, the last ones are left out first.
-    #[schemars(with = "Vec<RawGroup>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub groups: Spanned<Vec<Spanned<RawGroup>>>,
 }
 
@@ -38,7 +37,7 @@ pub(crate) struct RawGroup {
     #[schemars(with = "NameText")]
     pub name: Text,
     /// Scenario files and folders of them, relative to this file.
-    #[schemars(with = "Vec<String>", length(min = 1))]
+    #[schemars(length(min = 1))]
     pub scenarios: Spanned<Vec<Text>>,
     /// Backends that run the nodes. Defaults to `[process]`.
     #[serde(default)]
@@ -52,7 +51,6 @@ pub(crate) struct RawGroup {
     /// Versions before and after the upgrade, for upgrade scenarios. Defaults to an upgrade from the previous known
     /// version to the one under test.
     #[serde(default)]
-    #[schemars(with = "Option<Vec<RawUpgradePair>>")]
     pub upgrades: Option<Spanned<Vec<Spanned<RawUpgradePair>>>>,
     /// Number of runs of each scenario; each run increases the seed by one. Defaults to 1.
     #[serde(default)]

@@ -4,9 +4,10 @@
 use super::program::{command, only_known_places};
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::action::RawAction;
+use crate::spanned::Spanned;
 use crate::yaml::{Text, shorten};
 use serde_json::Value;
-use serde_saphyr::{Location, Spanned};
+use serde_saphyr::Location;
 use vaultquake_model::{Action, ActionKind, Actor, Criterion, NodeSelector, Program, SettingsStep, Span};
 
 const ACTIONS_MAX: usize = 100;
@@ -157,7 +158,7 @@ fn check_keys(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option
         }
         [(first, _), (second, at), ..] => {
             let message = format!("this action does two things: `{first}` and `{second}`");
-            checker.error(&Spanned::new((), at, at), message, "use a separate action for each");
+            checker.error(&Spanned::new((), at), message, "use a separate action for each");
             return None;
         }
     };
@@ -180,7 +181,7 @@ fn check_keys(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option
                 "rules" => "`rules` belong to `policy`",
                 _ => "`timeout` belongs to `run`; `within` repeats an action until it succeeds",
             };
-            checker.error(&Spanned::new((), at, at), format!("`{key}` takes no `{other}`"), help);
+            checker.error(&Spanned::new((), at), format!("`{key}` takes no `{other}`"), help);
         }
     }
     fine.then_some(())

@@ -3,7 +3,7 @@
 use super::rule::{self, RuleSet};
 use crate::error_collector::ErrorCollector;
 use crate::raw::{RawAlerts, RawExpectedAlert};
-use serde_saphyr::Spanned;
+use crate::spanned::Spanned;
 use vaultquake_model::{
     AlertWatch, Blueprint, Bound, Comparison, ExpectedAlert, Objective, ObjectiveId, RuleExtras, Scenario,
     Unit,

@@ -3,8 +3,8 @@
 use super::action::{actor, path, status, whom};
 use crate::error_collector::ErrorCollector;
 use crate::raw::expectation::RawExpectation;
+use crate::spanned::Spanned;
 use crate::yaml::{Text, shorten};
-use serde_saphyr::Spanned;
 use std::collections::HashMap;
 use vaultquake_model::{Assertion, FieldCondition, NodeSelector, Span, ValueCondition};
 

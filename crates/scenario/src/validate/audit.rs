@@ -4,8 +4,8 @@
 use crate::error_collector::ErrorCollector;
 use crate::raw::blueprint::RawAudit;
 use crate::raw::step::RawStep;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
-use serde_saphyr::Spanned;
 use vaultquake_model::{AuditDevice, AuditKind, Blueprint, FaultKind, InvariantId};
 
 /// `None`: an error was found.

@@ -3,8 +3,8 @@
 use super::{audit, mount, objective, rule};
 use crate::error_collector::ErrorCollector;
 use crate::raw::blueprint::{RawAppRole, RawBlueprint, RawPolicy, RawSeal, RawTls};
+use crate::spanned::Spanned;
 use crate::yaml::Text;
-use serde_saphyr::Spanned;
 use vaultquake_model::{AppRole, Blueprint, Deviation, Policy, RuleExtras, Seal, SealKind, Span, Tls};
 
 pub(crate) fn check(checker: &mut ErrorCollector, raw: &RawBlueprint) -> Option<(Blueprint, RuleExtras)> {
@@ -92,7 +92,7 @@ fn policies(checker: &mut ErrorCollector, raw: &[RawPolicy]) -> Option<Vec<Polic
 
 /// A name that may contain `{tenant_id}`.
 fn template_name(checker: &mut ErrorCollector, text: &Text, what: &str) -> Option<String> {
-    let plain = Spanned::new(text.value.replace("{tenant_id}", "x"), text.referenced, text.defined);
+    let plain = Spanned::new(text.value.replace("{tenant_id}", "x"), text.referenced);
     checker.kebab_case(&plain, what).map(|_| text.value.clone())
 }
 

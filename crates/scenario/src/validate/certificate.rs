@@ -2,7 +2,7 @@
 
 use crate::error_collector::ErrorCollector;
 use crate::raw::step::RawStep;
-use serde_saphyr::Spanned;
+use crate::spanned::Spanned;
 use vaultquake_model::{Blueprint, FaultKind};
 
 /// Reports certificate faults if the blueprint has no TLS.

@@ -5,9 +5,9 @@ use crate::error_collector::{ErrorCollector, node_ids};
 use crate::raw::RawScenario;
 use crate::raw::client_path::{RawBalancer, RawClient, RawClientRole, RawHealthCheck};
 use crate::source_file::Source;
+use crate::spanned::Spanned;
 use crate::suggest::list;
 use crate::yaml::{Text, shorten};
-use serde_saphyr::Spanned;
 use vaultquake_model::input::client_path::{
     AgentAddresses, BalancerAddresses, BalancerConfig, ConfigError, agent_config, balancer_config,
 };

@@ -3,8 +3,8 @@
 use crate::error_collector::ErrorCollector;
 use crate::raw::blueprint::RawDatabaseRole;
 use crate::raw::step::RawStep;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
-use serde_saphyr::Spanned;
 use vaultquake_model::{Blueprint, DatabaseEngine, DatabaseRole, Load, Span};
 
 const LEASE_TTL_MAX: Span = Span::from_secs(5 * 60);

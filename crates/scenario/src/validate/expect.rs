@@ -4,8 +4,8 @@ use super::{objective, service_level};
 use crate::error_collector::ErrorCollector;
 use crate::raw::expectation::RawExpect;
 use crate::schema_values::expectations;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
-use serde_saphyr::Spanned;
 use vaultquake_model::{
     Criterion, InvariantId, ObjectiveId, RoutedObjective, ScenarioFeatures, ServiceLevel,
 };

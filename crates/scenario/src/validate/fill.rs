@@ -2,8 +2,8 @@
 
 use crate::error_collector::ErrorCollector;
 use crate::raw::fill::RawFill;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
-use serde_saphyr::Spanned;
 use vaultquake_model::{Fill, Span};
 
 const COUNT_MAX: u32 = 5_000_000;

@@ -3,8 +3,8 @@
 use super::storage;
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
+use crate::spanned::Spanned;
 use crate::yaml::{Text, shorten};
-use serde_saphyr::Spanned;
 use vaultquake_model::{
     Between, ByteRate, Cut, FaultKind, Grudge, Impairment, LinkFault, NodeId, Shape, Share, Span,
 };

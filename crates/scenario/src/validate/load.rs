@@ -3,8 +3,9 @@
 use super::{program, request, request_conflicts, token_ttl};
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::{RawLoad, RawRamp, RawRate};
+use crate::spanned::Spanned;
 use crate::yaml::{Text, shorten};
-use serde_saphyr::{Location, Spanned};
+use serde_saphyr::Location;
 use std::collections::HashMap;
 use vaultquake_model::{
     Arrivals, Blueprint, Connections, Load, LoadOptions, Rate, RatePlan, Route, Span, Workload,
@@ -117,7 +118,7 @@ fn load(checker: &mut ErrorCollector, raw: &RawLoad, blueprint: Option<&Blueprin
     let route = route(checker, &raw.route, blueprint.map(|blueprint| blueprint.nodes));
     let rate = match &raw.rate.value {
         RawRate::Fixed(text) => {
-            let text = Spanned::new(text.clone(), raw.rate.referenced, raw.rate.defined);
+            let text = Spanned::new(text.clone(), raw.rate.referenced);
             checker.quantity(&text).map(RatePlan::Constant)
         }
         RawRate::Ramp(raw) => ramp(checker, raw),

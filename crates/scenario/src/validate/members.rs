@@ -3,8 +3,8 @@
 use crate::error_collector::ErrorCollector;
 use crate::raw::autopilot::RawAutopilot;
 use crate::raw::step::RawStep;
+use crate::spanned::Spanned;
 use crate::yaml::shorten;
-use serde_saphyr::Spanned;
 use vaultquake_model::{Autopilot, FaultKind, NodeId, Span, Step, Target};
 
 /// Each node is a process on this machine.

@@ -3,8 +3,9 @@
 use super::database::{self, RawDatabase};
 use crate::error_collector::ErrorCollector;
 use crate::raw::blueprint::RawMount;
+use crate::spanned::Spanned;
 use crate::yaml::{Text, shorten};
-use serde_saphyr::{Location, Spanned};
+use serde_saphyr::Location;
 use vaultquake_model::{DatabaseEngine, Engine, Kv, Mount, Pki, Writer};
 
 #[derive(Clone, Copy, PartialEq)]
@@ -73,7 +74,7 @@ fn unconfigured(
     let set_up: Vec<(&str, Location)> = set_up.collect();
     for (key, at) in &set_up {
         let help = "remove it, or remove `empty`";
-        checker.error(&Spanned::new((), *at, *at), format!("`{key}` is not possible with `empty`"), help);
+        checker.error(&Spanned::new((), *at), format!("`{key}` is not possible with `empty`"), help);
     }
     set_up.is_empty().then_some(engine)
 }
@@ -185,7 +186,7 @@ fn no_foreign_keys(checker: &mut ErrorCollector, raw: &RawMount, kind: Kind) {
     for (key, at, of) in keys_of(raw) {
         if let Some(at) = at.filter(|_| of != kind) {
             let message = format!("`{key}` is not supported by the engine `{}`", raw.engine.value);
-            checker.error(&Spanned::new((), at, at), message, "remove it");
+            checker.error(&Spanned::new((), at), message, "remove it");
         }
     }
 }

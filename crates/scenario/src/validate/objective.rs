@@ -2,9 +2,9 @@
 
 use crate::error_collector::ErrorCollector;
 use crate::raw::blueprint::RawObjective;
+use crate::spanned::Spanned;
 use crate::suggest::list;
 use crate::yaml::{Text, shorten};
-use serde_saphyr::Spanned;
 use vaultquake_model::{
     Bound, Comparison, LevelFigure, Objective, ObjectiveId, RoutedObjective, ServiceLevel, Unit,
 };
@@ -62,7 +62,7 @@ pub(crate) fn normalise_percentile_id(text: &Text) -> Text {
     let level = ServiceLevel::of(&text.value).map(|level| level.to_string());
     let is_same = |level: &String| level.replace('.', "") == text.value.replace('.', "");
     let id = level.filter(is_same).unwrap_or_else(|| text.value.clone());
-    Spanned::new(id, text.referenced, text.defined)
+    Spanned::new(id, text.referenced)
 }
 
 /// Whether the text is one of the `known` ids or names a service level. Reports it if it is neither.

@@ -3,8 +3,9 @@
 use crate::builtin::shipped_text;
 use crate::error_collector::ErrorCollector;
 use crate::raw::{RawLoad, RawRequirement};
+use crate::spanned::Spanned;
 use crate::yaml::{Text, shorten};
-use serde_saphyr::{Location, Spanned};
+use serde_saphyr::Location;
 use std::os::unix::fs::PermissionsExt;
 use vaultquake_model::{Program, Rate, RatePlan, Requirement, Span, Workload};
 
@@ -62,7 +63,7 @@ fn no_program_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Option
         if let Some(at) = at {
             fine = false;
             let message = format!("the workload `{workload}` does not support `{key}`");
-            checker.error(&Spanned::new((), at, at), message, "remove it, or write `workload: program`");
+            checker.error(&Spanned::new((), at), message, "remove it, or write `workload: program`");
         }
     }
     fine

@@ -5,8 +5,8 @@ use super::timeline::STEPS_MAX;
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawRandom;
 use crate::schema_values::AIMS;
+use crate::spanned::Spanned;
 use crate::yaml::{Text, shorten};
-use serde_saphyr::Spanned;
 use std::collections::BTreeMap;
 use vaultquake_model::{FaultKind, Quorum, RandomFaults, Span, SpanRange, Target};
 
@@ -52,7 +52,7 @@ pub(crate) fn check(
 
 /// `5s to 12s`, or `8s` for a fixed duration.
 fn range(checker: &mut ErrorCollector, text: &Text, why_not_zero: &str) -> Option<SpanRange> {
-    let part = |words: &str| Spanned::new(words.trim().to_owned(), text.referenced, text.defined);
+    let part = |words: &str| Spanned::new(words.trim().to_owned(), text.referenced);
     let (from, to) = text.value.split_once(" to ").unwrap_or((&text.value, &text.value));
     let from = checker.positive_span(&part(from), why_not_zero)?;
     let to = checker.quantity::<Span>(&part(to))?;

@@ -4,10 +4,11 @@ use super::action::{api_path, data};
 use super::token_ttl;
 use crate::error_collector::ErrorCollector;
 use crate::raw::{RawLoad, RawSetup};
+use crate::spanned::Spanned;
 use crate::suggest::list;
 use crate::yaml::{Text, shorten};
 use serde_json::Value;
-use serde_saphyr::{Location, Spanned};
+use serde_saphyr::Location;
 use vaultquake_model::{
     Bearer, ByteCount, Load, LoadOptions, Method, Placeholder, RequestSpec, SetupWrite, TrafficSource,
     Workload,
@@ -69,7 +70,7 @@ fn no_request_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Worklo
     ];
     let Some((key, at)) = keys.into_iter().find_map(|(key, at)| Some((key, at?))) else { return Some(()) };
     let message = format!("the workload `{workload}` does not support `{key}`");
-    checker.error(&Spanned::new((), at, at), message, "remove it, or write `workload: request`");
+    checker.error(&Spanned::new((), at), message, "remove it, or write `workload: request`");
     None
 }
 
@@ -107,7 +108,7 @@ fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload)
     let method = match &raw.method {
         None => Some(if raw.body.is_some() { Method::Post } else { Method::Get }),
         Some(text) => {
-            let text = Spanned::new(text.value.to_uppercase(), text.referenced, text.defined);
+            let text = Spanned::new(text.value.to_uppercase(), text.referenced);
             checker.one_of(&text, "method", Method::ALL.map(|method| (method.name(), method)))
         }
     };

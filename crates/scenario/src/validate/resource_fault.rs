@@ -3,8 +3,8 @@
 use super::link;
 use crate::error_collector::ErrorCollector;
 use crate::raw::step::{RawFault, RawOptions, RawStep};
+use crate::spanned::Spanned;
 use crate::yaml::Text;
-use serde_saphyr::Spanned;
 use vaultquake_model::{ByteCount, Disk, FaultKind, Rate, ResourceFault, Span};
 
 /// Below this range nothing would be written between two heartbeats. Above it the limit would have no effect.

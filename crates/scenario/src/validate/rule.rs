@@ -6,8 +6,8 @@ use crate::misleading_characters::name_in_errors;
 use crate::raw::blueprint::RawBlueprint;
 use crate::raw::rules::{RawLabels, RawRule, RawRuleFile};
 use crate::source_file::Source;
+use crate::spanned::Spanned;
 use crate::yaml::{self, Text, shorten};
-use serde_saphyr::Spanned;
 use std::path::PathBuf;
 use vaultquake_model::{
     AlertOptions, AlertRule, Labels, RecordingRule, RuleExtras, Span, WorkingExpression, prometheus_duration,

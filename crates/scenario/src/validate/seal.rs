@@ -2,8 +2,8 @@
 
 use crate::error_collector::ErrorCollector;
 use crate::raw::step::RawStep;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
-use serde_saphyr::Spanned;
 use vaultquake_model::{Blueprint, Deviation, FaultKind, InvariantId, SealKind};
 
 /// The name of the seal in the documents. Blueprints test it with a Shamir seal.

@@ -3,8 +3,8 @@
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use crate::raw::step::{RawOptions, RawStep};
+use crate::spanned::Spanned;
 use crate::yaml::Text;
-use serde_saphyr::Spanned;
 use vaultquake_model::{Between, FaultKind, Scenario, Storage, StorageConflict};
 
 /// Sets the storage of a scenario whose other parts have no errors.

@@ -3,8 +3,8 @@
 use super::{link, members, resource_fault, target};
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
+use crate::spanned::Spanned;
 use crate::yaml::shorten;
-use serde_saphyr::Spanned;
 use std::time::Duration;
 use vaultquake_model::{FaultKind, HandOver, NodeIds, Span, Step, Target, When};
 

@@ -2,8 +2,8 @@
 
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawLoad;
+use crate::spanned::Spanned;
 use crate::yaml::Text;
-use serde_saphyr::Spanned;
 use std::collections::BTreeMap;
 use vaultquake_model::{AppRole, Load, LoadOptions, Scenario, Span, Workload};
 
