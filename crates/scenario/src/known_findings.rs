@@ -53,7 +53,7 @@ struct RawFinding {
     #[schemars(with = "Option<ViolationCodeText>")]
     code: Option<Text>,
     /// Accept only violations whose summary contains this text. Keep the text as specific as possible.
-    #[serde(default, rename = "match")]
+    #[serde(rename = "match")]
     matches: Option<Text>,
     /// Command that reproduces it.
     command: Text,
@@ -69,11 +69,9 @@ struct RawFinding {
     #[schemars(with = "Option<Vec<FaultText>>")]
     during: Option<Vec<Text>>,
     /// Accept only violations that occurred in this phase of a run.
-    #[serde(default)]
     #[schemars(with = "Option<PhaseText>")]
     phase: Option<Text>,
     /// Accept only violations on such a node: the leader, a standby, or a node that a fault had hit.
-    #[serde(default)]
     #[schemars(with = "Option<NodePartText>")]
     node: Option<Text>,
 }

@@ -6,7 +6,7 @@ use crate::raw::attach::RawAttach;
 use crate::raw::blueprint::RawBlueprint;
 use crate::raw::suite::RawSuite;
 use schemars::generate::SchemaSettings;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 /// One schema for all kinds of files. Each kind also has its own definition: `#/$defs/scenario`, `blueprint`, `attach`,
 /// `known-findings` and `suite`.
@@ -24,6 +24,26 @@ pub fn schema() -> Value {
         "title": "Vaultquake files",
         "description": "Scenario, blueprint, attach, known-findings and suite files, by `vaultquake schema`.",
         "anyOf": any_of,
-        "$defs": generator.take_definitions(true),
+        "$defs": with_null_defaults(&generator.take_definitions(true)),
     })
+}
+
+/// Gives each optional word, number and switch the default `null`, so that its field needs no `#[serde(default)]`.
+fn with_null_defaults(definitions: &Map<String, Value>) -> Map<String, Value> {
+    let is_optional_scalar = |property: &Value| {
+        let (types, any_of) = (&property["type"], &property["anyOf"]);
+        match any_of[0]["$ref"].as_str().and_then(|path| definitions.get(path.strip_prefix("#/$defs/")?)) {
+            Some(named) => {
+                any_of[1]["type"] == "null" && (named["type"] == "string" || named["enum"].is_array())
+            }
+            None => types[1] == "null" && types[0] != "array" && types[0] != "object",
+        }
+    };
+    let mut completed = definitions.clone();
+    for properties in completed.values_mut().filter_map(|it| it.get_mut("properties")?.as_object_mut()) {
+        for property in properties.values_mut().filter(|property| is_optional_scalar(property)) {
+            property["default"] = Value::Null;
+        }
+    }
+    completed
 }

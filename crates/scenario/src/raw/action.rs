@@ -59,20 +59,16 @@ pub(crate) struct RawAction {
     #[schemars(with = "DurationText")]
     pub at: Text,
     /// Writes `data` to this path of the API, such as `sys/mounts/old`.
-    #[serde(default)]
     pub write: Option<Text>,
     /// For `write`: the body of the request.
     #[serde(default)]
     #[schemars(with = "Option<BTreeMap<String, Value>>")]
     pub data: Option<Spanned<Value>>,
     /// Deletes this path.
-    #[serde(default)]
     pub delete: Option<Text>,
     /// Reads this path. The body of the answer is not kept.
-    #[serde(default)]
     pub read: Option<Text>,
     /// Lists this path.
-    #[serde(default)]
     pub list: Option<Text>,
     /// Runs a program with these arguments, without a shell. `{server}` is the program of the server. Address, token
     /// and certificates are in the environment, as for the workload `program`. It must exit with code 0.
@@ -81,43 +77,34 @@ pub(crate) struct RawAction {
     pub run: Option<Spanned<Vec<Text>>>,
     /// For `run`: time after which it is stopped, together with everything that it started. At most 1m; defaults to
     /// 10s.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub timeout: Option<Text>,
     /// Takes a snapshot of the cluster and gives it this name.
-    #[serde(default)]
     #[schemars(with = "Option<NameText>")]
     pub snapshot: Option<Text>,
     /// Restores the snapshot with this name into the running cluster.
-    #[serde(default)]
     #[schemars(with = "Option<NameText>")]
     pub restore: Option<Text>,
     /// Creates or replaces the policy with this name; see `rules`.
-    #[serde(default)]
     pub policy: Option<Text>,
     /// For `policy`: its rules, in the language of the server.
-    #[serde(default)]
     pub rules: Option<Text>,
     /// `change` writes every setting that Vaultquake knows and changes it, `check` reads all of them on every node,
     /// and `remove` removes them. See `settings-kept`.
-    #[serde(default)]
     #[schemars(extend("enum" = ["change", "check", "remove"]))]
     pub settings: Option<Text>,
     /// Node that receives the request: `leader`, `follower`, or a node id such as n2. Defaults to `leader`.
-    #[serde(default)]
     #[schemars(extend("pattern" = "^(leader|follower|n[1-9][0-9]*)$"))]
     pub node: Option<Text>,
     /// Whose token is used: `tenant` or `operator`. Defaults to `tenant`.
-    #[serde(default, rename = "as")]
+    #[serde(rename = "as")]
     #[schemars(extend("enum" = ["tenant", "operator"]))]
     pub actor: Option<Text>,
     /// Expected status of the answer, such as 403. By default any success will do.
-    #[serde(default)]
     #[schemars(with = "Option<u16>", range(min = 100, max = 599))]
     pub status: Option<Text>,
     /// Repeats the action for this long until it succeeds. By default it is done once. For `settings`: how long a node
     /// may take to learn of a change; defaults to 5s.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub within: Option<Text>,
 }

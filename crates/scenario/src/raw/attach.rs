@@ -20,7 +20,6 @@ pub(crate) struct RawAttach {
     #[schemars(length(min = 1))]
     pub nodes: Spanned<Vec<RawNode>>,
     /// Hooks for all nodes: the name of ready-made hooks, or commands. Hooks of a single node take precedence.
-    #[serde(default)]
     pub hooks: Option<Spanned<RawSharedHooks>>,
     /// Load balancers in front of the nodes, or services of Kubernetes. A load with `route: service:active` goes through the one
     /// with the id `active`.
@@ -32,20 +31,15 @@ pub(crate) struct RawAttach {
     pub runners: Vec<Text>,
     /// A file in the format of `/etc/hosts` with the current addresses of nodes that move. It is read for each new
     /// connection.
-    #[serde(default)]
     pub addresses: Option<Text>,
     /// The CA certificate (PEM or DER) that signed the nodes' certificates, or a folder of them; needed for https
     /// addresses. Paths are relative to this file; `~/` is the home folder.
-    #[serde(default)]
     pub ca_cert: Option<Text>,
     /// A client certificate (PEM or DER), if the cluster requires one.
-    #[serde(default)]
     pub client_cert: Option<Text>,
     /// The key of the client certificate.
-    #[serde(default)]
     pub client_key: Option<Text>,
     /// Host name in the nodes' certificates, if it is not the host in their addresses.
-    #[serde(default)]
     pub tls_server_name: Option<Text>,
     /// Accept every certificate, as VAULT_SKIP_VERIFY does. Any server could then get the token. Reports say so.
     #[serde(default)]
@@ -54,7 +48,6 @@ pub(crate) struct RawAttach {
     #[serde(default)]
     pub use_proxy: bool,
     /// The namespace in which everything is created and used.
-    #[serde(default)]
     pub namespace: Option<Text>,
     /// HTTP headers for every request, such as those that a proxy in front of the nodes needs.
     #[serde(default)]
@@ -63,18 +56,14 @@ pub(crate) struct RawAttach {
     pub token_file: Text,
     /// A file with one unseal key per line, or with the output of `operator init`. Without it no node is restarted or
     /// sealed.
-    #[serde(default)]
     pub unseal_keys_file: Option<Text>,
     /// A PostgreSQL database in which the server may create roles.
-    #[serde(default)]
     pub postgres: Option<RawPostgres>,
     /// A folder that every node can write to and this machine can read. During a run, an additional audit device writes
     /// a file there. Needs `disposable`, and a server that creates audit devices through its API (Vault).
-    #[serde(default)]
     pub audit_dir: Option<Text>,
     /// The `cluster_id` from `sys/health`. Without it, or with the id of another cluster, Vaultquake does nothing
     /// destructive.
-    #[serde(default)]
     #[schemars(extend("format" = "uuid"))]
     pub disposable: Option<Text>,
     /// Whether an upgrade may turn Vault into OpenBao. Once OpenBao has led, only a snapshot leads back.
@@ -93,20 +82,15 @@ pub(crate) struct RawNode {
     #[schemars(extend("format" = "uri"))]
     pub api_addr: Text,
     /// Host name in its certificate, if it differs from that of the other nodes.
-    #[serde(default)]
     pub tls_server_name: Option<Text>,
     /// Shell commands that control the node; any subset. Each is run by `sh -c` with VQ_NODE, VQ_PEERS and VQ_VERSION in its
     /// environment, and must exit with status 0 within 30 s, or three minutes if they heal.
-    #[serde(default)]
     pub hooks: Option<RawHooks>,
     /// Its audit file. Checkers that need it are inconclusive without it.
-    #[serde(default)]
     pub audit_file: Option<Text>,
     /// Its log.
-    #[serde(default)]
     pub log_file: Option<Text>,
     /// Its storage folder.
-    #[serde(default)]
     pub data_dir: Option<Text>,
 }
 
@@ -133,40 +117,33 @@ macro_rules! with_hooks {
         pub(crate) struct $name {
             $($own)*
             /// Kills the process (SIGKILL).
-            #[serde(default)]
             kill: Option<Text>,
             /// Stops the process (SIGTERM).
-            #[serde(default)]
             stop: Option<Text>,
             /// Starts it; heals `kill` and `stop`.
-            #[serde(default)]
             start: Option<Text>,
             /// Suspends the process (SIGSTOP).
-            #[serde(default)]
             pause: Option<Text>,
             /// Resumes the process; heals `pause`.
-            #[serde(default)]
             resume: Option<Text>,
             #[$isolate]
-            #[serde(default)]
             isolate: Option<Text>,
             /// Heals `isolate` and changes no other firewall rule.
-            #[serde(default, rename = "heal-isolate")]
+            #[serde(rename = "heal-isolate")]
             heal_isolate: Option<Text>,
             /// Sets the clock of the node's host ahead by VQ_SHIFT_S seconds, or back if that is negative.
-            #[serde(default, rename = "shift-clock")]
+            #[serde(rename = "shift-clock")]
             shift_clock: Option<Text>,
             /// Sets the clock right again; heals `shift-clock`.
-            #[serde(default, rename = "heal-clock")]
+            #[serde(rename = "heal-clock")]
             heal_clock: Option<Text>,
             /// Replaces the program with version VQ_VERSION and starts it.
-            #[serde(default)]
             upgrade: Option<Text>,
             /// Ends the host of the node, as if its power were cut.
-            #[serde(default, rename = "lose-host")]
+            #[serde(rename = "lose-host")]
             lose_host: Option<Text>,
             /// Starts the host again; heals `lose-host`.
-            #[serde(default, rename = "heal-host")]
+            #[serde(rename = "heal-host")]
             heal_host: Option<Text>,
         }
 
@@ -221,38 +198,30 @@ with_hooks! {
     #[schemars(rename = "written-hooks")]
     struct RawWrittenHooks {
         /// Ready-made commands that disturb and heal a node. Commands in this mapping take precedence.
-        #[serde(default, rename = "use")]
+        #[serde(rename = "use")]
         #[schemars(with = "Option<ReadyHooksText>")]
         pub ready: Option<Text>,
         /// For `systemd-over-ssh`: the systemd unit of the server. Defaults to `vault`.
-        #[serde(default)]
         pub unit: Option<Text>,
         /// For `systemd-over-ssh`: the user who logs in. The user needs `sudo` without a password. Defaults to the user that
         /// SSH chooses.
-        #[serde(default)]
         pub user: Option<Text>,
         /// For `systemd-over-ssh`: the file with the private SSH key, relative to this file; `~/` is the home folder. Defaults
         /// to the key that SSH chooses.
-        #[serde(default)]
         pub key: Option<Text>,
         /// For `docker`: name of a node's container, such as `openbao-{id}`. Defaults to `{id}`.
-        #[serde(default)]
         pub container: Option<Text>,
         /// For `kubernetes`: the context of your kubeconfig. Only in a pod it may be missing, which then uses its own service
         /// account.
-        #[serde(default)]
         pub context: Option<Text>,
         /// For `kubernetes`: the namespace of the pods. The id of each node is the name of its pod.
-        #[serde(default)]
         pub namespace: Option<Text>,
         /// For `kubernetes`: the nodes of Kubernetes that may be drained, separated by commas. Their other pods are evicted too.
-        #[serde(default)]
         pub drain: Option<Text>,
         /// For `kubernetes`: whether a drain may evict pods that have emptyDir volumes, whose data is then lost.
         #[serde(default)]
         pub delete_emptydir_data: bool,
         /// For `kubernetes`: the image that an upgrade installs. Defaults to the same image with the new version as its tag.
-        #[serde(default)]
         pub image: Option<Text>,
         /// For `kubernetes`: whether faults may delete the volumes of pods.
         #[serde(default)]

@@ -89,7 +89,6 @@ pub(crate) struct RawTls {
     /// `false` for plain HTTP.
     pub enabled: bool,
     /// Oldest TLS version that nodes accept. Defaults to `tls13`.
-    #[serde(default)]
     #[schemars(extend("enum" = ["tls12", "tls13"]))]
     pub min_version: Option<Text>,
 }
@@ -120,7 +119,6 @@ pub(crate) struct RawMount {
     #[schemars(extend("enum" = ["kv", "transit", "pki", "database"]))]
     pub engine: Text,
     /// For `kv`: 2 keeps old versions of a secret, 1 only its newest value. With 1, less can be judged.
-    #[serde(default)]
     #[schemars(with = "Option<u8>", extend("enum" = [1, 2]))]
     pub version: Option<Text>,
     /// For `kv`: folders for the secrets of the load, used in turn; `{tenant_id}` is replaced. Defaults to a folder for
@@ -130,36 +128,27 @@ pub(crate) struct RawMount {
     pub folders: Option<Spanned<Vec<Text>>>,
     /// For `kv`: who writes secrets: `tenant`, or `operator` if the policy lets applications only read. Defaults to
     /// `tenant`.
-    #[serde(default)]
     #[schemars(extend("enum" = ["tenant", "operator"]))]
     pub writer: Option<Text>,
     /// For `transit` and `pki`: `true` if the document names the engine but configures nothing in it.
-    #[serde(default)]
     pub empty: Option<Spanned<bool>>,
     /// For `transit`: name of the key that is created; all clients encrypt with it.
-    #[serde(default)]
     #[schemars(with = "Option<NameText>")]
     pub key: Option<Text>,
     /// For `pki`: the certificate authority that is created.
-    #[serde(default)]
     pub ca: Option<Spanned<RawAuthority>>,
     /// For `pki`: the role that issues certificates.
-    #[serde(default)]
     pub role: Option<Spanned<RawPkiRole>>,
     /// For `database`: name of the connection to a PostgreSQL that is started with the run.
-    #[serde(default)]
     #[schemars(with = "Option<NameText>")]
     pub connection: Option<Text>,
     /// For `database`: TTL of credentials unless they are renewed.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub default_ttl: Option<Text>,
     /// For `database`: maximum TTL of credentials.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub max_ttl: Option<Text>,
     /// For `database`: the roles for which credentials are issued.
-    #[serde(default)]
     #[schemars(length(min = 1))]
     pub roles: Option<Spanned<Vec<RawDatabaseRole>>>,
 }
@@ -176,7 +165,6 @@ pub(crate) struct RawDatabaseRole {
     #[schemars(with = "NameText")]
     pub name: Text,
     /// Privileges of the credentials: the text between GRANT and TO. Without it they can only log in.
-    #[serde(default)]
     pub grants: Option<Text>,
 }
 
@@ -230,7 +218,6 @@ pub(crate) struct RawPolicy {
 #[schemars(rename = "approle")]
 pub(crate) struct RawAppRole {
     /// Mount path of the auth method. Defaults to `approle`.
-    #[serde(default)]
     pub mount: Option<Text>,
     /// The role's name; one role per tenant when it contains `{tenant_id}`.
     pub role: Text,
@@ -240,7 +227,6 @@ pub(crate) struct RawAppRole {
     #[schemars(with = "DurationText")]
     pub token_ttl: Text,
     /// Maximum TTL of a token. Defaults to the server's default.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub token_max_ttl: Option<Text>,
 }
@@ -257,10 +243,8 @@ pub(crate) struct RawObjective {
     #[schemars(with = "BoundText")]
     pub target: Text,
     /// The document that promises it. Defaults to the blueprint's document, or to `scenario` in a scenario.
-    #[serde(default)]
     pub source: Option<Text>,
     /// The exact words of the document.
-    #[serde(default)]
     pub words: Option<Text>,
 }
 

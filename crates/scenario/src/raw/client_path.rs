@@ -21,20 +21,15 @@ pub(crate) struct RawBalancer {
     #[schemars(extend("enum" = ["haproxy", "nginx"]))]
     pub program: Text,
     /// For `haproxy`: your haproxy.cfg, relative to this file. Its addresses and certificates are replaced.
-    #[serde(default)]
     pub config: Option<Text>,
     /// With `config`: the `frontend`, `listen` or `backend` of the cluster, if the file has several.
-    #[serde(default)]
     pub section: Option<Text>,
     /// For `haproxy` without `config`: the health check.
-    #[serde(default)]
     pub check: Option<Spanned<RawHealthCheck>>,
     /// For `nginx`: failed requests after which a node is avoided. Defaults to 1.
-    #[serde(default)]
     #[schemars(with = "Option<u8>")]
     pub max_fails: Option<Text>,
     /// For `nginx`: how long a node is avoided, in whole seconds. Defaults to 10s.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub fail_timeout: Option<Text>,
 }
@@ -73,7 +68,6 @@ pub(crate) struct RawClient {
     #[schemars(with = "NameText")]
     pub id: Text,
     /// `agent` or `proxy` of the server under test.
-    #[serde(default)]
     #[schemars(extend("enum" = ["agent", "proxy"]))]
     pub program: Option<Text>,
     /// In place of `program`: your own program and its arguments. It keeps writing the secret at VQ_MOUNT and VQ_PATH
@@ -86,14 +80,11 @@ pub(crate) struct RawClient {
     #[schemars(with = "RouteText")]
     pub route: Text,
     /// With `program`: your configuration, relative to this file. Its addresses, login and templates are replaced.
-    #[serde(default)]
     pub config: Option<Text>,
     /// For `agent`: replaces `static_secret_render_interval`. Without `config` it defaults to 1s.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub render_interval: Option<Text>,
     /// Options of its AppRole role. The TTLs of the token also apply to the role of a pod.
-    #[serde(default)]
     pub approle: Option<RawClientRole>,
 }
 

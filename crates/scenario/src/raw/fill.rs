@@ -11,15 +11,12 @@ use serde::Deserialize;
 #[schemars(rename = "fill")]
 pub(crate) struct RawFill {
     /// Number of secrets, in a KV mount of their own.
-    #[serde(default)]
     #[schemars(with = "Option<u32>", range(max = 5_000_000))]
     pub secrets: Option<Text>,
     /// Number of leases. Each belongs to a service token.
-    #[serde(default)]
     #[schemars(with = "Option<u32>", range(max = 5_000_000))]
     pub leases: Option<Text>,
     /// TTL of the leases, from 1h to 768h, which is the default. The store is used again until they expire.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub ttl: Option<Text>,
 }

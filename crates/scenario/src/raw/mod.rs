@@ -32,7 +32,6 @@ use std::fmt;
 #[schemars(rename = "scenario")]
 pub(super) struct RawScenario {
     /// `scenario`; may be omitted.
-    #[serde(default)]
     #[schemars(extend("enum" = ["scenario"]))]
     #[expect(dead_code, reason = "looked at before the rest of the file is read")]
     pub kind: Option<Text>,
@@ -45,42 +44,33 @@ pub(super) struct RawScenario {
     /// slash and is relative to this file.
     pub blueprint: Text,
     /// Number of nodes, if it differs from the blueprint. Reports show both. An attached cluster keeps its nodes.
-    #[serde(default)]
     #[schemars(with = "Option<u8>", extend("enum" = [1, 3, 5, 7]))]
     pub nodes: Option<Text>,
     /// Your own objectives. They replace those of the blueprint with the same id; reports show both.
-    #[serde(default)]
     #[schemars(length(min = 1))]
     pub objectives: Option<Spanned<Vec<RawObjective>>>,
     /// Seed for all random choices, so that the file can repeat one particular run. `--seed` overrides it.
-    #[serde(default)]
     #[schemars(with = "Option<u64>")]
     pub seed: Option<Text>,
     /// Type of the seal, if it differs from the blueprint. With `transit`, another server next to the cluster keeps the
     /// key. With `awskms`, a program with the API of AWS KMS keeps it; this does not work from OpenBao 2.7 on. With
     /// `static`, a file next to each node contains it. With these three types the nodes unseal themselves. In the
     /// timeline, `kms` is the service that keeps the key.
-    #[serde(default)]
     #[schemars(extend("enum" = ["shamir", "transit", "awskms", "static"]))]
     pub seal: Option<Text>,
     /// Where the nodes keep their data. For `postgresql` and `consul`, one such server is started beside the cluster; the
     /// timeline calls it `storage`. Defaults to `raft`. `--storage` overrides it.
-    #[serde(default)]
     #[schemars(extend("enum" = ["raft", "postgresql", "consul"]))]
     pub storage: Option<Text>,
     /// Settings of PostgreSQL as the storage.
-    #[serde(default)]
     pub postgresql: Option<RawPostgresql>,
     /// Audit devices that replace those of the blueprint. For a device of kind `socket`, a collector is started beside the
     /// cluster; the timeline calls it `collector`.
-    #[serde(default)]
     #[schemars(length(min = 1))]
     pub audit: Option<Spanned<Vec<RawAudit>>>,
     /// Server settings that differ from the server's defaults. Reports show them beside the promises.
-    #[serde(default)]
     pub server: Option<RawServer>,
     /// Secrets and leases that are in the store before the load begins. The filled store is saved for later runs.
-    #[serde(default)]
     pub fill: Option<Spanned<fill::RawFill>>,
     /// Real load balancers that are started in front of the nodes. Each is a route: `service:ID`.
     #[serde(default)]
@@ -94,42 +84,32 @@ pub(super) struct RawScenario {
     pub load: Spanned<Vec<Spanned<RawLoad>>>,
     /// Number of secrets that all loads share. With few secrets, requests compete for the same ones. The default is so
     /// high that the server still keeps every version when it is read back, and that no two check-and-sets compete.
-    #[serde(default)]
     #[schemars(with = "Option<u32>", range(min = 1, max = 20000))]
     pub keys: Option<Text>,
     /// TTL of database credentials unless they are renewed, in whole seconds, at most 5m. Defaults to the
     /// documented time; reports show both.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub lease_ttl: Option<Text>,
     /// How long the load runs before anything is judged. Defaults to 3s.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub warm_up: Option<Text>,
     /// How long the load runs undisturbed; latency is judged in this phase. Defaults to 10s, or to the length of the ramp if
     /// there is one.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub steady: Option<Text>,
     /// Options of Raft's autopilot, such as its cleanup of dead servers.
-    #[serde(default)]
     pub autopilot: Option<Spanned<RawAutopilot>>,
     /// Faults and actions, and when they happen.
-    #[serde(default)]
     #[schemars(with = "Option<Vec<RawEntry>>")]
     pub timeline: Option<RawTimeline>,
     /// Random faults, chosen with the run's seed, instead of a timeline. The run folder lists the chosen faults in
     /// `schedule.yaml`, which can be run as a scenario.
-    #[serde(default)]
     pub random: Option<Spanned<RawRandom>>,
     /// What happens after the last fault.
-    #[serde(default)]
     pub recovery: Option<RawRecovery>,
     /// Starts a Prometheus that scrapes every node and evaluates the blueprint's alerts, or those of `rule_files`.
-    #[serde(default)]
     pub alerts: Option<Spanned<RawAlerts>>,
     /// When to stop the run early. All faults are then healed, and the verdict is at best inconclusive.
-    #[serde(default)]
     pub abort_when: Option<Spanned<RawAbortWhen>>,
     /// The objectives and invariants that decide the verdict, and expectations of your own. Reports show all other
     /// objectives and invariants for information.
@@ -140,7 +120,6 @@ pub(super) struct RawScenario {
     #[schemars(with = "Option<Vec<NameText>>")]
     pub tags: Option<Vec<Text>>,
     /// The folder in which programs run, and at which the paths of configurations and rules start. Default: that of this file.
-    #[serde(default)]
     pub folder: Option<Text>,
 }
 
@@ -151,21 +130,17 @@ pub(super) struct RawScenario {
 pub(super) struct RawServer {
     /// Your own server configuration, as the server gets it with `-config`: a file, a folder, or a list of them, relative to
     /// this file. It decides timing, limits, TLS, the seal and the storage. `--config` replaces it.
-    #[serde(default)]
     pub config: Option<Spanned<RawPaths>>,
     /// Multiplier for Raft's timeouts, 1 to 10. With the server's default of 5, writes stop for about 11 s after the leader
     /// is killed.
-    #[serde(default)]
     #[schemars(with = "Option<u8>", range(min = 1, max = 10))]
     pub performance_multiplier: Option<Text>,
     /// Number of old log entries that a node keeps, 1 to 100000. A follower that missed many more gets a snapshot instead.
     /// Defaults to the server's 10000.
-    #[serde(default)]
     #[schemars(with = "Option<u32>", range(min = 1, max = 100_000))]
     pub trailing_logs: Option<Text>,
     /// `true`: nodes serve metrics without a token (`unauthenticated_metrics_access`), even while they are sealed. By
     /// default a token is required, and a sealed node cannot check it.
-    #[serde(default)]
     pub open_metrics: Option<bool>,
 }
 
@@ -204,11 +179,9 @@ pub(super) struct RawPostgresql {
 pub(super) struct RawAlerts {
     /// Factor for the documented waiting times and windows of the alerts, so that a run can be shorter. Defaults to 1;
     /// reports show it. The time for which the server retains metrics is scaled too.
-    #[serde(default)]
     #[schemars(with = "Option<f64>", range(min = 0.05, max = 1))]
     pub scale: Option<Text>,
     /// The alerts that must fire; no other may. Without this key, any alert may fire after the first fault.
-    #[serde(default)]
     pub fires: Option<Vec<Spanned<RawExpectedAlert>>>,
     /// Files whose rules replace those of the blueprint: `groups` as Prometheus reads them, or a PrometheusRule object.
     /// Relative to this file.
@@ -252,12 +225,10 @@ pub(super) struct RawLoad {
     pub rate: Spanned<RawRate>,
     /// `constant` (equal intervals between requests) or `poisson` (random intervals, as from independent clients). Defaults
     /// to `constant`.
-    #[serde(default)]
     #[schemars(extend("enum" = ["constant", "poisson"]))]
     pub arrivals: Option<Text>,
     /// `kept` reuses open connections. `fresh` opens a new connection for each request, so latency includes the handshake;
     /// clients check the certificate of a node only when they connect. Defaults to `kept`.
-    #[serde(default)]
     #[schemars(extend("enum" = ["kept", "fresh"]))]
     pub connections: Option<Text>,
     /// For `program`: the program and its arguments, run once for each request, without a shell. A plain name is searched
@@ -270,7 +241,6 @@ pub(super) struct RawLoad {
     pub command: Option<Spanned<Vec<Text>>>,
     /// For `program`: time after which it is stopped, together with everything that it started. At most 10s, which is also
     /// the default.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub timeout: Option<Text>,
     /// For `program`: exit codes that mean that the request had no effect. Every other code except 0 counts as `unknown`,
@@ -279,19 +249,15 @@ pub(super) struct RawLoad {
     #[schemars(with = "Option<Vec<u8>>")]
     pub failed: Option<Spanned<Vec<Text>>>,
     /// For `program`: a requirement that this machine must meet.
-    #[serde(default)]
     pub requires: Option<Spanned<RawRequirement>>,
     /// For `request`: the name of this line in reports. Needed for two requests with the same route.
-    #[serde(default)]
     #[schemars(with = "Option<NameText>")]
     pub name: Option<Text>,
     /// For `request`. Defaults to POST with a body, and to GET without one.
-    #[serde(default)]
     #[schemars(extend("enum" = ["GET", "LIST", "POST", "PUT", "PATCH", "DELETE"]))]
     pub method: Option<Text>,
     /// For `request`: what follows `/v1/`. `{mount}`, `{prefix}`, `{tenant}`, `{path}` (one of the load's secrets), `{key}`
     /// (a random number below `keys`), `{n}` (a counter) and `{random}` are replaced.
-    #[serde(default)]
     pub path: Option<Text>,
     /// For `request`: the body, or the query of GET, LIST and DELETE. Beside the placeholders of `path`, a body can have
     /// `{value}` (a new secret of `size`), `{base64}`, `{role_id}` and `{secret_id}`. Run folders do not keep it.
@@ -299,7 +265,7 @@ pub(super) struct RawLoad {
     #[schemars(with = "Option<BTreeMap<String, serde_json::Value>>")]
     pub body: Option<Spanned<serde_json::Value>>,
     /// For `request`: whose token it carries. Defaults to `tenant`, and for a login to `anonymous`.
-    #[serde(default, rename = "as")]
+    #[serde(rename = "as")]
     #[schemars(rename = "as", with = "Option<String>", extend("enum" = ["tenant", "operator", "anonymous"]))]
     pub bearer: Option<Text>,
     /// For `request`: the statuses that count as success. Defaults to any 2xx.
@@ -308,17 +274,13 @@ pub(super) struct RawLoad {
     pub status: Option<Spanned<Vec<Text>>>,
     /// For `request`: a field that a successful response has, such as `data.ciphertext`. For a login it defaults to
     /// `auth.client_token`.
-    #[serde(default)]
     pub returns: Option<Text>,
     /// For `request`: what the operator writes once before the load, such as a mount and a role.
-    #[serde(default)]
     pub setup: Option<Spanned<Vec<RawSetup>>>,
     /// The size of `{value}` and `{base64}`, or for KV reads and writes that of the load's secrets, such as `4KiB`.
-    #[serde(default)]
     pub size: Option<Text>,
     /// For `approle.login` and the other built-in logins: the TTL of their tokens, at most 768h. Defaults to the blueprint's
     /// `token_ttl`. The tenants log in with AppRole, so on `approle.login` it replaces that.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub token_ttl: Option<Text>,
 }
@@ -413,7 +375,6 @@ pub(super) struct RawRandom {
     pub targets: Option<Spanned<BTreeMap<String, Text>>>,
     /// `keep`: each fault leaves a majority, and the next starts once every voter is healthy again. `may-break`: faults may
     /// break the quorum, and the next starts as soon as the cluster has a leader. Defaults to `keep`.
-    #[serde(default)]
     #[schemars(extend("enum" = ["keep", "may-break"]))]
     pub quorum: Option<Text>,
 }
@@ -424,16 +385,13 @@ pub(super) struct RawRandom {
 #[schemars(rename = "recovery")]
 pub(super) struct RawRecovery {
     /// Every voter must be healthy again this long after the last fault was healed. Defaults to 60s.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub within: Option<Text>,
     /// How long the load continues after the recovery, so that there are requests to judge. Defaults to 5s.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub hold: Option<Text>,
     /// For `snapshot-equal`: `one` restores the snapshot on one node. `all` restores it on as many nodes as the cluster has,
     /// as after a total loss; `node-agreement` then compares those nodes. Defaults to `one`.
-    #[serde(default)]
     #[schemars(extend("enum" = ["one", "all"]))]
     pub restore_into: Option<Text>,
 }

@@ -18,29 +18,22 @@ pub(crate) type RawLabels = BTreeMap<String, Text>;
 #[schemars(rename = "alert")]
 pub(crate) struct RawRule {
     /// Name of the alert.
-    #[serde(default)]
     pub alert: Option<Text>,
     /// The same as `alert`, with letters and digits only.
-    #[serde(default)]
     pub name: Option<Text>,
     /// For a recording rule: the name of the metric that it makes.
-    #[serde(default)]
     pub record: Option<Text>,
     /// The expression exactly as in the document. Leave it out if the document only describes the alert.
-    #[serde(default)]
     pub expr: Option<Text>,
     /// An expression that works on a real server, if the documented one does not or there is none. Both are loaded, and
     /// the alert is judged by this one.
-    #[serde(default)]
     pub working: Option<Text>,
     /// Why the documented expression does not work, or how the description was interpreted.
-    #[serde(default)]
     pub why: Option<Text>,
     /// How long the expression must hold before the alert fires. Defaults to 0s.
-    #[serde(default, rename = "for")]
+    #[serde(rename = "for")]
     pub wait: Option<Text>,
     /// How long the alert goes on firing after the expression has stopped holding.
-    #[serde(default)]
     pub keep_firing_for: Option<Text>,
     /// Labels of the alert, or of the recorded series.
     #[serde(default)]
@@ -51,7 +44,6 @@ pub(crate) struct RawRule {
     #[schemars(with = "Option<BTreeMap<String, String>>")]
     pub annotations: Option<BTreeMap<String, IgnoredAny>>,
     /// The document that requires it. Defaults to the blueprint's document.
-    #[serde(default)]
     pub source: Option<Text>,
 }
 

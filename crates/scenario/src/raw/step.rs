@@ -74,92 +74,72 @@ pub(crate) struct RawOptions {
     #[schemars(with = "DurationText")]
     pub at: Text,
     /// Maximum random delay that is added to `at`. The run's seed determines it.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub jitter: Option<Text>,
     /// For `storm`: number of leases or logins.
-    #[serde(default)]
     #[schemars(with = "Option<u32>", range(min = 1, max = 20000))]
     pub count: Option<Text>,
     /// For `upgrade` and `downgrade` of a leader: with `stop` it hands over leadership as it stops, with `step-down` before
     /// it stops. Defaults to `stop`.
-    #[serde(default)]
     #[schemars(extend("enum" = ["stop", "step-down"]))]
     pub hand_over: Option<Text>,
     /// For `each`: how long the recovered cluster is left alone before the next node is disturbed. During this time every
     /// node must serve every request.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub rest: Option<Text>,
     /// For `slow-disk`: how many writes reach the disk, such as `20/s`.
-    #[serde(default)]
     #[schemars(with = "Option<RateText>")]
     pub writes: Option<Text>,
     /// For `limit-cpu`: number of CPU cores, from 0.01 to 64.
-    #[serde(default)]
     #[schemars(with = "Option<f64>", range(min = 0.01, max = 64))]
     pub cpus: Option<Text>,
     /// For `limit-memory`: the limit, at least 6MiB. No container starts with less.
-    #[serde(default)]
     #[schemars(with = "Option<BytesText>")]
     pub memory: Option<Text>,
     /// For `clock`: how far it is set ahead, or back if negative: `5m`, `-5m`.
-    #[serde(default)]
     pub by: Option<Text>,
     /// For faults that cut the network: `peers` cuts nodes off from each other, and clients still reach all of them;
     /// `clients` cuts clients off from the node; `both` does both. For `isolate`, `storage` cuts the node off from
     /// PostgreSQL or Consul. Defaults to `peers`.
-    #[serde(default)]
     #[schemars(extend("enum" = ["peers", "clients", "both", "storage"]))]
     pub between: Option<Text>,
     /// For faults that cut the network: `black-hole` drops all traffic silently, `reject` resets and refuses connections.
     /// Defaults to `black-hole`.
-    #[serde(default)]
     #[schemars(extend("enum" = ["black-hole", "reject"]))]
     pub how: Option<Text>,
     /// For faults that cut the network: the link flaps with this period, at least 2s. It is cut for half of each period and
     /// healed for the other half, until `heal_after`.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub flap: Option<Text>,
     /// For `degrade`: additional delay in each direction, at most 10s.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub delay: Option<Text>,
     /// For `degrade`: random variation of `delay`, up to this much more or less.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub spread: Option<Text>,
     /// For `degrade`: share of packets that are lost in each direction.
-    #[serde(default)]
     #[schemars(with = "Option<ShareText>")]
     pub loss: Option<Text>,
     /// For `degrade`: bandwidth of each link in each direction.
-    #[serde(default)]
     #[schemars(with = "Option<BandwidthText>")]
     pub bandwidth: Option<Text>,
     /// Time from the injection of the fault until it is healed. Without it, the nodes of `kill` and `stop` stay down for good.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub heal_after: Option<Text>,
     /// Delays the fault until the previous faults are over and the cluster is `whole` (every voter is healthy) or `led` (it
     /// has a leader). By default the fault does not wait.
-    #[serde(default)]
     #[schemars(extend("enum" = ["led", "whole"]))]
     pub when: Option<Text>,
     /// Total number of injections. Defaults to 1.
-    #[serde(default)]
     #[schemars(with = "Option<u8>", range(min = 1, max = 100))]
     pub times: Option<Text>,
     /// Time from the start of one injection to the start of the next; required when `times` is more than 1.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub every: Option<Text>,
     /// For `storm: leases`: all leases expire this long after the storm starts; without it they are revoked once all exist.
     /// For `expire`: the time to live that is tested, in whole seconds, at most 5m. A `renewed-token` may live three times
     /// as long, a `periodic-token` is renewed for three times as long, and credentials for a limited number of uses are used
     /// up within it.
-    #[serde(default)]
     #[schemars(with = "Option<DurationText>")]
     pub ttl: Option<Text>,
 }

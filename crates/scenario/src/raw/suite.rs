@@ -45,19 +45,16 @@ pub(crate) struct RawGroup {
     pub backends: Option<Spanned<Vec<Text>>>,
     /// Server as `product@version`, for scenarios that not every version supports. Defaults to the one that `--server`
     /// names.
-    #[serde(default)]
     #[schemars(with = "Option<VersionText>")]
     pub server: Option<Text>,
     /// Versions before and after the upgrade, for upgrade scenarios. Defaults to an upgrade from the previous known
     /// version to the one under test.
-    #[serde(default)]
     pub upgrades: Option<Spanned<Vec<Spanned<RawUpgradePair>>>>,
     /// Number of runs of each scenario; each run increases the seed by one. Defaults to 1.
-    #[serde(default)]
     #[schemars(with = "Option<u16>", range(min = 1, max = 100))]
     pub repeat: Option<Text>,
     /// How many of the group's runs each night has, in rotation. Defaults to all.
-    #[serde(default, alias = "a_night")]
+    #[serde(alias = "a_night")]
     #[schemars(with = "Option<u16>", range(min = 1, max = 1000))]
     pub per_night: Option<Text>,
 }
