@@ -12,6 +12,7 @@ mod fault;
 mod inheritance;
 pub mod input;
 mod link_quantity;
+mod names;
 mod node;
 mod plural;
 mod quantity;

@@ -1,5 +1,6 @@
 //! Requests that a policy must reject, and requests that it must allow: who asks for whose secrets, and how.
 
+use crate::names::names;
 use std::fmt;
 use std::str::FromStr;
 
@@ -32,43 +33,25 @@ pub enum Verb {
 }
 
 impl Verb {
-    pub const ALL: [Verb; 13] = [
-        Verb::Create,
-        Verb::Update,
-        Verb::Read,
-        Verb::List,
-        Verb::Patch,
-        Verb::ReadSubkeys,
-        Verb::ReadMetadata,
-        Verb::UpdateMetadata,
-        Verb::Delete,
-        Verb::Undelete,
-        Verb::DeleteVersions,
-        Verb::Destroy,
-        Verb::DeleteMetadata,
-    ];
+    names!(
+        Create = "create",
+        Update = "update",
+        Read = "read",
+        List = "list",
+        Patch = "patch",
+        ReadSubkeys = "read-subkeys",
+        ReadMetadata = "read-metadata",
+        UpdateMetadata = "update-metadata",
+        Delete = "delete",
+        Undelete = "undelete",
+        DeleteVersions = "delete-versions",
+        Destroy = "destroy",
+        DeleteMetadata = "delete-metadata"
+    );
 
     /// A tenant's application needs these verbs for its own secrets, whatever else the policy allows.
     pub fn is_indispensable(self) -> bool {
         matches!(self, Verb::Create | Verb::Update | Verb::Read)
-    }
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Verb::Create => "create",
-            Verb::Update => "update",
-            Verb::Read => "read",
-            Verb::List => "list",
-            Verb::Patch => "patch",
-            Verb::ReadSubkeys => "read-subkeys",
-            Verb::ReadMetadata => "read-metadata",
-            Verb::UpdateMetadata => "update-metadata",
-            Verb::Delete => "delete",
-            Verb::Undelete => "undelete",
-            Verb::DeleteVersions => "delete-versions",
-            Verb::Destroy => "destroy",
-            Verb::DeleteMetadata => "delete-metadata",
-        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! `run.json`: the settings of the run and the server under test. It is written before the cluster starts.
 
+use crate::names::names;
 use crate::{FaultKind, NodeId, Phase, Product, Scenario, Version};
 use serde::{Deserialize, Serialize};
 
@@ -204,16 +205,7 @@ pub enum NodeRoleFilter {
 }
 
 impl NodeRoleFilter {
-    pub const ALL: [NodeRoleFilter; 3] =
-        [NodeRoleFilter::Leader, NodeRoleFilter::Standby, NodeRoleFilter::Hit];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            NodeRoleFilter::Leader => "leader",
-            NodeRoleFilter::Standby => "standby",
-            NodeRoleFilter::Hit => "hit",
-        }
-    }
+    names!(Leader = "leader", Standby = "standby", Hit = "hit");
 }
 
 /// The names of the products in `--server` and in known findings.

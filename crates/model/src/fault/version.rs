@@ -1,5 +1,6 @@
 //! The two versions of an upgrade, and how a leader makes way for the second.
 
+use crate::names::names;
 use serde::{Deserialize, Serialize};
 
 /// One of the two versions of an upgrade, as `--from` and `--to` name them.
@@ -31,12 +32,5 @@ pub enum HandOver {
 }
 
 impl HandOver {
-    pub const ALL: [HandOver; 2] = [HandOver::Stop, HandOver::StepDown];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            HandOver::Stop => "stop",
-            HandOver::StepDown => "step-down",
-        }
-    }
+    names!(Stop = "stop", StepDown = "step-down");
 }

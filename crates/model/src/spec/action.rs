@@ -1,6 +1,7 @@
 //! Actions of an operator: requests, commands, snapshots and policies in the timeline. They are no faults:
 //! nothing has to heal, and the service must go on.
 
+use crate::names::names;
 use crate::{NodeId, Program, Span};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -72,14 +73,7 @@ pub enum Actor {
 }
 
 impl Actor {
-    pub const ALL: [Actor; 2] = [Actor::Tenant, Actor::Operator];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Actor::Tenant => "tenant",
-            Actor::Operator => "operator",
-        }
-    }
+    names!(Tenant = "tenant", Operator = "operator");
 }
 
 /// Who is queried. A role is resolved to a node at the moment of the request.
@@ -227,15 +221,7 @@ pub enum SettingsStep {
 }
 
 impl SettingsStep {
-    pub const ALL: [SettingsStep; 3] = [SettingsStep::Change, SettingsStep::Check, SettingsStep::Remove];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            SettingsStep::Change => "change",
-            SettingsStep::Check => "check",
-            SettingsStep::Remove => "remove",
-        }
-    }
+    names!(Change = "change", Check = "check", Remove = "remove");
 }
 
 #[cfg(test)]

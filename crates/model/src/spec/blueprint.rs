@@ -1,5 +1,6 @@
 //! A documented deployment: topology, seal, TLS, engines, policies, auth, audit, objectives.
 
+use crate::names::names;
 use crate::{AlertRule, Objective, Span};
 use serde::{Deserialize, Serialize};
 
@@ -49,16 +50,7 @@ pub enum SealKind {
 }
 
 impl SealKind {
-    pub const ALL: [SealKind; 4] = [SealKind::Shamir, SealKind::Transit, SealKind::AwsKms, SealKind::Static];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            SealKind::Shamir => "shamir",
-            SealKind::Transit => "transit",
-            SealKind::AwsKms => "awskms",
-            SealKind::Static => "static",
-        }
-    }
+    names!(Shamir = "shamir", Transit = "transit", AwsKms = "awskms", Static = "static");
 
     /// Whether a node unseals itself after a start. The keys from the initialisation are then recovery keys,
     /// which cannot unseal a node.
@@ -95,15 +87,9 @@ pub enum AuditKind {
 }
 
 impl AuditKind {
-    pub const ALL: [AuditKind; 2] = [AuditKind::File, AuditKind::Socket];
-
+    names!(
     /// The server's name for this kind.
-    pub fn name(self) -> &'static str {
-        match self {
-            AuditKind::File => "file",
-            AuditKind::Socket => "socket",
-        }
-    }
+File = "file", Socket = "socket");
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,5 +1,6 @@
 //! The phases of a run.
 
+use crate::names::names;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -14,17 +15,12 @@ pub enum Phase {
 }
 
 impl Phase {
-    pub const ALL: [Phase; 6] =
-        [Phase::Setup, Phase::WarmUp, Phase::Steady, Phase::Fault, Phase::Recovery, Phase::Collect];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Phase::Setup => "setup",
-            Phase::WarmUp => "warm-up",
-            Phase::Steady => "steady",
-            Phase::Fault => "fault",
-            Phase::Recovery => "recovery",
-            Phase::Collect => "collect",
-        }
-    }
+    names!(
+        Setup = "setup",
+        WarmUp = "warm-up",
+        Steady = "steady",
+        Fault = "fault",
+        Recovery = "recovery",
+        Collect = "collect"
+    );
 }

@@ -1,5 +1,6 @@
 //! Random faults: what may be drawn, how often, and with which probabilities.
 
+use crate::names::names;
 use crate::{
     Between, Cut, Disk, FaultKind, Impairment, LinkFault, ResourceFault, Shape, Span, Step, Target, When,
 };
@@ -40,14 +41,7 @@ pub enum Quorum {
 }
 
 impl Quorum {
-    pub const ALL: [Quorum; 2] = [Quorum::Keep, Quorum::MayBreak];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Quorum::Keep => "keep",
-            Quorum::MayBreak => "may-break",
-        }
-    }
+    names!(Keep = "keep", MayBreak = "may-break");
 
     /// What each fault waits for before it starts.
     pub fn when(self) -> When {

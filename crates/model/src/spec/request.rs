@@ -1,5 +1,6 @@
 //! What a line of the load says beyond [`Load`](crate::Load): the request of the workload `request`, and the size of values.
 
+use crate::names::names;
 use crate::{ByteCount, Span, Workload};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -60,18 +61,7 @@ pub enum Method {
 }
 
 impl Method {
-    pub const ALL: [Method; 6] = [Self::Get, Self::List, Self::Post, Self::Put, Self::Patch, Self::Delete];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Get => "GET",
-            Self::List => "LIST",
-            Self::Post => "POST",
-            Self::Put => "PUT",
-            Self::Patch => "PATCH",
-            Self::Delete => "DELETE",
-        }
-    }
+    names!(Get = "GET", List = "LIST", Post = "POST", Put = "PUT", Patch = "PATCH", Delete = "DELETE");
 
     pub fn reads(self) -> bool {
         matches!(self, Self::Get | Self::List)
@@ -105,15 +95,7 @@ pub enum Bearer {
 }
 
 impl Bearer {
-    pub const ALL: [Bearer; 3] = [Self::Tenant, Self::Operator, Self::Anonymous];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Tenant => "tenant",
-            Self::Operator => "operator",
-            Self::Anonymous => "anonymous",
-        }
-    }
+    names!(Tenant = "tenant", Operator = "operator", Anonymous = "anonymous");
 }
 
 /// What changes from one request to the next. `{mount}` and `{prefix}` do not, and are replaced before.

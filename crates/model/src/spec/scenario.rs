@@ -1,5 +1,6 @@
 //! A scenario after validation: every default is filled in, and targets are still roles.
 
+use crate::names::names;
 use crate::{
     Action, ActionKind, AlertWatch, Assertion, Blueprint, ByteCount, Deployment, FaultKind, LoadOptions,
     Objective, Program, RandomFaults, Rate, Replaced, RequestSpec, Route, Span, Step, Target, Workload,
@@ -278,14 +279,7 @@ pub enum Connections {
 }
 
 impl Connections {
-    pub const ALL: [Connections; 2] = [Connections::Kept, Connections::Fresh];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Connections::Kept => "kept",
-            Connections::Fresh => "fresh",
-        }
-    }
+    names!(Kept = "kept", Fresh = "fresh");
 
     fn are_kept(&self) -> bool {
         *self == Connections::Kept
@@ -353,14 +347,7 @@ pub enum RestoreInto {
 }
 
 impl RestoreInto {
-    pub const ALL: [RestoreInto; 2] = [RestoreInto::One, RestoreInto::All];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            RestoreInto::One => "one",
-            RestoreInto::All => "all",
-        }
-    }
+    names!(One = "one", All = "all");
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

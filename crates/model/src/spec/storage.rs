@@ -1,5 +1,6 @@
 //! Where a cluster keeps its data.
 
+use crate::names::names;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -14,16 +15,9 @@ pub enum Storage {
 }
 
 impl Storage {
-    pub const ALL: [Storage; 3] = [Storage::Raft, Storage::Postgresql, Storage::Consul];
-
+    names!(
     /// The name in scenarios and in a server's `storage` stanza.
-    pub fn name(self) -> &'static str {
-        match self {
-            Storage::Raft => "raft",
-            Storage::Postgresql => "postgresql",
-            Storage::Consul => "consul",
-        }
-    }
+Raft = "raft", Postgresql = "postgresql", Consul = "consul");
 
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|storage| storage.name() == name)

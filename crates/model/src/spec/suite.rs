@@ -1,5 +1,6 @@
 //! A suite: which scenarios run in a night, which of them take turns, and the results. It uses no clock.
 
+use crate::names::names;
 use crate::{Span, Verdict};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -57,14 +58,7 @@ pub enum SuiteBackend {
 }
 
 impl SuiteBackend {
-    pub const ALL: [SuiteBackend; 2] = [SuiteBackend::Process, SuiteBackend::Docker];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            SuiteBackend::Process => "process",
-            SuiteBackend::Docker => "docker",
-        }
-    }
+    names!(Process = "process", Docker = "docker");
 }
 
 /// The two versions of an upgrade, each as `product@version`.
