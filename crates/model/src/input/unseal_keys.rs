@@ -57,10 +57,7 @@ fn any_keys_of(text: &str) -> Result<Vec<String>, LineError> {
 }
 
 fn keys_of(text: &str) -> Result<Vec<String>, LineError> {
-    let found = match is_structured(text) {
-        true => from_answer(text)?,
-        false => from_lines(text)?,
-    };
+    let found = if is_structured(text) { from_answer(text)? } else { from_lines(text)? };
     let mut keys: Vec<String> = Vec::new();
     for key in found.into_iter().map(|bytes| STANDARD.encode(bytes)) {
         // The same key in hexadecimal digits and in base64 counts once.
@@ -130,10 +127,7 @@ fn from_lines(text: &str) -> Result<Vec<Vec<u8>>, LineError> {
             None => return Err((number, no_key(&words.join(" ")))),
         }
     }
-    match keys.is_empty() {
-        true => Err((0, none(has_recovery))),
-        false => Ok(keys),
-    }
+    if keys.is_empty() { Err((0, none(has_recovery))) } else { Ok(keys) }
 }
 
 /// `Unseal Key 1: …`, or `UNSEAL_KEY_1=…` as in a shell. A `=` at the end of base64 separates no name.
