@@ -88,8 +88,9 @@ pub enum AuditKind {
 
 impl AuditKind {
     names!(
-    /// The server's name for this kind.
-File = "file", Socket = "socket");
+        /// The server's name for this kind.
+        File = "file", Socket = "socket"
+    );
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
