@@ -38,7 +38,7 @@ fn run_job() -> Result<Exit> {
     let read = io::stdin().read_line(&mut line);
     read.context("the sandbox got no job")?;
     // The parser's message may quote the keys.
-    let job: Job = serde_json::from_str(&line).map_err(|_| NO_JOB)?;
+    let job: Job = serde_json::from_slice(line.as_bytes()).map_err(|_| NO_JOB)?;
     drop(line);
     let (sandbox, stop) = (Sandbox::set_up(job)?, Stop::default());
     listen(stop.clone());

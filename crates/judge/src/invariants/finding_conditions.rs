@@ -32,7 +32,7 @@ impl Occasion {
             after_ms: Option<f64>,
             t_ms: Option<f64>,
         }
-        let line: Line = serde_json::from_str(line).ok()?;
+        let line: Line = serde_json::from_slice(line.as_bytes()).ok()?;
         let to_ms = line.done_us.map(|us| us / 1e3).or(line.after_ms).or(line.t_ms)?;
         let from_ms = line.sent_us.map(|us| us / 1e3).or(line.sent_ms).unwrap_or(to_ms);
         Some(Self { node: line.node, from_ms, to_ms })

@@ -106,16 +106,17 @@ fn is_excused(faults: &Spans<&FaultFact>, op: &Request) -> bool {
 fn is_certain(facts: &Facts, violation: &Violation) -> bool {
     let is = |code: Code| violation.code() == Some(code.name());
     let shows_it = |line: &String| {
-        if let Ok(op) = serde_json::from_str::<Operation>(line) {
+        if let Ok(op) = serde_json::from_slice::<Operation>(line.as_bytes()) {
             return Shape::from_operation(&op).needs_no_slowness();
         }
-        if let Ok(WrongSetting { node, t_ms, .. }) = serde_json::from_str(line) {
+        if let Ok(WrongSetting { node, t_ms, .. }) = serde_json::from_slice(line.as_bytes()) {
             // A leader is never behind.
             let leads =
                 facts.roles.iter().any(|track| track.node == node && track.at(t_ms) == Some(Role::Active));
             return leads || is(Code::SettingLost);
         }
-        let Ok(Entry { event: Event::NodeAnswered(response), .. }) = serde_json::from_str(line) else {
+        let Ok(Entry { event: Event::NodeAnswered(response), .. }) = serde_json::from_slice(line.as_bytes())
+        else {
             return false;
         };
         let certain = if is(Code::ExpectationNoLongerMet) { 200..500 } else { 300..400 };

@@ -122,7 +122,7 @@ async fn write_commands(mut queued: UnboundedReceiver<Option<PodCommand>>, mut i
 }
 
 async fn next_report(reports: &mut Lines<BufReader<ChildStdout>>) -> Option<PodReport> {
-    serde_json::from_str(&reports.next_line().await.ok()??).ok()
+    serde_json::from_slice(reports.next_line().await.ok()??.as_bytes()).ok()
 }
 
 async fn dispatch(mut reports: Lines<BufReader<ChildStdout>>, slots: Arc<Mutex<Slots>>, log: PathBuf) {

@@ -246,7 +246,7 @@ fn context_around(cluster: Arc<Obedient>, folder: &Path) -> FaultContext {
 /// The entries of the journal in this folder.
 pub fn journal(folder: &tempfile::TempDir) -> Vec<Entry> {
     let text = std::fs::read_to_string(folder.path().join("journal.jsonl")).unwrap();
-    text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+    text.lines().map(|line| serde_json::from_slice(line.as_bytes()).unwrap()).collect()
 }
 
 /// Reports this role for a node every 5 ms from now on.

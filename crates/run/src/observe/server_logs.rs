@@ -79,7 +79,8 @@ mod tests {
             let broke_down = look_through_logs(&remains, started_at, &journal).await.unwrap();
             let text = std::fs::read_to_string(&path).unwrap();
             std::fs::remove_file(path).unwrap();
-            let events = text.lines().map(|line| serde_json::from_str::<Entry>(line).unwrap().event);
+            let events =
+                text.lines().map(|line| serde_json::from_slice::<Entry>(line.as_bytes()).unwrap().event);
             (broke_down, events.collect::<Vec<_>>())
         };
         let (broke_down, events) = scan(vec![node("n1", Some(&old)), node("n2", None)]).await;

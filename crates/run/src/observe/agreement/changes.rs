@@ -108,7 +108,8 @@ mod tests {
         before.journal_changes(&after, &journal);
         drop(journal);
         let text = std::fs::read_to_string(&path).unwrap();
-        let entry: vaultquake_model::Entry = serde_json::from_str(text.lines().last().unwrap()).unwrap();
+        let entry: vaultquake_model::Entry =
+            serde_json::from_slice(text.lines().last().unwrap().as_bytes()).unwrap();
         let Event::ConfigurationCompared { compared, changes } = entry.event else { panic!("{text}") };
         assert_eq!(compared, 5);
         let found: Vec<_> =

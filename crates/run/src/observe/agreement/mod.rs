@@ -311,7 +311,8 @@ mod tests {
         let nodes: Vec<_> = (1..).zip(&servers).map(node).collect();
         compare_nodes(&nodes, "token", listed, &journal).await.unwrap();
         let text = std::fs::read_to_string(&path).unwrap();
-        let entry: vaultquake_model::Entry = serde_json::from_str(text.lines().last().unwrap()).unwrap();
+        let entry: vaultquake_model::Entry =
+            serde_json::from_slice(text.lines().last().unwrap().as_bytes()).unwrap();
         match entry.event {
             Event::NodesCompared { compared, settled_late, left_out, differences, details } => {
                 Compared { compared, settled_late, left_out, differences, details }

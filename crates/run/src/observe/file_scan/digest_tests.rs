@@ -75,7 +75,7 @@ impl Simulation {
 
     fn events(folder: &tempfile::TempDir) -> Vec<Event> {
         let text = fs::read_to_string(folder.path().join("journal.jsonl")).unwrap();
-        text.lines().map(|line| serde_json::from_str::<Entry>(line).unwrap().event).collect()
+        text.lines().map(|line| serde_json::from_slice::<Entry>(line.as_bytes()).unwrap().event).collect()
     }
 
     fn finish(self) -> (AuditRead, PlaintextSearch) {
