@@ -124,14 +124,12 @@ fn report_result(
     tries: u32,
 ) -> Exit {
     let Some(smallest) = &shrunk.smallest else {
-        let why = match shrunk.finished {
-            true => format!(
+        let why = if shrunk.finished {
+            format!(
                 "the failure did not occur again in {tries} runs: it is rare, or the faults do not cause it"
-            ),
-            false => format!(
-                "the search was stopped after {} runs, before the failure occurred again",
-                shrunk.runs
-            ),
+            )
+        } else {
+            format!("the search was stopped after {} runs, before the failure occurred again", shrunk.runs)
         };
         errln!("vaultquake: {why}");
         return Exit::Inconclusive;

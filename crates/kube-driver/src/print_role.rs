@@ -36,12 +36,11 @@ fn text(
     features: &KubeFeatures,
 ) -> Result<String, KubeFailure> {
     let usage = |why: String| (Exit::Usage, why);
-    let planned = match scenarios.is_empty() {
-        true => Vec::new(),
-        false => {
-            let paths = find_named(scenarios).map_err(|errors| usage(errors.to_string()))?;
-            load_scenarios(&paths, None).map_err(|errors| usage(errors.into()))?
-        }
+    let planned = if scenarios.is_empty() {
+        Vec::new()
+    } else {
+        let paths = find_named(scenarios).map_err(|errors| usage(errors.to_string()))?;
+        load_scenarios(&paths, None).map_err(|errors| usage(errors.into()))?
     };
     let mut actions = required_api_actions(&planned, features);
     if !nodes.is_empty() {

@@ -241,11 +241,10 @@ fn clients(probes: &Probes) -> Diagnosis {
         format!("the server's own command line is available; {}", seen.collect::<Vec<_>>().join("; "));
     let lacking: Vec<String> =
         probes.clients.iter().filter(|(_, seen)| seen.is_err()).map(|(client, _)| way_to(client)).collect();
-    match lacking.is_empty() {
-        true => works(NAME, detail),
-        false => {
-            missing(NAME, detail + ". Scenarios that need a missing client are skipped", lacking.join("; "))
-        }
+    if lacking.is_empty() {
+        works(NAME, detail)
+    } else {
+        missing(NAME, detail + ". Scenarios that need a missing client are skipped", lacking.join("; "))
     }
 }
 

@@ -68,10 +68,8 @@ fn planned(
     bytes: u64,
     config: Option<&ServerConfig>,
 ) -> Result<LoadedScenario, CommandError> {
-    let name = match from.server.product == to.server.product {
-        true => "upgrade/rolling",
-        false => "migration/nodes-in-turn",
-    };
+    let name =
+        if from.server.product == to.server.product { "upgrade/rolling" } else { "migration/nodes-in-turn" };
     let paths = find_named(&[name.into()]).map_err(CommandError::setup)?;
     let mut planned = load_scenarios(&paths, None).map_err(CommandError::setup)?.remove(0);
     let used = planned.use_config(config).and_then(|()| fit_config_to_copy(&mut planned.scenario));

@@ -116,10 +116,7 @@ fn values(runs: &[PastRun]) -> BTreeMap<&str, Values<'_>> {
             counting: Vec::new(),
             not_counted: 0,
         });
-        match counts {
-            true => of.counting.push(value),
-            false => of.not_counted += 1,
-        }
+        if counts { of.counting.push(value) } else { of.not_counted += 1 }
     }
     values
 }

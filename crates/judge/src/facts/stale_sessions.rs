@@ -189,10 +189,7 @@ impl Staleness {
 
     /// `forwarded` says whether standbys forwarded the reads, so that the leader served them after all.
     pub fn in_words(&self, forwarded: bool) -> String {
-        let forwarded = match forwarded {
-            true => "; followers forwarded them, so the leader answered",
-            false => "",
-        };
+        let forwarded = if forwarded { "; followers forwarded them, so the leader answered" } else { "" };
         let ages = &self.ages;
         if ages.count() == 0 {
             let reads = self.reads;

@@ -21,12 +21,11 @@ pub fn check(facts: &Facts) -> Checked {
     };
     let mut doubts = audit_doubts(facts, read);
     let checked = read.acknowledged.saturating_sub(read.unjoinable);
-    let missing: Vec<Violation> = match doubts.is_empty() {
-        true => {
-            let places = places(facts, read);
-            read.missing.iter().map(|missing| describe(facts, &places, missing)).collect()
-        }
-        false => Vec::new(),
+    let missing: Vec<Violation> = if doubts.is_empty() {
+        let places = places(facts, read);
+        read.missing.iter().map(|missing| describe(facts, &places, missing)).collect()
+    } else {
+        Vec::new()
     };
     if read.missing_total > 0 && missing.is_empty() {
         doubts.insert(0, format!("{} acknowledged requests were not found", read.missing_total));

@@ -64,11 +64,10 @@ pub fn backups(facts: &Facts, bound: Bound) -> Judged {
             .doubted(format!("{unlisted} secrets in plaintext are not listed, and may be in a snapshot"))
             .into();
     }
-    match hits > 0 || place.control_found {
-        true => figure.into(),
-        false => figure
-            .doubted("the search of the snapshot did not find known text that must be there".into())
-            .into(),
+    if hits > 0 || place.control_found {
+        figure.into()
+    } else {
+        figure.doubted("the search of the snapshot did not find known text that must be there".into()).into()
     }
 }
 

@@ -162,10 +162,7 @@ async fn wait_until_active(client: &Client) -> Result<(), BootstrapError> {
         let leader = client.get("sys/leader").await.map_err(|error| error.to_string())?;
         // While it starts, it names itself as the leader but does not serve yet.
         client.get("sys/health").await.map_err(|error| error.to_string())?;
-        match leader.body["is_self"] == true {
-            true => Ok(()),
-            false => Err("it is a standby".to_owned()),
-        }
+        if leader.body["is_self"] == true { Ok(()) } else { Err("it is a standby".to_owned()) }
     })
     .await?;
     Ok(())

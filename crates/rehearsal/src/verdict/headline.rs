@@ -7,11 +7,10 @@ use vaultquake_model::{
 
 pub(super) fn headline(report: &RehearsalReport) -> String {
     let copy = &report.copy;
-    let versions = match copy.from.product == copy.to.product {
-        true => format!("{} {} to {}", copy.to.product, copy.from.version, copy.to.version),
-        false => {
-            format!("{} {} to {} {}", copy.from.product, copy.from.version, copy.to.product, copy.to.version)
-        }
+    let versions = if copy.from.product == copy.to.product {
+        format!("{} {} to {}", copy.to.product, copy.from.version, copy.to.version)
+    } else {
+        format!("{} {} to {} {}", copy.from.product, copy.from.version, copy.to.product, copy.to.version)
     };
     let step = match report.rehearsed {
         Rehearsed::Upgrade => format!("the upgrade from {versions}"),

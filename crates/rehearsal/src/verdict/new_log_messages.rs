@@ -30,10 +30,7 @@ pub(super) fn new(facts: &CopyFacts, names: &Names) -> (Vec<LogRow>, u64) {
             }
             let row = rows.entry(key(group)).or_insert_with(|| LogRow {
                 level: group.level,
-                message: match names.are_hidden() {
-                    true => names.text(&group.message),
-                    false => group.example.clone(),
-                },
+                message: if names.are_hidden() { names.text(&group.message) } else { group.example.clone() },
                 times: 0,
                 nodes: Vec::new(),
                 effect,

@@ -49,10 +49,8 @@ fn not_tested(report: &UpgradeReport) -> Topic {
             _ => part.used_by.join(", "),
         };
         // The name of a part says enough beside the introduction.
-        let what = match part.used_by.is_empty() {
-            true => format!("{}. {}", part.what, part.why),
-            false => part.what.clone(),
-        };
+        let what =
+            if part.used_by.is_empty() { format!("{}. {}", part.what, part.why) } else { part.what.clone() };
         vec![what, used_by, part.advice.clone()]
     };
     let intro = "The copy had no network, so that it could not touch production. The following parts can fail although \

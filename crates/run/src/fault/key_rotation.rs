@@ -29,12 +29,11 @@ const HEARD_WITHIN: Duration = Duration::from_secs(10);
 const SEALED_WITHIN: Duration = Duration::from_secs(30);
 
 fn unless_refused(response: Response, node: &NodeId, path: &str) -> Result<Response, FaultError> {
-    match response.is_success() {
-        true => Ok(response),
-        false => {
-            let why = format!("{node} answered {} to {path}: {}", response.status, response.errors());
-            Err(FaultError::Failed(why))
-        }
+    if response.is_success() {
+        Ok(response)
+    } else {
+        let why = format!("{node} answered {} to {path}: {}", response.status, response.errors());
+        Err(FaultError::Failed(why))
     }
 }
 

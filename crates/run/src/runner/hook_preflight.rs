@@ -249,10 +249,7 @@ impl HookPreflight<'_> {
     /// Heals the follower as the watchdog would do it, and waits until the cluster is healthy.
     async fn bring_back(&self, id: &NodeId) -> Result<()> {
         let undone = undo(self.folder, &mut |_| {}).await;
-        match undone.trouble.is_empty() {
-            true => self.serves(id).await,
-            false => Err(undone.trouble.join("; ").into()),
-        }
+        if undone.trouble.is_empty() { self.serves(id).await } else { Err(undone.trouble.join("; ").into()) }
     }
 
     async fn serves(&self, id: &NodeId) -> Result<()> {

@@ -104,11 +104,10 @@ pub fn check(facts: &Facts) -> Checked {
 fn removed_early(lease: &Lease, gone_ms: f64, entry: &Entry) -> Option<Violation> {
     let early_ms = lease.certain_until_ms() - gone_ms;
     let ran_out = lease.renewed_at_the_end_of_ms().is_some_and(|end_ms| gone_ms >= end_ms);
-    let (code, after) = match ran_out {
-        true => {
-            (Code::DatabaseUserRemovedAfterLateRenewal, ", after a renewal that was granted as it ran out")
-        }
-        false => (Code::DatabaseUserRemovedEarly, ""),
+    let (code, after) = if ran_out {
+        (Code::DatabaseUserRemovedAfterLateRenewal, ", after a renewal that was granted as it ran out")
+    } else {
+        (Code::DatabaseUserRemovedEarly, "")
     };
     let summary =
         format!("the database user of {} was removed {early_ms:.0} ms before its time{after}", lease.subject);
@@ -163,10 +162,8 @@ fn check_lease(lease: &Lease, watch: &Watch, grace: &Grace, tally: &mut Tally) -
         EndReason::Unclear => tally.ended_somehow += 1,
     }
     let late_ms = (alive_ms - end_ms).max(0.0);
-    let worst = match grace.is_undisturbed(end_ms) {
-        true => &mut tally.late_ms,
-        false => &mut tally.late_after_disruption_ms,
-    };
+    let worst =
+        if grace.is_undisturbed(end_ms) { &mut tally.late_ms } else { &mut tally.late_after_disruption_ms };
     *worst = worst.max(late_ms);
     violations
 }
@@ -316,10 +313,8 @@ fn note(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tall
         .filter_map(|op| op.node.as_ref().map(|node| node.as_str()))
         .collect();
     let revokers: Vec<&str> = revokers.into_iter().collect();
-    let through = match revokers.is_empty() {
-        true => String::new(),
-        false => format!(" through {}", revokers.join(", ")),
-    };
+    let through =
+        if revokers.is_empty() { String::new() } else { format!(" through {}", revokers.join(", ")) };
     let mut note = format!(
         "{} leases: {} expired, {} were revoked{through}, {renewed} renewals; {} logins with them succeeded",
         leases.len(),

@@ -60,9 +60,8 @@ fn a_stop_is_a_notice_only_where_a_supervisor_does_it() {
 fn failures_and_stalls_before_the_leader_stops_count() {
     let fails = |t_ms| in_the_election(t_ms) || (15e3..27e3).contains(&t_ms);
     check(evicted(failing(fails)), MTTR, Fail, Some(14.552), "without 17.9 s");
-    let stalls = |t_ms: f64| match (15e3..27e3).contains(&t_ms) {
-        true => Response::ok(27e3 - t_ms),
-        false => failing(in_the_election)(t_ms),
+    let stalls = |t_ms: f64| {
+        if (15e3..27e3).contains(&t_ms) { Response::ok(27e3 - t_ms) } else { failing(in_the_election)(t_ms) }
     };
     check(evicted(stalls), MTTR, Fail, Some(14.452), "still acknowledged");
 }

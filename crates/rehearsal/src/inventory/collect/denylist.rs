@@ -63,10 +63,8 @@ const PARTS: [(&str, &str); 32] = [
 
 /// Why the paths of a template are skipped.
 pub(super) fn skip_reason(template: &str, mounts: &[Resource]) -> Option<&'static str> {
-    let is_there = |part: &str| match part.starts_with('/') {
-        true => template.contains(part),
-        false => template.starts_with(part),
-    };
+    let is_there =
+        |part: &str| if part.starts_with('/') { template.contains(part) } else { template.starts_with(part) };
     if let Some((_, why)) = PARTS.iter().find(|(part, _)| is_there(part)) {
         return Some(why);
     }

@@ -82,9 +82,8 @@ impl Change {
         }
         let values = for_each(&touched.entries, async |entry| {
             let is_read = reader.removed_with(entry).is_none();
-            let read = async |side: usize| match is_read && entry.exists[side] {
-                true => raw(reader.servers[side], &entry.key).await,
-                false => None,
+            let read = async |side: usize| {
+                if is_read && entry.exists[side] { raw(reader.servers[side], &entry.key).await } else { None }
             };
             [read(0).await, read(1).await]
         });

@@ -68,11 +68,10 @@ pub(super) fn check_ttl(scenario: &Scenario) -> Result<(), RunError> {
 }
 
 fn check_life(scenario: &Scenario, expires: Option<Timestamp>) -> Result<(), RunError> {
-    match expires.is_some_and(|expires| expires < Timestamp::now() + longest(scenario)) {
-        true => Err(RunError::SetUp(
-            "the leases of `fill` would expire during the run: raise its `ttl`".to_owned(),
-        )),
-        false => Ok(()),
+    if expires.is_some_and(|expires| expires < Timestamp::now() + longest(scenario)) {
+        Err(RunError::SetUp("the leases of `fill` would expire during the run: raise its `ttl`".to_owned()))
+    } else {
+        Ok(())
     }
 }
 
