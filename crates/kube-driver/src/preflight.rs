@@ -12,9 +12,8 @@ use vaultquake_client::{
     ConnectProblem, Endpoint, HandshakeOutcome, TlsMaterial, TlsSettings, TlsVersions, diagnose,
     tls_handshake,
 };
-use vaultquake_model::AttachSource;
-use vaultquake_model::bail;
 use vaultquake_model::error::{Error, Result};
+use vaultquake_model::{AttachSource, bail};
 
 /// Enough for two lost packets, while a network plugin learns of a new pod.
 const CONNECTED_WITHIN: Duration = Duration::from_secs(4);

@@ -151,10 +151,9 @@ fn not_served_again(facts: &Facts, fault: &FaultFact) -> Vec<String> {
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
-    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Event, Outcome};
+    use vaultquake_model::{Event, Operation, Outcome};
 
     /// n2 has an expired certificate from 12 s to 22 s. Reads use new connections, and writes go through n1 over an
     /// open one.

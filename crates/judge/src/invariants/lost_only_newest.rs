@@ -92,10 +92,9 @@ fn describe_losses(lost: &[(KeyOp, &FaultFact)]) -> String {
 mod tests {
     use super::*;
     use crate::invariants::testing::verdict;
-    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Event, NodeId};
+    use vaultquake_model::{Event, NodeId, Operation};
 
     /// Ten writes a second, each acknowledged after 2 ms. `nodes` are lost at 5 s, and the repair starts at 15 s.
     fn lost_run(nodes: &[&str]) -> SavedRun {

@@ -315,10 +315,9 @@ fn versions_through_the_leader(facts: &Facts, rotations: &Rotations, wrong: &mut
 mod tests {
     use super::*;
     use crate::invariants::testing::{run_of, sealed, unsealed, verdict, via};
-    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::node;
-    use vaultquake_model::{Entry, ErrorKind};
+    use vaultquake_model::{Entry, ErrorKind, Operation};
 
     /// Ciphertexts 0 to 29 with version 1 of the key, one every 10 ms. At the end all nodes decrypt them.
     fn run(more: Vec<Operation>) -> SavedRun {

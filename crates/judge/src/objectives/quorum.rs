@@ -56,10 +56,9 @@ fn figure(facts: &Facts, cut: &FaultFact, bound: &Bound) -> Option<Measurement> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Outcome, Verdict};
+    use vaultquake_model::{Operation, Outcome, Verdict};
 
     fn judged(run: &SavedRun) -> (Verdict, Option<f64>, String) {
         let figure = judge(&Facts::of(run), ">= 2".parse().unwrap()).figure;

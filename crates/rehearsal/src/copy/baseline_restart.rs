@@ -4,8 +4,7 @@ use super::peak_memory::peak_bytes;
 use super::restore::OPENS_WITHIN;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
-use vaultquake_cluster::backend::active_node;
-use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node, Signal};
+use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node, Signal, active_node};
 use vaultquake_cluster::bootstrap::{BootstrapError, unseal, wait_for_redundancy};
 use vaultquake_model::{CopyStage, CopyStep};
 

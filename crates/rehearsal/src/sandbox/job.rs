@@ -5,8 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::sandbox::SealPlan;
 use vaultquake_cluster::services::Installation;
-use vaultquake_model::Product;
-use vaultquake_model::{Acceptance, CopyServer, KnownFinding, Scenario, Server, SnapshotFacts};
+use vaultquake_model::{Acceptance, CopyServer, KnownFinding, Product, Scenario, Server, SnapshotFacts};
 
 /// Has no `Debug`, because it contains the keys. All paths are absolute.
 #[derive(Serialize, Deserialize)]

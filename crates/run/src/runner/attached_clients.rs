@@ -7,8 +7,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::bootstrap::{Identities, Logins, Progress};
-use vaultquake_model::Product;
-use vaultquake_model::{FaultKind, Scenario, Workload};
+use vaultquake_model::{FaultKind, Product, Scenario, Workload};
 
 /// Chooses as whom the tenants log in, and says what that costs. OpenBao counts no clients, so nothing stays there.
 pub(super) async fn choose_logins(

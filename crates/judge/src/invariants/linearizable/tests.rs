@@ -8,9 +8,8 @@ use crate::invariants::testing::*;
 use proptest::prelude::*;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
-use vaultquake_model::Operation;
 use vaultquake_model::record::SavedRun;
-use vaultquake_model::{Event, Outcome, Workload};
+use vaultquake_model::{Event, Operation, Outcome, Workload};
 
 fn verdict(run: &SavedRun) -> (Verdict, Checked) {
     let found = check(&Facts::of(run));

@@ -20,9 +20,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
-use vaultquake_cluster::backend::active_node;
 use vaultquake_cluster::backend::process::{ProcessCluster, StartGuard};
-use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node};
+use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node, active_node};
 use vaultquake_cluster::bootstrap::{
     BootstrapError, Formed, Progress, find_ours, join_within, remove, wait_for_redundancy,
 };

@@ -18,10 +18,9 @@ use reqwest::Method;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
-use vaultquake_model::Product;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    INVENTORY_VERSION, Inventory, KeyShares, NotAsked, NotRead, Resource, ResourceKind, ThingState,
+    INVENTORY_VERSION, Inventory, KeyShares, NotAsked, NotRead, Product, Resource, ResourceKind, ThingState,
 };
 
 /// How much may be read.

@@ -6,9 +6,8 @@ use reqwest::Method;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, Response};
-use vaultquake_model::ThingState;
-use vaultquake_model::bail;
 use vaultquake_model::error::Result;
+use vaultquake_model::{ThingState, bail};
 
 const AGAIN_AFTER: Duration = Duration::from_millis(500);
 
