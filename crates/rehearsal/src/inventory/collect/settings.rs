@@ -123,11 +123,10 @@ fn thing(reader: &NamespaceReader<'_>, mounts: &[Resource], path: &str, data: &V
     })
 }
 
-/// Counts equal reasons. Each line is `template: reason`.
-fn summed(left_out: &[String]) -> Vec<NotAsked> {
+/// Counts equal reasons.
+fn summed(left_out: &[(String, String)]) -> Vec<NotAsked> {
     let mut reasons: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
-    for line in left_out {
-        let (template, why) = line.rsplit_once(": ").unwrap_or((line, "not needed"));
+    for (template, why) in left_out {
         reasons.entry(why).or_insert((0, template)).0 += 1;
     }
     let summary = |(why, (count, template)): (&str, (u64, &str))| NotAsked {

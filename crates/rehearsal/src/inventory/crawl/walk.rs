@@ -21,7 +21,7 @@ pub struct Walked {
     /// The paths below `/v1/`, with their queries.
     pub paths: Vec<String>,
     /// The paths of the description that were not requested, each with the reason.
-    pub left_out: Vec<String>,
+    pub left_out: Vec<(String, String)>,
     pub cuts: Vec<CutList>,
 }
 
@@ -89,7 +89,7 @@ pub async fn walk(client: &Client, wanted: fn(&str) -> bool) -> Result<Walked, C
     let mut walked = walk_within(client, &everything, wanted).await?;
     if walked.paths.len() > PATHS_MAX {
         let further = walked.paths.len() - PATHS_MAX;
-        walked.left_out.push(format!("{further} paths: only {PATHS_MAX} are compared"));
+        walked.left_out.push((format!("{further} paths"), format!("only {PATHS_MAX} are compared")));
         walked.paths = fair_share(walked.paths, PATHS_MAX);
     }
     Ok(walked)
@@ -127,14 +127,14 @@ pub async fn walk_within(
         let template = template.trim_start_matches('/').trim_end_matches('/');
         let Some(get) = &path.get else { continue };
         if let Some(why) = left_out(template).or_else(|| (scope.left_out)(template)) {
-            skipped.push(format!("{template}: {why}"));
+            skipped.push((template.to_owned(), why.to_owned()));
             continue;
         }
         let lists = get.parameters.iter().any(|parameter| parameter.name == "list");
         let reads = get.reads();
         let (concrete, further) = walk.expand(template, (scope.names_max)(template)).await;
         if further > 0 {
-            skipped.push(format!("{template}: {further} further names"));
+            skipped.push((template.to_owned(), format!("{further} further names")));
         }
         for concrete in concrete {
             if lists {
