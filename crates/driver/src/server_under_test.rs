@@ -91,19 +91,18 @@ pub fn resolve_server(
             let remarks = connection_remarks(&reached.collect::<Vec<_>>());
             // Without a file, the variables were named already.
             remarks.iter().filter(|_| path.is_some()).for_each(|remark| progress(remark));
-            Ok(ServerUnderTest {
-                backend: BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None },
-                server,
-                upgraded_to: None,
-                overrides: shared.into_iter().chain(remarks).chain(args.kube.remarks.clone()).collect(),
-                postgres: None,
-                program: None,
-            })
+            let backend = BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None };
+            let overrides = shared.into_iter().chain(remarks).chain(args.kube.remarks.clone()).collect();
+            Ok(ServerUnderTest::new(backend, server, overrides, None))
         }
     }
 }
 
 impl ServerUnderTest {
+    fn new(backend: BackendChoice, server: Server, overrides: Vec<String>, program: Option<PathBuf>) -> Self {
+        Self { backend, server, upgraded_to: None, overrides, postgres: None, program }
+    }
+
     /// Finds or downloads the database that some scenarios use. On an error, they are skipped or the command exits.
     pub fn find_postgres(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), CommandError> {
         if let BackendChoice::Attach { file, .. } = &self.backend {
@@ -134,14 +133,8 @@ pub(super) fn as_process(
     let server = server_binary(choice, progress)?;
     let overrides = unofficial(&server).into_iter().collect();
     let about = Server { product: server.product.to_string(), version: server.version };
-    Ok(ServerUnderTest {
-        program: Some(server.path.clone()),
-        backend: BackendChoice::Process { binary: server.path, upgrade_to: None },
-        server: about,
-        upgraded_to: None,
-        overrides,
-        postgres: None,
-    })
+    let backend = BackendChoice::Process { binary: server.path.clone(), upgrade_to: None };
+    Ok(ServerUnderTest::new(backend, about, overrides, Some(server.path)))
 }
 
 pub(super) fn in_containers(
@@ -165,14 +158,7 @@ pub(super) fn in_containers(
     // By its id: the name may refer to another image before the last run starts.
     let (id, here) = (image.image.id, program.clone());
     let backend = BackendChoice::Docker { image: id, program: image.program, upgrade_to: None, here };
-    Ok(ServerUnderTest {
-        backend,
-        server: image.server,
-        upgraded_to: None,
-        overrides,
-        postgres: None,
-        program,
-    })
+    Ok(ServerUnderTest::new(backend, image.server, overrides, program))
 }
 
 /// Reports must say that the binary is not the official build.

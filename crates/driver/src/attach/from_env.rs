@@ -69,15 +69,7 @@ async fn described(
 }
 
 fn measured(found: DiscoveredNode) -> AttachNode {
-    AttachNode {
-        id: NodeId(found.id),
-        api_addr: found.api_addr,
-        tls_server_name: None,
-        hooks: Default::default(),
-        audit_file: None,
-        log_file: None,
-        data_dir: None,
-    }
+    AttachNode { id: NodeId(found.id), api_addr: found.api_addr, ..AttachNode::default() }
 }
 
 #[cfg(test)]

@@ -23,11 +23,10 @@ pub fn attach_file(blueprint: &Blueprint, nodes: &[ComposeNode], out: &Path, clu
         AttachNode {
             id: NodeId::new(&node.id),
             api_addr: format!("{}://127.0.0.1:{}", scheme(blueprint), node.host_port),
-            tls_server_name: None,
             hooks: hooks(&node.container),
             audit_file: blueprint.audit_files().next().map(|device| home.join(audit_file(device))),
-            log_file: None,
             data_dir: Some(home.join("data")),
+            ..AttachNode::default()
         }
     };
     AttachFile {

@@ -36,8 +36,7 @@ pub async fn bootstrap(
     out: &Path,
     progress: &dyn Progress,
 ) -> Result<Bootstrapped, ComposeError> {
-    let io = |what, path: &Path, source| ComposeError::Io { what, path: path.to_owned(), source };
-    let out = std::path::absolute(out).map_err(|error| io("cannot find", out, error))?;
+    let out = std::path::absolute(out).map_err(ComposeError::io("cannot find", out))?;
     let compose = out.join(COMPOSE_FILE);
     if !compose.is_file() {
         return Err(ComposeError::NotWritten { path: compose, blueprint: blueprint.name.clone(), out });

@@ -85,14 +85,17 @@ pub fn write_cluster_at(
     if compose.exists() {
         return Err(ComposeError::Taken(compose));
     }
-    let io = |what, path: &Path, source| ComposeError::Io { what, path: path.to_owned(), source };
     let make = |path: &Path| {
-        DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(|e| io("cannot create", path, e))
+        DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(path)
+            .map_err(ComposeError::io("cannot create", path))
     };
     make(out)?;
     let tls = out.join("tls");
     let ca = match blueprint.tls.enabled {
-        true => Some(RunCa::create(&tls).map_err(|error| io("cannot write certificates to", &tls, error))?),
+        true => Some(RunCa::create(&tls).map_err(ComposeError::io("cannot write certificates to", &tls))?),
         false => None,
     };
     for node in nodes_of(blueprint, first_port) {
@@ -103,7 +106,7 @@ pub fn write_cluster_at(
         if let Some(ca) = &ca {
             // The certificate names the node by its id. Clients on this machine reach its published port on loopback.
             ca.issue(&node.id, Ipv4Addr::LOCALHOST.into())
-                .map_err(|error| io("cannot write certificates to", &tls, error))?;
+                .map_err(ComposeError::io("cannot write certificates to", &tls))?;
         }
         // Paths inside the container.
         let certificate = ca.is_some().then(|| NodeCertificate {
@@ -128,15 +131,15 @@ pub fn write_cluster_at(
         let config =
             node_config::render(node_config::ServerSettings { blueprint, tuning, deployment }, &plan);
         let path = folder.join("server.hcl");
-        fs::write(&path, config).map_err(|error| io("cannot write", &path, error))?;
+        fs::write(&path, config).map_err(ComposeError::io("cannot write", &path))?;
     }
     let (uid, gid) = (rustix::process::getuid(), rustix::process::getgid());
     let owner = format!("VAULTQUAKE_UID={}\nVAULTQUAKE_GID={}\n", uid.as_raw(), gid.as_raw());
     let env = out.join(".env");
-    fs::write(&env, owner).map_err(|error| io("cannot write", &env, error))?;
+    fs::write(&env, owner).map_err(ComposeError::io("cannot write", &env))?;
     // Written last: if this file exists, all others do too.
     fs::write(&compose, render_at(blueprint, image, first_port)?)
-        .map_err(|error| io("cannot write", &compose, error))
+        .map_err(ComposeError::io("cannot write", &compose))
 }
 
 /// Writes the Compose file of the services, with new random passwords.
@@ -149,24 +152,16 @@ pub fn write_helpers(out: &Path) -> Result<(), ComposeError> {
         return Err(ComposeError::Taken(compose));
     }
     let made = DirBuilder::new().recursive(true).mode(0o700).create(out);
-    made.map_err(|source| ComposeError::Io { what: "cannot create", path: out.to_owned(), source })?;
+    made.map_err(ComposeError::io("cannot create", out))?;
     for name in ["postgres-password", "redis-password"] {
         let password: [u8; 16] = rand::random();
         let hex: String = password.iter().map(|byte| format!("{byte:02x}")).collect();
         write_private(&out.join(name), &hex)?;
     }
-    fs::write(&compose, HELPERS).map_err(|source| ComposeError::Io {
-        what: "cannot write",
-        path: compose,
-        source,
-    })
+    fs::write(&compose, HELPERS).map_err(ComposeError::io("cannot write", &compose))
 }
 
 /// Writes a file atomically, with mode 0600.
 pub fn write_private(path: &Path, content: &str) -> Result<(), ComposeError> {
-    put_whole(path, content.as_bytes(), 0o600).map_err(|source| ComposeError::Io {
-        what: "cannot write",
-        path: path.to_owned(),
-        source,
-    })
+    put_whole(path, content.as_bytes(), 0o600).map_err(ComposeError::io("cannot write", path))
 }

@@ -56,6 +56,12 @@ pub enum ComposeError {
     Failed(String),
 }
 
+impl ComposeError {
+    fn io(what: &'static str, path: &std::path::Path) -> impl FnOnce(std::io::Error) -> Self {
+        move |source| Self::Io { what, path: path.to_owned(), source }
+    }
+}
+
 /// A node in the Compose file.
 struct ComposeNode {
     id: String,

@@ -19,11 +19,7 @@ pub fn taken_ports(blueprint: &Blueprint, first_port: u16) -> Vec<u16> {
 
 /// The nodes with the ports in the written file, which come from `--port` or from an edit by the user.
 pub(super) fn nodes_in(blueprint: &Blueprint, compose: &Path) -> Result<Vec<ComposeNode>, ComposeError> {
-    let text = fs::read_to_string(compose).map_err(|source| ComposeError::Io {
-        what: "cannot read",
-        path: compose.to_owned(),
-        source,
-    })?;
+    let text = fs::read_to_string(compose).map_err(ComposeError::io("cannot read", compose))?;
     let file: Value = serde_saphyr::from_str(&text)
         .map_err(|error| ComposeError::Failed(format!("{}: {error}", compose.display())))?;
     let published = |node: ComposeNode| match host_port(&file["services"][node.id.as_str()]) {

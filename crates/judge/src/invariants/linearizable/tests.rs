@@ -12,9 +12,7 @@ use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Event, Operation, Outcome, Workload};
 
 fn verdict(run: &SavedRun) -> (Verdict, Checked) {
-    let found = check(&Facts::of(run));
-    crate::verdict::judge(run);
-    (if found.violations.is_empty() { found.coverage } else { Verdict::Fail }, found)
+    crate::invariants::testing::verdict(check, run)
 }
 
 /// The summary of the only violation, and the operations that prove it.
