@@ -2,8 +2,9 @@
 
 use super::request::{Operation, Request};
 use super::response::{Outcome, Response};
-use futures_util::{StreamExt, stream};
+use futures_util::{FutureExt, StreamExt, stream};
 use serde_json::Value;
+use std::cell::RefCell;
 use std::time::Duration;
 use vaultquake_client::{Endpoint, Failure, LoadClient, PreparedRequest, RawResponse};
 use vaultquake_model::error::Result;
@@ -140,5 +141,13 @@ pub async fn for_each<I: IntoIterator, F: Future>(
     items: I,
     work: impl FnMut(I::Item) -> F,
 ) -> Vec<F::Output> {
-    stream::iter(items).map(work).buffered(AT_ONCE).collect().await
+    let results = &RefCell::new(Vec::new());
+    // With one type for all work, the queue is compiled once.
+    let tasks: &mut dyn Iterator<Item = _> =
+        &mut items.into_iter().map(work).enumerate().map(|(place, task)| {
+            results.borrow_mut().push(None);
+            task.map(move |result| results.borrow_mut()[place] = Some(result)).boxed_local()
+        });
+    stream::iter(tasks).buffered(AT_ONCE).count().await;
+    results.take().iter_mut().filter_map(Option::take).collect()
 }
