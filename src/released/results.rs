@@ -57,6 +57,9 @@ twin! {
 }
 serde_as_inner!(Violation, KnownFinding, InvariantRow, RunResult, RunInfo);
 
+/// The reason of an accepted finding is a comment after its command.
+const ACCEPTED_FOR: &str = " # accepted for: ";
+
 fn tag(code: &str) -> String { format!(r#"{{"code":"{code}"}}"#) }
 
 /// The code with which a text begins, and the rest.
@@ -84,9 +87,13 @@ impl NewerFields for KnownFinding {
         // An empty text would excuse every violation, and no violation has an empty code.
         let code = inner.code.as_deref().or(inner.matches.is_none().then_some(""));
         self.matches = code.map(tag).unwrap_or_default() + inner.matches.as_deref().unwrap_or_default();
+        self.command.extend(inner.accepted_for.iter().flat_map(|reason| [ACCEPTED_FOR, reason]));
     }
 
     fn unpack(&self, inner: &mut model::KnownFinding) {
+        if let Some((command, reason)) = self.command.split_once(ACCEPTED_FOR) {
+            (inner.command, inner.accepted_for) = (command.into(), Some(reason.into()));
+        }
         (inner.code, inner.matches) = match split_tag(&self.matches) {
             Some((code, text)) => (Some(code.into()), (!text.is_empty()).then(|| text.into())),
             None => (None, Some(self.matches.clone())),

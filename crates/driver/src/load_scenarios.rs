@@ -26,6 +26,12 @@ pub struct LoadedScenario {
 }
 
 impl LoadedScenario {
+    /// The schedule of a run brings the entries that the run accepted. New ones replace them.
+    pub fn accept(&mut self, accepted: &[KnownFinding]) {
+        self.known_findings.retain(|known| accepted.iter().all(|new| new.id != known.id));
+        self.known_findings.extend_from_slice(accepted);
+    }
+
     /// Why every run with this seed would be refused, formatted for the terminal.
     pub fn refusal(&self, seed: u64) -> Option<String> {
         let why = match check_scenario(&with_faults_drawn(&self.scenario, seed)).err()? {

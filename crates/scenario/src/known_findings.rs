@@ -57,6 +57,8 @@ struct RawFinding {
     matches: Option<Text>,
     /// Command that reproduces it.
     command: Text,
+    /// Why it is accepted. With a reason, `command` may be empty.
+    accepted_for: Option<Text>,
     /// `true`: a run of one of its scenarios fails if the finding does not occur, because this file is then out of
     /// date.
     always: Spanned<bool>,
@@ -122,7 +124,11 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
         raw.versions.value.iter().map(|text| version(checker, text)).collect();
     let invariant = row(checker, &raw.invariant);
     let pattern = pattern(checker, raw, invariant.as_deref());
-    let command = checker.not_blank(&raw.command, "command");
+    let accepted_for = raw.accepted_for.as_ref().and_then(|reason| checker.not_blank(reason, "reason"));
+    let command = match accepted_for {
+        Some(_) => Some(raw.command.value.clone()),
+        None => checker.not_blank(&raw.command, "command"),
+    };
     let scenarios: Vec<Option<String>> =
         raw.scenarios.iter().flatten().map(|text| checker.kebab_case(text, "scenario's name")).collect();
     let during = raw.during.iter().flatten();
@@ -148,7 +154,7 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
         invariant: invariant?,
         code,
         matches,
-        accepted_for: None,
+        accepted_for,
         command: command?,
         scenarios: scenarios.into_iter().collect::<Option<_>>()?,
         always: raw.always.value,

@@ -61,7 +61,7 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
 fn with_config(mut plan: Plan, options: &RunOptions) -> Result<Plan, CommandError> {
     let config = load_config(&options.config)?;
     let accepted = AcceptFile::from_option(options.accept.as_deref())?.violations;
-    plan.tonight.iter_mut().for_each(|entry| entry.planned.known_findings.extend_from_slice(&accepted));
+    plan.tonight.iter_mut().for_each(|entry| entry.planned.accept(&accepted));
     plan.tonight.retain_mut(|entry| {
         let Err(why) = entry.planned.use_config(config.as_ref()) else { return true };
         if !plan.left_out.iter().any(|left| left.item == entry.item) {
