@@ -92,7 +92,7 @@ pub use workload::kv1_read::read_value;
 pub use workload::kv2_read::read_secret;
 pub use workload::plan::LoadPlan;
 pub use workload::program::ProgramPlan;
-pub use workload::request::{Preset, RequestWork};
+pub use workload::request::{Preset, RequestWork, WrongStatus};
 
 /// [`record::HistoryWriter::create`], compiled in this crate, which is optimised in every profile.
 #[inline(never)]

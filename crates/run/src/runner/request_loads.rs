@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, LoadClient};
 use vaultquake_cluster::backend::{Credentials, Node};
-use vaultquake_load::{LoadEngine, Preset, RequestWork};
+use vaultquake_load::{LoadEngine, Preset, RequestWork, WrongStatus};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{BackendKind, Bearer, RequestSpec, Scenario, SetupWrite, Workload};
 
@@ -95,7 +95,7 @@ pub(super) async fn prepare(
         let tried = patiently(|| work.try_once(&load_client, TRIAL_WITHIN)).await;
         tried.map_err(|why| {
             let (method, path) = (spec.method.name(), &spec.path);
-            let help = if preset.is_some() { "" } else { way_out(&why.to_string(), spec.bearer) };
+            let help = if preset.is_some() { "" } else { way_out(&why, spec.bearer) };
             failed(format!("{method} {path} does not succeed before the load: {}{help}", clean(&why)))
         })?;
         engine.set_request(index, work);
@@ -123,7 +123,7 @@ async fn patiently<F: Future<Output = Result<()>>>(attempt: impl Fn() -> F) -> R
     let began = Instant::now();
     loop {
         match attempt().await {
-            Err(why) if may_pass(&why.to_string()) && began.elapsed() < READY_WITHIN => {
+            Err(why) if may_pass(&why) && began.elapsed() < READY_WITHIN => {
                 tokio::time::sleep(TRIED_EVERY).await
             }
             done => return done,
@@ -132,20 +132,18 @@ async fn patiently<F: Future<Output = Result<()>>>(attempt: impl Fn() -> F) -> R
 }
 
 /// A refusal is final. Repeating a wrong password would lock its user out, and hide the reason.
-fn may_pass(why: &str) -> bool {
-    let is_refusal =
-        ["400", "403", "404", "405"].iter().any(|code| why.starts_with(&format!("status {code}")));
-    !is_refusal || why.contains("Upgrading from non-versioned")
+fn may_pass(error: &Error) -> bool {
+    error.find().is_none_or(|WrongStatus { status, errors }| {
+        !matches!(status, 400 | 403..=405) || errors.contains("Upgrading from non-versioned")
+    })
 }
 
-fn way_out(why: &str, bearer: Bearer) -> &'static str {
-    match why.split(':').next() {
-        Some("status 403") if bearer == Bearer::Tenant => {
+fn way_out(error: &Error, bearer: Bearer) -> &'static str {
+    match error.find::<WrongStatus>().map(|wrong| wrong.status) {
+        Some(403) if bearer == Bearer::Tenant => {
             "; add `as: operator`, or allow the path in a policy of the blueprint"
         }
-        Some("status 404") => {
-            "; create what it needs in `setup`, or add `status: [404]` if that is the right answer"
-        }
+        Some(404) => "; create what it needs in `setup`, or add `status: [404]` if that is the right answer",
         _ => "; correct the request or its `setup`, or name the right answer in `status`",
     }
 }
@@ -157,20 +155,20 @@ mod tests {
 
     #[tokio::test]
     async fn only_an_error_that_may_pass_is_tried_again() {
-        for (first, attempts) in [
-            ("status 400: invalid username or password", 1),
-            ("status 400: Upgrading from non-versioned to versioned data", 2),
-            ("status 503", 2),
+        for (status, errors, attempts) in [
+            (400, ": invalid username or password", 1),
+            (400, ": Upgrading from non-versioned to versioned data", 2),
+            (503, "", 2),
         ] {
             let count = Cell::new(0);
             let attempt = || {
                 std::future::ready(if count.replace(count.get() + 1) == 0 {
-                    Err(first.into())
+                    Err(WrongStatus { status, errors: errors.into() }.into())
                 } else {
                     Ok(())
                 })
             };
-            assert_eq!((patiently(attempt).await.is_ok(), count.get()), (attempts > 1, attempts), "{first}");
+            assert_eq!((patiently(attempt).await.is_ok(), count.get()), (attempts > 1, attempts), "{status}");
         }
     }
 }

@@ -38,6 +38,14 @@ pub struct RequestWork {
     sent: AtomicU64,
 }
 
+/// A response that the request does not expect. Each of the server's errors follows a colon.
+#[derive(Debug, thiserror::Error)]
+#[error("status {status}{errors}")]
+pub struct WrongStatus {
+    pub status: u16,
+    pub errors: String,
+}
+
 impl RequestWork {
     /// `{mount}` and `{prefix}` are replaced in `spec`.
     pub fn new(
@@ -74,7 +82,7 @@ impl RequestWork {
         match (done.error, done.status) {
             (None, _) => Ok(()),
             (Some(ErrorKind::Malformed), _) => Err("the response lacks the field of `returns`".into()),
-            (_, Some(status)) => Err(format!("status {status}{errors}").into()),
+            (_, Some(status)) => Err(WrongStatus { status, errors }.into()),
             (Some(error), None) => Err(error.name().into()),
         }
     }
