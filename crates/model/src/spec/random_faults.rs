@@ -1,9 +1,7 @@
 //! Random faults: what may be drawn, how often, and with which probabilities.
 
 use crate::names::names;
-use crate::{
-    Between, Cut, Disk, FaultKind, Impairment, LinkFault, ResourceFault, Shape, Span, Step, Target, When,
-};
+use crate::{FaultKind, Span, Target, When};
 use serde::{Deserialize, Serialize};
 
 /// The random faults that a scenario may have in place of a timeline.
@@ -69,51 +67,4 @@ impl RandomFaults {
         FaultKind::FillData,
         FaultKind::Disconnect,
     ];
-}
-
-impl Step {
-    /// The simplest step of this kind: one fault at the given time.
-    pub fn plain(at: Span, fault: FaultKind, target: Target, heal_after: Option<Span>) -> Self {
-        let strain = match fault {
-            FaultKind::FillAudit => Some(ResourceFault::FullDisk(Disk::Audit)),
-            FaultKind::FillData => Some(ResourceFault::FullDisk(Disk::Data)),
-            FaultKind::Disconnect => Some(ResourceFault::NoNetwork),
-            _ => None,
-        };
-        let impairment = Impairment { cut: Some(Cut::default()), ..Impairment::default() };
-        let link = shape(fault, &target).map(|shape| LinkFault {
-            shape,
-            between: Between::default(),
-            impairment,
-            flap: None,
-        });
-        Step {
-            at,
-            jitter: Span::default(),
-            fault,
-            target,
-            heal_after,
-            times: 1,
-            every: Span::default(),
-            ttl: None,
-            link,
-            strain,
-            rest: None,
-            hand_over: None,
-            when: When::Due,
-            count: None,
-        }
-    }
-}
-
-/// The shape that belongs to a kind of cut.
-fn shape(fault: FaultKind, target: &Target) -> Option<Shape> {
-    Some(match fault {
-        FaultKind::Isolate if *target == Target::All => Shape::Apart,
-        FaultKind::Isolate => Shape::Group,
-        FaultKind::CannotHear => Shape::Deaf,
-        FaultKind::CannotSpeak => Shape::Mute,
-        FaultKind::Bridge => Shape::Bridge,
-        _ => return None,
-    })
 }

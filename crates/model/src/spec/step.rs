@@ -1,6 +1,8 @@
 //! One step of a timeline, and what it waits for.
 
-use crate::{FaultKind, HandOver, LinkFault, ResourceFault, Span, Target};
+use crate::{
+    Between, Cut, Disk, FaultKind, HandOver, Impairment, LinkFault, ResourceFault, Shape, Span, Target,
+};
 use serde::{Deserialize, Serialize};
 
 /// One step of the timeline.
@@ -38,6 +40,39 @@ pub struct Step {
 }
 
 impl Step {
+    /// The simplest step of this kind: one fault at the given time.
+    pub fn plain(at: Span, fault: FaultKind, target: Target, heal_after: Option<Span>) -> Self {
+        let strain = match fault {
+            FaultKind::FillAudit => Some(ResourceFault::FullDisk(Disk::Audit)),
+            FaultKind::FillData => Some(ResourceFault::FullDisk(Disk::Data)),
+            FaultKind::Disconnect => Some(ResourceFault::NoNetwork),
+            _ => None,
+        };
+        let impairment = Impairment { cut: Some(Cut::default()), ..Impairment::default() };
+        let link = shape(fault, &target).map(|shape| LinkFault {
+            shape,
+            between: Between::default(),
+            impairment,
+            flap: None,
+        });
+        Step {
+            at,
+            jitter: Span::default(),
+            fault,
+            target,
+            heal_after,
+            times: 1,
+            every: Span::default(),
+            ttl: None,
+            link,
+            strain,
+            rest: None,
+            hand_over: None,
+            when: When::Due,
+            count: None,
+        }
+    }
+
     /// Whether nodes end, and are started and unsealed again.
     pub fn restarts_nodes(&self) -> bool {
         self.fault.restarts_nodes() && !self.target.is_external_service() && self.heal_after.is_some()
@@ -52,6 +87,18 @@ impl Step {
     pub fn changes_members(&self) -> bool {
         self.stays_down() || self.fault.is_of_members()
     }
+}
+
+/// The shape that belongs to a kind of cut.
+fn shape(fault: FaultKind, target: &Target) -> Option<Shape> {
+    Some(match fault {
+        FaultKind::Isolate if *target == Target::All => Shape::Apart,
+        FaultKind::Isolate => Shape::Group,
+        FaultKind::CannotHear => Shape::Deaf,
+        FaultKind::CannotSpeak => Shape::Mute,
+        FaultKind::Bridge => Shape::Bridge,
+        _ => return None,
+    })
 }
 
 /// What a step waits for after its time has come.

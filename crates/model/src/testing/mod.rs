@@ -179,21 +179,11 @@ impl RunBuilder {
         strain: Option<ResourceFault>,
     ) -> Self {
         let target = Target::from(target);
+        let heal_after = (!kind.is_one_shot()).then(|| Span::from_secs(15));
         let step = Step {
-            at: Span::default(),
-            jitter: Span::default(),
-            fault: kind,
-            target: target.clone(),
-            heal_after: (!kind.is_one_shot()).then(|| Span::from_secs(15)),
-            times: 1,
-            every: Span::default(),
-            ttl: None,
             link: link.clone(),
             strain,
-            rest: None,
-            hand_over: None,
-            when: Default::default(),
-            count: None,
+            ..Step::plain(Span::default(), kind, target.clone(), heal_after)
         };
         self.run.info.scenario.timeline.push(step);
         let nodes = on.iter().map(|name| node(name)).collect();

@@ -56,24 +56,8 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
     let (link, strain, rest) = (link?, strain?, rest?);
     let (hand_over, when, count) = (hand_over?, when?, count?);
     link::flap_fits(checker, raw, link.as_ref(), heal_after)?;
-    let every = Span::default();
-    let times = 1;
-    let mut step = Step {
-        at,
-        jitter,
-        fault,
-        target,
-        heal_after,
-        times,
-        every,
-        ttl,
-        link,
-        strain,
-        rest,
-        hand_over,
-        when,
-        count,
-    };
+    let plain = Step::plain(at, fault, target, heal_after);
+    let mut step = Step { jitter, ttl, link, strain, rest, hand_over, when, count, ..plain };
     (step.times, step.every) = repetition(checker, raw, &step)?;
     Some(step)
 }
