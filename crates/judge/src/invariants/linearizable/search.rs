@@ -11,7 +11,7 @@
 
 use super::step::{Kind, Step};
 use super::version_origins::Key;
-use std::collections::HashSet;
+use foldhash::HashSet;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Search {
@@ -56,7 +56,7 @@ pub fn search(key: &Key, bound: usize, work: &mut usize) -> Search {
     let order = Order::new(key);
     let start =
         Configuration { low: 0, ahead: vec![], newest: 0, status: Status::Live, taken: Taken::default() };
-    let mut seen = HashSet::from([start.clone()]);
+    let mut seen = HashSet::from_iter([start.clone()]);
     let mut left = vec![start];
     let mut next = Vec::new();
     while let Some(configuration) = left.pop() {
