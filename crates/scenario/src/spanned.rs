@@ -53,7 +53,7 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for SpannedVisitor<T> {
     }
 
     /// A text that is read a second time has no place.
-    fn visit_string<E: de::Error>(self, text: String) -> Result<Spanned<T>, E> {
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<Spanned<T>, E> {
         Ok(Spanned::new(T::deserialize(text.into_deserializer())?, Location::UNKNOWN))
     }
 }

@@ -60,7 +60,7 @@ pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Scenario, D::Er
 /// A run without a part of the user's deployment could pass although the deployment fails.
 pub fn check_arrives(scenario: &Scenario) -> Result<(), &'static str> {
     match serialize(scenario, serde_json::value::Serializer).and_then(deserialize) {
-        Ok(arrived) if &arrived.deployment == &scenario.deployment => Ok(()),
+        Ok(arrived) if arrived.deployment == scenario.deployment => Ok(()),
         _ => Err("this is a bug in Vaultquake: a part of the scenario would not reach the sandbox"),
     }
 }
