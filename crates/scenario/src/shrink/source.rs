@@ -40,7 +40,11 @@ impl ScenarioSource {
         // No file can name a snapshot or an audit log.
         let is_needed = has_schedule(scenario) && !deployment.from_snapshot && deployment.traffic.is_none();
         let Some(mut file) = is_needed.then(|| Node::parse(&self.text)).flatten() else { return Ok(()) };
-        file.set("folder", absolute(&self.folder).into());
+        // Schedules are shared, so they name a path of this machine only if they need it.
+        let names_rules = file.get("alerts").is_some_and(|alerts| alerts.get("rule_files").is_some());
+        if names_rules || scenario.runs_programs() || !deployment.client_path.is_empty() {
+            file.set("folder", absolute(&self.folder).into());
+        }
         if let Some(original) = &scenario.blueprint_file {
             // The run's copy of the blueprint would not find the rules that it names.
             let blueprint = Source::read(original).ok().and_then(|source| Node::parse(&source.text));
