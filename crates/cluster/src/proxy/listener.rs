@@ -24,9 +24,18 @@ pub struct Front {
 /// succeed, but not at once.
 const AFTER_ERROR: Duration = Duration::from_millis(5);
 
-pub async fn serve(front: Front, listener: TcpListener, network: Arc<Network>) {
+/// Stops listening when it is dropped, even if a child that was just forked still holds the socket.
+pub struct Listener(pub TcpListener);
+
+impl Drop for Listener {
+    fn drop(&mut self) {
+        let _ = rustix::net::shutdown(&self.0, rustix::net::Shutdown::Both);
+    }
+}
+
+pub async fn serve(front: Front, listener: Listener, network: Arc<Network>) {
     loop {
-        match listener.accept().await {
+        match listener.0.accept().await {
             Ok((stream, peer)) => {
                 tokio::spawn(admit(front.clone(), network.clone(), stream, peer));
             }

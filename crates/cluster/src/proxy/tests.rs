@@ -1,6 +1,7 @@
 //! Real connections between real sockets go through proxies, while links are cut, slowed and healed.
 
 use super::*;
+use crate::machine::ports::{self, ReservedPort};
 use proptest::prelude::*;
 use std::net::SocketAddr;
 use std::ops::Range;
@@ -21,6 +22,7 @@ struct Bench {
     proxy: Proxy,
     front: Front,
     behind: TcpListener,
+    _port: ReservedPort,
 }
 
 fn n1() -> Party {
@@ -30,13 +32,12 @@ fn n1() -> Party {
 impl Bench {
     async fn new(dialers: Dialers) -> Self {
         let behind = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let reserved = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let listen = reserved.local_addr().unwrap();
-        drop(reserved);
+        let port = ports::reserve(1).unwrap().remove(0);
+        let listen = port.addr();
         let front = Front { listen, party: n1(), behind: behind.local_addr().unwrap(), dialers };
         let proxy = Proxy::start().unwrap();
         proxy.open(&front).unwrap();
-        Self { proxy, front, behind }
+        Self { proxy, front, behind, _port: port }
     }
 
     async fn clients() -> Self {
@@ -196,7 +197,7 @@ async fn reject_resets_old_and_new_connections() {
 
 #[tokio::test]
 async fn a_dead_party_resets_and_a_closed_front_refuses() {
-    let Bench { proxy, front, behind } = Bench::clients().await;
+    let Bench { proxy, front, behind, _port } = Bench::clients().await;
     drop(behind);
     if let Ok(mut near) = TcpStream::connect(front.listen).await {
         assert!(is_reset(&mut near).await);

@@ -1,7 +1,7 @@
 //! The thread in which all proxies of a cluster run, and the functions to control it.
 
 use super::link_state::Network;
-use super::listener::{Front, serve};
+use super::listener::{Front, Listener, serve};
 use super::probe::{ProbeResult, probe};
 use crate::machine::priority;
 use std::collections::HashMap;
@@ -64,7 +64,7 @@ impl Proxy {
         let listener = std::net::TcpListener::bind(front.listen)?;
         listener.set_nonblocking(true)?;
         let _entered = self.runtime.enter();
-        let listener = tokio::net::TcpListener::from_std(listener)?;
+        let listener = Listener(tokio::net::TcpListener::from_std(listener)?);
         let serving = self.runtime.spawn(serve(front.clone(), listener, self.network.clone()));
         fronts.insert(front.listen, serving);
         Ok(())
