@@ -2,9 +2,12 @@
 //! whether it measures correctly. The tests are skipped if there is no server.
 
 mod audit;
+mod calendar;
+mod clock;
 mod copied;
 mod copied_clients;
 mod copied_seal;
+mod damage;
 mod disk;
 mod limits;
 mod long_run;
@@ -12,6 +15,7 @@ mod measurement_accuracy;
 mod members;
 mod messages;
 mod own_data;
+mod power;
 mod reused;
 #[path = "../../../examples/run-scenario.rs"]
 mod run_scenario;
@@ -97,12 +101,13 @@ pub fn run_all(group: &mut Group) {
         ("messages::a_server_that_exits_at_once", messages::a_server_that_exits_at_once),
         ("messages::an_out_folder_that_cannot_be", messages::an_out_folder_that_cannot_be),
     ];
+    let on_servers = [&on_servers, calendar::TESTS, clock::TESTS, damage::TESTS].concat();
     let on_servers = on_servers.into_iter().map(|(name, test)| on_a_server(group, name, test));
     let on_disks: [(_, fn()); 2] = [
         ("disk::full_in_the_steady_phase", disk::full_in_the_steady_phase),
         ("disk::killed_while_a_node_has_no_room", disk::killed_while_a_node_has_no_room),
     ];
-    let on_disks = on_disks.into_iter().map(|(name, test)| {
+    let on_disks = on_disks.iter().chain(power::TESTS).map(|&(name, test)| {
         let prepare = || default_server().and_then(|_| disk::private_mounts());
         group.trial(name, prepare, move |()| {
             test();
@@ -111,7 +116,8 @@ pub fn run_all(group: &mut Group) {
     });
     let of_members = on_a_server(group, "members::a_dead_voter", members::a_dead_voter_costs_the_quorum);
     let trials = on_servers.chain(on_disks).chain([of_members]).collect();
-    group.run(group.only_weekly(trials, &WEEKLY));
+    let weekly = [&WEEKLY, calendar::WEEKLY, clock::WEEKLY, damage::WEEKLY, power::WEEKLY].concat();
+    group.run(group.only_weekly(trials, &weekly));
 }
 
 fn on_a_server(group: &Group, name: &str, test: fn()) -> Trial {
