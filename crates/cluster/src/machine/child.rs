@@ -4,6 +4,7 @@
 //! by one thread that lives as long as the harness. Then a SIGKILL of the harness takes every one of them with it.
 
 use super::children::die_with_parent_by;
+use super::ptrace;
 use rustix::process::{
     Pid, Signal as Posix, WaitId, WaitIdOptions, kill_process, kill_process_group, waitid,
 };
@@ -13,7 +14,9 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{OnceLock, mpsc};
 use std::time::{Duration, Instant};
 
-type Job = (Command, mpsc::Sender<io::Result<Child>>);
+/// Runs on the thread that started the child, and gets its id.
+type AfterSpawn = fn(u32) -> io::Result<()>;
+type Job = (Command, AfterSpawn, mpsc::Sender<io::Result<ChildProcess>>);
 
 fn spawner() -> &'static mpsc::Sender<Job> {
     static SPAWNER: OnceLock<mpsc::Sender<Job>> = OnceLock::new();
@@ -23,12 +26,10 @@ fn spawner() -> &'static mpsc::Sender<Job> {
             .name("spawner".into())
             .spawn(move || {
                 super::priority::reset_thread_priority();
-                for (mut command, reply) in receiver {
-                    // If nobody waits for the child, the caller is gone, and the child must not outlive it.
-                    if let Err(mpsc::SendError(Ok(mut child))) = reply.send(command.spawn()) {
-                        let _ = child.kill();
-                        let _ = child.wait();
-                    }
+                for (mut command, after, reply) in receiver {
+                    let child = command.spawn().map(|child| ChildProcess { child, ended: None });
+                    // If the caller is gone, the child is dropped here, which ends it.
+                    let _ = reply.send(child.and_then(|child| after(child.pid()).map(|()| child)));
                 }
             })
             .expect("a thread can be started");
@@ -50,16 +51,31 @@ impl ChildProcess {
     }
 
     /// Starts the process like [`ChildProcess::spawn`], with a standard input.
-    pub fn spawn_fed(mut command: Command, stdin: Stdio, at_our_death: Posix) -> io::Result<Self> {
+    pub fn spawn_fed(command: Command, stdin: Stdio, at_our_death: Posix) -> io::Result<Self> {
+        Self::spawn_then(command, stdin, at_our_death, |_| Ok(()))
+    }
+
+    /// Starts a process that pauses before the first instruction of its program, until it gets SIGCONT.
+    pub(super) fn spawn_paused(mut command: Command) -> io::Result<Self> {
+        // SAFETY: between fork and exec the function makes one system call and allocates nothing.
+        unsafe { command.pre_exec(ptrace::stop_after_exec) };
+        Self::spawn_then(command, Stdio::null(), Posix::KILL, ptrace::leave_paused)
+    }
+
+    fn spawn_then(
+        mut command: Command,
+        stdin: Stdio,
+        at_our_death: Posix,
+        after: AfterSpawn,
+    ) -> io::Result<Self> {
         command
             .stdin(stdin)
             // A Ctrl-C at the terminal is for the harness, which then ends its children.
             .process_group(0);
         die_with_parent_by(&mut command, at_our_death);
         let (reply, response) = mpsc::channel();
-        spawner().send((command, reply)).map_err(|_| io::Error::other("the spawning thread ended"))?;
-        let child = response.recv().map_err(|_| io::Error::other("the spawning thread ended"))??;
-        Ok(Self { child, ended: None })
+        spawner().send((command, after, reply)).map_err(|_| io::Error::other("the spawning thread ended"))?;
+        response.recv().map_err(|_| io::Error::other("the spawning thread ended"))?
     }
 
     pub fn pid(&self) -> u32 {
@@ -68,7 +84,7 @@ impl ChildProcess {
 
     /// The exit status; `None` while the process runs.
     pub fn ended(&mut self) -> Option<ExitStatus> {
-        if self.ended.is_none() {
+        if self.ended.is_none() && self.is_over() {
             self.ended = self.child.try_wait().ok().flatten();
         }
         self.ended
@@ -90,7 +106,11 @@ impl ChildProcess {
     pub fn is_over(&self) -> bool {
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
         let pid = Pid::from_raw(self.pid() as i32);
-        self.ended.is_some() || pid.is_none_or(|pid| !matches!(waitid(WaitId::Pid(pid), options), Ok(None)))
+        // The kernel also reports the stop of a child whose clock is being shifted.
+        let lives = |pid| {
+            waitid(WaitId::Pid(pid), options).is_ok_and(|status| status.is_none_or(|status| status.trapped()))
+        };
+        self.ended.is_some() || !pid.is_some_and(lives)
     }
 
     /// Kills everything in the process's group, and reaps the process.

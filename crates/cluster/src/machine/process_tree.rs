@@ -39,6 +39,11 @@ pub fn is_alive(pid: u32) -> bool {
     state_and_parent(pid).is_some_and(|(state, _)| state != 'Z')
 }
 
+/// Whether a signal has stopped the process.
+pub fn is_paused(pid: u32) -> bool {
+    state_and_parent(pid).is_some_and(|(state, _)| state == 'T')
+}
+
 fn signal(pid: u32, signal: Signal) -> io::Result<()> {
     Ok(kill_process(Pid::from_raw(pid as i32).ok_or(io::ErrorKind::InvalidInput)?, signal)?)
 }

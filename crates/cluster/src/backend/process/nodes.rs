@@ -1,6 +1,6 @@
 //! The cluster of child processes: creates their folders, reserves ports, sends signals and collects evidence.
 
-use super::child::{spawn_server, spawn_server_piped};
+use super::child::spawn_node;
 use super::link_proxies::{FrontPorts, NodeLinks};
 use crate::backend::ignored_stop::kill_after_ignored_stop;
 use crate::backend::log_file::PipedLog;
@@ -10,7 +10,7 @@ use crate::backend::{
     Ability, Cluster, ClusterError, DataDir, FaultEvidence, LinkNeeds, Links, Node, NodeFiles, SealStanza,
     SharedStorage, Signal, UnexpectedExit, capabilities,
 };
-use crate::machine::{ChildProcess, describe, poll_until};
+use crate::machine::{ChildProcess, describe, poll_until, process_clock};
 use async_trait::async_trait;
 use rustix::process::Signal as Posix;
 use std::fs::File;
@@ -18,7 +18,7 @@ use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
@@ -75,6 +75,8 @@ struct Slot {
     /// The program that the next start runs.
     binary: Mutex<PathBuf>,
     piped_log: Mutex<Option<PipedLog>>,
+    /// Only changed while `process` is locked.
+    clock_offset_s: AtomicI64,
 }
 
 /// The server normally listens after 0.4 s, but may take long on a loaded machine.
@@ -119,6 +121,7 @@ impl ProcessCluster {
             exit_expected: AtomicBool::new(false),
             binary: Mutex::new(options.binary.clone()),
             piped_log: Mutex::new(None),
+            clock_offset_s: AtomicI64::new(0),
         });
         let slots: Arc<Vec<_>> = Arc::new(slots.collect());
         let ids: Vec<_> = nodes.iter().map(|node| node.id.clone()).collect();
@@ -160,6 +163,22 @@ impl ProcessCluster {
         self.slots.iter().try_for_each(|slot| {
             File::options().append(true).open(slot.folder.config())?.write_all(stanza.as_bytes())
         })
+    }
+
+    /// Sets a node's clock to the machine's plus `by_s` seconds. Like the clock of a host, it stays so when the node restarts.
+    #[doc(hidden)]
+    pub fn set_clock(&self, node: &NodeId, by_s: i64) -> Result<(), ClusterError> {
+        let (_, slot) = self.slot(node)?;
+        let mut guard = slot.process.lock().unwrap();
+        if let Some(process) = guard.as_mut()
+            && process.ended().is_none()
+            && let Err(error) = process_clock::shift(process.pid(), by_s)
+            && process.ended().is_none()
+        {
+            return Err(ClusterError::Failed(format!("{node}: {error}")));
+        }
+        slot.clock_offset_s.store(by_s, Ordering::Relaxed);
+        Ok(())
     }
 
     fn patience(&self, usual: Duration) -> Duration {
@@ -430,16 +449,12 @@ impl Cluster for ProcessCluster {
             }
             let binary = slot.binary.lock().unwrap().clone();
             let (config, log) = (slot.folder.config(), &slot.folder.log);
-            let spawned = match self.pipes_logs {
-                true => spawn_server_piped(&binary, &config, log).map(|(process, piped)| {
-                    *slot.piped_log.lock().unwrap() = Some(piped);
-                    process
-                }),
-                false => spawn_server(&binary, &config, log),
-            };
-            let process = spawned.map_err(|error| {
-                ClusterError::Failed(format!("cannot start {}: {error}", binary.display()))
-            })?;
+            let clock_offset_s = slot.clock_offset_s.load(Ordering::Relaxed);
+            let (process, piped) = spawn_node(&binary, &config, log, self.pipes_logs, clock_offset_s)
+                .map_err(|error| {
+                    ClusterError::Failed(format!("cannot start {}: {error}", binary.display()))
+                })?;
+            *slot.piped_log.lock().unwrap() = piped;
             let pid = process.pid();
             *guard = Some(process);
             slot.exit_expected.store(false, Ordering::Relaxed);
@@ -462,6 +477,11 @@ impl Cluster for ProcessCluster {
             }
         });
         listening.await??;
+        // A script that starts the server with `exec` does not pass its clock on.
+        match slot.clock_offset_s.load(Ordering::Relaxed) {
+            0 => {}
+            by_s => self.set_clock(id, by_s)?,
+        }
         Ok(format!("process {pid} answers after {} ms", began.elapsed().as_millis()))
     }
 
