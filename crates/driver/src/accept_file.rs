@@ -288,6 +288,12 @@ mod tests {
         assert!(!fits(ViolationCode::WritesReordered, "key 1"));
         let saved = json!({ "findings": accepted }).to_string();
         assert_eq!(vaultquake_scenario::known_findings_from_text("a".as_ref(), &saved).unwrap(), accepted);
+        let mut replayed =
+            crate::load_scenarios::load_scenarios(&["failover/leader-kill".into()], None).unwrap().remove(0);
+        let known = replayed.known_findings.clone();
+        replayed.accept(&accepted);
+        replayed.accept(&[]);
+        assert_eq!(replayed.known_findings, known, "a shorter file accepts less");
     }
 
     #[test]

@@ -26,9 +26,9 @@ pub struct LoadedScenario {
 }
 
 impl LoadedScenario {
-    /// The schedule of a run brings the entries that the run accepted. New ones replace them.
+    /// The schedule of a run brings the entries that the run accepted. Those of `--accept` replace all of them.
     pub fn accept(&mut self, accepted: &[KnownFinding]) {
-        self.known_findings.retain(|known| accepted.iter().all(|new| new.id != known.id));
+        self.known_findings.retain(|known| known.accepted_for.is_none());
         self.known_findings.extend_from_slice(accepted);
     }
 

@@ -49,8 +49,10 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     }
     let (first_seed, found) = (first_seed(options)?, planned.len());
     use_config(options, &mut planned)?;
-    let accepted = AcceptFile::from_option(options.accept.as_deref())?.violations;
-    planned.iter_mut().for_each(|planned| planned.accept(&accepted));
+    if let Some(file) = &options.accept {
+        let accepted = AcceptFile::from_option(Some(file))?.violations;
+        planned.iter_mut().for_each(|planned| planned.accept(&accepted));
+    }
     if options.seed.is_some() {
         planned.iter_mut().for_each(|planned| planned.scenario.seed = None);
     }

@@ -7,7 +7,7 @@ use crate::document::Style::{Badge, Muted, Plain};
 use crate::document::{self, Block, Layout, Span, Table, Text, each, group, row};
 use crate::styled_labels::badge;
 use crate::{number_format, slo_labels, suite, summary_sentence};
-use vaultquake_model::{Change, FigureTrend, PastRun, ScenarioTrend, SuiteReport, Verdict};
+use vaultquake_model::{Change, FigureTrend, PastRun, ScenarioTrend, SuiteReport, Verdict, counted};
 
 const METHOD: &str = "The band covers three deviations around the median of the earlier runs (scaled median absolute \
     deviation). It needs at least five earlier runs. A ring marks a value that is inconclusive for another reason than \
@@ -70,7 +70,7 @@ pub fn index(runs: &[PastRun], trends: &[ScenarioTrend], suite: Option<&SuiteRep
     ];
     let table = Table::new(&columns, rows).layout(Layout::Compact);
     let page = group![
-        suite.map_or_else(|| Block::Title(format!("{} runs", runs.len())), suite::page),
+        suite.map_or_else(|| Block::Title(counted(runs.len() as u64, "run")), suite::page),
         Main.titled(format!("All {} runs in this folder, newest first", runs.len()), table),
         each(trends.iter().enumerate(), |(number, trend)| section(number, trend)),
         Block::Footer(METHOD),

@@ -60,8 +60,10 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
 /// Applies `--accept` and `--config`, and leaves out the scenarios that do not work with that configuration.
 fn with_config(mut plan: Plan, options: &RunOptions) -> Result<Plan, CommandError> {
     let config = load_config(&options.config)?;
-    let accepted = AcceptFile::from_option(options.accept.as_deref())?.violations;
-    plan.tonight.iter_mut().for_each(|entry| entry.planned.accept(&accepted));
+    if let Some(file) = &options.accept {
+        let accepted = AcceptFile::from_option(Some(file))?.violations;
+        plan.tonight.iter_mut().for_each(|entry| entry.planned.accept(&accepted));
+    }
     plan.tonight.retain_mut(|entry| {
         let Err(why) = entry.planned.use_config(config.as_ref()) else { return true };
         if !plan.left_out.iter().any(|left| left.item == entry.item) {
