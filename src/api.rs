@@ -41,10 +41,11 @@ pub mod cluster {
 
     pub mod attach {
         pub use crate::released::attach::{nodes_of, services_of};
+        pub use crate::released::backends::AttachCluster;
         pub use vaultquake_cluster::backend::attach::{
-            AttachCluster, Consent, Consent as Standing, HOOK_WITHIN, HookProcess, Intent, IntentLog,
-            OpenFault, OpenFault as Harm, OpenIntent, intents_file, judge, open_intents, product_of,
-            read_cluster_ids, read_cluster_ids as ask_cluster_ids, unready,
+            Consent, Consent as Standing, HOOK_WITHIN, HookProcess, Intent, IntentLog, OpenFault,
+            OpenFault as Harm, OpenIntent, intents_file, judge, open_intents, product_of, read_cluster_ids,
+            read_cluster_ids as ask_cluster_ids, unready,
         };
 
         pub mod testing {
@@ -62,10 +63,9 @@ pub mod cluster {
     }
 
     pub mod docker {
+        pub use crate::released::backends::DockerCluster;
         pub use crate::released::clusters::DockerOptions;
-        pub use vaultquake_cluster::backend::docker::{
-            DockerCluster, DockerClusterError, LinkOptions, NodeContainer,
-        };
+        pub use vaultquake_cluster::backend::docker::{DockerClusterError, LinkOptions, NodeContainer};
     }
 
     pub mod node_config {
@@ -76,9 +76,10 @@ pub mod cluster {
     }
 
     pub mod process {
+        pub use crate::released::backends::ProcessCluster;
         pub use crate::released::clusters::ProcessOptions;
         pub use vaultquake_cluster::backend::process::{
-            CANNOT_LOSE, ProcessCluster, StartGuard, spawn_server, spawn_server_with_run,
+            CANNOT_LOSE, StartGuard, spawn_server, spawn_server_with_run,
         };
     }
 }
@@ -111,7 +112,8 @@ pub mod conformance {
 }
 
 pub mod copied {
-    pub use vaultquake_rehearsal::copy::{CopiedCluster, CopyPlan, ReadSoFar};
+    pub use crate::released::backends::CopiedCluster;
+    pub use vaultquake_rehearsal::copy::{CopyPlan, ReadSoFar};
     pub use vaultquake_rehearsal::leftovers::{ROOM, WAY_BACK, expect_copy, remove_copy};
     pub use vaultquake_rehearsal::snapshot::{SealSeen, SnapshotSeen, look_into};
 }
@@ -330,11 +332,11 @@ pub mod report {
 
 pub mod runner {
     pub use crate::released::runner::{
-        BackendChoice, RunRequest, inventory_of_snapshot, inventory_of_snapshot as look_into_copy, run,
+        BackendChoice, RunRequest, Testbed, Testbed as Ground, inventory_of_snapshot,
+        inventory_of_snapshot as look_into_copy, run,
     };
     pub use vaultquake_run::runner::{
-        Front, ParallelRuns, ParallelRuns as Siblings, Progress, RunEnd, RunError, Stop, StopReason, Testbed,
-        Testbed as Ground,
+        Front, ParallelRuns, ParallelRuns as Siblings, Progress, RunEnd, RunError, Stop, StopReason,
     };
 }
 

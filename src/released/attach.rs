@@ -42,10 +42,6 @@ impl NewerFields for AttachFile {
     }
 }
 
-impl ToInner<model::AttachFile> for AttachFile {
-    fn to_inner(&self) -> model::AttachFile { self.inner() }
-}
-
 impl AttachFile {
     pub const RUNNERS_MAX: u8 = model::AttachFile::RUNNERS_MAX;
 

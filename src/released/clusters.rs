@@ -15,8 +15,10 @@ macro_rules! options {
         #[doc = concat!("The fields are described at [`", stringify!($backend), "::", stringify!($name), "`].")]
         pub struct $name<'a> { pub tuning: &'a ServerTuning, $(pub $field: $type),* }
 
-        impl<'a> From<$name<'a>> for $backend::$name<'a> {
-            fn from(it: $name<'a>) -> Self { Self { tuning: it.tuning.inner(), deployment: &it.tuning.deployment, $($field: it.$field),* } }
+        impl<'a> $name<'a> {
+            pub(super) fn inner(self) -> $backend::$name<'a> {
+                $backend::$name { tuning: self.tuning.inner(), deployment: &self.tuning.deployment, $($field: self.$field.into()),* }
+            }
         }
     )*};
 }

@@ -5,6 +5,7 @@
 
 // These files are tables with one line for each released function, which rustfmt would make four times as long.
 #[rustfmt::skip] pub mod attach;
+#[rustfmt::skip] pub mod backends;
 #[rustfmt::skip] pub mod checkers;
 #[rustfmt::skip] pub mod clusters;
 #[rustfmt::skip] pub mod facts;

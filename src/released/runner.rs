@@ -1,18 +1,19 @@
 //! Runs on a live cluster.
 
 use super::attach::AttachFile;
+use super::backends::CopiedCluster;
 use super::results::KnownFinding;
 use super::scenario::Scenario;
 use super::twin::*;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
-use vaultquake_cluster::backend::ParallelRuns;
-use vaultquake_cluster::services::Installation;
-use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Inventory, Server, ToInner};
+use vaultquake_cluster::backend::{Cluster, Credentials, ParallelRuns};
+use vaultquake_cluster::bootstrap;
+use vaultquake_cluster::services::{Collector, Database, Installation, SealKms};
+use vaultquake_model::record::{Journal, RecordError, RunFolder};
+use vaultquake_model::{Blueprint, Inventory, Seal, Server};
 use vaultquake_run::runner::{self, Front, Progress, RunEnd, RunError, Stop};
-use vaultquake_rehearsal::copy::CopiedCluster;
 
 /// The variants are described at [`runner::BackendChoice`].
 #[derive(Clone)]
@@ -24,20 +25,18 @@ pub enum BackendChoice {
     Behind { backend: Box<BackendChoice>, front: Front },
 }
 
-impl ToInner<runner::BackendChoice> for BackendChoice {
-    fn to_inner(&self) -> runner::BackendChoice {
+impl BackendChoice {
+    fn inner(&self) -> runner::BackendChoice {
         use runner::BackendChoice::*;
         match self.clone() {
             Self::Process { binary, upgrade_to } => Process { binary, upgrade_to },
             Self::Docker { image, program, upgrade_to, here } => Docker { image, program, upgrade_to, here },
             Self::Attach { file, exe, upgrade_to } => Attach { file: Box::new(file.inner()), exe, upgrade_to },
-            Self::Copied { binary, upgrade_to, copied } => Copied { binary, upgrade_to, copied },
-            Self::Behind { backend, front } => Behind { backend: Box::new(backend.to_inner()), front },
+            Self::Copied { binary, upgrade_to, copied } => Copied { binary, upgrade_to, copied: copied.inner().clone() },
+            Self::Behind { backend, front } => Behind { backend: Box::new(backend.inner()), front },
         }
     }
-}
 
-impl BackendChoice {
     /// The same backend with the version that nodes have after the upgrade.
     pub fn after_upgrades(&self) -> Self {
         match self.clone() {
@@ -63,7 +62,7 @@ pub async fn run(
 ) -> Result<RunEnd, RunError> {
     let RunRequest { overrides, seed, server, upgraded_to, out, command, saved_states, siblings, postgres, prometheus, .. } = request;
     let request = runner::RunRequest {
-        scenario: request.scenario.inner(), backend: request.backend.to_inner(), known_findings: request.known_findings.inner(),
+        scenario: request.scenario.inner(), backend: request.backend.inner(), known_findings: request.known_findings.inner(),
         overrides, seed, server, upgraded_to, out, command, saved_states, siblings, postgres, prometheus,
     };
     runner::run(request, folder, started_at, zero, progress, stop).await
@@ -72,5 +71,43 @@ pub async fn run(
 pub async fn inventory_of_snapshot(
     copied: &Arc<CopiedCluster>, program: (&Path, &Server), scenario: &Scenario, folder: &RunFolder, progress: &dyn Progress,
 ) -> Result<Inventory, RunError> {
-    runner::inventory_of_snapshot(copied, program, &scenario.inner(), folder, progress).await
+    runner::inventory_of_snapshot(copied.inner(), program, &scenario.inner(), folder, progress).await
+}
+
+/// The fields and methods are described at [`runner::Testbed`].
+pub struct Testbed {
+    pub cluster: Arc<dyn Cluster>, pub prefix: String, pub kms: Option<Arc<SealKms>>, pub collector: Option<Arc<Collector>>,
+    rest: runner::Testbed,
+}
+
+impl Testbed {
+    fn inner(&self) -> runner::Testbed {
+        let mut it = self.rest.clone();
+        (it.cluster, it.prefix, it.kms, it.collector) = (self.cluster.clone(), self.prefix.clone(), self.kms.clone(), self.collector.clone());
+        it
+    }
+
+    pub async fn prepare(choice: &BackendChoice, server: &Server, scenario: &Scenario, folder: &RunFolder, run_id: &str) -> Result<Self, RunError> {
+        let rest = runner::Testbed::prepare(&choice.inner(), server, &scenario.inner(), folder, run_id).await?;
+        let runner::Testbed { cluster, prefix, kms, collector, .. } = rest.clone();
+        Ok(Self { cluster, prefix, kms, collector, rest })
+    }
+    pub fn with_saved_states(self, root: &Path, choice: &BackendChoice, server: &Server, blueprint: &Blueprint) -> Self {
+        Self { rest: self.rest.with_saved_states(root, &choice.inner(), server, blueprint), ..self }
+    }
+    pub async fn bring_up(
+        &self, scenario: &Scenario, postgres: Option<&Installation>, journal: &Journal, progress: &dyn Progress,
+    ) -> Result<(Credentials, Option<Arc<Database>>), RunError> {
+        self.inner().bring_up(&scenario.inner(), postgres, journal, progress).await
+    }
+    pub fn server_version(&self) -> Option<&str> { self.rest.server_version() }
+    forward! {
+        server_product() -> Option<&'static str>; may_move() -> bool; trust() -> (Option<PathBuf>, Option<(PathBuf, PathBuf)>);
+        variables() -> Vec<(&'static str, String)>; proxies() -> vaultquake_client::ProxySettings; is_attached() -> bool;
+        kv_mount(blueprint: &Blueprint) -> String; about_to_make(made: &bootstrap::CreatedResource) -> Result<(), RecordError>;
+    }
+    forward! { async:
+        form(seal: &Seal, steps: &dyn bootstrap::Progress) -> Result<bootstrap::Formed, bootstrap::BootstrapError>;
+        tear_down() -> Result<(), RunError>;
+    }
 }

@@ -71,14 +71,6 @@ impl NewerFields for Scenario {
     }
 }
 
-impl ToInner<model::Scenario> for Scenario {
-    fn to_inner(&self) -> model::Scenario { self.inner() }
-}
-
-impl Tuning for ServerTuning {
-    fn for_copy(self, plugins: Option<PathBuf>) -> Self { Self { takes_a_copy: true, plugins, ..self } }
-}
-
 #[derive(Serialize, Deserialize)]
 struct TuningKeys {
     #[serde(flatten)]

@@ -84,6 +84,11 @@ macro_rules! serde_as_inner {
 
 /// Methods that `self.inner()` has with the same name and types.
 macro_rules! forward {
+    (async: $($name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {$(
+        pub async fn $name(&self, $($argument: $type),*) -> $result {
+            self.inner().$name($($argument),*).await
+        }
+    )*};
     ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {$(
         pub fn $name(&self, $($argument: $type),*) -> $result {
             self.inner().$name($($argument),*)

@@ -22,7 +22,6 @@ mod result;
 pub mod secret_scan;
 mod spec;
 pub mod testing;
-mod to_inner;
 mod verdict;
 mod version;
 
@@ -95,6 +94,5 @@ pub use spec::step::*;
 pub use spec::storage::*;
 pub use spec::suite::*;
 pub use spec::workload::*;
-pub use to_inner::*;
 pub use verdict::*;
 pub use version::*;

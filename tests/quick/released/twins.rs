@@ -66,3 +66,16 @@ fn each_checker_finds_what_the_judge_finds() {
         assert_eq!((alone.checked, &alone.violations), (row.checked, &row.violations), "{}", row.id);
     }
 }
+
+/// A caller may leave the type of an argument to the compiler, which cannot infer it if the method is generic.
+#[expect(dead_code, reason = "it only has to compile")]
+async fn arguments_are_inferred(copied: &vaultquake::copied::CopiedCluster, path: &Path) {
+    use vaultquake::cluster::{attach::AttachCluster, docker::DockerCluster, process::ProcessCluster};
+    fn any<T>() -> T {
+        unreachable!()
+    }
+    let _ = copied.tuned(Default::default());
+    let _ = AttachCluster::attach(&Default::default(), path, path, None).await;
+    let _ = (ProcessCluster::prepare(any()), DockerCluster::prepare(any()).await);
+    let _ = vaultquake::runner::Testbed::prepare(&any(), &any(), &any(), &any(), "").await;
+}

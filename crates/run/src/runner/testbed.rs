@@ -23,9 +23,7 @@ use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::services::{Collector, Database, Installation, SealKms, StorageServer};
 use vaultquake_load::Mounts;
 use vaultquake_model::record::{Journal, RecordError, RunFolder};
-use vaultquake_model::{
-    AttachFile, Blueprint, Deployment, Event, Scenario, Seal, Server, ServerTuning, ToInner,
-};
+use vaultquake_model::{AttachFile, Blueprint, Deployment, Event, Scenario, Seal, Server, ServerTuning};
 use vaultquake_rehearsal::copy::CopiedCluster;
 
 /// The time to find the leader of a cluster that nothing has disturbed.
@@ -48,12 +46,6 @@ pub enum BackendChoice {
     Copied { binary: PathBuf, upgrade_to: Option<PathBuf>, copied: Arc<CopiedCluster> },
     /// Another backend, with `front` between the harness and its nodes.
     Behind { backend: Box<BackendChoice>, front: Front },
-}
-
-impl ToInner<Self> for BackendChoice {
-    fn to_inner(&self) -> Self {
-        self.clone()
-    }
 }
 
 impl BackendChoice {
@@ -115,6 +107,7 @@ pub type Front =
     Arc<dyn Fn(Arc<dyn Cluster>) -> BoxFuture<'static, Result<Arc<dyn Cluster>, String>> + Send + Sync>;
 
 /// Holds the reserved ports for as long as the cluster may need them.
+#[derive(Clone)]
 pub struct Testbed {
     pub cluster: Arc<dyn Cluster>,
     ca_file: Option<PathBuf>,
@@ -124,14 +117,14 @@ pub struct Testbed {
     pub kms: Option<Arc<SealKms>>,
     /// Present when an audit device sends entries to a collector.
     pub collector: Option<Arc<Collector>>,
-    attached: Option<Attached>,
+    attached: Option<Arc<Attached>>,
     /// Present when the cluster is a copy of another one.
     pub(super) copied: Option<Arc<CopiedCluster>>,
     docker: Option<Arc<DockerCluster>>,
     pub(super) saved: Option<SavedState>,
     /// The parent folder for the files and the log of a database that the run starts.
     private: PathBuf,
-    _ports: Vec<ReservedPort>,
+    _ports: Arc<[ReservedPort]>,
 }
 
 fn with_spare_nodes(scenario: &Scenario) -> Deployment {
@@ -143,13 +136,12 @@ fn with_spare_nodes(scenario: &Scenario) -> Deployment {
 impl Testbed {
     /// Creates folders and configurations, but starts no node. An attached cluster is only inspected.
     pub async fn prepare(
-        choice: &dyn ToInner<BackendChoice>,
+        choice: &BackendChoice,
         server: &Server,
-        scenario: &dyn ToInner<Scenario>,
+        scenario: &Scenario,
         folder: &RunFolder,
         run_id: &str,
     ) -> Result<Self, RunError> {
-        let (choice, scenario) = (&choice.to_inner(), &scenario.to_inner());
         storage_setup::refuse_unsupported(scenario, server, choice.nodes())?;
         membership::check_storage(scenario)?;
         let audit_by_api = server.is_vault();
@@ -179,7 +171,7 @@ impl Testbed {
                 Ok(Self {
                     ca_file: None,
                     prefix: bootstrap::prefix_of(run_id),
-                    attached: Some(attached),
+                    attached: Some(attached.into()),
                     ..testbed
                 })
             }
@@ -216,7 +208,7 @@ impl Testbed {
             docker: None,
             saved: None,
             private: absolute(folder.private())?,
-            _ports: Vec::new(),
+            _ports: Arc::default(),
         })
     }
 
@@ -284,7 +276,7 @@ impl Testbed {
         };
         let kms = seal.open_at(Ipv4Addr::LOCALHOST)?;
         let collector = open_collector(collector, Ipv4Addr::LOCALHOST)?;
-        Ok(Self { kms, collector, _ports: ports, ..Self::new(Arc::new(cluster), folder)? })
+        Ok(Self { kms, collector, _ports: ports.into(), ..Self::new(Arc::new(cluster), folder)? })
     }
 
     /// Lets the first node start with a store that an earlier run has saved below `root`, or saves its store
@@ -292,24 +284,22 @@ impl Testbed {
     pub fn with_saved_states(
         mut self,
         root: &Path,
-        choice: &dyn ToInner<BackendChoice>,
+        choice: &BackendChoice,
         server: &Server,
         blueprint: &Blueprint,
     ) -> Self {
-        self.saved =
-            choice.to_inner().store_key(server).map(|server| SavedState::of(root, &server, blueprint));
+        self.saved = choice.store_key(server).map(|server| SavedState::of(root, &server, blueprint));
         self
     }
 
     /// Starts the cluster and sets up the blueprint, with a database if the scenario needs one.
     pub async fn bring_up(
         &self,
-        scenario: &dyn ToInner<Scenario>,
+        scenario: &Scenario,
         postgres: Option<&Installation>,
         journal: &Journal,
         progress: &dyn Progress,
     ) -> Result<(Credentials, Option<Arc<Database>>), RunError> {
-        let scenario = &scenario.to_inner();
         let steps = JournalledSteps { journal, progress };
         let access = self.bring_cluster_up(scenario, journal, &steps).await?;
         if !scenario.uses_a_database() {
@@ -404,12 +394,12 @@ impl Testbed {
 
     /// The version that an attached cluster reports; `None` for other clusters, whose version is known.
     pub fn server_version(&self) -> Option<&str> {
-        self.attached.as_ref().map(|attached| attached.cluster.version())
+        self.attached.as_deref().map(|attached| attached.cluster.version())
     }
 
     /// The product of an attached cluster; `None` for other clusters, whose product is known.
     pub fn server_product(&self) -> Option<&'static str> {
-        self.attached.as_ref().map(|attached| attached.cluster.product())
+        self.attached.as_deref().map(|attached| attached.cluster.product())
     }
 
     /// Refuses what cannot be judged or undone on an attached cluster. Returns remarks for the report.
@@ -425,7 +415,7 @@ impl Testbed {
     }
 
     pub fn may_move(&self) -> bool {
-        self.attached.as_ref().is_some_and(Attached::may_move)
+        self.attached.as_deref().is_some_and(Attached::may_move)
     }
 
     /// The CA by which clients trust the nodes, and the files by which nodes recognise a client.
@@ -438,12 +428,12 @@ impl Testbed {
 
     /// Further variables for clients of an attached cluster, by the last part of their names.
     pub fn variables(&self) -> Vec<(&'static str, String)> {
-        self.attached.as_ref().map(Attached::variables).unwrap_or_default()
+        self.attached.as_deref().map(Attached::variables).unwrap_or_default()
     }
 
     /// The proxies that lead to an attached cluster. There are none to a cluster that Vaultquake started.
     pub fn proxies(&self) -> vaultquake_client::ProxySettings {
-        self.attached.as_ref().map(Attached::proxies).unwrap_or_default()
+        self.attached.as_deref().map(Attached::proxies).unwrap_or_default()
     }
 
     /// The mount of the load's secrets.
@@ -453,7 +443,7 @@ impl Testbed {
 
     /// Lists what the run may create on an attached cluster, so that it is removed afterwards.
     pub fn about_to_make(&self, made: &CreatedResource) -> Result<(), RecordError> {
-        self.attached.as_ref().map_or(Ok(()), |attached| attached.about_to_make(made))
+        self.attached.as_deref().map_or(Ok(()), |attached| attached.about_to_make(made))
     }
 
     /// Whether things that the run creates would outlive it.

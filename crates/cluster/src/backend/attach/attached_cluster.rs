@@ -14,7 +14,7 @@ use std::sync::OnceLock;
 use vaultquake_client::Client;
 use vaultquake_model::input::{read_token, read_unseal_keys};
 use vaultquake_model::record::RecordError;
-use vaultquake_model::{AttachFile, AttachNode, AttachSource, HookName, NodeId, ToInner, UpgradeSide};
+use vaultquake_model::{AttachFile, AttachNode, AttachSource, HookName, NodeId, UpgradeSide};
 
 const NOT_FOR_PODS: &str = "this cannot be done to pods";
 
@@ -61,12 +61,11 @@ impl AttachCluster {
     /// hooks run in `hooks_in`. `recorded` is the cluster's id when the run began, for a process that cleans up after
     /// that run.
     pub async fn attach(
-        file: &dyn ToInner<AttachFile>,
+        file: &AttachFile,
         private: &Path,
         hooks_in: &Path,
         recorded: Option<String>,
     ) -> Result<Self, ClusterError> {
-        let file = &file.to_inner();
         let failed = |error: &dyn std::fmt::Display| ClusterError::Failed(error.to_string());
         let nodes = nodes_of(file).map_err(|error| failed(&error))?;
         let services = services_of(file).map_err(|error| failed(&error))?;

@@ -127,8 +127,7 @@ impl From<DockerError> for ClusterError {
 impl DockerCluster {
     /// Creates the network, folders, certificates, configurations and containers, but starts nothing. If it fails, it
     /// removes everything again.
-    pub async fn prepare<'a>(options: impl Into<DockerOptions<'a>>) -> Result<Self, DockerClusterError> {
-        let options = options.into();
+    pub async fn prepare(options: DockerOptions<'_>) -> Result<Self, DockerClusterError> {
         let engine = Engine::connect().await?;
         engine.check()?;
         let made = MadeList::open(&made_file(options.private))?;

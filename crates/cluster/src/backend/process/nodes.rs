@@ -89,8 +89,7 @@ const GUARDED_WITHIN: Duration = Duration::from_secs(5 * 60);
 
 impl ProcessCluster {
     /// Writes folders, certificates and configurations; starts nothing yet.
-    pub fn prepare<'a>(options: impl Into<ProcessOptions<'a>>) -> io::Result<Self> {
-        let options = options.into();
+    pub fn prepare(options: ProcessOptions<'_>) -> io::Result<Self> {
         let fronts = FrontPorts::reserve(options.links, options.ports.len())?;
         let loopback = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let addresses = options.ports.iter().copied().enumerate().map(|(index, (api_port, cluster_port))| {

@@ -30,7 +30,7 @@ use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
     Aborted, COPY_FACTS_VERSION, Cause, CopyFacts, CopyServer, CopyStage, Inventory, IsolationProof,
-    KmsOpening, LogGroup, LogLevel, NodeId, RollbackResult, SnapshotFacts, StageLogs, Tuning,
+    KmsOpening, LogGroup, LogLevel, NodeId, RollbackResult, ServerTuning, SnapshotFacts, StageLogs,
 };
 
 /// Enough for a busy machine, because the cluster had time to recover before. A rehearsal that was broken off may never have a
@@ -136,8 +136,8 @@ impl CopiedCluster {
     }
 
     /// How its servers are configured.
-    pub fn tuned<T: Tuning>(&self, tuning: T) -> T {
-        tuning.for_copy(self.plugins.clone())
+    pub fn tuned(&self, tuning: ServerTuning) -> ServerTuning {
+        ServerTuning { takes_a_copy: true, plugins: self.plugins.clone(), ..tuning }
     }
 
     /// What the configuration of each node needs to unseal itself.
