@@ -201,10 +201,10 @@ pub mod logs {
 
 pub mod machine {
     pub use vaultquake_cluster::machine::{
-        ChildProcess, DiskThrottle, FileLock, LockError, OWN_PROGRAM, ProgramEnd, Sha256, SmallDisk,
-        blocking, copy_below, describe, facts, find_program, free_disk_mib, free_memory_mib, own_program,
-        poll_for, poll_until, random_run_id, random_run_id as drawn_mark, run_program, started_ticks,
-        unmount_left,
+        ChildProcess, DiskThrottle, FileLock, LockError, MountedDisk as SmallDisk, OWN_PROGRAM, ProgramEnd,
+        Sha256, blocking, copy_below, describe, facts, find_program, free_disk_mib, free_memory_mib,
+        own_program, poll_for, poll_until, random_run_id, random_run_id as drawn_mark, run_program,
+        started_ticks, unmount_left,
     };
 
     pub mod children {

@@ -11,9 +11,10 @@ use std::time::{Duration, Instant};
 use vaultquake_client::certificates::Validity;
 use vaultquake_cluster::backend::*;
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
+use vaultquake_cluster::machine::MountedDisk;
 use vaultquake_cluster::sandbox::{CopySeal, KmsOpen};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{AttachSource, Cause, CopyFacts, CopyStage, HookName, Inventory, KmsOpening, NodeId, ResourceFault, UpgradeSide};
+use vaultquake_model::{AttachSource, Cause, CopyFacts, CopyStage, Disk, HookName, Inventory, KmsOpening, NodeId, ResourceFault, UpgradeSide};
 use vaultquake_rehearsal::copy::{self, CopyPlan, ReadSoFar};
 
 type Done<T = FaultEvidence> = Result<T, ClusterError>;
@@ -43,7 +44,8 @@ macro_rules! clusters {
             health_source() -> HealthSource; storage() -> Option<&dyn SharedStorage>; lacks(ability: Ability) -> Option<String>;
             files(node: &NodeId) -> NodeFiles; store(node: &NodeId) -> Option<DataDir>; ca_file() -> Option<&Path>;
             links() -> Option<&dyn Links>; hosts() -> Option<&dyn Hosts>; healed(node: &NodeId) -> Done<()>; pids() -> Vec<u32>;
-            pid(node: &NodeId) -> Option<u32>; trouble() -> Option<String>; node(id: &NodeId) -> Option<&Node>;
+            pid(node: &NodeId) -> Option<u32>; disk(node: &NodeId, disk: Disk) -> Option<Arc<MountedDisk>>;
+            trouble() -> Option<String>; node(id: &NodeId) -> Option<&Node>;
         } async {
             signal(node: &NodeId, signal: Signal) -> Done; replace(node: &NodeId, edition: UpgradeSide) -> Done;
             certify(node: &NodeId, validity: Validity) -> Done<String>; start(node: &NodeId) -> Done<String>;

@@ -4,14 +4,14 @@
 
 use crate::backend::docker::{DockerCluster, DockerOptions};
 use crate::backend::process::{ProcessCluster, ProcessOptions};
-use crate::backend::{Cluster, ClusterError, Credentials, LinkNeeds, SealStanza};
+use crate::backend::{Cluster, ClusterError, Credentials, DiskNeeds, LinkNeeds, SealStanza};
 use crate::bootstrap::{self, BootstrapError, Formed, Progress, SavedState};
 use crate::docker::Owner;
 use crate::machine::ports::{self, ReservedPort};
 use std::net::SocketAddr;
 use std::path::Path;
 use vaultquake_client::Client;
-use vaultquake_model::{Blueprint, Deployment, Disk, ServerTuning};
+use vaultquake_model::{Blueprint, Deployment, ServerTuning};
 
 /// What nodes need on any backend. The paths are absolute.
 pub struct NodeSetup<'a> {
@@ -21,8 +21,7 @@ pub struct NodeSetup<'a> {
     /// Its folder `nodes` gets the nodes' data, certificates, configuration and audit files.
     pub private: &'a Path,
     pub logs: &'a Path,
-    /// The purposes for which each node gets a disk of its own.
-    pub disks: &'a [Disk],
+    pub disks: DiskNeeds,
     pub seal: Option<&'a SealStanza>,
     pub collector_port: Option<u16>,
 }
@@ -36,7 +35,16 @@ impl<'a> NodeSetup<'a> {
         private: &'a Path,
         logs: &'a Path,
     ) -> Self {
-        Self { blueprint, tuning, deployment, private, logs, disks: &[], seal: None, collector_port: None }
+        Self {
+            blueprint,
+            tuning,
+            deployment,
+            private,
+            logs,
+            disks: Default::default(),
+            seal: None,
+            collector_port: None,
+        }
     }
 
     /// Child processes. Keep the ports for as long as the nodes may run.
@@ -59,7 +67,7 @@ impl<'a> NodeSetup<'a> {
             logs: self.logs,
             ports: &pairs,
             links,
-            disks: self.disks,
+            disks: self.disks.clone(),
             seal: self.seal,
             collector: self.collector_port,
         })
@@ -74,7 +82,7 @@ impl<'a> NodeSetup<'a> {
         (image, program): (&str, &str),
         upgrade_to: Option<(&str, &str)>,
     ) -> Result<DockerCluster, ClusterError> {
-        let Self { blueprint, tuning, private, logs, disks, seal, collector_port: collector, .. } = *self;
+        let Self { blueprint, tuning, private, logs, seal, collector_port: collector, .. } = *self;
         let options = DockerOptions {
             owner,
             image,
@@ -85,7 +93,7 @@ impl<'a> NodeSetup<'a> {
             deployment: &self.deployment,
             private,
             logs,
-            disks,
+            disks: self.disks.clone(),
             seal,
             collector,
         };

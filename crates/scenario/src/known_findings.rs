@@ -133,7 +133,13 @@ fn finding(checker: &mut ErrorCollector, raw: &RawFinding) -> Option<KnownFindin
         raw.scenarios.iter().flatten().map(|text| checker.kebab_case(text, "scenario's name")).collect();
     let during = raw.during.iter().flatten();
     let during: Vec<Option<FaultKind>> = during
-        .map(|text| checker.one_of(text, "fault", FaultKind::VARIANTS.map(|kind| (kind.name(), kind))))
+        .map(|text| {
+            checker.one_of(
+                text,
+                "fault",
+                FaultKind::CATALOGUE.iter().copied().map(|kind| (kind.name(), kind)),
+            )
+        })
         .collect();
     let phase = raw.phase.as_ref();
     let phase =

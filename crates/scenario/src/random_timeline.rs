@@ -5,10 +5,11 @@ use crate::validate::random::possible_aims;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::time::Duration;
-use vaultquake_model::{RandomFaults, Scenario, Span, SpanRange, Step};
+use vaultquake_model::{RandomFaults, ResourceFault, Scenario, Span, SpanRange, Step};
 
 /// Times are rounded to tenths of a second, so that they are easy to read.
 const GRAIN_MS: u64 = 100;
+const CLOCK_OFFSETS_S: [i64; 6] = [-300, -60, -10, 10, 60, 300];
 
 /// The scenario with the timeline for this seed. A scenario without `random` stays the same.
 pub fn with_faults_drawn(scenario: &Scenario, seed: u64) -> Scenario {
@@ -38,7 +39,11 @@ fn one(random: &RandomFaults, at: Span, rng: &mut StdRng) -> Option<Step> {
     let target = pick(possible_aims(random, kind), rng)?.clone();
     let lasts = span(&random.lasts, rng);
     let heal_after = (!kind.is_one_shot()).then_some(lasts);
-    Some(Step { when: random.quorum.when(), ..Step::plain(at, kind, target, heal_after) })
+    let mut step = Step { when: random.quorum.when(), ..Step::plain(at, kind, target, heal_after) };
+    if let Some(ResourceFault::Clock { by_s }) = &mut step.strain {
+        *by_s = CLOCK_OFFSETS_S[rng.random_range(0..CLOCK_OFFSETS_S.len())];
+    }
+    Some(step)
 }
 
 /// Every possible fault with every possible target. They decide what the scenario may expect.

@@ -79,7 +79,7 @@ word!(
 word!(
     DrawnText,
     "drawn",
-    json_schema!({ "type": "string", "enum": RandomFaults::KINDS.map(FaultKind::name),
+    json_schema!({ "type": "string", "enum": RandomFaults::POSSIBLE,
         "description": "A kind of fault that takes only a target and a duration." })
 );
 word!(
@@ -117,7 +117,7 @@ word!(
 word!(
     FaultText,
     "fault-kind",
-    json_schema!({ "enum": FaultKind::VARIANTS.map(FaultKind::name).to_vec(), "description": "The kind of fault." })
+    json_schema!({ "enum": FaultKind::CATALOGUE, "description": "The kind of fault." })
 );
 word!(
     PhaseText,
@@ -228,8 +228,8 @@ pub(super) fn example(key: &str) -> Option<&'static str> {
         "backends: [process, docker]",
         "upgrades: [{ from: openbao@2.7.1, to: openbao@2.7.2 }]",
     ];
-    let faults = FaultKind::VARIANTS.map(FaultKind::example);
-    faults.into_iter().chain(EXAMPLES).find(|example| example.split(':').next() == Some(key))
+    let faults = FaultKind::CATALOGUE.iter().copied().map(FaultKind::example);
+    faults.chain(EXAMPLES).find(|example| example.split(':').next() == Some(key))
 }
 
 pub(super) const SYSTEMD: &str = "systemd-over-ssh";

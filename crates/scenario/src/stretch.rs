@@ -61,6 +61,12 @@ fn check(scenario: &Scenario, length: Span) -> Result<()> {
         let why = "its small disk would fill by itself in a long run";
         bail!("--for does not work with `fill-data`: {why}; remove it from `random.faults`");
     }
+    if random.faults.iter().any(|(kind, _)| *kind == FaultKind::PowerLoss) {
+        let why = "a long run counts audit entries before they are on the disk";
+        bail!(
+            "--for does not work with `power-loss`: {why}; use --repeat, or remove it from `random.faults`"
+        );
+    }
     let mean_s = (random.every.from.0 + random.every.to.0).as_secs_f64() / 2.0;
     let faults = length.0.as_secs_f64() / mean_s;
     if faults > FAULTS_MAX {

@@ -61,7 +61,7 @@ async fn formed_with_links(
         deployment: &Default::default(),
         private,
         logs: &private.join("logs"),
-        disks: &[],
+        disks: Default::default(),
         seal: None,
         collector: None,
     };

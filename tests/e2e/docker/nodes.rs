@@ -38,7 +38,7 @@ pub async fn prepare(
         deployment: &Default::default(),
         private,
         logs: &private.join("logs"),
-        disks: &[],
+        disks: Default::default(),
         seal: None,
         collector: None,
     })

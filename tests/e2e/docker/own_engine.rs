@@ -7,7 +7,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
-use vaultquake_cluster::machine::{SmallDisk, unmount_left};
+use vaultquake_cluster::machine::{MountedDisk, unmount_left};
 use vaultquake_cluster::server::ServerBinary;
 use vaultquake_model::{Event, Phase};
 use vaultquake_test_support::Unmet;
@@ -161,7 +161,7 @@ pub fn with_a_full_disk(_: &ServerBinary) {
     let folder = tempfile::Builder::new().prefix("vq-engine-").tempdir().unwrap();
     let data = folder.path().join("data");
     fs::create_dir(&data).unwrap();
-    let disk = SmallDisk::mount(&data).unwrap();
+    let disk = MountedDisk::mount(&data).unwrap();
     let keeper = Keeper::start();
     let engine = OwnEngine::start(folder.path(), &keeper);
     let file = place.join("scenario.yaml");

@@ -36,7 +36,7 @@ async fn one_node_of(binary: &ServerBinary, private: &Path) -> (DockerCluster, S
         deployment: &Default::default(),
         private,
         logs: &private.join("logs"),
-        disks: &[Disk::Audit],
+        disks: [Disk::Audit].as_slice().into(),
         seal: None,
         collector: None,
     };

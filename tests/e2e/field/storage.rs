@@ -21,6 +21,7 @@ fn on_storage(
         deployment: &Deployment { storage, ..Deployment::default() },
         nodes: 3,
         is_vault: true,
+        loses_power: false,
         has_links: false,
         private: &place,
     };

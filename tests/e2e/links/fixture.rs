@@ -46,7 +46,7 @@ impl Testbed {
             logs: folder.path(),
             ports: &pairs,
             links: LinkNeeds { peers: true, clients: true },
-            disks: &[],
+            disks: Default::default(),
             seal: None,
             collector: None,
         })

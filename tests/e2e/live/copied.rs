@@ -60,7 +60,7 @@ pub async fn one_node(
         logs: &nodes,
         ports: &[(ports[0].port(), ports[1].port())],
         links: LinkNeeds::default(),
-        disks: &[],
+        disks: Default::default(),
         seal,
         collector: None,
     })

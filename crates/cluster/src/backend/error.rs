@@ -32,3 +32,9 @@ fn beginning(log: &[String]) -> String {
     let lines = log[..log.len().min(4)].join(" | ");
     if lines.contains("Failed to lock memory") { format!("{lines}. {CANNOT_LOCK}") } else { lines }
 }
+
+impl From<vaultquake_model::error::Error> for ClusterError {
+    fn from(error: vaultquake_model::error::Error) -> Self {
+        Self::Failed(error.into())
+    }
+}

@@ -3,13 +3,15 @@
 use super::error::ClusterError;
 use super::fault_evidence::FaultEvidence;
 use super::{DataDir, HealthSource, Hosts, Links, SharedStorage};
+use crate::machine::MountedDisk;
 use async_trait::async_trait;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use vaultquake_client::Endpoint;
 use vaultquake_client::certificates::Validity;
-use vaultquake_model::{NodeId, ResourceFault, UpgradeSide, log_tail};
+use vaultquake_model::{Disk, NodeId, ResourceFault, UpgradeSide, log_tail};
 
 #[derive(Clone)]
 pub struct Node {
@@ -269,6 +271,12 @@ pub trait Cluster: Send + Sync {
 
     /// The folder with a node's storage; `None` if we may not fill or delete it.
     fn store(&self, _node: &NodeId) -> Option<DataDir> {
+        None
+    }
+
+    /// A disk that only this node uses.
+    #[doc(hidden)]
+    fn disk(&self, _node: &NodeId, _disk: Disk) -> Option<Arc<MountedDisk>> {
         None
     }
 

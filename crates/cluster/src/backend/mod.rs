@@ -49,6 +49,7 @@ pub use hosts_trait::{HostFault, Hosts};
 pub use interface::{Ability, Cluster, Node, NodeFiles, Signal, UnexpectedExit};
 pub use links_trait::{LinkNeeds, LinkSighting, Links};
 pub use log_file::while_logs_rest;
+pub use node_folders::DiskNeeds;
 pub use node_states::{ClusterView, Presence};
 pub use parallel_runs::ParallelRuns;
 pub use seal_stanza::{SealStanza, aws_stanza};

@@ -3,7 +3,7 @@
 use super::node_config::{FILE, NodeAddresses, NodePlan, ServerSettings, audit_file, render};
 use super::seal_stanza::SealStanza;
 use super::{ClusterError, DataDir, FaultEvidence, Node, NodeFiles};
-use crate::machine::{SmallDisk, blocking};
+use crate::machine::{MountedDisk, blocking};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -13,6 +13,35 @@ use vaultquake_client::certificates::{NodeCertificate, RunCa, Validity};
 use vaultquake_client::{Endpoint, TlsMaterial};
 use vaultquake_model::record::put_whole;
 use vaultquake_model::{Disk, NodeId};
+
+/// The disks of their own that nodes need.
+#[derive(Clone, Debug, Default)]
+pub struct DiskNeeds {
+    pub filled: Vec<Disk>,
+    /// Those that return errors or lose power.
+    pub failing: Vec<Disk>,
+}
+
+impl From<&[Disk]> for DiskNeeds {
+    fn from(filled: &[Disk]) -> Self {
+        Self { filled: filled.to_vec(), failing: Vec::new() }
+    }
+}
+
+impl DiskNeeds {
+    fn mount(&self, root: &Path) -> io::Result<Vec<(Disk, Arc<MountedDisk>)>> {
+        let mut disks = Vec::new();
+        for disk in Disk::ALL {
+            let (at, is_filled) = (root.join(disk.folder()), self.filled.contains(&disk));
+            if self.failing.contains(&disk) {
+                disks.push((disk, MountedDisk::on_device(&at, is_filled)?.into()));
+            } else if is_filled {
+                disks.push((disk, MountedDisk::mount(&at)?.into()));
+            }
+        }
+        Ok(disks)
+    }
+}
 
 /// The files of one node. The server runs in `root`.
 pub struct NodeFolder {
@@ -27,7 +56,7 @@ pub struct NodeFolder {
     /// One for each audit device that writes a file.
     audit_files: Vec<PathBuf>,
     /// The disks that are separate from the machine's own.
-    disks: Vec<(Disk, Arc<SmallDisk>)>,
+    disks: Vec<(Disk, Arc<MountedDisk>)>,
 }
 
 impl NodeFolder {
@@ -48,7 +77,7 @@ impl NodeFolder {
         }
     }
 
-    fn disk(&self, disk: Disk) -> Result<Arc<SmallDisk>, ClusterError> {
+    pub fn disk(&self, disk: Disk) -> Result<Arc<MountedDisk>, ClusterError> {
         let own = self.disks.iter().find(|(kind, _)| *kind == disk);
         let no_own = || format!("{} has no disk of its own", self.on(disk).display());
         own.map(|(_, disk)| disk.clone()).ok_or_else(|| ClusterError::NotApplicable(no_own()))
@@ -122,7 +151,7 @@ pub fn prepare(
     folder: &Path,
     logs: &Path,
     addresses: &[NodeAddresses],
-    disks: &[Disk],
+    disks: &DiskNeeds,
     beside: &NodeServices,
 ) -> io::Result<PreparedNodes> {
     let blueprint = settings.blueprint;
@@ -139,9 +168,7 @@ pub fn prepare(
             std::fs::create_dir_all(root.join(disk.folder()))?;
         }
         // Only root can mount disks. Other users are refused before anything starts.
-        let own = disks.iter().filter(|_| rustix::process::geteuid().is_root());
-        let mount = |disk: &Disk| Ok((*disk, Arc::new(SmallDisk::mount(&root.join(disk.folder()))?)));
-        let disks = own.map(mount).collect::<io::Result<_>>()?;
+        let disks = if rustix::process::geteuid().is_root() { disks.mount(&root)? } else { Vec::new() };
         let of_node = folder.join("tls").join(&id);
         let issue = |ca: &RunCa| {
             std::fs::create_dir_all(&of_node)?;

@@ -1,14 +1,18 @@
 //! A storage that all nodes share, PostgreSQL or Consul, as faults and observers see it.
 
 use super::{ClusterError, FaultEvidence};
+use crate::machine::MountedDisk;
 use async_trait::async_trait;
 use std::path::PathBuf;
+use std::sync::Arc;
 use vaultquake_model::{Impairment, NodeId};
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum StorageFault {
     /// SIGKILL.
     Kill,
+    /// SIGKILL to all its processes, and whatever they have not synced is lost.
+    PowerLoss,
     /// A clean shutdown.
     Stop,
     /// SIGSTOP to all its processes.
@@ -24,6 +28,9 @@ pub trait SharedStorage: Send + Sync {
 
     /// Returns when the fault was undone, and the evidence that the storage serves at the address of every node.
     async fn heal(&self, fault: &StorageFault) -> Result<FaultEvidence, ClusterError>;
+
+    /// Its own disk, if it is to lose power.
+    fn disk(&self) -> Option<Arc<MountedDisk>>;
 
     fn pids(&self) -> Vec<u32>;
 

@@ -10,9 +10,9 @@
 //! * **Threads that send requests have a higher priority** (nice -10) where the user may set it: their wait
 //!   for a core of this machine is not latency of the server. Servers start at the ordinary priority. The
 //!   control probe runs at the ordinary priority too, so that it feels what the servers feel.
-//! * **A disk that can be filled is a small file system in memory** (tmpfs), mounted on a node's folder for
-//!   data or audit files, for processes and containers alike. Its files are copied into the folder when it is
-//!   unmounted. The mounts carry the harness's name, so `clean` finds those of a killed run.
+//! * **A disk that a fault disturbs is a file system of its own,** mounted on a node's folder for data or audit
+//!   files, for processes and containers alike. Its files are copied into the folder when it is unmounted. The
+//!   mounts carry the harness's name, so `clean` finds those of a killed run.
 
 mod blocking;
 mod child;
@@ -23,6 +23,8 @@ mod current_exe;
 mod disk_throttle;
 mod file_lock;
 pub mod lock;
+mod loop_disk;
+mod mounted_disk;
 pub mod open_files;
 pub mod ports;
 pub mod priority;
@@ -33,7 +35,6 @@ mod ptrace;
 mod run_id;
 mod run_with_timeout;
 mod sha256;
-mod small_disk;
 pub mod sockets;
 mod system_info;
 
@@ -43,9 +44,10 @@ pub use copy_folder::copy_below;
 pub use current_exe::{OWN_PROGRAM, own_program};
 pub use disk_throttle::DiskThrottle;
 pub use file_lock::{FileLock, LockError};
+pub use loop_disk::lacks_loop_disks;
+pub use mounted_disk::{MountedDisk, cut_power, unmount_left};
 pub use process_start::started_ticks;
 pub use run_id::random_run_id;
 pub use run_with_timeout::{ProgramEnd, find_program, run_program};
 pub use sha256::Sha256;
-pub use small_disk::{SmallDisk, unmount_left};
 pub use system_info::{facts, free_disk_mib, free_memory_mib};

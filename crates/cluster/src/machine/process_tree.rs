@@ -34,6 +34,11 @@ pub fn resume(pid: u32) -> io::Result<()> {
     signal(pid, Signal::CONT)
 }
 
+/// Kills the children of a process that [`pause`] stopped.
+pub fn kill_children(pid: u32) -> io::Result<()> {
+    with_children(pid).iter().skip(1).try_for_each(|child| signal(*child, Signal::KILL))
+}
+
 /// Whether the process exists and has not ended.
 pub fn is_alive(pid: u32) -> bool {
     state_and_parent(pid).is_some_and(|(state, _)| state != 'Z')

@@ -4,11 +4,19 @@
 //! Responses without a request id are counted for each path: there must not be more responses than audited requests. If
 //! the files of a node could not be read, missing entries prove nothing. If two responses share an id, it cannot show
 //! that both were audited.
+//!
+//! What a power loss took is one violation with a code of its own, so that accepting it excuses no other missing entry.
 
 use super::{Checked, line, listed, not_listed, sentences, through, violation};
-use crate::facts::{Facts, audit_doubts};
+use crate::facts::{Facts, FaultFact, audit_doubts, seconds};
 use std::collections::BTreeMap;
-use vaultquake_model::{AuditRead, Unaudited, Verdict, Violation, ViolationCode as Code};
+use vaultquake_model::{
+    AuditRead, FaultKind, NodeId, Operation, Unaudited, Verdict, Violation, ViolationCode as Code, counted,
+};
+
+const DESCRIBED_MAX: usize = 50;
+/// With its defaults, Linux writes a page back within 35 s, and ext4 records the new length of the file within 5 s more.
+const WRITTEN_BACK_WITHIN_MS: f64 = 45_000.0;
 
 pub fn has_data(facts: &Facts) -> bool {
     facts.audit_read().is_some()
@@ -21,12 +29,7 @@ pub fn check(facts: &Facts) -> Checked {
     };
     let mut doubts = audit_doubts(facts, read);
     let checked = read.acknowledged.saturating_sub(read.unjoinable);
-    let missing: Vec<Violation> = if doubts.is_empty() {
-        let places = places(facts, read);
-        read.missing.iter().map(|missing| describe(facts, &places, missing)).collect()
-    } else {
-        Vec::new()
-    };
+    let (missing, unlisted) = missing(facts, read);
     if read.missing_total > 0 && missing.is_empty() {
         doubts.insert(0, format!("{} acknowledged requests were not found", read.missing_total));
     }
@@ -36,8 +39,8 @@ pub fn check(facts: &Facts) -> Checked {
     if read.unjoinable > 0 {
         doubts.push(format!("{} acknowledged requests have no unique id to search for", read.unjoinable));
     }
-    let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    let more = not_listed("violations", unlisted(facts));
+    let coverage = if doubts.is_empty() && unlisted == 0 { Verdict::Pass } else { Verdict::Inconclusive };
+    let more = not_listed("violations", unlisted);
     let violations = missing.into_iter().chain(repeated(facts)).collect();
     let note = sentences(doubts.into_iter().chain(more).chain([broken(read), lacking(read)]));
     Checked { checked, coverage, note, violations }
@@ -45,25 +48,65 @@ pub fn check(facts: &Facts) -> Checked {
 
 /// How many missing requests the run counted without listing them.
 pub fn unlisted(facts: &Facts) -> usize {
-    let read =
-        facts.audit_read().filter(|read| !read.missing.is_empty() && audit_doubts(facts, read).is_empty());
-    read.map_or(0, |read| (read.missing_total as usize).saturating_sub(read.missing.len()))
+    facts.audit_read().map_or(0, |read| missing(facts, read).1)
 }
 
-/// The ids of the missing operations, by their places in the history.
-fn places(facts: &Facts, read: &AuditRead) -> BTreeMap<u32, u64> {
-    let ids: foldhash::HashSet<u64> =
-        read.missing.iter().flat_map(|missing| &missing.operations).copied().collect();
-    if ids.is_empty() {
-        return BTreeMap::new();
+/// The violations, and the number of missing requests for which none of them stands.
+fn missing(facts: &Facts, read: &AuditRead) -> (Vec<Violation>, usize) {
+    if read.missing.is_empty() || !audit_doubts(facts, read).is_empty() {
+        return (Vec::new(), 0);
     }
-    facts.history().all().iter().filter(|op| ids.contains(&op.id)).map(|op| (op.at, op.id)).collect()
+    let ids: foldhash::HashSet<u64> = read.missing.iter().flat_map(|it| &it.operations).copied().collect();
+    let all = facts.history().all();
+    let places: BTreeMap<u64, u32> =
+        all.iter().filter(|op| ids.contains(&op.id)).map(|op| (op.id, op.at)).collect();
+    let mut with_power: BTreeMap<usize, (Operation, u64)> = BTreeMap::new();
+    let (mut violations, mut unlisted) = (Vec::new(), read.missing_total);
+    for missing in &read.missing {
+        let ops: Vec<_> = missing
+            .operations
+            .iter()
+            .filter_map(|id| places.get(id))
+            .map(|at| facts.operation(*at).into_owned())
+            .collect();
+        let count = missing.acknowledged.saturating_sub(missing.whole);
+        let taken = |op| Some((facts.faults.iter().position(|fault| may_have_taken(facts, fault, op))?, op));
+        if let Some((fault, op)) = ops.iter().find_map(taken) {
+            with_power.entry(fault).or_insert_with(|| (op.clone(), 0)).1 += count;
+        } else if violations.len() < DESCRIBED_MAX {
+            violations.push(describe(&ops, missing));
+        } else {
+            continue;
+        }
+        unlisted = unlisted.saturating_sub(count);
+    }
+    for (fault, (first, count)) in with_power {
+        let FaultFact { id, kind, target, requested_ms, .. } = &facts.faults[fault];
+        let within = seconds((requested_ms - first.sent_ms()).max(0.0));
+        let requests = counted(count, "acknowledged request");
+        let summary = format!(
+            "{id} ({kind} {target}) took the audit entries of {requests} from the {within} before it"
+        );
+        violations.push(violation(Code::AuditLostWithPower, summary, vec![line(&first)]));
+    }
+    (violations, unlisted as usize)
 }
 
-fn describe(facts: &Facts, places: &BTreeMap<u32, u64>, missing: &Unaudited) -> Violation {
-    let Unaudited { operations, acknowledged, requests, answers, whole } = missing;
-    let places = places.iter().filter(|(_, id)| operations.contains(id));
-    let ops: Vec<_> = places.map(|(at, _)| facts.operation(*at)).collect();
+/// Whether the request came shortly before this power loss, to one of its nodes or while one of them led.
+fn may_have_taken(facts: &Facts, fault: &FaultFact, op: &Operation) -> bool {
+    let led = |node: &NodeId| {
+        let mut times =
+            facts.roles.iter().filter(|track| track.node == *node).flat_map(|track| track.may_be_active());
+        times.any(|(from_ms, to_ms)| from_ms <= op.done_ms() && op.sent_ms() <= to_ms)
+    };
+    fault.kind == FaultKind::PowerLoss
+        && fault.requested_ms - op.done_ms() <= WRITTEN_BACK_WITHIN_MS
+        && fault.heal_requested_ms.is_none_or(|heal_ms| op.sent_ms() < heal_ms)
+        && fault.nodes.iter().any(|node| op.node.as_ref() == Some(node) || led(node))
+}
+
+fn describe(ops: &[Operation], missing: &Unaudited) -> Violation {
+    let Unaudited { acknowledged, requests, answers, whole, .. } = missing;
     let what = ops.first().map_or("a request", |op| op.op.name());
     let through = ops.first().map(|op| through(op)).unwrap_or_default();
     let summary = match (acknowledged, requests, answers) {
@@ -110,7 +153,7 @@ mod tests {
     use super::*;
     use crate::invariants::testing::{run_of, verdict, write};
     use vaultquake_model::record::SavedRun;
-    use vaultquake_model::testing::node;
+    use vaultquake_model::testing::{RunBuilder, node};
     use vaultquake_model::{AuditFileRead, Entry, Event, Unread};
 
     /// Three acknowledged writes, with this result of reading the audit files.
@@ -165,6 +208,28 @@ mod tests {
             found.violations[0].summary,
             "3 kv2.write on one path were acknowledged, but only 2 are in the audit files"
         );
+    }
+
+    #[test]
+    fn a_power_loss_explains_only_what_its_nodes_wrote_shortly_before() {
+        for (kind, hit, at_ms, code) in [
+            (FaultKind::PowerLoss, "n1", 1_000.0, Code::AuditLostWithPower),
+            (FaultKind::PowerLoss, "n3", 1_000.0, Code::AuditEntryMissing),
+            (FaultKind::PowerLoss, "n1", 50.0, Code::AuditEntryMissing),
+            (FaultKind::PowerLoss, "n1", 60_000.0, Code::AuditEntryMissing),
+            (FaultKind::Kill, "n1", 1_000.0, Code::AuditEntryMissing),
+        ] {
+            let fault = RunBuilder::new().requested(at_ms, "f1", kind, hit, &[hit]).applied(at_ms, "f1");
+            let fault = fault.event(at_ms + 10.0, Event::HealRequested { fault: "f1".into() });
+            let mut run = run(without(0, 0));
+            run.journal.extend(fault.build().journal);
+            let (failed, found) = verdict(check, &run);
+            assert_eq!(
+                (failed, found.violations[0].code.as_deref()),
+                (Verdict::Fail, Some(code.name())),
+                "{hit} {at_ms}"
+            );
+        }
     }
 
     #[test]

@@ -8,8 +8,8 @@
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, FaultFact, not_read};
 use vaultquake_model::{
-    DefectKind, Disk, Entry, Event, LogsRead, NodeEnded, NodeId, RecoveryFailure, ResourceFault, Role,
-    ServerDefect, Target, Verdict, Violation, ViolationCode as Code, exit_reason,
+    DefectKind, Disk, Entry, Event, FaultKind, LogsRead, NodeEnded, NodeId, RecoveryFailure, ResourceFault,
+    Role, ServerDefect, Target, Verdict, Violation, ViolationCode as Code, exit_reason,
 };
 
 /// A change of role longer ago than this has nothing to do with the end of the server.
@@ -101,7 +101,7 @@ fn taken_from(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
     let takes_it = |fault: &FaultFact| {
         let is_needed =
             matches!(fault.strain, Some(ResourceFault::FullDisk(Disk::Data) | ResourceFault::Memory { .. }));
-        is_needed && fault.nodes.contains(node)
+        (is_needed || fault.kind == FaultKind::FailDisk) && fault.nodes.contains(node)
     };
     at_work(facts, t_ms, 0.0, takes_it)
 }

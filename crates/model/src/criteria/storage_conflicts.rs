@@ -48,7 +48,7 @@ impl Step {
         let between_peers = self.link.as_ref().is_none_or(|link| link.between.peers());
         match self.fault {
             _ if self.target.is_external_service() => None,
-            FaultKind::Lose | FaultKind::FillData | FaultKind::SlowDisk => {
+            FaultKind::Lose | FaultKind::FillData | FaultKind::SlowDisk | FaultKind::FailDisk => {
                 Some((NO_DATA, "disturb the storage instead, as with `kill: storage`, or use Raft"))
             }
             FaultKind::Upgrade | FaultKind::Downgrade => {

@@ -11,6 +11,7 @@ pub(crate) mod link;
 pub(crate) mod link_fault;
 mod members;
 mod network;
+mod power;
 mod processes;
 pub(crate) mod resource_fault;
 mod resources;
@@ -22,7 +23,7 @@ pub use allowed_targets::{AllowedTargets, NodeIds};
 pub use target::Target;
 pub use version::{HandOver, UpgradeSide};
 
-use crate::Span;
+use crate::{Disk, Span};
 use descriptor::{Descriptor, Effect, End};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -36,9 +37,11 @@ macro_rules! kinds {
         }
 
         impl FaultKind {
-            pub const VARIANTS: [FaultKind; [$(stringify!($kind)),*].len()] = [$(FaultKind::$kind,)*];
-            #[deprecated = "use `VARIANTS`; this list keeps its length, and so lacks newer faults"]
-            pub const ALL: [FaultKind; 35] = *Self::VARIANTS.first_chunk().unwrap();
+            pub const CATALOGUE: &[FaultKind] = &[$(FaultKind::$kind,)*];
+            #[deprecated = "use `CATALOGUE`; this list keeps its length, and so lacks newer faults"]
+            pub const VARIANTS: [FaultKind; 37] = *Self::CATALOGUE.first_chunk().unwrap();
+            #[deprecated = "use `CATALOGUE`; this list keeps its length, and so lacks newer faults"]
+            pub const ALL: [FaultKind; 35] = *Self::CATALOGUE.first_chunk().unwrap();
 
             fn descriptor(self) -> &'static Descriptor {
                 match self {
@@ -88,6 +91,8 @@ kinds! {
     LoseHost => host::LOSE_HOST,
     Join => members::JOIN,
     RemovePeer => members::REMOVE_PEER,
+    PowerLoss => power::POWER_LOSS,
+    FailDisk => power::FAIL_DISK,
 }
 
 impl FaultKind {
@@ -182,6 +187,15 @@ impl FaultKind {
         self.descriptor().effect == Effect::Links
     }
 
+    /// The disks that the fault cuts off from their devices.
+    pub fn failing_disks(self) -> &'static [Disk] {
+        match self {
+            FaultKind::PowerLoss => &Disk::ALL,
+            FaultKind::FailDisk => &[Disk::Data],
+            _ => &[],
+        }
+    }
+
     /// The version that the nodes come back with, where the fault changes it.
     pub fn installs(self) -> Option<UpgradeSide> {
         match self {
@@ -205,7 +219,7 @@ mod tests {
     /// Saved runs contain the name of the variant, and scenario files that of the descriptor.
     #[test]
     fn each_kind_has_its_own_descriptor() {
-        for kind in FaultKind::VARIANTS {
+        for kind in FaultKind::CATALOGUE {
             assert_eq!(serde_json::to_value(kind).unwrap(), kind.name());
             assert_eq!(kind.example().split(':').next(), Some(kind.name()));
         }

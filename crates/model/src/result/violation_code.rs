@@ -141,6 +141,8 @@ violation_codes! {
         AuditEntryMissing = "audit-entry-missing",
         /// Two responses have the same request id.
         RequestIdReused = "request-id-reused",
+        /// The audit files lack requests that were acknowledged shortly before a power loss.
+        AuditLostWithPower = "audit-lost-with-power",
     }
     InvariantId::NoPlaintext.name() => {
         /// A file of a server contains a secret.
@@ -327,7 +329,7 @@ mod tests {
         nodes-disagree nodes-agreed-late leader-behind raft-index-behind keys-not-listed own-secret-denied
         foreign-secret-allowed foreign-secret-not-denied acknowledged-while-sealed snapshot-lacks-write
         snapshot-has-later-write snapshot-has-wrong-value acknowledged-without-audit audit-entry-missing
-        request-id-reused plaintext-found rejected-before-expiry accepted-after-expiry
+        request-id-reused audit-lost-with-power plaintext-found rejected-before-expiry accepted-after-expiry
         accepted-after-revocation accepted-after-missed-revocation renewed-past-max-ttl renewal-rejected
         revocation-failed too-many-uses too-few-uses database-user-never-created database-user-removed-early
         database-user-removed-after-late-renewal database-user-outlived-lease database-user-unexplained

@@ -51,8 +51,11 @@ impl Quorum {
 }
 
 impl RandomFaults {
-    /// The kinds that need only a target and a time.
-    pub const KINDS: [FaultKind; 13] = [
+    #[deprecated = "use `POSSIBLE`; this list keeps its length, and so lacks newer faults"]
+    pub const KINDS: [FaultKind; 13] = *Self::POSSIBLE.first_chunk().unwrap();
+
+    /// The kinds that can be drawn.
+    pub const POSSIBLE: &[FaultKind] = &[
         FaultKind::Kill,
         FaultKind::Stop,
         FaultKind::Pause,
@@ -66,5 +69,8 @@ impl RandomFaults {
         FaultKind::FillAudit,
         FaultKind::FillData,
         FaultKind::Disconnect,
+        FaultKind::Clock,
+        FaultKind::PowerLoss,
+        FaultKind::FailDisk,
     ];
 }

@@ -46,6 +46,7 @@ impl Step {
             FaultKind::FillAudit => Some(ResourceFault::FullDisk(Disk::Audit)),
             FaultKind::FillData => Some(ResourceFault::FullDisk(Disk::Data)),
             FaultKind::Disconnect => Some(ResourceFault::NoNetwork),
+            FaultKind::Clock => Some(ResourceFault::Clock { by_s: 60 }),
             _ => None,
         };
         let impairment = Impairment { cut: Some(Cut::default()), ..Impairment::default() };

@@ -53,6 +53,7 @@ mod members;
 mod network;
 mod pause;
 mod per_node;
+mod power_loss;
 mod recovery_failure;
 mod resolve_target;
 mod resource;
@@ -261,6 +262,8 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
             Box::new(disturbed_kms(step))
         }
         FaultKind::Kill => Box::new(PerNode(kill::Kill)),
+        FaultKind::PowerLoss => Box::new(PerNode(power_loss::PowerLoss)),
+        FaultKind::FailDisk => Box::new(PerNode(power_loss::FailDisk)),
         FaultKind::Join => Box::new(PerNode(members::Join)),
         FaultKind::RemovePeer => Box::new(PerNode(members::RemovePeer)),
         FaultKind::Lose => Box::new(lose_nodes::Lose),

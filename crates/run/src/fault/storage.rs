@@ -18,6 +18,7 @@ impl DisturbStorage {
                 Impairment { delay: *delay, ..Impairment::default() }
             }
             (.., FaultKind::Pause) => return StorageFault::Pause,
+            (.., FaultKind::PowerLoss) => return StorageFault::PowerLoss,
             (.., FaultKind::Stop) => return StorageFault::Stop,
             _ => return StorageFault::Kill,
         };
@@ -52,7 +53,7 @@ impl DisturbStorage {
 impl JointFault for DisturbStorage {
     /// A scenario with such a step names its storage, and a backend that cannot start that refuses the scenario.
     fn needs(&self) -> Vec<Ability> {
-        Vec::new()
+        Vec::from_iter((self.0.fault == FaultKind::PowerLoss).then_some(Ability::FillDisk))
     }
 
     async fn inject(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Injected {

@@ -28,6 +28,7 @@ mod attached_testbed;
 mod blame_server;
 mod collect_evidence;
 mod copy_inspection;
+mod disk_setup;
 mod file_scan;
 mod fill;
 mod hook_preflight;

@@ -3,7 +3,7 @@
 use super::RunError;
 use std::path::Path;
 use vaultquake_cluster::services::{StoragePlan, StorageServer};
-use vaultquake_model::{Scenario, Server, Storage};
+use vaultquake_model::{FaultKind, Scenario, Server, Storage};
 
 /// Who runs the nodes.
 #[derive(Clone, Copy)]
@@ -56,6 +56,10 @@ pub(super) async fn start(
         nodes: scenario.blueprint.nodes.into(),
         is_vault: server.is_vault(),
         has_links: scenario.timeline.iter().any(|step| step.disturbs_storage() && step.fault.is_of_links()),
+        loses_power: scenario
+            .timeline
+            .iter()
+            .any(|step| step.disturbs_storage() && step.fault == FaultKind::PowerLoss),
         private,
     };
     StorageServer::start(&plan).await.map_err(|error| RunError::SetUp(format!("the storage: {error}")))
@@ -65,7 +69,7 @@ pub(super) async fn start(
 mod tests {
     use super::*;
     use vaultquake_model::testing::RunBuilder;
-    use vaultquake_model::{FaultKind, Span, Step, Target};
+    use vaultquake_model::{Span, Step, Target};
 
     #[test]
     fn what_cannot_work_is_refused_with_the_reason() {

@@ -1,11 +1,12 @@
 //! The testbed of a run: a cluster on any backend that is running, set up and healthy.
 
 use super::attached_testbed::Attached;
+use super::disk_setup::{self, own_disks};
 use super::run_error::setup_failed;
 use super::seal_setup::SealSetup;
 use super::storage_setup::{self, Nodes};
 use super::{Progress, RunError, membership};
-use crate::fault::{disk_needs, link_needs};
+use crate::fault::link_needs;
 use crate::journalled_steps::JournalledSteps;
 use crate::watchdog::active_node;
 use futures_util::future::BoxFuture;
@@ -143,6 +144,7 @@ impl Testbed {
         run_id: &str,
     ) -> Result<Self, RunError> {
         storage_setup::refuse_unsupported(scenario, server, choice.nodes())?;
+        disk_setup::refuse_unsupported(scenario, choice.nodes())?;
         membership::check_storage(scenario)?;
         let audit_by_api = server.is_vault();
         let tuning = ServerTuning { audit_by_api, ..scenario.server.clone() };
@@ -224,7 +226,7 @@ impl Testbed {
         let collector = reserve_collector(&scenario.blueprint)?;
         let (private, logs) = (absolute(folder.private())?, absolute(folder.logs())?);
         let setup = NodeSetup {
-            disks: &disk_needs(&scenario.timeline),
+            disks: own_disks(&scenario.timeline),
             seal: seal.stanza.as_ref(),
             collector_port: collector.as_ref().map(Collector::port),
             ..NodeSetup::new(&scenario.blueprint, tuning, with_spare_nodes(scenario), &private, &logs)
@@ -262,7 +264,7 @@ impl Testbed {
         let storage_addresses = storage.as_ref().map(StorageServer::addresses).unwrap_or_default();
         let tuning = &ServerTuning { storage_addresses, ..tuning.clone() };
         let setup = NodeSetup {
-            disks: &disk_needs(&scenario.timeline),
+            disks: own_disks(&scenario.timeline),
             seal: seal.stanza.as_ref(),
             collector_port: collector.as_ref().map(Collector::port),
             ..NodeSetup::new(&scenario.blueprint, tuning, with_spare_nodes(scenario), &private, &logs)

@@ -65,6 +65,7 @@ impl Run<'_> {
             return Ok(());
         };
         let Prepared { engine, plan, configured, mut path, housekeeping, logins: _logins } = prepared;
+        super::disk_setup::sync(cluster.as_ref()).await?;
         let (nodes, load_clients) = with_hang_limits(cluster.nodes())?;
         let alerts = alerts::watch(request, testbed, &view, folder, &access.root_token, journal).await?;
         let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;

@@ -42,7 +42,11 @@ impl RawStep {
     /// Every key that a step may have.
     pub fn keys() -> &'static [&'static str] {
         static KEYS: LazyLock<Vec<&'static str>> = LazyLock::new(|| {
-            keys_of::<RawOptions>().iter().copied().chain(FaultKind::VARIANTS.map(FaultKind::name)).collect()
+            keys_of::<RawOptions>()
+                .iter()
+                .copied()
+                .chain(FaultKind::CATALOGUE.iter().copied().map(FaultKind::name))
+                .collect()
         });
         &KEYS
     }
@@ -179,7 +183,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for Sorter<'_, A> {
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, A::Error> {
         while let Some(key) = self.keys.next_key_seed(OneOf(RawStep::keys()))? {
-            let Some(kind) = FaultKind::VARIANTS.into_iter().find(|kind| kind.name() == key) else {
+            let Some(kind) = FaultKind::CATALOGUE.iter().copied().find(|kind| kind.name() == key) else {
                 return seed.deserialize(StrDeserializer::<A::Error>::new(key)).map(Some);
             };
             if let Some(aim) = aim(&mut self.keys, kind)? {
@@ -260,7 +264,10 @@ impl JsonSchema for RawStep {
                      Each step has exactly one kind.";
         schema.insert("description".to_owned(), about.into());
         if let Some(Value::Object(properties)) = schema.get_mut("properties") {
-            let faults = FaultKind::VARIANTS.map(|kind| (kind.name().to_owned(), property(generator, kind)));
+            let faults = FaultKind::CATALOGUE
+                .iter()
+                .copied()
+                .map(|kind| (kind.name().to_owned(), property(generator, kind)));
             properties.extend(faults);
         }
         schema

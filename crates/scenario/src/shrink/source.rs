@@ -95,7 +95,7 @@ pub(super) fn derive(path: &Path, schedule: &Scenario, notes: &Notes) -> Option<
     file.merge(map! { "name" => schedule.name, "seed" => schedule.seed });
     file.set("random", Value::Null.into());
     file.set("tags", json!(schedule.tags).into());
-    let is_action = |entry: &Node| FaultKind::VARIANTS.iter().all(|kind| entry.get(kind.name()).is_none());
+    let is_action = |entry: &Node| FaultKind::CATALOGUE.iter().all(|kind| entry.get(kind.name()).is_none());
     let actions = file.list("timeline").into_iter().filter(is_action);
     file.set("timeline", Node::List(schedule.timeline.iter().map(emit::step).chain(actions).collect()));
     Some(file.to_file(notes))

@@ -92,10 +92,10 @@ fn weighted<T>(
 }
 
 fn fault_named(checker: &mut ErrorCollector, word: &str, place: &Text) -> Option<FaultKind> {
-    let found = FaultKind::VARIANTS.into_iter().find(|kind| kind.name() == word);
-    let kinds = RandomFaults::KINDS.map(FaultKind::name);
+    let found = FaultKind::CATALOGUE.iter().copied().find(|kind| kind.name() == word);
+    let kinds = RandomFaults::POSSIBLE.iter().map(|kind| kind.name());
     match found {
-        Some(kind) if RandomFaults::KINDS.contains(&kind) => return Some(kind),
+        Some(kind) if RandomFaults::POSSIBLE.contains(&kind) => return Some(kind),
         Some(kind) => {
             let help = format!(
                 "it needs more than a target and a time; possible kinds: {}",

@@ -67,7 +67,7 @@ fn fault<'r>(checker: &mut ErrorCollector, line: &'r Spanned<RawStep>) -> Option
     match &line.value.faults[..] {
         [only] => Some(only),
         [] => {
-            let kinds = FaultKind::VARIANTS.map(FaultKind::name);
+            let kinds = FaultKind::CATALOGUE.iter().copied().map(FaultKind::name);
             let help = format!(
                 "add the kind of fault and its target, such as `kill: leader`; possible kinds: {}",
                 crate::suggest::list(kinds)

@@ -6,7 +6,7 @@ use super::link_agents::{LinkOptions, NodeLinks};
 use crate::backend::ignored_stop::kill_after_ignored_stop;
 use crate::backend::licence::{Licence, licence};
 use crate::backend::node_config::{NodeAddresses, ServerSettings};
-use crate::backend::node_folders::{self, NodeFolder, NodeServices};
+use crate::backend::node_folders::{self, DiskNeeds, NodeFolder, NodeServices};
 use crate::backend::{
     Ability, Cluster, ClusterError, DataDir, FaultEvidence, Links, Node, NodeFiles, SealStanza, Signal,
     UnexpectedExit, capabilities,
@@ -15,13 +15,14 @@ use crate::docker::{
     Bind, ContainerPlan, ContainerState, DockerError, Engine, EngineWatch, MadeList, Owner, candidates,
     made_file,
 };
+use crate::machine::MountedDisk;
 use crate::server::NO_CALLS_OUT;
 use async_trait::async_trait;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use vaultquake_client::certificates::{RunCa, Validity};
 use vaultquake_client::{Client, ClientError, wait_until};
@@ -45,8 +46,7 @@ pub struct DockerOptions<'a> {
     pub private: &'a Path,
     /// The folder for the servers' output, as an absolute path.
     pub logs: &'a Path,
-    /// The purposes for which each node gets a disk of its own.
-    pub disks: &'a [Disk],
+    pub disks: DiskNeeds,
     /// The seal with which nodes unseal themselves; `None` if they are unsealed with keys.
     pub seal: Option<&'a SealStanza>,
     /// The port on this machine at which audit entries are collected; `None` if there is no collector.
@@ -183,7 +183,7 @@ impl DockerCluster {
             &nodes,
             options.logs,
             &addresses,
-            options.disks,
+            &options.disks,
             &NodeServices { host: subnet.gateway(), seal: options.seal, collector: options.collector },
         )?;
         for (index, (node, folder)) in prepared.nodes.iter().zip(prepared.folders).enumerate() {
@@ -465,6 +465,10 @@ impl Cluster for DockerCluster {
         let linked = linked
             .map_or(String::new(), |ms| format!("; its links had the wanted state {ms} ms after it started"));
         Ok(format!("container {} answers after {} ms{linked}", state.short_id(), began.elapsed().as_millis()))
+    }
+
+    fn disk(&self, id: &NodeId, disk: Disk) -> Option<Arc<MountedDisk>> {
+        self.slot(id).ok()?.1.folder.disk(disk).ok()
     }
 
     fn store(&self, id: &NodeId) -> Option<DataDir> {

@@ -5,12 +5,12 @@ use super::link_proxies::{FrontPorts, NodeLinks};
 use crate::backend::ignored_stop::kill_after_ignored_stop;
 use crate::backend::log_file::PipedLog;
 use crate::backend::node_config::{NodeAddresses, ServerSettings};
-use crate::backend::node_folders::{self, NodeFolder, NodeServices, PreparedNodes};
+use crate::backend::node_folders::{self, DiskNeeds, NodeFolder, NodeServices, PreparedNodes};
 use crate::backend::{
     Ability, Cluster, ClusterError, DataDir, FaultEvidence, LinkNeeds, Links, Node, NodeFiles, SealStanza,
     SharedStorage, Signal, UnexpectedExit, capabilities,
 };
-use crate::machine::{ChildProcess, describe, poll_until, process_clock};
+use crate::machine::{ChildProcess, MountedDisk, describe, poll_until, process_clock};
 use async_trait::async_trait;
 use rustix::process::Signal as Posix;
 use std::fs::File;
@@ -41,8 +41,7 @@ pub struct ProcessOptions<'a> {
     pub ports: &'a [(u16, u16)],
     /// The links that need a proxy. The ports of the proxies are reserved here.
     pub links: LinkNeeds,
-    /// The purposes for which each node gets a disk of its own.
-    pub disks: &'a [Disk],
+    pub disks: DiskNeeds,
     /// The seal with which nodes unseal themselves; `None` if they are unsealed with keys.
     pub seal: Option<&'a SealStanza>,
     /// The port on this machine at which audit entries are collected; `None` if there is no collector.
@@ -111,7 +110,7 @@ impl ProcessCluster {
             options.folder,
             options.logs,
             &addresses,
-            options.disks,
+            &options.disks,
             &NodeServices { host: Ipv4Addr::LOCALHOST, seal: options.seal, collector: options.collector },
         )?;
         let slots = folders.into_iter().map(|folder| Slot {
@@ -292,6 +291,10 @@ impl Cluster for ProcessCluster {
 
     fn pid(&self, id: &NodeId) -> Option<u32> {
         ProcessCluster::pid(self, id)
+    }
+
+    fn disk(&self, id: &NodeId, disk: Disk) -> Option<Arc<MountedDisk>> {
+        self.slot(id).ok()?.1.folder.disk(disk).ok()
     }
 
     fn store(&self, id: &NodeId) -> Option<DataDir> {

@@ -2,12 +2,14 @@
 //! other user may enter the private folder. So if we are root, the folder is in the temporary folder, and the private
 //! folder contains a link to it.
 
+use crate::machine::{MountedDisk, unmount_left};
 use crate::services::PostgresError;
 use rustix::fs::{Gid, Uid, chown};
 use std::fs::{self, Permissions};
 use std::io;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// The name in a run's private folder, of the folder itself or of a link to it.
 const LINK: &str = "postgres";
@@ -21,6 +23,7 @@ pub(crate) struct DataDir {
     link: Option<PathBuf>,
     /// The user who runs the database; `None` if that is our own user.
     pub user: Option<u32>,
+    pub disk: Option<Arc<MountedDisk>>,
 }
 
 impl DataDir {
@@ -32,7 +35,7 @@ impl DataDir {
         };
         if !rustix::process::geteuid().is_root() {
             fs::create_dir(&link).map_err(failed(&link))?;
-            let home = Self { root: link.clone(), link: None, user: None };
+            let home = Self { root: link.clone(), link: None, user: None, disk: None };
             fs::set_permissions(&link, Permissions::from_mode(0o700)).map_err(failed(&link))?;
             return Ok(home);
         }
@@ -40,10 +43,21 @@ impl DataDir {
         let made =
             tempfile::Builder::new().prefix(PREFIX).tempdir_in(&temporary).map_err(failed(&temporary))?;
         let root = made.keep();
-        let home = Self { root: root.clone(), link: Some(link.clone()), user: Some(NOBODY) };
+        let home = Self { root: root.clone(), link: Some(link.clone()), user: Some(NOBODY), disk: None };
         symlink(&root, &link).map_err(failed(&link))?;
         home.give_ownership(&root).map_err(failed(&root))?;
         Ok(home)
+    }
+
+    pub fn data(&self) -> PathBuf {
+        self.root.join("data")
+    }
+
+    /// Puts the data on a disk that can lose power.
+    pub fn mount_disk(&mut self) -> io::Result<()> {
+        fs::create_dir(self.data())?;
+        self.disk = Some(MountedDisk::on_device(&self.data(), false)?.into());
+        self.give_ownership(&self.data())
     }
 
     /// Makes the user who runs the database the owner of a file or folder.
@@ -57,6 +71,7 @@ impl DataDir {
 
 impl Drop for DataDir {
     fn drop(&mut self) {
+        let _ = self.disk.as_deref().map(MountedDisk::close);
         let _ = fs::remove_dir_all(&self.root);
         if let Some(link) = &self.link {
             let _ = fs::remove_file(link);
@@ -83,7 +98,7 @@ pub fn remove_left(private: &Path) -> io::Result<Option<PathBuf>> {
         return Err(io::Error::other(format!("{} is not a folder that Vaultquake creates", root.display())));
     }
     match fs::symlink_metadata(&root) {
-        Ok(about) if about.is_dir() => fs::remove_dir_all(&root)?,
+        Ok(about) if about.is_dir() => unmount_left(&root).and_then(|_| fs::remove_dir_all(&root))?,
         Ok(_) => return Err(io::Error::other(format!("{} is not a folder", root.display()))),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(error),

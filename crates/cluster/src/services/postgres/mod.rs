@@ -10,6 +10,7 @@ pub(crate) mod wheel;
 
 use super::{Installation, Login, PostgresError};
 use crate::machine::random_run_id;
+use data_dir::DataDir;
 use process::{Instance, SUPERUSER};
 use rand::RngExt;
 use rustix::process::Signal;
@@ -64,19 +65,20 @@ impl Database {
         private: &Path,
         gateway: Option<Ipv4Addr>,
     ) -> Result<Self, PostgresError> {
-        Self::start_with(installation, private, gateway, Vec::new()).await
+        Self::start_with(installation, DataDir::make(private)?, private, gateway, Vec::new()).await
     }
 
     /// The same with further settings, each as `name=value`.
     pub(super) async fn start_with(
         installation: &Installation,
+        home: DataDir,
         private: &Path,
         gateway: Option<Ipv4Addr>,
         settings: Vec<String>,
     ) -> Result<Self, PostgresError> {
         tracing::info!("starting PostgreSQL");
         let (password, server_password) = (secret(), secret());
-        let mut instance = Instance::make(installation, private, gateway, &password).await?;
+        let mut instance = Instance::make(installation, home, private, gateway, &password).await?;
         instance.settings = settings;
         let port = instance.port();
         let mut operator = Config::new();

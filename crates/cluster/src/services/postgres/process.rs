@@ -38,11 +38,11 @@ impl Instance {
     /// `gateway` is the address at which containers reach this machine.
     pub async fn make(
         installation: &Installation,
+        home: DataDir,
         private: &Path,
         gateway: Option<Ipv4Addr>,
         password: &str,
     ) -> Result<Self, PostgresError> {
-        let home = DataDir::make(private)?;
         let programs = match installation {
             Installation::Folder(folder) => folder.clone(),
             Installation::Wheel(wheel) => {
@@ -64,17 +64,13 @@ impl Instance {
         self.port.port()
     }
 
-    fn data(&self) -> PathBuf {
-        self.home.root.join("data")
-    }
-
     /// A command that runs as the user of the database and appends its output to the log.
     fn command(&self, program: &str) -> io::Result<Command> {
         let log = OpenOptions::new().create(true).append(true).mode(0o600).open(&self.log)?;
         let mut command = Command::new(self.programs.join(program));
         command
             .arg("-D")
-            .arg(self.data())
+            .arg(self.home.data())
             .stdout(log.try_clone()?)
             .stderr(log)
             .env_clear()
@@ -114,7 +110,7 @@ impl Instance {
         }
         // Every connection needs a password, wherever it comes from. With `md5`, a password that is stored for SCRAM is
         // still checked by SCRAM.
-        fs::write(self.data().join("pg_hba.conf"), "host all all 0.0.0.0/0 md5\n").map_err(failed)
+        fs::write(self.home.data().join("pg_hba.conf"), "host all all 0.0.0.0/0 md5\n").map_err(failed)
     }
 
     /// Starts the database. The caller has to check that it responds.

@@ -13,9 +13,10 @@ mod postgresql;
 pub use consul::find_consul;
 pub use postgresql::tables_of_vault;
 
+use super::postgres::data_dir::DataDir;
 use super::{Database, find};
 use crate::backend::{ClusterError, FaultEvidence, SharedStorage, StorageFault};
-use crate::machine::process_tree;
+use crate::machine::{MountedDisk, blocking, cut_power, process_tree};
 use crate::server::ProvisionOptions;
 use async_trait::async_trait;
 use consul::Consul;
@@ -24,7 +25,7 @@ use rustix::process::Signal;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use vaultquake_client::wait_until;
 use vaultquake_model::error::Result;
@@ -50,6 +51,7 @@ pub struct StoragePlan<'a> {
     pub is_vault: bool,
     /// Whether the links between the nodes and the storage will be disturbed.
     pub has_links: bool,
+    pub loses_power: bool,
     /// The run's private folder, as an absolute path.
     pub private: &'a Path,
 }
@@ -62,6 +64,7 @@ enum Server {
 /// Dropping this ends the server.
 pub struct StorageServer {
     server: Server,
+    disk: Option<Arc<MountedDisk>>,
     nodes: Vec<NodeId>,
     links: Option<StorageLinks>,
     /// The id of its first process; `None` while it is meant to be down.
@@ -76,25 +79,36 @@ impl StorageServer {
         let (folder, data) =
             (plan.private.join(STORAGE_FOLDER), plan.private.join("nodes").join(STORAGE_FOLDER));
         let create = || [&folder, &data].into_iter().try_for_each(std::fs::create_dir_all).map_err(failed);
-        let server = match plan.deployment.storage {
+        let (disk, server) = match plan.deployment.storage {
             Storage::Raft => return Ok(None),
             Storage::Postgresql => {
                 let found = find(&ProvisionOptions::from_env().map_err(failed)?);
                 let found =
                     found.ok_or_else(|| failed(super::PostgresError::missing("none is installed")))?;
                 create()?;
-                Server::Postgresql(postgresql::start(&found, plan, &folder).await?.into())
+                let mut home = DataDir::make(&folder).map_err(failed)?;
+                if plan.loses_power {
+                    home.mount_disk().map_err(failed)?;
+                }
+                (
+                    home.disk.clone(),
+                    Server::Postgresql(postgresql::start(&found, plan, home, &folder).await?.into()),
+                )
             }
             Storage::Consul => {
                 let program = find_consul().map_err(failed)?;
                 create()?;
                 tracing::info!("starting Consul from {}", program.display());
-                Server::Consul(Consul::start(program, &folder, &data).await?)
+                let disk = plan.loses_power.then(|| MountedDisk::on_device(&data, false).map(Arc::new));
+                (
+                    disk.transpose().map_err(failed)?,
+                    Server::Consul(Consul::start(program, &folder, &data).await?),
+                )
             }
         };
         let nodes: Vec<_> = (1..=plan.nodes).map(|number| NodeId(format!("n{number}"))).collect();
         let links = plan.has_links.then(|| StorageLinks::open(&nodes, server.address())).transpose()?;
-        Ok(Some(Self { pid: Mutex::new(server.pid().await), server, nodes, links, data }))
+        Ok(Some(Self { pid: Mutex::new(server.pid().await), server, disk, nodes, links, data }))
     }
 
     /// By node id, the address for the node's `storage` stanza.
@@ -126,6 +140,18 @@ impl StorageServer {
             Server::Consul(consul) => consul.end(if is_clean { Signal::TERM } else { Signal::KILL }).await?,
         };
         Ok(FaultEvidence { at, evidence })
+    }
+
+    async fn lose_power(&self) -> Done<FaultEvidence> {
+        let (at, pid) = (Instant::now(), self.running()?);
+        let disk = self.disk.clone().ok_or_else(|| failed("the storage has no disk of its own"))?;
+        let kill = async {
+            // The children of PostgreSQL would outlive it, and could still sync.
+            process_tree::pause(pid).await.and_then(|_| process_tree::kill_children(pid)).map_err(failed)?;
+            self.end(false).await
+        };
+        let (killed, lost) = cut_power(&[disk], kill).await?;
+        Ok(FaultEvidence { at, evidence: format!("{}; {lost}", killed.evidence) })
     }
 
     async fn pause(&self) -> Done<FaultEvidence> {
@@ -175,6 +201,7 @@ impl SharedStorage for StorageServer {
     async fn disturb(&self, fault: &StorageFault) -> Done<FaultEvidence> {
         match fault {
             StorageFault::Kill => self.end(false).await,
+            StorageFault::PowerLoss => self.lose_power().await,
             StorageFault::Stop => self.end(true).await,
             StorageFault::Pause => self.pause().await,
             StorageFault::Links { nodes, impairment } => self.links()?.set(nodes, impairment).await,
@@ -183,6 +210,9 @@ impl SharedStorage for StorageServer {
 
     async fn heal(&self, fault: &StorageFault) -> Done<FaultEvidence> {
         let at = Instant::now();
+        if let Some(disk) = self.disk() {
+            blocking(move || disk.recover()).await.map_err(failed)?;
+        }
         let how = match (fault, &self.server) {
             (StorageFault::Links { .. }, _) => self.links()?.set(&[], &Impairment::default()).await?.evidence,
             (StorageFault::Pause, _) => {
@@ -203,6 +233,10 @@ impl SharedStorage for StorageServer {
             at,
             evidence: format!("{how}; it serves a query at the address that each node dials"),
         })
+    }
+
+    fn disk(&self) -> Option<Arc<MountedDisk>> {
+        self.disk.clone()
     }
 
     fn pids(&self) -> Vec<u32> {
@@ -232,5 +266,6 @@ impl SharedStorage for StorageServer {
             tracing::info!("the rows of PostgreSQL were not saved: {why}");
         }
         let _ = self.end(true).await;
+        let _ = self.disk.as_deref().map(MountedDisk::close);
     }
 }

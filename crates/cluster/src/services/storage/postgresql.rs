@@ -2,6 +2,7 @@
 
 use super::{Done, failed};
 use crate::backend::storage_stanza::{HA_TABLE, TABLE};
+use crate::services::postgres::data_dir::DataDir;
 use crate::services::{Database, Installation};
 use std::path::Path;
 use vaultquake_model::error::Result;
@@ -24,6 +25,7 @@ pub fn tables_of_vault(table: &str, ha_table: &str, owner: &str) -> String {
 pub async fn start(
     installation: &Installation,
     plan: &super::StoragePlan<'_>,
+    home: DataDir,
     folder: &Path,
 ) -> Done<Database> {
     let commit = if plan.deployment.asynchronous_commit { "off" } else { "on" };
@@ -34,7 +36,7 @@ pub async fn start(
         format!("synchronous_commit={commit}"),
         format!("max_connections={}", plan.nodes * CONNECTIONS_OF_A_NODE + OWN_CONNECTIONS),
     ];
-    let database = Database::start_with(installation, folder, None, settings).await.map_err(failed)?;
+    let database = Database::start_with(installation, home, folder, None, settings).await.map_err(failed)?;
     if plan.is_vault {
         let tables = tables_of_vault(TABLE, HA_TABLE, &database.server_access().username);
         let created = async { database.session().await?.execute(&tables).await }.await;

@@ -19,6 +19,8 @@ use vaultquake_model::{AuditFileRead, AuditRead, LackingField, Operation, Unaudi
 
 /// The maximum number of missing operations in the journal.
 const MISSING_MAX: usize = 50;
+/// The same when the files are read once. The judge needs all that a power loss took, to tell them from any others.
+const MISSING_AT_THE_END_MAX: usize = 50_000;
 const OPERATIONS_MAX: usize = 5;
 /// No entry is as long as this. The limit keeps such a line from filling the memory.
 pub(super) const LINE_MAX: u64 = 16 << 20;
@@ -54,6 +56,7 @@ pub(super) struct Join {
     by_path: BTreeMap<AuditMatchKey, ByPath>,
     /// Whether the load wrote to a mount of KV version 1, whose paths have another form.
     has_values: bool,
+    is_read_once: bool,
     read: AuditRead,
     lacking: BTreeMap<&'static str, u64>,
 }
@@ -97,7 +100,7 @@ struct Request<'a> {
 }
 
 pub fn read(history: &Path, remains: &RunFiles, is_cancelled: &dyn Fn() -> bool) -> io::Result<AuditRead> {
-    let mut join = Join::default();
+    let mut join = Join { is_read_once: true, ..Join::default() };
     for_each_line(history, is_cancelled, |line| {
         // The judging half reports lines that cannot be read.
         if let Ok(operation) = serde_json::from_slice::<Operation>(line) {
@@ -208,7 +211,7 @@ impl Join {
         let entry = match serde_json::from_slice::<AuditEntry>(line) {
             Ok(entry) => entry,
             Err(_) => {
-                // After an entry that a full disk cut off, the next entry follows on the same line.
+                // After an entry that a full disk or a power loss cut off, the next entry follows on the same line.
                 counted.broken += 1;
                 let Some(entry) = entry_after_incomplete_one(line) else { return };
                 entry
@@ -311,7 +314,7 @@ impl Join {
 
     fn limit_missing(&mut self) {
         self.read.missing.sort_by(|a, b| a.operations.cmp(&b.operations));
-        self.read.missing.truncate(MISSING_MAX);
+        self.read.missing.truncate(if self.is_read_once { MISSING_AT_THE_END_MAX } else { MISSING_MAX });
     }
 
     pub fn listed_missing(&self) -> usize {
@@ -332,10 +335,11 @@ fn needs_entries(operation: &Operation) -> bool {
 
 /// The last entry on a line that begins with an incomplete one.
 fn entry_after_incomplete_one(line: &[u8]) -> Option<AuditEntry<'_>> {
-    const BEGINNING: &[u8] = br#"{"time":""#;
-    let begins =
-        line.windows(BEGINNING.len()).rposition(|window| window == BEGINNING).filter(|at| *at > 0)?;
-    serde_json::from_slice(&line[begins..]).ok()
+    // Vault sorts the keys of an entry, and OpenBao begins with the time.
+    [br#"{"time":"#, br#"{"auth":"#].into_iter().find_map(|beginning| {
+        let mut starts = (1..line.len()).rev().filter(|at| line[*at..].starts_with(beginning)).take(2);
+        starts.find_map(|at| serde_json::from_slice(&line[at..]).ok())
+    })
 }
 
 #[cfg(test)]

@@ -1,16 +1,21 @@
-//! Small disks that can be filled without affecting anything else: file systems in memory (tmpfs), mounted on a
-//! folder. Needs root.
+//! Disks that can be disturbed without affecting anything else, each mounted on a folder. One that is only filled is in memory
+//! (tmpfs). One that may fail is on a loop device. Needs root.
 
-use super::copy_below;
+use super::loop_disk::{LoopDisk, is_our_device};
+use super::{blocking, copy_below};
 use rustix::fs::{StatVfs, statvfs};
 use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
+use vaultquake_model::error::{Context, Error};
 
 /// Enough for some minutes of audit entries at a hundred requests per second.
 const SIZE_BYTES: u64 = 128 << 20;
+/// Of a disk that is never filled.
+const LARGE_SIZE_BYTES: u64 = 64 << 30;
 /// The name in the system's list of mounts, by which our disks are found again.
 const SOURCE: &str = "vaultquake";
 /// The name of the file that fills the disk.
@@ -19,19 +24,53 @@ const LARGE_BYTES: usize = 1 << 20;
 const SMALL_BYTES: usize = 512;
 
 /// Dropping this unmounts the disk and keeps its files in the folder.
-pub struct SmallDisk {
+pub struct MountedDisk {
     at: PathBuf,
     is_mounted: AtomicBool,
+    device: Option<Mutex<LoopDisk>>,
 }
 
-impl SmallDisk {
+impl MountedDisk {
     /// Mounts a disk on the folder `at`, which must exist and be empty. The path must be absolute.
     pub fn mount(at: &Path) -> io::Result<Self> {
         let options = format!("size={SIZE_BYTES},mode=0700");
         let options = std::ffi::CString::new(options).expect("has no zero byte");
         let flags = MountFlags::NODEV | MountFlags::NOSUID | MountFlags::NOEXEC;
         mount(SOURCE, at, "tmpfs", flags, Some(options.as_c_str()))?;
-        Ok(Self { at: at.to_owned(), is_mounted: AtomicBool::new(true) })
+        Ok(Self { at: at.to_owned(), is_mounted: AtomicBool::new(true), device: None })
+    }
+
+    /// The same for a disk that can fail and lose power. It is small if it will also be filled.
+    pub(crate) fn on_device(at: &Path, is_filled: bool) -> io::Result<Self> {
+        let device = LoopDisk::mount(at, if is_filled { SIZE_BYTES } else { LARGE_SIZE_BYTES })?;
+        let disk = Self { at: at.to_owned(), is_mounted: AtomicBool::new(true), device: Some(device.into()) };
+        disk.device()?.make_empty()?;
+        Ok(disk)
+    }
+
+    fn device(&self) -> io::Result<MutexGuard<'_, LoopDisk>> {
+        Ok(self.device.as_ref().ok_or_else(|| io::Error::other("the disk is in memory"))?.lock().unwrap())
+    }
+
+    /// Writes everything to the device, if there is one.
+    #[doc(hidden)]
+    pub fn sync(&self) -> io::Result<()> {
+        self.device().map_or(Ok(()), |device| device.sync())
+    }
+
+    /// Lets every write fail. Returns the error of a test write.
+    #[doc(hidden)]
+    pub fn fail(&self) -> io::Result<io::Error> {
+        self.device()?.fail()
+    }
+
+    /// Mounts a failed disk again, without what had not reached its device.
+    #[doc(hidden)]
+    pub fn recover(&self) -> io::Result<()> {
+        match self.device() {
+            Ok(mut device) if device.has_failed => device.remount(),
+            _ => Ok(()),
+        }
     }
 
     /// Fills the disk completely. Returns the evidence.
@@ -79,9 +118,10 @@ impl SmallDisk {
         if !self.is_mounted.swap(false, Ordering::SeqCst) {
             return Ok(());
         }
+        let recovered = self.recover();
         let _ = remove_if_there(&self.at.join(BALLAST));
         let kept = self.at.with_extension("kept");
-        let copied = copy_below(&self.at, &kept);
+        let copied = recovered.and_then(|()| copy_below(&self.at, &kept));
         // A detached mount disappears from the folder at once, even if a process still has a file open.
         unmount(&self.at, UnmountFlags::DETACH)?;
         copied?;
@@ -90,10 +130,36 @@ impl SmallDisk {
     }
 }
 
-impl Drop for SmallDisk {
+impl Drop for MountedDisk {
     fn drop(&mut self) {
         let _ = self.close();
     }
+}
+
+/// Runs `kill`, and then drops all that was not synced to the disks. Returns the result of `kill`, and the evidence of the loss.
+pub async fn cut_power<T, E: From<Error>>(
+    disks: &[Arc<MountedDisk>],
+    kill: impl Future<Output = Result<T, E>>,
+) -> Result<(T, &'static str), E> {
+    // Before the kill, so that the proof also shows that ending a container has synced nothing.
+    disks.iter().try_for_each(|disk| disk.device()?.write_proof()).context("cannot write a test file")?;
+    let killed = kill.await?;
+    let disks = disks.to_vec();
+    let cut = blocking(move || {
+        disks.iter().try_for_each(|disk| disk.fail().map(drop))?;
+        for disk in &disks {
+            disk.recover()?;
+            if !disk.device()?.has_lost_proof()? {
+                disk.sync()?;
+                return Err(io::Error::other(
+                    "a test write survived, because something else synced the disk",
+                ));
+            }
+        }
+        Ok(())
+    });
+    cut.await.context("cannot cut the power")?;
+    Ok((killed, "a test file has lost the write that was not synced, and kept the one that was"))
 }
 
 fn remove_if_there(path: &Path) -> io::Result<()> {
@@ -112,15 +178,15 @@ pub fn unmount_left(folder: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// The format of `mountinfo` is in proc(5): the fifth field is the mount point, and the second field after the hyphen
-/// is the source.
+/// The format of `mountinfo` is in proc(5): the third field is the device, the fifth the mount point, and the second field
+/// after the hyphen the source.
 fn left_below(mountinfo: &str, folder: &Path) -> Vec<PathBuf> {
     let ours = |line: &str| {
         let (before, after) = line.split_once(" - ")?;
         let at = PathBuf::from(unescaped(before.split(' ').nth(4)?));
         let mut after = after.split(' ');
-        (after.next() == Some("tmpfs") && after.next() == Some(SOURCE) && at.starts_with(folder))
-            .then_some(at)
+        let is_in_memory = after.next() == Some("tmpfs") && after.next() == Some(SOURCE);
+        (at.starts_with(folder) && (is_in_memory || is_our_device(before.split(' ').nth(2)?))).then_some(at)
     };
     mountinfo.lines().filter_map(ours).collect()
 }

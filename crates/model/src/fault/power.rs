@@ -1,0 +1,39 @@
+//! Faults after which nothing reaches a disk any more.
+
+use super::allowed_targets::{self, AllowedTargets, NodeIds};
+use super::descriptor::{Descriptor, Effect, End};
+
+static POWERED: AllowedTargets = AllowedTargets {
+    name: "powered",
+    words: &["leader", "follower", "each", "all", "majority", "minority", "storage"],
+    nodes: NodeIds::Several,
+    description: "\
+        What loses power: leader, follower, each, all, majority, minority, or a node id such as n2; or the \
+        storage next to the cluster.",
+};
+
+pub static POWER_LOSS: Descriptor = Descriptor {
+    name: "power-loss",
+    description: "\
+        Kills the node, and drops whatever it has not synced to its data and audit disks. Healed by starting \
+        and unsealing it. `storage` is PostgreSQL or Consul. Needs root.",
+    example: "power-loss: all",
+    done: "without power",
+    targets: &POWERED,
+    effect: Effect::Restarts,
+    end: End::Healed,
+    options: &[],
+};
+
+pub static FAIL_DISK: Descriptor = Descriptor {
+    name: "fail-disk",
+    description: "\
+        Makes the node's data disk return I/O errors while the server runs. Healed by killing the node, \
+        mounting the disk again, and starting and unsealing the node. Needs root.",
+    example: "fail-disk: leader",
+    done: "with a failing data disk",
+    targets: &allowed_targets::LIMITED,
+    effect: Effect::Disturbs,
+    end: End::Healed,
+    options: &[],
+};
