@@ -36,7 +36,8 @@ pub(crate) struct Entry<'a> {
 
 #[derive(Deserialize)]
 #[serde(bound(deserialize = "'de: 'a"))]
-struct Auth<'a> {
+pub(crate) struct Auth<'a> {
+    display_name: Option<Text<'a>>,
     client_token: Option<Text<'a>>,
     accessor: Option<Text<'a>>,
     token_issue_time: Option<&'a RawValue>,
@@ -55,6 +56,8 @@ struct Metadata<'a> {
     role: Option<Text<'a>>,
     cert_name: Option<Text<'a>>,
     username: Option<Text<'a>>,
+    common_name: Option<Text<'a>>,
+    serial_number: Option<Text<'a>>,
 }
 
 #[derive(Deserialize)]
@@ -87,6 +90,13 @@ struct Namespace<'a> {
 struct ResponseEntry<'a> {
     auth: Option<Auth<'a>>,
     data: Option<&'a RawValue>,
+    secret: Option<Secret<'a>>,
+}
+
+#[derive(Deserialize)]
+#[serde(bound(deserialize = "'de: 'a"))]
+struct Secret<'a> {
+    lease_id: Option<Text<'a>>,
 }
 
 const REFUSALS: [&str; 3] = ["permission denied", "invalid token", "missing client token"];
@@ -98,6 +108,45 @@ pub(crate) const DEVICE_TEST: &str = "sys/audit/test";
 /// Collectors may write a number as `60.0` or as a string.
 fn seconds(field: Option<&RawValue>) -> u64 {
     field.and_then(|ttl| ttl.get().trim_matches('"').parse::<f64>().ok()).unwrap_or(0.0) as u64
+}
+
+impl Auth<'_> {
+    /// The accessor. A batch token has only its hash.
+    pub fn name(&self) -> &str {
+        match (text(&self.accessor), text(&self.client_token)) {
+            ("", token) if token.starts_with("hmac-") => token,
+            (accessor, _) => accessor,
+        }
+    }
+
+    pub fn display_name(&self) -> &str {
+        text(&self.display_name)
+    }
+
+    pub fn issued(&self) -> Option<jiff::Timestamp> {
+        self.token_issue_time?.get().trim_matches('"').parse().ok()
+    }
+
+    pub fn ttl_s(&self) -> u64 {
+        seconds(self.token_ttl)
+    }
+
+    pub fn identity(&self) -> Identity {
+        let mut token_policies: Vec<_> =
+            self.token_policies.iter().flatten().map(|policy| policy.0.as_ref().to_owned()).collect();
+        token_policies.sort_unstable();
+        let roles =
+            self.metadata.iter().flat_map(|of| [&of.role_name, &of.role, &of.cert_name, &of.username]);
+        let role = roles.map(text).find(|role| !role.is_empty()).unwrap_or_default().to_owned();
+        let entity_id = text(&self.entity_id).to_owned();
+        Identity { entity_id, token_policies, role, is_batch: text(&self.token_type) == "batch" }
+    }
+
+    /// The common name and the serial number of the certificate that logged in.
+    pub fn certificate(&self) -> Option<[String; 2]> {
+        let metadata = self.metadata.as_ref().filter(|metadata| metadata.cert_name.is_some())?;
+        Some([&metadata.common_name, &metadata.serial_number].map(|field| text(field).to_owned()))
+    }
 }
 
 impl Entry<'_> {
@@ -130,14 +179,30 @@ impl Entry<'_> {
         self.time?.get().trim_matches('"').parse().ok()
     }
 
-    /// The accessor of the token that was sent or that a login made, and when it was issued. A batch token has only its hash.
+    /// The name of the token that was sent or that a login made, and when it was issued.
     pub fn token(&self) -> Option<(&str, Option<jiff::Timestamp>)> {
-        let made = self.response.as_ref().and_then(|response| response.auth.as_ref());
-        let auth = if self.is_login() { made? } else { self.auth.as_ref()? };
-        let hashed = Some(text(&auth.client_token)).filter(|token| token.starts_with("hmac-"));
-        let name = Some(text(&auth.accessor)).filter(|accessor| !accessor.is_empty()).or(hashed)?;
-        let issued = auth.token_issue_time.and_then(|time| time.get().trim_matches('"').parse().ok());
-        Some((name, if self.is_login() { self.time() } else { issued }))
+        match self.is_login() {
+            true => self.returned_token().map(|token| (token.name(), self.time())),
+            false => self.sent_token().map(|token| (token.name(), token.issued())),
+        }
+    }
+
+    pub fn sent_token(&self) -> Option<&Auth<'_>> {
+        self.auth.as_ref().filter(|auth| !auth.name().is_empty() && !self.is_login())
+    }
+
+    /// The token that was made or renewed.
+    pub fn returned_token(&self) -> Option<&Auth<'_>> {
+        self.response.as_ref()?.auth.as_ref().filter(|auth| !auth.name().is_empty())
+    }
+
+    /// Of the lease that was made or renewed.
+    pub fn lease_id(&self) -> Option<&str> {
+        Some(text(&self.response.as_ref()?.secret.as_ref()?.lease_id)).filter(|id| !id.is_empty())
+    }
+
+    pub fn response_data(&self) -> Option<&RawValue> {
+        self.response.as_ref()?.data
     }
 
     pub fn address(&self) -> &str {
@@ -147,17 +212,9 @@ impl Entry<'_> {
     pub fn identity(&self) -> Option<Identity> {
         // The token that comes with a login says nothing about who logs in.
         let auth = self.auth.as_ref().filter(|_| self.kind == Kind::Response || !self.is_login())?;
-        let mut token_policies: Vec<_> =
-            auth.token_policies.iter().flatten().map(|policy| policy.0.as_ref().to_owned()).collect();
-        token_policies.sort_unstable();
-        let entity_id = text(&auth.entity_id).to_owned();
-        if token_policies.is_empty() && entity_id.is_empty() && text(&auth.client_token).is_empty() {
-            return None;
-        }
-        let roles =
-            auth.metadata.iter().flat_map(|of| [&of.role_name, &of.role, &of.cert_name, &of.username]);
-        let role = roles.map(text).find(|role| !role.is_empty()).unwrap_or_default().to_owned();
-        Some(Identity { entity_id, token_policies, role, is_batch: text(&auth.token_type) == "batch" })
+        let identity = auth.identity();
+        let has_rights = !identity.token_policies.is_empty() || !identity.entity_id.is_empty();
+        (has_rights || !text(&auth.client_token).is_empty()).then_some(identity)
     }
 
     pub fn operation(&self) -> Operation {

@@ -8,6 +8,7 @@
 
 mod activity;
 mod arrivals;
+mod credential_history;
 mod decompress;
 mod entry_fields;
 mod error;
@@ -26,9 +27,12 @@ mod traffic_summary;
 
 pub use activity::ActiveTime;
 pub use arrivals::{ARRIVALS_MAX, Arrival};
+pub use credential_history::{
+    CREDENTIALS_MAX, CredentialHistory, CredentialUse, Fingerprint, LoginCertificate, Occurrences, PathUse,
+};
 pub use error::{Cause, LogError};
 pub use line_counts::{LineCounts, LineKind};
-pub use reader::{check, read, read_sighted, read_timed};
+pub use reader::{check, read, read_credentials, read_sighted, read_timed};
 pub use sightings::{SightedToken, Sighting, Sightings};
 pub use traffic_summary::{
     DISTINCT_MAX, ITEMS_MAX, Identity, IssuedTokens, Operation, Outcome, Request, Traffic, UNKNOWN,

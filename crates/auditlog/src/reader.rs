@@ -1,6 +1,7 @@
 //! Checks the files that someone named, and reads them.
 
 use crate::arrivals::{ARRIVALS_MAX, Arrival, Arrivals};
+use crate::credential_history::CredentialHistory;
 use crate::decompress::{self, Gauge};
 use crate::entry_fields::{Entry, Kind};
 use crate::error::{Cause, LogError, quoted};
@@ -50,6 +51,32 @@ pub fn read_sighted(
     tally.sightings = Some(&mut sightings);
     let (traffic, _) = read_into(tally, files, progress)?;
     Ok((traffic, sightings))
+}
+
+/// What became of each credential. The traffic has only the counts of lines and damage.
+pub fn read_credentials(
+    files: &[PathBuf],
+    known: &HashMap<String, String>,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(Traffic, CredentialHistory), LogError> {
+    let mut history = CredentialHistory::default();
+    let mut tally = Tally::new(known, None);
+    tally.history = Some(&mut history);
+    // Pauses are measured in the order of reading, and the names of rotated files count backwards.
+    let mut files = files.to_vec();
+    files.sort_by_cached_key(|file| first_time(file));
+    let (traffic, _) = read_into(tally, &files, progress)?;
+    Ok((traffic, history))
+}
+
+fn first_time(file: &Path) -> Option<jiff::Timestamp> {
+    let (gauge, mut found, mut time) = (Gauge::default(), Unwrapper::new(file), None);
+    let text = decompress::open(file, decompress::length(file).ok()?, &gauge).ok()?;
+    let read = line_splitter::split(text, |line, number| {
+        found.line(line, number, &mut |entry| time = entry.time());
+        if time.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    });
+    read.ok().and(time)
 }
 
 fn read_into(

@@ -2,6 +2,7 @@
 
 use crate::activity::Activity;
 use crate::arrivals::{Arrival, Arrivals};
+use crate::credential_history::CredentialHistory;
 use crate::entry_fields::Entry;
 use crate::line_counts::{LineCounts, LineKind};
 use crate::request_body::{Keeper, push_shape, push_text};
@@ -19,6 +20,8 @@ const REQUEST_MAX: usize = 512 << 10;
 pub(crate) struct Tally<'a> {
     pub traffic: Traffic,
     pub sightings: Option<&'a mut Sightings>,
+    /// Takes the requests, which are then not kept.
+    pub history: Option<&'a mut CredentialHistory>,
     keeper: Keeper<'a>,
     identities: foldhash::HashMap<Identity, usize>,
     requests: foldhash::HashMap<Box<[u8]>, usize>,
@@ -38,6 +41,7 @@ impl<'a> Tally<'a> {
         Tally {
             traffic: Traffic::default(),
             sightings: None,
+            history: None,
             keeper: Keeper::new(known),
             identities: Default::default(),
             requests: Default::default(),
@@ -57,6 +61,9 @@ impl<'a> Tally<'a> {
             return;
         }
         self.traffic.total += 1;
+        if let Some(history) = &mut self.history {
+            return history.add(entry);
+        }
         let index = self.keep(entry);
         self.sightings.iter_mut().for_each(|sightings| sightings.add(entry, index));
         self.traffic.over_limit += u64::from(index.is_none());

@@ -11,13 +11,13 @@ use vaultquake_conformance::{Divergences, config_service};
 use vaultquake_model::error::Result;
 use vaultquake_model::input::line_and_message;
 use vaultquake_model::{
-    Acceptance, Accepted, Effect, KnownFinding, ONLY, Product, Server, Version, ViolationCode, bail,
-    fits_glob,
+    Acceptance, Accepted, AcceptedEnding, Effect, EndingKind, KnownFinding, ONLY, Product, Server, Version,
+    ViolationCode, bail, fits_glob,
 };
 use vaultquake_scenario::{FileErrors, read_yaml_with};
 
 /// The key that gives an entry its kind, and the keys that narrow it.
-const KINDS: [(&str, &[&str]); 7] = [
+const KINDS: [(&str, &[&str]); 9] = [
     ("code", &["object", "match"]),
     ("violation", &["server", "match", "expectation"]),
     ("case", &["server"]),
@@ -25,6 +25,8 @@ const KINDS: [(&str, &[&str]); 7] = [
     ("gone", &["setting"]),
     ("change", &[]),
     ("difference", &[]),
+    ("ends", &["path", "client"]),
+    ("uncovered", &[]),
 ];
 
 type Entry = BTreeMap<String, Spanned<Option<String>>>;
@@ -41,6 +43,8 @@ pub struct AcceptFile {
     pub findings: Vec<AcceptedFinding>,
     /// For `rehearse`.
     pub differences: Vec<Acceptance>,
+    /// For `rehearse --ahead`.
+    pub endings: Vec<AcceptedEnding>,
     /// For `run`.
     pub violations: Vec<KnownFinding>,
     /// For `conform`: the case, the server and the reason.
@@ -153,6 +157,19 @@ impl AcceptFile {
                     "`vaultquake conform --list` lists them",
                 )?;
                 self.cases.push((name, server(get("server"))?, reason));
+            }
+            "ends" => {
+                let kinds = format!("it is one of {}", EndingKind::ALL.map(EndingKind::name).join(", "));
+                let kind =
+                    find(&name, &EndingKind::ALL, |it| it.name(), "a calendar has no such kind", &kinds)?;
+                let [path, client] = ["path", "client"].map(get);
+                if path.is_none() && client.is_none() {
+                    bail!("this would accept everything of its kind; add `path` or `client`");
+                }
+                self.endings.push(AcceptedEnding { kind: Some(*kind), path, client, reason });
+            }
+            "uncovered" => {
+                self.endings.push(AcceptedEnding { kind: None, path: Some(name), client: None, reason })
             }
             _ => self.differences.push(Acceptance { what: difference(kind, name, &get)?, reason }),
         }
@@ -311,6 +328,9 @@ mod tests {
             ("violation: stale-read, server: vault@2.0, reason: a", "name one release"),
             ("violation: expectation-not-met, server: vault@2.0.1, reason: a", "`expectation`"),
             ("case: 'kv2/*', server: vault@2.0.1, reason: a", "no such case"),
+            ("ends: token, reason: a", "add `path` or `client`"),
+            ("ends: tokens, client: a, reason: a", "did you mean `token`?"),
+            ("uncovered: a, client: a, reason: a", "`client` is no key"),
             ("access: lost, reason: a", "accept everything"),
             ("access: lost, client: a", "say in `reason`"),
             ("access: same, client: a, reason: a", "`lost`"),

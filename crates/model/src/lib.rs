@@ -52,6 +52,7 @@ pub use link_quantity::*;
 pub use node::*;
 pub use plural::*;
 pub use quantity::*;
+pub use rehearsal::calendar::*;
 pub use rehearsal::change_account::*;
 pub use rehearsal::client_name::*;
 pub use rehearsal::client_observations::*;

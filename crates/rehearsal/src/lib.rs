@@ -12,6 +12,8 @@
 //! 7. [`verdict`] turns the facts into the sheet. It touches nothing live.
 //! 8. [`leftovers`] removes the copy.
 //!
+//! For `--ahead`, [`calendar`] takes the place of steps 4 to 7.
+//!
 //! A run can have a copy as its backend, so the crate `run` depends on this one. That is why the function that calls steps 4
 //! to 7 in turn is above both, in `driver::rehearse::upgrade`.
 //!
@@ -36,5 +38,7 @@ pub mod after_upgrade;
 pub mod facts;
 
 pub mod verdict;
+
+pub mod calendar;
 
 pub mod leftovers;

@@ -91,7 +91,14 @@ fn verdict_case(result: &RunResult, name: &str) -> TestCase {
     case
 }
 
-fn case(class: &str, id: &str, gating: bool, verdict: Verdict, text: &str, detail: &str) -> TestCase {
+pub(super) fn case(
+    class: &str,
+    id: &str,
+    gating: bool,
+    verdict: Verdict,
+    text: &str,
+    detail: &str,
+) -> TestCase {
     let status = match verdict {
         Verdict::Pass => TestCaseStatus::success(),
         _ if !gating => {

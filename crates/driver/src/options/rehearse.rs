@@ -6,6 +6,8 @@ use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use serde::Serialize;
 use std::path::PathBuf;
+use std::str::FromStr;
+use vaultquake_model::QuantityError;
 
 /// What it takes to restore a copy of a cluster.
 #[derive(Args, Clone, Serialize)]
@@ -59,13 +61,16 @@ pub struct RehearseOptions {
     #[arg(value_parser = path_parser(), long, value_name = "PATH")]
     pub config: Vec<PathBuf>,
     /// Server to upgrade to, or OpenBao in place of Vault
-    #[arg(long, value_name = "SERVER", required_unless_present = "change")]
+    #[arg(long, value_name = "SERVER", required_unless_present_any = ["change", "ahead"])]
     pub to: Option<String>,
     /// Rehearse this shell command instead of an upgrade. It gets VAULT_ADDR and VAULT_TOKEN of the copy
     #[arg(long, value_name = "COMMAND", conflicts_with = "to", value_parser = NonEmptyStringValueParser::new())]
     #[serde(serialize_with = "secret")]
     pub change: Option<String>,
-    /// Audit logs of your cluster, or folders of them. Their requests are replayed
+    /// Make a calendar of what ends within this time if nobody acts, such as 30d, 12w or 1y
+    #[arg(long, value_name = "TIME", conflicts_with_all = ["to", "change", "check", "hide_paths"])]
+    pub ahead: Option<Days>,
+    /// Audit logs of your cluster, or folders of them. Their requests are replayed; for --ahead they show what is used and renewed
     #[arg(value_parser = path_parser(), long, num_args = 1.., value_name = "FILE")]
     pub audit_log: Vec<PathBuf>,
     /// Shell command that must exit with 0 before and after. It gets VAULT_ADDR and VAULT_TOKEN of the copy
@@ -94,4 +99,39 @@ pub struct RehearseOptions {
     /// Only there to explain why it is refused
     #[arg(value_parser = path_parser(), long, hide = true, value_name = "FILE")]
     pub cluster: Option<PathBuf>,
+}
+
+/// Whole days, written `30d`, `12w` or `1y`. A year has 365.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Days(pub u16);
+
+impl FromStr for Days {
+    type Err = QuantityError;
+
+    fn from_str(text: &str) -> Result<Self, QuantityError> {
+        let in_unit = |(unit, days)| text.strip_suffix(unit)?.parse::<u16>().ok()?.checked_mul(days);
+        let days = [('d', 1), ('w', 7), ('y', 365)].into_iter().find_map(in_unit);
+        days.filter(|days| (1..=3650).contains(days)).map(Self).ok_or_else(|| {
+            QuantityError("write whole days, weeks or years from 1d to 10y, such as 30d, 12w or 1y".into())
+        })
+    }
+}
+
+impl Serialize for Days {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(&format_args!("{}d", self.0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Days;
+
+    #[test]
+    fn a_calendar_has_whole_days_weeks_or_years() {
+        assert_eq!(["30d", "12w", "10y"].map(|text| text.parse::<Days>().unwrap().0), [30, 84, 3650]);
+        for wrong in ["", "30", "0d", "-1d", "6m", "1.5y", "11y", "60000y", "d", "1é"] {
+            assert!(wrong.parse::<Days>().is_err(), "{wrong}");
+        }
+    }
 }

@@ -1,8 +1,10 @@
 //! The entries that a rehearsal proposes for the file of `--accept`.
 
 use serde_json::json;
-use vaultquake_model::{Accepted, RehearsalReport};
+use std::collections::BTreeSet;
+use vaultquake_model::{Accepted, Calendar, RehearsalReport, Verdict};
 
+pub const ACCEPT: &str = "to-accept.yaml";
 /// Keeps the proposal below the size of a file that can be read.
 const PROPOSED_MAX: usize = 2_000;
 
@@ -26,4 +28,22 @@ pub fn proposal(report: &RehearsalReport) -> Option<String> {
          # proposed. `*` stands for any characters, and `policy: NAME` for all requests under that policy.\naccept:\n"
     );
     (!entries.is_empty()).then(|| head + &entries)
+}
+
+/// The same for a calendar.
+pub fn calendar_proposal(calendar: &Calendar) -> Option<String> {
+    let endings = calendar.entries.iter().filter(|entry| entry.verdict != Verdict::Pass).map(|entry| {
+        let ending = &entry.ending;
+        let only = ending.clients.first().filter(|_| ending.clients.len() == 1);
+        let client = only.map(|client| format!(", client: {}", json!(client))).unwrap_or_default();
+        format!("ends: {}, path: {}{client}", ending.kind.name(), json!(ending.path))
+    });
+    let gaps = calendar.gaps.iter().filter(|gap| gap.verdict != Verdict::Pass);
+    let all: BTreeSet<_> = endings.chain(gaps.map(|gap| format!("uncovered: {}", json!(gap.path)))).collect();
+    let entries = all.iter().take(PROPOSED_MAX).map(|fields| format!("  - {{ {fields}, reason: \"\" }}\n"));
+    let head = format!(
+        "# Keep the entries that you accept, give each a reason, and pass the file with --accept. At most {PROPOSED_MAX} are\n\
+         # proposed. `*` stands for any characters.\naccept:\n"
+    );
+    (!all.is_empty()).then(|| head + &entries.collect::<String>())
 }

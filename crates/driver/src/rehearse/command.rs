@@ -6,9 +6,11 @@ use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios};
 use crate::options::{RehearseOptions, command_line};
+use vaultquake_cluster::machine::process_clock;
 use vaultquake_model::{AbortWhen, InvariantId, ObjectiveId, ServerConfig, Span};
+use vaultquake_rehearsal::calendar::listener_files;
 use vaultquake_rehearsal::preflight::{self, SAVE};
-use vaultquake_rehearsal::sandbox::{Installed, Rehearsal, RunPlan, Task};
+use vaultquake_rehearsal::sandbox::{Installed, LookAhead, Rehearsal, RunPlan, Task};
 use vaultquake_scenario::{describe_config, find_named, fit_config_to_copy};
 
 pub fn rehearse(options: &RehearseOptions) -> Exit {
@@ -21,7 +23,7 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
             "a rehearsal never touches a running cluster: save a snapshot of it with {SAVE}, and pass the file with --snapshot"
         )));
     }
-    let accepted = AcceptFile::from_option(options.accept.as_deref())?.differences;
+    let accepted = AcceptFile::from_option(options.accept.as_deref())?;
     let audit_logs = preflight::audit_logs(&options.audit_log).map_err(usage)?;
     let config = load_config(&options.config)?;
     let has_commands = options.change.is_some() || !options.check.is_empty();
@@ -42,16 +44,29 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
         scenario.name = if options.change.is_some() { "change" } else { "same-version" }.to_owned();
     }
     let seed = options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
-    let task = Task::Rehearse(Box::new(Rehearsal {
-        change: options.change.clone(),
-        checks: options.check.clone(),
-        folder_of_commands,
-        audit_logs,
-        accepted,
-        hide_paths: options.hide_paths,
-        keeps_copy: options.keep,
-        out: options.out.clone(),
-    }));
+    let task = if let Some(days) = options.ahead {
+        scenario.name = "calendar".to_owned();
+        Task::Calendar(Box::new(LookAhead {
+            until: jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24 * i64::from(days.0)),
+            audit_logs,
+            listeners: config.map(|config| listener_files(&config.paths)).transpose().map_err(usage)?,
+            fixed_clock: process_clock::unsupported(),
+            accepted: accepted.endings,
+            keeps_copy: options.keep,
+            out: options.out.clone(),
+        }))
+    } else {
+        Task::Rehearse(Box::new(Rehearsal {
+            change: options.change.clone(),
+            checks: options.check.clone(),
+            folder_of_commands,
+            audit_logs,
+            accepted: accepted.differences,
+            hide_paths: options.hide_paths,
+            keeps_copy: options.keep,
+            out: options.out.clone(),
+        }))
+    };
     let overrides = [from_notes, to_notes, of_config].concat();
     let command =
         command_line::for_shell("rehearse", &RehearseOptions { seed: Some(seed), ..options.clone() });

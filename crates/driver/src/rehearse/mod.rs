@@ -8,6 +8,7 @@
 
 mod accepted_differences;
 mod blueprint;
+mod calendar;
 mod command;
 mod logged_traffic;
 mod sandbox_entrypoint;

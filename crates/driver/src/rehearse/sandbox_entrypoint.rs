@@ -1,6 +1,7 @@
 //! The program inside the sandbox.
 
 use super::blueprint::write_blueprint_of;
+use super::calendar::write_calendar;
 use super::scenario_run::run_inside;
 use super::upgrade::upgrade;
 use crate::exit::Exit;
@@ -44,6 +45,7 @@ fn run_job() -> Result<Exit> {
     listen(stop.clone());
     match &sandbox.job.task {
         Task::Rehearse(rehearsal) => upgrade(&sandbox, rehearsal, &stop),
+        Task::Calendar(plan) => write_calendar(&sandbox, plan, &stop),
         Task::Run => run_inside(&sandbox, &stop),
         Task::Blueprint { voters } => write_blueprint_of(&sandbox, *voters, &stop),
     }

@@ -172,7 +172,7 @@ impl CheckedSnapshot {
         task: Task,
         stop: &Stop,
     ) -> Result<Exit, CommandError> {
-        let keeps_copy = matches!(&task, Task::Rehearse(rehearsal) if rehearsal.keeps_copy);
+        let keeps_copy = task.keeps_copy();
         let files = move_files(&mut run.scenario).map_err(CommandError::setup)?;
         check_arrives(&run.scenario).map_err(CommandError::setup)?;
         let mut seal = self.seal_for_a_sandbox()?;

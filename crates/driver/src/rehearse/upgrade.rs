@@ -1,6 +1,6 @@
 //! Rehearses inside the sandbox: the requests of the clients on two single nodes, the upgrade of three, and the sheet.
 
-use super::accepted_differences;
+use super::accepted_differences::{self, ACCEPT};
 use super::scenario_run::request;
 use crate::exit::Exit;
 use crate::frontend::{outln, wants_colour};
@@ -24,7 +24,6 @@ use vaultquake_run::runner::{Progress, Stop, StopReason};
 const JSON: &str = "copy.json";
 const HTML: &str = "copy.html";
 const MARKDOWN: &str = "copy.md";
-const ACCEPT: &str = "to-accept.yaml";
 
 /// Only a pass is GO.
 pub fn upgrade(sandbox: &Sandbox, rehearsal: &Rehearsal, stop: &Stop) -> Result<Exit> {

@@ -1,5 +1,6 @@
 //! What `rehearse` observes on a copy of a cluster, and its report.
 
+pub(crate) mod calendar;
 pub(crate) mod change_account;
 pub(crate) mod client_name;
 pub(crate) mod client_observations;

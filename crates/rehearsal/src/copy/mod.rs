@@ -26,6 +26,7 @@ mod truncate_audit;
 pub use background_reader::ReadSoFar;
 pub use cluster::{CopiedCluster, CopyPlan, SingleNode};
 
+pub(crate) use baseline_restart::serve_again;
 pub(crate) use cluster::{cause_of, first_end};
 pub(crate) use lift_quotas::lift_quotas;
 pub(crate) use restore::OPENS_WITHIN;

@@ -9,26 +9,26 @@
 //! * **Only for copies.** It overwrites passwords, trusted keys and secrets.
 
 mod access_diff;
-mod audit_replay;
+pub(crate) mod audit_replay;
 mod busiest_time;
 mod change;
 mod changed_logins;
 mod client_identity;
-mod compared_server;
-mod engine_requests;
+pub(crate) mod compared_server;
+pub(crate) mod engine_requests;
 mod logins;
-mod networks;
+pub(crate) mod networks;
 mod paired_request;
 mod parameter_limit_requests;
 mod playlist;
 mod policy_parser;
 mod policy_requests;
-mod progress;
-mod read_access_config;
-mod request;
+pub(crate) mod progress;
+pub(crate) mod read_access_config;
+pub(crate) mod request;
 mod request_order;
 mod request_plan;
-mod response;
+pub(crate) mod response;
 mod response_content;
 mod run_and_diff;
 mod unusual_requests;
@@ -198,7 +198,7 @@ impl Clients {
 }
 
 /// Devices would only slow the requests down, and one whose collector is out of reach would fail some.
-async fn disable_audit(server: &Server) {
+pub(crate) async fn disable_audit(server: &Server) {
     let devices = server.read("sys/audit").await.unwrap_or_default();
     let mut devices: Vec<_> = devices.as_object().into_iter().flatten().collect();
     // The request to disable one has to be audited by another.

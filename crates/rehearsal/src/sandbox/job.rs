@@ -5,7 +5,9 @@ use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::sandbox::SealPlan;
 use vaultquake_cluster::services::Installation;
-use vaultquake_model::{Acceptance, CopyServer, KnownFinding, Product, Scenario, Server, SnapshotFacts};
+use vaultquake_model::{
+    Acceptance, AcceptedEnding, CopyServer, KnownFinding, Product, Scenario, Server, SnapshotFacts,
+};
 
 /// Has no `Debug`, because it contains the keys. All paths are absolute.
 #[derive(Serialize, Deserialize)]
@@ -62,8 +64,19 @@ pub enum Task {
         voters: Option<u8>,
     },
     Rehearse(Box<Rehearsal>),
+    Calendar(Box<LookAhead>),
     /// Run the scenario. It is judged outside.
     Run,
+}
+
+impl Task {
+    pub fn keeps_copy(&self) -> bool {
+        match self {
+            Self::Rehearse(rehearsal) => rehearsal.keeps_copy,
+            Self::Calendar(plan) => plan.keeps_copy,
+            Self::Blueprint { .. } | Self::Run => false,
+        }
+    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -98,6 +111,37 @@ impl Rehearsal {
         let logs = self.audit_logs.iter().cloned().zip(self.audit_logs_inside());
         folder.chain(named.map(|path| (path.clone(), path))).chain(logs).collect()
     }
+}
+
+/// What `rehearse --ahead` asks for.
+#[derive(Serialize, Deserialize)]
+pub struct LookAhead {
+    pub until: jiff::Timestamp,
+    pub audit_logs: Vec<PathBuf>,
+    /// `None` without a configuration.
+    pub listeners: Option<Vec<ListenerFile>>,
+    /// Why this machine cannot move the clock of a process.
+    pub fixed_clock: Option<String>,
+    pub accepted: Vec<AcceptedEnding>,
+    pub keeps_copy: bool,
+    /// For messages only.
+    pub out: PathBuf,
+}
+
+impl LookAhead {
+    pub fn audit_logs_inside(&self) -> Vec<PathBuf> {
+        self.audit_logs.iter().map(|log| audit_log_inside(log)).collect()
+    }
+}
+
+/// A file of certificates that a listener names.
+#[derive(Serialize, Deserialize)]
+pub struct ListenerFile {
+    pub path: String,
+    /// It has the authorities of clients, not the listener's own chain.
+    pub is_client_ca: bool,
+    /// In DER; `None` if the file is not on this machine.
+    pub certificates: Option<Vec<Vec<u8>>>,
 }
 
 /// A server's program on this machine.

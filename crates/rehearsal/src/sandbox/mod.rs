@@ -3,7 +3,7 @@
 mod job;
 mod whole_scenario;
 
-pub use job::{Installed, Job, Rehearsal, RunPlan, STOP, Task};
+pub use job::{Installed, Job, ListenerFile, LookAhead, Rehearsal, RunPlan, STOP, Task};
 pub use whole_scenario::{OPERATORS_FOLDER, check_arrives, move_files};
 
 use crate::copy::{CopiedCluster, CopyPlan};
@@ -32,8 +32,12 @@ impl Sandbox {
         std::fs::create_dir_all(&at).explain(|error| format!("cannot create {}: {error}", at.display()))?;
         let room = SandboxSpec { at, writable: vec![job.folder.clone()], readable: readable(&job) };
         let mut shown = job.files.clone();
-        if let Task::Rehearse(rehearsal) = &job.task {
-            shown.extend(rehearsal.shown());
+        match &job.task {
+            Task::Rehearse(rehearsal) => shown.extend(rehearsal.shown()),
+            Task::Calendar(plan) => {
+                shown.extend(plan.audit_logs.iter().cloned().zip(plan.audit_logs_inside()))
+            }
+            Task::Blueprint { .. } | Task::Run => {}
         }
         set_up_rootfs_with(&room, &shown)?;
         let seal = job.seal.clone().map(|plan| CopySeal::set_up(plan, &folder.private())).transpose();

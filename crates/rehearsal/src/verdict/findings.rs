@@ -324,7 +324,7 @@ fn unknown_errors(report: &UpgradeReport, found: &mut Findings) {
 }
 
 /// The first few names, and how many more there are.
-pub(super) fn listed(names: &[String]) -> String {
+pub(crate) fn listed(names: &[String]) -> String {
     const SHOWN: usize = 5;
     match names {
         [] => "none".to_owned(),

@@ -6,7 +6,7 @@ mod accepted;
 mod clients;
 mod coverage;
 mod edits;
-mod findings;
+pub(crate) mod findings;
 mod headline;
 mod inventory_changes;
 mod inventory_rows;

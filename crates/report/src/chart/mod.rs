@@ -3,6 +3,7 @@
 
 mod axis;
 mod buckets;
+mod calendar;
 mod error_budget;
 mod failover_phases;
 mod growth;
@@ -19,6 +20,7 @@ mod timeline;
 mod trend;
 mod violation_history;
 
+pub use calendar::calendar;
 pub use error_budget::budget;
 pub use failover_phases::anatomy;
 pub use growth::growth;

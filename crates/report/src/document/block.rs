@@ -228,6 +228,8 @@ pub enum Layout {
     Compact,
     /// A list on a phone and in a terminal: the first cell of each row, and the others below it.
     Findings,
+    /// The same, but a terminal sets the first cell, which is a date, to the left of the others.
+    Dated,
     Objectives,
     Parts,
     Steps,

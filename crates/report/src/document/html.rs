@@ -78,7 +78,7 @@ fn table(table: &Table, label: &str) -> String {
     let (layout, has_cards) = match table.layout {
         Layout::Plain => ("", false),
         Layout::Compact => ("compact", false),
-        Layout::Findings => ("findings", false),
+        Layout::Findings | Layout::Dated => ("findings", false),
         Layout::Objectives => ("promises", false),
         Layout::Parts => ("parts", false),
         Layout::Steps => ("steps", false),

@@ -62,6 +62,15 @@ impl Writer {
                         .for_each(|it| self.wrap(&Style::Muted.text(it.unstyled()), indent + 2, "", ""));
                 }
             }
+            Block::Table(table) if table.layout == Layout::Dated => {
+                for (date, others) in table.rows.iter().filter_map(|row| row.cells.split_first()) {
+                    let date = date.unstyled() + "  ";
+                    let blank = " ".repeat(date.width());
+                    for (place, cell) in others.iter().enumerate() {
+                        self.wrap(cell, indent, if place == 0 { &date } else { &blank }, &blank);
+                    }
+                }
+            }
             Block::Table(table) => self.table(table, indent),
             Block::Facts(_) | Block::Definitions(_) | Block::Footer(_) => {}
             Block::Svg(_) | Block::Chart { .. } | Block::Grid(_) => {}

@@ -1,14 +1,20 @@
 //! The report of a rehearsal on the copy of one particular cluster. All formats show the same sections in the same order:
 //! the decision, what speaks against it, what was not tested, then the evidence.
 
+mod calendar;
 mod clients;
 mod evidence;
+mod icalendar;
 mod sections;
 mod topic;
+
+pub use calendar::{calendar_html, calendar_junit, calendar_markdown, calendar_terminal};
+pub use icalendar::calendar_ics;
 
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::Style::Strong;
 use crate::document::{self, Block, Format, banner, each, group, list};
+use topic::{TIME, word};
 use vaultquake_model::{RehearsalReport, Rehearsed, UpgradeReport, Verdict};
 
 pub fn rehearsal_html(whole: &RehearsalReport) -> String {
@@ -20,16 +26,16 @@ pub fn rehearsal_html(whole: &RehearsalReport) -> String {
     });
     let clients = whole.clients.as_ref().map(clients::in_short).unwrap_or_default();
     let head = group![Lead.text(&report.headline), if clients.is_empty() { meaning } else { list(clients) }];
-    let head = banner(report.verdict, word(report), title(whole).into(), head);
+    let head = banner(report.verdict, word(report.verdict), title(whole).into(), head);
     let page = group![head, Block::Facts(about(report)), body(whole, Format::Html)];
-    document::html::render(&format!("{}: {}", word(report), title(whole)), &page)
+    document::html::render(&format!("{}: {}", word(report.verdict), title(whole)), &page)
 }
 
 /// For a ticket or a pull request.
 pub fn rehearsal_markdown(whole: &RehearsalReport) -> String {
     let report = &whole.copy;
     let headline = Lead.text(Strong.text(&report.headline));
-    let head = banner(report.verdict, &format!("{}:", word(report)), title(whole).into(), headline);
+    let head = banner(report.verdict, &format!("{}:", word(report.verdict)), title(whole).into(), headline);
     let text = group![head, body(whole, Format::Markdown), Block::Facts(about(report))];
     document::markdown::render(&text, document::markdown::CHARACTERS_MAX)
 }
@@ -37,7 +43,8 @@ pub fn rehearsal_markdown(whole: &RehearsalReport) -> String {
 /// Ends with a line break.
 pub fn rehearsal_terminal(whole: &RehearsalReport, colour: bool) -> String {
     let report = &whole.copy;
-    let head = banner(report.verdict, word(report), Strong.text(title(whole)), Lead.text(&report.headline));
+    let head =
+        banner(report.verdict, word(report.verdict), Strong.text(title(whole)), Lead.text(&report.headline));
     document::terminal::render(&group![head, body(whole, Format::Terminal)], colour)
 }
 
@@ -60,14 +67,6 @@ pub fn copy_terminal(report: &UpgradeReport, colour: bool) -> String {
     rehearsal_terminal(&report.clone().into(), colour)
 }
 
-fn word(report: &UpgradeReport) -> &'static str {
-    match report.verdict {
-        Verdict::Pass => "GO",
-        Verdict::Fail => "NO-GO",
-        Verdict::Inconclusive => "INCONCLUSIVE",
-    }
-}
-
 fn title(report: &RehearsalReport) -> String {
     let (from, to) = (&report.copy.from, &report.copy.to);
     match report.rehearsed {
@@ -78,7 +77,6 @@ fn title(report: &RehearsalReport) -> String {
 
 /// Names and values for the top of the report.
 fn about(report: &UpgradeReport) -> Vec<(&'static str, String)> {
-    const TIME: &str = "%Y-%m-%d %H:%M UTC";
     let began = report.began_at.strftime(TIME).to_string();
     let mut about = vec![("Rehearsed", began), ("Took", crate::number_format::duration(report.took_ms))];
     about.push(("Snapshot", crate::number_format::bytes(report.snapshot_bytes)));

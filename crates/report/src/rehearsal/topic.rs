@@ -3,6 +3,17 @@
 use crate::document::ParagraphKind::Normal;
 use crate::document::SectionKind::{Folded, Main};
 use crate::document::{Block, Format, Layout, Table, group};
+use vaultquake_model::Verdict;
+
+pub(super) const TIME: &str = "%Y-%m-%d %H:%M UTC";
+
+pub(super) fn word(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Pass => "GO",
+        Verdict::Fail => "NO-GO",
+        Verdict::Inconclusive => "INCONCLUSIVE",
+    }
+}
 
 pub(super) struct Topic {
     title: &'static str,

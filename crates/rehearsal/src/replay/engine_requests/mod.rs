@@ -1,6 +1,6 @@
 //! The paths that exist in the copy, and the requests with which clients use keys and roles.
 
-mod pki;
+pub mod pki;
 mod ssh;
 mod transit;
 

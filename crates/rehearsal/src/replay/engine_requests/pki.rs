@@ -1,7 +1,7 @@
 //! Issues and signs with each PKI role: a name that it allows, and what it may refuse.
 
 use super::Engine;
-use crate::replay::compared_server::for_each;
+use crate::replay::compared_server::{Server, for_each};
 use crate::replay::request::{MADE_UP, Operation, Request, filled, first_filled, strings, text};
 use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, KeyPair, SanType};
 use serde_json::{Value, json};
@@ -28,7 +28,11 @@ pub(super) async fn find(engine: &mut Engine<'_>) {
         if role["key_type"] != "any" {
             uses.push(issue.clone());
         }
-        if let Some(key) = keys.for_role(engine, &role).await.filter(|_| !common_name.contains("{{")) {
+        if let Some(key) = keys
+            .for_role(engine.server, &engine.mount.path, &role)
+            .await
+            .filter(|_| !common_name.contains("{{"))
+        {
             uses.extend(signing(&engine.mount.path, &name, &common_name, key));
         }
         if role["key_type"] != "any" {
@@ -36,7 +40,7 @@ pub(super) async fn find(engine: &mut Engine<'_>) {
         }
         uses.into_iter().for_each(|request| engine.objects.add(request));
     }
-    if let Some(key) = keys.for_role(engine, &json!({ "key_type": "any" })).await {
+    if let Some(key) = keys.for_role(engine.server, &engine.mount.path, &json!({ "key_type": "any" })).await {
         authorities(engine.path("root/sign-intermediate"), key)
             .into_iter()
             .for_each(|request| engine.objects.add(request));
@@ -48,7 +52,7 @@ pub(super) async fn find(engine: &mut Engine<'_>) {
 }
 
 /// One name for each allowed domain. Templates are resolved for each client.
-fn allowed_names(role: &Value) -> Vec<String> {
+pub fn allowed_names(role: &Value) -> Vec<String> {
     let name = |domain: String| match domain.contains('*') {
         false if role["allow_bare_domains"] != true && role["allow_subdomains"] == true => {
             format!("{MADE_UP}.{domain}")
@@ -129,7 +133,7 @@ fn authorities(path: String, key: &KeyPair) -> Vec<Request> {
     [sign].into_iter().chain(others).collect()
 }
 
-fn csr(key: &KeyPair, name: &str, change: fn(&mut CertificateParams)) -> Option<String> {
+pub fn csr(key: &KeyPair, name: &str, change: fn(&mut CertificateParams)) -> Option<String> {
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, name);
@@ -139,28 +143,27 @@ fn csr(key: &KeyPair, name: &str, change: fn(&mut CertificateParams)) -> Option<
 
 /// The private keys of certificate requests, by the type and size that roles request.
 #[derive(Default)]
-struct Keys(BTreeMap<String, Option<KeyPair>>);
+pub struct Keys(BTreeMap<String, Option<KeyPair>>);
 
 impl Keys {
-    async fn for_role(&mut self, engine: &Engine<'_>, role: &Value) -> Option<&KeyPair> {
+    pub async fn for_role(&mut self, server: &Server, mount: &str, role: &Value) -> Option<&KeyPair> {
         let kind = match role["key_type"].as_str()? {
             "any" => json!({ "key_type": "ec", "key_bits": 256 }),
             key_type => json!({ "key_type": key_type, "key_bits": role["key_bits"] }),
         };
         match self.0.entry(kind.to_string()) {
             Entry::Occupied(known) => known.into_mut().as_ref(),
-            Entry::Vacant(new) => new.insert(generate(engine, kind).await).as_ref(),
+            Entry::Vacant(new) => new.insert(generate(server, mount, kind).await).as_ref(),
         }
     }
 }
 
 /// The engine makes the key, because `ring` cannot make one for RSA.
-async fn generate(engine: &Engine<'_>, mut kind: Value) -> Option<KeyPair> {
+async fn generate(server: &Server, mount: &str, mut kind: Value) -> Option<KeyPair> {
     kind["private_key_format"] = "pkcs8".into();
-    let made = engine.server.write(&engine.path("intermediate/generate/exported"), kind).await?;
-    let delete =
-        Request::bare(Operation::Delete, engine.path(&format!("key/{}", made["data"]["key_id"].as_str()?)));
-    engine.server.as_root(&delete).await;
+    let made = server.write(&format!("{mount}intermediate/generate/exported"), kind).await?;
+    let delete = Request::bare(Operation::Delete, format!("{mount}key/{}", made["data"]["key_id"].as_str()?));
+    server.as_root(&delete).await;
     KeyPair::from_pem(made["data"]["private_key"].as_str()?).ok()
 }
 

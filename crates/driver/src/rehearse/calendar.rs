@@ -1,0 +1,60 @@
+//! `rehearse --ahead` inside the sandbox: makes the calendar, and writes its sheet.
+
+use super::accepted_differences::{ACCEPT, calendar_proposal};
+use crate::exit::Exit;
+use crate::frontend::{errln, outln, wants_colour};
+use crate::progress_output::Console;
+use crate::runtime::runtime;
+use vaultquake_cluster::bootstrap::BootstrapError;
+use vaultquake_cluster::machine::FileLock;
+use vaultquake_model::error::Result;
+use vaultquake_rehearsal::calendar::{judge_calendar, look_ahead};
+use vaultquake_rehearsal::sandbox::{LookAhead, Sandbox};
+use vaultquake_report as report;
+use vaultquake_run::runner::Stop;
+
+const HTML: &str = "calendar.html";
+const ICS: &str = "calendar.ics";
+
+pub(super) fn write_calendar(sandbox: &Sandbox, plan: &LookAhead, stop: &Stop) -> Result<Exit> {
+    let folder = &sandbox.folder;
+    // `clean` removes the copy of a run whose lock is free.
+    let _lock = FileLock::try_acquire(&folder.lock())?;
+    let (runtime, lines) = (runtime()?, Console::new().part(None));
+    let facts = runtime.block_on(async {
+        tokio::select! {
+            facts = look_ahead(sandbox, plan, &lines) => Some(facts),
+            () = stop.asked() => None,
+        }
+    });
+    // After a Ctrl-C, a thread may still be reading a long log.
+    runtime.shutdown_background();
+    lines.finish();
+    let calendar = match facts {
+        None => return Ok(Exit::Interrupted),
+        Some(Err(error)) if matches!(error.find(), Some(BootstrapError::WrongKeys(_))) => {
+            errln!("vaultquake: the keys do not open the snapshot: {error}");
+            return Ok(Exit::Usage);
+        }
+        Some(facts) => judge_calendar(facts?, &plan.accepted),
+    };
+    outln!("{}", report::calendar_terminal(&calendar, wants_colour()));
+    for (name, text) in [
+        ("calendar.json", serde_json::to_string_pretty(&calendar)? + "\n"),
+        ("calendar.md", report::calendar_markdown(&calendar)),
+        ("junit.xml", report::calendar_junit(&calendar)),
+        (HTML, report::calendar_html(&calendar)),
+        (ICS, report::calendar_ics(&calendar)),
+    ] {
+        folder.write_whole(name, text.as_bytes())?;
+    }
+    let shown = plan.out.join(folder.root().file_name().unwrap_or_default());
+    outln!("sheet: {}", shown.join(HTML).display());
+    outln!("for your calendar: {}", shown.join(ICS).display());
+    if let Some(text) = calendar_proposal(&calendar) {
+        folder.write_whole(ACCEPT, text.as_bytes())?;
+        outln!("entries for --accept: {}", shown.join(ACCEPT).display());
+    }
+    sandbox.check_for_leaks()?;
+    Ok(calendar.verdict.into())
+}

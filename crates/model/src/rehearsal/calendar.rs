@@ -1,0 +1,253 @@
+//! The calendar of a cluster: what ends on which day if nobody acts. It contains no token, accessor or secret id.
+
+use crate::{CopyServer, ResponseSeen, Verdict};
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+pub const CALENDAR_VERSION: u32 = 1;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Calendar {
+    pub version: u32,
+    /// Only a pass is GO.
+    pub verdict: Verdict,
+    pub headline: String,
+    pub scope: CalendarScope,
+    /// What ends and is not replaced, in the order of time.
+    pub entries: Vec<CalendarEntry>,
+    /// What would end, but is renewed or replaced.
+    pub routine: Vec<CalendarEntry>,
+    pub gaps: Vec<CalendarGap>,
+}
+
+/// What a calendar was made from.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct CalendarScope {
+    pub server: CopyServer,
+    pub cluster_id: String,
+    pub snapshot_taken_at: Timestamp,
+    pub began_at: Timestamp,
+    pub until: Timestamp,
+    /// The first and the last request of the audit logs.
+    pub logged: Option<[Timestamp; 2]>,
+    /// Also counts what ends later or never.
+    pub examined: BTreeMap<EndingKind, u64>,
+    pub clock_moves: u64,
+    pub took_ms: f64,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct CalendarEntry {
+    /// The same in every calendar of the cluster, as long as the day stays.
+    pub id: String,
+    pub date: Date,
+    pub verdict: Verdict,
+    pub what: String,
+    /// What is known of its use, as a sentence.
+    pub evidence: String,
+    pub advice: String,
+    pub act_by: Date,
+    /// The reason from `--accept`.
+    pub accepted: Option<String>,
+    #[serde(flatten)]
+    pub ending: Ending,
+}
+
+/// One thing that ends, or several alike that end on the same day. The time and the proof are those of the first.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Ending {
+    pub kind: EndingKind,
+    /// Of the API, with the namespace. For a listener, its file.
+    pub path: String,
+    pub clients: BTreeSet<String>,
+    pub count: u64,
+    pub at: Timestamp,
+    pub cause: EndingCause,
+    pub usage: EndingUsage,
+    pub proof: EndingProof,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum EndingKind {
+    Token,
+    Lease,
+    SecretId,
+    PkiRole,
+    Issuer,
+    Crl,
+    LoginCertificate,
+    Key,
+    StaticRole,
+    /// A certificate or a JWT in the configuration of a mount.
+    Setting,
+    Listener,
+}
+
+impl EndingKind {
+    pub const ALL: [Self; 11] = [
+        Self::Token,
+        Self::Lease,
+        Self::SecretId,
+        Self::PkiRole,
+        Self::Issuer,
+        Self::Crl,
+        Self::LoginCertificate,
+        Self::Key,
+        Self::StaticRole,
+        Self::Setting,
+        Self::Listener,
+    ];
+
+    /// As JSON and the file of `--accept` have it.
+    pub fn name(self) -> &'static str {
+        self.words().0
+    }
+
+    pub fn noun(self) -> &'static str {
+        self.words().1
+    }
+
+    fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Token => ("token", "token"),
+            Self::Lease => ("lease", "lease"),
+            Self::SecretId => ("secret-id", "secret id"),
+            Self::PkiRole => ("pki-role", "PKI role"),
+            Self::Issuer => ("issuer", "issuer"),
+            Self::Crl => ("crl", "CRL"),
+            Self::LoginCertificate => ("login-certificate", "login certificate"),
+            Self::Key => ("key", "key"),
+            Self::StaticRole => ("static-role", "static role"),
+            Self::Setting => ("setting", "setting"),
+            Self::Listener => ("listener", "listener certificate"),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "kebab-case")]
+pub enum EndingCause {
+    /// Its time is over, and nothing extends it.
+    Ttl,
+    MaxTtl {
+        limit: TtlLimit,
+        max_ttl_s: i64,
+        renewed_every_s: Option<i64>,
+    },
+    /// It is revoked with a token above it, which belongs to this client.
+    Parent {
+        client: String,
+    },
+    /// An estimate from the rate in the audit log.
+    Uses {
+        left: i64,
+    },
+    OutlivesIssuer {
+        issuer_ends: Timestamp,
+        ttl_s: i64,
+    },
+    Certificate {
+        subject: String,
+    },
+    /// A certificate above its own expires first.
+    Chain {
+        subject: String,
+    },
+    Rotation,
+}
+
+/// Where a max TTL is set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TtlLimit {
+    Explicit,
+    Role,
+    Mount,
+    System,
+}
+
+/// Whether a client depends on the thing when it ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum EndingUsage {
+    InUse,
+    /// The configuration of the cluster depends on it.
+    Configured,
+    /// There is no audit log, and such a thing is usually replaced by hand.
+    Presumed,
+    /// The audit log is missing or does not suffice.
+    Unknown,
+    /// A client uses this or another one of the same role.
+    Ambiguous,
+    /// An audit log that suffices shows no use.
+    Unused,
+    /// It had ended when the snapshot was taken, and nothing shows a use.
+    Past,
+    /// Its client renews it, and no limit ends that in time.
+    Renewed,
+    /// Its client logs in again, or fetches new ones.
+    Reissued,
+    /// Another one has taken its place.
+    Replaced,
+    /// A client that did not replace it would fail every day.
+    ShortLived,
+    /// A person logs in through a browser.
+    Interactive,
+    /// A key whose old versions stay usable.
+    KeepsVersions,
+}
+
+impl EndingUsage {
+    pub fn is_routine(self) -> bool {
+        self >= Self::Past
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "kebab-case")]
+pub enum EndingProof {
+    /// `request` says what was sent, and with which credential.
+    Proven {
+        request: String,
+        worked_at: Timestamp,
+        failed_at: Timestamp,
+        response: ResponseSeen,
+    },
+    Computed {
+        why: String,
+    },
+    /// The copy did not behave as computed.
+    Contradicted {
+        how: String,
+    },
+}
+
+/// What a calendar does not cover.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct CalendarGap {
+    /// A pass if no calendar could cover it, or if it is accepted.
+    pub verdict: Verdict,
+    /// Of the API or of a file, or an option.
+    pub path: String,
+    pub why: String,
+    pub accepted: Option<String>,
+}
+
+/// An entry of `--accept`. In its patterns, `*` stands for any characters.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct AcceptedEnding {
+    /// `None` accepts a gap.
+    pub kind: Option<EndingKind>,
+    pub path: Option<String>,
+    pub client: Option<String>,
+    pub reason: String,
+}
+
+/// All days of a calendar are in UTC.
+pub fn utc_date(time: Timestamp) -> Date {
+    time.to_zoned(TimeZone::UTC).date()
+}

@@ -1,0 +1,121 @@
+//! The dates of tokens and leases, and whether their clients depend on them.
+
+use super::search::Search;
+use crate::calendar::habits::{Coverage, Habits, Supply, last_use};
+use crate::calendar::lease::{Lease, Life, Token};
+use crate::calendar::subject::{Found, Subject};
+use crate::calendar::time::{DAY, HOUR, MINUTE, after};
+use jiff::{SignedDuration, Timestamp};
+use std::collections::HashSet;
+use vaultquake_auditlog::Fingerprint;
+use vaultquake_model::EndingUsage::{InUse, Interactive, Reissued, Renewed, ShortLived, Unknown};
+use vaultquake_model::{EndingCause, EndingKind, EndingUsage};
+
+/// Returns the paths of the roles whose tokens are in use.
+pub fn find(search: &Search, leases: Vec<Lease>) -> HashSet<String> {
+    let (history, mut roles_in_use) = (&search.history, HashSet::new());
+    let log_end = history.requests.last;
+    let [mut tokens, mut secrets] =
+        [&history.tokens, &history.leases].map(|all| Habits::new(all.values(), log_end));
+    for lease in leases.iter().filter(|lease| lease.logged.is_none() && lease.last_renewal.is_none()) {
+        if lease.token.is_some() { &mut tokens } else { &mut secrets }.add_abandoned(holder(lease));
+    }
+    let clients = Clients { search, tokens, secrets };
+    for life in Life::of_all(leases, search.snapshot, log_end) {
+        let lease = &life.lease;
+        if life.is_renewed || lease.logged.is_some() {
+            roles_in_use.insert(lease.path.clone());
+        }
+        let used = lease.token.as_ref().zip(lease.logged.as_ref());
+        let used_up = used.and_then(|(token, used)| last_use(token.uses_left, &used.uses, search.snapshot));
+        let end =
+            life.end.clone().into_iter().chain(used_up).min().filter(|(at, _)| *at <= search.plan.until);
+        let usage = end.as_ref().map_or(Renewed, |(at, _)| clients.usage(&life, *at));
+        let kind = if lease.token.is_some() { EndingKind::Token } else { EndingKind::Lease };
+        let client = lease.token.as_ref().or(lease.parent.as_ref()).map(|token| token.client_name.clone());
+        let found = Found::new(kind, &lease.path, end.unwrap_or((lease.expires, EndingCause::Ttl)), usage);
+        search.add(found.used_by(client).provable(Subject::Lease(life)));
+    }
+    clients.find_batch_tokens();
+    roles_in_use
+}
+
+/// The path that made a lease, without the namespace.
+fn source(lease: &Lease) -> &str {
+    lease.id.rsplit_once('/').map_or("", |(source, _)| source)
+}
+
+fn holder(lease: &Lease) -> Fingerprint {
+    let of_secret =
+        || Fingerprint::new((lease.parent.as_ref().map(|it| it.client).unwrap_or_default(), source(lease)));
+    lease.token.as_ref().map_or_else(of_secret, |token| token.client)
+}
+
+fn supply(lease: &Lease) -> Supply {
+    if lease.id.starts_with("auth/token/") { Supply::Delivered } else { Supply::Fetched }
+}
+
+struct Clients<'c> {
+    search: &'c Search<'c>,
+    tokens: Habits,
+    secrets: Habits,
+}
+
+impl Clients<'_> {
+    fn usage(&self, life: &Life, end: Timestamp) -> EndingUsage {
+        let (lease, coverage) = (&life.lease, self.search.coverage);
+        let supply = supply(lease);
+        let logged = match &lease.token {
+            Some(token) => self.tokens.usage(token.client, lease.logged.as_ref(), supply),
+            None => self.usage_of_secret(lease),
+        };
+        let short = if supply == Supply::Fetched { DAY } else { HOUR };
+        match logged {
+            _ if end.duration_since(lease.issued) <= short + MINUTE => {
+                logged.filter(|it| it.is_routine()).unwrap_or(ShortLived)
+            }
+            _ if source(lease).ends_with("/oidc/callback") => Interactive,
+            // Something renews it that the log does not show.
+            _ if life.is_renewed && lease.logged.is_none() && coverage != Coverage::NoLog => Unknown,
+            Some(usage) => usage,
+            None if coverage == Coverage::NoLog && supply == Supply::Fetched => Unknown,
+            None => coverage.unseen(lease.issued),
+        }
+    }
+
+    /// A secret is used outside the cluster. So it counts as in use as long as its token is.
+    fn usage_of_secret(&self, lease: &Lease) -> Option<EndingUsage> {
+        let history = &self.search.history;
+        let own = self.secrets.usage(holder(lease), lease.logged.as_ref(), Supply::Fetched);
+        let Some(Token { client, logged_as, .. }) = lease.parent.as_deref() else {
+            return own.or(Some(Unknown));
+        };
+        let of_token =
+            self.tokens.usage(*client, logged_as.map(|key| &history.tokens[&key]), Supply::Fetched);
+        let fetches =
+            logged_as.and_then(|token| history.fetches.get(&Fingerprint::new((token, source(lease)))));
+        let fetches_again = fetches.is_some_and(|it| it.count > 1 || it.last > after(lease.issued, MINUTE));
+        match of_token {
+            _ if fetches_again => own.or(Some(Reissued)),
+            Some(InUse) => Some(InUse),
+            _ => own.or(Some(Unknown)),
+        }
+    }
+
+    /// No store has them, so only the log knows them.
+    fn find_batch_tokens(&self) {
+        let search = self.search;
+        for (key, ttl_s) in &search.history.batch_ttls_s {
+            let (used, ttl) = (&search.history.tokens[key], SignedDuration::from_secs(ttl_s.cast_signed()));
+            let end = used.issued.map(|issued| after(issued, ttl)).filter(|end| *end > search.snapshot);
+            let Some(end) = end else { continue };
+            let logged = self.tokens.usage(used.holder, Some(used), Supply::Fetched);
+            let usage = if ttl <= DAY { ShortLived } else { logged.unwrap_or(Unknown) };
+            search.count(EndingKind::Token);
+            let found = Found::new(EndingKind::Token, "batch", (end, EndingCause::Ttl), usage);
+            search.add(
+                found.used_by(search.logged_name(Some(used.holder))).computed("no store has a batch token"),
+            );
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! Turns what was found and proven into a calendar with a verdict. It touches nothing live.
+
+use super::time::{DAY, WEEK, after};
+use super::wording;
+use std::collections::{BTreeSet, HashMap};
+use vaultquake_cluster::machine::Sha256;
+use vaultquake_model::EndingUsage::{Ambiguous, Configured, InUse, Presumed, Unknown};
+use vaultquake_model::{
+    AcceptedEnding, CALENDAR_VERSION, Calendar, CalendarEntry, CalendarGap, CalendarScope, Ending,
+    EndingKind, EndingProof, Verdict, fits_glob, utc_date,
+};
+
+pub struct CalendarFacts {
+    pub scope: CalendarScope,
+    /// In the order of time.
+    pub endings: Vec<Ending>,
+    pub gaps: Vec<CalendarGap>,
+}
+
+pub fn judge_calendar(
+    CalendarFacts { scope, endings, mut gaps }: CalendarFacts,
+    accepted: &[AcceptedEnding],
+) -> Calendar {
+    let mut acceptances = Acceptances { entries: accepted, used: BTreeSet::new() };
+    let (mut entries, mut routine, mut names) = (Vec::new(), Vec::new(), HashMap::new());
+    for ending in endings {
+        let (date, is_routine) = (utc_date(ending.at), ending.usage.is_routine());
+        let name = format!("{} {} {} {date} {is_routine}", scope.cluster_id, ending.kind.name(), ending.path);
+        let number = *names.entry(name.clone()).and_modify(|number| *number += 1).or_insert(1);
+        let accepted = if is_routine { None } else { acceptances.for_ending(&ending) };
+        // A new issuer has to reach the trust stores first.
+        let notice =
+            if matches!(ending.kind, EndingKind::Issuer | EndingKind::PkiRole) { DAY * 30 } else { WEEK };
+        if is_routine { &mut routine } else { &mut entries }.push(CalendarEntry {
+            id: Sha256::of(format!("{name} {number}"))[..16].to_owned(),
+            date,
+            verdict: if accepted.is_some() { Verdict::Pass } else { verdict(&ending) },
+            what: wording::what(&ending),
+            evidence: wording::evidence(&ending, &scope),
+            advice: wording::advice(&ending).to_owned(),
+            act_by: utc_date(after(ending.at, -notice).max(scope.began_at)),
+            accepted,
+            ending,
+        });
+    }
+    for gap in &mut gaps {
+        gap.accepted = acceptances.reason(None, &gap.path, None);
+        gap.verdict = if gap.accepted.is_some() { Verdict::Pass } else { gap.verdict };
+    }
+    gaps.extend(acceptances.unused());
+    let verdicts = entries.iter().map(|entry| entry.verdict).chain(gaps.iter().map(|gap| gap.verdict));
+    let verdict = Verdict::worst(verdicts.chain((!scope.examined.is_empty()).then_some(Verdict::Pass)));
+    let headline = wording::headline(&scope, &entries, &gaps);
+    Calendar { version: CALENDAR_VERSION, verdict, headline, scope, entries, routine, gaps }
+}
+
+fn verdict(ending: &Ending) -> Verdict {
+    match ending.usage {
+        _ if matches!(ending.proof, EndingProof::Contradicted { .. }) => Verdict::Inconclusive,
+        InUse | Configured | Presumed => Verdict::Fail,
+        Unknown | Ambiguous => Verdict::Inconclusive,
+        _ => Verdict::Pass,
+    }
+}
+
+struct Acceptances<'a> {
+    entries: &'a [AcceptedEnding],
+    used: BTreeSet<usize>,
+}
+
+impl Acceptances<'_> {
+    /// Each of its clients has to be accepted.
+    fn for_ending(&mut self, Ending { kind, path, clients, .. }: &Ending) -> Option<String> {
+        let reasons = clients.iter().map(|client| self.reason(Some(*kind), path, Some(client)));
+        reasons.reduce(Option::and).unwrap_or_else(|| self.reason(Some(*kind), path, None))
+    }
+
+    fn reason(&mut self, kind: Option<EndingKind>, path: &str, client: Option<&str>) -> Option<String> {
+        let fits = |pattern: &Option<String>, text: Option<&str>| {
+            pattern.as_ref().is_none_or(|pattern| text.is_some_and(|text| fits_glob(pattern, text)))
+        };
+        let place = self
+            .entries
+            .iter()
+            .position(|it| it.kind == kind && fits(&it.path, Some(path)) && fits(&it.client, client))?;
+        self.used.insert(place);
+        Some(self.entries[place].reason.clone())
+    }
+
+    fn unused(&self) -> impl Iterator<Item = CalendarGap> {
+        self.entries.iter().enumerate().filter(|(place, _)| !self.used.contains(place)).map(|(_, entry)| {
+            let name = entry.client.as_deref().or(entry.path.as_deref()).unwrap_or_default();
+            let why =
+                format!("The entry for {name} fits nothing. Remove it, so that it hides nothing later.");
+            CalendarGap { verdict: Verdict::Pass, path: "--accept".to_owned(), why, accepted: None }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calendar::subject::Found;
+    use jiff::Timestamp;
+    use vaultquake_model::testing::copy_facts;
+    use vaultquake_model::{EndingCause, EndingUsage};
+
+    /// Tokens of the clients `a` and `b`.
+    fn facts(usage: EndingUsage) -> CalendarFacts {
+        let now = Timestamp::UNIX_EPOCH;
+        let scope = CalendarScope {
+            server: copy_facts().from,
+            cluster_id: "one".into(),
+            snapshot_taken_at: now,
+            began_at: now,
+            until: now + DAY * 30,
+            logged: None,
+            examined: [(EndingKind::Token, 2)].into(),
+            clock_moves: 0,
+            took_ms: 0.0,
+        };
+        let found = Found::new(EndingKind::Token, "auth/token/create", (now + WEEK, EndingCause::Ttl), usage);
+        CalendarFacts {
+            scope,
+            endings: vec![found.used_by(["a".into(), "b".into()]).ending],
+            gaps: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn what_is_unknown_unread_or_contradicted_is_neither_go_nor_no_go() {
+        let (mut unread, mut contradicted) = (facts(EndingUsage::Renewed), facts(InUse));
+        let (path, why, accepted) = Default::default();
+        unread.gaps.push(CalendarGap { verdict: Verdict::Inconclusive, path, why, accepted });
+        contradicted.endings[0].proof = EndingProof::Contradicted { how: String::new() };
+        for facts in [facts(Unknown), unread, contradicted] {
+            assert_eq!(judge_calendar(facts, &[]).verdict, Verdict::Inconclusive);
+        }
+        assert_eq!(judge_calendar(facts(EndingUsage::Renewed), &[]).verdict, Verdict::Pass);
+    }
+
+    #[test]
+    fn accepting_one_client_does_not_accept_another_of_the_same_day() {
+        let accepted = ["a", "b"].map(|client| AcceptedEnding {
+            kind: Some(EndingKind::Token),
+            path: None,
+            client: Some(client.into()),
+            reason: "retired".into(),
+        });
+        assert_eq!(judge_calendar(facts(InUse), &accepted[..1]).verdict, Verdict::Fail);
+        assert_eq!(judge_calendar(facts(InUse), &accepted).verdict, Verdict::Pass);
+    }
+
+    #[test]
+    fn a_date_keeps_its_id_from_night_to_night() {
+        let (first, mut later) = (judge_calendar(facts(InUse), &[]), facts(Unknown));
+        later.scope.began_at += DAY;
+        assert_eq!(first.entries[0].id, judge_calendar(later, &[]).entries[0].id);
+        assert_eq!(serde_json::from_str::<Calendar>(&serde_json::to_string(&first).unwrap()).unwrap(), first);
+    }
+}

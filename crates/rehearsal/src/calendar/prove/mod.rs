@@ -1,0 +1,147 @@
+//! Proves dates: the same request has to work within the day before, and to fail for the right reason within the day after.
+//!
+//! The clock only moves forward, on one store. So no trial may end what another needs, and all are prepared at the start.
+
+mod prepare;
+mod schedule;
+mod trial;
+
+use super::moving_copy::MovingCopy;
+use super::subject::Found;
+use crate::replay::Server;
+use crate::replay::compared_server::for_each;
+use crate::replay::progress::Counter;
+use jiff::Timestamp;
+use prepare::Preparer;
+use schedule::{Side, Stop, has_day_before, stops};
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+use trial::{Outcome, Trial};
+use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_model::error::Result;
+use vaultquake_model::{EndingProof, bail};
+
+const TRIALS_MAX: usize = 500;
+/// After this time the clock is not moved again.
+const MINUTES_MAX: u64 = 8;
+
+/// Lists all that was not tried yet as computed.
+pub fn give_up(found: &mut [Found], why: &str) {
+    found.iter_mut().filter(|found| found.subject.is_some()).for_each(|found| found.conclude(computed(why)));
+}
+
+fn computed(why: impl ToString) -> EndingProof {
+    EndingProof::Computed { why: why.to_string() }
+}
+
+/// Returns how often the clock was moved.
+pub async fn prove(
+    copy: &MovingCopy<'_>,
+    server: &Server,
+    found: &mut [Found],
+    snapshot: Timestamp,
+    progress: &dyn Progress,
+) -> u64 {
+    let trials = prepare_all(server, found, snapshot, progress).await;
+    let stops = stops(trials.keys().map(|&index| (index, found[index].ending.at)), snapshot);
+    let counter = Counter::new("move the clock of the copy", stops.len(), progress);
+    let mut journey = Journey { copy, found, trials, worked_at: BTreeMap::new() };
+    let (began, mut moves) = (Instant::now(), 0);
+    for mut stop in stops {
+        counter.add(1);
+        stop.visits.retain(|(index, _)| journey.found[*index].subject.is_some());
+        if began.elapsed() > Duration::from_secs(60 * MINUTES_MAX) {
+            give_up(
+                journey.found,
+                &format!("the {MINUTES_MAX} minutes for proofs were used up by earlier dates"),
+            );
+        } else if !stop.visits.is_empty() {
+            match journey.visit(&stop).await {
+                Ok(()) => moves += 1,
+                Err(error) => {
+                    give_up(journey.found, &format!("the clock of the copy could not be moved: {error}"))
+                }
+            }
+        }
+    }
+    moves
+}
+
+/// By the index of what was found. What is known to be in use comes first.
+async fn prepare_all(
+    server: &Server,
+    found: &mut [Found],
+    snapshot: Timestamp,
+    progress: &dyn Progress,
+) -> BTreeMap<usize, Trial> {
+    let mut open = Vec::from_iter(found.iter_mut().enumerate().filter(|(_, found)| found.subject.is_some()));
+    open.sort_by_key(|(_, found)| found.ending.usage);
+    let counter = Counter::new("prepare the proofs", open.len(), progress);
+    let (mut preparer, mut trials) = (Preparer::new(server), BTreeMap::new());
+    for (index, found) in open {
+        let prepared = match &found.subject {
+            _ if !has_day_before(found.ending.at, snapshot) => {
+                Err("the snapshot is too late to show it working".into())
+            }
+            Some(subject) if trials.len() < TRIALS_MAX => preparer.trial(subject, found.ending.at).await,
+            _ => Err(format!("at most {TRIALS_MAX} dates are proven").into()),
+        };
+        match prepared {
+            Ok(trial) => drop(trials.insert(index, trial)),
+            Err(why) => found.conclude(computed(why)),
+        }
+        counter.add(1);
+    }
+    trials
+}
+
+struct Journey<'j> {
+    copy: &'j MovingCopy<'j>,
+    found: &'j mut [Found],
+    trials: BTreeMap<usize, Trial>,
+    worked_at: BTreeMap<usize, Timestamp>,
+}
+
+impl Journey<'_> {
+    async fn visit(&mut self, stop: &Stop) -> Result<()> {
+        self.copy.move_to(stop.time).await?;
+        let server = &self.copy.server()?;
+        let outcomes = for_each(&stop.visits, async |(index, side)| match side {
+            Side::Before => self.trials[index].try_before(server).await,
+            Side::After => self.trials[index].try_after(server).await,
+        });
+        let (outcomes, now) = (outcomes.await, self.copy.now().await?);
+        if now.duration_since(stop.time).abs() > super::time::HOUR {
+            bail!("it reports {now} instead of {}", stop.time);
+        }
+        for (&(index, side), outcome) in stop.visits.iter().zip(outcomes) {
+            let (request, time) = (self.trials[&index].description(), now.strftime("%Y-%m-%d %H:%M UTC"));
+            let proof = match (side, outcome) {
+                (Side::Before, Outcome::Works) => {
+                    self.worked_at.insert(index, now);
+                    continue;
+                }
+                (Side::After, Outcome::Ended(response)) => EndingProof::Proven {
+                    request,
+                    worked_at: self.worked_at[&index],
+                    failed_at: now,
+                    response,
+                },
+                (Side::After, Outcome::Works) => {
+                    EndingProof::Contradicted { how: format!("{request} still worked at {time}") }
+                }
+                (_, Outcome::Ended(_)) if now >= self.found[index].ending.at => {
+                    computed("the copy was too slow to try it in time")
+                }
+                (_, Outcome::Ended(_)) => {
+                    EndingProof::Contradicted { how: format!("{request} already failed at {time}") }
+                }
+                (_, Outcome::Other(error)) => {
+                    computed(format!("{request} failed for another reason: {error}"))
+                }
+            };
+            self.found[index].conclude(proof);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,78 @@
+//! What the search for dates hands to the proofs.
+
+use super::lease::Life;
+use jiff::{SignedDuration, Timestamp};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use vaultquake_model::{Ending, EndingCause, EndingKind, EndingProof, EndingUsage};
+
+pub struct Found {
+    pub ending: Ending,
+    /// `None` if the copy cannot show it, or once it was tried.
+    pub subject: Option<Subject>,
+}
+
+/// What it takes to try something on the copy. Has no `Debug`, because it contains credentials.
+pub enum Subject {
+    Lease(Rc<Life>),
+    SecretId { mount: String, store_key: String, stored_role: Rc<Value> },
+    Issuing(Box<Issuing>),
+    LoginCertificate { mount: String, part: LoginPart },
+}
+
+/// A request for a certificate.
+pub struct Issuing {
+    pub namespace: String,
+    pub mount: String,
+    pub path: String,
+    pub role: Value,
+    pub needs_csr: bool,
+    pub ttl: Option<SignedDuration>,
+    /// Those of the client. Empty if none is known.
+    pub policies: BTreeSet<String>,
+}
+
+/// Which certificate of a login expires.
+#[derive(Clone, Copy, PartialEq)]
+pub enum LoginPart {
+    Authority,
+    Client,
+    /// That of the client, which the role trusts directly.
+    Pinned,
+}
+
+impl Found {
+    pub fn new(
+        kind: EndingKind,
+        path: &str,
+        (at, cause): (Timestamp, EndingCause),
+        usage: EndingUsage,
+    ) -> Self {
+        let proof = EndingProof::Computed { why: "it needs no action".to_owned() };
+        let (path, clients) = (path.to_owned(), BTreeSet::new());
+        Self { ending: Ending { kind, path, clients, count: 1, at, cause, usage, proof }, subject: None }
+    }
+
+    pub fn used_by(mut self, clients: impl IntoIterator<Item = String>) -> Self {
+        self.ending.clients.extend(clients);
+        self
+    }
+
+    pub fn provable(self, subject: Subject) -> Self {
+        match self.ending.cause {
+            _ if self.ending.usage.is_routine() => self,
+            EndingCause::Uses { .. } => self.computed("it is an estimate from the rate in the audit log"),
+            _ => Self { subject: Some(subject), ..self },
+        }
+    }
+
+    pub fn computed(mut self, why: &str) -> Self {
+        self.conclude(EndingProof::Computed { why: why.to_owned() });
+        self
+    }
+
+    pub fn conclude(&mut self, proof: EndingProof) {
+        (self.ending.proof, self.subject) = (proof, None);
+    }
+}
