@@ -56,8 +56,9 @@ pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
     let judged: Vec<&String> = objectives.chain(invariants).collect();
     let planned = plan::also_judged(scenario);
     // Many saved runs are older than the evidence for these.
-    let is_too_new =
-        |id: &str| matches!(InvariantId::from_name(id), Some(ServerSound | AuditComplete | NoPlaintext));
+    let is_too_new = |id: &str| {
+        matches!(InvariantId::from_name(id), Some(ServerSound | AuditComplete | NoPlaintext | ReplicasEqual))
+    };
     // Timing decides whether a read may have missed the leader, how long a restarted node is sealed, and whether a
     // short run has a sample of what the servers use.
     let is_chance = |id: &str| {

@@ -10,4 +10,5 @@ mod journalled_steps;
 pub mod observe;
 pub mod runner;
 mod snapshot;
+pub mod store;
 pub mod watchdog;

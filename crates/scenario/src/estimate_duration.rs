@@ -17,6 +17,8 @@ const COLLECT: Duration = Duration::from_secs(10);
 const WALK: Duration = Duration::from_secs(8);
 /// Starting a second cluster and restoring a snapshot into it.
 const RESTORE: Duration = Duration::from_secs(25);
+/// Making a damaged node lead, and repairing it.
+const REPAIR: Duration = Duration::from_secs(25);
 /// Starting a database beside the cluster.
 const DATABASE: Duration = Duration::from_secs(5);
 /// Starting PostgreSQL or Consul, and waiting for a lock in it.
@@ -47,6 +49,7 @@ pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
         (scenario.expects(InvariantId::NodeAgreement.name()) || scenario.replaces_versions(), WALK),
         (scenario.expects(InvariantId::SnapshotEqual.name()), RESTORE),
         (scenario.recovery.restore_into == RestoreInto::All, SET_UP),
+        (scenario.timeline.iter().any(|step| step.corruption.is_some()), REPAIR),
         (scenario.uses_a_database(), DATABASE),
         (!scenario.storage().is_raft(), STORAGE),
         (backend == SuiteBackend::Docker, CONTAINERS),

@@ -5,8 +5,8 @@ use crate::{overrides, random_timeline};
 use std::fmt::Write;
 use vaultquake_model::{
     ACTIONS_ROW, Action, ActionKind, Actor, Arrivals, Assertion, BackendKind, Connections, Criterion,
-    FaultKind, HandOver, InvariantId, LoadOptions, ObjectiveId, Quorum, RandomFaults, RatePlan, Scenario,
-    Seal, SealKind, Span, SpanRange, Step, Target, When, is_exercised, is_invalidated_by_restore,
+    FaultKind, HandOver, InvariantId, LoadOptions, ObjectiveId, Quorum, RandomFaults, RatePlan, Repair,
+    Scenario, Seal, SealKind, Span, SpanRange, Step, Target, When, is_exercised, is_invalidated_by_restore,
 };
 
 /// Several lines of plain text, each with a line break at the end. Times count from the moment at which the cluster is
@@ -192,6 +192,12 @@ fn describe_step(step: &Step) -> String {
     if let Some(strain) = &step.strain {
         let _ = write!(text, ": {}", strain.words());
     }
+    if let Some(successor) = &step.to {
+        let _ = write!(text, " to {successor}");
+    }
+    if let Some(corruption) = step.corruption {
+        let _ = write!(text, ": {corruption}");
+    }
     if let Some(count) = step.count {
         let _ = write!(text, ": {count}");
     }
@@ -201,6 +207,10 @@ fn describe_step(step: &Step) -> String {
     match (step.fault, step.heal_after, &step.target) {
         _ if step.stays_down() => {
             text.push_str(", never healed: without `heal_after` it stays down for good")
+        }
+        _ if step.corrupts_a_snapshot() => text.push_str(", which is then restored"),
+        _ if step.corruption.is_some_and(|it| it.repair == Repair::Never) => {
+            text.push_str(", never repaired")
         }
         (_, None, _) => {}
         (FaultKind::Restart, Some(after), Target::Each) => {

@@ -19,6 +19,7 @@ mod audit_complete;
 mod audit_or_nothing;
 mod cas_exclusive;
 mod clients_recover;
+mod damage;
 mod expired_refused;
 mod finding_conditions;
 mod isolation;
@@ -36,6 +37,7 @@ mod node_agreement;
 mod of_secrets;
 mod pki_valid;
 mod renewal_unnoticed;
+mod replicas_equal;
 mod retired_refused;
 mod running_clients;
 mod sealed_silent;
@@ -58,6 +60,10 @@ pub(crate) use of_secrets::check_together;
 
 use crate::facts::Facts;
 use crate::history::First;
+use damage::{
+    contained as damage_contained, not_served as damage_not_served, noticed as damage_noticed,
+    repaired as damage_repaired,
+};
 use vaultquake_model::{
     ACTIONS_ROW, Event, InvariantId, InvariantMetrics, InvariantRow, Operation, Verdict, Violation,
     ViolationCode, is_invalidated_by_restore,
@@ -123,6 +129,11 @@ checkers! {
     SettingsKept => settings_kept,
     SealedUnhealthy => sealed_unhealthy,
     NoLeak => no_leak,
+    ReplicasEqual => replicas_equal,
+    DamageNoticed => damage_noticed,
+    DamageNotServed => damage_not_served,
+    DamageContained => damage_contained,
+    DamageRepaired => damage_repaired,
 }
 
 /// A violation of this invariant fails every run, whatever the scenario tests.

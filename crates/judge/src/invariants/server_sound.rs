@@ -3,8 +3,9 @@
 //! Panics, fatal errors of the runtime and data races are defects of the server, so they fail every run, whatever it
 //! tests. A fault may take away something that no server can do without: a server has to stop if its data disk is
 //! full, the kernel may end it if memory runs out, and it may exit if it cannot reach the key of its seal. None of
-//! these is a violation. A programming error is one even then.
+//! these is a violation. A programming error is one even then. On a file that a fault has damaged, a server may end in any way.
 
+use super::damage::damaged_by;
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, FaultFact, not_read};
 use vaultquake_model::{
@@ -79,7 +80,10 @@ pub fn check(facts: &Facts) -> Checked {
     for finding in defects {
         let (_, defect) = finding;
         let under = defect.after_ms.and_then(|after_ms| taken_from(facts, &defect.node, after_ms));
-        match under.filter(|_| gives_up(defect)) {
+        let damaged = || {
+            damaged_by(facts, &defect.node, defect.after_ms?).filter(|_| defect.kind != DefectKind::DataRace)
+        };
+        match under.filter(|_| gives_up(defect)).or_else(damaged) {
             Some(fault) => notes.push(format!("{} {} under {fault}", defect.node, defect.kind.words())),
             None => violations.push(describe_defect(finding)),
         }
@@ -106,10 +110,12 @@ fn taken_from(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
     at_work(facts, t_ms, 0.0, takes_it)
 }
 
-/// The same, or a fault that blocked the key of the seal. A server that starts then has to exit.
+/// The same, or a fault that damaged its store or blocked the key of the seal. A server that starts then has to exit.
 fn ended_under(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
     let keeps_the_key = |fault: &FaultFact| fault.target == Target::Kms;
-    taken_from(facts, node, t_ms).or_else(|| at_work(facts, t_ms, KEY_MISSED_FOR_MS, keeps_the_key))
+    taken_from(facts, node, t_ms)
+        .or_else(|| at_work(facts, t_ms, KEY_MISSED_FOR_MS, keeps_the_key))
+        .or_else(|| damaged_by(facts, node, t_ms))
 }
 
 fn at_work(facts: &Facts, t_ms: f64, felt_for_ms: f64, is_it: impl Fn(&FaultFact) -> bool) -> Option<String> {

@@ -224,7 +224,8 @@ fn invariants(facts: &Facts, valid: bool) -> (Vec<InvariantRow>, u64) {
             Ok(found) => {
                 let (mut row, unknown) = judged(id.name(), gating, found, &knowledge);
                 add_metrics(id, facts, &mut row);
-                row.gating |= id == InvariantId::ServerSound && unknown > 0;
+                row.gating |=
+                    matches!(id, InvariantId::ServerSound | InvariantId::ReplicasEqual) && unknown > 0;
                 if id == InvariantId::NoLostWrites {
                     lost = unknown;
                 }

@@ -68,7 +68,9 @@ pub(super) fn is_ramp(load: &Load) -> bool {
 
 /// No node can serve without its storage.
 pub(super) fn hits_nodes(step: &Step) -> bool {
-    !step.fault.is_non_disruptive() && (!step.target.is_external_service() || step.target == Target::Storage)
+    !step.fault.is_non_disruptive()
+        && !step.corrupts_a_snapshot()
+        && (!step.target.is_external_service() || step.target == Target::Storage)
 }
 
 pub(super) fn cuts_off(step: &Step) -> bool {

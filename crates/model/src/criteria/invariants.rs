@@ -205,4 +205,37 @@ criteria! {
                   limit that they reach within 30 days",
         applies: Applies::IfExpected,
     }
+    ReplicasEqual {
+        id: "replicas-equal",
+        title: "All nodes store the same data",
+        meaning: "at the end of the run, the stores of all nodes are equal on disk, entry by entry",
+        requires: &[TWO_NODES],
+        applies: Applies::When(|scenario, backend| backend.owns_nodes() && scenario.blueprint.nodes > 1),
+    }
+    DamageNoticed {
+        id: "damage-noticed",
+        title: "A damaged file is noticed",
+        meaning: "an exit, the health check, autopilot or the log shows a damaged file before a client meets it",
+        requires: &[CORRUPTION],
+    }
+    DamageNotServed {
+        id: "damage-not-served",
+        title: "Clients never meet the damage",
+        meaning: "a damaged node returns neither wrong data nor an error for the damaged secret, even as the leader",
+        requires: &[CORRUPTION],
+        applies: Applies::IfExpected,
+    }
+    DamageContained {
+        id: "damage-contained",
+        title: "Damage does not spread",
+        meaning: "the damage of a leader reaches neither a backup nor a node that joins",
+        requires: &[STORE_CORRUPTION],
+        applies: Applies::IfExpected,
+    }
+    DamageRepaired {
+        id: "damage-repaired",
+        title: "A damaged node can be repaired",
+        meaning: "a damaged node that is removed from Raft, wiped and joined again has the intact data",
+        requires: &[STORE_CORRUPTION, REPAIR],
+    }
 }

@@ -3,7 +3,7 @@
 use super::features::{
     ScenarioFeatures, can_be_majority, changes_leader, cuts_off, hits_nodes, is_ramp, reads_through_followers,
 };
-use crate::{Connections, FaultKind, Route, Step, Workload};
+use crate::{Connections, FaultKind, Repair, Route, Step, Workload};
 
 pub struct Precondition {
     pub(super) is_missing: fn(&ScenarioFeatures) -> bool,
@@ -277,4 +277,28 @@ pub const SETTINGS_CHANGE: Precondition = Precondition {
     is_missing: |it| !it.changes_settings,
     why: "no settings are changed",
     help: "add an action such as `{ at: 0s, settings: change, as: operator }`",
+};
+
+pub const TWO_NODES: Precondition = Precondition {
+    is_missing: |it| it.nodes() == Some(1),
+    why: "there is only one node",
+    help: "use a blueprint of three nodes or more",
+};
+
+pub const CORRUPTION: Precondition = Precondition {
+    is_missing: |it| it.no_step(|step| step.corruption.is_some()),
+    why: "no file is damaged",
+    help: "add a step such as `corrupt: follower`",
+};
+
+pub const STORE_CORRUPTION: Precondition = Precondition {
+    is_missing: |it| it.no_step(|step| step.corruption.is_some() && !step.corrupts_a_snapshot()),
+    why: "no node's store is damaged",
+    ..CORRUPTION
+};
+
+pub const REPAIR: Precondition = Precondition {
+    is_missing: |it| it.no_step(|step| step.corruption.is_some_and(|it| it.repair == Repair::Rejoin)),
+    why: "no damaged node is repaired",
+    help: "remove `repair: never`",
 };

@@ -29,6 +29,7 @@ pub fn only_with_raft(id: &str) -> Option<&'static str> {
         (InvariantId::SnapshotEqual.name(), NO_SNAPSHOTS),
         (ObjectiveId::BackupEncrypted.name(), NO_SNAPSHOTS),
         (InvariantId::NodeAgreement.name(), NO_DATA),
+        (InvariantId::ReplicasEqual.name(), NO_DATA),
         (ObjectiveId::NodeJoin.name(), NO_QUORUM),
         (ObjectiveId::Quorum.name(), NO_QUORUM),
     ];
@@ -48,9 +49,14 @@ impl Step {
         let between_peers = self.link.as_ref().is_none_or(|link| link.between.peers());
         match self.fault {
             _ if self.target.is_external_service() => None,
-            FaultKind::Lose | FaultKind::FillData | FaultKind::SlowDisk | FaultKind::FailDisk => {
+            FaultKind::Lose
+            | FaultKind::Corrupt
+            | FaultKind::FillData
+            | FaultKind::SlowDisk
+            | FaultKind::FailDisk => {
                 Some((NO_DATA, "disturb the storage instead, as with `kill: storage`, or use Raft"))
             }
+            FaultKind::StepDown if self.to.is_some() => Some((NO_QUORUM, "remove `to`, or use Raft")),
             FaultKind::Upgrade | FaultKind::Downgrade => {
                 Some(("there is no snapshot as the way back, with which every upgrade begins", REMOVE))
             }

@@ -561,4 +561,8 @@ pub enum Event {
     },
     /// What one server uses. Written every few seconds, and less often in a long run.
     Usage(Box<crate::NodeUsage>),
+    /// The stores of the nodes were compared, after the servers had ended.
+    ReplicasCompared(Box<crate::ReplicaComparison>),
+    /// A step of the fault `corrupt`.
+    Damage(Box<crate::DamageRecord>),
 }

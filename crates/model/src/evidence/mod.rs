@@ -3,6 +3,7 @@
 pub(crate) mod certificate;
 pub(crate) mod client_delivery;
 pub(crate) mod crash_log;
+pub(crate) mod damage;
 pub(crate) mod file_scan;
 pub(crate) mod isolation_probe;
 pub(crate) mod journal;
@@ -10,6 +11,7 @@ pub(crate) mod node_agreement;
 pub(crate) mod node_exit;
 pub(crate) mod operation;
 pub(crate) mod product;
+pub(crate) mod replicas;
 pub(crate) mod run_info;
 pub(crate) mod settings_change;
 pub(crate) mod traffic;

@@ -3,6 +3,7 @@
 //! Each kind has one descriptor, which scenario files, the JSON Schema, reports and judges read.
 
 mod allowed_targets;
+mod corruption;
 pub(crate) mod credential_kind;
 mod credentials;
 mod descriptor;
@@ -20,6 +21,7 @@ mod target;
 mod version;
 
 pub use allowed_targets::{AllowedTargets, NodeIds};
+pub use corruption::{Corruption, Damage, Repair, StoreFile};
 pub use target::Target;
 pub use version::{HandOver, UpgradeSide};
 
@@ -93,6 +95,7 @@ kinds! {
     RemovePeer => members::REMOVE_PEER,
     PowerLoss => power::POWER_LOSS,
     FailDisk => power::FAIL_DISK,
+    Corrupt => corruption::CORRUPT,
 }
 
 impl FaultKind {

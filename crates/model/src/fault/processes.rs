@@ -72,7 +72,7 @@ pub static STEP_DOWN: Descriptor = Descriptor {
     targets: &allowed_targets::LEADER,
     effect: Effect::Disturbs,
     end: End::OneShot,
-    options: &[],
+    options: &["to"],
 };
 
 pub static SEAL: Descriptor = Descriptor {

@@ -268,6 +268,38 @@ violation_codes! {
         /// The number of leases grows steadily towards a limit, and reaches it before they expire.
         LeaseLeak = "lease-leak",
     }
+    InvariantId::ReplicasEqual.name() => {
+        /// Nodes have stored different values for an entry, or some lack it.
+        ReplicasDiffer = "replicas-differ",
+        /// The store of a node is no valid database.
+        ReplicaMalformed = "replica-malformed",
+        /// A store still has the damage that the fault `corrupt` did.
+        ReplicaKeepsDamage = "replica-keeps-damage",
+    }
+    InvariantId::DamageNoticed.name() => {
+        /// A node with a damaged file looks healthy.
+        DamageUnnoticed = "damage-unnoticed",
+        /// The restore of a damaged snapshot was accepted.
+        DamagedSnapshotAccepted = "damaged-snapshot-accepted",
+    }
+    InvariantId::DamageNotServed.name() => {
+        /// A node returned a wrong value for the damaged secret, or denied that it exists.
+        WrongDataServed = "wrong-data-served",
+        /// A node returned an error for the damaged secret.
+        DamagedSecretUnreadable = "damaged-secret-unreadable",
+    }
+    InvariantId::DamageContained.name() => {
+        /// A snapshot with valid checksums has the damage.
+        DamageInBackup = "damage-in-backup",
+        /// A node that joined got the damage from the leader.
+        DamageReplicated = "damage-replicated",
+    }
+    InvariantId::DamageRepaired.name() => {
+        /// A damaged node could not be removed from Raft, or could not join again.
+        RepairFailed = "repair-failed",
+        /// A node that was wiped and joined again does not have the intact secret.
+        DamagedAfterRepair = "damaged-after-repair",
+    }
     ACTIONS_ROW => {
         /// An action got another status than the scenario expects.
         ActionWrongStatus = "action-wrong-status",
@@ -342,6 +374,9 @@ mod tests {
         expired-certificate-accepted valid-certificate-refused other-node-not-serving setting-lost
         setting-not-removed setting-not-kept setting-not-replicated action-wrong-status action-failed
         expectation-not-met expectation-no-longer-met
+        replicas-differ replica-malformed replica-keeps-damage damage-unnoticed damaged-snapshot-accepted
+        wrong-data-served damaged-secret-unreadable damage-in-backup damage-replicated repair-failed
+        damaged-after-repair
         healthy-while-sealed memory-leak goroutine-leak open-file-leak disk-leak lease-leak";
 
     #[test]

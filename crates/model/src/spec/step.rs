@@ -1,7 +1,8 @@
 //! One step of a timeline, and what it waits for.
 
 use crate::{
-    Between, Cut, Disk, FaultKind, HandOver, Impairment, LinkFault, ResourceFault, Shape, Span, Target,
+    Between, Corruption, Cut, Disk, FaultKind, HandOver, Impairment, LinkFault, NodeId, ResourceFault, Shape,
+    Span, StoreFile, Target,
 };
 use serde::{Deserialize, Serialize};
 
@@ -37,6 +38,12 @@ pub struct Step {
     /// For `storm`: the number of leases or logins.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub count: Option<u32>,
+    /// For `corrupt`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub corruption: Option<Corruption>,
+    /// For `step-down`: the node that must lead afterwards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to: Option<NodeId>,
 }
 
 impl Step {
@@ -71,12 +78,19 @@ impl Step {
             hand_over: None,
             when: When::Due,
             count: None,
+            to: None,
+            corruption: (fault == FaultKind::Corrupt).then(Corruption::default),
         }
     }
 
     /// Whether nodes end, and are started and unsealed again.
     pub fn restarts_nodes(&self) -> bool {
         self.fault.restarts_nodes() && !self.target.is_external_service() && self.heal_after.is_some()
+    }
+
+    /// Whether it damages a backup, and leaves all nodes alone.
+    pub fn corrupts_a_snapshot(&self) -> bool {
+        self.corruption.is_some_and(|corruption| corruption.file == StoreFile::Snapshot)
     }
 
     /// Whether its nodes end and are never started again.

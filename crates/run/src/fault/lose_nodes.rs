@@ -20,7 +20,7 @@ const LEADS_WITHIN: Duration = Duration::from_secs(90);
 const REMOVED_WITHIN: Duration = Duration::from_secs(30);
 const ASK_EVERY: Duration = Duration::from_millis(100);
 
-const ABILITIES: [Ability; 6] =
+pub(super) const ABILITIES: [Ability; 6] =
     [Ability::Kill, Ability::Stop, Ability::Start, Ability::Unseal, Ability::Operate, Ability::Wipe];
 
 impl JointFault for Lose {
@@ -188,7 +188,7 @@ pub(super) async fn remove_peer(operator: &Client, node: &NodeId) -> Result<Stri
 }
 
 /// Starts a node with an empty store, lets it join, and waits until it has caught up.
-async fn replace(
+pub(super) async fn replace(
     context: &FaultContext,
     node: &Node,
     leader: &Node,
@@ -205,7 +205,7 @@ async fn replace(
     }
     let ca_text = ca_text(context)?;
     let (_, asked, voter) =
-        join(node, &leader.endpoint.url, ca_text.as_deref(), &context.access, operator).await?;
+        join(node, &leader.endpoint.url, ca_text.as_deref(), &context.keys(), operator).await?;
     let joined_ms = (voter - asked).as_millis();
     let serves = context.serves_again(id).await?;
     let took_ms = began.elapsed().as_millis();
@@ -222,7 +222,7 @@ pub(super) fn ca_text(context: &FaultContext) -> Result<Option<String>, FaultErr
 }
 
 impl FaultContext {
-    fn store(&self, node: &NodeId) -> Result<DataDir, FaultError> {
+    pub(super) fn store(&self, node: &NodeId) -> Result<DataDir, FaultError> {
         let store = self.cluster.store(node);
         store.ok_or_else(|| {
             FaultError::NotApplicable(format!("Vaultquake does not manage the store of {node}"))

@@ -38,6 +38,7 @@ mod audit_collector;
 mod auto_unseal_restart;
 mod certificate_renewal;
 mod clock_skew;
+mod corrupt;
 mod database;
 mod downgrade_guard;
 mod evict;
@@ -46,6 +47,7 @@ mod isolate;
 mod key_rotation;
 mod kill;
 mod kms;
+mod leadership;
 mod lease_storm;
 mod link_evidence;
 mod lose_nodes;
@@ -67,6 +69,7 @@ mod storage;
 pub mod testing;
 mod upgrade;
 
+pub(crate) use corrupt::DamageChecks;
 pub use resolve_target::{TargetError, resolve};
 pub use seal::STANDBYS_CANNOT;
 
@@ -244,8 +247,12 @@ pub fn disk_needs(timeline: &[Step]) -> Vec<Disk> {
     Disk::ALL.into_iter().filter(is_filled).collect()
 }
 
-/// The only list of all faults.
 pub fn of_step(step: &Step) -> Box<dyn Fault> {
+    for_run(step, 0, DamageChecks::default())
+}
+
+/// The only list of all faults. `seed` is for the random choices of this one injection.
+pub(crate) fn for_run(step: &Step, seed: u64, checks: DamageChecks) -> Box<dyn Fault> {
     match step.fault {
         _ if step.disturbs_storage() => Box::new(storage::DisturbStorage(step.clone())),
         FaultKind::Kill if step.target == Target::Database => Box::new(database::DatabaseOutage::Killed),
@@ -266,6 +273,9 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
         FaultKind::FailDisk => Box::new(PerNode(power_loss::FailDisk)),
         FaultKind::Join => Box::new(PerNode(members::Join)),
         FaultKind::RemovePeer => Box::new(PerNode(members::RemovePeer)),
+        FaultKind::Corrupt => {
+            Box::new(corrupt::Corrupt::new(step.corruption.unwrap_or_default(), seed, checks))
+        }
         FaultKind::Lose => Box::new(lose_nodes::Lose),
         FaultKind::Stop => Box::new(PerNode(stop::Stop)),
         FaultKind::Pause => Box::new(PerNode(pause::Pause)),
@@ -273,7 +283,10 @@ pub fn of_step(step: &Step) -> Box<dyn Fault> {
         FaultKind::Drain => Box::new(PerNode(evict::Evict::Host(HostFault::Drained))),
         FaultKind::LoseHost => Box::new(PerNode(evict::Evict::Host(HostFault::Lost))),
         FaultKind::Restart => Box::new(PerNode(restart::Restart)),
-        FaultKind::StepDown => Box::new(PerNode(step_down::StepDown)),
+        FaultKind::StepDown => match &step.to {
+            Some(successor) => Box::new(PerNode(step_down::StepDownTo(successor.clone()))),
+            None => Box::new(PerNode(step_down::StepDown)),
+        },
         FaultKind::Seal => Box::new(PerNode(seal::Seal)),
         FaultKind::RotateAudit => Box::new(rotate_audit::RotateAudit),
         FaultKind::RenewCertificate => Box::new(PerNode(certificate_renewal::Renew)),

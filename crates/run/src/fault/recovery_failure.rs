@@ -70,7 +70,7 @@ impl FaultContext {
         Ok(restarted?.join("; "))
     }
 
-    async fn end_of(&self, node: &NodeId) -> UnexpectedExit {
+    pub(super) async fn end_of(&self, node: &NodeId) -> UnexpectedExit {
         loop {
             tokio::time::sleep(LOOK_EVERY).await;
             if let Some(end) = self.cluster.ended_by_itself(node).await {

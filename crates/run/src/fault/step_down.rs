@@ -1,7 +1,7 @@
-//! `step-down`: the active node is asked to give up leadership. It may be elected again.
+//! `step-down`: the active node is asked to give up leadership. It may be elected again, unless `to` names its successor.
 
 use super::per_node::NodeFault;
-use super::{Applied, FaultContext, FaultError};
+use super::{Applied, FaultContext, FaultError, leadership};
 use reqwest::Method;
 use std::time::Duration;
 use vaultquake_cluster::backend::Ability;
@@ -35,6 +35,27 @@ impl NodeFault for StepDown {
         let now = other().map_or_else(String::new, |leader| format!(", {} leads", context.view.id(leader)));
         let status = response.status;
         Ok(Applied { at_ms, evidence: format!("{node} answered {status} to sys/step-down; {left}{now}") })
+    }
+}
+
+pub struct StepDownTo(pub NodeId);
+
+impl NodeFault for StepDownTo {
+    fn needs(&self) -> &'static [Ability] {
+        &[Ability::Operate, Ability::Pause]
+    }
+
+    async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
+        let (Self(successor), at_ms) = (self, context.journal.now_ms());
+        if context.view.role(context.index(successor)?) != Role::Standby {
+            return Err(FaultError::NotApplicable(format!("{successor} is no follower")));
+        }
+        leadership::transfer(context, std::slice::from_ref(successor)).await?;
+        let took_ms = context.journal.now_ms() - at_ms;
+        Ok(Applied {
+            at_ms,
+            evidence: format!("{node} stepped down; {successor} leads {took_ms:.0} ms later"),
+        })
     }
 }
 

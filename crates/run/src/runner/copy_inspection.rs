@@ -1,7 +1,9 @@
 //! What a run does only on the copy of a snapshot.
 
+use super::replicas::Replicas;
+use super::run_context::Run;
 use super::run_error::setup_failed;
-use super::{BackendChoice, Progress, RunError, RunRequest, Stop, StopReason, Testbed};
+use super::{BackendChoice, Progress, RunError, Stop, StopReason, Testbed};
 use std::path::Path;
 use std::sync::Arc;
 use vaultquake_cluster::backend::Cluster;
@@ -23,13 +25,9 @@ pub(super) async fn with_kms_of_copy<T>(testbed: &Testbed, stop: &Stop, load: im
 }
 
 /// Looks at the copy of a rehearsal for the last time, and ends its nodes. Does nothing on other clusters.
-pub(super) async fn inspect_copy_after_run(
-    request: &RunRequest,
-    folder: &RunFolder,
-    testbed: &Testbed,
-    progress: &dyn Progress,
-    stop: &Stop,
-) -> Result<(), RunError> {
+pub(super) async fn inspect_copy_after_run(run: &Run<'_>) -> Result<(), RunError> {
+    let Run { request, folder, testbed, journal, stop, .. } = *run;
+    let progress = run.progress.as_ref();
     let BackendChoice::Copied { binary, copied, .. } = &request.backend else { return Ok(()) };
     if !copied.is_rehearsal() {
         return Ok(());
@@ -40,6 +38,10 @@ pub(super) async fn inspect_copy_after_run(
         take_inventory(copied, cluster, &testbed.prefix, progress).await;
     }
     testbed.end_nodes().await?;
+    if is_of_server {
+        // Before the rollback, in which a node runs alone.
+        Replicas::Tested.compare(cluster, journal, progress, stop).await;
+    }
     // Without a response the upgrade report says that the rollback was not tried.
     if is_of_server
         && copied.was_upgraded()

@@ -7,7 +7,7 @@ use std::time::Duration;
 use vaultquake_client::{Client, ClientError, wait_until};
 use vaultquake_cluster::backend::{Cluster, ClusterView, Presence};
 use vaultquake_cluster::bootstrap::wait_until_healthy;
-use vaultquake_model::{NodeId, Scenario};
+use vaultquake_model::{FaultKind, NodeId, Scenario};
 
 const EVERY: Duration = Duration::from_millis(100);
 
@@ -23,6 +23,12 @@ fn first_change(scenario: &Scenario) -> Option<String> {
 
 /// Why the scenario cannot run on a cluster that Vaultquake did not start.
 pub fn refusal_if_attached(scenario: &Scenario) -> Option<String> {
+    if scenario.possible_steps().any(|step| step.fault == FaultKind::Corrupt) {
+        return Some(
+            "`corrupt` would damage the data of your cluster; use the backend `process` or `docker`"
+                .to_owned(),
+        );
+    }
     first_change(scenario).map(|what| {
         format!(
             "{what} would change your cluster for good, and Vaultquake does nothing there that it cannot \
@@ -124,5 +130,7 @@ mod tests {
         assert!(refusal_if_attached(&scenario).unwrap().starts_with("`autopilot`"));
         scenario.timeline[0].heal_after = None;
         assert!(refusal_if_attached(&scenario).unwrap().starts_with("`kill: leader` without `heal_after`"));
+        scenario.timeline[0].fault = FaultKind::Corrupt;
+        assert!(refusal_if_attached(&scenario).unwrap().starts_with("`corrupt` would damage"));
     }
 }

@@ -42,6 +42,7 @@ mod pre_upgrade_snapshot;
 mod progress;
 mod recovery;
 mod remote_runners;
+mod replicas;
 mod request_loads;
 mod restore;
 mod run_context;

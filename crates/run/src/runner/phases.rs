@@ -3,6 +3,7 @@
 use super::BackendChoice;
 use super::blame_server::aborted_if_a_server_broke_down;
 use super::copy_inspection::{inspect_copy_after_run, with_kms_of_copy};
+use super::replicas::Replicas;
 use super::run_context::Run;
 use super::run_error::setup_failed;
 use super::scenario_limits::check_scenario;
@@ -126,9 +127,12 @@ async fn set_up_and_run(
         removed: &removed,
     };
     let result = noting_quotas(progress.as_ref(), nodes, run_on_testbed(&run, run_id)).await;
-    let looked = inspect_copy_after_run(request, folder, &testbed, progress.as_ref(), stop).await;
+    let looked = inspect_copy_after_run(&run).await;
     let remains = file_scan::remains(&testbed, scenario);
     let torn_down = looked.and(noting_quotas(progress.as_ref(), nodes, testbed.tear_down()).await);
+    if result.is_ok() && torn_down.is_ok() && !testbed.is_rehearsal() {
+        Replicas::Tested.compare(testbed.cluster.as_ref(), journal, progress.as_ref(), stop).await;
+    }
     let result = aborted_if_a_server_broke_down(result, &remains, started_at, journal).await;
     with_cleanup_error(result, torn_down).map(|()| (remains, removed.into_inner()))
 }

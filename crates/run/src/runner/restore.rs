@@ -2,6 +2,7 @@
 //! one node, or as many as the first one, as after its total loss.
 
 use super::collect_evidence::NODE_AGREEMENT;
+use super::replicas::Replicas;
 use super::run_error::setup_failed;
 use super::{BackendChoice, RunError, Stop, Testbed};
 use crate::observe::{self, Listed, ReadSource};
@@ -96,6 +97,9 @@ impl Restoring<'_> {
             () = self.stop.asked() => Err("the run was stopped".into()),
         };
         testbed.tear_down().await?;
+        if restored.is_ok() {
+            Replicas::Restored.compare(testbed.cluster.as_ref(), self.journal, &Quiet, self.stop).await;
+        }
         match restored {
             // After a problem the folder is kept, like the nodes' own data.
             Ok(()) => std::fs::remove_dir_all(place.root())

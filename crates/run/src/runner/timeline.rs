@@ -4,7 +4,7 @@ use super::housekeeping::LongRun;
 use super::membership::{DeadVoters, wait_until_whole};
 use super::{Progress, Stop};
 use crate::client_path::PodStarter;
-use crate::fault::{Applied, Fault, FaultContext, Injected, TargetError, of_step, resolve};
+use crate::fault::{Applied, DamageChecks, Fault, FaultContext, Injected, TargetError, for_run, resolve};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::sync::Arc;
@@ -23,6 +23,7 @@ pub struct Timeline {
     pub stop: Stop,
     pub progress: Arc<dyn Progress>,
     pub pods: PodStarter,
+    pub damage_checks: DamageChecks,
     /// The maximum time for the cluster to recover before the next node of an `each`, or before a step that
     /// waits for it.
     pub settle_within: Duration,
@@ -174,6 +175,7 @@ impl Timeline {
             self.wait_for_leader().await;
         }
         let nodes = match self.resolve(&step.target, &mut rng).await {
+            Ok(_) if step.corrupts_a_snapshot() => Vec::new(),
             Ok(nodes) => step.link.as_ref().and_then(LinkFault::named).unwrap_or(nodes),
             Err(error) => {
                 self.request(&id, &step, Vec::new());
@@ -188,7 +190,7 @@ impl Timeline {
             return;
         }
         if step.target != Target::Each {
-            self.one(&id, &step, nodes).await;
+            self.one(&id, &step, nodes, rng.random()).await;
             return;
         }
         for (number, node) in (1..).zip(nodes) {
@@ -199,7 +201,7 @@ impl Timeline {
                 return;
             }
             let id = format!("{id}.{number}");
-            if !self.one(&id, &step, vec![node]).await || !self.settle().await {
+            if !self.one(&id, &step, vec![node], rng.random()).await || !self.settle().await {
                 self.progress
                     .note(&format!("no further node is disturbed: the cluster did not recover after {id}"));
                 return;
@@ -231,8 +233,8 @@ impl Timeline {
     }
 
     /// Injects the fault on `nodes` at once, waits and heals it. Returns whether nothing is left to heal.
-    async fn one(self: &Arc<Self>, id: &str, step: &Step, nodes: Vec<NodeId>) -> bool {
-        let fault = of_step(step);
+    async fn one(self: &Arc<Self>, id: &str, step: &Step, nodes: Vec<NodeId>, seed: u64) -> bool {
+        let fault = for_run(step, seed, self.damage_checks);
         self.request(id, step, nodes.clone());
         let _starting_pods = (!step.fault.is_non_disruptive()).then(|| self.pods.during(id));
         let leader_before = self.faults.view.leader().map(|index| self.faults.view.id(index).clone());
@@ -432,6 +434,7 @@ mod tests {
             pods: PodStarter::default(),
             settle_within,
             long_run: None,
+            damage_checks: DamageChecks::default(),
         })
     }
 

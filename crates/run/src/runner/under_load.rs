@@ -18,7 +18,7 @@ use super::token_renewal::{check_token_lives, keep_alive};
 use super::{BackendChoice, RunError, Stop, StopReason, actions, alerts, logged_traffic, membership};
 use crate::action::ActionContext;
 use crate::client_path::{PodStarter, RunningPath, Setting};
-use crate::fault::{BACK_WITHIN, FaultContext, KeepKeys};
+use crate::fault::{BACK_WITHIN, DamageChecks, FaultContext, KeepKeys};
 use crate::observe::{self, Configuration, Observers};
 use rand::RngExt;
 use std::sync::Arc;
@@ -364,6 +364,7 @@ impl Run<'_> {
                 stop: stop.clone(),
                 progress: progress.clone(),
                 pods: pods.clone(),
+                damage_checks: DamageChecks::expected_by(scenario),
                 settle_within: scenario.recovery.within.0,
                 long_run: long_run.zip(scenario.stretched_to()),
             });

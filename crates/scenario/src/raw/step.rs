@@ -146,6 +146,17 @@ pub(crate) struct RawOptions {
     /// up within it.
     #[schemars(with = "Option<DurationText>")]
     pub ttl: Option<Text>,
+    /// For `corrupt`: the node's data, its Raft log, or a snapshot of the leader that is then restored. Defaults to `vault.db`.
+    #[schemars(extend("enum" = ["vault.db", "raft.db", "snapshot"]))]
+    pub file: Option<Text>,
+    /// For `corrupt`: one bit is flipped, or the file is cut short. The seed chooses the place. Defaults to `flip-bit`.
+    #[schemars(extend("enum" = ["flip-bit", "truncate"]))]
+    pub damage: Option<Text>,
+    /// For `corrupt`: with `never`, the node keeps its flipped bit for the rest of the run. Defaults to `rejoin`.
+    #[schemars(extend("enum" = ["rejoin", "never"]))]
+    pub repair: Option<Text>,
+    /// For `step-down`: the follower that must lead afterwards, such as `n2`. Its rivals are paused for a moment.
+    pub to: Option<Text>,
 }
 
 impl<'de> Deserialize<'de> for RawStep {

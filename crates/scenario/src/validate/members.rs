@@ -60,7 +60,7 @@ impl Members<'_> {
         let has_dead = self.has_unnamed_dead || !self.dead.is_empty();
         let error = |message: String, help: &str| Some((message, help.to_owned()));
         match fault {
-            FaultKind::Lose | FaultKind::Upgrade | FaultKind::Downgrade => error(
+            FaultKind::Lose | FaultKind::Corrupt | FaultKind::Upgrade | FaultKind::Downgrade => error(
                 format!("`{fault}` cannot be combined with nodes that join or stay down"),
                 "use a scenario of its own for each, and give every `kill` and `stop` here a `heal_after`",
             ),

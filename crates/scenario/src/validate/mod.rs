@@ -7,6 +7,7 @@ pub(crate) mod audit;
 pub(crate) mod blueprint;
 pub(crate) mod certificate;
 pub(crate) mod client_path;
+mod corruption;
 pub(crate) mod database;
 pub(crate) mod expect;
 pub(crate) mod fill;

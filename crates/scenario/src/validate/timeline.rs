@@ -1,12 +1,12 @@
 //! Checks a timeline: one fault per step, a suitable target, possible times, and no two faults on one node at the same time.
 
-use super::{link, members, resource_fault, target};
+use super::{corruption, link, members, resource_fault, target};
 use crate::error_collector::{ErrorCollector, node_ids, words_or_nodes};
 use crate::raw::step::{RawAim, RawFault, RawOptions, RawStep};
 use crate::spanned::Spanned;
 use crate::yaml::shorten;
 use std::time::Duration;
-use vaultquake_model::{FaultKind, HandOver, NodeIds, Span, Step, Target, When};
+use vaultquake_model::{FaultKind, HandOver, NodeId, NodeIds, Span, Step, Target, When};
 
 const EXPIRE_TTL_MAX: Span = Span::from_secs(5 * 60);
 const REPEATS_MAX: u16 = 100;
@@ -52,12 +52,14 @@ fn step(checker: &mut ErrorCollector, line: &Spanned<RawStep>, nodes: Option<u8>
     let rest = rest(checker, raw, target.as_ref());
     let hand_over = hand_over(checker, raw, fault);
     let when = when(checker, raw);
+    let to = successor(checker, raw, fault, nodes)?;
+    let corruption = corruption::check(checker, raw, given, nodes)?;
     let (at, jitter, target, heal_after, ttl) = (at?, jitter?, target?, heal_after?, ttl?);
     let (link, strain, rest) = (link?, strain?, rest?);
     let (hand_over, when, count) = (hand_over?, when?, count?);
     link::flap_fits(checker, raw, link.as_ref(), heal_after)?;
     let plain = Step::plain(at, fault, target, heal_after);
-    let mut step = Step { jitter, ttl, link, strain, rest, hand_over, when, count, ..plain };
+    let mut step = Step { jitter, ttl, link, strain, rest, hand_over, when, count, corruption, to, ..plain };
     (step.times, step.every) = repetition(checker, raw, &step)?;
     Some(step)
 }
@@ -175,6 +177,24 @@ fn rest(checker: &mut ErrorCollector, raw: &RawOptions, target: Option<&Target>)
 fn when(checker: &mut ErrorCollector, raw: &RawOptions) -> Option<When> {
     let Some(text) = &raw.when else { return Some(When::Due) };
     checker.one_of(text, "state to wait for", When::ASKED.map(|when| (when.name(), when)))
+}
+
+/// Outer `None`: an error was found.
+fn successor(
+    checker: &mut ErrorCollector,
+    raw: &RawOptions,
+    fault: FaultKind,
+    nodes: Option<u8>,
+) -> Option<Option<NodeId>> {
+    let Some(text) = &raw.to else { return Some(None) };
+    if !fault.takes("to") {
+        checker.error(text, format!("`{fault}` takes no `to`"), "`to` belongs to `step-down` only");
+        return None;
+    }
+    let ids = node_ids(nodes?);
+    checker
+        .one_of(text, "node", ids.iter().map(|id| (id.as_str(), id.as_str())))
+        .map(|id| Some(NodeId::new(id)))
 }
 
 /// Outer `None`: an error was found.

@@ -1,0 +1,65 @@
+//! One damaged file: how it is damaged, and how what follows gets into the journal.
+
+use super::secret::TestSecret;
+use crate::fault::FaultContext;
+use std::fs::File;
+use std::io;
+use std::ops::Range;
+use std::os::unix::fs::FileExt;
+use vaultquake_model::error::Result;
+use vaultquake_model::{Corruption, Damage, DamageEvent, DamageProbe, DamageRecord, Event, NodeId};
+
+pub(super) struct Injection {
+    pub fault: String,
+    pub node: NodeId,
+    pub corruption: Corruption,
+    pub seed: u64,
+    pub secret: TestSecret,
+    /// The length of the node's log before the damage.
+    pub log_start: u64,
+}
+
+impl Injection {
+    /// Damages the file at a byte of `within`. Returns its offset, and the evidence.
+    pub fn damage(&self, file: &File, within: Range<u64>) -> io::Result<(u64, String)> {
+        let (offset, bit) =
+            (within.start + self.seed / 8 % (within.end - within.start).max(1), self.seed % 8);
+        let name = self.corruption.file.name();
+        let evidence = match self.corruption.damage {
+            Damage::FlipBit => {
+                let mut byte = [0];
+                file.read_exact_at(&mut byte, offset)?;
+                file.write_all_at(&[byte[0] ^ (1 << bit)], offset)?;
+                format!("{name} has bit {bit} of byte {offset} flipped")
+            }
+            Damage::Truncate => {
+                let length = file.metadata()?.len();
+                file.set_len(offset)?;
+                format!("{name} is cut from {length} to {offset} bytes")
+            }
+        };
+        file.sync_all().map(|()| (offset, evidence))
+    }
+
+    pub fn record(&self, context: &FaultContext, node: &NodeId, event: DamageEvent) {
+        context.journal.write(Event::Damage(Box::new(DamageRecord {
+            fault: self.fault.clone(),
+            node: node.clone(),
+            event,
+        })));
+    }
+
+    pub fn record_probe(
+        &self,
+        context: &FaultContext,
+        node: &NodeId,
+        probe: DamageProbe,
+        result: Result<DamageEvent>,
+    ) {
+        self.record(
+            context,
+            node,
+            result.unwrap_or_else(|error| DamageEvent::Skipped { probe, reason: error.into() }),
+        );
+    }
+}

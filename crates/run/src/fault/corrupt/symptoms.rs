@@ -1,0 +1,84 @@
+//! What an operator can see of a damaged node: its exit, its health check, autopilot and its log.
+
+use super::injection::Injection;
+use crate::fault::FaultContext;
+use crate::fault::leadership::{leader, operator};
+use std::fs::File;
+use std::io::{BufRead, BufReader, Seek, SeekFrom};
+use std::time::{Duration, Instant};
+use vaultquake_model::error::Result;
+use vaultquake_model::{DamageEvent, NodeId, Symptom, bail, exit_reason};
+
+/// Any restarted node is unhealthy for a while. That is a symptom only if it lasts.
+const HEALTHY_WITHIN: Duration = Duration::from_secs(20);
+const EVERY: Duration = Duration::from_millis(200);
+
+pub(super) async fn observe(context: &FaultContext, injection: &Injection) -> Result<DamageEvent> {
+    let (node, began) = (&injection.node, Instant::now());
+    let mut symptoms = loop {
+        match context.cluster.ended_by_itself(node).await {
+            Some(exit) if !exit.killed => {
+                let log_tail = context.cluster.files(node).last_words();
+                break vec![Symptom::Exited(exit_reason(&log_tail).map_or(exit.how, str::to_owned))];
+            }
+            _ if context.cluster.ended(node).await.is_some() => bail!("{node} was ended from outside"),
+            _ => {}
+        }
+        let found = health(context, node).await;
+        if found.as_ref().is_ok_and(Vec::is_empty) || began.elapsed() >= HEALTHY_WITHIN {
+            break found?;
+        }
+        tokio::time::sleep(EVERY).await;
+    };
+    symptoms.extend(logged_damage(context, node, injection.log_start)?.map(Symptom::Logged));
+    Ok(DamageEvent::Monitored { symptoms })
+}
+
+async fn health(context: &FaultContext, node: &NodeId) -> Result<Vec<Symptom>> {
+    let check = context.client(node)?.get("sys/health?standbyok=true&perfstandbyok=true").await;
+    let state =
+        operator(context, &leader(context).await?.id)?.get("sys/storage/raft/autopilot/state").await?;
+    let is_healthy = state.body["data"]["servers"][node.as_str()]["healthy"]
+        .as_bool()
+        .ok_or("autopilot does not list the node")?;
+    let failed = check.err().map(|error| Symptom::HealthCheckFailed(error.to_string()));
+    Ok(failed.into_iter().chain((!is_healthy).then_some(Symptom::UnhealthyInAutopilot)).collect())
+}
+
+pub(super) fn log_length(context: &FaultContext, node: &NodeId) -> u64 {
+    context.cluster.files(node).log.and_then(|path| path.metadata().ok()).map_or(0, |file| file.len())
+}
+
+/// The words by which the log reports damage after `start`. The rest of the line may name the user's data.
+pub(super) fn logged_damage(context: &FaultContext, node: &NodeId, start: u64) -> Result<Option<String>> {
+    let mut log = BufReader::new(File::open(context.cluster.files(node).log.ok_or("the node has no log")?)?);
+    log.seek(SeekFrom::Start(start))?;
+    for line in log.split(b'\n') {
+        if let Some(words) = damage_in(&String::from_utf8_lossy(&line?)) {
+            return Ok(Some(words.to_owned()));
+        }
+    }
+    Ok(None)
+}
+
+fn damage_in(line: &str) -> Option<&'static str> {
+    const WORDS: [&str; 5] =
+        ["message authentication failed", "decryption failed", "checksum", "invalid database", " corrupt"];
+    let line = line.to_lowercase();
+    WORDS
+        .into_iter()
+        .find(|words| line.contains(words) && (line.contains("error") || line.contains("warn")))
+        .map(str::trim)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_errors_of_any_restart_are_no_symptom() {
+        assert_eq!(damage_in("[ERROR] storage.raft: failed to heartbeat to: peer=n2"), None);
+        assert_eq!(damage_in("[ERROR] rollback: error rolling back: path=vaultquake-corrupt/"), None);
+        assert_eq!(damage_in("[WARN]  storage.raft: log 7 is corrupted"), Some("corrupt"));
+    }
+}
