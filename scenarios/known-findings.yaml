@@ -194,6 +194,97 @@ findings:
     command: vaultquake run scenarios/changes/user-locked-out.yaml
     always: true
     scenarios: [user-locked-out]
+  # Neither vault.db nor raft.db has checksums for its entries, and nodes never compare them.
+  - id: flipped-bit-unnoticed
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: damage-noticed
+    code: damage-unnoticed
+    match: "a flipped bit in"
+    command: vaultquake run scenarios/damage/flipped-bit.yaml
+    always: true
+    scenarios: [flipped-bit, flipped-bit-in-log, flipped-bit-kept]
+  - id: vault-flipped-bit-unnoticed
+    server: vault
+    versions: ["2.0.1"]
+    invariant: damage-noticed
+    code: damage-unnoticed
+    match: "a flipped bit in"
+    command: vaultquake run scenarios/damage/flipped-bit.yaml --server vault=/path/to/vault
+    always: true
+    scenarios: [flipped-bit, flipped-bit-in-log, flipped-bit-kept]
+  - id: flipped-bit-kept
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: replicas-equal
+    code: replica-keeps-damage
+    match: "it has the bit that"
+    command: vaultquake run scenarios/damage/flipped-bit-kept.yaml
+    always: true
+    scenarios: [flipped-bit-kept]
+  - id: vault-flipped-bit-kept
+    server: vault
+    versions: ["2.0.1"]
+    invariant: replicas-equal
+    code: replica-keeps-damage
+    match: "it has the bit that"
+    command: vaultquake run scenarios/damage/flipped-bit-kept.yaml --server vault=/path/to/vault
+    always: true
+    scenarios: [flipped-bit-kept]
+  - id: flipped-bit-unreadable
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: damage-not-served
+    code: damaged-secret-unreadable
+    match: "a flipped bit in vault.db"
+    command: vaultquake run scenarios/damage/flipped-bit.yaml
+    always: true
+    scenarios: [flipped-bit]
+  - id: vault-flipped-bit-unreadable
+    server: vault
+    versions: ["2.0.1"]
+    invariant: damage-not-served
+    code: damaged-secret-unreadable
+    match: "a flipped bit in vault.db"
+    command: vaultquake run scenarios/damage/flipped-bit.yaml --server vault=/path/to/vault
+    always: true
+    scenarios: [flipped-bit]
+  - id: flipped-bit-in-backup
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: damage-contained
+    code: damage-in-backup
+    match: "a flipped bit in vault.db"
+    command: vaultquake run scenarios/damage/flipped-bit.yaml
+    always: true
+    scenarios: [flipped-bit]
+  - id: vault-flipped-bit-in-backup
+    server: vault
+    versions: ["2.0.1"]
+    invariant: damage-contained
+    code: damage-in-backup
+    match: "a flipped bit in vault.db"
+    command: vaultquake run scenarios/damage/flipped-bit.yaml --server vault=/path/to/vault
+    always: true
+    scenarios: [flipped-bit]
+  - id: flipped-bit-replicated
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: damage-contained
+    code: damage-replicated
+    match: "a flipped bit in"
+    command: vaultquake run scenarios/damage/flipped-bit.yaml
+    always: true
+    scenarios: [flipped-bit, flipped-bit-in-log]
+  - id: vault-flipped-bit-replicated
+    server: vault
+    versions: ["2.0.1"]
+    invariant: damage-contained
+    code: damage-replicated
+    match: "a flipped bit in"
+    command: vaultquake run scenarios/damage/flipped-bit.yaml --server vault=/path/to/vault
+    always: true
+    scenarios: [flipped-bit, flipped-bit-in-log]
   # Each node keeps its own list of used codes.
   - id: one-time-code-accepted-twice
     server: openbao

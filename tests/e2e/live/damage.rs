@@ -1,4 +1,31 @@
 //! Damaged stores, and the comparison of replicas.
 
-pub const TESTS: &[(&str, fn())] = &[];
-pub const WEEKLY: &[&str] = &[];
+use crate::harness::{Running, fast, finish, place, result};
+use vaultquake_model::Verdict;
+
+pub const TESTS: &[(&str, fn())] = &[
+    (
+        "damage::a_cut_store_is_repaired_and_a_flipped_bit_is_found",
+        a_cut_store_is_repaired_and_a_flipped_bit_is_found,
+    ),
+    ("damage::a_flipped_bit_spreads_from_the_leader", a_flipped_bit_spreads_from_the_leader),
+];
+pub const WEEKLY: &[&str] = &["damage::a_flipped_bit_spreads_from_the_leader"];
+
+fn a_cut_store_is_repaired_and_a_flipped_bit_is_found() {
+    let timeline = "{ at: 0s, corrupt: n2, damage: truncate, heal_after: 1s }, \
+                    { at: 2s, corrupt: n3, repair: never, heal_after: 1s, when: whole }";
+    let result = result(&finish(Running::scenario(&place("damaged"), &fast(timeline))).folder);
+    let row = |id| result.invariants.iter().find(|row| row.id == id).unwrap();
+    for id in ["server-sound", "no-lost-writes", "damage-repaired"] {
+        assert_eq!(row(id).verdict, Verdict::Pass, "{:?}", row(id));
+    }
+    let [found] = &row("replicas-equal").violations[..] else { panic!("{:?}", row("replicas-equal")) };
+    assert!(found.summary.ends_with("differs on n3: it has the bit that f2 flipped"), "{found:?}");
+}
+
+/// The run fails unless all of its known findings occur.
+fn a_flipped_bit_spreads_from_the_leader() {
+    let scenario = include_str!("../../../scenarios/damage/flipped-bit.yaml");
+    finish(Running::scenario(&place("spread"), scenario)).ended.expect_code(0);
+}
