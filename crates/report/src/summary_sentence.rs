@@ -24,8 +24,9 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
         subject.push("undisturbed".to_owned());
     }
     let mut findings = vec![];
-    // A server that breaks down is the most important news.
-    findings.extend(broke_down(result));
+    // These fail every run, so they are the most important news.
+    findings.extend(failure(result, InvariantId::ServerSound));
+    findings.extend(failure(result, InvariantId::ReplicasEqual));
     findings.extend(overload);
     findings.extend(violated_beside_the_verdict(result));
     if has_operations(result) {
@@ -46,11 +47,8 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     format!("{}: {}.", subject.join(", "), findings.join("; "))
 }
 
-fn broke_down(result: &RunResult) -> Option<String> {
-    let row = result
-        .invariants
-        .iter()
-        .find(|row| row.id == InvariantId::ServerSound.name() && row.verdict == Verdict::Fail)?;
+fn failure(result: &RunResult, id: InvariantId) -> Option<String> {
+    let row = result.invariants.iter().find(|row| row.id == id.name() && row.verdict == Verdict::Fail)?;
     violations::headline(row)
 }
 
