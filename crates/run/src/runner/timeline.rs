@@ -511,7 +511,7 @@ mod tests {
             Arc::get_mut(&mut timeline).unwrap().long_run = is_long.then(Default::default);
             let step =
                 Step::plain(Span::default(), FaultKind::Stop, Target::Follower, Some(Span::from_ms(1)));
-            assert_eq!(timeline.one("f1", &step, vec![NodeId::new("n1")]).await, is_long);
+            assert_eq!(timeline.one("f1", &step, vec![NodeId::new("n1")], 0).await, is_long);
             let events: Vec<_> = journal(&folder).into_iter().map(|entry| entry.event).collect();
             match (is_long, &events[..]) {
                 (false, [.., Event::NotBack(_), Event::HealFailed { .. }]) => {}

@@ -107,7 +107,7 @@ proptest! {
     #[test]
     fn a_damaged_store_counts_as_equal_only_if_every_value_is_found(
         file in prop::sample::select(vec![DATA_FILE, DATA_FILE, LOG_FILE]),
-        flips in prop::collection::vec((0..17_usize, 0..240_usize, 0..8), 1..3),
+        flips in prop::collection::vec((0..17_usize, 0..240_usize, 0..8_u8), 1..3),
         length in 0..700_000_usize,
     ) {
         let (_root, nodes) = cluster([(9, None), (9, None), (8, None)], &[(9, "a")]);
@@ -115,7 +115,7 @@ proptest! {
         let mut bytes = fs::read(&path).unwrap();
         for (page, at, bit) in flips {
             let at = (page * 4096 + at) % bytes.len();
-            bytes[at] ^= 1 << bit;
+            bytes[at] ^= 1_u8 << bit;
         }
         bytes.truncate(length);
         fs::write(path, bytes).unwrap();

@@ -149,7 +149,7 @@ pub(crate) struct RawOptions {
     /// For `corrupt`: the node's data, its Raft log, or a snapshot of the leader that is then restored. Defaults to `vault.db`.
     #[schemars(extend("enum" = ["vault.db", "raft.db", "snapshot"]))]
     pub file: Option<Text>,
-    /// For `corrupt`: one bit is flipped, or the file is cut short. The seed chooses the place. Defaults to `flip-bit`.
+    /// For `corrupt`: a bit that the seed chooses is flipped, or the file is cut short. Defaults to `flip-bit`.
     #[schemars(extend("enum" = ["flip-bit", "truncate"]))]
     pub damage: Option<Text>,
     /// For `corrupt`: with `never`, the node keeps its flipped bit for the rest of the run. Defaults to `rejoin`.

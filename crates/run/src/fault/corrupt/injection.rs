@@ -9,6 +9,9 @@ use std::os::unix::fs::FileExt;
 use vaultquake_model::error::Result;
 use vaultquake_model::{Corruption, Damage, DamageEvent, DamageProbe, DamageRecord, Event, NodeId};
 
+/// A file system loses whole blocks.
+const BLOCK_BYTES: u64 = 4096;
+
 pub(super) struct Injection {
     pub fault: String,
     pub node: NodeId,
@@ -20,9 +23,9 @@ pub(super) struct Injection {
 }
 
 impl Injection {
-    /// Damages the file at a byte of `within`. Returns its offset, and the evidence.
+    /// Damages the file at a byte of `within`, or cuts it before its block. Returns the offset, and the evidence.
     pub fn damage(&self, file: &File, within: Range<u64>) -> io::Result<(u64, String)> {
-        let (offset, bit) =
+        let (mut offset, bit) =
             (within.start + self.seed / 8 % (within.end - within.start).max(1), self.seed % 8);
         let name = self.corruption.file.name();
         let evidence = match self.corruption.damage {
@@ -34,6 +37,7 @@ impl Injection {
             }
             Damage::Truncate => {
                 let length = file.metadata()?.len();
+                offset = (offset / BLOCK_BYTES).max(1) * BLOCK_BYTES;
                 file.set_len(offset)?;
                 format!("{name} is cut from {length} to {offset} bytes")
             }
