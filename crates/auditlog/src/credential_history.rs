@@ -180,7 +180,11 @@ impl CredentialHistory {
             if let Some((id, accessor)) = data["secret_id"].as_str().zip(data["secret_id_accessor"].as_str())
             {
                 self.secret_ids_by_accessor.insert(Fingerprint::new(accessor), Fingerprint::new(id));
-                self.secret_ids.entry(Fingerprint::new(id)).or_default().issue(time);
+                let created = self.secret_ids.entry(Fingerprint::new(id)).or_default();
+                created.issue(time);
+                if let [_, role, "role", mount] = path.rsplitn(4, '/').collect::<Vec<_>>()[..] {
+                    created.holder = Fingerprint::role(&format!("{}{mount}/", entry.namespace()), role);
+                }
             }
         }
     }
@@ -243,7 +247,7 @@ fn is_followed(entry: &Entry, path: &str) -> bool {
     match (entry.engine(), entry.operation()) {
         ("pki", Operation::Read) => has(&["crl"]),
         ("pki", _) => has(&["issue", "sign", "sign-verbatim"]),
-        ("identity", _) => has(&["token", "keys", "introspect"]),
+        ("identity", _) => has(&["token"]),
         (_, operation) => operation == Operation::Read && path.contains("/static-cred"),
     }
 }

@@ -1,4 +1,122 @@
-//! The calendar of a snapshot.
+//! The calendar of a real snapshot that is three days old.
 
-pub const TESTS: &[(&str, fn())] = &[];
-pub const WEEKLY: &[&str] = &[];
+use super::copied::{TO, one_node, walk};
+use crate::harness::{RUN_WITHIN, Running, place, vaultquake};
+use serde_json::{Value, json};
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use tokio::runtime::Runtime;
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::machine::lock;
+use vaultquake_model::{Calendar, EndingProof, EndingUsage, Verdict};
+
+pub const TESTS: &[(&str, fn())] =
+    &[("calendar::proves_each_date", proves_each_date), ("calendar::can_guard_a_night", can_guard_a_night)];
+pub const WEEKLY: &[&str] = &["calendar::can_guard_a_night"];
+
+const DAY_S: i64 = 86_400;
+
+/// Returns the credentials of the clients.
+async fn plant_and_work(operator: &Client) -> Vec<String> {
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    let policy = r#"path "pki/issue/web" { capabilities = ["update"] }"#;
+    for (path, body) in [
+        ("sys/policies/acl/web", json!({ "policy": policy })),
+        ("sys/mounts/pki", json!({ "type": "pki" })),
+        ("pki/root/generate/internal", json!({ "common_name": "root", "key_type": "ec", "ttl": "30d" })),
+        ("pki/roles/web", json!({ "allow_any_name": true, "key_type": "ec", "ttl": "1d" })),
+        ("sys/namespaces/team", json!({})),
+        ("team/sys/auth/approle", json!({ "type": "approle" })),
+        ("team/auth/approle/role/job", json!({ "secret_id_ttl": "15d", "token_ttl": "5d" })),
+        ("team/auth/approle/role/job/role-id", json!({ "role_id": "job" })),
+    ] {
+        operator.post(path, body).await.unwrap();
+    }
+    let created = operator.post("team/auth/approle/role/job/secret-id", json!({})).await.unwrap();
+    let mut credentials = vec![text(&created.body["data"]["secret_id"])];
+    for _ in 0..2 {
+        let login = json!({ "role_id": "job", "secret_id": credentials[0] });
+        operator.without_token().post("team/auth/approle/login", login).await.unwrap();
+    }
+    let mut client = async |body: Value| {
+        let auth = &operator.post("auth/token/create", body).await.unwrap().body["auth"];
+        credentials.extend([text(&auth["client_token"]), text(&auth["accessor"])]);
+        operator.with_token(&text(&auth["client_token"]))
+    };
+    let cron = client(json!({ "display_name": "cron", "policies": ["web"], "ttl": "2d" })).await;
+    let jenkins = client(json!({ "display_name": "jenkins", "policies": ["web"], "ttl": "1h" })).await;
+    let ingress = client(json!({ "display_name": "ingress", "policies": ["web"], "period": "1h" })).await;
+    cron.get("auth/token/lookup-self").await.unwrap();
+    for renewing in [&jenkins, &ingress] {
+        renewing.post("auth/token/renew-self", json!({})).await.unwrap();
+    }
+    ingress.post("pki/issue/web", json!({ "common_name": "shop.test", "ttl": "10d" })).await.unwrap();
+    credentials
+}
+
+/// Leaves `prod.snap`, `keys` and `audit.log`.
+async fn original(place: &Path) -> Vec<String> {
+    let (cluster, access, _, _ports) = one_node(place, TO, None).await;
+    let node = &cluster.nodes()[0];
+    let operator = Client::new(&node.endpoint).unwrap().with_token(&access.root_token);
+    let log = &cluster.files(&node.id).audit[0];
+    let of_today = fs::read(log).unwrap().len();
+    cluster.set_clock(&node.id, -3 * DAY_S).unwrap();
+    let credentials = plant_and_work(&operator).await;
+    fs::write(place.join("audit.log"), &fs::read(log).unwrap()[of_today..]).unwrap();
+    let snapshot = operator.get_bytes("sys/storage/raft/snapshot").await.unwrap();
+    cluster.shut_down().await;
+    fs::write(place.join("prod.snap"), snapshot).unwrap();
+    fs::write(place.join("keys"), access.unseal_keys.join("\n")).unwrap();
+    fs::set_permissions(place.join("keys"), Permissions::from_mode(0o600)).unwrap();
+    credentials
+}
+
+fn calendar(place: &Path, options: &[&str], exit_code: i32) -> Calendar {
+    let machine = lock::exclusive(&mut |who| eprintln!("waiting for the machine: {who}")).unwrap();
+    let credentials = Runtime::new().unwrap().block_on(original(place));
+    drop(machine);
+    let mut command = vaultquake();
+    command.current_dir(place).args(["rehearse", "--snapshot", "prod.snap", "--keys", "keys", "--from", TO]);
+    command.args(["--audit-log", "audit.log", "--out", "out"]).args(options);
+    let ended = Running::start(place, &mut command).end(2 * RUN_WITHIN);
+    ended.expect_code(exit_code);
+    let files = walk(&place.join("out"));
+    for text in files.iter().map(|file| fs::read_to_string(file).unwrap()).chain([ended.all()]) {
+        assert!(!credentials.iter().any(|credential| text.contains(credential)), "a credential was written");
+    }
+    let json = files.iter().find(|file| file.ends_with("calendar.json")).unwrap();
+    serde_json::from_slice(&fs::read(json).unwrap()).unwrap()
+}
+
+fn proves_each_date() {
+    let calendar = calendar(&place("calendar"), &["--ahead", "1y"], 1);
+    let dates = Vec::from_iter(calendar.entries.iter().map(|entry| {
+        let ending = &entry.ending;
+        assert!(
+            entry.verdict == Verdict::Fail && matches!(ending.proof, EndingProof::Proven { .. }),
+            "{entry:?}"
+        );
+        let days = (ending.at.duration_since(calendar.scope.snapshot_taken_at).as_secs() + DAY_S / 2) / DAY_S;
+        format!("{days} {} {}", ending.kind.name(), ending.clients.first().unwrap())
+    }));
+    assert_eq!(
+        dates,
+        ["2 token cron", "15 secret-id job", "20 pki-role ingress", "30 issuer ingress", "32 token jenkins"]
+    );
+    let routine = Vec::from_iter(calendar.routine.iter().map(|entry| entry.ending.usage));
+    assert_eq!(routine, [EndingUsage::Renewed, EndingUsage::Reissued]);
+    assert!(calendar.gaps.iter().all(|gap| gap.verdict == Verdict::Pass), "{:?}", calendar.gaps);
+}
+
+fn can_guard_a_night() {
+    let place = place("calendar-night");
+    fs::write(place.join("accept.yaml"), "accept: [{ ends: token, client: cron, reason: retired }]").unwrap();
+    let calendar = calendar(&place, &["--ahead", "1w", "--accept", "accept.yaml"], 0);
+    assert_eq!(
+        Vec::from_iter(calendar.entries.iter().map(|entry| entry.accepted.as_deref())),
+        [Some("retired")]
+    );
+}

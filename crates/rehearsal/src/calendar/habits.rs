@@ -111,7 +111,7 @@ impl Habits {
         let last_issue = self.holders.get(&used.holder).and_then(|holder| holder.last_issue);
         let silence = self.log_end.duration_since(used.uses.last);
         let is_active = used.uses.count > 1 && silence <= used.uses.longest_pause * 3 / 2;
-        !is_active && last_issue > used.issued.max(Some(used.uses.last))
+        !is_active && last_issue > used.issued && last_issue >= Some(used.uses.last)
     }
 }
 

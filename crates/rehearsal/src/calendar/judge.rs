@@ -1,14 +1,18 @@
 //! Turns what was found and proven into a calendar with a verdict. It touches nothing live.
 
+use super::subject::Likeness;
 use super::time::{DAY, WEEK, after};
 use super::wording;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use vaultquake_cluster::machine::Sha256;
 use vaultquake_model::EndingUsage::{Ambiguous, Configured, InUse, Presumed, Unknown};
 use vaultquake_model::{
     AcceptedEnding, CALENDAR_VERSION, Calendar, CalendarEntry, CalendarGap, CalendarScope, Ending,
     EndingKind, EndingProof, Verdict, fits_glob, utc_date,
 };
+
+/// More entries that differ only in their role become one.
+const ALIKE_MAX: usize = 5;
 
 pub struct CalendarFacts {
     pub scope: CalendarScope,
@@ -23,11 +27,11 @@ pub fn judge_calendar(
 ) -> Calendar {
     let mut acceptances = Acceptances { entries: accepted, used: BTreeSet::new() };
     let (mut entries, mut routine, mut names) = (Vec::new(), Vec::new(), HashMap::new());
-    for ending in endings {
+    let endings = endings.into_iter().map(|ending| (acceptances.for_ending(&ending), ending));
+    for (accepted, ending) in merge_crowds(endings) {
         let (date, is_routine) = (utc_date(ending.at), ending.usage.is_routine());
         let name = format!("{} {} {} {date} {is_routine}", scope.cluster_id, ending.kind.name(), ending.path);
         let number = *names.entry(name.clone()).and_modify(|number| *number += 1).or_insert(1);
-        let accepted = if is_routine { None } else { acceptances.for_ending(&ending) };
         // A new issuer has to reach the trust stores first.
         let notice =
             if matches!(ending.kind, EndingKind::Issuer | EndingKind::PkiRole) { DAY * 30 } else { WEEK };
@@ -54,6 +58,33 @@ pub fn judge_calendar(
     Calendar { version: CALENDAR_VERSION, verdict, headline, scope, entries, routine, gaps }
 }
 
+/// Each ending comes with the reason for which it is accepted.
+fn merge_crowds(endings: impl Iterator<Item = (Option<String>, Ending)>) -> Vec<(Option<String>, Ending)> {
+    let mut crowds = BTreeMap::<_, Vec<_>>::new();
+    for (accepted, ending) in endings {
+        // Without a client, only the path says what is meant.
+        let split = ending.path.rsplit_once('/').filter(|_| !ending.clients.is_empty());
+        let path = split.map_or(ending.path.clone(), |(folder, _)| format!("{folder}/*"));
+        crowds
+            .entry((Likeness { path, ..Likeness::new(&ending) }, verdict(&ending), accepted))
+            .or_default()
+            .push(ending);
+    }
+    let mut merged = Vec::new();
+    for ((likeness, _, accepted), mut crowd) in crowds {
+        if crowd.len() > ALIKE_MAX {
+            crowd[0].path = likeness.path;
+            for other in crowd.split_off(1) {
+                crowd[0].count += other.count;
+                crowd[0].clients.extend(other.clients);
+            }
+        }
+        merged.extend(crowd.into_iter().map(|ending| (accepted.clone(), ending)));
+    }
+    merged.sort_by_key(|(_, ending)| ending.at);
+    merged
+}
+
 fn verdict(ending: &Ending) -> Verdict {
     match ending.usage {
         _ if matches!(ending.proof, EndingProof::Contradicted { .. }) => Verdict::Inconclusive,
@@ -70,7 +101,10 @@ struct Acceptances<'a> {
 
 impl Acceptances<'_> {
     /// Each of its clients has to be accepted.
-    fn for_ending(&mut self, Ending { kind, path, clients, .. }: &Ending) -> Option<String> {
+    fn for_ending(&mut self, Ending { kind, path, clients, usage, .. }: &Ending) -> Option<String> {
+        if usage.is_routine() {
+            return None;
+        }
         let reasons = clients.iter().map(|client| self.reason(Some(*kind), path, Some(client)));
         reasons.reduce(Option::and).unwrap_or_else(|| self.reason(Some(*kind), path, None))
     }

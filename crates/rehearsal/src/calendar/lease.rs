@@ -25,6 +25,8 @@ pub struct Lease {
     pub expires: Timestamp,
     pub last_renewal: Option<Timestamp>,
     pub is_periodic: bool,
+    /// Its role was deleted, so renewals fail.
+    pub has_lost_role: bool,
     pub max_ttl: Option<(SignedDuration, TtlLimit)>,
     pub logged: Option<CredentialUse>,
 }
@@ -103,7 +105,7 @@ impl Life {
         }
         let mut lives = Vec::new();
         while let Some((lease, parent)) = open.pop() {
-            let is_renewed = lease.is_renewed(snapshot, log_end);
+            let is_renewed = !lease.has_lost_role && lease.is_renewed(snapshot, log_end);
             let own = lease.end(is_renewed, snapshot);
             let own_end = own.as_ref().map(|(at, _)| *at);
             let inherited = parent.as_ref().and_then(|parent| parent.end_of_children());

@@ -1,11 +1,12 @@
 //! What the search for dates hands to the proofs.
 
 use super::lease::Life;
+use jiff::civil::Date;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use vaultquake_model::{Ending, EndingCause, EndingKind, EndingProof, EndingUsage};
+use vaultquake_model::{Ending, EndingCause, EndingKind, EndingProof, EndingUsage, utc_date};
 
 pub struct Found {
     pub ending: Ending,
@@ -13,11 +14,33 @@ pub struct Found {
     pub subject: Option<Subject>,
 }
 
+/// Things that agree in this are one entry, with one proof.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub struct Likeness {
+    pub kind: EndingKind,
+    pub path: String,
+    pub usage: EndingUsage,
+    /// `None` for what needs no action.
+    pub end: Option<(Date, EndingCause)>,
+}
+
+impl Likeness {
+    pub fn new(ending: &Ending) -> Self {
+        let mut cause = ending.cause.clone();
+        if let EndingCause::MaxTtl { renewed_every_s, .. } = &mut cause {
+            *renewed_every_s = None;
+        }
+        let end = (!ending.usage.is_routine()).then(|| (utc_date(ending.at), cause));
+        Self { kind: ending.kind, path: ending.path.clone(), usage: ending.usage, end }
+    }
+}
+
 /// What it takes to try something on the copy. Has no `Debug`, because it contains credentials.
 pub enum Subject {
     Lease(Rc<Life>),
     SecretId { mount: String, store_key: String, stored_role: Rc<Value> },
     Issuing(Box<Issuing>),
+    PinnedKey(PinnedKey),
     LoginCertificate { mount: String, part: LoginPart },
 }
 
@@ -31,6 +54,16 @@ pub struct Issuing {
     pub ttl: Option<SignedDuration>,
     /// Those of the client. Empty if none is known.
     pub policies: BTreeSet<String>,
+}
+
+/// A key of identity tokens, of which a JWT auth method has a copy.
+pub struct PinnedKey {
+    pub namespace: String,
+    /// One that signs with it.
+    pub role: String,
+    pub audience: String,
+    /// Of the auth method.
+    pub mount: String,
 }
 
 /// Which certificate of a login expires.

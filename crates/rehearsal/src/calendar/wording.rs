@@ -83,7 +83,7 @@ pub fn what(ending: &Ending) -> String {
             };
             format!("{ends}, although {it_is} renewed{every} ({limit}: {})", duration(*max_ttl_s))
         }
-        (_, Parent { client }) => format!("{ends} with the token of {client} above it"),
+        (_, Parent { client }) => format!("{ends}, because {it_is} revoked with a parent token ({client})"),
         (_, Uses { left }) => {
             format!("{ends} at about this time, after {}", counted(left.unsigned_abs(), "more use"))
         }
@@ -99,7 +99,7 @@ pub fn what(ending: &Ending) -> String {
         (_, Certificate { subject }) => format!("the {} \"{subject}\" ({path}) expires", kind.noun()),
         (_, Chain { subject }) => format!("the chain of {path} breaks, because \"{subject}\" expires"),
         (Key, Rotation) => {
-            format!("{path} rotates, so a verifier with a copy of its public key refuses new tokens")
+            format!("{path} rotates, so a JWT auth method with a copy of its public key refuses new tokens")
         }
         (_, Rotation) => format!("the password of {path} is rotated, and the old one stops working"),
     };
@@ -108,6 +108,12 @@ pub fn what(ending: &Ending) -> String {
 
 pub fn evidence(ending: &Ending, scope: &CalendarScope) -> String {
     let usage = match ending.usage {
+        EndingUsage::InUse if matches!(ending.kind, Token | SecretId) => {
+            "The log shows its use, and no habit of replacing it."
+        }
+        EndingUsage::InUse if ending.kind == Lease => {
+            "The log shows its client, and no habit of replacing it."
+        }
         EndingUsage::InUse => "The log shows it in use.",
         EndingUsage::Configured => "The configuration depends on it.",
         EndingUsage::Presumed => "Without a log, it counts as in use.",
@@ -148,7 +154,7 @@ pub fn advice(ending: &Ending) -> &'static str {
         (Issuer, _) => "Create a new issuer, distribute it, and move the default and the roles to it.",
         (Crl, _) => "Set `auto_rebuild` in the mount's `config/crl`.",
         (LoginCertificate, _) => "Issue a new certificate, and update the role if it names the old one.",
-        (Key, _) => "Let the verifiers fetch `identity/oidc/.well-known/keys`.",
+        (Key, _) => "Replace `jwt_validation_pubkeys` of the auth method by `jwks_url`.",
         (StaticRole, _) => "Let the client read the password again after each rotation.",
         (Setting, _) => "Write a new one into this setting.",
         (Listener, _) => "Replace the file on every node, and restart the servers in turn.",

@@ -65,7 +65,9 @@ fn title(scope: &CalendarScope) -> String {
 }
 
 fn about(scope: &CalendarScope) -> Block {
-    let logged = scope.logged.map(|ends| ends.map(|time| time.strftime(TIME).to_string()).join(" to "));
+    let logged = scope.logged.map(|[first, last]| {
+        format!("{} until {}", duration(last.duration_since(first).as_millis_f64()), utc_date(last))
+    });
     Block::Facts(vec![
         ("Rehearsed", scope.began_at.strftime(TIME).to_string()),
         ("Snapshot taken", scope.snapshot_taken_at.strftime(TIME).to_string()),
@@ -141,7 +143,7 @@ fn date_row(entry: &CalendarEntry, format: Format) -> document::Row {
     };
     let (date, basis) = (Strong.text(entry.date.to_string()), format!("{basis} {}", entry.evidence));
     match format {
-        Format::Terminal => row![date, &entry.what, Muted.text(format!("{basis} {}", action(entry)))],
+        Format::Terminal => row![date, &entry.what, Muted.text(format!("{} {basis}", action(entry)))],
         Format::Markdown => row![date, Text::from(&entry.what) + Span::Break + basis, action(entry)],
         Format::Html => row![date, Text::from(&entry.what) + Muted.text(basis), action(entry)],
     }

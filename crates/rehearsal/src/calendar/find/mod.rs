@@ -1,6 +1,7 @@
 //! Computes the dates of a copy, and names what it cannot read.
 
 mod certificate_logins;
+mod identity_keys;
 mod leases;
 mod listeners;
 mod pki;
@@ -43,6 +44,7 @@ pub async fn find(
     secret_ids::find(&search, &roles_in_use, progress).await;
     let issuers = pki::find(&search).await;
     certificate_logins::find(&search, &issuers).await;
+    identity_keys::find(&search).await;
     rotations::find(&search).await;
     settings::find(&search).await;
     listeners::find(&search, &issuers);

@@ -10,7 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_auditlog::{Fingerprint, PathUse};
-use vaultquake_model::EndingUsage::{Configured, InUse, Past, Replaced};
+use vaultquake_model::EndingUsage::{Configured, InUse, Past, Replaced, Unknown};
 use vaultquake_model::{EndingCause, EndingKind, EndingUsage};
 
 const CHECKED_BY_PEERS: &str = "the peers of your clients check it, not the server";
@@ -22,8 +22,15 @@ struct Issuer {
     certificate: Certificate,
     is_default: bool,
     has_key: bool,
-    /// It refuses a certificate that would outlive it.
-    is_strict: bool,
+    longer_leaf: LongerLeaf,
+}
+
+/// What an issuer does with a certificate that would outlive it.
+#[derive(PartialEq)]
+enum LongerLeaf {
+    Refused,
+    Truncated,
+    Permitted,
 }
 
 struct Engine<'e> {
@@ -82,13 +89,23 @@ impl<'e> Engine<'e> {
                 certificate,
                 is_default: config["default"] == id,
                 has_key: !string(&read["key_id"]).is_empty(),
-                is_strict: string(&read["leaf_not_after_behavior"]).ends_with("err"),
+                longer_leaf: match read["leaf_not_after_behavior"].as_str() {
+                    Some("truncate") => LongerLeaf::Truncated,
+                    Some("permit") => LongerLeaf::Permitted,
+                    _ => LongerLeaf::Refused,
+                },
                 id,
             });
         }
         let roles = search.read_all(&format!("{}roles", mount.path)).await;
         roles.values().for_each(|_| search.count(EndingKind::PkiRole));
-        Self { search, mount, issuers, roles, ttls: search.mount_ttls(mount).await }
+        Self {
+            search,
+            mount,
+            issuers,
+            roles,
+            ttls: search.or_unread(search.mount_ttls(mount).await, &mount.path),
+        }
     }
 
     fn certificates(&self) -> impl Iterator<Item = Certificate> {
@@ -147,6 +164,8 @@ impl<'e> Engine<'e> {
         let (path, issuer_ends) =
             (format!("{}{}", self.mount.path, used.path), used.issuer.certificate.not_after);
         let usage = match used.logged {
+            // Its requests fail already, and the log hashes why.
+            Some(logged) if logged.succeeded.count == 0 => Unknown,
             Some(_) => InUse,
             None if issuer_ends < search.snapshot => Past,
             None => search.coverage.unseen(Timestamp::UNIX_EPOCH),
@@ -156,7 +175,7 @@ impl<'e> Engine<'e> {
         if let Some(fixed) = timestamp(&used.role["not_after"]) {
             return search.add(found((fixed, EndingCause::Ttl)).computed(CHECKED_BY_PEERS));
         }
-        if !used.issuer.is_strict {
+        if used.issuer.longer_leaf != LongerLeaf::Refused {
             return;
         }
         let of_role = seconds(&used.role["ttl"]).unwrap_or(default_ttl);
@@ -220,7 +239,10 @@ impl<'e> Engine<'e> {
             search.uncovered(&path, &format!("Its chain leads to {root}, which the cluster does not have."));
         }
         let issuing = self.issuing(format!("{path}/sign-verbatim"), Some(MINUTE));
-        search.add(if issuer.is_strict { expiry.provable(Subject::Issuing(issuing)) } else { expiry });
+        search.add(match issuer.longer_leaf {
+            LongerLeaf::Permitted => expiry,
+            _ => expiry.provable(Subject::Issuing(issuing)),
+        });
         if let end @ (_, EndingCause::Chain { .. }) = certificate.end(pool) {
             search.add(found(end));
         }

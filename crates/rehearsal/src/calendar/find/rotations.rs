@@ -1,10 +1,8 @@
-//! The dates at which the server replaces a key or a password. That harms only those who keep the old one.
+//! The dates at which the server replaces a transit key or a password. That harms only those who keep the old one.
 
 use super::search::Search;
-use crate::calendar::habits::Coverage;
-use crate::calendar::raw_store;
 use crate::calendar::subject::Found;
-use crate::calendar::time::{DAY, MINUTE, after, nanoseconds, seconds, timestamp, unix_time};
+use crate::calendar::time::{DAY, MINUTE, after, seconds, timestamp, unix_time};
 use crate::replay::read_access_config::Mount;
 use crate::replay::request::{Operation, Request};
 use jiff::Timestamp;
@@ -17,7 +15,6 @@ pub async fn find(search: &Search<'_>) {
     for mount in search.survey.mounts.values().filter(|mount| !mount.is_auth) {
         match mount.plugin.as_str() {
             "transit" => transit_keys(search, mount).await,
-            "identity" => signing_keys(search, mount).await,
             "database" => static_roles(search, mount, "static-roles", "static-creds").await,
             "ldap" | "openldap" => static_roles(search, mount, "static-role", "static-cred").await,
             _ => {}
@@ -34,47 +31,6 @@ async fn transit_keys(search: &Search<'_>, mount: &Mount) {
             let path = format!("{}keys/{name}", mount.path);
             search.add(Found::new(Key, &path, (after(created, period), Rotation), KeepsVersions));
         }
-    }
-}
-
-/// The keys of identity tokens. From its rotation on, a verifier with a copy of the public key refuses new tokens.
-async fn signing_keys(search: &Search<'_>, mount: &Mount) {
-    let folder = format!("{}oidc/", mount.path);
-    let (roles, logged) = (search.read_all(&format!("{folder}role")).await, search.logged_below(&folder));
-    let is_fetched = logged.iter().any(|(path, _, used)| {
-        *path == "introspect" || path.ends_with(".well-known/keys") && used.succeeded.count > 1
-    });
-    for name in search.read_all(&format!("{folder}key")).await.keys() {
-        search.count(Key);
-        if !roles.values().any(|role| role["key"] == *name) {
-            continue;
-        }
-        let (path, key) = (
-            format!("{folder}key/{name}"),
-            format!("{}oidc_tokens/named_keys/{name}", search.store_folder(mount)),
-        );
-        let stored = raw_store::read(search.server, &key).await.unwrap_or_default();
-        let Some((at, period)) =
-            timestamp(&stored["next_rotation"]).zip(nanoseconds(&stored["rotation_period"]))
-        else {
-            search.unread(&path);
-            continue;
-        };
-        let is_signed = |path: &str| {
-            path.strip_prefix("token/")
-                .and_then(|role| roles.get(role))
-                .is_some_and(|role| role["key"] == *name)
-        };
-        let signers = logged.iter().filter(|(path, ..)| is_signed(path));
-        let clients = Vec::from_iter(signers.filter_map(|(_, client, _)| search.logged_name(*client)));
-        let usage = match search.coverage {
-            _ if is_fetched => Reissued,
-            _ if period <= DAY => ShortLived,
-            Coverage::Week(_) if !clients.is_empty() => InUse,
-            coverage => coverage.unseen(Timestamp::UNIX_EPOCH).max(Unknown),
-        };
-        let found = Found::new(Key, &path, (at, Rotation), usage).used_by(clients);
-        search.add(found.computed("the verifiers are outside the cluster"));
     }
 }
 

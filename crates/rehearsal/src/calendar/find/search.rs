@@ -2,14 +2,13 @@
 
 use crate::calendar::certificate::Certificate;
 use crate::calendar::habits::Coverage;
-use crate::calendar::subject::Found;
+use crate::calendar::subject::{Found, Likeness};
 use crate::calendar::time::{DAY, WEEK, seconds};
 use crate::replay::Server;
 use crate::replay::audit_replay;
 use crate::replay::compared_server::for_each;
 use crate::replay::read_access_config::{Mount, Survey, namespace_path};
 use crate::sandbox::LookAhead;
-use jiff::civil::Date;
 use jiff::{SignedDuration, Timestamp};
 use ring::hmac;
 use serde_json::Value;
@@ -23,8 +22,7 @@ use vaultquake_auditlog::{
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    CalendarGap, CalendarScope, EndingCause, EndingKind, EndingUsage, Gap, Verdict, counted, thousands,
-    utc_date,
+    CalendarGap, CalendarScope, EndingKind, EndingUsage, Gap, Verdict, counted, thousands,
 };
 
 pub struct Search<'s> {
@@ -42,16 +40,6 @@ pub struct Search<'s> {
     found: RefCell<BTreeMap<Likeness, Found>>,
     gaps: RefCell<BTreeSet<(Verdict, String, String)>>,
     examined: RefCell<BTreeMap<EndingKind, u64>>,
-}
-
-/// Things that agree in this are one entry, with one proof.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Likeness {
-    kind: EndingKind,
-    path: String,
-    usage: EndingUsage,
-    /// `None` for what needs no action.
-    end: Option<(Date, EndingCause)>,
 }
 
 impl<'s> Search<'s> {
@@ -143,13 +131,7 @@ impl<'s> Search<'s> {
         if ending.at < self.snapshot && is_unused {
             (ending.usage, found.subject) = (EndingUsage::Past, None);
         }
-        let mut cause = ending.cause.clone();
-        if let EndingCause::MaxTtl { renewed_every_s, .. } = &mut cause {
-            *renewed_every_s = None;
-        }
-        let end = (!ending.usage.is_routine()).then(|| (utc_date(ending.at), cause));
-        let likeness = Likeness { kind: ending.kind, path: ending.path.clone(), usage: ending.usage, end };
-        match self.found.borrow_mut().entry(likeness) {
+        match self.found.borrow_mut().entry(Likeness::new(ending)) {
             Entry::Vacant(place) => drop(place.insert(found)),
             Entry::Occupied(place) => {
                 let first = place.into_mut();
@@ -207,10 +189,10 @@ impl<'s> Search<'s> {
     }
 
     /// The default and the maximum TTL that are in force.
-    pub async fn mount_ttls(&self, mount: &Mount) -> [SignedDuration; 2] {
+    pub async fn mount_ttls(&self, mount: &Mount) -> Option<[SignedDuration; 2]> {
         let path = format!("{}sys/mounts/{}tune", mount.namespace, &mount.path[mount.namespace.len()..]);
-        let tuned = self.read(&path).await;
-        ["default_lease_ttl", "max_lease_ttl"].map(|name| self.or_unread(seconds(&tuned[name]), &path))
+        let tuned = self.server.read(&path).await?;
+        Some([seconds(&tuned["default_lease_ttl"])?, seconds(&tuned["max_lease_ttl"])?])
     }
 
     pub fn mounts(&self, plugins: &[&str]) -> impl Iterator<Item = &Mount> {

@@ -120,7 +120,8 @@ impl<'r> Reader<'r> {
             search.survey.roles.values().map(|role| (Fingerprint::role(&role.mount.path, &role.name), role));
         let mounts = search.survey.mounts.values();
         let max_ttls =
-            for_each(mounts, async |mount| (mount.path.as_str(), search.mount_ttls(mount).await[1])).await;
+            for_each(mounts, async |mount| Some((mount.path.as_str(), search.mount_ttls(mount).await?[1])))
+                .await;
         let mut database_roles = HashMap::new();
         for Mount { path, .. } in search.mounts(&["database"]) {
             let roles = search.read_all(&format!("{path}roles")).await;
@@ -131,7 +132,7 @@ impl<'r> Reader<'r> {
             search,
             tokens,
             roles: roles.collect(),
-            max_ttls: max_ttls.into_iter().collect(),
+            max_ttls: max_ttls.into_iter().flatten().collect(),
             database_roles,
         }
     }
@@ -146,7 +147,8 @@ impl<'r> Reader<'r> {
             return Some(None);
         }
         let path = format!("{namespace}{}", entry["path"].as_str()?);
-        let (mount, _) = search.survey.mount_of(&path)?;
+        let (mount, _) =
+            search.survey.mount_of(&path).filter(|(mount, _)| self.max_ttls.contains_key(&*mount.path))?;
         let mut lease = Lease {
             store_key: key.to_owned(),
             namespace: namespace.to_owned(),
@@ -191,6 +193,9 @@ impl<'r> Reader<'r> {
         let explicit = current("explicit_max_ttl").filter(|_| mount.plugin == "token");
         let explicit =
             explicit.or(nanoseconds(&auth["explicit_max_ttl"])).map(|ttl| (ttl, TtlLimit::Explicit));
+        let needs_role =
+            matches!(&*mount.plugin, "approle" | "cert" | "jwt" | "kubernetes" | "token" | "userpass");
+        lease.has_lost_role = needs_role && !token.role.is_empty() && role.is_none();
         lease.is_periodic = current("period").is_some();
         let usual = (!lease.is_periodic).then(|| self.max_ttl(mount, current("max_ttl")));
         lease.max_ttl = explicit.into_iter().chain(usual).min();

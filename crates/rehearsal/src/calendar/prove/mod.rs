@@ -8,6 +8,7 @@ mod trial;
 
 use super::moving_copy::MovingCopy;
 use super::subject::Found;
+use super::time::HOUR;
 use crate::replay::Server;
 use crate::replay::compared_server::for_each;
 use crate::replay::progress::Counter;
@@ -19,9 +20,9 @@ use std::time::{Duration, Instant};
 use trial::{Outcome, Trial};
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::error::Result;
-use vaultquake_model::{EndingProof, bail};
+use vaultquake_model::{EndingProof, bail, utc_date};
 
-const TRIALS_MAX: usize = 500;
+const TRIALS_MAX: usize = 1000;
 /// After this time the clock is not moved again.
 const MINUTES_MAX: u64 = 8;
 
@@ -67,7 +68,7 @@ pub async fn prove(
     moves
 }
 
-/// By the index of what was found. What is known to be in use comes first.
+/// By the index of what was found. The days take turns, so that a crowded one does not use up the limit.
 async fn prepare_all(
     server: &Server,
     found: &mut [Found],
@@ -75,7 +76,13 @@ async fn prepare_all(
     progress: &dyn Progress,
 ) -> BTreeMap<usize, Trial> {
     let mut open = Vec::from_iter(found.iter_mut().enumerate().filter(|(_, found)| found.subject.is_some()));
-    open.sort_by_key(|(_, found)| found.ending.usage);
+    let mut of_day = BTreeMap::new();
+    open.sort_by_cached_key(|(_, Found { ending, .. })| {
+        (
+            *of_day.entry((utc_date(ending.at), ending.kind)).and_modify(|rank| *rank += 1).or_insert(0),
+            ending.usage,
+        )
+    });
     let counter = Counter::new("prepare the proofs", open.len(), progress);
     let (mut preparer, mut trials) = (Preparer::new(server), BTreeMap::new());
     for (index, found) in open {
@@ -111,7 +118,7 @@ impl Journey<'_> {
             Side::After => self.trials[index].try_after(server).await,
         });
         let (outcomes, now) = (outcomes.await, self.copy.now().await?);
-        if now.duration_since(stop.time).abs() > super::time::HOUR {
+        if now.duration_since(stop.time).abs() > HOUR {
             bail!("it reports {now} instead of {}", stop.time);
         }
         for (&(index, side), outcome) in stop.visits.iter().zip(outcomes) {

@@ -6,7 +6,7 @@
 use super::trial::{Sender, Trial, extend_lease};
 use crate::calendar::lease::{Lease, Life};
 use crate::calendar::raw_store::{self, string};
-use crate::calendar::subject::{Issuing, LoginPart, Subject};
+use crate::calendar::subject::{Issuing, LoginPart, PinnedKey, Subject};
 use crate::replay::Server;
 use crate::replay::audit_replay::hex_hmac;
 use crate::replay::engine_requests::pki::{Keys, allowed_names, csr};
@@ -49,6 +49,7 @@ impl<'p> Preparer<'p> {
             Subject::SecretId { mount, store_key, stored_role } => {
                 self.secret_id(mount, store_key, stored_role).await
             }
+            Subject::PinnedKey(pinned) => self.pinned_key(pinned).await,
             Subject::Issuing(issuing) => self.issuing(issuing).await,
         };
         Ok(trial.ok_or(NOT_PREPARED)?)
@@ -63,7 +64,12 @@ impl<'p> Preparer<'p> {
         // An end that only we have written would prove nothing.
         if cause.is_renewed && !self.extended[&cause.lease.store_key] {
             if !(is_own_end && lease.is_periodic) {
-                bail!("the copy cannot make the renewals that lead to this date");
+                match cause.lease.is_periodic {
+                    true => bail!("its periodic parent would have to be renewed once in every period"),
+                    false => {
+                        bail!("the copy cannot renew it without the service or the certificate behind it")
+                    }
+                }
             }
             let trial = Trial::new(operator_request(lease, "renew"), Sender::Root, &["past the max TTL"]);
             return Ok(Trial { renews: Some(lease.store_key.clone()), ..trial });
@@ -143,8 +149,39 @@ impl<'p> Preparer<'p> {
         Some(Trial::new(
             Request::new(Operation::Update, path, body),
             sender,
-            &["beyond the expiration of the CA"],
+            &[
+                "beyond the expiration of the CA",
+                "notAfter before notBefore",
+                "later than the certificate's Not After",
+            ],
         ))
+    }
+
+    /// Adds what it takes to get an identity token of that key, and to log in with it.
+    async fn pinned_key(&self, PinnedKey { namespace, role, audience, mount }: &PinnedKey) -> Option<Trial> {
+        let name = random_name();
+        let policy = r#"path "identity/oidc/token/*" { capabilities = ["read"] }"#;
+        for (folder, body) in [
+            (format!("{namespace}sys/policies/acl"), json!({ "policy": policy })),
+            (
+                format!("{namespace}auth/token/roles"),
+                json!({ "allowed_policies": name, "allowed_entity_aliases": name }),
+            ),
+            (
+                format!("{mount}role"),
+                json!({ "role_type": "jwt", "user_claim": "sub", "bound_audiences": audience }),
+            ),
+        ] {
+            self.server.write(&format!("{folder}/{name}"), body).await?;
+        }
+        let create = Request::new(
+            Operation::Update,
+            format!("{namespace}auth/token/create/{name}"),
+            json!({ "entity_alias": name }),
+        );
+        let sender = Sender::IdentityToken(create.into(), format!("{namespace}identity/oidc/token/{role}"));
+        let login = Request::new(Operation::Login, format!("{mount}login"), json!({ "role": name }));
+        Some(Trial::new(login, sender, &["no known key successfully validated"]))
     }
 
     /// Adds a role that trusts a certificate of ours.

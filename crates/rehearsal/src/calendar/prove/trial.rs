@@ -1,5 +1,6 @@
 //! One request that shows whether something has ended, and how its response is read.
 
+use crate::calendar::certificate::Certificate;
 use crate::calendar::raw_store::{self, string};
 use crate::replay::Server;
 use crate::replay::request::{Operation, Request};
@@ -13,7 +14,9 @@ use vaultquake_model::ResponseSeen;
 
 /// Servers revoke children and tidy secret ids in the background.
 const ENDS_WITHIN: Duration = Duration::from_secs(20);
-const AGAIN_AFTER: Duration = Duration::from_millis(200);
+/// They look for keys that are due a minute after the unseal.
+const ROTATES_WITHIN: Duration = Duration::from_secs(130);
+const AGAIN_AFTER: Duration = Duration::from_millis(500);
 
 /// Has no `Debug`, because it contains credentials.
 pub struct Trial {
@@ -37,6 +40,8 @@ pub enum Sender {
         policies: BTreeSet<String>,
         suffice: Cell<bool>,
     },
+    /// A login with a new identity token. The request makes a token with an entity, which then reads the path.
+    IdentityToken(Box<Request>, String),
     /// A login, with its credential in words.
     Login(&'static str),
 }
@@ -58,6 +63,7 @@ impl Trial {
             Sender::Token(..) => "the client's own token",
             Sender::Policies { suffice, .. } if suffice.get() => "the client's policies",
             Sender::Root | Sender::Policies { .. } => "a root token",
+            Sender::IdentityToken(..) => "a new identity token",
             Sender::Login(credential) => credential,
         };
         format!("{} with {credential}", self.request.path)
@@ -72,13 +78,19 @@ impl Trial {
     }
 
     pub async fn try_after(&self, server: &Server) -> Outcome {
+        let within = match self.sender {
+            Sender::IdentityToken(..) => ROTATES_WITHIN,
+            _ if self.cleanup.is_some() => ENDS_WITHIN,
+            _ => Duration::ZERO,
+        };
         let began = Instant::now();
         loop {
-            let Some(cleanup) = &self.cleanup else { return self.attempt(server).await };
-            server.as_root(cleanup).await;
+            if let Some(cleanup) = &self.cleanup {
+                server.as_root(cleanup).await;
+            }
             match self.attempt(server).await {
                 ended @ Outcome::Ended(_) => return ended,
-                outcome if began.elapsed() > ENDS_WITHIN => return outcome,
+                outcome if began.elapsed() >= within => return outcome,
                 _ => tokio::time::sleep(AGAIN_AFTER).await,
             }
         }
@@ -101,6 +113,13 @@ impl Trial {
     async fn send(&self, server: &Server) -> Option<Response> {
         match &self.sender {
             Sender::Token(token, _) => return server.send(&self.request, Some(token)).await,
+            Sender::IdentityToken(create, path) => {
+                let token = string(&server.as_root(create).await?.body["auth"]["client_token"]);
+                let signed = server.send(&Request::bare(Operation::Read, path), Some(&token)).await?;
+                return server
+                    .send(&self.request.varied("", json!({ "jwt": signed.body["data"]["token"] })), None)
+                    .await;
+            }
             Sender::Login(_) => return server.send(&self.request, None).await,
             Sender::Policies { namespace, policies, suffice } if suffice.get() => {
                 let body = json!({ "policies": policies, "ttl": "10m" });
@@ -117,14 +136,15 @@ impl Trial {
     }
 
     fn read(&self, response: &Response) -> Outcome {
-        let error = response.error();
+        let (error, data) = (response.error(), &response.body["data"]);
+        let ended =
+            |how: &str| Outcome::Ended(ResponseSeen { status: response.status, error: how.to_owned() });
+        let is_lease = self.request.body["lease_id"].is_string();
+        let issued = data["certificate"].as_str().and_then(Certificate::from_pem).unwrap_or_default();
         match response.succeeded() {
             // The copy cannot reach the service behind a lease, so it keeps trying to revoke it.
-            true if response.body["data"]["ttl"].as_i64().is_some_and(|ttl| ttl <= 0)
-                && self.request.body["lease_id"].is_string() =>
-            {
-                Outcome::Ended(ResponseSeen { status: response.status, error: "no TTL is left".to_owned() })
-            }
+            true if is_lease && data["ttl"].as_i64().is_some_and(|ttl| ttl <= 0) => ended("no TTL is left"),
+            true if issued.iter().any(|it| it.not_after < it.not_before) => ended("an expired certificate"),
             true => Outcome::Works,
             false if self.refusals.iter().any(|text| error.contains(text)) => Outcome::Ended(response.seen()),
             false => Outcome::Other(format!("{} {error}", response.status)),
