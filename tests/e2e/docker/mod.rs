@@ -2,6 +2,7 @@
 //! behind. The tests are skipped if no engine answers or there is no server.
 
 mod cleaning;
+mod clock;
 mod cycles;
 pub mod engine;
 mod fixture;
@@ -66,5 +67,9 @@ pub fn run_all(group: &mut Group) {
     let trials = trials.chain(root.into_iter().map(|test| trial(strain::root, test)));
     let trials = trials.chain(x86_64.into_iter().map(|test| trial(image::x86_64, test)));
     let trials = trials.chain(own_engine.into_iter().map(|test| trial(own_engine::engine_program, test)));
+    let trials = trials.chain([trial(
+        clock::supported,
+        ("clock::stays_wrong_across_a_restart", clock::stays_wrong_across_a_restart),
+    )]);
     group.run(group.only_weekly(trials.collect(), &WEEKLY));
 }

@@ -23,7 +23,7 @@ pub fn root() -> Result<(), Unmet> {
 }
 
 /// One node with its audit files on a separate disk and its data on this machine's disk.
-async fn one_node_of(binary: &ServerBinary, private: &Path) -> (DockerCluster, String) {
+pub async fn one_node_of(binary: &ServerBinary, private: &Path) -> (DockerCluster, String) {
     let owner = owner(private.to_owned());
     let image = image(binary).await;
     let options = DockerOptions {

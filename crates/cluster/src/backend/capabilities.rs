@@ -5,7 +5,6 @@ use super::Ability::{self, *};
 
 const NO_PODS: &str = "only Kubernetes evicts pods";
 const ONE_HOST: &str = "the nodes are on this machine";
-const ONE_CLOCK: &str = "processes and containers share this machine's clock";
 
 /// Whether a backend has an ability, independent of this machine and of any attach file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,12 +36,11 @@ pub fn of_process(ability: Ability) -> Capability {
         FillDisk => Capability::AsRoot,
         SlowDisk | LimitCpu | LimitMemory => Capability::No("only a container can have its own limit"),
         Disconnect => Capability::No("child processes share this machine's network"),
-        ShiftClock => Capability::No(ONE_CLOCK),
         Evict | Drain => Capability::No(NO_PODS),
         LoseHost => Capability::No(ONE_HOST),
         Kill | Stop | Pause | Start | Unseal | Operate | Isolate | CutPeers | CutClients | SlowPeers
         | RotateAudit | StopDatabase | Replace | DisturbKms | ReplaceKeys | Wipe | DisturbCollector
-        | Certify => Capability::Yes,
+        | Certify | ShiftClock => Capability::Yes,
     }
 }
 
@@ -50,12 +48,11 @@ pub fn of_process(ability: Ability) -> Capability {
 pub fn of_docker(ability: Ability) -> Capability {
     match ability {
         FillDisk | SlowDisk => Capability::AsRoot,
-        ShiftClock => Capability::No(ONE_CLOCK),
         Evict | Drain => Capability::No(NO_PODS),
         LoseHost => Capability::No(ONE_HOST),
         Kill | Stop | Pause | Start | Unseal | Operate | Isolate | CutPeers | CutClients | SlowPeers
         | RotateAudit | StopDatabase | Replace | DisturbKms | ReplaceKeys | Wipe | DisturbCollector
-        | Certify | LosePackets | LimitCpu | LimitMemory | Disconnect => Capability::Yes,
+        | Certify | ShiftClock | LosePackets | LimitCpu | LimitMemory | Disconnect => Capability::Yes,
     }
 }
 

@@ -1,8 +1,8 @@
 //! The last known state of each node. Observers write it; the routing of the load and the choice of fault targets
 //! read it.
 
-use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, AtomicUsize, Ordering};
-use std::time::Instant;
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, AtomicU64, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use tokio::sync::futures::Notified;
 use vaultquake_model::{NodeId, Role};
@@ -24,6 +24,8 @@ pub struct ClusterView {
     is_patient: AtomicBool,
     has_quota: AtomicBool,
     is_long_run: AtomicBool,
+    /// The lowest and the highest offset that a clock has had.
+    clock_offsets_s: [AtomicI64; 2],
 }
 
 /// Whatever happens to a node is over or noticed again within this time.
@@ -65,8 +67,22 @@ impl ClusterView {
             is_patient: AtomicBool::new(false),
             has_quota: AtomicBool::new(false),
             is_long_run: AtomicBool::new(false),
+            clock_offsets_s: Default::default(),
             ids,
         }
+    }
+
+    #[doc(hidden)]
+    pub fn note_clock_offset(&self, by_s: i64) {
+        self.clock_offsets_s[0].fetch_min(by_s, Ordering::Relaxed);
+        self.clock_offsets_s[1].fetch_max(by_s, Ordering::Relaxed);
+    }
+
+    /// How far the clocks of the run so far can delay the end of a credential.
+    #[doc(hidden)]
+    pub fn clock_spread(&self) -> Duration {
+        let [lowest_s, highest_s] = self.clock_offsets_s.each_ref().map(|by_s| by_s.load(Ordering::Relaxed));
+        Duration::from_secs(highest_s.abs_diff(lowest_s))
     }
 
     pub fn ids(&self) -> &[NodeId] {

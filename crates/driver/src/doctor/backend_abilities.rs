@@ -1,6 +1,6 @@
 //! What each backend can do on this machine: one row for each ability.
 
-use super::diagnose::{DOCKER, PAUSING};
+use super::diagnose::{CONTAINER_CLOCK, DOCKER, PAUSING, PROCESS_CLOCK};
 use super::{Diagnosis, State};
 use vaultquake_cluster::backend::{Ability, Capability, capabilities};
 
@@ -17,16 +17,20 @@ pub struct AbilityRow {
 
 /// One row for each ability, in the order of [`Ability::ALL`].
 pub fn ability_table(diagnoses: &[Diagnosis]) -> Vec<AbilityRow> {
-    let cannot_pause = diagnoses.iter().any(|seen| seen.name == PAUSING && seen.state != State::Works);
+    let lacks = |name| diagnoses.iter().any(|seen| seen.name == name && seen.state != State::Works);
     let has_docker = diagnoses.iter().any(|seen| seen.name == DOCKER && seen.state == State::Works);
     let row = |ability| AbilityRow {
         ability,
         process: match ability {
-            Ability::Pause if cannot_pause => None,
+            Ability::Pause if lacks(PAUSING) => None,
+            Ability::ShiftClock if lacks(PROCESS_CLOCK) => None,
             _ => Some(capabilities::of_process(ability)),
         },
         attach: capabilities::of_attach(ability),
-        docker: has_docker.then(|| capabilities::of_docker(ability)),
+        docker: match ability {
+            Ability::ShiftClock if lacks(CONTAINER_CLOCK) => None,
+            _ => has_docker.then(|| capabilities::of_docker(ability)),
+        },
     };
     Ability::ALL.into_iter().map(row).collect()
 }

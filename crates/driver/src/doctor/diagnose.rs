@@ -15,6 +15,10 @@ pub(super) const DOCKER: &str = "backend docker";
 /// Only the fault `pause` needs this.
 pub(super) const PAUSING: &str = "pausing a process";
 
+/// Only the fault `clock` needs these.
+pub(super) const PROCESS_CLOCK: &str = "clock of a process";
+pub(super) const CONTAINER_CLOCK: &str = "clock of a container";
+
 /// Room for one run with its logs and Raft data. A short run needs far less.
 const REPORTS_MIB: u64 = 500;
 
@@ -223,6 +227,17 @@ pub(super) fn consul(found: vaultquake_model::error::Result<std::path::PathBuf>)
     match found {
         Ok(at) => works(NAME, format!("at {}, as the storage of HashiCorp Vault", at.display())),
         Err(way_out) => missing(NAME, "none; scenarios with this storage are skipped", way_out.to_string()),
+    }
+}
+
+pub(super) fn clock(name: &'static str, unsupported: Option<String>) -> Diagnosis {
+    match unsupported {
+        None => works(name, "it can be shifted without touching the clock of this machine"),
+        Some(why) => missing(
+            name,
+            why,
+            "run on the x86-64 machine that has the nodes, as a user who may use ptrace; without it the fault `clock` is not available",
+        ),
     }
 }
 

@@ -13,6 +13,8 @@ pub use probe::{Probes, probe};
 pub use render::render;
 
 use std::path::Path;
+use vaultquake_cluster::backend::docker;
+use vaultquake_cluster::machine::process_clock;
 use vaultquake_cluster::server::ProvisionOptions;
 
 /// Examines this machine. Takes about a second and changes nothing. `reports` is the folder for run folders.
@@ -20,6 +22,11 @@ pub fn examine(options: &ProvisionOptions, reports: &Path) -> Vec<Diagnosis> {
     let mut all = diagnose(&probe(options, reports));
     let place = all.iter().position(|seen| seen.name == "PostgreSQL").map_or(0, |index| index + 1);
     all.insert(place, diagnose::consul(vaultquake_cluster::services::find_consul()));
+    let place = all.iter().position(|seen| seen.name == diagnose::PAUSING).map_or(0, |index| index + 1);
+    if all.iter().any(|seen| seen.name == diagnose::DOCKER && seen.state == State::Works) {
+        all.insert(place, diagnose::clock(diagnose::CONTAINER_CLOCK, docker::clock_unsupported()));
+    }
+    all.insert(place, diagnose::clock(diagnose::PROCESS_CLOCK, process_clock::unsupported()));
     all
 }
 

@@ -102,10 +102,10 @@ mod tests {
         wipe a node's storage             yes      with --delete-volumes     yes
         disturb the audit collector       yes      no 9)                     yes
         replace a node's certificate      yes      no 10)                    yes
-        shift a node's clock              no 11)   with hook shift-clock     no 11)
-        evict a node's pod                no 12)   with hook evict           no 12)
-        drain a node's host               no 12)   with hook drain           no 12)
-        end a node's host                 no 13)   with hook lose-host       no 13)
+        shift a node's clock              yes      with hook shift-clock     yes
+        evict a node's pod                no 11)   with hook evict           no 11)
+        drain a node's host               no 11)   with hook drain           no 11)
+        end a node's host                 no 12)   with hook lose-host       no 12)
         1) a hook can only cut a whole node off from all others
         2) a TCP proxy cannot lose packets
         3) there is no hook for it
@@ -116,9 +116,8 @@ mod tests {
         8) the keys of an attached cluster are never replaced
         9) the audit devices of an attached cluster cannot be changed
         10) the certificates of an attached cluster are never replaced
-        11) processes and containers share this machine's clock
-        12) only Kubernetes evicts pods
-        13) the nodes are on this machine
+        11) only Kubernetes evicts pods
+        12) the nodes are on this machine
         ");
     }
 }

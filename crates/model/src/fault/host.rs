@@ -1,4 +1,4 @@
-//! Faults of the host of a node. Only attached clusters have hosts of their own, and only pods are evicted.
+//! Faults of the host of a node. Every backend has clocks, but only attached clusters have hosts that can be taken away.
 
 use super::allowed_targets;
 use super::descriptor::{Descriptor, Effect, End};
@@ -6,7 +6,7 @@ use crate::Span;
 
 pub static CLOCK: Descriptor = Descriptor {
     name: "clock",
-    description: "Sets the clock of the node's host wrong (see `by`). Only on an attached cluster.",
+    description: "Sets the node's clock wrong (see `by`). Other faults may begin and end meanwhile.",
     example: "clock: follower",
     done: "with a wrong clock",
     targets: &allowed_targets::LIMITED,

@@ -1,10 +1,11 @@
-//! `clock`: the clock of a node's host runs ahead or behind. Only hosts that are not this machine have a clock of their own.
+//! `clock`: a node's wall clock runs ahead or behind. A hook sets the clock of an attached host. A process or a container gets
+//! a clock of its own. Either way, the evidence is the time that the node itself reports.
 
 use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError};
 use std::time::Duration;
-use vaultquake_cluster::backend::{Ability, Hosts};
-use vaultquake_model::{NodeId, Span};
+use vaultquake_cluster::backend::{Ability, shows_clock};
+use vaultquake_model::{NodeId, ResourceFault, Span};
 
 pub struct Clock {
     /// Negative if the clock is set back.
@@ -14,6 +15,7 @@ pub struct Clock {
 
 /// The heal may come late. Only then may a host set its clock right by itself.
 const SPARE: Duration = Duration::from_secs(90);
+const SHOWN_WITHIN: Duration = Duration::from_secs(10);
 
 impl NodeFault for Clock {
     fn needs(&self) -> &'static [Ability] {
@@ -21,19 +23,44 @@ impl NodeFault for Clock {
     }
 
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
-        let took = hosts(context)?.shift_clock(node, self.by_s, self.heal_after.0 + SPARE).await?;
+        let by_s = self.by_s;
+        context.view.note_clock_offset(by_s);
+        let took = match context.cluster.hosts() {
+            Some(hosts) => hosts.shift_clock(node, by_s, self.heal_after.0 + SPARE).await?,
+            None => {
+                let mut took = context.cluster.strain(node, &ResourceFault::Clock { by_s }).await?;
+                took.evidence = reported(context, node, by_s, SHOWN_WITHIN).await?;
+                took
+            }
+        };
         Ok(Applied { at_ms: context.journal.ms_of(took.at), evidence: took.evidence })
     }
 
+    /// From this moment on, the judge relies on the offset of every node.
+    fn counts_from(&self, moments_ms: &[f64]) -> f64 {
+        moments_ms.iter().copied().fold(f64::MIN, f64::max)
+    }
+
     async fn heal(&self, context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {
-        let took = hosts(context)?.heal_clock(node, self.by_s).await?;
-        Ok(format!("{}; {}", took.evidence, context.serves_again(node).await?))
+        let evidence = match context.cluster.hosts() {
+            Some(hosts) => hosts.heal_clock(node, self.by_s).await?.evidence,
+            None => {
+                context.cluster.relieve(node, &ResourceFault::Clock { by_s: self.by_s }).await?;
+                reported(context, node, 0, context.back_within).await?
+            }
+        };
+        Ok(format!("{evidence}; {}", context.serves_again(node).await?))
     }
 }
 
-fn hosts(context: &FaultContext) -> Result<&dyn Hosts, FaultError> {
-    let none = || FaultError::NotApplicable("the nodes share this machine's clock".to_owned());
-    context.cluster.hosts().ok_or_else(none)
+async fn reported(
+    context: &FaultContext,
+    node: &NodeId,
+    by_s: i64,
+    within: Duration,
+) -> Result<String, FaultError> {
+    let node = &context.cluster.nodes()[context.index(node)?];
+    Ok(format!("sys/health shows that {}", shows_clock(node, by_s, within).await?))
 }
 
 #[cfg(test)]
@@ -43,11 +70,13 @@ mod tests {
     use vaultquake_client::testing::Scripted;
 
     #[tokio::test]
-    async fn nodes_on_this_machine_have_no_clock_of_their_own() {
-        let node = Scripted::start(|_, _| None).await;
+    async fn a_node_that_reports_the_right_time_is_no_evidence_of_a_shift() {
+        let health = || serde_json::json!({ "server_time_utc": jiff::Timestamp::now().as_second() });
+        let node = Scripted::start(move |_, _| Some((200, health()))).await;
         let (context, _folder) = context(&[&node], None);
-        let clock = Clock { by_s: 300, heal_after: Span::from_secs(9) };
-        let refused = clock.inject(&context, &NodeId::new("n1")).await;
-        assert!(matches!(refused, Err(FaultError::NotApplicable(_))));
+        let n1 = NodeId::new("n1");
+        assert!(reported(&context, &n1, 0, SHOWN_WITHIN).await.is_ok());
+        let error = reported(&context, &n1, 300, Duration::from_secs(1)).await.unwrap_err().to_string();
+        assert!(error.contains("300 s ahead"), "{error}");
     }
 }

@@ -4,26 +4,21 @@
 //! A host may undo such a fault by itself after VQ_UNDO_AFTER_S. So it ends even if this machine is gone.
 
 use super::attached_cluster::AttachCluster;
-use super::disposable_check::health;
 use super::intent_log::OpenFault;
 use super::peer_contact::Contact;
-use crate::backend::{ClusterError, FaultEvidence, HostFault, Hosts, Node};
+use crate::backend::{ClusterError, FaultEvidence, HostFault, Hosts, shows_clock};
 use async_trait::async_trait;
 use std::time::{Duration, Instant};
-use vaultquake_client::wait_until;
 use vaultquake_model::error::Result;
 use vaultquake_model::{HookName, NodeId};
 
 const UNDO_AFTER: &str = "VQ_UNDO_AFTER_S";
 const SHIFT: &str = "VQ_SHIFT_S";
 
-/// Nodes report whole seconds, and the response takes time.
-const CLOCK_SLACK_S: f64 = 3.0;
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 const CLOCK_SEEN_WITHIN: Duration = Duration::from_secs(10);
 /// Time synchronisation may need a while.
 const CLOCK_RIGHT_WITHIN: Duration = Duration::from_secs(60);
-const LOOK_EVERY: Duration = Duration::from_millis(250);
 
 #[async_trait]
 impl Hosts for AttachCluster {
@@ -126,37 +121,6 @@ fn done(
         Ok(seen) => Ok(FaultEvidence { at, evidence: format!("{hook}; {seen}") }),
         Err(why) => Err(ClusterError::Failed(format!("{hook}, but {why}"))),
     }
-}
-
-/// Waits until the node's clock is `by_s` seconds ahead of this machine's.
-async fn shows_clock(node: &Node, by_s: i64, within: Duration) -> Result<String> {
-    let id = &node.id;
-    let what = format!("the clock of {id} is {}", ahead(by_s as f64));
-    let shown = wait_until(&what, within, LOOK_EVERY, || async {
-        let ahead_s = ahead_s(node).await.ok_or("it reports no time")?;
-        match (ahead_s - by_s as f64).abs() <= CLOCK_SLACK_S {
-            true => Ok(ahead_s),
-            false => Err(format!("it is {}", ahead(ahead_s))),
-        }
-    });
-    Ok(format!("the clock of {id} is {}", ahead(shown.await?)))
-}
-
-fn ahead(by_s: f64) -> String {
-    match by_s {
-        by_s if by_s.abs() <= CLOCK_SLACK_S => "right".to_owned(),
-        by_s if by_s > 0.0 => format!("{by_s:.0} s ahead"),
-        _ => format!("{:.0} s behind", -by_s),
-    }
-}
-
-/// How far the node's clock is ahead of this machine's, as its health check shows it.
-async fn ahead_s(node: &Node) -> Option<f64> {
-    let now_s = || jiff::Timestamp::now().as_millisecond() as f64 / 1e3;
-    let asked_s = now_s();
-    let server_s = health(node).await?["server_time_utc"].as_i64()?;
-    // The node cuts off the fraction of its second.
-    Some(server_s as f64 + 0.5 - f64::midpoint(asked_s, now_s()))
 }
 
 #[cfg(test)]

@@ -16,11 +16,13 @@
 //!   synchronous write takes in the same control group. A kernel with version 1 refuses a memory limit below
 //!   what it cannot reclaim. There the limit is lowered step by step until the node needs more than it has.
 
+mod clock;
 mod copy_log;
 mod describe_container;
 mod link_agents;
 mod nodes;
 mod resource_fault;
 
+pub use clock::clock_unsupported;
 pub use link_agents::LinkOptions;
 pub use nodes::{DockerCluster, DockerClusterError, DockerOptions, NodeContainer};

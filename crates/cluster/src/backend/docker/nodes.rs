@@ -1,5 +1,6 @@
 //! The cluster of containers: creates their network, starts and signals them, and collects evidence.
 
+use super::clock::{ContainerClock, clock_unsupported};
 use super::copy_log::LogCopy;
 use super::describe_container::{CONNECT_WITHIN, connecting, describe_state, visible_pid};
 use super::link_agents::{LinkOptions, NodeLinks};
@@ -82,6 +83,7 @@ pub(super) struct Slot {
     exit_expected: AtomicBool,
     /// The server's process id on this machine; `None` while it is down, or if it is not visible here.
     pub pid: Mutex<Option<u32>>,
+    pub clock: ContainerClock,
 }
 
 /// Where a node is, for code that enters its network namespace or its cgroup from outside.
@@ -213,6 +215,7 @@ impl DockerCluster {
                 plan,
                 exit_expected: AtomicBool::new(false),
                 pid: Mutex::new(None),
+                clock: ContainerClock::default(),
             });
         }
         self.nodes = prepared.nodes;
@@ -340,7 +343,10 @@ impl Cluster for DockerCluster {
     }
 
     fn lacks(&self, ability: Ability) -> Option<String> {
-        capabilities::of_docker(ability).lacks()
+        match ability {
+            Ability::ShiftClock => clock_unsupported(),
+            _ => capabilities::of_docker(ability).lacks(),
+        }
     }
 
     async fn signal(&self, id: &NodeId, signal: Signal) -> Result<FaultEvidence, ClusterError> {
@@ -438,6 +444,8 @@ impl Cluster for DockerCluster {
         let state = self.engine.inspect_container(name).await?;
         let pid = visible_pid(&state);
         *slot.pid.lock().unwrap() = pid;
+        // This may be too early, while the engine's own program still runs. So it is repeated below.
+        let _ = slot.clock.restore(pid).await;
         // The link agent comes first: until it has the map, the node accepts packets from every other node.
         let linked = match &self.links {
             Some(links) => Some(links.attend(id, name, pid, &self.made).await?),
@@ -461,6 +469,7 @@ impl Cluster for DockerCluster {
                 said: slot.folder.files().last_words(),
             });
         }
+        slot.clock.restore(pid).await?;
         let linked = linked.map(|at| at.saturating_duration_since(runs).as_millis());
         let linked = linked
             .map_or(String::new(), |ms| format!("; its links had the wanted state {ms} ms after it started"));

@@ -1,6 +1,8 @@
 //! Takes resources away from a container, and collects the evidence for it.
 
-use super::describe_container::{CONNECT_WITHIN, FOUND_AGAIN_WITHIN, connecting, describe_state};
+use super::describe_container::{
+    CONNECT_WITHIN, FOUND_AGAIN_WITHIN, connecting, describe_state, visible_pid,
+};
 use super::nodes::{DockerCluster, REACTS_WITHIN, Slot};
 use crate::backend::{ClusterError, FaultEvidence, Node};
 use crate::machine::DiskThrottle;
@@ -64,7 +66,11 @@ impl DockerCluster {
                     }
                 }
             }
-            ResourceFault::SlowAnswers { .. } | ResourceFault::Clock { .. } => {
+            ResourceFault::Clock { by_s } => {
+                slot.clock.set(visible_pid(&state), *by_s).await?;
+                return Ok(FaultEvidence { at: Instant::now(), evidence: strain.words() });
+            }
+            ResourceFault::SlowAnswers { .. } => {
                 return Err(not_for_nodes(strain));
             }
         };
@@ -109,7 +115,11 @@ impl DockerCluster {
                     connecting(node, FOUND_AGAIN_WITHIN).await
                 ))
             }
-            ResourceFault::SlowAnswers { .. } | ResourceFault::Clock { .. } => Err(not_for_nodes(strain)),
+            ResourceFault::Clock { .. } => {
+                slot.clock.set(visible_pid(&self.engine.inspect_container(name).await?), 0).await?;
+                Ok("its clock is set right".to_owned())
+            }
+            ResourceFault::SlowAnswers { .. } => Err(not_for_nodes(strain)),
         }
     }
 

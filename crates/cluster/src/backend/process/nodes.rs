@@ -285,6 +285,7 @@ impl Cluster for ProcessCluster {
                 lies_between(NodeLinks::disturbs_peers, "their peers")
             }
             Ability::CutClients => lies_between(NodeLinks::disturbs_clients, "their clients"),
+            Ability::ShiftClock => process_clock::unsupported(),
             _ => capabilities::of_process(ability).lacks(),
         }
     }
@@ -336,6 +337,9 @@ impl Cluster for ProcessCluster {
         slot.with_running(id, |_| Ok(()))?;
         match strain {
             ResourceFault::FullDisk(disk) => slot.folder.fill(*disk).await,
+            ResourceFault::Clock { by_s } => self
+                .set_clock(id, *by_s)
+                .map(|()| FaultEvidence { at: Instant::now(), evidence: strain.words() }),
             other => Err(cannot(id, other)),
         }
     }
@@ -343,6 +347,9 @@ impl Cluster for ProcessCluster {
     async fn relieve(&self, id: &NodeId, strain: &ResourceFault) -> Result<String, ClusterError> {
         match strain {
             ResourceFault::FullDisk(disk) => self.slot(id)?.1.folder.free(*disk).await,
+            ResourceFault::Clock { .. } => {
+                self.set_clock(id, 0).map(|()| "its clock is set right".to_owned())
+            }
             other => Err(cannot(id, other)),
         }
     }

@@ -14,6 +14,8 @@ use vaultquake_model::Event;
 /// must not become valid again.
 const DEAD_FOR: Duration = Duration::from_secs(2);
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+/// A wrong clock prolongs the watch by its offset, up to this time.
+const FOR_CLOCKS_MAX: Duration = Duration::from_secs(120);
 
 pub struct Watch<'a> {
     pub fault: &'a str,
@@ -23,7 +25,7 @@ pub struct Watch<'a> {
     pub every: Duration,
     /// The watch lasts at least this long.
     pub at_least: Duration,
-    /// The watch lasts at most this long, whatever the responses are.
+    /// The watch lasts at most this long on right clocks, whatever the responses are.
     pub at_most: Duration,
     pub control: Arc<WatchControl>,
 }
@@ -49,14 +51,14 @@ impl Watch<'_> {
             let client = Client::new(&node.endpoint)?;
             let (journal, question, node) = (context.journal.clone(), self.question.clone(), node.id.clone());
             let (fault, subject) = (self.fault.to_owned(), self.subject.to_owned());
-            let control = self.control.clone();
+            let (control, view) = (self.control.clone(), context.view.clone());
             let (every, at_least, at_most) = (self.every, self.at_least, self.at_most);
             context.background.lock().unwrap().spawn(async move {
                 let mut ticks = tokio::time::interval(every);
                 ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
                 let began = Instant::now();
                 let mut dead_since = None;
-                while began.elapsed() < at_most {
+                while began.elapsed() < at_most + view.clock_spread().min(FOR_CLOCKS_MAX) {
                     ticks.tick().await;
                     if control.over.load(Ordering::Relaxed) {
                         return;
