@@ -11,7 +11,7 @@ use vaultquake_model::{Failover, FailoverPhases, FaultKind, NodeId, Outage, Role
 const LOG_SLACK_MS: f64 = 5.0;
 
 pub(super) fn failovers(facts: &Facts, outages: &[Outage]) -> (Vec<Failover>, Vec<RouteRecovery>) {
-    let marks = marks(facts.run);
+    let marks = marks(facts);
     let (failovers, routes): (Vec<_>, Vec<_>) = facts
         .faults
         .par_iter()

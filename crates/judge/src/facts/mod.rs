@@ -12,6 +12,7 @@
 //!   are measured and are no violation: a standby may respond with the data that it has.
 
 mod alerts;
+mod clocks;
 pub mod confidence_interval;
 mod control_probe;
 mod cpu_contention;
@@ -56,6 +57,9 @@ mod voters;
 pub use crate::history::{KeyOp, Shape, Sizes, value_of};
 pub use alerts::AlertsSeen;
 pub(crate) use alerts::{Activation, RuleSeen};
+#[cfg(test)]
+pub(crate) use clocks::with_clock;
+pub(crate) use clocks::{Clocks, Skew};
 pub use control_probe::{CONTAMINATED_SHARE_MAX, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS};
 pub use deliveries::{Deliveries, deliveries};
 pub use faults::FaultFact;
@@ -109,6 +113,7 @@ pub struct Facts<'a> {
     pub faults: Vec<FaultFact>,
     /// One for each node, in the order of the cluster.
     pub roles: Vec<RoleTrack>,
+    pub(crate) clocks: Clocks,
     pub redundancy: Redundancy,
     /// The same without the voters that the scenario took down for good.
     pub(crate) settled: Redundancy,
@@ -157,6 +162,7 @@ impl<'a> Facts<'a> {
         let mut facts = Self {
             run,
             phases: phases::phases(run, end_ms),
+            clocks: Clocks::new(run, &faults, &roles),
             faults,
             leadership: Leadership::of_roles(&roles),
             roles,

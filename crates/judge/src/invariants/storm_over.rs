@@ -7,6 +7,8 @@ use vaultquake_model::{Event, Verdict, ViolationCode as Code};
 
 /// The server counts in whole seconds.
 const GRACE_MS: f64 = 2_000.0;
+/// Leases that are not meant to expire during a storm have at least this time to live.
+const LONG_TTL_MS: f64 = 30.0 * 60e3;
 
 pub fn has_data(facts: &Facts) -> bool {
     facts.events().any(|(_, event)| matches!(event, Event::StormMade { .. }))
@@ -52,7 +54,9 @@ fn of_logins(made: &Event, found: &mut Checked) -> String {
 }
 
 fn of_leases(facts: &Facts, storm: &Event, found: &mut Checked) -> String {
-    let Event::StormMade { fault, made, kept, due_ms, took_ms, .. } = storm else { return String::new() };
+    let Event::StormMade { fault, made, kept, began_ms, due_ms, took_ms, .. } = storm else {
+        return String::new();
+    };
     let of_this = |name: &String| name == fault;
     // A revocation without a response may have taken effect.
     let revoked_ms = facts.events().find_map(|(_, event)| match event {
@@ -68,24 +72,36 @@ fn of_leases(facts: &Facts, storm: &Event, found: &mut Checked) -> String {
         })
     };
     let over_ms = revoked_ms.or(*due_ms);
-    if let Some((event, sent_ms, inside, _)) = counts().find(|(_, sent_ms, inside, _)| {
+    let skew = |t_ms| facts.clocks.skew(began_ms - GRACE_MS..=began_ms + took_ms, None, t_ms + GRACE_MS);
+    let expired_by_clock = |sent_ms: f64, due_ms: Option<f64>| {
+        let early_ms = skew(sent_ms).early_ms;
+        early_ms > 0.0 && sent_ms + GRACE_MS + early_ms >= due_ms.unwrap_or(began_ms + LONG_TTL_MS)
+    };
+    let mut made_in = format!("{made} leases created in {}", seconds(*took_ms));
+    let first_early = counts().find(|(_, sent_ms, inside, _)| {
         *inside < u64::from(*made) && over_ms.is_none_or(|over_ms| sent_ms + GRACE_MS < over_ms)
-    }) {
+    });
+    if let Some((event, sent_ms, inside, _)) = first_early {
         let gone = u64::from(*made) - inside;
         let early =
             over_ms.map_or(String::new(), |ms| format!(" {} before they expired", seconds(ms - sent_ms)));
-        found.violations.push(violation(
-            Code::StormLeasesEndedEarly,
-            format!("{gone} of {made} leases were gone{early}"),
-            vec![line(event)],
-        ));
+        let summary = format!("{gone} of {made} leases were gone{early}");
+        match expired_by_clock(sent_ms, *due_ms) {
+            true => made_in += &format!("; {summary} (within the clock offset)"),
+            false => {
+                found.violations.push(violation(Code::StormLeasesEndedEarly, summary, vec![line(event)]))
+            }
+        }
     }
-    if let Some((event, _, _, outside)) = counts().find(|(.., outside)| *outside < u64::from(*kept)) {
+    if let Some((event, sent_ms, _, outside)) = counts().find(|(.., outside)| *outside < u64::from(*kept)) {
+        if expired_by_clock(sent_ms, None) {
+            found.coverage = Verdict::Inconclusive;
+            return format!("{made_in}; the other leases ended too, which a wrong clock can explain");
+        }
         let summary =
             format!("{} leases that are not part of the storm are gone", u64::from(*kept) - outside);
         found.violations.push(violation(Code::OtherLeasesEnded, summary, vec![line(event)]));
     }
-    let made_in = format!("{made} leases created in {}", seconds(*took_ms));
     let after = over_ms.and_then(|over_ms| counts().filter(|(_, sent_ms, ..)| *sent_ms >= over_ms).last());
     let (Some((event, sent_ms, inside, _)), Some(over_ms)) = (after, over_ms) else {
         found.coverage = Verdict::Inconclusive;
@@ -95,6 +111,10 @@ fn of_leases(facts: &Facts, storm: &Event, found: &mut Checked) -> String {
     if inside > 0 {
         let after = seconds(sent_ms - over_ms);
         let summary = format!("{inside} of {made} leases are still there {after} after {how}");
+        if revoked_ms.is_none() && sent_ms < over_ms + skew(sent_ms).late_ms {
+            found.coverage = Verdict::Inconclusive;
+            return format!("{made_in}; {summary}, which a wrong clock can explain");
+        }
         found.violations.push(violation(Code::StormLeasesRemain, summary, vec![line(event)]));
         return made_in;
     }
@@ -186,5 +206,20 @@ mod tests {
         assert_eq!(passed, Verdict::Pass);
         assert!(found.note.contains("99 % after 2.5 s, the last after 3.0 s"), "{}", found.note);
         assert_eq!(logins(998).0, Verdict::Fail);
+    }
+
+    #[test]
+    fn a_wrong_clock_explains_only_its_offset() {
+        let with = |by_s, left: u64| {
+            let count =
+                |sent_ms, inside| Event::StormCounted { fault: "f1".into(), sent_ms, inside, outside: 100 };
+            let run = steady_run()
+                .event(15e3, made(Some(40e3)))
+                .event(20e3, count(20e3, left))
+                .event(60e3, count(60e3, left));
+            verdict(check, &crate::facts::with_clock(run.build(), "n1", by_s, 16e3..=70e3)).0
+        };
+        assert_eq!([with(20, 0), with(10, 0)], [Verdict::Pass, Verdict::Fail]);
+        assert_eq!([with(-60, 1000), with(-10, 1000)], [Verdict::Inconclusive, Verdict::Fail]);
     }
 }

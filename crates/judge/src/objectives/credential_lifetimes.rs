@@ -28,7 +28,10 @@ pub fn certificate_ttl(facts: &Facts, bound: Bound) -> Judged {
     let issued = facts.read_operations(|kind| kind == Workload::PkiIssue).filter(|op| op.is_ok());
     let lives = issued.filter_map(|op| {
         let end_ms = ends_ms.get(op.subject.as_deref()?)? - began_ms;
-        let (shortest, longest) = (end_ms - op.done_ms(), end_ms - op.sent_ms());
+        // The promise is about the role, so the time counts on the issuer's clock.
+        let offsets_s = facts.clocks.offsets_s(None, op.sent_ms()..=op.done_ms());
+        let shortest = end_ms - op.done_ms() - *offsets_s.last()? as f64 * 1e3;
+        let longest = end_ms - op.sent_ms() - offsets_s[0] as f64 * 1e3;
         Some([shortest, longest + WHOLE_SECOND_MS].map(|ms| ms * unit))
     });
     let lives: Vec<[f64; 2]> = lives.collect();

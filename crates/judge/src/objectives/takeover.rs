@@ -9,7 +9,7 @@ use vaultquake_model::{Bound, Failover, Verdict};
 /// The slowest takeover counts.
 pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
-    let marks = marks(facts.run);
+    let marks = marks(facts);
     let of_failover = |failover: &Failover| {
         let figure = Takeover::measure(facts, &marks, failover).map(|takeover| takeover.judge(&bound, unit));
         let unknown = || Measurement::unknown("no server's log says that a node took over");

@@ -8,7 +8,8 @@
 //! a role is undecided: neither late nor in time.
 
 use super::database_roles::Watch;
-use crate::facts::{Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS, Facts, Spans};
+use crate::facts::{Clocks, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS, Facts, Spans};
+use std::ops::RangeInclusive;
 use vaultquake_model::{Operation, Role, Span, Workload};
 
 const GRACE_MS: f64 = 1_000.0;
@@ -20,6 +21,7 @@ const BUSY_MS_MAX: f64 = 10_000.0;
 
 pub(super) struct Grace<'f> {
     control: &'f [ControlWindow],
+    clocks: &'f Clocks,
     /// Start, end, and the time that the server has after the end. Sorted by time.
     disruptions: Vec<(f64, f64, f64)>,
     /// How long each acknowledged request that used the database took.
@@ -43,6 +45,7 @@ impl<'f> Grace<'f> {
         };
         Self {
             control: &facts.control,
+            clocks: &facts.clocks,
             without_leader_ms: length(&leaderless),
             without_database_ms: length(&watch.away),
             requests: requests(operations),
@@ -76,6 +79,19 @@ impl<'f> Grace<'f> {
         let busy = Contamination::of(self.control, end_ms, alive_ms, DEFAULT_CONTAMINATION_MS);
         let until_ms = self.until_ms(end_ms);
         until_ms + self.queue_ms(until_ms - GRACE_MS) + busy.bad_ms.min(BUSY_MS_MAX)
+    }
+
+    /// How far wrong clocks can delay an end at `end_ms`. A clock that goes wrong when the role is overdue does not count.
+    pub fn delay_by_clock_ms(&self, stamped_ms: RangeInclusive<f64>, end_ms: f64) -> f64 {
+        let mut delay_ms = 0.0;
+        loop {
+            let late_ms =
+                self.clocks.skew(stamped_ms.clone(), None, self.until_ms(end_ms + delay_ms)).late_ms;
+            if late_ms <= delay_ms {
+                return delay_ms;
+            }
+            delay_ms = late_ms;
+        }
     }
 
     pub fn is_undisturbed(&self, end_ms: f64) -> bool {

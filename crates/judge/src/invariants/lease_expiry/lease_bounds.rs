@@ -2,6 +2,7 @@
 
 use super::line;
 use foldhash::HashMap;
+use std::ops::RangeInclusive;
 use vaultquake_model::{Operation, Outcome, Workload};
 
 /// An acknowledged lease of database credentials.
@@ -43,8 +44,20 @@ impl Lease<'_> {
         self.earliest_ms.min(self.may_end_ms)
     }
 
-    /// The same, but based only on responses that arrived before `op` was sent, and without `op` itself.
-    pub fn certain_until_as_of_ms(&self, op: &Operation) -> f64 {
+    /// The same if wrong clocks take `early_ms` from its time to live.
+    pub fn certain_with_skew_ms(&self, early_ms: f64) -> f64 {
+        (self.earliest_ms - early_ms).min(self.may_end_ms)
+    }
+
+    /// From its creation to the last renewal that was sent by `t_ms`.
+    pub fn stamped_ms(&self, t_ms: f64) -> RangeInclusive<f64> {
+        let renewals =
+            self.touched.iter().filter(|op| op.op == Workload::DatabaseRenew && op.sent_ms() <= t_ms);
+        self.given.sent_ms()..=renewals.map(|op| op.done_ms()).fold(self.given_ms, f64::max)
+    }
+
+    /// Like `certain_with_skew_ms`, but based only on responses that arrived before `op` was sent, and without `op` itself.
+    pub fn certain_until_as_of_ms(&self, op: &Operation, early_ms: f64) -> f64 {
         let before = |other: &&&Operation| other.id != op.id && other.done_ms() <= op.sent_ms();
         let renewals = self.touched.iter().filter(before).filter(|other| renews(other));
         let earliest_ms = renewals
@@ -52,7 +65,7 @@ impl Lease<'_> {
             .fold(self.given.sent_ms() + self.ttl_ms, f64::max);
         let ends =
             self.touched.iter().filter(|other| other.id != op.id && other.op != Workload::DatabaseRenew);
-        ends.map(|other| other.sent_ms()).fold(earliest_ms, f64::min)
+        ends.map(|other| other.sent_ms()).fold(earliest_ms - early_ms, f64::min)
     }
 
     /// The previous end of the lease, if a renewal was under way at that moment and was granted.
@@ -70,9 +83,9 @@ impl Lease<'_> {
         })
     }
 
-    /// The moment by which the role should be gone.
-    pub fn must_end_ms(&self) -> f64 {
-        self.revoked_ms.map_or(self.latest_ms, |revoked_ms| revoked_ms.min(self.latest_ms))
+    /// The moment by which the role should be gone, if wrong clocks add `late_ms` to its time to live.
+    pub fn must_end_ms(&self, late_ms: f64) -> f64 {
+        (self.latest_ms + late_ms).min(self.revoked_ms.unwrap_or(f64::INFINITY))
     }
 
     pub fn how_it_ended(&self) -> EndReason {

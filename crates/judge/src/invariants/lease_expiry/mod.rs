@@ -10,6 +10,8 @@
 //! request without a clear response may have created, extended or ended a lease, now or later: it excuses the
 //! server and proves nothing.
 //!
+//! Wrong clocks move both limits of a time to live by their difference (`facts::clocks`), and the note counts what they moved.
+//!
 //! User names contain a mark of the run, so the roles of others are never counted.
 
 mod database_roles;
@@ -19,7 +21,7 @@ mod lease_bounds;
 mod tests;
 
 use super::{Checked, line, sentences, violation};
-use crate::facts::Facts;
+use crate::facts::{Facts, seconds};
 use database_roles::{Track, Watch};
 use grace::Grace;
 use lease_bounds::{EndReason, Lease, leases};
@@ -55,6 +57,40 @@ struct Tally {
     late_after_disruption_ms: f64,
     /// Late, but perhaps only because the machine was busy or the database slow.
     undecided: usize,
+    by_clock: ByClock,
+}
+
+/// What wrong clocks explain, each with the time by which it missed the end of its lease.
+#[derive(Default)]
+struct ByClock {
+    removed_early_ms: Vec<f64>,
+    removed_late_ms: Vec<f64>,
+    requests_rejected_ms: Vec<f64>,
+    logins_rejected_ms: Vec<f64>,
+    /// Overdue on a right clock, and still there at the end of the run.
+    remaining: usize,
+}
+
+impl ByClock {
+    fn add_late(&mut self, track: &Track, late_ms: f64) {
+        match track.gone {
+            Some(_) => self.removed_late_ms.push(late_ms),
+            None => self.remaining += 1,
+        }
+    }
+
+    fn note(&self) -> String {
+        let kinds = [
+            (&self.removed_early_ms, "database users were removed", "early"),
+            (&self.removed_late_ms, "database users were removed", "late"),
+            (&self.requests_rejected_ms, "renewals or revocations were rejected", "early"),
+            (&self.logins_rejected_ms, "credentials were rejected by the database", "early"),
+        ];
+        sentences(kinds.into_iter().filter_map(|(times_ms, what, when)| {
+            let most = seconds(times_ms.iter().copied().reduce(f64::max)?);
+            Some(format!("{} {what} up to {most} {when} (within the clock offset)", times_ms.len()))
+        }))
+    }
 }
 
 pub fn check(facts: &Facts) -> Checked {
@@ -67,11 +103,11 @@ pub fn check(facts: &Facts) -> Checked {
     let mut tally = Tally::default();
     let mut violations = Vec::new();
     for lease in &leases {
-        violations.extend(check_lease(lease, &watch, &grace, &mut tally));
+        violations.extend(check_lease(facts, lease, &watch, &grace, &mut tally));
     }
-    violations.extend(check_refusals(facts, &operations, &by_subject, &watch));
-    violations.extend(check_credentials(facts, &by_subject));
-    let (orphans, orphan_note) = check_orphans(&operations, &leases, &watch, &grace);
+    violations.extend(check_refusals(facts, &operations, &by_subject, &watch, &mut tally.by_clock));
+    violations.extend(check_credentials(facts, &by_subject, &mut tally.by_clock));
+    let (orphans, orphan_note) = check_orphans(&operations, &leases, &watch, &grace, &mut tally.by_clock);
     violations.extend(orphans);
 
     let ended = tally.ran_out + tally.revoked + tally.ended_somehow;
@@ -82,6 +118,10 @@ pub fn check(facts: &Facts) -> Checked {
             "{late} database users were removed late, but a busy machine or slow database requests can explain the \
              delay"
         ));
+    }
+    if tally.by_clock.remaining > 0 {
+        let remaining = tally.by_clock.remaining;
+        missing.push(format!("{remaining} database users outlived their lease and the run, which a wrong clock can explain; a `recovery.hold` as long as the offset decides it"));
     }
     if !watch.was_reached {
         missing.push("the database was never reached".to_owned());
@@ -95,6 +135,7 @@ pub fn check(facts: &Facts) -> Checked {
     let note = sentences(missing.into_iter().chain([
         documented(facts),
         note(facts, &operations, &leases, &tally),
+        tally.by_clock.note(),
         grace.note(),
         orphan_note,
     ]));
@@ -115,10 +156,18 @@ fn removed_early(lease: &Lease, gone_ms: f64, entry: &Entry) -> Option<Violation
 }
 
 /// Compares one lease with what the database showed of its role.
-fn check_lease(lease: &Lease, watch: &Watch, grace: &Grace, tally: &mut Tally) -> Vec<Violation> {
+fn check_lease(
+    facts: &Facts,
+    lease: &Lease,
+    watch: &Watch,
+    grace: &Grace,
+    tally: &mut Tally,
+) -> Vec<Violation> {
     let mut violations = Vec::new();
+    let certain_ms =
+        |t_ms| lease.certain_with_skew_ms(facts.clocks.skew(lease.stamped_ms(t_ms), None, t_ms).early_ms);
     let Some(track) = watch.tracks.get(lease.user) else {
-        let could_be_seen_ms = lease.certain_until_ms() - lease.given_ms;
+        let could_be_seen_ms = certain_ms(lease.given_ms + SEEN_WITHIN_MS) - lease.given_ms;
         let looked = watch.reachable_within(lease.given_ms, lease.certain_until_ms());
         match could_be_seen_ms >= SEEN_WITHIN_MS && looked {
             true => violations.push(violation(
@@ -130,14 +179,24 @@ fn check_lease(lease: &Lease, watch: &Watch, grace: &Grace, tally: &mut Tally) -
         }
         return violations;
     };
-    violations.extend(track.gone.as_ref().and_then(|gone| removed_early(lease, gone.t_ms, gone.entry)));
+    if let Some(gone) = &track.gone
+        && let Some(early) = removed_early(lease, gone.t_ms, gone.entry)
+    {
+        match gone.t_ms < certain_ms(gone.t_ms) - EARLY_MARGIN_MS {
+            true => violations.push(early),
+            false => tally.by_clock.removed_early_ms.push(lease.certain_until_ms() - gone.t_ms),
+        }
+    }
     let Some(alive_ms) = watch.last_alive_ms(track) else {
         tally.unseen += 1;
         return violations;
     };
-    let end_ms = lease.must_end_ms();
+    let end_ms = lease.must_end_ms(0.0);
+    let delayed_ms = lease.must_end_ms(grace.delay_by_clock_ms(lease.stamped_ms(alive_ms), end_ms));
     let is_late = alive_ms > grace.until_ms(end_ms);
-    if is_late && alive_ms <= grace.until_in_doubt_ms(end_ms, alive_ms) {
+    if is_late && alive_ms <= grace.until_ms(delayed_ms) {
+        tally.by_clock.add_late(track, alive_ms - end_ms);
+    } else if is_late && alive_ms <= grace.until_in_doubt_ms(delayed_ms, alive_ms) {
         tally.undecided += 1;
     } else if is_late {
         let over_ms = alive_ms - end_ms;
@@ -175,6 +234,7 @@ fn check_refusals(
     operations: &[&Operation],
     leases: &BySubject,
     watch: &Watch,
+    by_clock: &mut ByClock,
 ) -> Vec<Violation> {
     let mut violations = Vec::new();
     for &op in operations.iter().filter(|op| is_refused(op)) {
@@ -194,11 +254,19 @@ fn check_refusals(
             continue;
         }
         let was_alive = match of_lease {
-            Some(lease) => done_ms < lease.certain_until_as_of_ms(op) - EARLY_MARGIN_MS,
+            Some(lease) => done_ms < lease.certain_until_as_of_ms(op, 0.0) - EARLY_MARGIN_MS,
             // A revocation by prefix must succeed even if no lease has this prefix.
             None => op.op == Workload::DatabaseRevokePrefix,
         };
         if was_alive && watch.reachable_within(sent_ms, done_ms) {
+            if let Some(lease) = of_lease {
+                let early_ms =
+                    facts.clocks.skew(lease.stamped_ms(done_ms), op.node.as_ref(), done_ms).early_ms;
+                if done_ms >= lease.certain_until_as_of_ms(op, early_ms) - EARLY_MARGIN_MS {
+                    by_clock.requests_rejected_ms.push(lease.certain_until_as_of_ms(op, 0.0) - done_ms);
+                    continue;
+                }
+            }
             let status = op.status.unwrap_or_default();
             violations.push(violation(
                 Code::LeaseRequestRejected,
@@ -217,13 +285,21 @@ fn is_refused(op: &Operation) -> bool {
 }
 
 /// Credentials that the database rejected although their lease was certainly alive.
-fn check_credentials(facts: &Facts, leases: &BySubject) -> Vec<Violation> {
+fn check_credentials(facts: &Facts, leases: &BySubject, by_clock: &mut ByClock) -> Vec<Violation> {
     let mut violations = Vec::new();
     for entry in &facts.run.journal {
         if let Event::CredentialsTried { subject, worked: Some(false), .. } = &entry.event
             && let Some(lease) = leases.get(subject.as_str())
             && entry.t_ms < lease.certain_until_ms() - EARLY_MARGIN_MS
         {
+            // The database compares the leader's `VALID UNTIL` with its own clock, which is right.
+            let stamped_ms = lease.stamped_ms(entry.t_ms);
+            let behind_ms = -facts.clocks.offsets_s(None, stamped_ms.clone())[0] as f64 * 1e3;
+            let early_ms = facts.clocks.skew(stamped_ms, None, entry.t_ms).early_ms.max(behind_ms);
+            if entry.t_ms >= lease.certain_with_skew_ms(early_ms) - EARLY_MARGIN_MS {
+                by_clock.logins_rejected_ms.push(lease.certain_until_ms() - entry.t_ms);
+                continue;
+            }
             let summary = format!("the database rejected the credentials of {subject} before they expired");
             violations.push(violation(Code::CredentialsRejected, summary, lease.evidence([line(entry)])));
         }
@@ -238,6 +314,7 @@ fn check_orphans(
     leases: &[Lease],
     watch: &Watch,
     grace: &Grace,
+    by_clock: &mut ByClock,
 ) -> (Vec<Violation>, String) {
     let known: BTreeSet<&str> = leases.iter().map(|lease| lease.user).collect();
     let mut orphans: Vec<(&str, &Track)> = watch
@@ -270,6 +347,11 @@ fn check_orphans(
         if let Some(alive_ms) = watch.last_alive_ms(track)
             && alive_ms > grace.until_in_doubt_ms(end_ms, alive_ms)
         {
+            let delay_ms = grace.delay_by_clock_ms(born_ms - SEEN_WITHIN_MS..=born_ms, end_ms);
+            if alive_ms <= grace.until_in_doubt_ms(end_ms + delay_ms, alive_ms) {
+                by_clock.add_late(track, alive_ms - end_ms);
+                continue;
+            }
             let over_ms = alive_ms - end_ms;
             let summary = format!(
                 "the database user {user}, whose credentials no client received, still existed {over_ms:.0} ms after \

@@ -333,3 +333,25 @@ fn inconclusive_without_the_databases_own_word_or_with_too_few_leases() {
     unended.journal.retain(|entry| !matches!(entry.event, Event::DatabaseRolesLeft { .. }));
     assert_eq!(found(&unended).0, Verdict::Inconclusive);
 }
+
+#[test]
+fn a_wrong_clock_moves_the_end_by_its_offset_and_no_more() {
+    // n1 leads. The first lease is issued at 2 s, and should end at 7 s.
+    for (node, by_s, from_ms, gone, expected, note) in [
+        ("n1", 3, 3e3, Some(4e3), Verdict::Pass, "1 database users were removed up to 3.0 s early"),
+        ("n1", -10, 3e3, Some(17.1e3), Verdict::Pass, "1 database users were removed up to 10.0 s late"),
+        ("n1", -300, 3e3, None, Verdict::Inconclusive, "outlived their lease and the run"),
+        ("n1", 2, 3e3, Some(4e3), Verdict::Fail, ""),
+        ("n1", -10, 3e3, Some(19e3), Verdict::Fail, ""),
+        ("n1", 300, 3e3, Some(17e3), Verdict::Fail, ""),
+        ("n2", -300, 3e3, Some(17e3), Verdict::Fail, ""),
+        // It was overdue before the clock went wrong.
+        ("n1", -300, 10e3, Some(17e3), Verdict::Fail, ""),
+    ] {
+        let mut fates = fates();
+        fates[0].gone = gone;
+        let (verdict, found) =
+            found(&crate::facts::with_clock(run(&fates, vec![], quiet()), node, by_s, from_ms..=20e3));
+        assert!(verdict == expected && found.note.contains(note), "{node} {by_s} {gone:?}: {found:#?}");
+    }
+}

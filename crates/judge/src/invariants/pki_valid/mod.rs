@@ -4,6 +4,8 @@
 //! unique, and names and lifetimes must be those that the role allows. At the end each node must serve a revocation
 //! list that the authority signed. The list must contain every acknowledged revocation, and none that nobody
 //! requested. A revocation with an unknown outcome may be on it or not.
+//!
+//! A certificate is judged by the clock of the leader that issued it. The note says what that means for clients.
 
 use super::{Checked, line, sentences, through, violation};
 use crate::facts::Facts;
@@ -68,6 +70,7 @@ pub fn check(facts: &Facts) -> Checked {
     let operations: Vec<_> =
         facts.read_operations(|kind| matches!(kind, Workload::PkiIssue | Workload::PkiRevoke)).collect();
     let mut issued: BTreeMap<&str, &Operation> = BTreeMap::new();
+    let mut shifted: BTreeMap<i64, Shifted> = BTreeMap::new();
     let (mut checked, mut unseen) = (0, 0);
     for op in operations.iter().filter(|op| op.op == Workload::PkiIssue && op.is_ok()) {
         let Some(serial) = op.subject.as_deref() else {
@@ -85,7 +88,18 @@ pub fn check(facts: &Facts) -> Checked {
             continue;
         };
         checked += 1;
-        for why in faults_of(facts, op, serial, der, authority, role) {
+        let offsets_s = facts.clocks.offsets_s(None, op.sent_ms()..=op.done_ms());
+        let judged = offsets_s.into_iter().map(|by_s| {
+            (by_s, faults_of(issued_s(facts, op).map(|at_s| at_s + by_s), serial, der, authority, role))
+        });
+        let (by_s, faults) = judged.min_by_key(|(_, faults)| faults.len()).unwrap_or_default();
+        if by_s != 0
+            && faults.is_empty()
+            && let Ok(certificate) = Certificate::parse(der)
+        {
+            shifted.entry(by_s).or_default().add(&certificate, issued_s(facts, op));
+        }
+        for why in faults {
             violations.push(violation(
                 Code::CertificateInvalid,
                 format!("certificate {serial} {why}"),
@@ -116,15 +130,52 @@ pub fn check(facts: &Facts) -> Checked {
         when(!silent.is_empty(), format!("no list of revoked certificates from {}", silent.join(", "))),
         when(revoked == 0, "no revocation was acknowledged".into()),
         format!("{checked} certificates, {revoked} revocations on {} nodes", found.lists.len()),
+        sentences(shifted.iter().map(|(by_s, shifted)| shifted.note(*by_s))),
     ]);
     let coverage = if is_enough { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked, coverage, note, violations }
 }
 
+/// The certificates that were issued with one wrong clock, as a client with the right time sees them.
+#[derive(Default)]
+struct Shifted {
+    issued: usize,
+    not_yet_valid: usize,
+    expired: usize,
+}
+
+impl Shifted {
+    fn add(&mut self, certificate: &Certificate, [sent_s, done_s]: [i64; 2]) {
+        self.issued += 1;
+        self.not_yet_valid += usize::from(certificate.not_before_s > done_s);
+        self.expired += usize::from(certificate.not_after_s < sent_s);
+    }
+
+    fn note(&self, by_s: i64) -> String {
+        let (ends, clock) = if by_s > 0 { ("late", "ahead") } else { ("early", "behind") };
+        let mut note = format!(
+            "{} certificates end {} s {ends}, because the leader's clock was {clock}",
+            self.issued,
+            by_s.abs()
+        );
+        for (count, state) in [(self.not_yet_valid, "were not yet valid"), (self.expired, "had expired")] {
+            if count > 0 {
+                note += &format!(", and {count} of them {state} when clients got them");
+            }
+        }
+        note
+    }
+}
+
+/// The first and the last second in which the certificate can have been issued, on a right clock.
+fn issued_s(facts: &Facts, op: &Operation) -> [i64; 2] {
+    let second_of = |us: u64| facts.run.info.started_at.as_second() + (us / 1_000_000) as i64;
+    [second_of(op.sent_us), second_of(op.done_us) + WHOLE_SECOND_S]
+}
+
 /// Everything that is wrong with a certificate. Each text continues a sentence that begins with the certificate.
 fn faults_of(
-    facts: &Facts,
-    op: &Operation,
+    [sent_s, done_s]: [i64; 2],
     serial: &str,
     der: &[u8],
     authority: &[u8],
@@ -138,8 +189,6 @@ fn faults_of(
     if certificate.serial != serial {
         wrong.push(format!("has the serial number {}", certificate.serial));
     }
-    let second_of = |us: u64| facts.run.info.started_at.as_second() + (us / 1_000_000) as i64;
-    let (sent_s, done_s) = (second_of(op.sent_us), second_of(op.done_us) + WHOLE_SECOND_S);
     if let Err(error) = Certificate::verify(der, authority, &role.domain, done_s.max(0) as u64) {
         wrong.push(format!("is not valid for {} when it is handed out: {error}", role.domain));
     }

@@ -235,3 +235,18 @@ fn inconclusive_when_something_was_not_seen() {
     assert_eq!(verdict(check, &none).0, Verdict::Inconclusive);
     assert!(!has_data(&Facts::of(&none)));
 }
+
+#[test]
+fn only_the_leaders_exact_offset_explains_a_certificate_from_the_future() {
+    let with = |node, by_s| {
+        let mut run = Run::new();
+        run.replace(19, &run.authority.issue(19, 301, &SOUND));
+        verdict(check, &crate::facts::with_clock(run.saved, node, by_s, 2_050.0..=4e3))
+    };
+    let (passed, found) = with("n1", 300);
+    assert_eq!(passed, Verdict::Pass, "{found:?}");
+    assert!(found.note.contains("end 300 s late") && found.note.contains("1 of them were not yet valid"));
+    for (node, by_s) in [("n2", 300), ("n1", 290), ("n1", 310), ("n1", -300)] {
+        assert_eq!(with(node, by_s).0, Verdict::Fail, "{node} {by_s}");
+    }
+}

@@ -2,9 +2,9 @@
 //! revocation.
 
 use super::{Acted, Found, Subject, names, was_down};
-use crate::facts::Facts;
+use crate::facts::{Facts, seconds};
 use crate::invariants::{Checked, line, violation};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{CredentialAction, EndRule, NodeId, Verdict, Violation, ViolationCode as Code};
 
 /// A token that works longer than this after its end is a violation. Below that, the note gives the delay.
@@ -36,11 +36,58 @@ struct Lifetime {
     gap: bool,
 }
 
+/// The longest time by which each node missed the end, within the difference between the clocks.
+#[derive(Default)]
+struct Moved<'a> {
+    early_ms: BTreeMap<&'a NodeId, f64>,
+    late_ms: BTreeMap<&'a NodeId, f64>,
+    renewal_refused_ms: BTreeMap<&'a NodeId, f64>,
+}
+
+impl Moved<'_> {
+    fn notes(&self) -> impl Iterator<Item = String> {
+        let kinds = [
+            (&self.early_ms, "rejected", "early"),
+            (&self.renewal_refused_ms, "its renewal rejected", "early"),
+            (&self.late_ms, "accepted", "late"),
+        ];
+        kinds.into_iter().filter_map(|(by_node, what, when)| {
+            let (most, nodes) =
+                (seconds(by_node.values().copied().reduce(f64::max)?), names(by_node.keys().copied()));
+            Some(format!("{what} up to {most} {when} on {nodes} (within the clock offset)"))
+        })
+    }
+}
+
+fn keep_longest<'a>(by_node: &mut BTreeMap<&'a NodeId, f64>, node: &'a NodeId, ms: f64) {
+    let longest_ms = by_node.entry(node).or_default();
+    *longest_ms = longest_ms.max(ms);
+}
+
+/// Whether its time to live had run out on some clock, when a node rejected it `early_ms` too soon.
+fn expired_by_clock(facts: &Facts, subject: &Subject, node: &NodeId, seen_ms: f64, early_ms: f64) -> bool {
+    let left_ms = match subject.end {
+        EndRule::RevokedWith(_) => subject.minted.t_ms + subject.ttl_ms - seen_ms,
+        _ => early_ms,
+    };
+    let skew_ms = subject.skew(facts, node, seen_ms).early_ms;
+    skew_ms > 0.0 && left_ms <= skew_ms + DEAD_MARGIN_MS
+}
+
+/// For how long after its end a node may still accept it because of wrong clocks.
+fn delay_by_clock_ms(facts: &Facts, subject: &Subject, node: &NodeId, seen_ms: f64) -> f64 {
+    match subject.end {
+        EndRule::RevokedWith(_) => 0.0,
+        _ => subject.skew(facts, node, seen_ms).late_ms,
+    }
+}
+
 pub fn check(facts: &Facts, subject: &Subject) -> Found {
-    let lifetime = Lifetime::from_subject(subject);
-    let (mut violations, late_ms) = sightings(facts, subject, &lifetime);
+    let mut lifetime = Lifetime::from_subject(subject);
+    let mut moved = Moved::default();
+    let (mut violations, late_ms) = sightings(facts, subject, &lifetime, &mut moved);
     let ends_ms = lifetime.dead_from_ms;
-    violations.extend(renewals(facts, subject, &lifetime));
+    violations.extend(renewals(facts, subject, &lifetime, &mut moved));
     let unrevoked = unrevoked(facts, subject);
     let was_ignored = unrevoked.is_some();
     violations.extend(unrevoked);
@@ -57,8 +104,12 @@ pub fn check(facts: &Facts, subject: &Subject) -> Found {
         EndRule::RevokedWith(_) | EndRule::Survives(_) => format!("{}: ", subject.name),
         _ => format!("{}, ", subject.tested()),
     };
+    // A token that has expired shows nothing about a revocation.
+    lifetime.gap |=
+        !moved.early_ms.is_empty() && matches!(subject.end, EndRule::RevokedWith(_) | EndRule::Survives(_));
     let mut story = lifetime.story;
-    if late_ms > 0.0 {
+    story.extend(moved.notes());
+    if late_ms > 0.0 && (moved.late_ms.is_empty() || late_ms >= ALIVE_GRACE_MS) {
         story.push(format!("accepted up to {late_ms:.0} ms after it ended"));
     }
     if !unseen.is_empty() {
@@ -166,7 +217,12 @@ impl Lifetime {
 }
 
 /// Nodes that rejected it too early or accepted it too late, and for how long after its end it was accepted.
-fn sightings(facts: &Facts, subject: &Subject, lifetime: &Lifetime) -> (Vec<Violation>, f64) {
+fn sightings<'a>(
+    facts: &Facts,
+    subject: &Subject<'a>,
+    lifetime: &Lifetime,
+    moved: &mut Moved<'a>,
+) -> (Vec<Violation>, f64) {
     let mut violations: Vec<Violation> = Vec::new();
     let mut late_ms: f64 = 0.0;
     let ends_ms = lifetime.dead_from_ms;
@@ -178,6 +234,10 @@ fn sightings(facts: &Facts, subject: &Subject, lifetime: &Lifetime) -> (Vec<Viol
                 if let Some(early_ms) =
                     lifetime.early_ms(facts, subject, node, sighting.sent_ms, sighting.entry.t_ms)
                 {
+                    if expired_by_clock(facts, subject, node, sighting.entry.t_ms, early_ms) {
+                        keep_longest(&mut moved.early_ms, node, early_ms);
+                        continue;
+                    }
                     violations.push(violation(
                         Code::RejectedBeforeExpiry,
                         format!("{name} was dead on {node} {early_ms:.0} ms before its time"),
@@ -188,6 +248,11 @@ fn sightings(facts: &Facts, subject: &Subject, lifetime: &Lifetime) -> (Vec<Viol
             Some(true) => {
                 let over_ms = ends_ms.map_or(f64::NEG_INFINITY, |end_ms| sighting.sent_ms - end_ms);
                 if over_ms >= ALIVE_GRACE_MS {
+                    if over_ms < ALIVE_GRACE_MS + delay_by_clock_ms(facts, subject, node, sighting.entry.t_ms)
+                    {
+                        keep_longest(&mut moved.late_ms, node, over_ms);
+                        continue;
+                    }
                     // The violation counts all the same, but a node that could not hear of the end is another case
                     // than one that did.
                     let was_away = was_down(facts, node, sighting.sent_ms - over_ms, sighting.sent_ms);
@@ -214,28 +279,37 @@ fn sightings(facts: &Facts, subject: &Subject, lifetime: &Lifetime) -> (Vec<Viol
 }
 
 /// Renewals that were refused too early or granted too late.
-fn renewals(facts: &Facts, subject: &Subject, lifetime: &Lifetime) -> Vec<Violation> {
-    let judge = |acted: &Acted| {
+fn renewals<'a>(
+    facts: &Facts,
+    subject: &Subject<'a>,
+    lifetime: &Lifetime,
+    moved: &mut Moved<'a>,
+) -> Vec<Violation> {
+    let judge = |acted: &Acted<'a>| {
         let (name, node) = (subject.name, acted.node);
         let found = match (acted.granted, subject.end) {
             (Some(true), EndRule::RenewedUntil { max_ttl_ms }) => {
                 let over_ms = acted.sent_ms - (subject.minted.t_ms + max_ttl_ms);
-                (over_ms >= ALIVE_GRACE_MS).then(|| {
-                    (
-                        Code::RenewedPastMaxTtl,
-                        format!("{name} was renewed through {node} {over_ms:.0} ms after its maximum TTL"),
-                    )
-                })
+                (over_ms >= ALIVE_GRACE_MS + delay_by_clock_ms(facts, subject, node, acted.entry.t_ms)).then(
+                    || {
+                        (
+                            Code::RenewedPastMaxTtl,
+                            format!(
+                                "{name} was renewed through {node} {over_ms:.0} ms after its maximum TTL"
+                            ),
+                        )
+                    },
+                )
             }
             (Some(false), _) => {
-                lifetime.early_ms(facts, subject, node, acted.sent_ms, acted.entry.t_ms).map(|early_ms| {
-                    (
-                        Code::RenewalRejected,
-                        format!(
-                            "{name} could not be renewed through {node} {early_ms:.0} ms before it expired"
-                        ),
-                    )
-                })
+                let early_ms = lifetime.early_ms(facts, subject, node, acted.sent_ms, acted.entry.t_ms)?;
+                if expired_by_clock(facts, subject, node, acted.entry.t_ms, early_ms) {
+                    keep_longest(&mut moved.renewal_refused_ms, node, early_ms);
+                    return None;
+                }
+                let summary =
+                    format!("{name} could not be renewed through {node} {early_ms:.0} ms before it expired");
+                Some((Code::RenewalRejected, summary))
             }
             _ => None,
         };
@@ -278,8 +352,17 @@ fn without_evidence<'f>(
     let evident = |node: &NodeId| {
         let of_node = || subject.sightings.iter().filter(move |sighting| sighting.node == node);
         let held = of_node().any(|s| s.alive == Some(true) && s.entry.t_ms < end_ms);
-        let dropped = of_node().any(|s| s.alive == Some(false) && s.sent_ms >= end_ms);
-        let kept = of_node().any(|s| s.alive == Some(true) && s.sent_ms >= end_ms + ALIVE_GRACE_MS);
+        // After a jump back, a token that was rejected can be valid again.
+        let revived = of_node()
+            .rfind(|s| s.alive == Some(true) && s.sent_ms >= end_ms + ALIVE_GRACE_MS)
+            .filter(|_| must_be_dead);
+        let dropped = of_node()
+            .any(|s| s.alive == Some(false) && s.sent_ms >= revived.map_or(end_ms, |last| last.sent_ms));
+        let kept = of_node().any(|s| {
+            s.alive == Some(true)
+                && s.sent_ms
+                    >= end_ms + ALIVE_GRACE_MS + delay_by_clock_ms(facts, subject, node, s.entry.t_ms)
+        });
         held && (dropped || must_be_dead && kept)
     };
     let nodes = facts.run.info.nodes.iter().map(|node| &node.id);

@@ -7,12 +7,14 @@
 //!
 //! Only granted requests move these limits. A request without a response moves neither. A node that was cut off since
 //! the last renewal may not know of it, but no node may accept an expired token.
+//!
+//! Wrong clocks move the end of a time to live by their difference (`facts::clocks`). They never delay a revocation.
 
 mod lifetime;
 mod uses;
 
 use super::{Checked, sentences};
-use crate::facts::Facts;
+use crate::facts::{Facts, Skew};
 use vaultquake_model::{Credential, CredentialAction, EndRule, Entry, Event, NodeId, Span, Verdict};
 
 struct Sighting<'a> {
@@ -34,6 +36,8 @@ struct Acted<'a> {
 /// One credential, with everything that was observed of it.
 struct Subject<'a> {
     minted: &'a Entry,
+    /// When its creation began.
+    requested_ms: f64,
     name: &'a str,
     credential: Credential,
     ttl_ms: f64,
@@ -77,7 +81,8 @@ pub fn check(facts: &Facts) -> Checked {
 
 impl<'a> Subject<'a> {
     fn from_entry(facts: &Facts<'a>, minted: &'a Entry) -> Option<Self> {
-        let Event::Minted { subject: name, credential, ttl_ms, documented_ttl_ms, end, .. } = &minted.event
+        let Event::Minted { fault, subject: name, credential, ttl_ms, documented_ttl_ms, end } =
+            &minted.event
         else {
             return None;
         };
@@ -101,6 +106,11 @@ impl<'a> Subject<'a> {
         });
         Some(Self {
             minted,
+            requested_ms: facts
+                .faults
+                .iter()
+                .find(|known| known.id == *fault)
+                .map_or(minted.t_ms, |known| known.requested_ms),
             name,
             credential: *credential,
             ttl_ms: *ttl_ms,
@@ -109,6 +119,15 @@ impl<'a> Subject<'a> {
             sightings: sightings.collect(),
             acts: acts.collect(),
         })
+    }
+
+    /// How far wrong clocks can have moved the end of its time to live, as `node` sees it at `seen_ms`.
+    fn skew(&self, facts: &Facts, node: &NodeId, seen_ms: f64) -> Skew {
+        let may_renew = |acted: &&Acted| {
+            acted.act == CredentialAction::Renew && acted.granted != Some(false) && acted.sent_ms <= seen_ms
+        };
+        let stamped_ms = self.acts.iter().rfind(may_renew).map_or(self.minted.t_ms, |acted| acted.entry.t_ms);
+        facts.clocks.skew(self.requested_ms..=stamped_ms, Some(node), seen_ms)
     }
 
     /// `f1-token: documented TTL 1h, tested with 5s`.

@@ -2,6 +2,7 @@
 //! inconclusive.
 
 use super::*;
+use crate::facts::with_clock;
 use crate::invariants::testing::verdict as judged;
 use vaultquake_model::FaultKind;
 use vaultquake_model::record::SavedRun;
@@ -290,4 +291,50 @@ fn a_node_that_was_cut_off_need_not_have_heard_of_a_renewal() {
             .applied(3_001.0, "f2")
             .healed(20e3, "f2");
     assert_eq!(verdict(&run.build()).0, Verdict::Pass);
+}
+
+#[test]
+fn a_wrong_clock_moves_the_end_by_its_offset_and_no_more() {
+    // n1 leads. The token is created at 2 s, and should end at 7 s.
+    for (node, by_s, during_ms, end_ms, expected, note) in [
+        ("n1", 3, 3e3..=11e3, 4e3, Verdict::Pass, "rejected up to 3.0 s early on n1, n2, n3"),
+        ("n1", -2, 3e3..=11e3, 9.1e3, Verdict::Pass, "accepted up to 2.0 s late"),
+        ("n1", 2, 1e3..=3e3, 9.1e3, Verdict::Pass, "accepted up to 2.0 s late"),
+        ("n1", -300, 3e3..=11e3, 99e3, Verdict::Inconclusive, "no clear evidence"),
+        // Beyond the offset.
+        ("n1", 1, 3e3..=11e3, 4e3, Verdict::Fail, ""),
+        ("n1", -1, 3e3..=11e3, 9.5e3, Verdict::Fail, ""),
+        // In the other direction.
+        ("n1", -300, 3e3..=11e3, 4e3, Verdict::Fail, ""),
+        ("n1", 300, 3e3..=11e3, 9e3, Verdict::Fail, ""),
+        // The same offset all its life, a shift that comes later, and that of a follower.
+        ("n1", 300, 1e3..=11e3, 4e3, Verdict::Fail, ""),
+        ("n1", 300, 5e3..=11e3, 4e3, Verdict::Fail, ""),
+        ("n2", 300, 3e3..=11e3, 4e3, Verdict::Fail, "early on n2 ("),
+    ] {
+        let (verdict, found) =
+            verdict(&with_clock(run(|_, t_ms| Some(t_ms < end_ms)), node, by_s, during_ms));
+        assert!(
+            verdict == expected && found.note.contains(note),
+            "{node} {by_s} {end_ms}: {verdict:?} {}",
+            found.note
+        );
+    }
+}
+
+#[test]
+fn no_clock_explains_a_revoked_token_that_works() {
+    let mut run = run(|_, t_ms| Some(t_ms < 6e3));
+    let subject = "vq-t1-token-1".to_owned();
+    for entry in &mut run.journal {
+        if let Event::Minted { end, .. } = &mut entry.event {
+            *end = EndRule::RevokedWith(subject.clone());
+        }
+    }
+    let (fault, act, granted) = ("f1".into(), CredentialAction::Revoke, Some(true));
+    let event =
+        Event::Acted { fault, subject, act, node: node("n1"), sent_ms: 4e3, granted, status: Some(204) };
+    run.journal.push(Entry { t_ms: 4.01e3, event });
+    let (_, found) = verdict(&with_clock(run, "n1", -300, 3e3..=11e3));
+    assert!(found.violations[0].summary.contains("after its revocation"));
 }

@@ -9,6 +9,9 @@ use crate::invariants::{Checked, line, violation};
 use std::collections::BTreeSet;
 use vaultquake_model::{Credential, NodeId, Verdict, ViolationCode as Code};
 
+/// A token with limited uses lives this much longer than the time in which it is used.
+const SPARE_LIFE_MS: f64 = 60_000.0;
+
 pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Found {
     let Subject { name, acts, .. } = subject;
     let what = match subject.credential {
@@ -17,6 +20,7 @@ pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Found {
     };
     let mut violations = Vec::new();
     let (mut granted, mut unclear, mut refused) = (0, 0, 0);
+    let mut may_have_expired = false;
     for acted in acts {
         let (node, evidence) = (acted.node, || vec![line(subject.minted), line(acted.entry)]);
         match acted.granted {
@@ -32,6 +36,12 @@ pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Found {
                 refused += 1;
                 let unheard = was_down(facts, node, subject.minted.t_ms, acted.entry.t_ms);
                 if granted + unclear < uses && !unheard {
+                    let early_ms = subject.skew(facts, node, acted.entry.t_ms).early_ms;
+                    let left_ms = subject.requested_ms + subject.ttl_ms + SPARE_LIFE_MS - acted.entry.t_ms;
+                    if subject.credential == Credential::LimitedToken && early_ms > left_ms.max(0.0) {
+                        may_have_expired = true;
+                        continue;
+                    }
                     let summary =
                         format!("{name} allows {uses} {what}, but {node} rejected it after {granted}");
                     violations.push(violation(Code::TooFewUses, summary, evidence()));
@@ -56,7 +66,10 @@ pub fn check(facts: &Facts, subject: &Subject, uses: u32) -> Found {
     if !unseen.is_empty() {
         note += &format!(", not rejected in the end by {}", names(unseen.iter().copied()));
     }
-    let is_enough = granted > 0 && unseen.is_empty();
+    if may_have_expired {
+        note += ", but a wrong clock may have ended it before its last use";
+    }
+    let is_enough = granted > 0 && !may_have_expired && unseen.is_empty();
     let coverage = if is_enough { Verdict::Pass } else { Verdict::Inconclusive };
     let checked = u64::from(granted + refused);
     Found { checked: Checked { checked, coverage, note: String::new(), violations }, note }
