@@ -1,6 +1,6 @@
 //! Damaged stores, and the comparison of replicas.
 
-use crate::harness::{Running, fast, finish, place, result};
+use crate::harness::{Running, fast, finish, place, result, vaultquake};
 use vaultquake_model::Verdict;
 
 pub const TESTS: &[(&str, fn())] = &[
@@ -26,6 +26,8 @@ fn a_cut_store_is_repaired_and_a_flipped_bit_is_found() {
 
 /// The run fails unless all of its known findings occur.
 fn a_flipped_bit_spreads_from_the_leader() {
-    let scenario = include_str!("../../../scenarios/damage/flipped-bit.yaml");
-    finish(Running::scenario(&place("spread"), scenario)).ended.expect_code(0);
+    let place = place("spread");
+    finish(Running::start(&place, vaultquake().args(["run", "flipped-bit", "--out"]).arg(place.join("out"))))
+        .ended
+        .expect_code(0);
 }
