@@ -479,6 +479,22 @@ mod tests {
     }
 
     #[test]
+    fn a_fault_may_lie_inside_a_wrong_clock() {
+        let with = |step| {
+            parse(&format!("timeline: [{{ at: 0s, clock: n2, by: 5m, heal_after: 20s }}, {{ {step} }}]\n"))
+        };
+        with("at: 1s, kill: n2, heal_after: 5s").unwrap();
+        for step in [
+            "at: 0s, kill: n2, heal_after: 5s",
+            "at: 1s, kill: n2, heal_after: 19s",
+            "at: 1s, kill: n2",
+            "at: 1s, clock: all, by: 1m, heal_after: 5s",
+        ] {
+            assert!(with(step).unwrap_err().to_string().contains("is still active"), "{step}");
+        }
+    }
+
+    #[test]
     fn a_fault_can_hit_several_nodes_at_once() {
         let hit = |target: &str| {
             let scenario = parse(&format!("timeline: [{{ at: 0s, kill: {target}, heal_after: 5s }}]\n"));

@@ -79,9 +79,25 @@ pub fn check(facts: &Facts) -> Checked {
     }
     for finding in defects {
         let (_, defect) = finding;
-        let under = defect.after_ms.and_then(|after_ms| taken_from(facts, &defect.node, after_ms));
+        let moments_ms = logged_at_ms(facts, defect);
+        if !facts.run.info.backend_kind().owns_nodes()
+            && defect.after_ms.is_some_and(|shown_ms| shown_ms < 0.0)
+        {
+            if moments_ms.iter().any(|t_ms| *t_ms >= 0.0) {
+                doubts.push(format!(
+                    "{} {}, before the run or while its clock was behind",
+                    defect.node,
+                    defect.kind.words()
+                ));
+            }
+            continue;
+        }
+        let under = moments_ms.iter().find_map(|t_ms| taken_from(facts, &defect.node, *t_ms));
         let damaged = || {
-            damaged_by(facts, &defect.node, defect.after_ms?).filter(|_| defect.kind != DefectKind::DataRace)
+            moments_ms
+                .iter()
+                .find_map(|t_ms| damaged_by(facts, &defect.node, *t_ms))
+                .filter(|_| defect.kind != DefectKind::DataRace)
         };
         match under.filter(|_| gives_up(defect)).or_else(damaged) {
             Some(fault) => notes.push(format!("{} {} under {fault}", defect.node, defect.kind.words())),
@@ -98,6 +114,11 @@ pub fn check(facts: &Facts) -> Checked {
         note: sentences(doubts.into_iter().chain(notes)),
         violations,
     }
+}
+
+/// When the line before the defect can have been written, on the run's clock.
+fn logged_at_ms(facts: &Facts, defect: &ServerDefect) -> Vec<f64> {
+    defect.after_ms.map(|shown_ms| facts.clocks.moments_ms(&defect.node, shown_ms)).unwrap_or_default()
 }
 
 /// The active fault that took away the disk space or memory that this node needs.
@@ -140,7 +161,7 @@ fn gives_up(defect: &ServerDefect) -> bool {
 fn describe_end(facts: &Facts, end: End, defects: &mut Vec<JournalEvent<ServerDefect>>) -> Violation {
     let End { t_ms, node, how, log_tail, mut evidence } = end;
     let ended_it = |(_, defect): &JournalEvent<ServerDefect>| {
-        let is_before = defect.after_ms.is_none_or(|after_ms| after_ms <= t_ms);
+        let is_before = logged_at_ms(facts, defect).first().is_none_or(|after_ms| *after_ms <= t_ms);
         defect.node == *node && defect.kind.ends_the_process() && is_before
     };
     let defect = defects.iter().rposition(ended_it).map(|at| defects.remove(at));

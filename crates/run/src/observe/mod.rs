@@ -47,6 +47,7 @@ pub use approle_token::look_up_token;
 pub use certificates::{note_authority, note_certificates};
 pub use database_roles::wait_for_no_roles;
 pub use decryption::decrypt_everywhere;
+pub(crate) use defects::LogStart;
 pub use file_scan::{Digest, NodeRemains, RequiredScans, RunFiles, look_at_rest, look_at_what_is_left};
 pub use forwarding::{forwards, note_forwarding};
 pub use read_back::{ReadSource, read_back, read_restored};

@@ -1,6 +1,6 @@
 //! After everything has ended: searches the servers' logs for defects of the servers.
 
-use super::defects::note_defects;
+use super::defects::{LogStart, note_defects};
 use super::{NodeRemains, RunFiles};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
@@ -13,10 +13,10 @@ use vaultquake_model::{Defect, DefectSearch, Event, LogsRead, Unread};
 /// `started_at` are ignored, because an attached cluster may have run for long.
 pub async fn look_through_logs(
     remains: &RunFiles,
-    started_at: jiff::Timestamp,
+    started_at: impl Into<LogStart>,
     journal: &Journal,
 ) -> io::Result<bool> {
-    let (remains, journal) = (remains.clone(), journal.clone());
+    let (remains, journal, started_at) = (remains.clone(), journal.clone(), started_at.into());
     blocking(move || {
         let mut read = LogsRead::default();
         let mut broke_down = false;
@@ -75,7 +75,7 @@ mod tests {
             let remains = RunFiles { nodes, kv_mount: String::new(), stored: String::new() };
             let path = folder.path().join("journal.jsonl");
             let journal = Journal::create(&path, Instant::now()).unwrap();
-            let started_at = "2026-11-22T03:00:05Z".parse().unwrap();
+            let started_at: jiff::Timestamp = "2026-11-22T03:00:05Z".parse().unwrap();
             let broke_down = look_through_logs(&remains, started_at, &journal).await.unwrap();
             let text = std::fs::read_to_string(&path).unwrap();
             std::fs::remove_file(path).unwrap();

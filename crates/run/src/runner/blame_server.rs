@@ -10,7 +10,7 @@ use vaultquake_model::record::Journal;
 pub(super) async fn aborted_if_a_server_broke_down(
     result: Result<(), RunError>,
     remains: &RunFiles,
-    started_at: jiff::Timestamp,
+    started_at: impl Into<observe::LogStart>,
     journal: &Journal,
 ) -> Result<(), RunError> {
     let looked = observe::look_through_logs(remains, started_at, journal).await;

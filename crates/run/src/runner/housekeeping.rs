@@ -69,7 +69,8 @@ impl Housekeeping {
         let secrets = RunSecrets::read(&folder.private()).map_err(failed)?;
         let secrets = secrets.ok_or_else(|| failed(io::Error::other("its secrets are not known")))?;
         let files = file_scan::remains(testbed, &request.scenario);
-        let digest = Digest::new(&files, &secrets, started_at, journal.clone()).map_err(failed)?;
+        let log_start = crate::observe::LogStart::new(started_at, &request.scenario);
+        let digest = Digest::new(&files, &secrets, log_start, journal.clone()).map_err(failed)?;
         engine.view.begin_long_run();
         let shared = Arc::new(LongRun::default());
         let keeper = Keeper {

@@ -133,7 +133,8 @@ async fn set_up_and_run(
     if result.is_ok() && torn_down.is_ok() && !testbed.is_rehearsal() {
         Replicas::Tested.compare(testbed.cluster.as_ref(), journal, progress.as_ref(), stop).await;
     }
-    let result = aborted_if_a_server_broke_down(result, &remains, started_at, journal).await;
+    let log_start = crate::observe::LogStart::new(started_at, scenario);
+    let result = aborted_if_a_server_broke_down(result, &remains, log_start, journal).await;
     with_cleanup_error(result, torn_down).map(|()| (remains, removed.into_inner()))
 }
 

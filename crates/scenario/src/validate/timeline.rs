@@ -343,6 +343,8 @@ fn no_overlap(checker: &mut ErrorCollector, placed: &[(&Spanned<RawStep>, Step)]
         );
         let help = if !earlier.when.is_due() {
             "the start of the other is not known in advance; let this one wait too, with `when: whole`"
+        } else if may_enclose(earlier, later) && later.target != Target::Each {
+            "let it begin after the clock is set and end before the clock is healed, or start it after that"
         } else if earlier.target == Target::Each {
             "the end of `each` is not known in advance; put it last, or in a separate scenario"
         } else if earlier.target == Target::Storage || later.target == Target::Storage {
@@ -382,7 +384,20 @@ fn overlap(a: &Step, b: &Step) -> bool {
     if are_named && !of_links && of_a.iter().all(|node| !of_b.contains(node)) {
         return false;
     }
-    windows(a).any(|(a_start, a_end)| windows(b).any(|(b_start, b_end)| a_start <= b_end && b_start <= a_end))
+    windows(a).any(|(a_start, a_end)| {
+        // A node has to report its time when its clock is set, and when it is set right.
+        let is_inside =
+            |start, end| may_enclose(a, b) && a_start + a.jitter.0 < start && end < a_end - a.jitter.0;
+        windows(b).any(|(b_start, b_end)| a_start <= b_end && b_start <= a_end && !is_inside(b_start, b_end))
+    })
+}
+
+/// Whether `inner` may begin and end while `outer` lasts.
+fn may_enclose(outer: &Step, inner: &Step) -> bool {
+    outer.fault == FaultKind::Clock
+        && outer.when.is_due()
+        && inner.fault != FaultKind::Clock
+        && !inner.stays_down()
 }
 
 /// The time windows in which the repetitions affect their nodes.

@@ -9,7 +9,7 @@ use super::find_files::name;
 use super::follow_audit::AuditFollower;
 use super::plaintext::Searching;
 use super::shorten_log::NodeLog;
-use crate::observe::defects::note_defects;
+use crate::observe::defects::{LogStart, note_defects};
 use std::fs::{self, File};
 use std::io;
 use vaultquake_model::record::Journal;
@@ -20,7 +20,7 @@ pub struct Digest {
     audit: AuditFollower,
     logs: Vec<(NodeId, NodeLog)>,
     searching: Searching<'static>,
-    started_at: jiff::Timestamp,
+    started_at: LogStart,
     journal: Journal,
 }
 
@@ -28,7 +28,7 @@ impl Digest {
     pub fn new(
         files: &RunFiles,
         secrets: &RunSecrets,
-        started_at: jiff::Timestamp,
+        started_at: impl Into<LogStart>,
         journal: Journal,
     ) -> io::Result<Self> {
         let logs = files
@@ -36,7 +36,13 @@ impl Digest {
             .iter()
             .filter_map(|node| Some((node.id.clone(), NodeLog::new(node.files.log.clone()?))));
         let searching = Searching::new(files, secrets, &|| false)?;
-        Ok(Self { audit: AuditFollower::new(files), logs: logs.collect(), searching, started_at, journal })
+        Ok(Self {
+            audit: AuditFollower::new(files),
+            logs: logs.collect(),
+            searching,
+            started_at: started_at.into(),
+            journal,
+        })
     }
 
     pub fn acknowledge(&mut self, operation: &Operation) {
