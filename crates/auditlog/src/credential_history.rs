@@ -213,6 +213,8 @@ impl CredentialHistory {
         if let Some(secret_id) = secret_id {
             let used = self.secret_ids.entry(secret_id).or_default();
             used.holder = role;
+            // Without its creation in the log, it is at least as old as the log.
+            used.issued.get_or_insert(self.requests.first);
             used.renew(time);
         }
         if let Some([common_name, serial_number]) = token.certificate() {

@@ -56,7 +56,7 @@ pub struct CalendarEntry {
     pub ending: Ending,
 }
 
-/// One thing that ends, or several alike that end on the same day. The time and the proof are those of the first.
+/// One thing that ends, or several alike that end on the same day. The times and the proof are those of the first.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Ending {
     pub kind: EndingKind,
@@ -64,6 +64,8 @@ pub struct Ending {
     pub path: String,
     pub clients: BTreeSet<String>,
     pub count: u64,
+    /// Tells a token, a lease or a secret id from others of its client.
+    pub created_at: Option<Timestamp>,
     pub at: Timestamp,
     pub cause: EndingCause,
     pub usage: EndingUsage,

@@ -3,7 +3,7 @@
 //! A new credential alone proves nothing, because ten instances that each log in once look like one that logs in ten times.
 //! What counts is a handover: a credential falls silent, and its holder gets another one afterwards.
 
-use super::time::{HOUR, MINUTE, WEEK, after};
+use super::time::{DAY, HOUR, MINUTE, WEEK, after};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::HashMap;
 use vaultquake_auditlog::{CredentialUse, Fingerprint, Occurrences};
@@ -89,9 +89,11 @@ impl Habits {
             return usual_hold.map(|_| EndingUsage::Reissued);
         };
         let is_handed_over = self.is_handed_over(used);
+        // A job may take longer than usual, but not one that runs through the whole log.
+        let slack = if used.is_issue_logged || is_handed_over { HOUR } else { SignedDuration::ZERO };
         Some(match usual_hold {
             _ if used.is_revoked => EndingUsage::Replaced,
-            Some(usual) if hold(used) <= usual * 2 + HOUR => EndingUsage::Reissued,
+            Some(usual) if hold(used) <= usual * 2 + slack => EndingUsage::Reissued,
             _ if is_handed_over && has_stopped(&used.uses, self.log_end) => EndingUsage::Replaced,
             _ if is_handed_over => EndingUsage::Ambiguous,
             _ => EndingUsage::InUse,
@@ -117,6 +119,12 @@ impl Habits {
 
 fn hold(used: &CredentialUse) -> SignedDuration {
     used.uses.last.duration_since(used.issued.unwrap_or(used.uses.first)).max(SignedDuration::ZERO)
+}
+
+/// Whether it was used for a while after its issue, and then not for much longer, as a person's token is.
+pub fn is_left_behind(used: &CredentialUse, log_end: Timestamp) -> bool {
+    let age = used.issued.filter(|_| used.is_issue_logged).map(|issued| log_end.duration_since(issued));
+    age.is_some_and(|age| age > DAY + hold(used) * 4)
 }
 
 /// Whether something that happened regularly is long overdue.
@@ -162,6 +170,19 @@ mod tests {
     #[test]
     fn jobs_that_log_in_again_do_not_excuse_a_service_of_the_same_role() {
         assert_eq!(usages(&[(0, 47), (9, 9), (48, 48)], Supply::Fetched), [InUse, Reissued, Reissued]);
+    }
+
+    #[test]
+    fn a_token_that_is_used_throughout_a_short_log_is_not_excused() {
+        let job = |minute: i32| CredentialUse {
+            issued: Some(hour(0) + MINUTE * minute),
+            is_issue_logged: true,
+            ..Default::default()
+        };
+        let mut held = CredentialUse { is_issue_logged: false, ..job(0) };
+        held.uses.add(hour(0) + MINUTE * 3);
+        let habits = Habits::new([&held, &job(1), &job(2)].into_iter(), held.uses.last);
+        assert_eq!(habits.usage(held.holder, Some(&held), Supply::Fetched), Some(InUse));
     }
 
     #[test]

@@ -8,7 +8,7 @@ use vaultquake_cluster::machine::Sha256;
 use vaultquake_model::EndingUsage::{Ambiguous, Configured, InUse, Presumed, Unknown};
 use vaultquake_model::{
     AcceptedEnding, CALENDAR_VERSION, Calendar, CalendarEntry, CalendarGap, CalendarScope, Ending,
-    EndingKind, EndingProof, Verdict, fits_glob, utc_date,
+    EndingCause, EndingKind, EndingProof, Verdict, fits_glob, utc_date,
 };
 
 /// More entries that differ only in their role become one.
@@ -27,6 +27,8 @@ pub fn judge_calendar(
 ) -> Calendar {
     let mut acceptances = Acceptances { entries: accepted, used: BTreeSet::new() };
     let (mut entries, mut routine, mut names) = (Vec::new(), Vec::new(), HashMap::new());
+    // An issuer is due with the first role that it refuses.
+    let mut due_by_issuer = HashMap::new();
     let endings = endings.into_iter().map(|ending| (acceptances.for_ending(&ending), ending));
     for (accepted, ending) in merge_crowds(endings) {
         let (date, is_routine) = (utc_date(ending.at), ending.usage.is_routine());
@@ -35,6 +37,14 @@ pub fn judge_calendar(
         // A new issuer has to reach the trust stores first.
         let notice =
             if matches!(ending.kind, EndingKind::Issuer | EndingKind::PkiRole) { DAY * 30 } else { WEEK };
+        let mut due = after(ending.at, -notice);
+        match ending.cause {
+            EndingCause::OutlivesIssuer { issuer_ends, .. } if verdict(&ending) != Verdict::Pass => {
+                due_by_issuer.entry(issuer_ends).or_insert(due);
+            }
+            _ if ending.kind == EndingKind::Issuer => due = *due_by_issuer.get(&ending.at).unwrap_or(&due),
+            _ => {}
+        }
         if is_routine { &mut routine } else { &mut entries }.push(CalendarEntry {
             id: Sha256::of(format!("{name} {number}"))[..16].to_owned(),
             date,
@@ -42,7 +52,7 @@ pub fn judge_calendar(
             what: wording::what(&ending),
             evidence: wording::evidence(&ending, &scope),
             advice: wording::advice(&ending).to_owned(),
-            act_by: utc_date(after(ending.at, -notice).max(scope.began_at)),
+            act_by: utc_date(due.max(scope.began_at)),
             accepted,
             ending,
         });
@@ -136,8 +146,8 @@ mod tests {
     use super::*;
     use crate::calendar::subject::Found;
     use jiff::Timestamp;
+    use vaultquake_model::EndingUsage;
     use vaultquake_model::testing::copy_facts;
-    use vaultquake_model::{EndingCause, EndingUsage};
 
     /// Tokens of the clients `a` and `b`.
     fn facts(usage: EndingUsage) -> CalendarFacts {

@@ -1,7 +1,7 @@
 //! The lease of a token or a secret, and when it ends. This follows the servers' own rules, and the proofs check it.
 
 use super::habits::has_stopped;
-use super::time::{HOUR, after};
+use super::time::{DAY, HOUR, MINUTE, after};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
@@ -47,25 +47,39 @@ pub struct Token {
     pub address: Option<IpAddr>,
 }
 
+/// Whether a client will go on renewing a lease.
+#[derive(PartialEq)]
+pub enum Renewal {
+    Regular,
+    /// That may have been a person.
+    Once,
+    /// Also if it is overdue.
+    Absent,
+}
+
 impl Lease {
     fn renewals(&self) -> Occurrences {
         self.logged.as_ref().map(|used| used.renewals).unwrap_or_default()
     }
 
-    /// Whether its client will go on renewing it.
-    fn is_renewed(&self, snapshot: Timestamp, log_end: Timestamp) -> bool {
+    pub fn renewal(&self, snapshot: Timestamp, log_end: Timestamp) -> Renewal {
         let logged = self.renewals();
         let has_stopped = has_stopped(&logged, log_end);
-        if logged.last > snapshot {
-            return !has_stopped;
+        if logged.last > snapshot && !has_stopped && !self.has_lost_role {
+            return Renewal::Regular;
         }
-        let Some(last) = self.last_renewal else { return false };
+        let Some(last) = self.last_renewal.filter(|_| !self.has_lost_role) else { return Renewal::Absent };
         let (granted, since) = (self.expires.duration_since(last), snapshot.duration_since(last));
-        // The client libraries renew after two thirds of the TTL, or a little later.
-        let is_overdue = since > granted * 4 / 5 || has_stopped && last <= after(logged.last, HOUR);
-        let is_habit =
-            logged.count > 0 || since <= HOUR * 2 || last.duration_since(self.issued) > granted / 2;
-        is_habit && !is_overdue
+        // The client libraries renew at once, and then after two thirds of the TTL or a little later.
+        let age = last.duration_since(self.issued);
+        let fits_a_library = age > granted / 2 || age <= MINUTE && logged.count > 0;
+        if since > granted * 4 / 5 || has_stopped && last <= after(logged.last, HOUR) {
+            Renewal::Absent
+        } else if fits_a_library || logged.span() >= HOUR || since <= DAY {
+            Renewal::Regular
+        } else {
+            Renewal::Once
+        }
     }
 
     /// Without regard to its parent. `None` if it never ends.
@@ -105,7 +119,7 @@ impl Life {
         }
         let mut lives = Vec::new();
         while let Some((lease, parent)) = open.pop() {
-            let is_renewed = !lease.has_lost_role && lease.is_renewed(snapshot, log_end);
+            let is_renewed = lease.renewal(snapshot, log_end) == Renewal::Regular;
             let own = lease.end(is_renewed, snapshot);
             let own_end = own.as_ref().map(|(at, _)| *at);
             let inherited = parent.as_ref().and_then(|parent| parent.end_of_children());
@@ -134,7 +148,6 @@ impl Life {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::calendar::time::DAY;
 
     fn day(number: i32) -> Timestamp {
         Timestamp::UNIX_EPOCH + DAY * number
@@ -156,6 +169,11 @@ mod tests {
     fn a_periodic_token_ends_when_its_renewals_have_stopped() {
         assert_eq!(last_end(vec![periodic("a", "root", 19)]), None);
         assert_eq!(last_end(vec![periodic("a", "root", 11)]), Some((day(21), EndingCause::Ttl)));
+    }
+
+    #[test]
+    fn one_early_renewal_is_no_habit() {
+        assert!(periodic("a", "root", 2).renewal(day(6), day(6)) == Renewal::Once);
     }
 
     #[test]

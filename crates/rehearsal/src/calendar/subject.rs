@@ -84,11 +84,19 @@ impl Found {
     ) -> Self {
         let proof = EndingProof::Computed { why: "it needs no action".to_owned() };
         let (path, clients) = (path.to_owned(), BTreeSet::new());
-        Self { ending: Ending { kind, path, clients, count: 1, at, cause, usage, proof }, subject: None }
+        Self {
+            ending: Ending { kind, path, clients, count: 1, created_at: None, at, cause, usage, proof },
+            subject: None,
+        }
     }
 
     pub fn used_by(mut self, clients: impl IntoIterator<Item = String>) -> Self {
         self.ending.clients.extend(clients);
+        self
+    }
+
+    pub fn created_at(mut self, time: Timestamp) -> Self {
+        self.ending.created_at = Some(time);
         self
     }
 

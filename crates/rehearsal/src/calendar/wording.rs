@@ -1,7 +1,7 @@
 //! The sentences of a calendar.
 
 use crate::verdict::findings::listed;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::EndingCause::{
     Certificate, Chain, MaxTtl, OutlivesIssuer, Parent, Rotation, Ttl, Uses,
 };
@@ -19,15 +19,18 @@ pub fn headline(scope: &CalendarScope, entries: &[CalendarEntry], gaps: &[Calend
     };
     let with = |verdict| entries.iter().filter(move |entry| entry.verdict == verdict);
     let clients: BTreeSet<_> = with(Verdict::Fail).flat_map(|entry| &entry.ending.clients).collect();
-    let others = with(Verdict::Fail).filter(|entry| entry.ending.clients.is_empty()).count();
+    let mut others = BTreeMap::<_, BTreeSet<_>>::new();
+    for entry in with(Verdict::Fail).filter(|entry| entry.ending.clients.is_empty()) {
+        others.entry(entry.ending.kind).or_default().insert(&entry.ending.path);
+    }
     let (undecided, unread) =
         (with(Verdict::Inconclusive).count(), gaps.iter().filter(|it| it.verdict != Verdict::Pass).count());
     let some = |number: usize, noun| (number > 0).then(|| counted(number as u64, noun));
     let mut text = match with(Verdict::Fail).next() {
         Some(first) => {
-            let parts = some(others, "part").map(|parts| format!("{parts} of the cluster"));
+            let parts = others.iter().filter_map(|(kind, paths)| some(paths.len(), kind.noun()));
             let who = listed(&Vec::from_iter(some(clients.len(), "client").into_iter().chain(parts)));
-            let stop = if clients.len() + others == 1 { "stops" } else { "stop" };
+            let stop = if clients.len() + others.values().flatten().count() == 1 { "stops" } else { "stop" };
             format!("{who} {stop} working within {within}, if nobody acts. The first date is {}.", first.date)
         }
         None if undecided + unread > 0 => format!("Something may stop working within {within}."),
@@ -39,7 +42,7 @@ pub fn headline(scope: &CalendarScope, entries: &[CalendarEntry], gaps: &[Calend
     let harmless = with(Verdict::Pass).count();
     for (label, number, noun) in [
         ("Undecided", undecided, "date"),
-        ("Not examined", unread, "part"),
+        ("Could not be examined", unread, "item"),
         ("Unused or accepted", harmless, "date"),
     ] {
         text.extend(some(number, noun).map(|number| format!(" {label}: {number}.")));
@@ -65,7 +68,7 @@ pub fn what(ending: &Ending) -> String {
     let event = match (kind, cause) {
         (Token | Lease, Ttl) => format!("{ends}, because {it_is} not renewed"),
         (PkiRole, Ttl) => {
-            format!("all certificates from {path} expire, because the role has a fixed `not_after`")
+            format!("all certificates from {path} expire, because the role has a fixed not_after")
         }
         (Crl, _) => format!("the CRL at {path} expires, unless a revocation rebuilds it"),
         (Setting, Ttl) => format!("the JWT in {path} expires"),
@@ -83,6 +86,7 @@ pub fn what(ending: &Ending) -> String {
             };
             format!("{ends}, although {it_is} renewed{every} ({limit}: {})", duration(*max_ttl_s))
         }
+        (Lease, Parent { client }) => format!("{ends}, because {it_is} revoked with a token ({client})"),
         (_, Parent { client }) => format!("{ends}, because {it_is} revoked with a parent token ({client})"),
         (_, Uses { left }) => {
             format!("{ends} at about this time, after {}", counted(left.unsigned_abs(), "more use"))
@@ -97,7 +101,9 @@ pub fn what(ending: &Ending) -> String {
         }
         (Setting, Certificate { subject }) => format!("the certificate \"{subject}\" in {path} expires"),
         (_, Certificate { subject }) => format!("the {} \"{subject}\" ({path}) expires", kind.noun()),
-        (_, Chain { subject }) => format!("the chain of {path} breaks, because \"{subject}\" expires"),
+        (_, Chain { subject }) => {
+            format!("the chain of the {} ({path}) breaks, because \"{subject}\" expires", kind.noun())
+        }
         (Key, Rotation) => {
             format!("{path} rotates, so a JWT auth method with a copy of its public key refuses new tokens")
         }
@@ -117,9 +123,9 @@ pub fn evidence(ending: &Ending, scope: &CalendarScope) -> String {
         EndingUsage::InUse => "The log shows it in use.",
         EndingUsage::Configured => "The configuration depends on it.",
         EndingUsage::Presumed => "Without a log, it counts as in use.",
-        EndingUsage::Unknown => "Nothing shows whether a client depends on it.",
+        EndingUsage::Unknown => "Too little is logged to say whether a client still needs it then.",
         EndingUsage::Ambiguous => "Nothing shows whether clients need this one or another that lives longer.",
-        EndingUsage::Unused => "The log shows no use in at least a week.",
+        EndingUsage::Unused => "The log shows no use in a week, or none since shortly after the login.",
         EndingUsage::Past => "It ended before the snapshot, and nothing shows a use.",
         EndingUsage::Renewed => "It is renewed, and reaches no limit within this calendar.",
         EndingUsage::Reissued if ending.kind == Crl => "It is rebuilt regularly.",
@@ -134,27 +140,34 @@ pub fn evidence(ending: &Ending, scope: &CalendarScope) -> String {
         at if at < scope.snapshot_taken_at => " This happened before the snapshot.",
         _ => " This has happened since the snapshot, unless somebody acted.",
     };
-    format!("{usage}{past}")
+    let which = if ending.count == 1 { "It" } else { "The first" };
+    let created = ending.created_at.filter(|_| !ending.usage.is_routine());
+    let created = created.map(|time| format!(" {which} was created at {}.", time.strftime("%F %T UTC")));
+    format!("{usage}{}{past}", created.unwrap_or_default())
 }
 
 pub fn advice(ending: &Ending) -> &'static str {
     match (ending.kind, &ending.cause) {
         _ if ending.usage.is_routine() => "",
+        _ if ending.usage == EndingUsage::Unused => "Check that no rare job needs it.",
         (Token, Parent { .. }) => "Give the client an orphan token.",
         (Token, MaxTtl { .. }) => {
             "Let the client log in again, or give it a periodic token without an explicit max TTL."
+        }
+        (Token, Ttl) => {
+            "Replace it, or let the client log in again. A periodic token only needs renewals, which its policies must allow."
         }
         (Token, _) => "Give the client a new token, or let it log in again.",
         (Lease, Parent { .. }) => "Let the client fetch new credentials with a new token.",
         (Lease, _) => "Let the client fetch new credentials.",
         (SecretId, _) => "Give the client a new secret id.",
-        (PkiRole, Ttl) => "Replace `not_after` by a TTL, and issue the certificates again.",
+        (PkiRole, Ttl) => "Replace not_after by a TTL, and issue the certificates again.",
         (PkiRole, _) => "Move the role to an issuer that lives longer. A shorter TTL only delays the date.",
         (Issuer, Chain { .. }) => "Renew that authority, and import its new certificate.",
         (Issuer, _) => "Create a new issuer, distribute it, and move the default and the roles to it.",
-        (Crl, _) => "Set `auto_rebuild` in the mount's `config/crl`.",
+        (Crl, _) => "Set auto_rebuild in the mount's config/crl.",
         (LoginCertificate, _) => "Issue a new certificate, and update the role if it names the old one.",
-        (Key, _) => "Replace `jwt_validation_pubkeys` of the auth method by `jwks_url`.",
+        (Key, _) => "Replace jwt_validation_pubkeys of the auth method by jwks_url.",
         (StaticRole, _) => "Let the client read the password again after each rotation.",
         (Setting, _) => "Write a new one into this setting.",
         (Listener, _) => "Replace the file on every node, and restart the servers in turn.",

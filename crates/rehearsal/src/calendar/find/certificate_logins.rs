@@ -84,7 +84,10 @@ async fn find_clients(
         search.uncovered(&role.path, "No login is logged, so the certificates of its clients are unknown.");
     } else if !foreign.is_empty() {
         let names = listed(&Vec::from_iter(foreign));
-        search.uncovered(&role.path, &format!("No PKI mount has the certificates of its clients {names}."));
+        search.uncovered(
+            &role.path,
+            &format!("These clients have certificates that no PKI mount has stored: {names}."),
+        );
     }
 }
 

@@ -1,14 +1,16 @@
 //! The dates of tokens and leases, and whether their clients depend on them.
 
 use super::search::Search;
-use crate::calendar::habits::{Coverage, Habits, Supply, last_use};
-use crate::calendar::lease::{Lease, Life, Token};
+use crate::calendar::habits::{Coverage, Habits, Supply, is_left_behind, last_use};
+use crate::calendar::lease::{Lease, Life, Renewal, Token};
 use crate::calendar::subject::{Found, Subject};
 use crate::calendar::time::{DAY, HOUR, MINUTE, after};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::HashSet;
 use vaultquake_auditlog::Fingerprint;
-use vaultquake_model::EndingUsage::{InUse, Interactive, Reissued, Renewed, ShortLived, Unknown};
+use vaultquake_model::EndingUsage::{
+    Ambiguous, InUse, Interactive, Reissued, Renewed, ShortLived, Unknown, Unused,
+};
 use vaultquake_model::{EndingCause, EndingKind, EndingUsage};
 
 /// Returns the paths of the roles whose tokens are in use.
@@ -34,7 +36,7 @@ pub fn find(search: &Search, leases: Vec<Lease>) -> HashSet<String> {
         let kind = if lease.token.is_some() { EndingKind::Token } else { EndingKind::Lease };
         let client = lease.token.as_ref().or(lease.parent.as_ref()).map(|token| token.client_name.clone());
         let found = Found::new(kind, &lease.path, end.unwrap_or((lease.expires, EndingCause::Ttl)), usage);
-        search.add(found.used_by(client).provable(Subject::Lease(life)));
+        search.add(found.used_by(client).created_at(lease.issued).provable(Subject::Lease(life)));
     }
     clients.find_batch_tokens();
     roles_in_use
@@ -70,13 +72,29 @@ impl Clients<'_> {
             None => self.usage_of_secret(lease),
         };
         let short = if supply == Supply::Fetched { DAY } else { HOUR };
+        let log_end = self.search.history.requests.last;
+        let is_login = lease.token.is_some() && supply == Supply::Fetched;
+        let is_left = is_login
+            && !life.is_renewed
+            && lease.logged.as_ref().is_some_and(|used| is_left_behind(used, log_end));
+        let role = self.search.survey.roles.get(&lease.path);
+        let lacks_next_login = role.is_some_and(|role| role.settings["secret_id_num_uses"] == 1)
+            && matches!(coverage, Coverage::Week(_));
         match logged {
+            None | Some(InUse | Ambiguous) if is_left => Unused,
+            Some(InUse) if lacks_next_login => InUse,
             _ if end.duration_since(lease.issued) <= short + MINUTE => {
                 logged.filter(|it| it.is_routine()).unwrap_or(ShortLived)
             }
             _ if source(lease).ends_with("/oidc/callback") => Interactive,
             // Something renews it that the log does not show.
             _ if life.is_renewed && lease.logged.is_none() && coverage != Coverage::NoLog => Unknown,
+            Some(InUse)
+                if life.own_end == Some(end)
+                    && lease.renewal(self.search.snapshot, log_end) == Renewal::Once =>
+            {
+                Unknown
+            }
             Some(usage) => usage,
             None if coverage == Coverage::NoLog && supply == Supply::Fetched => Unknown,
             None => coverage.unseen(lease.issued),
@@ -94,7 +112,10 @@ impl Clients<'_> {
             self.tokens.usage(*client, logged_as.map(|key| &history.tokens[&key]), Supply::Fetched);
         let fetches =
             logged_as.and_then(|token| history.fetches.get(&Fingerprint::new((token, source(lease)))));
-        let fetches_again = fetches.is_some_and(|it| it.count > 1 || it.last > after(lease.issued, MINUTE));
+        // Two pools that start together do not fetch again.
+        let pause = MINUTE.min(history.requests.span() / 4);
+        let fetches_again =
+            fetches.is_some_and(|it| it.last.duration_since(it.first.min(lease.issued)) > pause);
         match of_token {
             _ if fetches_again => own.or(Some(Reissued)),
             Some(InUse) => Some(InUse),
@@ -112,7 +133,8 @@ impl Clients<'_> {
             let logged = self.tokens.usage(used.holder, Some(used), Supply::Fetched);
             let usage = if ttl <= DAY { ShortLived } else { logged.unwrap_or(Unknown) };
             search.count(EndingKind::Token);
-            let found = Found::new(EndingKind::Token, "batch", (end, EndingCause::Ttl), usage);
+            let found = Found::new(EndingKind::Token, "batch", (end, EndingCause::Ttl), usage)
+                .created_at(after(end, -ttl));
             search.add(
                 found.used_by(search.logged_name(Some(used.holder))).computed("no store has a batch token"),
             );

@@ -10,7 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_auditlog::{Fingerprint, PathUse};
-use vaultquake_model::EndingUsage::{Configured, InUse, Past, Replaced, Unknown};
+use vaultquake_model::EndingUsage::{Configured, InUse, Past, Replaced, Unknown, Unused};
 use vaultquake_model::{EndingCause, EndingKind, EndingUsage};
 
 const CHECKED_BY_PEERS: &str = "the peers of your clients check it, not the server";
@@ -163,30 +163,37 @@ impl<'e> Engine<'e> {
         let (search, [default_ttl, max_ttl]) = (self.search, self.ttls);
         let (path, issuer_ends) =
             (format!("{}{}", self.mount.path, used.path), used.issuer.certificate.not_after);
+        let of_role = seconds(&used.role["ttl"]).unwrap_or(default_ttl);
         let usage = match used.logged {
             // Its requests fail already, and the log hashes why.
             Some(logged) if logged.succeeded.count == 0 => Unknown,
             Some(_) => InUse,
             None if issuer_ends < search.snapshot => Past,
-            None => search.coverage.unseen(Timestamp::UNIX_EPOCH),
+            None => match search.coverage.unseen(Timestamp::UNIX_EPOCH) {
+                // A client comes back only when its certificate is about to expire.
+                Unused
+                    if search.history.requests.span() < seconds(&used.role["max_ttl"]).unwrap_or(max_ttl) =>
+                {
+                    Unknown
+                }
+                usage => usage,
+            },
         };
         let found =
             |end| Found::new(EndingKind::PkiRole, &path, end, usage).used_by(search.logged_name(used.client));
-        if let Some(fixed) = timestamp(&used.role["not_after"]) {
-            return search.add(found((fixed, EndingCause::Ttl)).computed(CHECKED_BY_PEERS));
-        }
-        if used.issuer.longer_leaf != LongerLeaf::Refused {
-            return;
-        }
-        let of_role = seconds(&used.role["ttl"]).unwrap_or(default_ttl);
         let requested = used.logged.and_then(|logged| {
             // The entry is written a moment after the certificate.
             let ttl = SignedDuration::from_mins(logged.requested_ttl_s?.saturating_add(59) / 60).max(MINUTE);
             (!logged.has_default_ttl || ttl > of_role).then_some(ttl)
         });
         let ttl = requested.unwrap_or(of_role).min(seconds(&used.role["max_ttl"]).unwrap_or(max_ttl));
-        let end =
-            (after(issuer_ends, -ttl), EndingCause::OutlivesIssuer { issuer_ends, ttl_s: ttl.as_secs() });
+        let end = match timestamp(&used.role["not_after"]) {
+            Some(fixed) => (fixed, EndingCause::Ttl),
+            None if used.issuer.longer_leaf != LongerLeaf::Refused => return,
+            None => {
+                (after(issuer_ends, -ttl), EndingCause::OutlivesIssuer { issuer_ends, ttl_s: ttl.as_secs() })
+            }
+        };
         let mut issuing = self.issuing(path.clone(), requested);
         (issuing.needs_csr, issuing.policies) = (used.needs_csr, self.policies(used.client));
         if !used.role.is_null() {

@@ -75,7 +75,9 @@ pub async fn find(search: &Search<'_>, roles_in_use: &HashSet<String>, progress:
             let used_up = used.and_then(|used| last_use(id.uses_left, &used.renewals, search.snapshot));
             let end = used_up.filter(|(at, _)| *at < id.expires).unwrap_or((id.expires, EndingCause::Ttl));
             let (mount, stored_role) = (role.mount.path.clone(), stored_role.clone());
-            let found = Found::new(EndingKind::SecretId, &role.path, end, usage).used_by([role.name.clone()]);
+            let found = Found::new(EndingKind::SecretId, &role.path, end, usage)
+                .created_at(id.created)
+                .used_by([role.name.clone()]);
             search.count(EndingKind::SecretId);
             search.add(found.provable(Subject::SecretId { mount, store_key: id.store_key, stored_role }));
         }

@@ -26,6 +26,9 @@ pub async fn find(search: &Search<'_>) {
 
 fn find_in(search: &Search, config: &str, settings: &Value) {
     for (name, value) in settings.as_object().into_iter().flatten() {
+        // The store has another name for it than the API.
+        let is_renamed = name == "ca_cert" && settings.get("token_reviewer_jwt").is_some();
+        let name = if is_renamed { "kubernetes_ca_cert" } else { name };
         let path = format!("{config}#{name}");
         let add = |end, usage| {
             search.count(EndingKind::Setting);
