@@ -11,12 +11,12 @@ load:
 steady: 5s
 timeline:
   # These are created before the jump.
-  - { at: 0s, expire: token, ttl: 12s }
-  - { at: 0s, expire: secret-id, ttl: 12s }
-  - { at: 0s, expire: periodic-token, ttl: 4s }
-  - { at: 6s, clock: leader, by: 5m, heal_after: 14s }
+  - { at: 0s, expire: token, ttl: 15s }
+  - { at: 0s, expire: secret-id, ttl: 15s }
+  - { at: 0s, expire: periodic-token, ttl: 6s }
+  - { at: 9s, clock: leader, by: 5m, heal_after: 14s }
   # This one begins and ends on the wrong clock, so the leader must end it on time.
-  - { at: 8s, expire: lease, ttl: 5s }
+  - { at: 11s, expire: lease, ttl: 5s }
 recovery: { within: 60s }
 abort_when: { outage: 60s }
 expect: [token-expiry, pki-valid, no-lost-writes, single-leader]

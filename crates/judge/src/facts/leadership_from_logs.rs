@@ -68,6 +68,7 @@ fn is_plausible(facts: &Facts, node: &NodeId, mark: Mark, t_ms: f64) -> bool {
     let mut changes = track.begun_within(t_ms - ROLE_CHANGES_WITHIN_MS, t_ms + ROLE_CHANGES_WITHIN_MS);
     let needs_to_lead = matches!(mark, Mark::Elected | Mark::TakingOver);
     match track.at(t_ms) {
+        _ if t_ms > facts.end_ms => false,
         // Before the first poll: the cluster was being set up, or it is older than the run.
         None if !facts.run.info.backend_kind().owns_nodes() => true,
         None => {

@@ -33,7 +33,11 @@ impl NodeFault for Clock {
                 took
             }
         };
-        Ok(Applied { at_ms: context.journal.ms_of(took.at), evidence: took.evidence })
+        let mut evidence = took.evidence;
+        if by_s >= context.token_ttl.0.as_secs().cast_signed() {
+            evidence += &format!(", which is past the TTL of the load's tokens ({})", context.token_ttl);
+        }
+        Ok(Applied { at_ms: context.journal.ms_of(took.at), evidence })
     }
 
     /// From this moment on, the judge relies on the offset of every node.

@@ -89,9 +89,10 @@ pub fn check(facts: &Facts) -> Checked {
         };
         checked += 1;
         let offsets_s = facts.clocks.offsets_s(None, op.sent_ms()..=op.done_ms());
-        let judged = offsets_s.into_iter().map(|by_s| {
-            (by_s, faults_of(issued_s(facts, op).map(|at_s| at_s + by_s), serial, der, authority, role))
-        });
+        // The server reads its clock for the end, creates the key, and reads it again for the start. It may jump in between.
+        let pairs_s = offsets_s.iter().flat_map(|end_s| offsets_s.iter().map(|start_s| [*start_s, *end_s]));
+        let judged =
+            pairs_s.map(|by_s| (by_s[1], faults_of(issued_s(facts, op), by_s, serial, der, authority, role)));
         let (by_s, faults) = judged.min_by_key(|(_, faults)| faults.len()).unwrap_or_default();
         if by_s != 0
             && faults.is_empty()
@@ -176,6 +177,7 @@ fn issued_s(facts: &Facts, op: &Operation) -> [i64; 2] {
 /// Everything that is wrong with a certificate. Each text continues a sentence that begins with the certificate.
 fn faults_of(
     [sent_s, done_s]: [i64; 2],
+    [start_offset_s, end_offset_s]: [i64; 2],
     serial: &str,
     der: &[u8],
     authority: &[u8],
@@ -189,7 +191,9 @@ fn faults_of(
     if certificate.serial != serial {
         wrong.push(format!("has the serial number {}", certificate.serial));
     }
-    if let Err(error) = Certificate::verify(der, authority, &role.domain, done_s.max(0) as u64) {
+    if let Err(error) =
+        Certificate::verify(der, authority, &role.domain, (done_s + start_offset_s).max(0) as u64)
+    {
         wrong.push(format!("is not valid for {} when it is handed out: {error}", role.domain));
     }
     if certificate.names.iter().any(|name| *name != role.domain) {
@@ -198,12 +202,12 @@ fn faults_of(
     }
     let seconds = |span: vaultquake_model::Span| span.0.as_secs() as i64;
     let lives_s = certificate.not_after_s - certificate.not_before_s;
-    if lives_s > seconds(role.max_ttl) + BACKDATED_S {
+    if lives_s > seconds(role.max_ttl) + BACKDATED_S + end_offset_s - start_offset_s {
         wrong.push(format!("is valid for {lives_s} s, and the role allows {} at most", role.max_ttl));
     }
-    let end_s = [sent_s, done_s].map(|at_s| at_s + seconds(role.ttl));
+    let end_s = [sent_s, done_s].map(|at_s| at_s + end_offset_s + seconds(role.ttl));
     if !(end_s[0] - WHOLE_SECOND_S..=end_s[1]).contains(&certificate.not_after_s) {
-        let left_s = certificate.not_after_s - done_s;
+        let left_s = certificate.not_after_s - done_s - end_offset_s;
         wrong.push(format!("is valid for another {left_s} s, but {} was requested", role.ttl));
     }
     wrong

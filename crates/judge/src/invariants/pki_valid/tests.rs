@@ -250,3 +250,13 @@ fn only_the_leaders_exact_offset_explains_a_certificate_from_the_future() {
         assert_eq!(with(node, by_s).0, Verdict::Fail, "{node} {by_s}");
     }
 }
+
+#[test]
+fn the_clock_may_jump_while_a_certificate_is_made() {
+    let with = |from_ms| {
+        let mut run = Run::new();
+        run.replace(19, &run.authority.issue(19, 301, &Made { lives_s: DAY_S - 300, ..SOUND }));
+        verdict(check, &crate::facts::with_clock(run.saved, "n1", 300, from_ms..=4e3)).0
+    };
+    assert_eq!([with(2_050.0), with(3e3)], [Verdict::Pass, Verdict::Fail]);
+}

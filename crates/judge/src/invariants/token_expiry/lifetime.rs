@@ -97,7 +97,7 @@ pub fn check(facts: &Facts, subject: &Subject) -> Found {
         EndRule::Survives(_) => not_seen_alive_after(facts, subject),
         _ => {
             let must_be_dead = ends_ms.is_some() || was_ignored;
-            without_evidence(facts, subject, ends_ms.unwrap_or(last_ms), must_be_dead)
+            without_evidence(facts, subject, ends_ms.unwrap_or(last_ms), must_be_dead, &moved)
         }
     };
     let mut note = match subject.end {
@@ -348,6 +348,7 @@ fn without_evidence<'f>(
     subject: &Subject,
     end_ms: f64,
     must_be_dead: bool,
+    moved: &Moved,
 ) -> BTreeSet<&'f NodeId> {
     let evident = |node: &NodeId| {
         let of_node = || subject.sightings.iter().filter(move |sighting| sighting.node == node);
@@ -363,7 +364,10 @@ fn without_evidence<'f>(
                 && s.sent_ms
                     >= end_ms + ALIVE_GRACE_MS + delay_by_clock_ms(facts, subject, node, s.entry.t_ms)
         });
-        held && (dropped || must_be_dead && kept)
+        // After a few rejected logins a role is locked out, so an early end can be the last clear response.
+        let ended_early =
+            moved.early_ms.contains_key(node) && of_node().filter_map(|s| s.alive).next_back() == Some(false);
+        held && (dropped || ended_early || must_be_dead && kept)
     };
     let nodes = facts.run.info.nodes.iter().map(|node| &node.id);
     nodes.filter(|node| !was_down(facts, node, end_ms, end_ms + ALIVE_GRACE_MS) && !evident(node)).collect()

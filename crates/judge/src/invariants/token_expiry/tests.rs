@@ -338,3 +338,11 @@ fn no_clock_explains_a_revoked_token_that_works() {
     let (_, found) = verdict(&with_clock(run, "n1", -300, 3e3..=11e3));
     assert!(found.violations[0].summary.contains("after its revocation"));
 }
+
+#[test]
+fn an_early_end_counts_unless_the_token_comes_back() {
+    let judged =
+        |alive: fn(&str, f64) -> Option<bool>| verdict(&with_clock(run(alive), "n1", 300, 3e3..=5e3)).0;
+    assert_eq!(judged(|_, t_ms| (t_ms < 4e3).then_some(t_ms < 3e3)), Verdict::Pass);
+    assert_eq!(judged(|_, t_ms| (t_ms < 6e3).then_some(!(3e3..5e3).contains(&t_ms))), Verdict::Inconclusive);
+}

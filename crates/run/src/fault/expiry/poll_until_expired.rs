@@ -14,7 +14,9 @@ use vaultquake_model::Event;
 /// must not become valid again.
 const DEAD_FOR: Duration = Duration::from_secs(2);
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
-/// A wrong clock prolongs the watch by its offset, up to this time.
+/// Responses may be unclear for this long, although the credential is still valid.
+const ELECTION: Duration = Duration::from_secs(20);
+/// While the credential is accepted, a wrong clock prolongs the watch by its offset, up to this time.
 const FOR_CLOCKS_MAX: Duration = Duration::from_secs(120);
 
 pub struct Watch<'a> {
@@ -58,7 +60,8 @@ impl Watch<'_> {
                 ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
                 let began = Instant::now();
                 let mut dead_since = None;
-                while began.elapsed() < at_most + view.clock_spread().min(FOR_CLOCKS_MAX) {
+                let mut until = at_most;
+                while began.elapsed() < until {
                     ticks.tick().await;
                     if control.over.load(Ordering::Relaxed) {
                         return;
@@ -67,6 +70,10 @@ impl Watch<'_> {
                     let alive = question.ask(&client, ANSWER_WITHIN).await.granted;
                     let (fault, subject, node) = (fault.clone(), subject.clone(), node.clone());
                     journal.write(Event::Sighting { fault, subject, node, sent_ms, alive });
+                    if alive == Some(true) {
+                        let prolonged = at_most + view.clock_spread().min(FOR_CLOCKS_MAX);
+                        until = (began.elapsed() + ELECTION).clamp(at_most, prolonged);
+                    }
                     match alive {
                         Some(false) if !control.awaits_revocation.load(Ordering::Relaxed) => {
                             let since = *dead_since.get_or_insert_with(Instant::now);
