@@ -19,6 +19,23 @@
 #       phase: fault                           # the phase of the run
 #       node: hit                              # the node: leader, standby, or hit by the fault
 findings:
+  # The file audit device never syncs.
+  - id: audit-file-not-synced
+    server: openbao
+    versions: ["2.7.2"]
+    invariant: audit-complete
+    code: audit-lost-with-power
+    command: vaultquake run scenarios/power/total-power-loss.yaml
+    always: true
+    scenarios: [total-power-loss]
+  - id: vault-audit-file-not-synced
+    server: vault
+    versions: ["2.0.1"]
+    invariant: audit-complete
+    code: audit-lost-with-power
+    command: vaultquake run scenarios/power/total-power-loss.yaml --server vault@2.0.1
+    always: true
+    scenarios: [total-power-loss]
   # Without a configured issuer, each node uses its own address as the issuer of OIDC tokens. To make the nodes agree, set
   # `issuer` in `identity/oidc/config`.
   - id: issuer-of-each-node
