@@ -54,6 +54,9 @@ groups:
     scenarios: [disk, resource, network/lossy-link.yaml, network/leader-disconnected.yaml]
     backends: [docker]
     per_night: 1
+  - name: clocks-power-and-damage
+    scenarios: [clocks, power, damage]
+    per_night: 1
   - name: audit
     scenarios: [audit]
     per_night: 1

@@ -11,5 +11,5 @@ timeline:
   - { at: 20s, fail-disk: leader, heal_after: 25s, when: whole }
 recovery: { within: 60s }
 abort_when: { outage: 90s }
-expect: [failover.mttr, no-lost-writes, linearizable, single-leader, recovery.redundancy]
+expect: [failover.mttr, no-lost-writes, linearizable, single-leader, recovery.redundancy, damage-noticed, replicas-equal]
 tags: [disk]

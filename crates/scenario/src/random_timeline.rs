@@ -9,7 +9,8 @@ use vaultquake_model::{RandomFaults, ResourceFault, Scenario, Span, SpanRange, S
 
 /// Times are rounded to tenths of a second, so that they are easy to read.
 const GRAIN_MS: u64 = 100;
-const CLOCK_OFFSETS_S: [i64; 6] = [-300, -60, -10, 10, 60, 300];
+/// A node that is far behind rejects the certificate of a young cluster.
+const CLOCK_OFFSETS_S: [i64; 5] = [-20, -10, 10, 60, 300];
 
 /// The scenario with the timeline for this seed. A scenario without `random` stays the same.
 pub fn with_faults_drawn(scenario: &Scenario, seed: u64) -> Scenario {

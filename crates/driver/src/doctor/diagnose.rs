@@ -230,6 +230,18 @@ pub(super) fn consul(found: vaultquake_model::error::Result<std::path::PathBuf>)
     }
 }
 
+pub(super) fn loop_disks(lacks: Option<String>) -> Diagnosis {
+    const NAME: &str = "loop devices";
+    match lacks {
+        None => works(NAME, "nodes can get disks that lose power"),
+        Some(why) => missing(
+            NAME,
+            why,
+            "run as root with e2fsprogs; without it `power-loss` and `fail-disk` are not available",
+        ),
+    }
+}
+
 pub(super) fn clock(name: &'static str, unsupported: Option<String>) -> Diagnosis {
     match unsupported {
         None => works(name, "it can be shifted without touching the clock of this machine"),

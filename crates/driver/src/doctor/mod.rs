@@ -14,15 +14,17 @@ pub use render::render;
 
 use std::path::Path;
 use vaultquake_cluster::backend::docker;
-use vaultquake_cluster::machine::process_clock;
+use vaultquake_cluster::machine::{lacks_loop_disks, process_clock};
 use vaultquake_cluster::server::ProvisionOptions;
 
 /// Examines this machine. Takes about a second and changes nothing. `reports` is the folder for run folders.
 pub fn examine(options: &ProvisionOptions, reports: &Path) -> Vec<Diagnosis> {
     let mut all = diagnose(&probe(options, reports));
     let place = all.iter().position(|seen| seen.name == "PostgreSQL").map_or(0, |index| index + 1);
+    all.insert(place, diagnose::loop_disks(lacks_loop_disks()));
     all.insert(place, diagnose::consul(vaultquake_cluster::services::find_consul()));
     let place = all.iter().position(|seen| seen.name == diagnose::PAUSING).map_or(0, |index| index + 1);
+    all.insert(place, diagnose::loop_disks(lacks_loop_disks()));
     if all.iter().any(|seen| seen.name == diagnose::DOCKER && seen.state == State::Works) {
         all.insert(place, diagnose::clock(diagnose::CONTAINER_CLOCK, docker::clock_unsupported()));
     }

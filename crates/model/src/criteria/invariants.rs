@@ -216,7 +216,7 @@ criteria! {
         id: "damage-noticed",
         title: "A damaged file is noticed",
         meaning: "an exit, the health check, autopilot or the log shows a damaged file before a client meets it",
-        requires: &[CORRUPTION],
+        requires: &[DAMAGE],
     }
     DamageNotServed {
         id: "damage-not-served",

@@ -291,6 +291,11 @@ pub const CORRUPTION: Precondition = Precondition {
     help: "add a step such as `corrupt: follower`",
 };
 
+pub const DAMAGE: Precondition = Precondition {
+    is_missing: |it| it.no_step(|step| step.corruption.is_some() || step.fault == FaultKind::FailDisk),
+    ..CORRUPTION
+};
+
 pub const STORE_CORRUPTION: Precondition = Precondition {
     is_missing: |it| it.no_step(|step| step.corruption.is_some() && !step.corrupts_a_snapshot()),
     why: "no node's store is damaged",

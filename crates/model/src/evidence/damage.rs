@@ -12,6 +12,8 @@ pub enum DamageEvent {
         offset: u64,
         digest: Option<String>,
     },
+    /// `fail-disk` has made the disk of the store return errors. Only its symptoms follow.
+    DiskFailed,
     /// What an operator could see before any client asked for the secret.
     Monitored {
         symptoms: Vec<Symptom>,

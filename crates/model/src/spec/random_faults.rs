@@ -72,5 +72,6 @@ impl RandomFaults {
         FaultKind::Clock,
         FaultKind::PowerLoss,
         FaultKind::FailDisk,
+        FaultKind::Corrupt,
     ];
 }

@@ -65,6 +65,7 @@ mod seal;
 mod step_down;
 mod stop;
 mod storage;
+mod symptoms;
 #[cfg(test)]
 pub mod testing;
 mod upgrade;
@@ -270,7 +271,7 @@ pub(crate) fn for_run(step: &Step, seed: u64, checks: DamageChecks) -> Box<dyn F
         }
         FaultKind::Kill => Box::new(PerNode(kill::Kill)),
         FaultKind::PowerLoss => Box::new(PerNode(power_loss::PowerLoss)),
-        FaultKind::FailDisk => Box::new(PerNode(power_loss::FailDisk)),
+        FaultKind::FailDisk => Box::new(power_loss::FailDisk::default()),
         FaultKind::Join => Box::new(PerNode(members::Join)),
         FaultKind::RemovePeer => Box::new(PerNode(members::RemovePeer)),
         FaultKind::Corrupt => {

@@ -1,16 +1,19 @@
 //! `power-loss` and `fail-disk`. Both cut a file system off from its device: the first after the server was killed, the second
 //! while it runs.
 
-use super::per_node::NodeFault;
-use super::{Applied, FaultContext, FaultError};
-use std::sync::Arc;
+use super::per_node::{NodeFault, PerNode};
+use super::{Applied, FaultContext, FaultError, Injected, JointFault, symptoms};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 use vaultquake_cluster::backend::{Ability, Signal};
 use vaultquake_cluster::machine::{MountedDisk, blocking, cut_power};
-use vaultquake_model::error::Context;
-use vaultquake_model::{Disk, NodeId};
+use vaultquake_model::error::{Context, Error};
+use vaultquake_model::{DamageEvent, DamageProbe, DamageRecord, Disk, Event, NodeId};
 
 /// A backend that can fill a node's disk gives it disks of its own.
 const NEEDS: &[Ability] = &[Ability::FillDisk, Ability::Kill, Ability::Start, Ability::Unseal];
+/// Waiting for a leader would make the fault last longer than the scenario says.
+const OBSERVED_WITHIN: Duration = Duration::from_secs(2);
 
 pub struct PowerLoss;
 
@@ -31,9 +34,54 @@ impl NodeFault for PowerLoss {
     }
 }
 
-pub struct FailDisk;
+/// Also records what an operator sees of the failing disks, just before their heal.
+#[derive(Default)]
+pub struct FailDisk {
+    /// The nodes whose disks have failed, with the lengths that their logs had before.
+    failed: OnceLock<Vec<(NodeId, u64)>>,
+}
 
-impl NodeFault for FailDisk {
+impl JointFault for FailDisk {
+    fn needs(&self) -> Vec<Ability> {
+        NEEDS.to_vec()
+    }
+
+    async fn inject(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Injected {
+        let logs = nodes.iter().map(|node| (node.clone(), symptoms::log_length(context, node))).collect();
+        let injected = PerNode(DiskErrors).inject(context, id, nodes).await;
+        if injected.applied.is_ok() {
+            for (node, _) in self.failed.get_or_init(|| logs) {
+                record(context, id, node, DamageEvent::DiskFailed);
+            }
+        }
+        injected
+    }
+
+    async fn heal(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Result<String, FaultError> {
+        for (node, log_start) in self.failed.get().into_iter().flatten() {
+            let observing = symptoms::observe(context, node, *log_start, Duration::ZERO);
+            let observed = tokio::time::timeout(OBSERVED_WITHIN, observing)
+                .await
+                .context("no leader reported its health");
+            let skipped =
+                |error: Error| DamageEvent::Skipped { probe: DamageProbe::Monitoring, reason: error.into() };
+            record(context, id, node, observed.flatten().unwrap_or_else(skipped));
+        }
+        PerNode(DiskErrors).heal(context, id, nodes).await
+    }
+}
+
+fn record(context: &FaultContext, id: &str, node: &NodeId, event: DamageEvent) {
+    context.journal.write(Event::Damage(Box::new(DamageRecord {
+        fault: id.to_owned(),
+        node: node.clone(),
+        event,
+    })));
+}
+
+struct DiskErrors;
+
+impl NodeFault for DiskErrors {
     fn needs(&self) -> &'static [Ability] {
         NEEDS
     }

@@ -56,6 +56,7 @@ pub(super) fn weaker(steps: &[Step]) -> Vec<Vec<Step>> {
 fn weaker_than(step: &Step) -> Vec<Step> {
     let kind = match step.fault {
         FaultKind::PowerLoss | FaultKind::FailDisk => Some(FaultKind::Kill),
+        FaultKind::Corrupt => Some(FaultKind::Restart),
         FaultKind::Kill => Some(FaultKind::Stop),
         FaultKind::Stop | FaultKind::Restart if step.target == Target::Leader => Some(FaultKind::StepDown),
         FaultKind::Isolate

@@ -1,6 +1,6 @@
 //! `damage-contained`: the damage of a leader reaches neither a backup nor a node that joins.
 
-use super::{Checked, Outcome, check_each};
+use super::{Checked, Outcome, check_each, damaged_files};
 use crate::facts::Facts;
 use vaultquake_model::{DamageEvent, DamageProbe, ViolationCode as Code};
 
@@ -10,7 +10,7 @@ pub fn has_data(_: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    check_each(facts, |file| {
+    check_each(damaged_files(facts), |file| {
         if !file.is_store() {
             return Vec::new();
         }

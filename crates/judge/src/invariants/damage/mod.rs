@@ -31,27 +31,38 @@ pub(super) fn damaged_by(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<Stri
             .any(|(entry, it)| it.event == DamageEvent::Wiped && it.node == *node && entry.t_ms < t_ms);
         file.is_store() && file.node == node && file.fault.requested_ms <= t_ms && !is_wiped
     });
-    found.map(|file| format!("{} ({})", file.fault.id, file.corruption))
+    found.map(|file| format!("{} ({})", file.fault.id, file.damage()))
 }
 
 /// One injection, with all that was seen afterwards.
 struct DamagedFile<'f> {
     fault: &'f FaultFact,
     node: &'f NodeId,
-    corruption: Corruption,
+    /// `None` if its whole disk returns errors.
+    corruption: Option<Corruption>,
     /// The first is the injection.
     records: Vec<(&'f Entry, &'f DamageRecord)>,
 }
 
 fn damaged_files<'f>(facts: &'f Facts) -> Vec<DamagedFile<'f>> {
+    with_failed_disks(facts).into_iter().filter(|file| file.corruption.is_some()).collect()
+}
+
+fn with_failed_disks<'f>(facts: &'f Facts) -> Vec<DamagedFile<'f>> {
     let mut files: Vec<DamagedFile> = Vec::new();
     for (entry, record) in records(facts) {
-        if let DamageEvent::Injected { corruption, .. } = record.event
+        let corruption = match record.event {
+            DamageEvent::Injected { corruption, .. } => Some(corruption),
+            _ => None,
+        };
+        if (corruption.is_some() || record.event == DamageEvent::DiskFailed)
             && let Some(fault) = facts.faults.iter().find(|fault| fault.id == record.fault)
         {
             files.push(DamagedFile { fault, node: &record.node, corruption, records: Vec::new() });
         }
-        if let Some(file) = files.iter_mut().rfind(|file| file.fault.id == record.fault) {
+        // Corruption can spread to other nodes, and one fault can hit several disks.
+        let is_about = |file: &DamagedFile| file.corruption.is_some() || *file.node == record.node;
+        if let Some(file) = files.iter_mut().rfind(|file| file.fault.id == record.fault && is_about(file)) {
             file.records.push((entry, record));
         }
     }
@@ -60,7 +71,11 @@ fn damaged_files<'f>(facts: &'f Facts) -> Vec<DamagedFile<'f>> {
 
 impl DamagedFile<'_> {
     fn is_store(&self) -> bool {
-        self.corruption.file != StoreFile::Snapshot
+        self.corruption.is_none_or(|it| it.file != StoreFile::Snapshot)
+    }
+
+    fn damage(&self) -> String {
+        self.corruption.map_or("the failing disk".to_owned(), |it| it.to_string())
     }
 
     fn events(&self) -> impl Iterator<Item = &DamageEvent> {
@@ -95,12 +110,15 @@ enum Outcome<'f> {
     Violated(Code, String, &'f Entry),
 }
 
-fn check_each(facts: &Facts, judge: impl for<'f> Fn(&'f DamagedFile) -> Vec<Outcome<'f>>) -> Checked {
+fn check_each(
+    files: Vec<DamagedFile>,
+    judge: impl for<'f> Fn(&'f DamagedFile) -> Vec<Outcome<'f>>,
+) -> Checked {
     /// A long run has hundreds of faults.
     const NOTES_MAX: usize = 8;
     let (mut notes, mut doubts, mut violations) = (Vec::new(), Vec::new(), Vec::new());
-    for file in damaged_files(facts) {
-        let about = |text| format!("{} of {} ({}): {text}", file.corruption, file.node, file.fault.id);
+    for file in files {
+        let about = |text| format!("{} of {} ({}): {text}", file.damage(), file.node, file.fault.id);
         for outcome in judge(&file) {
             match outcome {
                 Outcome::Held(text) => notes.push(about(text)),

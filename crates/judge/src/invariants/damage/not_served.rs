@@ -2,7 +2,7 @@
 //!
 //! A correct response of a follower proves nothing, because it may have forwarded the request.
 
-use super::{Checked, Outcome, check_each};
+use super::{Checked, Outcome, check_each, damaged_files};
 use crate::facts::Facts;
 use vaultquake_model::{DamageEvent, DamageProbe, SecretRead, ViolationCode as Code};
 
@@ -12,7 +12,7 @@ pub fn has_data(_: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    check_each(facts, |file| {
+    check_each(damaged_files(facts), |file| {
         if file.has_exited() {
             return vec![Outcome::Held("the server exits, so it serves nothing".to_owned())];
         }

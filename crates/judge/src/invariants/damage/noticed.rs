@@ -1,6 +1,6 @@
 //! `damage-noticed`: an operator can see a damaged file before a client meets it.
 
-use super::{Checked, Outcome, check_each, records};
+use super::{Checked, Outcome, check_each, records, with_failed_disks};
 use crate::facts::Facts;
 use vaultquake_model::{DamageProbe, Symptom, ViolationCode as Code};
 
@@ -9,7 +9,7 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    check_each(facts, |file| {
+    check_each(with_failed_disks(facts), |file| {
         vec![match file.symptoms() {
             None => file.skipped(DamageProbe::Monitoring, "it is not known what an operator sees"),
             Some((entry, [])) if file.is_store() => {

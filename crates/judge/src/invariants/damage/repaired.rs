@@ -5,7 +5,7 @@ use crate::facts::Facts;
 use vaultquake_model::{DamageEvent, Repair, ViolationCode as Code};
 
 fn needs_repair(file: &DamagedFile) -> bool {
-    file.is_store() && file.corruption.repair == Repair::Rejoin
+    file.is_store() && file.corruption.is_some_and(|it| it.repair == Repair::Rejoin)
 }
 
 pub fn has_data(facts: &Facts) -> bool {
@@ -13,7 +13,7 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    check_each(facts, |file| {
+    check_each(damaged_files(facts), |file| {
         let repairs = file.records.iter().filter_map(|(entry, record)| {
             let node = &record.node;
             Some(match &record.event {

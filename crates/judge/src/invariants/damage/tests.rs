@@ -97,3 +97,19 @@ fn a_server_may_crash_only_while_its_own_store_is_damaged() {
         assert_eq!(row.violations.is_empty(), is_excused, "{file:?} {name} {t_ms}");
     }
 }
+
+#[test]
+fn each_failing_disk_must_be_noticed() {
+    let logged = Monitored { symptoms: vec![Symptom::Logged("input/output error".into())] };
+    let mut run =
+        steady_run().requested(9e3, "f1", FaultKind::FailDisk, "all", &["n2", "n3"]).applied(9e3, "f1");
+    for (id, event) in
+        [("n2", DiskFailed), ("n3", DiskFailed), ("n2", logged), ("n3", Monitored { symptoms: vec![] })]
+    {
+        run = run
+            .event(10e3, Event::Damage(Box::new(DamageRecord { fault: "f1".into(), node: node(id), event })));
+    }
+    let (_, found) = verdict(noticed::check, &run.build());
+    assert_eq!((found.checked, found.violations.len()), (2, 1));
+    assert!(found.violations[0].summary.starts_with("the failing disk of n3"), "{found:?}");
+}

@@ -12,18 +12,21 @@ mod injection;
 mod node_store;
 mod repair;
 mod secret;
-mod symptoms;
 
 use super::lose_nodes::ABILITIES;
-use super::{Applied, FaultContext, FaultError, Injected, JointFault, leadership};
+use super::{Applied, FaultContext, FaultError, Injected, JointFault, leadership, symptoms};
 use injection::Injection;
 use secret::TestSecret;
 use std::sync::OnceLock;
+use std::time::Duration;
 use vaultquake_cluster::backend::Ability;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
     Corruption, DamageEvent, DamageProbe, InvariantId, NodeId, Repair, Scenario, StoreFile,
 };
+
+/// Any restarted node is unhealthy for a while. That is a symptom only if it lasts.
+const HEALTHY_WITHIN: Duration = Duration::from_secs(20);
 
 /// What is tried with a damaged node before its repair.
 #[derive(Clone, Copy, Default)]
@@ -125,7 +128,7 @@ impl Corrupt {
             context,
             node,
             DamageProbe::Monitoring,
-            symptoms::observe(context, injection).await,
+            symptoms::observe(context, node, injection.log_start, HEALTHY_WITHIN).await,
         );
         let mut damaged = vec![node.clone()];
         if (self.checks.read || self.checks.spread) && context.cluster.ended(node).await.is_none() {

@@ -1,20 +1,22 @@
 //! What an operator can see of a damaged node: its exit, its health check, autopilot and its log.
 
-use super::injection::Injection;
-use crate::fault::FaultContext;
-use crate::fault::leadership::{leader, operator};
+use super::FaultContext;
+use super::leadership::{leader, operator};
 use std::fs::File;
 use std::io::{BufRead, BufReader, Seek, SeekFrom};
 use std::time::{Duration, Instant};
 use vaultquake_model::error::Result;
 use vaultquake_model::{DamageEvent, NodeId, Symptom, bail, exit_reason};
 
-/// Any restarted node is unhealthy for a while. That is a symptom only if it lasts.
-const HEALTHY_WITHIN: Duration = Duration::from_secs(20);
 const EVERY: Duration = Duration::from_millis(200);
 
-pub(super) async fn observe(context: &FaultContext, injection: &Injection) -> Result<DamageEvent> {
-    let (node, began) = (&injection.node, Instant::now());
+pub(super) async fn observe(
+    context: &FaultContext,
+    node: &NodeId,
+    log_start: u64,
+    healthy_within: Duration,
+) -> Result<DamageEvent> {
+    let began = Instant::now();
     let mut symptoms = loop {
         match context.cluster.ended_by_itself(node).await {
             Some(exit) if !exit.killed => {
@@ -25,12 +27,12 @@ pub(super) async fn observe(context: &FaultContext, injection: &Injection) -> Re
             _ => {}
         }
         let found = health(context, node).await;
-        if found.as_ref().is_ok_and(Vec::is_empty) || began.elapsed() >= HEALTHY_WITHIN {
+        if found.as_ref().is_ok_and(Vec::is_empty) || began.elapsed() >= healthy_within {
             break found?;
         }
         tokio::time::sleep(EVERY).await;
     };
-    symptoms.extend(logged_damage(context, node, injection.log_start)?.map(Symptom::Logged));
+    symptoms.extend(logged_damage(context, node, log_start)?.map(Symptom::Logged));
     Ok(DamageEvent::Monitored { symptoms })
 }
 
@@ -62,8 +64,14 @@ pub(super) fn logged_damage(context: &FaultContext, node: &NodeId, start: u64) -
 }
 
 fn damage_in(line: &str) -> Option<&'static str> {
-    const WORDS: [&str; 5] =
-        ["message authentication failed", "decryption failed", "checksum", "invalid database", " corrupt"];
+    const WORDS: [&str; 6] = [
+        "message authentication failed",
+        "decryption failed",
+        "checksum",
+        "invalid database",
+        " corrupt",
+        "input/output error",
+    ];
     let line = line.to_lowercase();
     WORDS
         .into_iter()
