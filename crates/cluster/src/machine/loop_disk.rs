@@ -90,7 +90,11 @@ impl LoopDisk {
         copy_sparse(&self.image, copy.as_file())?;
         // Otherwise the server's first sync would wait for the whole copy.
         copy.as_file().sync_data()?;
-        unmount(&self.at, UnmountFlags::DETACH)?;
+        match unmount(&self.at, UnmountFlags::DETACH) {
+            // An earlier attempt has unmounted it, and could not mount the copy.
+            Err(rustix::io::Errno::INVAL) => {}
+            unmounted => unmounted?,
+        }
         (self.image, self.has_failed) = (mount_image(copy, &self.at)?, false);
         Ok(())
     }

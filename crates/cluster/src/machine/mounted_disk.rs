@@ -106,6 +106,8 @@ impl MountedDisk {
     /// Frees the space again.
     pub fn free(&self) -> io::Result<String> {
         remove_if_there(&self.at.join(BALLAST))?;
+        // Otherwise a power loss would bring the file back.
+        File::open(&self.at)?.sync_all()?;
         // If a write does not succeed, nothing has been healed.
         let probe = self.at.join(format!("{BALLAST}-probe"));
         File::create(&probe)?.write_all(&[0; SMALL_BYTES])?;
@@ -143,14 +145,14 @@ pub async fn cut_power<T, E: From<Error>>(
 ) -> Result<(T, &'static str), E> {
     // Before the kill, so that the proof also shows that ending a container has synced nothing.
     disks.iter().try_for_each(|disk| disk.device()?.write_proof()).context("cannot write a test file")?;
-    let killed = kill.await?;
+    let reset_proofs = || disks.iter().for_each(|disk| drop(disk.sync()));
+    let killed = kill.await.inspect_err(|_| reset_proofs())?;
     let disks = disks.to_vec();
     let cut = blocking(move || {
         disks.iter().try_for_each(|disk| disk.fail().map(drop))?;
         for disk in &disks {
             disk.recover()?;
             if !disk.device()?.has_lost_proof()? {
-                disk.sync()?;
                 return Err(io::Error::other(
                     "a test write survived, because something else synced the disk",
                 ));
@@ -158,7 +160,7 @@ pub async fn cut_power<T, E: From<Error>>(
         }
         Ok(())
     });
-    cut.await.context("cannot cut the power")?;
+    cut.await.inspect_err(|_| reset_proofs()).context("cannot cut the power")?;
     Ok((killed, "a test file has lost the write that was not synced, and kept the one that was"))
 }
 

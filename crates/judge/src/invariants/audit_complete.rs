@@ -15,6 +15,7 @@ use vaultquake_model::{
 };
 
 const DESCRIBED_MAX: usize = 50;
+const SHOWN_MAX: usize = 5;
 /// With its defaults, Linux writes a page back within 35 s, and ext4 records the new length of the file within 5 s more.
 const WRITTEN_BACK_WITHIN_MS: f64 = 45_000.0;
 
@@ -71,8 +72,14 @@ fn missing(facts: &Facts, read: &AuditRead) -> (Vec<Violation>, usize) {
             .collect();
         let count = missing.acknowledged.saturating_sub(missing.whole);
         let taken = |op| Some((facts.faults.iter().position(|fault| may_have_taken(facts, fault, op))?, op));
-        if let Some((fault, op)) = ops.iter().find_map(taken) {
-            with_power.entry(fault).or_insert_with(|| (op.clone(), 0)).1 += count;
+        // Requests without an id are only counted, so enough of them must have come before a power loss.
+        let mut explained = ops.iter().rev().filter_map(taken);
+        if let Some((fault, op)) = explained.nth((count as usize).saturating_sub(1)) {
+            let (first, lost) = with_power.entry(fault).or_insert_with(|| (op.clone(), 0));
+            *lost += count;
+            if op.sent_us < first.sent_us {
+                first.clone_from(op);
+            }
         } else if violations.len() < DESCRIBED_MAX {
             violations.push(describe(&ops, missing));
         } else {
@@ -108,7 +115,7 @@ fn may_have_taken(facts: &Facts, fault: &FaultFact, op: &Operation) -> bool {
 fn describe(ops: &[Operation], missing: &Unaudited) -> Violation {
     let Unaudited { acknowledged, requests, answers, whole, .. } = missing;
     let what = ops.first().map_or("a request", |op| op.op.name());
-    let through = ops.first().map(|op| through(op)).unwrap_or_default();
+    let through = ops.first().map(through).unwrap_or_default();
     let summary = match (acknowledged, requests, answers) {
         (1, 0, 0) => format!("no audit file contains an acknowledged {what}{through}"),
         (1, _, 0) => {
@@ -119,7 +126,9 @@ fn describe(ops: &[Operation], missing: &Unaudited) -> Violation {
             "{acknowledged} {what} on one path were acknowledged, but only {whole} are in the audit files"
         ),
     };
-    violation(Code::AuditEntryMissing, summary, ops.iter().map(line).chain([line(missing)]).collect())
+    let operations = missing.operations.iter().copied().take(SHOWN_MAX).collect();
+    let evidence = ops.iter().take(SHOWN_MAX).map(line).chain([line(&Unaudited { operations, ..*missing })]);
+    violation(Code::AuditEntryMissing, summary, evidence.collect())
 }
 
 /// Two responses with the same request id.

@@ -8,8 +8,8 @@ use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    DamageEvent, EntryDifference, Event, Replica, ReplicaComparison, ReplicaState, Verdict, Violation,
-    ViolationCode as Code,
+    DamageEvent, EntryDifference, Event, Repair, Replica, ReplicaComparison, ReplicaState, Verdict,
+    Violation, ViolationCode as Code,
 };
 
 fn comparisons<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f ReplicaComparison> {
@@ -74,6 +74,15 @@ pub fn check(facts: &Facts) -> Checked {
         violations.extend(Violation::standing_for(
             comparison.differing.saturating_sub(comparison.differences.len() as u64),
         ));
+    }
+    let is_kept = |event: &DamageEvent| match event {
+        DamageEvent::Injected { corruption, .. } => corruption.repair == Repair::Never,
+        other => matches!(other, DamageEvent::Repaired { .. }),
+    };
+    if !records(facts).any(|(_, record)| is_kept(&record.event)) {
+        let ours =
+            violations.extract_if(.., |it| it.code.as_deref() == Some(Code::ReplicaKeepsDamage.name()));
+        doubts.extend(ours.map(|it| format!("the repair was not finished, and {}", it.summary)));
     }
     let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked, coverage, note: sentences(doubts.into_iter().chain(notes)), violations }
@@ -146,7 +155,7 @@ mod tests {
             ..Default::default()
         };
         let event = DamageEvent::Injected {
-            corruption: Corruption::default(),
+            corruption: Corruption { repair: Repair::Never, ..Corruption::default() },
             offset: 0,
             digest: Some("flipped".into()),
         };

@@ -3,7 +3,7 @@
 //! Panics, fatal errors of the runtime and data races are defects of the server, so they fail every run, whatever it
 //! tests. A fault may take away something that no server can do without: a server has to stop if its data disk is
 //! full, the kernel may end it if memory runs out, and it may exit if it cannot reach the key of its seal. None of
-//! these is a violation. A programming error is one even then. On a file that a fault has damaged, a server may end in any way.
+//! these is a violation. A programming error is one even then. On a file that a fault has truncated, a server may end in any way.
 
 use super::damage::damaged_by;
 use super::{Checked, line, sentences, violation};

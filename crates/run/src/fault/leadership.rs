@@ -5,10 +5,11 @@
 
 use super::FaultContext;
 use super::lose_nodes::leader_among;
+use futures_util::future::join_all;
 use serde_json::json;
 use std::time::Duration;
 use vaultquake_client::{Client, ClientError};
-use vaultquake_cluster::backend::{Node, Signal};
+use vaultquake_cluster::backend::{ClusterError, Node, Signal};
 use vaultquake_cluster::machine::poll_until;
 use vaultquake_model::error::Result;
 use vaultquake_model::{NodeId, bail};
@@ -44,11 +45,19 @@ pub(super) async fn transfer(context: &FaultContext, wanted: &[NodeId]) -> Resul
         attempts += 1;
         let (mut paused, minority) = (Vec::new(), (nodes.len() - 1) / 2);
         for rival in nodes.iter().filter(|node| *node != leader && !wanted.contains(node)).take(minority) {
-            paused.extend(context.cluster.signal(rival, Signal::Pause).await.map(|_| rival));
+            // A pause that reports a failure may still have taken effect.
+            if !matches!(
+                context.cluster.signal(rival, Signal::Pause).await,
+                Err(ClusterError::NotApplicable(_))
+            ) {
+                paused.push(rival);
+            }
         }
         last = step_down(context, leader).await;
-        for rival in paused {
-            context.cluster.signal(rival, Signal::Resume).await?;
+        for resumed in
+            join_all(paused.iter().map(|rival| context.cluster.signal(rival, Signal::Resume))).await
+        {
+            resumed?;
         }
     }
 }

@@ -97,11 +97,11 @@ impl Restoring<'_> {
             () = self.stop.asked() => Err("the run was stopped".into()),
         };
         testbed.tear_down().await?;
-        if restored.is_ok() {
-            Replicas::Restored.compare(testbed.cluster.as_ref(), self.journal, &Quiet, self.stop).await;
-        }
+        let differ = restored.is_ok()
+            && Replicas::Restored.compare(testbed.cluster.as_ref(), self.journal, &Quiet, self.stop).await;
         match restored {
             // After a problem the folder is kept, like the nodes' own data.
+            Ok(()) if differ => {}
             Ok(()) => std::fs::remove_dir_all(place.root())
                 .map_err(|error| RunError::SetUp(format!("{}: {error}", place.root().display())))?,
             Err(reason) => self.journal.write(Event::SnapshotFailed { reason: reason.into() }),

@@ -68,6 +68,7 @@ fn weaker_than(step: &Step) -> Vec<Step> {
     };
     let target = match (step.fault, &step.target) {
         (FaultKind::StepDown, _) => None,
+        _ if step.corrupts_a_snapshot() => None,
         (FaultKind::Isolate, Target::All) => Some(Target::Majority),
         (FaultKind::Isolate, Target::Majority) => Some(Target::Minority),
         (kind, Target::All) if !kind.aims().words.contains(&"majority") => Some(Target::Leader),

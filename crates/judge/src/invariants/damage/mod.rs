@@ -10,8 +10,8 @@ mod tests;
 use super::{Checked, line, sentences, violation};
 use crate::facts::{Facts, FaultFact};
 use vaultquake_model::{
-    Corruption, DamageEvent, DamageProbe, DamageRecord, Entry, Event, NodeId, StoreFile, Symptom, Verdict,
-    ViolationCode as Code,
+    Corruption, Damage, DamageEvent, DamageProbe, DamageRecord, Entry, Event, NodeId, StoreFile, Symptom,
+    Verdict, ViolationCode as Code,
 };
 
 pub(super) fn records<'f>(facts: &'f Facts) -> impl Iterator<Item = (&'f Entry, &'f DamageRecord)> {
@@ -29,7 +29,9 @@ pub(super) fn damaged_by(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<Stri
             .records
             .iter()
             .any(|(entry, it)| it.event == DamageEvent::Wiped && it.node == *node && entry.t_ms < t_ms);
-        file.is_store() && file.node == node && file.fault.requested_ms <= t_ms && !is_wiped
+        // A flipped bit is inside a ciphertext, so it explains only an exit that names it.
+        let is_fatal = file.has_exited() || file.corruption.is_some_and(|it| it.damage == Damage::Truncate);
+        is_fatal && file.is_store() && file.node == node && file.fault.requested_ms <= t_ms && !is_wiped
     });
     found.map(|file| format!("{} ({})", file.fault.id, file.damage()))
 }

@@ -8,8 +8,12 @@ use vaultquake_model::{FaultKind, NodeEnded, SecretRead};
 
 /// n2 is damaged at 10 s, and the events follow a second apart.
 fn run(file: StoreFile, events: &[DamageEvent]) -> RunBuilder {
-    let injected =
-        Injected { corruption: Corruption { file, ..Corruption::default() }, offset: 7, digest: None };
+    let damage = if file == StoreFile::Data { Damage::FlipBit } else { Damage::Truncate };
+    let injected = Injected {
+        corruption: Corruption { file, damage, ..Corruption::default() },
+        offset: 7,
+        digest: None,
+    };
     let run = steady_run()
         .requested(9e3, "f1", FaultKind::Corrupt, "n2", &["n2"])
         .applied(9.1e3, "f1")
@@ -87,6 +91,7 @@ fn a_server_may_crash_only_while_its_own_store_is_damaged() {
     for (file, name, t_ms, is_excused) in [
         (StoreFile::Log, "n2", 10.5e3, true),
         (StoreFile::Log, "n2", 11.5e3, false),
+        (StoreFile::Data, "n2", 10.5e3, false),
         (StoreFile::Log, "n3", 10.5e3, false),
         (StoreFile::Snapshot, "n2", 10.5e3, false),
     ] {

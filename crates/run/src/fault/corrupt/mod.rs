@@ -22,7 +22,8 @@ use std::time::Duration;
 use vaultquake_cluster::backend::Ability;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Corruption, DamageEvent, DamageProbe, InvariantId, NodeId, Repair, Scenario, StoreFile,
+    Corruption, Damage, DamageEvent, DamageProbe, InvariantId, NodeId, Repair, Scenario, StoreFile, Symptom,
+    bail,
 };
 
 /// Any restarted node is unhealthy for a while. That is a symptom only if it lasts.
@@ -124,12 +125,7 @@ impl Corrupt {
             );
             return Ok(format!("the snapshot is deleted, and {leader} leads"));
         }
-        injection.record_probe(
-            context,
-            node,
-            DamageProbe::Monitoring,
-            symptoms::observe(context, node, injection.log_start, HEALTHY_WITHIN).await,
-        );
+        injection.record_probe(context, node, DamageProbe::Monitoring, observe(context, injection).await);
         let mut damaged = vec![node.clone()];
         if (self.checks.read || self.checks.spread) && context.cluster.ended(node).await.is_none() {
             damaged.extend(self.probe(context, injection).await);
@@ -142,6 +138,17 @@ impl Corrupt {
             )),
         }
     }
+}
+
+async fn observe(context: &FaultContext, injection: &Injection) -> Result<DamageEvent> {
+    let event = symptoms::observe(context, &injection.node, injection.log_start, HEALTHY_WITHIN).await?;
+    if let DamageEvent::Monitored { symptoms } = &event
+        && let [Symptom::Exited(reason)] = &symptoms[..]
+        && injection.corruption.damage == Damage::FlipBit
+    {
+        bail!("the server exited without naming the damage: {reason}");
+    }
+    Ok(event)
 }
 
 async fn read(context: &FaultContext, injection: &Injection, node: &NodeId) -> Result<DamageEvent> {

@@ -199,7 +199,8 @@ impl Join {
         };
         let of_path = self.by_path.entry(asked).or_default();
         of_path.acknowledged += 1;
-        if of_path.operations.len() < OPERATIONS_MAX {
+        if of_path.operations.len() < if self.is_read_once { MISSING_AT_THE_END_MAX } else { OPERATIONS_MAX }
+        {
             of_path.operations.push(id);
         }
     }
