@@ -61,7 +61,7 @@ pub(super) fn details(entry: &CalendarEntry) -> String {
 }
 
 fn title(scope: &CalendarScope) -> String {
-    format!("{} {} until {}", scope.server.product, scope.server.version, utc_date(scope.until))
+    format!("{} {} until {}", scope.server.product, scope.server.version, scope.until.strftime("%-d %B %Y"))
 }
 
 fn about(scope: &CalendarScope) -> Block {
