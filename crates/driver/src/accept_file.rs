@@ -163,11 +163,12 @@ impl AcceptFile {
                 let kind =
                     find(&name, &EndingKind::ALL, |it| it.name(), "a calendar has no such kind", &kinds)?;
                 let [path, client] = ["path", "client"].map(get);
-                if path.is_none() && client.is_none() {
+                if path.iter().chain(&client).all(|pattern| fits_everything(pattern)) {
                     bail!("this would accept everything of its kind; add `path` or `client`");
                 }
                 self.endings.push(AcceptedEnding { kind: Some(*kind), path, client, reason });
             }
+            "uncovered" if fits_everything(&name) => bail!("this would accept everything; name the part"),
             "uncovered" => {
                 self.endings.push(AcceptedEnding { kind: None, path: Some(name), client: None, reason })
             }
@@ -175,6 +176,10 @@ impl AcceptFile {
         }
         Ok(())
     }
+}
+
+fn fits_everything(pattern: &str) -> bool {
+    pattern.chars().all(|it| it == '*')
 }
 
 /// A key of another kind is an error, because the entry would excuse more without it.
@@ -305,8 +310,12 @@ mod tests {
         assert!(!fits(ViolationCode::WritesReordered, "key 1"));
         let saved = json!({ "findings": accepted }).to_string();
         assert_eq!(vaultquake_scenario::known_findings_from_text("a".as_ref(), &saved).unwrap(), accepted);
-        let mut replayed =
-            crate::load_scenarios::load_scenarios(&["failover/leader-kill".into()], None).unwrap().remove(0);
+        let mut replayed = crate::load_scenarios::load_scenarios(
+            &["../../scenarios/failover/leader-kill.yaml".into()],
+            None,
+        )
+        .unwrap()
+        .remove(0);
         let known = replayed.known_findings.clone();
         replayed.accept(&accepted);
         replayed.accept(&[]);
@@ -331,6 +340,8 @@ mod tests {
             ("ends: token, reason: a", "add `path` or `client`"),
             ("ends: tokens, client: a, reason: a", "did you mean `token`?"),
             ("uncovered: a, client: a, reason: a", "`client` is no key"),
+            ("ends: token, path: '*', reason: a", "accept everything"),
+            ("uncovered: '*', reason: a", "accept everything"),
             ("access: lost, reason: a", "accept everything"),
             ("access: lost, client: a", "say in `reason`"),
             ("access: same, client: a, reason: a", "`lost`"),

@@ -80,7 +80,9 @@ fn calendar(place: &Path, options: &[&str], exit_code: i32) -> Calendar {
     drop(machine);
     let mut command = vaultquake();
     command.current_dir(place).args(["rehearse", "--snapshot", "prod.snap", "--keys", "keys", "--from", TO]);
-    command.args(["--audit-log", "audit.log", "--out", "out"]).args(options);
+    let config = "storage \"raft\" { path = \"data\" }\nlistener \"tcp\" { tls_disable = true }\n";
+    fs::write(place.join("server.hcl"), config).unwrap();
+    command.args(["--config", "server.hcl", "--audit-log", "audit.log", "--out", "out"]).args(options);
     let ended = Running::start(place, &mut command).end(2 * RUN_WITHIN);
     ended.expect_code(exit_code);
     let files = walk(&place.join("out"));

@@ -32,11 +32,12 @@ pub fn proposal(report: &RehearsalReport) -> Option<String> {
 
 /// The same for a calendar.
 pub fn calendar_proposal(calendar: &Calendar) -> Option<String> {
-    let endings = calendar.entries.iter().filter(|entry| entry.verdict != Verdict::Pass).map(|entry| {
+    let endings = calendar.entries.iter().filter(|entry| entry.verdict != Verdict::Pass).flat_map(|entry| {
         let ending = &entry.ending;
-        let only = ending.clients.first().filter(|_| ending.clients.len() == 1);
-        let client = only.map(|client| format!(", client: {}", json!(client))).unwrap_or_default();
-        format!("ends: {}, path: {}{client}", ending.kind.name(), json!(ending.path))
+        // Without its client, an entry would also accept all later clients of that path.
+        let clients = ending.clients.iter().map(|client| format!(", client: {}", json!(client)));
+        let clients = clients.chain(ending.clients.is_empty().then(String::new));
+        clients.map(|client| format!("ends: {}, path: {}{client}", ending.kind.name(), json!(ending.path)))
     });
     let gaps = calendar.gaps.iter().filter(|gap| gap.verdict != Verdict::Pass);
     let all: BTreeSet<_> = endings.chain(gaps.map(|gap| format!("uncovered: {}", json!(gap.path)))).collect();

@@ -15,14 +15,15 @@ pub struct Certificate {
     pub is_ca: bool,
     subject: String,
     issuer: String,
+    key: Vec<u8>,
     key_id: Option<Vec<u8>>,
     authority_key_id: Option<Vec<u8>>,
 }
 
-/// The certificates of a PEM text in DER, without its keys.
+/// The certificates of a PEM text in DER, without its keys. Empty if a block is damaged.
 pub fn der_blocks(pem: &[u8]) -> Vec<Vec<u8>> {
-    let blocks = Pem::iter_from_buffer(pem).map_while(Result::ok);
-    blocks.filter(|block| block.label == "CERTIFICATE").map(|block| block.contents).collect()
+    let blocks: Vec<_> = Pem::iter_from_buffer(pem).collect::<Result<_, _>>().unwrap_or_default();
+    blocks.into_iter().filter(|block| block.label == "CERTIFICATE").map(|block| block.contents).collect()
 }
 
 impl Certificate {
@@ -45,6 +46,7 @@ impl Certificate {
             not_after: unix_time(parsed.validity().not_after.timestamp()),
             is_ca: parsed.is_ca(),
             subject,
+            key: parsed.public_key().raw.to_vec(),
             issuer: parsed.issuer().to_string(),
             ..Self::default()
         };
@@ -65,9 +67,11 @@ impl Certificate {
         self.issuer == other.subject && ids.is_none_or(|(named, own)| named == own)
     }
 
-    /// Whether `other` has the same subject and key, and lives longer.
+    /// Whether it is an authority, and `other` has the same subject and key, and lives longer.
     pub fn is_renewed_by(&self, other: &Self) -> bool {
-        (&self.subject, &self.key_id) == (&other.subject, &other.key_id) && other.not_after > self.not_after
+        self.is_ca
+            && (&self.subject, &self.key) == (&other.subject, &other.key)
+            && other.not_after > self.not_after
     }
 
     /// When it stops being valid, and why. Each step of the chain takes the issuer that lives longest.

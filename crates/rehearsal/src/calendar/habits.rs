@@ -113,7 +113,14 @@ impl Habits {
         let last_issue = self.holders.get(&used.holder).and_then(|holder| holder.last_issue);
         let silence = self.log_end.duration_since(used.uses.last);
         let is_active = used.uses.count > 1 && silence <= used.uses.longest_pause * 3 / 2;
-        !is_active && last_issue > used.issued && last_issue >= Some(used.uses.last)
+        // Instances of one rollout start close together, compared with the time that they have run since.
+        let rollout_end = used.issued.map(|issued| {
+            after(
+                issued,
+                SignedDuration::from_secs(self.log_end.duration_since(issued).as_secs() / 100).min(HOUR),
+            )
+        });
+        !is_active && last_issue > rollout_end && last_issue >= Some(used.uses.last)
     }
 }
 
@@ -165,6 +172,20 @@ mod tests {
     fn instances_that_each_log_in_once_do_not_log_in_again() {
         assert_eq!(usages(&[(0, 47), (5, 47), (48, 48)], Supply::Fetched), [InUse; 3]);
         assert_eq!(usages(&[(0, 23), (24, 48)], Supply::Fetched), [Reissued; 2]);
+    }
+
+    #[test]
+    fn replicas_that_start_together_and_fall_silent_do_not_log_in_again() {
+        let replicas = [hour(0), hour(0) + MINUTE].map(|start| {
+            let mut used = CredentialUse { issued: Some(start), is_issue_logged: true, ..Default::default() };
+            used.uses.add(start);
+            used
+        });
+        let habits = Habits::new(replicas.iter(), hour(48));
+        assert_eq!(
+            replicas.map(|used| habits.usage(used.holder, Some(&used), Supply::Fetched)),
+            [Some(InUse); 2]
+        );
     }
 
     #[test]

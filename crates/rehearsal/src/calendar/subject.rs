@@ -8,6 +8,9 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use vaultquake_model::{Ending, EndingCause, EndingKind, EndingProof, EndingUsage, utc_date};
 
+/// Stands for the path of batch tokens, which the log does not have.
+pub const BATCH_TOKENS: &str = "batch";
+
 pub struct Found {
     pub ending: Ending,
     /// `None` if the copy cannot show it, or once it was tried.
@@ -104,6 +107,7 @@ impl Found {
         match self.ending.cause {
             _ if self.ending.usage.is_routine() => self,
             EndingCause::Uses { .. } => self.computed("it is an estimate from the rate in the audit log"),
+            EndingCause::Chain { .. } => self.computed("no stand-in for the chain is tried"),
             _ => Self { subject: Some(subject), ..self },
         }
     }

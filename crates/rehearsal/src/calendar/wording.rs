@@ -1,5 +1,6 @@
 //! The sentences of a calendar.
 
+use super::subject::BATCH_TOKENS;
 use crate::verdict::findings::listed;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::EndingCause::{
@@ -154,7 +155,7 @@ pub fn advice(ending: &Ending) -> &'static str {
         (Token, MaxTtl { .. }) => {
             "Let the client log in again, or give it a periodic token without an explicit max TTL."
         }
-        (Token, Ttl) => {
+        (Token, Ttl) if ending.path != BATCH_TOKENS => {
             "Replace it, or let the client log in again. A periodic token only needs renewals, which its policies must allow."
         }
         (Token, _) => "Give the client a new token, or let it log in again.",

@@ -3,7 +3,7 @@
 use super::search::Search;
 use crate::calendar::habits::{Coverage, Habits, Supply, is_left_behind, last_use};
 use crate::calendar::lease::{Lease, Life, Renewal, Token};
-use crate::calendar::subject::{Found, Subject};
+use crate::calendar::subject::{BATCH_TOKENS, Found, Subject};
 use crate::calendar::time::{DAY, HOUR, MINUTE, after};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::HashSet;
@@ -95,6 +95,7 @@ impl Clients<'_> {
             {
                 Unknown
             }
+            Some(Reissued) if lease.token.is_some() && !self.search.log_has_stored_tokens => Unknown,
             Some(usage) => usage,
             None if coverage == Coverage::NoLog && supply == Supply::Fetched => Unknown,
             None => coverage.unseen(lease.issued),
@@ -128,12 +129,19 @@ impl Clients<'_> {
         let search = self.search;
         for (key, ttl_s) in &search.history.batch_ttls_s {
             let (used, ttl) = (&search.history.tokens[key], SignedDuration::from_secs(ttl_s.cast_signed()));
+            if used.issued.is_none() && ttl > DAY {
+                search.undecided(BATCH_TOKENS, "The log does not say when some batch tokens were issued.");
+            }
             let end = used.issued.map(|issued| after(issued, ttl)).filter(|end| *end > search.snapshot);
             let Some(end) = end else { continue };
-            let logged = self.tokens.usage(used.holder, Some(used), Supply::Fetched);
-            let usage = if ttl <= DAY { ShortLived } else { logged.unwrap_or(Unknown) };
+            // Every login has an entity.
+            let is_login =
+                search.history.clients.get(&used.holder).is_some_and(|it| !it.entity_id.is_empty());
+            let (supply, short) = if is_login { (Supply::Fetched, DAY) } else { (Supply::Delivered, HOUR) };
+            let logged = self.tokens.usage(used.holder, Some(used), supply);
+            let usage = if ttl <= short { ShortLived } else { logged.unwrap_or(Unknown) };
             search.count(EndingKind::Token);
-            let found = Found::new(EndingKind::Token, "batch", (end, EndingCause::Ttl), usage)
+            let found = Found::new(EndingKind::Token, BATCH_TOKENS, (end, EndingCause::Ttl), usage)
                 .created_at(after(end, -ttl));
             search.add(
                 found.used_by(search.logged_name(Some(used.holder))).computed("no store has a batch token"),

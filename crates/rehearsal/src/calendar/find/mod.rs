@@ -52,13 +52,13 @@ pub async fn find(
     let age = scope.began_at.duration_since(scope.snapshot_taken_at);
     if age > WEEK {
         search.undecided(
-            "--snapshot",
+            "--snapshot#age",
             "It is more than a week old, and lacks all that was created since. Take a new one.",
         );
     } else if plan.fixed_clock.is_some() && age > MINUTE * 10 {
         let why = "The clock of the copy cannot be set back, so it has removed what expired since the snapshot. Use a \
                    snapshot that is less than 10 minutes old.";
-        search.undecided("--snapshot", why);
+        search.undecided("--snapshot#clock", why);
     }
     progress.step("compute the dates", began.elapsed());
     Ok(search.finish(scope))

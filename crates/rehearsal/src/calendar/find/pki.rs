@@ -128,7 +128,14 @@ impl<'e> Engine<'e> {
         let seen: BTreeSet<_> = uses.iter().map(|used| used.role_name).collect();
         for (name, role) in self.roles.iter().filter(|(name, _)| !seen.contains(name.as_str())) {
             let action = if role["key_type"] == "any" { "sign" } else { "issue" };
-            uses.extend(self.parse_use(&format!("{action}/{name}"), None, None));
+            let path = format!("{action}/{name}");
+            match self.parse_use(&path, None, None) {
+                Some(used) => uses.push(used),
+                None => self.search.uncovered(
+                    &format!("{}{path}", self.mount.path),
+                    "It has no issuer, so it cannot issue today either.",
+                ),
+            }
         }
         uses
     }
@@ -164,6 +171,7 @@ impl<'e> Engine<'e> {
         let (path, issuer_ends) =
             (format!("{}{}", self.mount.path, used.path), used.issuer.certificate.not_after);
         let of_role = seconds(&used.role["ttl"]).unwrap_or(default_ttl);
+        let longest = seconds(&used.role["max_ttl"]).unwrap_or(max_ttl);
         let usage = match used.logged {
             // Its requests fail already, and the log hashes why.
             Some(logged) if logged.succeeded.count == 0 => Unknown,
@@ -171,22 +179,22 @@ impl<'e> Engine<'e> {
             None if issuer_ends < search.snapshot => Past,
             None => match search.coverage.unseen(Timestamp::UNIX_EPOCH) {
                 // A client comes back only when its certificate is about to expire.
-                Unused
-                    if search.history.requests.span() < seconds(&used.role["max_ttl"]).unwrap_or(max_ttl) =>
-                {
-                    Unknown
-                }
+                Unused if search.unbroken_log() < longest => Unknown,
                 usage => usage,
             },
         };
         let found =
             |end| Found::new(EndingKind::PkiRole, &path, end, usage).used_by(search.logged_name(used.client));
         let requested = used.logged.and_then(|logged| {
+            // A refused request does not show its TTL.
+            if logged.succeeded.count == 0 {
+                return Some(longest);
+            }
             // The entry is written a moment after the certificate.
             let ttl = SignedDuration::from_mins(logged.requested_ttl_s?.saturating_add(59) / 60).max(MINUTE);
             (!logged.has_default_ttl || ttl > of_role).then_some(ttl)
         });
-        let ttl = requested.unwrap_or(of_role).min(seconds(&used.role["max_ttl"]).unwrap_or(max_ttl));
+        let ttl = requested.unwrap_or(of_role).min(longest);
         let end = match timestamp(&used.role["not_after"]) {
             Some(fixed) => (fixed, EndingCause::Ttl),
             None if used.issuer.longer_leaf != LongerLeaf::Refused => return,

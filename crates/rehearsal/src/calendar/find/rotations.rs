@@ -1,8 +1,9 @@
 //! The dates at which the server replaces a transit key or a password. That harms only those who keep the old one.
 
 use super::search::Search;
+use crate::calendar::habits::has_stopped;
 use crate::calendar::subject::Found;
-use crate::calendar::time::{DAY, MINUTE, after, seconds, timestamp, unix_time};
+use crate::calendar::time::{DAY, HOUR, MINUTE, after, seconds, timestamp, unix_time};
 use crate::replay::read_access_config::Mount;
 use crate::replay::request::{Operation, Request};
 use jiff::Timestamp;
@@ -57,7 +58,10 @@ async fn static_roles(search: &Search<'_>, mount: &Mount, roles: &str, credentia
             add(Unknown, None);
         }
         for (_, client, used) in readers {
-            add(if used.succeeded.count > 1 { Reissued } else { InUse }, client);
+            // Two pools that start together do not read again.
+            let (reads, log) = (&used.succeeded, &search.history.requests);
+            let reads_again = reads.span() > HOUR.min(log.span() / 4) && !has_stopped(reads, log.last);
+            add(if reads_again { Reissued } else { InUse }, client);
         }
     }
 }

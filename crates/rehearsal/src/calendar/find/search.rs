@@ -22,7 +22,8 @@ use vaultquake_auditlog::{
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    CalendarGap, CalendarScope, EndingKind, EndingUsage, Gap, Verdict, counted, thousands,
+    CalendarGap, CalendarScope, EndingCause, EndingKind, EndingUsage, Gap, TtlLimit, Verdict, counted,
+    thousands,
 };
 
 pub struct Search<'s> {
@@ -32,6 +33,8 @@ pub struct Search<'s> {
     pub survey: Survey,
     pub history: CredentialHistory,
     pub coverage: Coverage,
+    /// If not, the log may have been written with another salt.
+    pub log_has_stored_tokens: bool,
     /// Where the store has each namespace.
     pub store_prefixes: BTreeMap<String, String>,
     /// From the tokens in the store.
@@ -61,6 +64,7 @@ impl<'s> Search<'s> {
             survey,
             history,
             coverage: Coverage::NoLog,
+            log_has_stored_tokens: false,
             store_prefixes: BTreeMap::from([Default::default()]),
             client_names: HashMap::new(),
             salts: audit_replay::salts(server).await,
@@ -84,31 +88,41 @@ impl<'s> Search<'s> {
 
     fn check_log(&self, traffic: &Traffic) -> Coverage {
         const OPTION: &str = "--audit-log";
-        let CredentialHistory { requests, days, left_out, .. } = &self.history;
+        let CredentialHistory { requests, left_out, .. } = &self.history;
         if self.plan.audit_logs.is_empty() {
             let why = "Without it, nothing shows who logs in again, which TTLs clients request for certificates, or \
                        which batch tokens and client certificates are in use.";
             self.uncovered(OPTION, why);
             return Coverage::NoLog;
         }
-        let last_day = requests.last.as_second() / DAY.as_secs();
-        let has_week = requests.span() >= WEEK && (0..7).all(|back| days.contains(&(last_day - back)));
         if *left_out > 0 {
             let (left_out, most) = (counted(*left_out, "request"), thousands(CREDENTIALS_MAX as u64));
             self.undecided(
-                OPTION,
+                "--audit-log#limit",
                 &format!("It has {left_out} without a time, or beyond the limit of {most} credentials."),
             );
-        } else if self.snapshot.duration_since(requests.last) > WEEK {
-            self.undecided(OPTION, "It has no request from the week before the snapshot. Pass a newer one.");
+        }
+        if self.snapshot.duration_since(requests.last) > WEEK {
+            self.undecided(
+                "--audit-log#age",
+                "It has no request from the week before the snapshot. Pass a newer one.",
+            );
         } else if traffic.damaged_lines > 0 || !traffic.damaged_files.is_empty() {
             self.uncovered(OPTION, "Parts of it are damaged, so it cannot show that something is unused.");
-        } else if !has_week {
+        } else if self.unbroken_log() < WEEK {
             self.uncovered(OPTION, "It covers less than a week, so it cannot show that something is unused.");
-        } else {
+        } else if *left_out == 0 {
             return Coverage::Week(requests.last);
         }
         Coverage::Partial
+    }
+
+    /// The time up to the end of the log in which every day has a request.
+    pub fn unbroken_log(&self) -> SignedDuration {
+        let CredentialHistory { requests, days, .. } = &self.history;
+        let last_day = requests.last.as_second() / DAY.as_secs();
+        let unbroken = (0..).take_while(|back| days.contains(&(last_day - back))).count();
+        requests.span().min(DAY * unbroken as i32)
     }
 
     pub fn finish(self, scope: &mut CalendarScope) -> (Vec<Found>, Vec<CalendarGap>) {
@@ -123,6 +137,10 @@ impl<'s> Search<'s> {
 
     /// Keeps it if it ends within the calendar.
     pub fn add(&self, mut found: Found) {
+        let is_assumed = matches!(found.ending.cause, EndingCause::MaxTtl { limit: TtlLimit::System, .. });
+        if is_assumed && self.plan.listeners.is_none() && found.subject.is_some() {
+            found = found.computed("it assumes the default max_lease_ttl, because --config is missing");
+        }
         let ending = &mut found.ending;
         if ending.at > self.plan.until {
             return;

@@ -25,6 +25,7 @@ pub async fn find(search: &Search<'_>) {
 }
 
 fn find_in(search: &Search, config: &str, settings: &Value) {
+    settings.as_array().into_iter().flatten().for_each(|item| find_in(search, config, item));
     for (name, value) in settings.as_object().into_iter().flatten() {
         // The store has another name for it than the API.
         let is_renamed = name == "ca_cert" && settings.get("token_reviewer_jwt").is_some();

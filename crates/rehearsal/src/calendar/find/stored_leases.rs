@@ -27,7 +27,8 @@ pub async fn read(search: &mut Search<'_>, progress: &dyn Progress) -> Vec<Lease
         search.unread("sys/token/id/");
     }
     search.client_names.extend(tokens.iter().map(|token| (token.client, token.client_name.clone())));
-    if search.coverage != Coverage::NoLog && tokens.iter().all(|token| token.logged_as.is_none()) {
+    search.log_has_stored_tokens = tokens.iter().any(|token| token.logged_as.is_some());
+    if search.coverage != Coverage::NoLog && !search.log_has_stored_tokens {
         search.coverage = Coverage::Partial;
         if !search
             .history
@@ -36,7 +37,7 @@ pub async fn read(search: &mut Search<'_>, progress: &dyn Progress) -> Vec<Lease
             .any(|client| search.survey.entities.contains_key(&client.entity_id))
         {
             search.undecided(
-                "--audit-log",
+                "--audit-log#cluster",
                 "It has no token or entity of the snapshot. Is it from another cluster?",
             );
         }

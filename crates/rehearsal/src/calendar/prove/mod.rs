@@ -9,6 +9,7 @@ mod trial;
 use super::moving_copy::MovingCopy;
 use super::subject::Found;
 use super::time::HOUR;
+use crate::copy::first_end;
 use crate::replay::Server;
 use crate::replay::compared_server::for_each;
 use crate::replay::progress::Counter;
@@ -16,14 +17,14 @@ use jiff::Timestamp;
 use prepare::Preparer;
 use schedule::{Side, Stop, has_day_before, stops};
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use trial::{Outcome, Trial};
 use vaultquake_cluster::bootstrap::Progress;
-use vaultquake_model::error::Result;
+use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::{EndingProof, bail, utc_date};
 
 const TRIALS_MAX: usize = 1000;
-/// After this time the clock is not moved again.
+/// For all proofs, with their preparation.
 const MINUTES_MAX: u64 = 8;
 
 /// Lists all that was not tried yet as computed.
@@ -43,26 +44,30 @@ pub async fn prove(
     snapshot: Timestamp,
     progress: &dyn Progress,
 ) -> u64 {
-    let trials = prepare_all(server, found, snapshot, progress).await;
-    let stops = stops(trials.keys().map(|&index| (index, found[index].ending.at)), snapshot);
-    let counter = Counter::new("move the clock of the copy", stops.len(), progress);
-    let mut journey = Journey { copy, found, trials, worked_at: BTreeMap::new() };
-    let (began, mut moves) = (Instant::now(), 0);
-    for mut stop in stops {
-        counter.add(1);
-        stop.visits.retain(|(index, _)| journey.found[*index].subject.is_some());
-        if began.elapsed() > Duration::from_secs(60 * MINUTES_MAX) {
-            give_up(
-                journey.found,
-                &format!("the {MINUTES_MAX} minutes for proofs were used up by earlier dates"),
-            );
-        } else if !stop.visits.is_empty() {
-            match journey.visit(&stop).await {
-                Ok(()) => moves += 1,
-                Err(error) => {
-                    give_up(journey.found, &format!("the clock of the copy could not be moved: {error}"))
-                }
+    let mut moves = 0;
+    let proving = async {
+        let trials = tokio::select! {
+            trials = prepare_all(server, found, snapshot, progress) => trials,
+            ended = first_end(&copy.node.cluster) => return Err(Error::from(ended)),
+        };
+        let stops = stops(trials.keys().map(|&index| (index, found[index].ending.at)), snapshot);
+        let counter = Counter::new("move the clock of the copy", stops.len(), progress);
+        let mut journey = Journey { copy, found, trials, worked_at: BTreeMap::new() };
+        for mut stop in stops {
+            counter.add(1);
+            stop.visits.retain(|(index, _)| journey.found[*index].subject.is_some());
+            if !stop.visits.is_empty() {
+                journey.visit(&stop).await.context("the clock of the copy could not be moved")?;
+                moves += 1;
             }
+        }
+        Ok(())
+    };
+    match tokio::time::timeout(Duration::from_secs(60 * MINUTES_MAX), proving).await {
+        Ok(Ok(())) => {}
+        Ok(Err(error)) => give_up(found, &error.to_string()),
+        Err(_) => {
+            give_up(found, &format!("the {MINUTES_MAX} minutes for proofs were used up by earlier dates"))
         }
     }
     moves
