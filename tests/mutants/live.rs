@@ -38,10 +38,13 @@ pub fn scenario(name: &str) -> Result<Scenario> {
     Ok(scenario)
 }
 
-/// The known findings of the server.
+/// The known findings of the server. Those about a flipped bit are left out, so that it serves as a planted bug.
 fn known_findings() -> Result<Vec<KnownFinding>> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios/known-findings.yaml");
-    Ok(load_known_findings(&path)?)
+    Ok(load_known_findings(&path)?
+        .into_iter()
+        .filter(|finding| !finding.id.starts_with("flipped-bit"))
+        .collect())
 }
 
 /// Whether the run needs its own cluster, because it does something that attached clusters do not support.

@@ -74,6 +74,7 @@ macro_rules! mutant {
 
 // After the macro, because these modules use it.
 mod changes;
+mod damage;
 mod engines;
 mod kv1;
 mod leases;
@@ -85,7 +86,7 @@ mod under_faults;
 pub fn mutants() -> impl Iterator<Item = &'static Mutant> {
     let of_secrets = secrets::MUTANTS.iter().chain(kv1::MUTANTS);
     let undisturbed = of_secrets.chain(engines::MUTANTS).chain(leases::MUTANTS).chain(changes::MUTANTS);
-    undisturbed.chain(under_faults::MUTANTS).chain(operations::MUTANTS)
+    undisturbed.chain(under_faults::MUTANTS).chain(operations::MUTANTS).chain(damage::MUTANTS)
 }
 
 const LOST: &str = "no-lost-writes";
