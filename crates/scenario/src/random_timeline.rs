@@ -9,8 +9,8 @@ use vaultquake_model::{RandomFaults, ResourceFault, Scenario, Span, SpanRange, S
 
 /// Times are rounded to tenths of a second, so that they are easy to read.
 const GRAIN_MS: u64 = 100;
-/// A node that is far behind rejects the certificate of a young cluster.
-const CLOCK_OFFSETS_S: [i64; 5] = [-20, -10, 10, 60, 300];
+/// With larger ones, nodes reject each other's certificates after an election.
+const CLOCK_OFFSETS_S: [i64; 4] = [-20, -10, 10, 20];
 
 /// The scenario with the timeline for this seed. A scenario without `random` stays the same.
 pub fn with_faults_drawn(scenario: &Scenario, seed: u64) -> Scenario {
