@@ -29,6 +29,9 @@ pub fn refusal_if_attached(scenario: &Scenario) -> Option<String> {
                 .to_owned(),
         );
     }
+    if scenario.possible_steps().any(|step| step.to.is_some()) {
+        return Some("`step-down` with `to` would pause other nodes of your cluster; remove `to`".to_owned());
+    }
     first_change(scenario).map(|what| {
         format!(
             "{what} would change your cluster for good, and Vaultquake does nothing there that it cannot \
@@ -132,5 +135,8 @@ mod tests {
         assert!(refusal_if_attached(&scenario).unwrap().starts_with("`kill: leader` without `heal_after`"));
         scenario.timeline[0].fault = FaultKind::Corrupt;
         assert!(refusal_if_attached(&scenario).unwrap().starts_with("`corrupt` would damage"));
+        (scenario.timeline[0].fault, scenario.timeline[0].to) =
+            (FaultKind::StepDown, Some(NodeId::new("n2")));
+        assert!(refusal_if_attached(&scenario).unwrap().ends_with("remove `to`"));
     }
 }
