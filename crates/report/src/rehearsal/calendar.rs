@@ -94,7 +94,8 @@ fn time_line(calendar: &Calendar) -> Option<Block> {
 fn body(calendar: &Calendar, format: Format) -> Block {
     let dates = |title, verdict, rank| {
         let entries = calendar.entries.iter().filter(|entry| entry.verdict == verdict);
-        let columns = [("Day (UTC)", Short), ("What ends", Prose), ("What to do", Prose)];
+        let columns =
+            [("Day (UTC)", Short), ("What ends", Prose), ("What to do (not tried on the copy)", Prose)];
         let table = Table::new(&columns, entries.map(|entry| date_row(entry, format)));
         let most = if format == Format::Terminal { TERMINAL_ROWS_MAX } else { usize::MAX };
         let mut topic = Topic::new(title, "", table.cut(most, "")).ranked(rank);

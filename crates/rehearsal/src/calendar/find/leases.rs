@@ -33,6 +33,14 @@ pub fn find(search: &Search, leases: Vec<Lease>) -> HashSet<String> {
         let end =
             life.end.clone().into_iter().chain(used_up).min().filter(|(at, _)| *at <= search.plan.until);
         let usage = end.as_ref().map_or(Renewed, |(at, _)| clients.usage(&life, *at));
+        if let Some((at, EndingCause::MaxTtl { .. })) = &end
+            && usage == Reissued
+            && at.duration_since(lease.issued) > history.requests.span().max(DAY + MINUTE)
+        {
+            let why = "Its clients get new credentials, but the log is shorter than their max TTL. A client that does so \
+                       only when it restarts still stops at that limit.";
+            search.uncovered(&lease.path, why);
+        }
         let kind = if lease.token.is_some() { EndingKind::Token } else { EndingKind::Lease };
         let client = lease.token.as_ref().or(lease.parent.as_ref()).map(|token| token.client_name.clone());
         let found = Found::new(kind, &lease.path, end.unwrap_or((lease.expires, EndingCause::Ttl)), usage);
