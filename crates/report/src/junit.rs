@@ -82,8 +82,7 @@ fn name(result: &RunResult) -> String {
 fn verdict_case(result: &RunResult, name: &str) -> TestCase {
     let reasons = result_rows::reasons(result);
     let sentence = summary_sentence::sentence(result, None);
-    let message =
-        reasons.first().cloned().unwrap_or_else(|| labels::verdict_meaning(result.verdict).to_owned());
+    let message = reasons.first().cloned().unwrap_or_else(|| labels::verdict_meaning(result).to_owned());
     let repeat = format!("repeat: {}", result.command);
     let detail = reasons.iter().skip(1).chain([&sentence, &repeat]).cloned().collect::<Vec<_>>().join("\n");
     let mut case = case(name, "verdict", true, result.verdict, &message, &detail);

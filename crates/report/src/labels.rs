@@ -1,6 +1,8 @@
 //! Plain words for ids, verdicts, faults and products. Nothing is judged here.
 
-use vaultquake_model::{ACTIONS_ROW, Criterion, FaultKind, FaultRow, Server, Servers, Target, Verdict};
+use vaultquake_model::{
+    ACTIONS_ROW, Criterion, FaultKind, FaultRow, RunResult, Server, Servers, Target, Verdict,
+};
 
 /// The heading for an objective or invariant, or the id itself if it is unknown.
 pub fn title(id: &str) -> &str {
@@ -27,8 +29,11 @@ pub fn verdict_word(verdict: Verdict) -> &'static str {
 }
 
 /// Explains the verdict to people who see it for the first time.
-pub fn verdict_meaning(verdict: Verdict) -> &'static str {
-    match verdict {
+pub fn verdict_meaning(result: &RunResult) -> &'static str {
+    match result.verdict {
+        Verdict::Pass if result.invariants.iter().any(|row| row.gating && !row.violations.is_empty()) => {
+            "Only known or accepted findings break a promise that this scenario tests."
+        }
         Verdict::Pass => "All promises that this scenario tests hold.",
         Verdict::Fail => "At least one promise that this scenario tests is broken.",
         Verdict::Inconclusive => "The run cannot show whether the promises hold. This is not a pass.",

@@ -94,6 +94,21 @@ fn ids_are_unique_so_that_patterns_and_titles_are_their_own() {
     }
 }
 
+#[test]
+fn a_pass_with_known_findings_does_not_claim_that_all_holds() {
+    let (mut result, picture) = fixtures::rolling_restart();
+    assert!(report::html(&result, &picture).contains("All promises"));
+    let known = Violation {
+        summary: "lost".into(),
+        known: Some("a".into()),
+        code: None,
+        stands_for: 0,
+        evidence: vec![],
+    };
+    result.invariants.iter_mut().find(|row| row.gating).unwrap().violations.push(known);
+    assert!(report::html(&result, &picture).contains("Only known or accepted findings"));
+}
+
 /// Hostile text in every place that a server or a person can fill.
 #[test]
 fn no_text_from_outside_becomes_markup() {

@@ -55,7 +55,7 @@ fn page(result: &RunResult, picture: &ChartData, detail: Detail) -> String {
         Normal.text(&result.summary),
         Lead.text(summary_sentence::sentence(result, nodes)),
         sections::reasons(result, detail.rows),
-        result_rows::reasons(result).is_empty().then(|| Normal.text(labels::verdict_meaning(result.verdict))),
+        result_rows::reasons(result).is_empty().then(|| Normal.text(labels::verdict_meaning(result))),
     ];
     let timeline = charts::timeline(result, picture, detail.drawn_loads);
     let invariants = each(result_rows::invariants(result), |row| invariant(row, detail));
