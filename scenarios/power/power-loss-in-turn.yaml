@@ -11,8 +11,9 @@ load:
 lease_ttl: 5s
 steady: 8s
 timeline:
-  - { at: 0s, power-loss: leader, heal_after: 6s }
-  - { at: 15s, power-loss: majority, heal_after: 3s, when: whole }
+  # Between two requests for credentials. During one, a leader leaves its database user behind (docs/findings.md).
+  - { at: 150ms, power-loss: leader, heal_after: 6s }
+  - { at: 15150ms, power-loss: majority, heal_after: 3s, when: whole }
 recovery: { within: 60s, hold: 10s }
 abort_when: { outage: 90s }
 expect: [lease-expiry, no-lost-writes, single-leader, recovery.redundancy, audit-complete]

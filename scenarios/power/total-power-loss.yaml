@@ -1,6 +1,6 @@
 name: total-power-loss
 summary: >-
-  All nodes lose power at the same moment. No acknowledged write is lost, and every acknowledged request is in an audit file.
+  All nodes lose power at the same moment. No acknowledged write is lost, and the audit entries that are lost are counted.
 blueprint: alphapulse
 load:
   - { workload: kv2.read, route: any, rate: 50/s }

@@ -7,7 +7,6 @@ server: { performance_multiplier: 1 }
 load:
   - { workload: kv2.read, route: leader, rate: 8/s, arrivals: poisson }
   - { workload: kv2.write, route: leader, rate: 15/s, arrivals: poisson }
-keys: 8
 steady: 10s
 random:
   for: 60s

@@ -6,7 +6,10 @@ pub const TESTS: &[(&str, fn())] = match cfg!(target_arch = "x86_64") {
     true => &[("clock::a_restarted_follower_that_is_ahead_leads", a_restarted_follower_that_is_ahead_leads)],
     false => &[],
 };
-pub const WEEKLY: &[&str] = &[];
+pub const WEEKLY: &[&str] = match cfg!(target_arch = "x86_64") {
+    true => &["clock::a_restarted_follower_that_is_ahead_leads"],
+    false => &[],
+};
 
 /// The token ends early only if the offset outlives the restart.
 fn a_restarted_follower_that_is_ahead_leads() {
