@@ -52,6 +52,7 @@ pub use file_scan::{Digest, NodeRemains, RequiredScans, RunFiles, look_at_rest, 
 pub use forwarding::{forwards, note_forwarding};
 pub use read_back::{ReadSource, read_back, read_restored};
 pub use server_logs::look_through_logs;
+pub(crate) use server_logs::search_logs;
 pub use tls_versions::probe_tls;
 pub use vaultquake_rehearsal::inventory::crawl::writable;
 

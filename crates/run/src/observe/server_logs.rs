@@ -13,10 +13,15 @@ use vaultquake_model::{Defect, DefectSearch, Event, LogsRead, Unread};
 /// `started_at` are ignored, because an attached cluster may have run for long.
 pub async fn look_through_logs(
     remains: &RunFiles,
-    started_at: impl Into<LogStart>,
+    started_at: jiff::Timestamp,
     journal: &Journal,
 ) -> io::Result<bool> {
-    let (remains, journal, started_at) = (remains.clone(), journal.clone(), started_at.into());
+    search_logs(remains, started_at.into(), journal).await
+}
+
+/// The same for a run whose clocks may be behind.
+pub(crate) async fn search_logs(remains: &RunFiles, start: LogStart, journal: &Journal) -> io::Result<bool> {
+    let (remains, journal) = (remains.clone(), journal.clone());
     blocking(move || {
         let mut read = LogsRead::default();
         let mut broke_down = false;
@@ -29,7 +34,7 @@ pub async fn look_through_logs(
                 }
             };
             read.nodes.push(node.id.clone());
-            broke_down |= note_defects(&node.id, found, started_at, &journal);
+            broke_down |= note_defects(&node.id, found, start, &journal);
         }
         journal.write(Event::LogsRead(read));
         Ok(broke_down)
@@ -75,7 +80,7 @@ mod tests {
             let remains = RunFiles { nodes, kv_mount: String::new(), stored: String::new() };
             let path = folder.path().join("journal.jsonl");
             let journal = Journal::create(&path, Instant::now()).unwrap();
-            let started_at: jiff::Timestamp = "2026-11-22T03:00:05Z".parse().unwrap();
+            let started_at = "2026-11-22T03:00:05Z".parse().unwrap();
             let broke_down = look_through_logs(&remains, started_at, &journal).await.unwrap();
             let text = std::fs::read_to_string(&path).unwrap();
             std::fs::remove_file(path).unwrap();

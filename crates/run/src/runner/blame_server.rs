@@ -13,7 +13,7 @@ pub(super) async fn aborted_if_a_server_broke_down(
     started_at: impl Into<observe::LogStart>,
     journal: &Journal,
 ) -> Result<(), RunError> {
-    let looked = observe::look_through_logs(remains, started_at, journal).await;
+    let looked = observe::search_logs(remains, started_at.into(), journal).await;
     let broke_down = looked.unwrap_or_else(|error| {
         journal.write(Event::HarnessError { reason: format!("the servers' logs: {error}") });
         false
