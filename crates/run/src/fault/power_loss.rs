@@ -8,7 +8,7 @@ use std::time::Duration;
 use vaultquake_cluster::backend::{Ability, Signal};
 use vaultquake_cluster::machine::{MountedDisk, blocking, cut_power};
 use vaultquake_model::error::{Context, Error};
-use vaultquake_model::{DamageEvent, DamageProbe, DamageRecord, Disk, Event, NodeId};
+use vaultquake_model::{DamageEvent, DamageProbe, Disk, NodeId};
 
 /// A backend that can fill a node's disk gives it disks of its own.
 const NEEDS: &[Ability] = &[Ability::FillDisk, Ability::Kill, Ability::Start, Ability::Unseal];
@@ -51,7 +51,7 @@ impl JointFault for FailDisk {
         let injected = PerNode(DiskErrors).inject(context, id, nodes).await;
         if injected.applied.is_ok() {
             for (node, _) in self.failed.get_or_init(|| logs) {
-                record(context, id, node, DamageEvent::DiskFailed);
+                symptoms::record(context, id, node, DamageEvent::DiskFailed);
             }
         }
         injected
@@ -65,18 +65,10 @@ impl JointFault for FailDisk {
                 .context("no leader reported its health");
             let skipped =
                 |error: Error| DamageEvent::Skipped { probe: DamageProbe::Monitoring, reason: error.into() };
-            record(context, id, node, observed.flatten().unwrap_or_else(skipped));
+            symptoms::record(context, id, node, observed.flatten().unwrap_or_else(skipped));
         }
         PerNode(DiskErrors).heal(context, id, nodes).await
     }
-}
-
-fn record(context: &FaultContext, id: &str, node: &NodeId, event: DamageEvent) {
-    context.journal.write(Event::Damage(Box::new(DamageRecord {
-        fault: id.to_owned(),
-        node: node.clone(),
-        event,
-    })));
 }
 
 struct DiskErrors;

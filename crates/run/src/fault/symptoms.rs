@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::{BufRead, BufReader, Seek, SeekFrom};
 use std::time::{Duration, Instant};
 use vaultquake_model::error::Result;
-use vaultquake_model::{DamageEvent, NodeId, Symptom, bail, exit_reason};
+use vaultquake_model::{DamageEvent, DamageRecord, Event, NodeId, Symptom, bail, exit_reason};
 
 const EVERY: Duration = Duration::from_millis(200);
 
@@ -45,6 +45,14 @@ async fn health(context: &FaultContext, node: &NodeId) -> Result<Vec<Symptom>> {
         .ok_or("autopilot does not list the node")?;
     let failed = check.err().map(|error| Symptom::HealthCheckFailed(error.to_string()));
     Ok(failed.into_iter().chain((!is_healthy).then_some(Symptom::UnhealthyInAutopilot)).collect())
+}
+
+pub(super) fn record(context: &FaultContext, id: &str, node: &NodeId, event: DamageEvent) {
+    context.journal.write(Event::Damage(Box::new(DamageRecord {
+        fault: id.to_owned(),
+        node: node.clone(),
+        event,
+    })));
 }
 
 pub(super) fn log_length(context: &FaultContext, node: &NodeId) -> u64 {

@@ -1,13 +1,13 @@
 //! One damaged file: how it is damaged, and how what follows gets into the journal.
 
 use super::secret::TestSecret;
-use crate::fault::FaultContext;
+use crate::fault::{FaultContext, symptoms};
 use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use vaultquake_model::error::Result;
-use vaultquake_model::{Corruption, Damage, DamageEvent, DamageProbe, DamageRecord, Event, NodeId};
+use vaultquake_model::{Corruption, Damage, DamageEvent, DamageProbe, NodeId};
 
 /// A file system loses whole blocks.
 const BLOCK_BYTES: u64 = 4096;
@@ -46,11 +46,7 @@ impl Injection {
     }
 
     pub fn record(&self, context: &FaultContext, node: &NodeId, event: DamageEvent) {
-        context.journal.write(Event::Damage(Box::new(DamageRecord {
-            fault: self.fault.clone(),
-            node: node.clone(),
-            event,
-        })));
+        symptoms::record(context, &self.fault, node, event);
     }
 
     pub fn record_probe(
