@@ -1,0 +1,187 @@
+//! One deployment, as its files describe it.
+
+use crate::{Event, Place, Placed, Source, Weakness};
+use schemars::JsonSchema;
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use vaultquake_model::{Product, ServerConfig, Span};
+
+#[derive(Clone)]
+pub struct Deployment {
+    /// Such as `prod`. It tells the environments of one folder apart.
+    pub name: String,
+    /// Every file that was taken, with what it was taken for.
+    pub files: Vec<TakenFile>,
+    /// Files that belong to it and could not be used.
+    pub unread: Vec<UnreadFile>,
+    /// What was assumed where the files are silent or are templates, one sentence each.
+    pub assumptions: Vec<String>,
+    pub server: Server,
+    pub kubernetes: Option<Kubernetes>,
+    pub balancer: Option<Balancer>,
+    pub clients: Vec<Client>,
+    pub rules: Option<Rules>,
+    pub operations: Operations,
+    pub audit_logs: Vec<PathBuf>,
+    /// In no particular order.
+    pub snapshots: Vec<PathBuf>,
+    pub keys: Option<PathBuf>,
+    pub promises: Promises,
+    pub weaknesses: Vec<Weakness>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+pub struct TakenFile {
+    pub path: PathBuf,
+    /// Such as `server configuration` or `backup schedule`.
+    pub taken_for: &'static str,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+pub struct UnreadFile {
+    pub path: PathBuf,
+    /// The cause, and a way out.
+    pub why: String,
+}
+
+#[derive(Clone)]
+pub struct Server {
+    /// The files of each node that has its own, in the order in which it reads them. Drills use the first node's.
+    pub configurations: Vec<Vec<Source>>,
+    /// The first node's files as a drill gets them: the same meaning for `run --config`, and no secret.
+    pub for_drills: Vec<String>,
+    /// What `run --config` makes of them.
+    pub config: ServerConfig,
+    pub nodes: u8,
+    /// Where the files show the number of nodes.
+    pub nodes_place: Option<Place>,
+    pub product: Option<Product>,
+    /// Such as `1.21.4`, from an image's tag or a variable.
+    pub version: Option<String>,
+    /// The stanzas `storage` and `seal`.
+    pub storage_place: Place,
+    pub seal_place: Option<Place>,
+}
+
+/// How clients reach the pods.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Kubernetes {
+    /// Whether the ingress or the injector leads to the service that selects only the leader.
+    pub uses_active_service: bool,
+    /// `None` if every pod that runs gets requests.
+    pub readiness: Option<Placed<Readiness>>,
+}
+
+/// A readiness probe, as a request to the server that must return a status from 200 to 399.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Readiness {
+    pub path: String,
+    pub period: Span,
+    pub failure_threshold: u8,
+    pub success_threshold: u8,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BalancerProgram {
+    Haproxy,
+    Nginx,
+}
+
+#[derive(Clone)]
+pub struct Balancer {
+    pub program: BalancerProgram,
+    pub source: Source,
+    /// The text that a drill gets: the same behaviour, and no secret.
+    pub for_drills: String,
+    /// The value for `section` in a scenario, if the file needs one.
+    pub section: Option<String>,
+    /// The number of servers that it lists. `None` if it finds them itself.
+    pub servers: Option<u8>,
+    /// The longest time that its checks need to drop a dead leader and to take the new one.
+    pub switch_time: Span,
+    /// Its health check, or else its first server.
+    pub place: Place,
+}
+
+/// An Agent or a Proxy.
+#[derive(Clone)]
+pub struct Client {
+    /// Fit for a scenario's `id`, and unique in the deployment.
+    pub id: String,
+    pub is_proxy: bool,
+    pub source: Source,
+    /// The text that a drill gets: the same behaviour, and no secret.
+    pub for_drills: String,
+    /// Whether applications send requests to it.
+    pub has_listener: bool,
+    /// Whether its address is that of one node, although there are several.
+    pub is_pinned_to_node: bool,
+    /// The AppRole with which it logs in, if a file has it.
+    pub role: Option<Role>,
+    /// The length of an outage after which its options make it exit, with the place of the option.
+    pub exits_after: Option<Placed<Span>>,
+}
+
+#[derive(Clone)]
+pub struct Rules {
+    pub sources: Vec<Source>,
+    /// One file with all groups, without annotations.
+    pub for_drills: String,
+    /// The labels that the rules expect on the servers' series, such as `job`.
+    pub labels: BTreeMap<String, String>,
+    /// Each alert with its `for`.
+    pub alerts: Vec<Placed<(String, Span)>>,
+}
+
+/// What scripts, units and Terraform files say of how the deployment is run.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Operations {
+    /// `None` if no file shows them: Vault's are enabled through the API.
+    pub audit_devices: Option<Vec<Placed<AuditDevice>>>,
+    /// The longest time between two backups.
+    pub backup_interval: Option<Placed<Span>>,
+    /// Whether a supervisor starts a server again that has exited.
+    pub restarts_server: Option<Placed<bool>>,
+    /// The same for Agents and Proxies.
+    pub restarts_clients: Option<Placed<bool>>,
+    /// Whether a script or a sidecar unseals nodes with key shares.
+    pub unseals_by_script: Option<Place>,
+    /// `synchronous_commit` of the PostgreSQL that is the storage.
+    pub synchronous_commit: Option<Placed<bool>>,
+    pub roles: Vec<Role>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AuditDevice {
+    /// With the folder of its file.
+    File(PathBuf),
+    Stdout,
+    Socket,
+    Syslog,
+}
+
+/// A role of AppRole.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Role {
+    pub name: String,
+    pub place: Place,
+    pub token_ttl: Option<Span>,
+    pub token_max_ttl: Option<Span>,
+    pub secret_id_ttl: Option<Span>,
+    pub secret_id_num_uses: Option<u32>,
+}
+
+/// What the team promises and expects. No other file says it.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Promises {
+    pub slo_percent: Option<f64>,
+    /// The longest outage that one event may cause.
+    pub failover: Option<Span>,
+    /// The longest time for a restore from the backup.
+    pub rto: Option<Span>,
+    pub rpo: Option<Span>,
+    /// From a page until a person has repaired what does not recover by itself.
+    pub time_to_respond: Option<Span>,
+    pub events_per_month: BTreeMap<Event, f64>,
+}
