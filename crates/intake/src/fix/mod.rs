@@ -1,5 +1,9 @@
 //! Edits that may remove a risk. Whether one helps is for a drill to show.
 
+mod apply;
+
+pub(crate) use apply::apply;
+
 use crate::Place;
 use std::path::PathBuf;
 
