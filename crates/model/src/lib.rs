@@ -63,6 +63,7 @@ pub use rehearsal::inventory::*;
 pub use rehearsal::kms_tunnel::*;
 pub use rehearsal::observations::*;
 pub use rehearsal::report::*;
+pub use rehearsal::restore::*;
 pub use result::chart_data::*;
 pub use result::comparison::*;
 pub use result::conformance::*;

@@ -229,8 +229,8 @@ criteria! {
         meaning: "time between two snapshots that can be restored",
         units: &Unit::TIMES,
         applies: Applies::Never(
-            "you configure the backup interval; `backup/*` and `recovery/total-loss` test that a \
-             snapshot can be restored",
+            "you configure the backup interval; `vaultquake rehearse --restore` tests that your \
+             snapshots can be restored, and how old they are",
         ),
     }
     BackupEncrypted {

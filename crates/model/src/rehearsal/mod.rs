@@ -9,3 +9,4 @@ pub(crate) mod inventory;
 pub(crate) mod kms_tunnel;
 pub(crate) mod observations;
 pub(crate) mod report;
+pub(crate) mod restore;
