@@ -1,6 +1,6 @@
 //! One deployment, as its files describe it.
 
-use crate::{Event, Place, Placed, Source, Weakness};
+use crate::{Event, OperationNotes, Place, Placed, Source, Weakness};
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -150,6 +150,7 @@ pub struct Operations {
     /// `synchronous_commit` of the PostgreSQL that is the storage.
     pub synchronous_commit: Option<Placed<bool>>,
     pub roles: Vec<Role>,
+    pub notes: OperationNotes,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,11 +9,15 @@
 mod deployment;
 mod event;
 mod fix;
+mod kubernetes;
+mod operation_notes;
+mod operations;
 mod source;
 mod weakness;
 
 pub use deployment::*;
 pub use event::Event;
 pub use fix::{Edit, Fix, FixKind};
+pub use operation_notes::OperationNotes;
 pub use source::{Place, Placed, Source};
 pub use weakness::{Harm, Weakness};
