@@ -29,7 +29,7 @@ impl Facts<'_> {
         }
         match path.balancers.iter().find(|balancer| balancer.id == id).map(|balancer| &balancer.kind) {
             Some(BalancerKind::Haproxy(_)) => None,
-            Some(BalancerKind::HaproxyConfig { .. } | BalancerKind::Nginx { .. }) => Some("balancer"),
+            Some(_) => Some("balancer"),
             None => (!ClientPath::KUBERNETES_SERVICES.contains(&id)).then_some("service"),
         }
     }

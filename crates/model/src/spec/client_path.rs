@@ -72,6 +72,8 @@ pub enum BalancerKind {
     HaproxyConfig { config: ConfigFile, section: Option<String> },
     /// nginx as an HTTP proxy. It has no active health check: it avoids a node after requests have failed.
     Nginx { max_fails: u8, fail_timeout: Span },
+    /// nginx with the user's file. `section` names the target of a `proxy_pass` in it.
+    NginxConfig { config: ConfigFile, section: Option<String> },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

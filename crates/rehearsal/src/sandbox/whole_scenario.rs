@@ -33,7 +33,9 @@ impl Unstored {
         }
         let path = &mut scenario.deployment.client_path;
         let of_balancers = path.balancers.iter_mut().filter_map(|balancer| match &mut balancer.kind {
-            BalancerKind::HaproxyConfig { config, .. } => Some(config),
+            BalancerKind::HaproxyConfig { config, .. } | BalancerKind::NginxConfig { config, .. } => {
+                Some(config)
+            }
             _ => None,
         });
         let configs: Vec<_> =

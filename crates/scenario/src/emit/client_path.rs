@@ -12,9 +12,10 @@ pub(crate) fn balancers(path: &ClientPath) -> Vec<String> {
                 "check: {{ path: {}, status: {status}, interval: {interval}, fall: {fall}, rise: {rise} }}",
                 json!(path)
             ),
-            BalancerKind::HaproxyConfig { config, section: None } => file(config),
-            BalancerKind::HaproxyConfig { config, section } => {
-                format!("{}, section: {}", file(config), json!(section))
+            BalancerKind::HaproxyConfig { config, section }
+            | BalancerKind::NginxConfig { config, section } => {
+                let section = section.as_ref().map(|name| format!(", section: {}", json!(name)));
+                file(config) + &section.unwrap_or_default()
             }
             BalancerKind::Nginx { max_fails, fail_timeout } => {
                 format!("max_fails: {max_fails}, fail_timeout: {fail_timeout}")

@@ -20,16 +20,16 @@ pub(crate) struct RawBalancer {
     /// `haproxy` or `nginx`. If it is not installed, the scenario is skipped.
     #[schemars(extend("enum" = ["haproxy", "nginx"]))]
     pub program: Text,
-    /// For `haproxy`: your haproxy.cfg, relative to this file. Its addresses and certificates are replaced.
+    /// Your haproxy.cfg or nginx.conf, relative to this file. Its addresses and certificates are replaced.
     pub config: Option<Text>,
-    /// With `config`: the `frontend`, `listen` or `backend` of the cluster, if the file has several.
+    /// With `config`: the `frontend`, `listen`, `backend` or `upstream` of the cluster, if the file has several.
     pub section: Option<Text>,
     /// For `haproxy` without `config`: the health check.
     pub check: Option<Spanned<RawHealthCheck>>,
-    /// For `nginx`: failed requests after which a node is avoided. Defaults to 1.
+    /// For `nginx` without `config`: failed requests after which a node is avoided. Defaults to 1.
     #[schemars(with = "Option<u8>")]
     pub max_fails: Option<Text>,
-    /// For `nginx`: how long a node is avoided, in whole seconds. Defaults to 10s.
+    /// For `nginx` without `config`: how long a node is avoided, in whole seconds. Defaults to 10s.
     #[schemars(with = "Option<DurationText>")]
     pub fail_timeout: Option<Text>,
 }

@@ -101,8 +101,10 @@ fn balancer(
     let id = checker.kebab_case(&raw.id, "id");
     let name = checker.one_of(&raw.program, "balancer", ["haproxy", "nginx"].map(|name| (name, name)))?;
     let kind = if name == "nginx" { nginx(checker, raw) } else { haproxy(checker, raw) }?;
-    if let (BalancerKind::HaproxyConfig { config, .. }, Err(error)) =
-        (&kind, for_blueprint(&kind, blueprint?))
+    if let (
+        BalancerKind::HaproxyConfig { config, .. } | BalancerKind::NginxConfig { config, .. },
+        Err(error),
+    ) = (&kind, for_blueprint(&kind, blueprint?))
     {
         report(checker, config, error);
     }
@@ -115,7 +117,14 @@ fn nginx(checker: &mut ErrorCollector, raw: &RawBalancer) -> Option<BalancerKind
     let help =
         "nginx has no active health check; copy `max_fails` and `fail_timeout` from its `upstream` block";
     refuse(checker, raw.check.as_ref(), "nginx does not support `check`", help);
-    refuse(checker, raw.config.as_ref().or(raw.section.as_ref()), "only a haproxy.cfg can be read", help);
+    if let Some(path) = &raw.config {
+        let limit = raw.max_fails.as_ref().or(raw.fail_timeout.as_ref());
+        let help = "it comes from the file; remove one of them";
+        refuse(checker, limit, "this option cannot be combined with `config`", help);
+        let section = raw.section.as_ref().map(|text| text.value.clone());
+        return Some(BalancerKind::NginxConfig { config: read(checker, path)?, section });
+    }
+    refuse(checker, raw.section.as_ref(), "`section` needs `config`", "add `config: nginx.conf`");
     let max_fails = checker.optional_number(raw.max_fails.as_ref(), 0..=u8::MAX);
     let fail_timeout =
         checker.whole_seconds(raw.fail_timeout.as_ref(), SECOND)?.unwrap_or(Span::from_secs(10));
@@ -357,6 +366,20 @@ mod tests {
         assert!(!serde_json::to_string(&scenario).unwrap().contains("hunter2"));
         let written = as_file(&scenario, "", &Notes::default()).unwrap();
         assert_eq!(scenario_from_text("elsewhere/x.yaml".as_ref(), &written).unwrap(), scenario);
+    }
+
+    #[test]
+    fn an_nginx_conf_is_read_and_excludes_the_options_that_it_sets() {
+        let config = b"server { location / { proxy_pass http://x:1; } }";
+        let with = |more| {
+            parsed(&format!("balancers: [{{ id: a, program: nginx, config: my config{more} }}]"), config)
+        };
+        let (scenario, _folder) = with("");
+        let scenario = scenario.unwrap();
+        assert!(overrides(&scenario)[0].contains("only 1 of 3 nodes"), "{:?}", overrides(&scenario));
+        let written = as_file(&scenario, "", &Notes::default()).unwrap();
+        assert_eq!(scenario_from_text("elsewhere/x.yaml".as_ref(), &written).unwrap(), scenario);
+        assert!(with(", max_fails: 2").0.unwrap_err().contains("cannot be combined"));
     }
 
     #[test]

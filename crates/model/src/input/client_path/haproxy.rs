@@ -1,30 +1,39 @@
 //! Rewrites a haproxy.cfg so that it leads to the nodes of a run and nowhere else.
 
-use super::haproxy_sections::{Line, Sections, is_in};
-use super::rewritten::{BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, left_out};
+use super::haproxy_sections::{Line, Sections};
+use super::rewritten::{
+    BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, fewer_servers, is_in,
+    is_of_a_keyword, left_out, name, unsupported,
+};
 use crate::HealthCheck;
 
 const KEPT_GLOBALS: &str = "maxconn maxconnrate maxsessrate spread-checks max-spread-checks";
 const KEPT: &str = "acl backlog balance compression cookie default_backend fullconn hash-type http-reuse maxconn mode \
-                    monitor monitor-uri rate-limit retries retry-on stick timeout use_backend";
-/// These only decide what is logged or shown.
+                    monitor monitor-uri rate-limit retries retry-on stick timeout use_backend clitcpka-cnt \
+                    clitcpka-idle clitcpka-intvl enabled hash-balance-factor http-send-name-header id \
+                    max-keep-alive-queue srvtcpka-cnt srvtcpka-idle srvtcpka-intvl";
+/// These only decide what is logged or shown, or are of versions before 2.5 and change no route.
 const LEFT_OUT: &str = "capture declare description email-alert errorfile errorfiles errorloc errorloc302 errorloc303 \
                         log log-format log-format-sd log-tag error-log-format source stats unique-id-format \
-                        unique-id-header";
+                        unique-id-header bind-process grace guid http-after-response http-error \
+                        load-server-state-from-file monitor-net reqadd reqdel reqidel rspadd rspdel rspidel \
+                        server-state-file-name";
+const OPTIONS_LEFT_OUT: &str = "forceclose http-tunnel http-use-htx";
 const OPTIONS_REFUSED: &str = "external-check http_proxy transparent";
 const ACTIONS: &str = "accept add-header allow del-header deny reject replace-header replace-path replace-value \
                        set-header set-path set-query";
 
 const SERVER_FLAGS: &str = "backup check disabled enabled no-backup no-check non-stick";
 const SERVER_VALUES: &str = "cookie downinter error-limit fall fastinter id inter maxconn maxqueue minconn observe \
-                             on-error on-marked-down on-marked-up pool-max-conn pool-purge-delay rise slowstart weight";
-const SERVER_FLAGS_LEFT_OUT: &str = "check-send-proxy send-proxy send-proxy-v2 send-proxy-v2-ssl";
-const SERVER_VALUES_LEFT_OUT: &str =
-    "addr init-addr port resolve-net resolve-opts resolve-prefer resolvers source";
-const TLS_FLAGS: &str =
-    "check-ssl force-tlsv12 force-tlsv13 no-check-ssl no-ssl no-sslv3 no-tlsv10 no-tlsv11 ssl";
+                             on-error on-marked-down on-marked-up pool-max-conn pool-purge-delay rise slowstart weight \
+                             max-reuse pool-low-conn tcp-ut";
+const SERVER_FLAGS_LEFT_OUT: &str = "check-send-proxy send-proxy send-proxy-v2 send-proxy-v2-ssl no-send-proxy \
+                                     no-send-proxy-v2 send-proxy-v2-ssl-cn tfo";
+const SERVER_VALUES_LEFT_OUT: &str = "addr check-proto guid init-addr port proto proxy-v2-options resolve-net resolve-opts resolve-prefer resolvers source";
+const TLS_FLAGS: &str = "check-ssl force-tlsv12 force-tlsv13 no-check-ssl no-ssl no-sslv3 no-tlsv10 no-tlsv11 ssl \
+     allow-0rtt no-ssl-reuse no-tls-tickets no-tlsv12 no-tlsv13 ssl-reuse tls-tickets";
 const TLS_VALUES: &str = "alpn ca-file check-alpn check-sni ciphers ciphersuites crl-file crt sni ssl-max-ver \
-                          ssl-min-ver verify verifyhost";
+                          ssl-min-ver verify verifyhost curves npn";
 
 /// A file like those that people write for a health check.
 pub(super) fn with_check(check: &HealthCheck, nodes: usize) -> String {
@@ -90,7 +99,7 @@ pub(super) fn rewrite(
     let mut changes = out.changes;
     changes.extend(left_out(&out.left_out));
     let has_tls = ends_tls || passes_tls && at.nodes_have_tls;
-    Ok(BalancerConfig { text: lines.join("\n") + "\n", has_tls, changes })
+    Ok(BalancerConfig { text: lines.join("\n") + "\n", has_tls, needs_stream_module: false, changes })
 }
 
 fn bind_line(with_tls: Option<&Line>, at: &BalancerAddresses) -> Result<String, ConfigError> {
@@ -128,25 +137,44 @@ impl Rewriting<'_> {
                 return Ok(Some(format!("  {first} connect{tls}")));
             }
             ("http-check" | "tcp-check", _) => true,
+            // Newer versions refuse headers behind the version.
+            ("option", "httpchk") if line.word(4).contains("\\r") => {
+                self.left_out.push("the headers of option httpchk".to_owned());
+                return kept(line, &line.words[..4]).map(Some);
+            }
+            ("contimeout", _) => return kept(line, &["timeout connect", second]).map(Some),
+            ("clitimeout", _) => return kept(line, &["timeout client", second]).map(Some),
+            ("srvtimeout", _) => return kept(line, &["timeout server", second]).map(Some),
+            ("option", _) if is_in(OPTIONS_LEFT_OUT, second) => false,
+            ("filter", "compression" | "trace") => false,
             ("option", _) if second.chars().all(is_of_a_keyword) && !is_in(OPTIONS_REFUSED, second) => true,
             ("no", _) => second == "option",
             ("stick-table", _) if !line.has("peers") => true,
             // Clients of the run already use the port with TLS.
-            ("redirect", "scheme") => false,
-            ("http-request", "redirect") if third == "scheme" => false,
+            ("redirect", _) | ("http-request", "redirect") if line.has("scheme") => false,
+            // People are sent from `/` to the user interface.
+            ("redirect", _) | ("http-request", "redirect") if line.has("/ui") || line.has("/ui/") => false,
+            ("http-request", "use-service") if third == "prometheus-exporter" => false,
+            ("tcp-request", _) if third == "expect-proxy" || third.starts_with("track-sc") => false,
+            ("http-request", _) if second.starts_with("track-sc") => false,
+            ("http-request" | "http-response", _) if second.starts_with("set-var(") => true,
             ("http-request" | "http-response", "capture" | "set-log-level") => false,
             ("http-request" | "http-response", _) if is_in(ACTIONS, second) => true,
             ("tcp-request", _) if second == "inspect-delay" || is_in(ACTIONS, third) => true,
             ("option" | "http-request" | "http-response", _) => {
-                return Err(unsupported(line, &format!("{first} {}", name(second))));
+                return Err(unsupported(line.number, &format!("{first} {}", name(second))));
             }
             _ if is_in(KEPT, first) => true,
             _ if is_in(LEFT_OUT, first) => false,
-            _ => return Err(unsupported(line, &name(first))),
+            _ => return Err(unsupported(line.number, &name(first))),
         };
         if !is_kept {
-            let is_a_rule = first.starts_with("http-");
-            self.left_out.push(if is_a_rule { format!("{first} {second}") } else { first.to_owned() });
+            let is_a_rule = is_in("http-request http-response option tcp-request", first);
+            self.left_out.push(if is_a_rule {
+                format!("{first} {}", name(second))
+            } else {
+                first.to_owned()
+            });
         }
         is_kept.then(|| kept(line, &line.words)).transpose()
     }
@@ -167,11 +195,9 @@ impl Rewriting<'_> {
                 lines.push(kept(line, &[&["server", &name, address], &options[..], &tls[..]].concat())?);
             }
         }
-        if !lines.is_empty() && lines.len() != nodes.len() {
-            let why =
-                format!("the number of servers is {}, but that of the nodes is {}", lines.len(), nodes.len());
-            let help = "set `nodes` in the scenario, or use a copy with one `server` line for each node";
-            return Err(ConfigError::new(section.head.number, why, help));
+        if !lines.is_empty() {
+            let change = fewer_servers(section.head.number, lines.len(), nodes.len())?;
+            self.changes.extend(change.filter(|change| !self.changes.contains(change)));
         }
         Ok(lines)
     }
@@ -188,7 +214,7 @@ impl Rewriting<'_> {
             } else if is_in(SERVER_FLAGS_LEFT_OUT, word) || is_in(SERVER_VALUES_LEFT_OUT, word) {
                 self.left_out.push(word.to_owned());
             } else if !has_value && !is_in(TLS_FLAGS, word) {
-                return Err(unsupported(line, &name(word)));
+                return Err(unsupported(line.number, &name(word)));
             }
         }
         Ok(options)
@@ -240,21 +266,6 @@ fn kept(line: &Line, words: &[&str]) -> Result<String, ConfigError> {
     Ok(format!("  {}", words.join(" ")))
 }
 
-fn is_of_a_keyword(character: char) -> bool {
-    character.is_ascii_lowercase() || character.is_ascii_digit() || "-_.".contains(character)
-}
-
-/// The beginning of a word, as far as it can be a keyword.
-fn name(word: &str) -> String {
-    word.chars().take_while(|character| is_of_a_keyword(*character)).take(40).collect()
-}
-
-fn unsupported(line: &Line, what: &str) -> ConfigError {
-    let help = "it may decide where requests go, or reach another machine; use a copy of the file without it";
-    let what = if what.is_empty() { "this line".to_owned() } else { format!("`{what}`") };
-    ConfigError::new(line.number, format!("{what} is not supported"), help)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -297,7 +308,7 @@ mod tests {
                     http-request redirect scheme https unless { ssl_fc }\n default_backend vault\n\
                     backend vault\n log outside:514 local0\n option httpchk\n http-check connect addr outside ssl\n \
                     server-template v 5 \"${outside}:8200\" check addr outside port 1\n";
-        let BalancerConfig { text, has_tls, changes } = rewritten(text, None, true).unwrap();
+        let BalancerConfig { text, has_tls, changes, .. } = rewritten(text, None, true).unwrap();
         assert!(has_tls && !format!("{text}{changes:?}").contains("outside"), "{text}{changes:?}");
         for kept in ["maxconn 99", "default-server inter 1s\n", "crt balancer.pem alpn h2", "connect ssl\n"] {
             assert!(text.contains(kept), "{kept}: {text}");
@@ -323,6 +334,14 @@ mod tests {
             let error = rewritten(&format!("{PASSING}{more}"), None, true).unwrap_err();
             assert!(error.line == line && error.why.contains(why), "{more}: {error:?}");
         }
+    }
+
+    #[test]
+    fn fewer_servers_become_the_first_nodes_and_old_keywords_are_read() {
+        let text = "listen v\n contimeout 5000\n reqadd A:\\ b\n option httpchk GET / HTTP/1.1\\r\\nHost:\\ a\n server a x:1";
+        let config = rewritten(text, None, false).unwrap();
+        let end = "timeout connect 5000\n  option httpchk GET /\n  server a n:1\n";
+        assert!(config.text.ends_with(end) && config.changes[1].contains("only 1 of 2 nodes"), "{config:?}");
     }
 
     #[test]

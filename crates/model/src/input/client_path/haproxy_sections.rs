@@ -1,11 +1,11 @@
 //! Splits a haproxy.cfg into sections, and finds those that lead to the cluster.
 
-use super::rewritten::ConfigError;
+use super::rewritten::{ConfigError, is_in};
 
 const SECTIONS: &str = "global defaults frontend listen backend resolvers peers mailers ring program userlist cache \
                         log-forward log-profile fcgi-app http-errors crt-store traces acme";
 
-pub(super) struct Line<'t> {
+pub struct Line<'t> {
     pub number: usize,
     /// As they are written, with quotes and backslashes. Never empty.
     pub words: Vec<&'t str>,
@@ -22,7 +22,7 @@ impl<'t> Line<'t> {
     }
 }
 
-pub(super) struct Section<'t> {
+pub struct Section<'t> {
     pub head: Line<'t>,
     pub lines: Vec<Line<'t>>,
     /// The index of the `defaults` that it inherits from.
@@ -34,7 +34,7 @@ impl<'t> Section<'t> {
         self.head.word(0)
     }
 
-    fn name(&self) -> &'t str {
+    pub fn name(&self) -> &'t str {
         self.head.word(1)
     }
 
@@ -42,7 +42,7 @@ impl<'t> Section<'t> {
         self.lines.iter().filter(move |line| is_in(keywords, line.word(0)))
     }
 
-    fn backends(&self) -> impl Iterator<Item = &Line<'t>> {
+    pub fn backends(&self) -> impl Iterator<Item = &Line<'t>> {
         self.with("default_backend use_backend")
     }
 
@@ -51,11 +51,7 @@ impl<'t> Section<'t> {
     }
 }
 
-pub(super) fn is_in(words: &str, word: &str) -> bool {
-    words.split_whitespace().any(|known| known == word)
-}
-
-pub(super) struct Sections<'t>(pub Vec<Section<'t>>);
+pub struct Sections<'t>(pub Vec<Section<'t>>);
 
 impl<'t> Sections<'t> {
     pub fn parse(text: &'t str) -> Result<Self, ConfigError> {

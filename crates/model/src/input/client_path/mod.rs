@@ -9,13 +9,19 @@ mod agent;
 mod haproxy;
 mod haproxy_sections;
 mod nginx;
+mod nginx_directives;
+mod nginx_route;
 mod rewritten;
 
 pub use agent::{
     AgentAddresses, AgentConfig, LOGIN_TOKEN_FILE, ROLE_ID_FILE, SECRET_FILE, SECRET_ID_FILE, TOKEN_FILE,
     agent_config,
 };
-pub use rewritten::{BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError};
+pub use haproxy_sections::{Line, Section, Sections};
+pub use nginx::nginx_fragment;
+pub use nginx_directives::Directive;
+pub use nginx_route::NginxRoute;
+pub use rewritten::{BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, is_in};
 
 use crate::BalancerKind;
 
@@ -29,8 +35,9 @@ pub fn balancer_config(kind: &BalancerKind, at: &BalancerAddresses) -> Result<Ba
             haproxy::rewrite(&config.text, section.as_deref(), at)
         }
         BalancerKind::Nginx { max_fails, fail_timeout } => {
-            let text = nginx::config(*max_fails, *fail_timeout, at);
-            Ok(BalancerConfig { text, has_tls: false, changes: Vec::new() })
+            let config = nginx::rewrite(&nginx::with_limits(*max_fails, *fail_timeout), None, at)?;
+            Ok(BalancerConfig { changes: Vec::new(), ..config })
         }
+        BalancerKind::NginxConfig { config, section } => nginx::rewrite(&config.text, section.as_deref(), at),
     }
 }

@@ -34,14 +34,50 @@ pub struct BalancerConfig {
     pub text: String,
     /// Whether clients speak TLS to it.
     pub has_tls: bool,
+    /// Whether it has nginx's block `stream`.
+    pub needs_stream_module: bool,
     /// How it differs from the user's file.
     pub changes: Vec<String>,
 }
 
 /// `left out: a, b`, with each name once; `None` if there is none.
 pub(super) fn left_out(names: &[String]) -> Option<String> {
-    let is_first = |(index, name): &(usize, &String)| !names[..*index].contains(name);
+    let mut seen = std::collections::BTreeSet::new();
     let names: Vec<_> =
-        names.iter().enumerate().filter(is_first).map(|(_, name)| format!("`{name}`")).collect();
+        names.iter().filter(|name| seen.insert(*name)).map(|name| format!("`{name}`")).collect();
     (!names.is_empty()).then(|| format!("left out: {}", names.join(", ")))
+}
+
+/// The change to list if a file has fewer servers than there are nodes. More are an error.
+pub(super) fn fewer_servers(
+    line: usize,
+    servers: usize,
+    nodes: usize,
+) -> Result<Option<String>, ConfigError> {
+    if servers > nodes {
+        let why = format!("the number of servers is {servers}, but that of the nodes is {nodes}");
+        let help = "set `nodes` in the scenario, or use a copy with one `server` line for each node";
+        return Err(ConfigError::new(line, why, help));
+    }
+    Ok((servers < nodes).then(|| format!("it leads to only {servers} of {nodes} nodes, beginning with n1")))
+}
+
+/// Whether the word is one of those that white space separates in `words`.
+pub fn is_in(words: &str, word: &str) -> bool {
+    words.split_whitespace().any(|known| known == word)
+}
+
+pub(super) fn is_of_a_keyword(character: char) -> bool {
+    character.is_ascii_lowercase() || character.is_ascii_digit() || "-_.".contains(character)
+}
+
+/// The beginning of a word, as far as it can be a keyword.
+pub(super) fn name(word: &str) -> String {
+    word.chars().take_while(|character| is_of_a_keyword(*character)).take(40).collect()
+}
+
+pub(super) fn unsupported(line: usize, what: &str) -> ConfigError {
+    let help = "it may decide where requests go, or reach another machine; use a copy of the file without it";
+    let what = if what.is_empty() { "this line".to_owned() } else { format!("`{what}`") };
+    ConfigError::new(line, format!("{what} is not supported"), help)
 }

@@ -1,0 +1,126 @@
+//! Splits an nginx.conf into its directives and blocks.
+
+use super::rewritten::ConfigError;
+use std::ops::Range;
+
+const DEPTH_MAX: usize = 32;
+
+#[derive(Default)]
+pub struct Directive {
+    pub line: usize,
+    /// Its bytes in the text, up to and with its `;` or `{`.
+    pub span: Range<usize>,
+    /// Without their quotes. Never empty.
+    pub words: Vec<String>,
+    pub block: Option<Vec<Directive>>,
+}
+
+impl Directive {
+    /// The whole file, as a block without a name.
+    pub fn parse(text: &str) -> Result<Self, ConfigError> {
+        let file = Self { words: vec![String::new()], block: Some(Vec::new()), ..Self::default() };
+        let (mut outer, mut open, mut next) = (Vec::new(), file, Self::default());
+        let (mut at, mut line) = (0, 1);
+        while let Some(first) = text[at..].chars().next() {
+            let (rest, mut length) = (&text[at..], first.len_utf8());
+            let error = |why| Err(ConfigError::new(line, why, "check the file with `nginx -t`"));
+            match first {
+                '#' => length = rest.find('\n').unwrap_or(rest.len()),
+                ';' | '{' if next.words.is_empty() => return error("a directive has no name"),
+                '{' if outer.len() == DEPTH_MAX => return error("the blocks are nested too deeply"),
+                ';' | '{' => {
+                    next.span.end = at + 1;
+                    let ended = std::mem::take(&mut next);
+                    match first {
+                        ';' => open.block.get_or_insert_default().push(ended),
+                        _ => outer
+                            .push(std::mem::replace(&mut open, Self { block: Some(Vec::new()), ..ended })),
+                    }
+                }
+                '}' if !next.words.is_empty() => return error("a `;` is missing before this `}`"),
+                '}' => {
+                    let Some(parent) = outer.pop() else { return error("this `}` closes no block") };
+                    let closed = std::mem::replace(&mut open, parent);
+                    open.block.get_or_insert_default().push(closed);
+                }
+                _ if first.is_whitespace() => {}
+                _ => {
+                    let Some((word, taken)) = word(rest) else { return error("a closing quote is missing") };
+                    if next.words.is_empty() {
+                        (next.line, next.span.start) = (line, at);
+                    }
+                    next.words.push(word.to_owned());
+                    length = taken;
+                }
+            }
+            line += rest[..length].matches('\n').count();
+            at += length;
+        }
+        match (next.words.is_empty(), outer.is_empty()) {
+            (true, true) => Ok(open),
+            (false, _) => Err(ConfigError::new(next.line, "this directive has no `;`", "add it")),
+            (_, false) => Err(ConfigError::new(open.line, "this block has no closing `}`", "add it")),
+        }
+    }
+
+    pub fn name(&self) -> &str {
+        self.word(0)
+    }
+
+    /// Empty beyond the last word.
+    pub fn word(&self, index: usize) -> &str {
+        self.words.get(index).map_or("", String::as_str)
+    }
+
+    pub fn has(&self, word: &str) -> bool {
+        self.words.iter().any(|it| it == word)
+    }
+
+    pub fn inside(&self) -> &[Directive] {
+        self.block.as_deref().unwrap_or_default()
+    }
+
+    pub fn all(&self, name: &'static str) -> impl Iterator<Item = &Directive> {
+        self.inside().iter().filter(move |it| it.name() == name)
+    }
+}
+
+/// The word with which the text begins, and the bytes that it takes; `None` if its quote is open.
+fn word(text: &str) -> Option<(&str, usize)> {
+    let quote = text.chars().next().filter(|first| "\"'".contains(*first));
+    let (mut is_escaped, mut previous) = (false, ' ');
+    for (at, character) in text.char_indices().skip(usize::from(quote.is_some())) {
+        match (character, quote) {
+            _ if is_escaped => is_escaped = false,
+            ('\\', _) => is_escaped = true,
+            (_, Some(open)) if character == open => return Some((&text[1..at], at + 1)),
+            ('{', None) if previous == '$' => {}
+            (_, None) if character.is_whitespace() || ";{".contains(character) => {
+                return Some((&text[..at], at));
+            }
+            _ => {}
+        }
+        previous = character;
+    }
+    quote.is_none().then_some((text, text.len()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn quotes_comments_and_variables_are_read_as_nginx_reads_them() {
+        let file = Directive::parse("# a {\r\nb{\r\n\tc 'd;' \"\" ${e}#f; # g\r\n}").unwrap();
+        let inner = &file.inside()[0].inside()[0];
+        assert_eq!((inner.line, inner.words.join("|").as_str()), (3, "c|d;||${e}#f"));
+    }
+
+    #[test]
+    fn a_broken_file_is_refused_with_its_line() {
+        for (text, line) in [("a;\nb", 2), ("a {\nb;", 1), ("a;\n}", 2), ("a {\nb }", 2), ("\na 'b;", 2)] {
+            assert_eq!(Directive::parse(text).err().map(|error| error.line), Some(line), "{text}");
+        }
+        assert!(Directive::parse(&"a {".repeat(99)).is_err_and(|error| error.why.contains("deeply")));
+    }
+}

@@ -1,0 +1,140 @@
+//! Finds the way that requests for the cluster take through an nginx.conf.
+
+use super::nginx_directives::Directive;
+use super::rewritten::ConfigError;
+
+const API: &str = "/v1/";
+/// It keeps the time linear: each route is compared with the directives around it.
+const ROUTES_MAX: usize = 1000;
+const NAMES_LISTED_MAX: usize = 20;
+
+/// One `proxy_pass`, with the blocks around it.
+#[derive(Clone)]
+pub struct NginxRoute<'d> {
+    /// From the file to the block of the `proxy_pass`.
+    pub blocks: Vec<&'d Directive>,
+    pub pass: &'d Directive,
+}
+
+impl<'d> NginxRoute<'d> {
+    pub fn all(file: &'d Directive) -> Result<Vec<Self>, ConfigError> {
+        let mut routes = Vec::new();
+        collect(&mut vec![file], &mut routes);
+        routes.retain(|route| route.server().is_some());
+        if routes.len() > ROUTES_MAX {
+            let why = format!("it has more than {ROUTES_MAX} `proxy_pass`");
+            return Err(ConfigError::new(0, why, "use a copy with only the `server` of the cluster"));
+        }
+        Ok(routes)
+    }
+
+    /// The route of API requests. `section` names its target.
+    pub fn find(file: &'d Directive, section: Option<&str>) -> Result<Self, ConfigError> {
+        let routes = Self::all(file)?;
+        let help = || {
+            let names: std::collections::BTreeSet<_> =
+                routes.iter().map(|it| format!("`{}`", it.target())).collect();
+            let names: Vec<_> = names.into_iter().take(NAMES_LISTED_MAX).collect();
+            format!("name that of the cluster with `section`: {}", names.join(", "))
+        };
+        let named = || routes.iter().filter(|it| section.is_none_or(|name| name == it.target()));
+        let Some(best) = named().rev().max_by_key(|it| (it.rank(), it.ends_tls())) else {
+            return Err(match section.filter(|_| !routes.is_empty()) {
+                Some(name) => ConfigError::new(0, format!("no `proxy_pass` leads to `{name}`"), help()),
+                None => ConfigError::new(
+                    0,
+                    "it has no `proxy_pass`",
+                    "`include` is not followed; name the file that has it",
+                ),
+            });
+        };
+        let server = |route: &Self| route.server().map(|server| server.span.start);
+        if named().any(|it| it.target() != best.target() && (server(it) != server(best) || best.rank() == 0))
+        {
+            return Err(ConfigError::new(0, "it leads to several upstreams", help()));
+        }
+        let splits =
+            |it: &&Self| server(it) == server(best) && it.target() != best.target() && it.is_within_api();
+        match routes.iter().find(splits) {
+            Some(other) => Err(ConfigError::new(
+                other.pass.line,
+                "a part of the API goes to another upstream",
+                "use a copy of the file without this `location`",
+            )),
+            None => Ok(best.clone()),
+        }
+    }
+
+    /// The name of an `upstream`, or `host:port`.
+    pub fn target(&self) -> &'d str {
+        let url = self.pass.word(1);
+        let rest = url.split_once("://").map_or(url, |(_, rest)| rest).trim_end_matches("$request_uri");
+        rest.split('/').next().unwrap_or_default()
+    }
+
+    pub fn upstream(&self) -> Option<&'d Directive> {
+        let mut upstreams = self.blocks.iter().rev().flat_map(|block| block.all("upstream"));
+        upstreams.find(|it| it.word(1) == self.target())
+    }
+
+    pub fn server(&self) -> Option<&'d Directive> {
+        self.blocks.iter().copied().find(|block| block.name() == "server")
+    }
+
+    /// Whether it copies connections and does not read requests.
+    pub fn is_stream(&self) -> bool {
+        self.location().is_none()
+    }
+
+    /// The directive that applies: that of the innermost block.
+    pub fn setting(&self, name: &'static str) -> Option<&'d Directive> {
+        self.blocks.iter().rev().find_map(|block| block.all(name).last())
+    }
+
+    pub fn ends_tls(&self) -> bool {
+        let mut listeners = self.server().into_iter().flat_map(|server| server.all("listen"));
+        listeners.any(|it| it.has("ssl")) || self.setting("ssl").is_some_and(|it| it.has("on"))
+    }
+
+    pub fn has_tls_to_nodes(&self) -> bool {
+        self.pass.word(1).starts_with("https:") || self.setting("proxy_ssl").is_some_and(|it| it.has("on"))
+    }
+
+    fn location(&self) -> Option<&'d Directive> {
+        self.blocks.iter().rev().copied().find(|block| block.name() == "location")
+    }
+
+    /// The path of its `location`, and whether that is a regular expression.
+    fn path(&self) -> (&'d str, bool) {
+        self.location().map_or(("/", false), |it| (it.word(it.words.len() - 1), it.word(1).starts_with('~')))
+    }
+
+    /// How well it fits all requests of the API.
+    fn rank(&self) -> usize {
+        match self.path() {
+            _ if self.location().is_some_and(|it| it.word(1) == "=") => 0,
+            (path, true) => usize::from(path.contains("v1")),
+            (path, false) if API.starts_with(path) => 1 + path.len(),
+            _ => 0,
+        }
+    }
+
+    fn is_within_api(&self) -> bool {
+        let (path, is_regex) = self.path();
+        path.starts_with(API) || is_regex && path.contains("v1")
+    }
+}
+
+fn collect<'d>(blocks: &mut Vec<&'d Directive>, routes: &mut Vec<NginxRoute<'d>>) {
+    for directive in blocks.last().copied().into_iter().flat_map(Directive::inside) {
+        match directive.name() {
+            "proxy_pass" => routes.push(NginxRoute { blocks: blocks.clone(), pass: directive }),
+            "http" | "stream" | "server" | "location" => {
+                blocks.push(directive);
+                collect(blocks, routes);
+                blocks.pop();
+            }
+            _ => {}
+        }
+    }
+}
