@@ -17,7 +17,7 @@ mod weakness;
 
 pub use deployment::*;
 pub use event::Event;
-pub use fix::{Edit, Fix, FixKind};
 pub use operation_notes::OperationNotes;
+pub use fix::{Edit, Fix, FixKind, Patch, fixes, patch, patch_root};
 pub use source::{Place, Placed, Source};
 pub use weakness::{Harm, Weakness};

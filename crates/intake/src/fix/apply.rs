@@ -3,6 +3,8 @@
 use super::Edit;
 use std::path::Path;
 
+const BOM: &str = "\u{feff}";
+
 /// A line of a text after the edits, with its line end.
 pub(super) enum Line<'a> {
     Kept(&'a str),
@@ -10,21 +12,23 @@ pub(super) enum Line<'a> {
     Added(String),
 }
 
-/// The text with those of the edits that are for `file`. Line ends, a BOM and a missing final newline are kept.
-pub(crate) fn apply(file: &Path, text: &str, edits: &[Edit]) -> String {
-    let mut edited = String::with_capacity(text.len());
-    for line in changed_lines(file, text, edits) {
-        match line {
-            Line::Kept(line) => edited.push_str(line),
-            Line::Added(line) => edited.push_str(&line),
-            Line::Removed(_) => {}
+impl Line<'_> {
+    pub fn text(&self) -> &str {
+        match self {
+            Self::Kept(text) | Self::Removed(text) => text,
+            Self::Added(text) => text,
         }
     }
-    edited
 }
 
-/// Every line of the text before and after the edits. An edit that is given twice counts once, and one that overlaps an
-/// earlier one is left out.
+/// The text with those of the edits that are for `file`. Line ends, a BOM and a missing final newline are kept.
+pub(crate) fn apply(file: &Path, text: &str, edits: &[Edit]) -> String {
+    let lines = changed_lines(file, text, edits);
+    lines.iter().filter(|line| !matches!(line, Line::Removed(_))).map(Line::text).collect()
+}
+
+/// Every line of the text before and after the edits. An edit that is given twice counts once. Edits of different
+/// parts of one line are merged, and any other that overlaps an earlier one is left out.
 pub(super) fn changed_lines<'a>(file: &Path, text: &'a str, edits: &[Edit]) -> Vec<Line<'a>> {
     let old: Vec<&str> = text.split_inclusive('\n').collect();
     let line_end = if old.first().is_some_and(|line| line.ends_with("\r\n")) { "\r\n" } else { "\n" };
@@ -35,6 +39,21 @@ pub(super) fn changed_lines<'a>(file: &Path, text: &'a str, edits: &[Edit]) -> V
         }
     }
     own.sort_by_key(|edit| (edit.line, edit.removed));
+    let mut own: Vec<Edit> = own.into_iter().cloned().collect();
+    own.dedup_by(|later, earlier| {
+        let is_same_line = (later.line, later.removed, earlier.removed) == (earlier.line, 1, 1);
+        if let (true, Some(old), [first], [second]) = (
+            is_same_line,
+            old.get(later.line.saturating_sub(1)),
+            &mut earlier.inserted[..],
+            &later.inserted[..],
+        ) && let Some(both) =
+            merged(old.trim_start_matches(BOM).trim_end_matches(['\r', '\n']), first, second)
+        {
+            *first = both;
+        }
+        is_same_line
+    });
 
     let mut lines = Vec::with_capacity(old.len());
     let mut next = 0;
@@ -51,20 +70,29 @@ pub(super) fn changed_lines<'a>(file: &Path, text: &'a str, edits: &[Edit]) -> V
     }
     lines.extend(old[next..].iter().copied().map(Line::Kept));
 
+    saved_like(text, line_end, lines)
+}
+
+/// A line with the changes of both edits, if they only replace words.
+fn merged(old: &str, first: &str, second: &str) -> Option<String> {
+    let [old, first, second] =
+        [old, first, second].map(|line| line.split_inclusive([' ', ',']).collect::<Vec<_>>());
+    let word = |index: usize| if first[index] == old[index] { second[index] } else { first[index] };
+    (first.len() == old.len() && second.len() == old.len()).then(|| (0..old.len()).map(word).collect())
+}
+
+/// Moves the BOM to the new first line, and the lack of a line end to the new last one.
+fn saved_like<'a>(text: &str, line_end: &str, lines: Vec<Line<'a>>) -> Vec<Line<'a>> {
     let last = lines.iter().rposition(|line| !matches!(line, Line::Removed(_)));
     let lacks_final_newline = !text.is_empty() && !text.ends_with('\n');
     let mut bom = if text.starts_with(BOM) { BOM } else { "" };
     let mut result = Vec::with_capacity(lines.len() + 2);
     for (index, line) in lines.into_iter().enumerate() {
-        let current = match &line {
-            Line::Kept(current) => *current,
-            Line::Added(current) => current.as_str(),
-            Line::Removed(_) => {
-                result.push(line);
-                continue;
-            }
-        };
-        let bare = current.trim_start_matches(BOM);
+        if matches!(line, Line::Removed(_)) {
+            result.push(line);
+            continue;
+        }
+        let bare = line.text().trim_start_matches(BOM);
         let content = bare.strip_suffix('\n').map_or(bare, |rest| rest.strip_suffix('\r').unwrap_or(rest));
         let end = match &bare[content.len()..] {
             _ if lacks_final_newline && Some(index) == last => "",
@@ -80,8 +108,6 @@ pub(super) fn changed_lines<'a>(file: &Path, text: &'a str, edits: &[Edit]) -> V
     }
     result
 }
-
-const BOM: &str = "\u{feff}";
 
 #[cfg(test)]
 mod tests {

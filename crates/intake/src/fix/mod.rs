@@ -1,10 +1,19 @@
 //! Edits that may remove a risk. Whether one helps is for a drill to show.
 
+mod alerts;
 mod apply;
+mod options;
+mod original;
+mod patch;
+mod secret_lines;
+mod set_option;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use apply::apply;
+pub use patch::{Patch, patch, patch_root};
 
-use crate::Place;
+use crate::{Deployment, Place};
 use std::path::PathBuf;
 
 /// Replaces whole lines of a file.
@@ -41,4 +50,20 @@ pub enum FixKind {
     AlertOnOutage,
     /// PostgreSQL acknowledges only what it has written.
     SynchronousCommit,
+}
+
+/// Every fix that the files allow. It reads them again, so they must be on disk as the deployment was read.
+pub fn fixes(deployment: &Deployment) -> Vec<Fix> {
+    let mut fixes = Vec::new();
+    if deployment.server.nodes > 1 {
+        fixes.extend(options::faster_election(&deployment.server.configurations));
+    }
+    for client in &deployment.clients {
+        fixes.extend(options::client_keeps_running(&client.id, &client.source));
+        fixes.extend(options::client_retries_sooner(&client.id, &client.source));
+    }
+    fixes.extend(deployment.rules.as_ref().and_then(alerts::alert_on_outage));
+    let commit = deployment.operations.synchronous_commit.as_ref().filter(|commit| !commit.value);
+    fixes.extend(commit.and_then(|commit| options::synchronous_commit(&commit.place)));
+    fixes
 }
