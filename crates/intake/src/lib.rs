@@ -12,12 +12,17 @@ mod fix;
 mod kubernetes;
 mod operation_notes;
 mod operations;
+mod promises;
+mod server;
 mod source;
+mod survey;
 mod weakness;
 
 pub use deployment::*;
 pub use event::Event;
 pub use operation_notes::OperationNotes;
 pub use fix::{Edit, Fix, FixKind, Patch, fixes, patch, patch_root};
+pub use promises::{PromisesFile, is_promises_file, promises_schema, read_promises};
 pub use source::{Place, Placed, Source};
+pub use survey::{IntakeError, Survey, survey};
 pub use weakness::{Harm, Weakness};

@@ -18,4 +18,4 @@ mod tests;
 pub use describe::describe_config;
 pub use fit_scenario::fit_config_to_copy;
 pub(crate) use fit_scenario::{put_in_place, seal_kind, tune};
-pub use read::{ConfigError, read_config};
+pub use read::{ConfigError, adapt as adapt_config, read_config};

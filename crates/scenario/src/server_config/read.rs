@@ -61,7 +61,11 @@ pub(super) fn of_scenario(checker: &mut ErrorCollector, raw: &RawScenario) -> Op
     read.map(Some).map_err(refused).ok()
 }
 
-pub(super) fn adapt(files: &[ConfigFile]) -> Result<ServerConfig> {
+/// Like [`read_config`], for files that are parsed already.
+///
+/// # Errors
+/// The files lack what every server needs.
+pub fn adapt(files: &[ConfigFile]) -> Result<ServerConfig> {
     if files.iter().map(|file| file.hcl.count_keys()).sum::<usize>() > OPTIONS_MAX {
         bail!("there are more than {OPTIONS_MAX} options; is this a server's configuration?");
     }

@@ -1,0 +1,11 @@
+//! The configuration of the servers: what is one, what drills get of it, and what is wrong with it.
+
+mod for_drills;
+mod node;
+mod text;
+mod weaknesses;
+
+pub(crate) use for_drills::for_drills;
+pub(crate) use node::Node;
+pub(crate) use text::{ServerText, Shape, mentions_stanza, shape};
+pub(crate) use weaknesses::{Known, weaknesses};

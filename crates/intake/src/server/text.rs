@@ -1,0 +1,124 @@
+//! Tells a server's configuration, or a part of one, from the other files that are written in HCL or JSON.
+
+use crate::Source;
+use std::collections::BTreeSet;
+use vaultquake_configcheck::options::{Section, all_types, table};
+use vaultquake_model::input::{Form, Hcl};
+
+/// Keys of Agents, policies, Terraform, Consul, Nomad and Boundary.
+const FOREIGN_KEYS: &str = "auto_auth api_proxy cache template vault path resource variable terraform module provider \
+                            job datacenter data_dir controller worker";
+
+/// A text that a server reads, with what had to be guessed if it comes from a template.
+#[derive(Clone)]
+pub struct ServerText {
+    pub source: Source,
+    pub has_byte_order_mark: bool,
+    /// The lines of the text that have a stand-in, counted from 1.
+    pub guessed_lines: BTreeSet<usize>,
+    /// Whether the server's text may have other options, because a branch was chosen or a line was left out.
+    pub is_uncertain: bool,
+    /// The names of the files that the template includes.
+    pub includes: Vec<String>,
+    pub assumptions: Vec<String>,
+}
+
+impl ServerText {
+    pub fn plain(source: Source) -> Self {
+        let (has_byte_order_mark, guessed_lines, is_uncertain, includes, assumptions) = Default::default();
+        Self { source, has_byte_order_mark, guessed_lines, is_uncertain, includes, assumptions }
+    }
+}
+
+/// What a text contributes to a configuration.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Shape {
+    pub has_storage: bool,
+    pub has_listener: bool,
+    pub has_seal: bool,
+    /// Whether it has `api_addr` or `cluster_addr`, which belong to one node.
+    pub has_address: bool,
+}
+
+/// `None` if the text is no part of a server's configuration.
+pub fn shape(text: &str) -> Option<Shape> {
+    let Ok(hcl) = Hcl::parse(text) else { return shape_of_broken(text) };
+    let entries = hcl.entries();
+    let has = |name: &str| {
+        entries.iter().filter(|it| it.name() == name).any(|it| {
+            let is_typed =
+                |kind: String| it.form == Form::Labelled || all_types(name).contains(kind.as_str());
+            it.blocks().iter().any(|block| block.kind(name).is_some_and(is_typed))
+        })
+    };
+    let shape = Shape {
+        has_storage: has("storage"),
+        has_listener: has("listener"),
+        has_seal: has("seal"),
+        has_address: hcl.get("api_addr").or(hcl.get("cluster_addr")).is_some(),
+    };
+    let is_foreign = entries.iter().any(|it| FOREIGN_KEYS.split_whitespace().any(|key| key == it.key));
+    let is_known = |name: String| table().any(|known| known.section == Section::Top && known.name == name);
+    // In JSON, a key such as `storage` or `ui` may belong to any program.
+    let is_plain = |it: &&vaultquake_model::input::Attribute| !matches!(&*it.name(), "storage" | "listener");
+    let has_only_known = !entries.is_empty() && entries.iter().all(|it| is_known(it.name()) && is_plain(it));
+    let has_stanza = shape.has_storage || shape.has_listener || shape.has_seal;
+    (shape.has_storage && shape.has_listener || !is_foreign && (has_stanza || has_only_known))
+        .then_some(shape)
+}
+
+/// Only a text with both stanzas is taken, so that the error in it is reported.
+fn shape_of_broken(text: &str) -> Option<Shape> {
+    let is_json = text.trim_start().starts_with('{');
+    let has = |name: &str| match is_json {
+        true => text.contains(&format!("\"{name}\"")) && (name != "listener" || text.contains("\"tcp\"")),
+        false => text.lines().any(|line| opens(line, name)),
+    };
+    let is_whole = (has("storage") || has("backend")) && has("listener");
+    is_whole.then_some(Shape { has_storage: true, has_listener: true, ..Shape::default() })
+}
+
+fn opens(line: &str, name: &str) -> bool {
+    line.trim_start().strip_prefix(name).is_some_and(|rest| rest.trim_start().starts_with('"'))
+}
+
+/// A quick test that spares most files the parser.
+pub fn mentions_stanza(text: &str) -> bool {
+    let words = "storage backend listener seal api_addr cluster_addr telemetry service_registration audit \
+                 disable_mlock lease_ttl log_level cluster_name";
+    words.split_whitespace().any(|word| text.contains(word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn configurations_and_their_parts_are_recognised() {
+        for text in [
+            "storage \"raft\" {}\nlistener \"tcp\" {}",
+            r#"{"backend":{"file":{"path":"/x"}},"listener":[{"tcp":{"tls_disable":1}}]}"#,
+            "storage \"raft\" {\nlistener \"tcp\" {}",
+        ] {
+            assert!(shape(text).is_some_and(|it| it.has_storage && it.has_listener), "{text}");
+        }
+        assert!(shape("seal \"awskms\" {}").is_some_and(|it| it.has_seal));
+        assert_eq!(shape("telemetry { disable_hostname = true }"), Some(Shape::default()));
+    }
+
+    #[test]
+    fn files_of_other_programs_are_not() {
+        for text in [
+            "path \"sys/seal\" { capabilities = [\"update\"] }",
+            "auto_auth {}\nlistener \"tcp\" {}",
+            "datacenter = \"a\"\ntelemetry {}",
+            "terraform {\n backend \"s3\" {}\n}",
+            "controller {}\nlistener \"tcp\" {}",
+            r#"{"storage":{"size":1}}"#,
+            "storage: a\nlistener: b",
+            "",
+        ] {
+            assert_eq!(shape(text), None, "{text}");
+        }
+    }
+}

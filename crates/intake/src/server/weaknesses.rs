@@ -1,0 +1,243 @@
+//! What is wrong with the servers' files: the findings of `check`, and what only all nodes together show.
+
+use super::node::Node;
+use crate::{Event, Harm, Place, Weakness};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use vaultquake_configcheck::options::all_types;
+use vaultquake_configcheck::{Code, Finding, Release, Severity, Surroundings, check_texts_in};
+use vaultquake_model::input::ConfigText;
+use vaultquake_model::{ConfigOption, ConfigValue, Product};
+
+/// What the other files say of the servers.
+pub struct Known<'k> {
+    pub product: Option<Product>,
+    pub version: Option<&'k str>,
+    /// The environment variables that may be set, without `VAULT_` or `BAO_`.
+    pub variables: BTreeSet<String>,
+    pub nodes: u8,
+    /// `None` if the number of nodes is assumed.
+    pub nodes_place: Option<&'k Place>,
+}
+
+/// `nodes` must not be empty. Differences that do no harm are added to `assumptions`.
+pub fn weaknesses(nodes: &[Node], known: &Known, assumptions: &mut Vec<String>) -> Vec<Weakness> {
+    let of_each =
+        nodes.iter().flat_map(|node| of_check(node, known).into_iter().chain(single_join(node, known)));
+    let mut found: Vec<Weakness> = Vec::new();
+    for weakness in
+        of_each.chain(voters(&nodes[0], known)).chain(same_identity(nodes)).chain(other_seal(nodes))
+    {
+        match found.iter_mut().find(|it| (it.code, &it.what) == (weakness.code, &weakness.what)) {
+            Some(same) if same.places.ends_with(&weakness.places) => {}
+            Some(same) => same.places.extend(weakness.places),
+            None => found.push(weakness),
+        }
+    }
+    found.extend(differences(nodes, assumptions));
+    found
+}
+
+fn of_check(node: &Node, known: &Known) -> Vec<Weakness> {
+    let product = known.product.unwrap_or(Product::Vault);
+    let release = known.version.and_then(|version| Release::new(product, version));
+    // A file may hold several texts, so each is named by its number. `in_words` turns that into a place.
+    let texts = (0..).zip(&node.texts).map(|(index, it): (usize, _)| ConfigText {
+        path: PathBuf::from(format!("\0{index}")),
+        text: it.source.text.clone(),
+        has_byte_order_mark: it.has_byte_order_mark,
+    });
+    let surroundings = Surroundings {
+        variables: known.variables.clone(),
+        has_no_other_variables: false,
+        has_other_files: node.is_uncertain(),
+    };
+    let checked =
+        check_texts_in(&Vec::from_iter(texts), &release.unwrap_or(Release::newest(product)), surroundings);
+    let weakness = |finding: Finding| {
+        let (path, line) = finding.place.as_ref()?;
+        let text = node.texts.get(path.to_str()?.strip_prefix('\0')?.parse::<usize>().ok()?)?;
+        let is_certain = match finding.code {
+            Code::MlockUnset | Code::UnsupportedOption => release.is_some(),
+            Code::UnsupportedType => {
+                release.is_some() || !all_types("storage").contains(&*node.storage.value)
+            }
+            Code::NoRetryJoin => !node.is_uncertain() && known.nodes > 1,
+            Code::SetTwice | Code::Overridden | Code::Conflict | Code::Missing | Code::SingleAuditDevice => {
+                !node.is_uncertain()
+            }
+            _ => true,
+        };
+        let counts = finding.severity != Severity::Note || finding.code == Code::NoHighAvailability;
+        let advice = sentence(&in_words(node, finding.mend.advice.as_deref().unwrap_or("correct it")));
+        (is_certain && counts && !text.guessed_lines.contains(line)).then(|| Weakness {
+            code: finding.code.name(),
+            harm: harm(&finding, node, known),
+            what: sentence(&in_words(node, &finding.what)),
+            places: vec![text.source.place(*line)],
+            advice,
+            shown_by: match finding.code {
+                Code::SlowFailover => Some(Event::LeaderLost),
+                Code::SingleAuditDevice => Some(Event::AuditBlocked),
+                _ => None,
+            },
+        })
+    };
+    checked.unwrap_or_default().findings.into_iter().filter_map(weakness).collect()
+}
+
+fn harm(finding: &Finding, node: &Node, known: &Known) -> Harm {
+    match finding.code {
+        Code::NoHighAvailability if node.storage.value.starts_with("inmem") => Harm::LosesData,
+        // Servers that are all active overwrite each other's data.
+        Code::NoHighAvailability if known.nodes > 1 && known.nodes_place.is_some() => Harm::LosesData,
+        Code::NoHighAvailability | Code::SingleAuditDevice => Harm::NeedsPerson,
+        Code::SlowFailover => Harm::Outage,
+        _ if finding.severity == Severity::Error => Harm::DoesNotStart,
+        Code::BadAddress => Harm::Outage,
+        _ => Harm::LessReserve,
+    }
+}
+
+/// Replaces the numbers of texts in a message, each with its line, by their places.
+fn in_words(node: &Node, message: &str) -> String {
+    let mut pieces = message.split('\0');
+    let mut words = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let (index, rest) = leading_number(piece);
+        let (line, rest) = rest.strip_prefix(':').map_or((1, rest), leading_number);
+        words.extend(node.texts.get(index).map(|text| text.source.place(line).to_string()));
+        words += rest;
+    }
+    words
+}
+
+fn leading_number(text: &str) -> (usize, &str) {
+    let rest = text.trim_start_matches(|c: char| c.is_ascii_digit());
+    (text[..text.len() - rest.len()].parse().unwrap_or(1), rest)
+}
+
+fn sentence(text: &str) -> String {
+    let mut chars = text.chars();
+    let first: String = chars.next().into_iter().flat_map(char::to_uppercase).collect();
+    format!("{first}{}{}", chars.as_str(), if text.ends_with(['.', '?']) { "" } else { "." })
+}
+
+fn weakness(code: &'static str, harm: Harm, what: String, places: Vec<Place>, advice: &str) -> Weakness {
+    Weakness { code, harm, what, places, advice: advice.to_owned(), shown_by: None }
+}
+
+fn voters(node: &Node, known: &Known) -> Option<Weakness> {
+    let places = vec![known.nodes_place.filter(|_| node.is_raft())?.clone()];
+    let (code, harm, what) = match known.nodes {
+        1 => (
+            Code::TooFewReplicas.name(),
+            Harm::NeedsPerson,
+            "There is one server, so no other can take over.".into(),
+        ),
+        2 => {
+            let what =
+                "Two Raft voters need each other for a quorum, so the loss of either stops the cluster.";
+            (Code::TooFewReplicas.name(), Harm::NeedsPerson, what.into())
+        }
+        nodes if nodes.is_multiple_of(2) => {
+            let fewer = nodes - 1;
+            let what = format!(
+                "{nodes} Raft voters survive no more losses than {fewer}, and a split into halves leaves no quorum."
+            );
+            ("even-voters", Harm::LessReserve, what)
+        }
+        _ => return None,
+    };
+    Some(weakness(code, harm, what, places, "Run three or five voters."))
+}
+
+fn single_join(node: &Node, known: &Known) -> Option<Weakness> {
+    let joins = node.joins().filter(|joins| joins.is_complete && known.nodes > 2)?;
+    // An address without a number is usually that of a balancer or a service, which leads to every node.
+    let is_of_one_node = |address: &str| {
+        address.rsplit_once(':').is_some_and(|(host, _)| {
+            host.split('.').next().is_some_and(|label| label.contains(|c: char| c.is_ascii_digit()))
+        })
+    };
+    let others: Vec<_> = joins.addresses.iter().filter(|address| !node.is_at(address)).collect();
+    let what = "`retry_join` names only one other node, so a node with an empty disk cannot join while that one is away.";
+    matches!(others[..], [only] if is_of_one_node(only)).then(|| {
+        let advice = "Add a `retry_join` for each node.";
+        weakness("single-retry-join", Harm::LessReserve, what.into(), vec![joins.place], advice)
+    })
+}
+
+fn same_identity(nodes: &[Node]) -> Option<Weakness> {
+    let mut places_by_id: BTreeMap<String, BTreeSet<Place>> = BTreeMap::new();
+    for id in nodes.iter().filter_map(|node| node.storage_option("node_id")) {
+        places_by_id.entry(id.value).or_default().insert(id.place);
+    }
+    let places = places_by_id.into_values().find(|places| places.len() > 1)?.into_iter().collect();
+    let what = "Several nodes have the same `node_id`, so only one of them can be a member of the cluster.";
+    Some(weakness(
+        Code::SameIdentity.name(),
+        Harm::DoesNotStart,
+        what.into(),
+        places,
+        "Give each node its own.",
+    ))
+}
+
+fn other_seal(nodes: &[Node]) -> Option<Weakness> {
+    let other = nodes.iter().find(|node| node.config.seal != nodes[0].config.seal)?;
+    let places =
+        [&nodes[0], other].map(|node| node.seal_place().unwrap_or_else(|| node.storage.place.clone()));
+    let what = "The nodes have different seals, so not all of them can be unsealed.";
+    let advice = "Give every node the same `seal` stanza.";
+    Some(weakness("seals-differ", Harm::DoesNotStart, what.into(), places.into(), advice))
+}
+
+/// Options that decide how a node behaves as the leader, or whether it becomes one.
+const MUST_AGREE: [&str; 6] = [
+    "performance_multiplier",
+    "ha_enabled",
+    "tls_disable",
+    "max_lease_ttl",
+    "default_lease_ttl",
+    "max_entry_size",
+];
+
+fn differences(nodes: &[Node], assumptions: &mut Vec<String>) -> Vec<Weakness> {
+    let values: Vec<_> = nodes.iter().map(|node| plain_values(&node.config.options)).collect();
+    let names: BTreeSet<&str> = values.iter().flat_map(|values| values.keys().copied()).collect();
+    let mut found = Vec::new();
+    for name in names.into_iter().filter(|name| values.iter().any(|it| it.get(name) != values[0].get(name))) {
+        let first = nodes[0].storage.place.file.display();
+        assumptions.push(format!("`{name}` differs between the nodes; the drills use that of {first}."));
+        if MUST_AGREE.contains(&name) {
+            let places = nodes.iter().filter_map(|node| node.place_of(name)).collect();
+            let what = format!(
+                "`{name}` differs between the nodes, so the cluster behaves differently after a failover."
+            );
+            found.push(weakness(
+                "nodes-differ",
+                Harm::LessReserve,
+                what,
+                places,
+                "Give every node the same value.",
+            ));
+        }
+    }
+    found
+}
+
+/// `1`, `true` and `"true"` count as the same value, and `false` as none.
+fn plain_values(options: &[ConfigOption]) -> BTreeMap<&str, String> {
+    let mut values = BTreeMap::new();
+    for option in options {
+        values.extend(plain_values(option.options()));
+        if let ConfigValue::Plain(value) = &option.value {
+            match value.to_string().trim_matches('"') {
+                "false" | "0" => None,
+                text => values.insert(&option.name, if text == "true" { "1" } else { text }.to_owned()),
+            };
+        }
+    }
+    values
+}

@@ -1,0 +1,66 @@
+//! Lists the files below the paths that the user names.
+
+use std::collections::HashSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use vaultquake_model::input::{InputError, read_text, shown};
+
+const FILES_MAX: usize = 20_000;
+/// What these hold was fetched or built.
+const SKIPPED: &str =
+    ".git .hg .svn node_modules .terraform .terragrunt-cache target vendor .venv __pycache__";
+
+/// Each file once, by name within a folder. A link to a folder is followed only if the user names it, so there is no loop.
+pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
+    let (mut files, mut seen, mut visited) = (Vec::new(), HashSet::new(), 0);
+    for named in paths {
+        if !named.is_dir() && !named.is_file() {
+            let why = match named.exists() {
+                true => "this is a pipe or a device; save its content to a file and name that",
+                false => "there is no such file or folder; check the spelling",
+            };
+            return Err(InputError::new(Path::new(&shown(named)), why));
+        }
+        let mut pending = vec![named.clone()];
+        while let Some(path) = pending.pop() {
+            visited += 1;
+            if visited > FILES_MAX {
+                let why =
+                    format!("there are more than {FILES_MAX} files; name only the folders of the deployment");
+                return Err(InputError::new(named, why));
+            }
+            if path.is_file() {
+                if seen.insert(std::path::absolute(&path).unwrap_or_else(|_| path.clone())) {
+                    files.push(path);
+                }
+            } else if path == *named {
+                let unreadable = |error| InputError::new(named, format!("it cannot be read: {error}"));
+                pending.extend(entries(&path).map_err(unreadable)?);
+            } else if path.is_dir() && !path.is_symlink() && !is_skipped(&path) {
+                // A folder that cannot be listed is then reported like a file that cannot be read.
+                entries(&path).map_or_else(|_| files.push(path), |entries| pending.extend(entries));
+            }
+        }
+    }
+    Ok(files)
+}
+
+/// The last name comes first.
+fn entries(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
+    let mut paths =
+        fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<std::io::Result<Vec<_>>>()?;
+    paths.sort_by(|a, b| b.cmp(a));
+    Ok(paths)
+}
+
+fn is_skipped(folder: &Path) -> bool {
+    let has = |name: &str| folder.join(name).exists();
+    let is_named = |name: &str| folder.file_name().is_some_and(|own| own == name);
+    let is_of_drills = (is_named("drills") || has("files"))
+        && read_text(&folder.join("blueprint.yaml")).is_ok_and(|text| text.contains("kind: blueprint"));
+    SKIPPED.split(' ').any(is_named)
+        || has("run.json") && has("journal.jsonl")
+        || has("assessment.json")
+        || has("assessment.html")
+        || is_of_drills
+}
