@@ -12,7 +12,8 @@
 //! 7. [`verdict`] turns the facts into the sheet. It touches nothing live.
 //! 8. [`leftovers`] removes the copy.
 //!
-//! For `--ahead`, [`calendar`] takes the place of steps 4 to 7.
+//! For `--ahead`, [`calendar`] takes the place of steps 4 to 7. For `--restore`, [`backups`] chooses the snapshot, and
+//! [`restore_drill`] takes their place.
 //!
 //! A run can have a copy as its backend, so the crate `run` depends on this one. That is why the function that calls steps 4
 //! to 7 in turn is above both, in `driver::rehearse::upgrade`.
@@ -22,6 +23,8 @@
 pub mod snapshot;
 
 pub mod preflight;
+
+pub mod backups;
 
 pub mod sandbox;
 
@@ -40,5 +43,7 @@ pub mod facts;
 pub mod verdict;
 
 pub mod calendar;
+
+pub mod restore_drill;
 
 pub mod leftovers;

@@ -14,7 +14,7 @@ use vaultquake_cluster::machine::Sha256;
 
 const SUMS: &str = "SHA256SUMS";
 pub(super) const STATE: &str = "state.bin";
-const META: &str = "meta.json";
+pub(super) const META: &str = "meta.json";
 const SEAL: &[u8] = b"core/seal-config";
 const RECOVERY: &[u8] = b"core/recovery-config";
 const VERSIONS: &[u8] = b"core/versions/";

@@ -29,7 +29,8 @@ pub use compare::{comparison, spreads};
 pub use junit::junit;
 pub use rehearsal::{
     calendar_html, calendar_ics, calendar_junit, calendar_markdown, calendar_terminal, copy_html,
-    copy_markdown, copy_terminal, rehearsal_html, rehearsal_markdown, rehearsal_terminal,
+    copy_markdown, copy_terminal, rehearsal_html, rehearsal_markdown, rehearsal_terminal, restore_html,
+    restore_junit, restore_markdown, restore_terminal,
 };
 pub use run::{html, markdown, terminal, terminal_many};
 pub use suite::{said, suite_markdown, suite_terminal};

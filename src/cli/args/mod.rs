@@ -35,7 +35,7 @@ pub struct Cli {
 pub enum Command {
     /// Run scenarios and judge them
     Run(Box<RunOptions>),
-    /// Rehearse an upgrade, a change or the months ahead on a copy of your own cluster, in a sandbox without a network
+    /// Rehearse an upgrade, a change, a restore or the months ahead on a copy of your own cluster, in a sandbox without a network
     Rehearse(Box<RehearseOptions>),
     /// Say what will go wrong with a server configuration; a server at hand is tried with it in a sandbox
     Check(CheckOptions),

@@ -7,7 +7,7 @@ use clap::builder::NonEmptyStringValueParser;
 use serde::Serialize;
 use std::path::PathBuf;
 use std::str::FromStr;
-use vaultquake_model::QuantityError;
+use vaultquake_model::{QuantityError, Span};
 
 /// What it takes to restore a copy of a cluster.
 #[derive(Args, Clone, Serialize)]
@@ -61,7 +61,7 @@ pub struct RehearseOptions {
     #[arg(value_parser = path_parser(), long, value_name = "PATH")]
     pub config: Vec<PathBuf>,
     /// Server to upgrade to, or OpenBao in place of Vault
-    #[arg(long, value_name = "SERVER", required_unless_present_any = ["change", "ahead"])]
+    #[arg(long, value_name = "SERVER", required_unless_present_any = ["change", "ahead", "restore"])]
     pub to: Option<String>,
     /// Rehearse this shell command instead of an upgrade. It gets VAULT_ADDR and VAULT_TOKEN of the copy
     #[arg(long, value_name = "COMMAND", conflicts_with = "to", value_parser = NonEmptyStringValueParser::new())]
@@ -70,7 +70,17 @@ pub struct RehearseOptions {
     /// Make a calendar of what ends within this time if nobody acts, such as 30d, 12w or 1y
     #[arg(long, value_name = "TIME", conflicts_with_all = ["to", "change", "check", "hide_paths"])]
     pub ahead: Option<Days>,
-    /// Audit logs of your cluster, or folders of them. Their requests are replayed; for --ahead they show what is used and renewed
+    /// Test a backup: whether every entry can be read, how fast it restores, and what would be lost. --snapshot may be a folder
+    #[arg(long, conflicts_with_all = ["to", "change", "ahead", "check", "accept", "hide_paths"])]
+    pub restore: bool,
+    /// For --restore: fail if three voters need longer than this to serve, such as 15m
+    #[arg(long, value_name = "TIME", requires = "restore", conflicts_with_all = ["to", "change", "ahead"])]
+    pub rto: Option<Span>,
+    /// For --restore: fail if the snapshot is older than this, such as 6h
+    #[arg(long, value_name = "TIME", requires = "restore", conflicts_with_all = ["to", "change", "ahead"])]
+    pub rpo: Option<Span>,
+    /// Audit logs of your cluster, or folders of them. Their requests are replayed; for --ahead they show what is used and renewed,
+    /// and for --restore the rate of writes
     #[arg(value_parser = path_parser(), long, num_args = 1.., value_name = "FILE")]
     pub audit_log: Vec<PathBuf>,
     /// Shell command that must exit with 0 before and after. It gets VAULT_ADDR and VAULT_TOKEN of the copy

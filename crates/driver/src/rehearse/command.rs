@@ -1,11 +1,12 @@
 //! `vaultquake rehearse` outside the sandbox: what is tested, and with which servers.
 
+use super::restore::{self, plan_drill, report_broken};
 use super::sandbox_launcher::CheckedSnapshot;
 use crate::accept_file::AcceptFile;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::load_scenarios::{LoadedScenario, load_config, load_scenarios};
-use crate::options::{RehearseOptions, command_line};
+use crate::options::{RehearseOptions, SnapshotOptions, command_line};
 use vaultquake_cluster::machine::process_clock;
 use vaultquake_model::{AbortWhen, InvariantId, ObjectiveId, ServerConfig, Span};
 use vaultquake_rehearsal::calendar::listener_files;
@@ -30,7 +31,14 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
     let folder_of_commands = has_commands.then(std::env::current_dir).transpose();
     let folder_of_commands =
         folder_of_commands.map_err(|error| usage(format!("cannot find the current folder: {error}")))?;
-    let opened = CheckedSnapshot::check(&options.copy, &options.out)?;
+    let seed = options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
+    let drill = options.restore.then(|| plan_drill(options, &audit_logs)).transpose()?;
+    let snapshot = match &drill {
+        Some(drill) if drill.backups.contents().is_none() => return report_broken(drill, seed),
+        Some(drill) => drill.backups.newest.path.clone(),
+        None => options.copy.snapshot.clone(),
+    };
+    let opened = CheckedSnapshot::check(&SnapshotOptions { snapshot, ..options.copy.clone() }, &options.out)?;
     let (from, from_notes) = opened.runs_now(&options.copy.from, options.allow_unpinned)?;
     let (to, to_notes) = match &options.to {
         Some(to) => opened.installed(to, options.allow_unpinned)?,
@@ -43,8 +51,10 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
     if from.server == to.server {
         scenario.name = if options.change.is_some() { "change" } else { "same-version" }.to_owned();
     }
-    let seed = options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
-    let task = if let Some(days) = options.ahead {
+    let task = if let Some(drill) = drill {
+        scenario.name = restore::NAME.to_owned();
+        Task::Restore(Box::new(drill))
+    } else if let Some(days) = options.ahead {
         scenario.name = "calendar".to_owned();
         Task::Calendar(Box::new(LookAhead {
             until: jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24 * i64::from(days.0)),

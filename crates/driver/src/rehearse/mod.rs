@@ -11,6 +11,7 @@ mod blueprint;
 mod calendar;
 mod command;
 mod logged_traffic;
+mod restore;
 mod sandbox_entrypoint;
 mod sandbox_launcher;
 mod scenario_fit;

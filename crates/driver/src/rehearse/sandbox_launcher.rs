@@ -126,25 +126,12 @@ impl CheckedSnapshot {
         Ok(found)
     }
 
-    /// Finds or downloads a server. Also returns what reports must say about it.
     pub(super) fn installed(
         &self,
         server: &str,
         allow_unpinned: bool,
     ) -> Result<(Installed, Vec<String>), CommandError> {
-        if server.starts_with("image:") {
-            let way = "use `openbao@VERSION` or `openbao=/path/to/bao`";
-            return Err(usage(format!(
-                "{server}: the sandbox needs a server's program, not an image: {way}"
-            )));
-        }
-        let choice = ServerChoice { server: server.to_owned(), allow_unpinned };
-        let progress = &mut |text: &str| self.terminal.line(text);
-        let ServerUnderTest { backend, server, overrides, .. } = as_process(&choice, progress)?;
-        match backend {
-            BackendChoice::Process { binary, .. } => Ok((Installed { server, binary }, overrides)),
-            _ => Err(CommandError::setup("the sandbox runs servers as processes only")),
-        }
+        install(server, allow_unpinned, &self.terminal)
     }
 
     /// Does the task on a copy, as a whole command. Also returns the run folder, which stays.
@@ -201,6 +188,25 @@ impl CheckedSnapshot {
             )));
         }
         ended
+    }
+}
+
+/// Finds or downloads a server. Also returns what reports must say about it.
+pub(super) fn install(
+    server: &str,
+    allow_unpinned: bool,
+    terminal: &Console,
+) -> Result<(Installed, Vec<String>), CommandError> {
+    if server.starts_with("image:") {
+        let way = "use `openbao@VERSION` or `openbao=/path/to/bao`";
+        return Err(usage(format!("{server}: the sandbox needs a server's program, not an image: {way}")));
+    }
+    let choice = ServerChoice { server: server.to_owned(), allow_unpinned };
+    let progress = &mut |text: &str| terminal.line(text);
+    let ServerUnderTest { backend, server, overrides, .. } = as_process(&choice, progress)?;
+    match backend {
+        BackendChoice::Process { binary, .. } => Ok((Installed { server, binary }, overrides)),
+        _ => Err(CommandError::setup("the sandbox runs servers as processes only")),
     }
 }
 

@@ -102,7 +102,10 @@ fn refusal(scenario: &Scenario, has_auto_unseal: bool, is_root: bool) -> Option<
     let of_expected = |id: &String| {
         let why = match Criterion::find(id)?.not_on_a_copy {
             None if has_auto_unseal && id == InvariantId::SnapshotEqual.name() => {
-                "the copy has no unseal keys"
+                return Some(format!(
+                    "`{id}` cannot be judged, because the copy has no unseal keys; `vaultquake rehearse --restore` \
+                     tests that your snapshot can be restored"
+                ));
             }
             why => why?,
         };

@@ -11,13 +11,12 @@ use crate::replay::{Server, disable_audit};
 use crate::sandbox::{LookAhead, Sandbox};
 use jiff::Timestamp;
 use serde_json::json;
-use std::fs;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
-use vaultquake_cluster::backend::{Cluster, Signal, active_node, node_config};
+use vaultquake_cluster::backend::{Cluster, Signal, active_node};
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::bail;
-use vaultquake_model::error::{Context, Result};
+use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 
 pub struct MovingCopy<'c> {
@@ -40,11 +39,7 @@ impl<'c> MovingCopy<'c> {
         // Its log stays private, because it names leases.
         let place = RunFolder::make(folder.private().join(SIDES).join("ahead"))?;
         let node = SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
-        let file = node.store.data.with_file_name(node_config::FILE);
-        let config = fs::read_to_string(&file).context("cannot read the configuration of the copy")?;
-        let kept = config.lines().filter(|line| !line.contains("raw_storage_endpoint"));
-        let config = Vec::from_iter(kept.chain(["raw_storage_endpoint = true\n"])).join("\n");
-        fs::write(&file, config).context("cannot write the configuration of the copy")?;
+        node.allow_raw_access()?;
         if plan.fixed_clock.is_none() {
             set_clock(&node, after(taken_at, -HOUR))?;
         }

@@ -27,6 +27,7 @@ pub use background_reader::ReadSoFar;
 pub use cluster::{CopiedCluster, CopyPlan, SingleNode};
 
 pub(crate) use baseline_restart::serve_again;
-pub(crate) use cluster::{cause_of, first_end};
+pub(crate) use cluster::{cause_of, first_end, prepare_nodes};
 pub(crate) use lift_quotas::lift_quotas;
+pub(crate) use logs_by_stage::read_part;
 pub(crate) use restore::OPENS_WITHIN;

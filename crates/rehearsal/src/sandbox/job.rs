@@ -1,12 +1,13 @@
 //! What a command tells the program inside the sandbox, as one line of JSON.
 
 use super::whole_scenario::{self, OPERATORS_FOLDER, audit_log_inside};
+use crate::backups::{Backups, LoggedWrites};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::sandbox::SealPlan;
 use vaultquake_cluster::services::Installation;
 use vaultquake_model::{
-    Acceptance, AcceptedEnding, CopyServer, KnownFinding, Product, Scenario, Server, SnapshotFacts,
+    Acceptance, AcceptedEnding, CopyServer, KnownFinding, Product, Scenario, Server, SnapshotFacts, Span,
 };
 
 /// Has no `Debug`, because it contains the keys. All paths are absolute.
@@ -65,6 +66,7 @@ pub enum Task {
     },
     Rehearse(Box<Rehearsal>),
     Calendar(Box<LookAhead>),
+    Restore(Box<RestoreDrill>),
     /// Run the scenario. It is judged outside.
     Run,
 }
@@ -74,6 +76,7 @@ impl Task {
         match self {
             Self::Rehearse(rehearsal) => rehearsal.keeps_copy,
             Self::Calendar(plan) => plan.keeps_copy,
+            Self::Restore(plan) => plan.keeps_copy,
             Self::Blueprint { .. } | Self::Run => false,
         }
     }
@@ -132,6 +135,24 @@ impl LookAhead {
     pub fn audit_logs_inside(&self) -> Vec<PathBuf> {
         self.audit_logs.iter().map(|log| audit_log_inside(log)).collect()
     }
+}
+
+/// What `rehearse --restore` asks for, and what it has learnt outside.
+#[derive(Serialize, Deserialize)]
+pub struct RestoreDrill {
+    /// Its paths are as the user gave them, for messages only.
+    pub backups: Backups,
+    pub has_audit_log: bool,
+    pub logged_writes: Option<LoggedWrites>,
+    pub rto: Option<Span>,
+    pub rpo: Option<Span>,
+    pub server: CopyServer,
+    pub began_at: jiff::Timestamp,
+    /// Why this machine cannot move the clock of a process.
+    pub fixed_clock: Option<String>,
+    pub keeps_copy: bool,
+    /// For messages only.
+    pub out: PathBuf,
 }
 
 /// A file of certificates that a listener names.

@@ -3,7 +3,7 @@
 mod job;
 mod whole_scenario;
 
-pub use job::{Installed, Job, ListenerFile, LookAhead, Rehearsal, RunPlan, STOP, Task};
+pub use job::{Installed, Job, ListenerFile, LookAhead, Rehearsal, RestoreDrill, RunPlan, STOP, Task};
 pub use whole_scenario::{OPERATORS_FOLDER, check_arrives, move_files};
 
 use crate::copy::{CopiedCluster, CopyPlan};
@@ -37,7 +37,7 @@ impl Sandbox {
             Task::Calendar(plan) => {
                 shown.extend(plan.audit_logs.iter().cloned().zip(plan.audit_logs_inside()))
             }
-            Task::Blueprint { .. } | Task::Run => {}
+            Task::Blueprint { .. } | Task::Restore(_) | Task::Run => {}
         }
         set_up_rootfs_with(&room, &shown)?;
         let seal = job.seal.clone().map(|plan| CopySeal::set_up(plan, &folder.private())).transpose();

@@ -5,11 +5,13 @@ mod calendar;
 mod clients;
 mod evidence;
 mod icalendar;
+mod restore;
 mod sections;
 mod topic;
 
 pub use calendar::{calendar_html, calendar_junit, calendar_markdown, calendar_terminal};
 pub use icalendar::calendar_ics;
+pub use restore::{restore_html, restore_junit, restore_markdown, restore_terminal};
 
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::Style::Strong;

@@ -3,6 +3,7 @@
 mod single_node;
 
 pub use single_node::SingleNode;
+pub(crate) use single_node::prepare_nodes;
 
 use super::background_reader::{ReadSoFar, Reading};
 use super::baseline_restart::restart_all;

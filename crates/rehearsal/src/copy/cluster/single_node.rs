@@ -9,12 +9,15 @@ use crate::copy::truncate_audit::keep_audit_short;
 use crate::inventory::collect::{self, Options};
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::process::ProcessCluster;
-use vaultquake_cluster::backend::{Cluster, ClusterError, DataDir, LinkNeeds, Node, active_node};
+use vaultquake_cluster::backend::{
+    Cluster, ClusterError, DataDir, LinkNeeds, Node, active_node, node_config,
+};
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_cluster::launch::NodeSetup;
 use vaultquake_cluster::machine::ports::ReservedPort;
@@ -35,26 +38,43 @@ impl SingleNode {
     /// Writes its files into `place`, and does not start it. Of the scenario only the settings of the servers are used.
     pub fn prepare(
         copied: &Arc<CopiedCluster>,
-        (binary, server): (&Path, &Server),
+        program: (&Path, &Server),
         scenario: &Scenario,
         place: &RunFolder,
     ) -> Result<Self> {
-        let mut blueprint = scenario.blueprint.clone();
-        // The store brings its own audit devices.
-        (blueprint.nodes, blueprint.audit) = (1, Vec::new());
-        let audit_by_api = server.is_vault();
-        let tuning = copied.tuned(ServerTuning {
-            audit_by_api,
-            performance_multiplier: Some(1),
-            ..scenario.server.clone()
-        });
-        let absolute = |path| std::path::absolute(path).context("cannot find the run folder");
-        let (private, logs) = (absolute(place.private())?, absolute(place.logs())?);
-        let setup = NodeSetup::new(&blueprint, &tuning, scenario.deployment.clone(), &private, &logs);
-        let (cluster, _ports) = setup.processes(binary, None, LinkNeeds::default())?;
+        let mut scenario = scenario.clone();
+        (scenario.blueprint.nodes, scenario.server.performance_multiplier) = (1, Some(1));
+        let (cluster, _ports) = prepare_nodes(copied, program, &scenario, place)?;
         let store = cluster.store(&first_node(&cluster)?.id).ok_or("a node has no store")?;
-        Ok(Self { cluster: copied.confine(cluster)?, store, _ports })
+        Ok(Self { cluster, store, _ports })
     }
+
+    /// Enables `sys/raw` from the next start on.
+    pub(crate) fn allow_raw_access(&self) -> Result<()> {
+        let file = self.store.data.with_file_name(node_config::FILE);
+        let config = fs::read_to_string(&file).context("cannot read the configuration of the copy")?;
+        let kept = config.lines().filter(|line| !line.contains("raw_storage_endpoint"));
+        let config = Vec::from_iter(kept.chain(["raw_storage_endpoint = true\n"])).join("\n");
+        fs::write(&file, config).context("cannot write the configuration of the copy")
+    }
+}
+
+/// Writes the files of the scenario's nodes into `place`, and does not start them. Keep the ports as long as they may run.
+pub(crate) fn prepare_nodes(
+    copied: &Arc<CopiedCluster>,
+    (binary, server): (&Path, &Server),
+    scenario: &Scenario,
+    place: &RunFolder,
+) -> Result<(ProcessCluster, Vec<ReservedPort>)> {
+    let mut blueprint = scenario.blueprint.clone();
+    // The store brings its own audit devices.
+    blueprint.audit.clear();
+    let tuning = copied.tuned(ServerTuning { audit_by_api: server.is_vault(), ..scenario.server.clone() });
+    let absolute = |path| std::path::absolute(path).context("cannot find the run folder");
+    let (private, logs) = (absolute(place.private())?, absolute(place.logs())?);
+    let setup = NodeSetup::new(&blueprint, &tuning, scenario.deployment.clone(), &private, &logs);
+    let (cluster, ports) = setup.processes(binary, None, LinkNeeds::default())?;
+    Ok((copied.confine(cluster)?, ports))
 }
 
 impl CopiedCluster {

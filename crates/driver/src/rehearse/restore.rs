@@ -1,0 +1,103 @@
+//! `rehearse --restore`: chooses the snapshot outside the sandbox, drills it inside, and writes the report.
+
+use super::sandbox_launcher::install;
+use crate::error::{CommandError, usage};
+use crate::exit::Exit;
+use crate::frontend::{errln, outln, wants_colour};
+use crate::options::RehearseOptions;
+use crate::progress_output::Console;
+use crate::runtime::runtime;
+use crate::writable_folders::check_out;
+use jiff::Timestamp;
+use std::path::PathBuf;
+use vaultquake_cluster::machine::{FileLock, process_clock};
+use vaultquake_model::error::Result;
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{RESTORE_HTML, RESTORE_JSON, Verdict};
+use vaultquake_rehearsal::backups::{Backups, LoggedWrites};
+use vaultquake_rehearsal::preflight;
+use vaultquake_rehearsal::restore_drill::{DrillFacts, judge_restore, restore_drill};
+use vaultquake_rehearsal::sandbox::{RestoreDrill, Sandbox};
+use vaultquake_report as report;
+use vaultquake_run::runner::Stop;
+
+/// In the name of the run folder.
+pub(super) const NAME: &str = "restore";
+
+/// Reads everything that needs no server.
+pub(super) fn plan_drill(
+    options: &RehearseOptions,
+    audit_logs: &[PathBuf],
+) -> Result<RestoreDrill, CommandError> {
+    let (began_at, terminal) = (Timestamp::now(), Console::new());
+    let progress = |text: &str| terminal.line(text);
+    preflight::keys(&options.copy.keys).map_err(usage)?;
+    let backups = Backups::read(&options.copy.snapshot, &progress).map_err(usage)?;
+    let (server, _) = install(&options.copy.from, options.allow_unpinned, &terminal)?;
+    let logged_writes = match audit_logs {
+        [] => None,
+        logs => LoggedWrites::read(logs, &progress).map_err(usage)?,
+    };
+    Ok(RestoreDrill {
+        backups,
+        has_audit_log: !audit_logs.is_empty(),
+        logged_writes,
+        rto: options.rto,
+        rpo: options.rpo,
+        server: server.in_words(),
+        began_at,
+        fixed_clock: process_clock::unsupported(),
+        keeps_copy: options.keep,
+        out: options.out.clone(),
+    })
+}
+
+/// For a snapshot that is not whole, and so needs no sandbox to fail.
+pub(super) fn report_broken(plan: &RestoreDrill, seed: u64) -> Result<Exit, CommandError> {
+    check_out(&plan.out).map_err(CommandError::setup)?;
+    let folder = RunFolder::create(&plan.out, plan.began_at, NAME, seed).map_err(CommandError::setup)?;
+    write_report(plan, &DrillFacts::default(), &folder).map(Exit::from).map_err(CommandError::setup)
+}
+
+/// The part inside the sandbox.
+pub(super) fn drill(sandbox: &Sandbox, plan: &RestoreDrill, stop: &Stop) -> Result<Exit> {
+    // `clean` removes the copy of a run whose lock is free.
+    let _lock = FileLock::try_acquire(&sandbox.folder.lock())?;
+    let (runtime, lines) = (runtime()?, Console::new().part(None));
+    let facts = runtime.block_on(async {
+        tokio::select! {
+            facts = restore_drill(sandbox, plan, &lines) => Some(facts),
+            () = stop.asked() => None,
+        }
+    });
+    // After a Ctrl-C, a thread may still be reading the snapshot.
+    runtime.shutdown_background();
+    lines.finish();
+    let facts = match facts {
+        None => return Ok(Exit::Interrupted),
+        Some(Err(error)) => {
+            errln!("vaultquake: the keys do not open the snapshot: {error}");
+            return Ok(Exit::Usage);
+        }
+        Some(Ok(facts)) => facts,
+    };
+    let verdict = write_report(plan, &facts, &sandbox.folder)?;
+    sandbox.check_for_leaks()?;
+    Ok(if facts.not_restored.is_some() && verdict != Verdict::Fail { Exit::Trouble } else { verdict.into() })
+}
+
+fn write_report(plan: &RestoreDrill, facts: &DrillFacts, folder: &RunFolder) -> Result<Verdict> {
+    let judged = judge_restore(plan, facts, Timestamp::now().duration_since(plan.began_at).as_millis_f64());
+    outln!("{}", report::restore_terminal(&judged, wants_colour()));
+    for (name, text) in [
+        (RESTORE_JSON, serde_json::to_string_pretty(&judged)? + "\n"),
+        ("summary.md", report::restore_markdown(&judged)),
+        ("junit.xml", report::restore_junit(&judged)),
+        (RESTORE_HTML, report::restore_html(&judged)),
+    ] {
+        folder.write_whole(name, text.as_bytes())?;
+    }
+    let shown = plan.out.join(folder.root().file_name().unwrap_or_default());
+    outln!("report: {}", shown.join(RESTORE_HTML).display());
+    Ok(judged.verdict)
+}

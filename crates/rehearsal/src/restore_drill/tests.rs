@@ -1,0 +1,154 @@
+//! The judging of restore drills, on facts that are made up.
+
+use super::facts::{DrillFacts, NotRestored, ReadBack, Served, Unread, UnreadEntries};
+use super::judge_restore;
+use crate::backups::{Backups, Condition, Contents, LoggedWrites, SnapshotFile};
+use crate::sandbox::RestoreDrill;
+use jiff::Timestamp;
+use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
+use vaultquake_model::{
+    CopyServer, RestoreReport, SnapshotTimeSource, Span, StoredSize, Verdict, WriteRateSource,
+};
+
+const HOUR_S: i64 = 3600;
+
+fn at_hour(hour: i64) -> Timestamp {
+    Timestamp::from_second(hour * HOUR_S).unwrap()
+}
+
+fn file(hour: i64, index: u64) -> SnapshotFile {
+    let (path, taken_at_source) = (format!("backups/{hour}.snap").into(), SnapshotTimeSource::Content);
+    SnapshotFile { path, bytes: 1000, taken_at: at_hour(hour), taken_at_source, index: Some(index) }
+}
+
+fn contents(cluster: &str, folders: &[(&str, u64)]) -> Contents {
+    let size = |entries| StoredSize { entries, bytes: entries * 100 };
+    let folders = folders.iter().map(|(folder, entries)| (folder.to_string(), size(*entries))).collect();
+    Contents { folders, cluster_info: Some(cluster.to_owned()), ..Contents::default() }
+}
+
+/// A good snapshot that is two hours old, and the one of six hours before, with a change.
+fn judged(change: impl FnOnce(&mut RestoreDrill, &mut DrillFacts)) -> RestoreReport {
+    let store = contents("a", &[("core/", 10), ("logical/kv/", 90)]);
+    let backups = Backups {
+        newest: file(6, 21_700),
+        condition: Condition::Whole(store.clone()),
+        previous: Some((file(0, 100), store)),
+        broken: Vec::new(),
+        newer_file: None,
+    };
+    let mut plan = RestoreDrill {
+        backups,
+        has_audit_log: false,
+        logged_writes: None,
+        rto: None,
+        rpo: None,
+        server: CopyServer { product: "Vault".into(), version: "2.0.1".into() },
+        began_at: at_hour(8),
+        fixed_clock: None,
+        keeps_copy: false,
+        out: "reports".into(),
+    };
+    let names = [("logical/kv/", "secret/"), ("logical/cubby/", "cubbyhole/")];
+    let mut facts = DrillFacts {
+        read: ReadBack { readable: 95, of_the_seal: 5, ..ReadBack::default() },
+        names: names.map(|(folder, name)| (folder.to_owned(), name.to_owned())).into(),
+        served: Some(Served { took_ms: 38e3, steps: Vec::new(), has_hung: false }),
+        not_restored: None,
+    };
+    change(&mut plan, &mut facts);
+    judge_restore(&plan, &facts, 0.0)
+}
+
+#[track_caller]
+fn assert_finding(report: &RestoreReport, verdict: Verdict, words: &str) {
+    assert!(report.verdict == verdict && report.findings[0].contains(words), "{:?}", report.checks);
+}
+
+fn with_unread(why: Unread) -> RestoreReport {
+    judged(|_, facts| {
+        facts.read.readable -= 1;
+        let entries = UnreadEntries { count: 1, first_key: "logical/kv/…".into(), first_position: 40 };
+        facts.read.unread.insert((why, "logical/kv/".into()), entries);
+    })
+}
+
+fn after(cluster: &str, folders: &[(&str, u64)]) -> RestoreReport {
+    judged(|plan, _| plan.backups.previous = Some((file(0, 100), contents(cluster, folders))))
+}
+
+#[test]
+fn a_good_snapshot_passes_with_what_would_be_lost() {
+    let report = judged(|_, _| {});
+    assert_eq!(
+        report.headline,
+        "The snapshot restores to 3 voters in 38 s, and no entry is unreadable. The writes of 2 h, about 7,200, would be lost."
+    );
+    assert_eq!((report.verdict, report.undecided, report.interval_ms), (Pass, 0, Some(21.6e6)));
+    assert_eq!(report.write_rate_source, Some(WriteRateSource::RaftIndex));
+}
+
+#[test]
+fn the_audit_log_is_preferred_and_no_rate_is_made_up() {
+    let logged = judged(|plan, _| plan.logged_writes = Some(LoggedWrites { per_second: 0.5, span_ms: 60e3 }));
+    assert_eq!((logged.lost_writes, logged.write_rate_source), (Some(3600), Some(WriteRateSource::AuditLog)));
+    let alone = judged(|plan, _| plan.backups.previous = None);
+    assert_eq!((alone.verdict, alone.lost_writes), (Pass, None));
+}
+
+#[test]
+fn every_entry_is_accounted_for() {
+    assert_finding(
+        &with_unread(Unread::Damaged),
+        Fail,
+        "1 of 100 entries cannot be decrypted: 1 in secret/.",
+    );
+    assert_finding(&with_unread(Unread::Gone), Inconclusive, "1 of 100 entries could not be checked");
+    assert_finding(&judged(|_, facts| facts.read.readable -= 2), Inconclusive, "2 of 100 entries");
+}
+
+#[test]
+fn a_broken_newest_file_fails_and_names_the_whole_one() {
+    let report = judged(|plan, facts| {
+        plan.backups.condition = Condition::Broken { why: "it is empty".into() };
+        *facts = DrillFacts::default();
+    });
+    assert_finding(&report, Fail, "The newest whole one is backups/0.snap, which is 8 h old");
+    assert_eq!((report.newest_whole, report.age_ms), (Some("backups/0.snap".into()), None));
+}
+
+#[test]
+fn a_restore_that_fails_is_the_snapshots_fault_only_with_damage() {
+    for (is_damaged, verdict) in [(true, Fail), (false, Inconclusive)] {
+        let not_restored = Some(NotRestored { is_damaged, why: "the reason".into() });
+        let report = judged(|_, facts| *facts = DrillFacts { not_restored, ..DrillFacts::default() });
+        assert_finding(&report, verdict, "the reason");
+        assert_eq!(report.undecided, 100);
+    }
+}
+
+#[test]
+fn the_rto_and_the_rpo_decide() {
+    let limit = |seconds| Some(Span::from_secs(seconds));
+    assert_eq!(judged(|plan, _| (plan.rto, plan.rpo) = (limit(38), limit(7200))).verdict, Pass);
+    assert_finding(&judged(|plan, _| plan.rto = limit(37)), Fail, "over the RTO of 37 s");
+    assert_finding(&judged(|plan, _| plan.rpo = limit(3600)), Fail, "over the RPO of 1 h");
+    let hung = judged(|plan, facts| (plan.rto, facts.served.as_mut().unwrap().has_hung) = (limit(37), true));
+    assert_finding(&hung, Inconclusive, "hung");
+    let by_file = judged(|plan, _| {
+        (plan.rpo, plan.backups.newest.taken_at_source) = (limit(7200), SnapshotTimeSource::FileTime);
+    });
+    assert_finding(&by_file, Inconclusive, "time of its file");
+    assert_finding(&judged(|plan, _| plan.began_at = at_hour(5)), Inconclusive, "ahead of this machine");
+}
+
+#[test]
+fn the_snapshot_before_shows_what_went_missing() {
+    assert_finding(&after("b", &[("logical/other/", 90)]), Fail, "another cluster");
+    assert_finding(&after("a", &[("logical/old/", 3)]), Inconclusive, "logical/old/ has vanished");
+    assert_finding(&after("a", &[("logical/kv/", 181)]), Inconclusive, "secret/ has shrunk from 181 to 90");
+    let churn = [("logical/kv/", 180), ("logical/cubby/", 500), ("sys/token/", 500), ("sys/expire/", 500)];
+    assert_eq!(after("a", &churn).verdict, Pass);
+    assert_finding(&judged(|plan, _| plan.backups.newest.index = Some(100)), Inconclusive, "still 100");
+    assert_finding(&judged(|plan, _| plan.backups.newest.index = Some(99)), Fail, "went back");
+}

@@ -1,0 +1,119 @@
+//! The report of a restore drill: each question with its result, then the evidence.
+
+use super::topic::{Rank, TIME, Topic};
+use crate::document::ParagraphKind::Lead;
+use crate::document::Shape::{Number, Prose, Short};
+use crate::document::Style::Strong;
+use crate::document::{self, Block, Format, Layout, Table, banner, each, group, row};
+use crate::junit::{case, written};
+use crate::number_format::{bytes, count, duration};
+use quick_junit::{Report, TestSuite};
+use vaultquake_model::{RestoreReport, Verdict};
+
+const NOT_TIMED: &str = "Not included: noticing the loss, getting machines, fetching the snapshot and gathering the key holders. \
+                         All nodes share this machine, and new nodes become voters after 1 s, where the default is 10 s.";
+
+pub fn restore_html(report: &RestoreReport) -> String {
+    let (word, title) = (word(report.verdict), title(report));
+    let head = banner(report.verdict, word, (&title).into(), Lead.text(&report.headline));
+    document::html::render(
+        &format!("{word}: {title}"),
+        &group![head, about(report), body(report, Format::Html)],
+    )
+}
+
+pub fn restore_markdown(report: &RestoreReport) -> String {
+    let (word, headline) = (format!("{}:", word(report.verdict)), Strong.text(&report.headline));
+    let head = banner(report.verdict, &word, title(report).into(), Lead.text(headline));
+    let text = group![head, body(report, Format::Markdown), about(report)];
+    document::markdown::render(&text, document::markdown::CHARACTERS_MAX)
+}
+
+/// Ends with a line break.
+pub fn restore_terminal(report: &RestoreReport, colour: bool) -> String {
+    let head =
+        banner(report.verdict, word(report.verdict), Strong.text(title(report)), Lead.text(&report.headline));
+    document::terminal::render(&group![head, body(report, Format::Terminal)], colour)
+}
+
+/// One test case for each check.
+pub fn restore_junit(report: &RestoreReport) -> String {
+    let mut suite = TestSuite::new("restore");
+    for check in &report.checks {
+        suite.add_test_case(case("restore", &check.name, true, check.verdict, &check.text, ""));
+    }
+    let mut junit = Report::new("vaultquake");
+    junit.add_test_suite(suite);
+    written(&junit)
+}
+
+fn word(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Pass => "PASS",
+        Verdict::Fail => "FAIL",
+        Verdict::Inconclusive => "INCONCLUSIVE",
+    }
+}
+
+fn title(report: &RestoreReport) -> String {
+    let file = report.snapshot.file_name().unwrap_or_default().to_string_lossy();
+    format!("Restore of {file} on {} {}", report.server.product, report.server.version)
+}
+
+fn about(report: &RestoreReport) -> Block {
+    let facts = [
+        ("Drilled", Some(report.began_at.strftime(TIME).to_string())),
+        ("Snapshot", Some(bytes(report.bytes))),
+        ("Snapshot taken", report.taken_at.map(|taken| taken.strftime(TIME).to_string())),
+        ("Restored in", report.restore_ms.map(duration)),
+        ("Took", Some(duration(report.took_ms))),
+    ];
+    Block::Facts(facts.into_iter().filter_map(|(name, value)| Some((name, value?))).collect())
+}
+
+fn body(report: &RestoreReport, format: Format) -> Block {
+    let checks = |title, verdict| {
+        let checks = report.checks.iter().filter(|check| check.verdict == verdict);
+        let rows = checks.map(|check| row![Strong.text(&check.name), &check.text]);
+        let mut topic = Topic::new(title, "", Table::new(&[("Check", Short), ("Result", Prose)], rows))
+            .ranked(Rank::Decisive);
+        topic.table.layout = Layout::Dated;
+        topic
+    };
+    let problems = report.problems.iter().map(|problem| {
+        let first = format!("entry {}, {}", count(problem.first_position), problem.first_key);
+        row![&problem.mount, count(problem.count), &problem.why, first]
+    });
+    let problems =
+        Table::new(&[("Mount", Prose), ("Entries", Number), ("Why", Prose), ("The first", Prose)], problems);
+    let steps = report.steps.iter().map(|step| row![&step.what, duration(step.took_ms)]);
+    let steps = Table::new(&[("Step", Prose), ("Took", Number)], steps).layout(Layout::Compact);
+    let topics = [
+        checks("Failed", Verdict::Fail),
+        checks("Undecided", Verdict::Inconclusive),
+        checks("Passed", Verdict::Pass),
+        Topic::new("Entries that were not read", "", problems.layout(Layout::Findings)),
+        Topic::new("Where the time went", NOT_TIMED, steps),
+        Topic::new("What the snapshot holds", "", mounts(report).layout(Layout::Compact)),
+    ];
+    each(topics, |topic| topic.section(format).into())
+}
+
+fn mounts(report: &RestoreReport) -> Table {
+    let columns = [
+        ("Mount", Prose),
+        ("Entries", Number),
+        ("Size", Number),
+        ("Entries before", Number),
+        ("Size before", Number),
+    ];
+    let rows = report.mounts.iter().map(|mount| {
+        let (entries, size) = (count(mount.now.entries), bytes(mount.now.bytes));
+        match mount.before {
+            Some(before) => row![&mount.name, entries, size, count(before.entries), bytes(before.bytes)],
+            None => row![&mount.name, entries, size],
+        }
+    });
+    let is_compared = report.mounts.iter().any(|mount| mount.before.is_some());
+    Table::new(if is_compared { &columns } else { &columns[..3] }, rows)
+}
