@@ -6,6 +6,10 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+mod address;
+mod balancer;
+mod client;
+mod client_path;
 mod deployment;
 mod event;
 mod fix;
@@ -13,6 +17,7 @@ mod kubernetes;
 mod operation_notes;
 mod operations;
 mod promises;
+mod rules;
 mod server;
 mod source;
 mod survey;
@@ -20,8 +25,8 @@ mod weakness;
 
 pub use deployment::*;
 pub use event::Event;
-pub use operation_notes::OperationNotes;
 pub use fix::{Edit, Fix, FixKind, Patch, fixes, patch, patch_root};
+pub use operation_notes::OperationNotes;
 pub use promises::{PromisesFile, is_promises_file, promises_schema, read_promises};
 pub use source::{Place, Placed, Source};
 pub use survey::{IntakeError, Survey, survey};

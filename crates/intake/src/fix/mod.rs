@@ -2,6 +2,7 @@
 
 mod alerts;
 mod apply;
+mod balancer;
 mod options;
 mod original;
 mod patch;
@@ -58,6 +59,7 @@ pub fn fixes(deployment: &Deployment) -> Vec<Fix> {
     if deployment.server.nodes > 1 {
         fixes.extend(options::faster_election(&deployment.server.configurations));
     }
+    fixes.extend(balancer::propose(deployment));
     for client in &deployment.clients {
         fixes.extend(options::client_keeps_running(&client.id, &client.source));
         fixes.extend(options::client_retries_sooner(&client.id, &client.source));

@@ -1,0 +1,49 @@
+//! What a balancer does, whichever program it is.
+
+use crate::address::Address;
+use vaultquake_model::Span;
+
+pub(crate) struct Behaviour {
+    pub servers: Vec<Address>,
+    /// Whether one of its servers stands for several nodes.
+    pub finds_servers: bool,
+    pub check: Check,
+    /// How long its checks need to drop a node that refuses connections.
+    pub drops_after: Span,
+    /// How long it may go on avoiding a node that is back.
+    pub returns_after: Span,
+    pub switch_time: Span,
+    /// That of its health check, or else of its first server.
+    pub line: usize,
+    pub first_server_line: usize,
+}
+
+/// How it tells which nodes serve.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Check {
+    None,
+    /// It only connects.
+    Tcp,
+    PassesSealed,
+    /// Also a check whose result the file does not show.
+    DropsSealed,
+}
+
+/// What a reader gives: the behaviour, the text for drills and its `section`.
+pub(super) type Read = (Behaviour, String, Option<String>);
+
+impl Behaviour {
+    pub fn count(&self) -> Option<usize> {
+        (!self.finds_servers).then_some(self.servers.len())
+    }
+}
+
+/// A bare number has the given unit: `ms` for HAProxy, `s` for nginx.
+pub(crate) fn duration(text: &str, unit: &str) -> Option<Span> {
+    text.parse().or_else(|_| format!("{text}{unit}").parse()).ok()
+}
+
+/// Stand-ins for the addresses of as many nodes.
+pub(super) fn nodes(count: usize) -> Vec<String> {
+    (1..=count).map(|number| format!("n{number}:{}", Address::API_PORT)).collect()
+}

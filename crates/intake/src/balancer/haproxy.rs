@@ -1,0 +1,244 @@
+//! Finds the cluster's backend in a haproxy.cfg, and writes the part of the file that a drill needs.
+
+use super::behaviour::{Behaviour, Check, Read, duration, nodes};
+use super::haproxy_check::HttpCheck;
+use crate::address::{Address, names_the_server};
+use std::collections::BTreeSet;
+use vaultquake_model::input::client_path::{
+    BalancerAddresses, ConfigError, Line, Section, Sections, balancer_config, is_in,
+};
+use vaultquake_model::{BalancerKind, ConfigFile, Span};
+
+/// These decide which node gets a request, and how long it may take.
+const FOR_DRILLS: &str = "acl backlog balance bind clitimeout contimeout default-server default_backend fullconn \
+                          hash-type http-check http-reuse maxconn maxconnrate maxsessrate mode no option rate-limit \
+                          retries retry-on server server-template spread-checks srvtimeout stick stick-table \
+                          tcp-check timeout use_backend";
+/// They may have secrets, and would turn the clients of a drill away.
+const RULES: &str = "http-request http-response redirect tcp-request";
+/// Conditions on these may have secrets, or hold only in production.
+const OF_PRODUCTION: [&str; 10] =
+    ["hdr", "cook", "param", "urlp", "auth", "src", "dst", "ssl_", "var(", "map"];
+/// Those of Raft, KMIP and Consul.
+const OTHER_PORTS: [u16; 4] = [8201, 5696, 8500, 8501];
+/// It keeps the time linear: each section is compared with the others.
+const SECTIONS_MAX: usize = 1000;
+
+pub(super) fn read(text: &str) -> Result<Option<Read>, ConfigError> {
+    let sections = match Sections::parse(text) {
+        Err(_) if !text.contains(":8200") && !text.contains("sys/health") => return Ok(None),
+        parsed => parsed?,
+    };
+    if sections.0.len() > SECTIONS_MAX {
+        let (why, help) =
+            (format!("it has more than {SECTIONS_MAX} sections"), "use a copy with those of the cluster");
+        return Err(ConfigError { line: 0, why, help: help.to_owned() });
+    }
+    let Some(backend) = Backend::find(&sections) else { return Ok(None) };
+    let entrance = backend.entrance();
+    let section = Some(sections.0[entrance].name().to_owned());
+    let used = sections.in_use(section.as_deref())?;
+    let nodes = nodes(used.iter().map(|it| sections.0[*it].servers().count()).max().unwrap_or(1));
+    let accept = |text: String| {
+        let kind = BalancerKind::HaproxyConfig {
+            config: ConfigFile { path: "".into(), text },
+            section: section.clone(),
+        };
+        balancer_config(&kind, &BalancerAddresses { nodes: &nodes, ..BalancerAddresses::default() })
+    };
+    // What the run would refuse must not be left out silently.
+    accept(without_rules(text))?;
+    let for_drills = for_drills(&sections, &used);
+    accept(for_drills.clone()).map_err(|error| ConfigError { line: 0, ..error })?;
+    Ok(Some((backend.behaviour(), for_drills, section)))
+}
+
+/// The `backend` or `listen` that serves the API.
+pub(crate) struct Backend<'s> {
+    pub sections: &'s Sections<'s>,
+    pub index: usize,
+}
+
+impl<'s> Backend<'s> {
+    pub fn find(sections: &'s Sections<'s>) -> Option<Self> {
+        let all = (0..sections.0.len()).rev().map(|index| Self { sections, index });
+        let defaults: BTreeSet<_> =
+            sections.0.iter().flat_map(|it| it.with("default_backend")).map(|line| line.word(1)).collect();
+        all.filter(|it| it.likeness() > 0).max_by_key(|it| {
+            let section = it.section();
+            let is_special = ["standby", "read", "ui"]
+                .iter()
+                .any(|word| section.name().split(['_', '-']).any(|it| it == *word));
+            (it.likeness(), !is_special, section.kind() == "listen" || defaults.contains(section.name()))
+        })
+    }
+
+    pub fn section(&self) -> &'s Section<'s> {
+        &self.sections.0[self.index]
+    }
+
+    /// The line that gives a server this option: its own, or a `default-server`.
+    pub fn line_with(&self, server: &'s Line<'s>, option: &str) -> Option<&'s Line<'s>> {
+        let defaults = self.sections.applying(self.index, "default-server");
+        std::iter::once(server).chain(defaults).find(|line| options(line).any(|word| word == option))
+    }
+
+    pub fn value(&self, server: &'s Line<'s>, option: &str) -> Option<&'s str> {
+        options(self.line_with(server, option)?).skip_while(|word| *word != option).nth(1)
+    }
+
+    pub fn is_checked(&self, server: &'s Line<'s>) -> bool {
+        self.line_with(server, "check").is_some() && !server.has("no-check")
+    }
+
+    pub fn has_option(&self, option: &str) -> bool {
+        self.sections.applying(self.index, "option").any(|line| line.word(1) == option)
+    }
+
+    pub fn http_check(&self) -> Option<HttpCheck<'s>> {
+        HttpCheck::of(self.sections, self.index)
+    }
+
+    /// The time to drop the server and to take it again, with HAProxy's defaults.
+    pub fn times(&self, server: &'s Line<'s>) -> [Span; 2] {
+        let time = |option| duration(self.value(server, option)?, "ms");
+        let inter = time("inter").unwrap_or(Span::from_secs(2));
+        [("fall", 3, inter), ("rise", 2, time("downinter").unwrap_or(inter))].map(
+            |(option, default, first)| {
+                let checks =
+                    self.value(server, option).and_then(|it| it.parse::<u16>().ok()).unwrap_or(default);
+                Span(first.0 + time("fastinter").unwrap_or(inter).0 * u32::from(checks.saturating_sub(1)))
+            },
+        )
+    }
+
+    /// What the check does for the servers that have one.
+    pub fn kind_of_check(&self) -> Check {
+        let mut steps = self.sections.applying(self.index, "tcp-check");
+        match self.http_check() {
+            Some(check) if check.passes_sealed() => Check::PassesSealed,
+            Some(_) => Check::DropsSealed,
+            None if self.has_option("tcp-check") && steps.any(|line| line.word(1) == "expect") => {
+                Check::DropsSealed
+            }
+            None => Check::Tcp,
+        }
+    }
+
+    pub fn behaviour(&self) -> Behaviour {
+        let servers = || self.section().servers();
+        let checked = || servers().filter(|it| self.is_checked(it));
+        let [drops_after, returns_after] =
+            [0, 1].map(|it| checked().map(|line| self.times(line)[it]).max().unwrap_or_default());
+        let unchecked = servers().find(|it| !self.is_checked(it) && !it.has("disabled"));
+        let first_server_line = servers().next().unwrap_or(&self.section().head).number;
+        let mut timeouts = self.sections.applying(self.index, "timeout");
+        let waits_for = if unchecked.is_some() { "connect" } else { "check" };
+        let timeout =
+            timeouts.find(|line| line.word(1) == waits_for).and_then(|line| duration(line.word(2), "ms"));
+        let attempts =
+            checked().filter_map(|it| self.value(it, "fall")?.parse::<u16>().ok()).max().unwrap_or(3);
+        Behaviour {
+            servers: servers().map(address).collect(),
+            finds_servers: servers().any(|line| line.word(0) == "server-template"),
+            check: if unchecked.is_some() { Check::None } else { self.kind_of_check() },
+            drops_after,
+            returns_after,
+            switch_time: Span(
+                drops_after.0 + returns_after.0 + timeout.unwrap_or_default().0 * u32::from(attempts),
+            ),
+            line: unchecked.or(self.http_check().map(|it| it.line)).map_or(first_server_line, |it| it.number),
+            first_server_line,
+        }
+    }
+
+    /// How much shows that it leads to the API.
+    fn likeness(&self) -> usize {
+        let section = self.section();
+        let ports = || section.servers().map(|line| address(line).port);
+        if ports().all(|port| port.is_some_and(|port| OTHER_PORTS.contains(&port))) {
+            return 0;
+        }
+        let has_port = ports().any(|port| port == Some(Address::API_PORT));
+        let asks = self.http_check().is_some_and(|it| it.asks_for_health());
+        2 * usize::from(has_port) + 2 * usize::from(asks) + usize::from(names_the_server(section.name()))
+    }
+
+    /// A frontend that leads only to the cluster, by conditions that hold in a drill too; or else the backend itself.
+    fn entrance(&self) -> usize {
+        let (sections, name) = (self.sections, self.section().name());
+        let is_cluster = |index: &usize| Self { sections, index: *index }.likeness() > 0;
+        let fits = |index: &usize| {
+            let it = &sections.0[*index];
+            let is_of_production =
+                |word: &&str| *word == "-f" || OF_PRODUCTION.iter().any(|it| word.contains(it));
+            it.kind() == "frontend"
+                && it.backends().any(|line| line.word(1) == name)
+                && !conditions(it).any(|line| line.words.iter().skip(2).any(is_of_production))
+                && sections.in_use(Some(it.name())).is_ok_and(|used| used[1..].iter().all(is_cluster))
+        };
+        let ends_tls = |index: &usize| sections.0[*index].with("bind").any(|line| line.has("ssl"));
+        (0..sections.0.len()).rev().filter(fits).max_by_key(ends_tls).unwrap_or(self.index)
+    }
+}
+
+fn address(server: &Line) -> Address {
+    Address::of(server.word(if server.word(0) == "server-template" { 3 } else { 2 }))
+}
+
+fn options<'s>(line: &'s Line<'s>) -> impl Iterator<Item = &'s str> {
+    line.words.iter().copied().skip(if line.word(0) == "default-server" { 1 } else { 3 })
+}
+
+/// The lines that choose a backend: `use_backend`, and the ACLs that it names.
+fn conditions<'s>(section: &'s Section<'s>) -> impl Iterator<Item = &'s Line<'s>> {
+    let words = section.with("use_backend").flat_map(|line| line.words.iter().skip(2));
+    let names: BTreeSet<_> = words.map(|word| word.trim_start_matches('!')).collect();
+    section.with("acl use_backend").filter(move |line| line.word(0) != "acl" || names.contains(line.word(1)))
+}
+
+/// Each line keeps its number.
+fn without_rules(text: &str) -> String {
+    let is_a_rule = |line: &str| {
+        let chooses_a_node = line.contains("lua.") || line.contains("set-dst");
+        line.split_whitespace().next().is_some_and(|word| is_in(RULES, word)) && !chooses_a_node
+    };
+    text.split_inclusive('\n').map(|line| if is_a_rule(line) { "\n" } else { line }).collect()
+}
+
+fn for_drills(sections: &Sections, used: &[usize]) -> String {
+    let needed: BTreeSet<_> = used.iter().flat_map(|index| sections.lineage(*index)).collect();
+    let mut text = String::new();
+    for (_, section) in
+        sections.0.iter().enumerate().filter(|(index, it)| it.kind() == "global" || needed.contains(index))
+    {
+        text += &(section.head.words.join(" ") + "\n");
+        let conditions: BTreeSet<_> = conditions(section).map(|line| line.number).collect();
+        let lines = section
+            .with(FOR_DRILLS)
+            .filter(|line| line.word(0) != "acl" || conditions.contains(&line.number));
+        text.extend(lines.filter_map(without_headers).map(|words| format!("  {}\n", words.join(" "))));
+    }
+    text
+}
+
+/// A health check may send a token.
+fn without_headers<'s>(line: &'s Line<'s>) -> Option<Vec<&'s str>> {
+    let words = line.words.iter().copied();
+    match (line.word(0), line.word(1)) {
+        ("option", "httpchk") => Some(words.take(4).collect()),
+        ("http-check", "send") => {
+            let pairs = line.words.windows(2).filter(|pair| is_in("meth uri", pair[0]));
+            Some(words.take(2).chain(pairs.flatten().copied()).collect())
+        }
+        ("http-check" | "tcp-check", "comment") => None,
+        ("http-check" | "tcp-check", action) if action.starts_with("set-var") => None,
+        ("tcp-check", "send")
+            if line.word(2).contains(':')
+                && !line.word(2).to_lowercase().trim_start_matches(['"', '\'']).starts_with("host:") =>
+        {
+            None
+        }
+        _ => Some(words.collect()),
+    }
+}

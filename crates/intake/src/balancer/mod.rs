@@ -1,0 +1,93 @@
+//! Recognises a haproxy.cfg or an nginx.conf that leads to the cluster.
+
+mod behaviour;
+mod haproxy;
+mod haproxy_check;
+mod nginx;
+#[cfg(test)]
+pub(crate) mod tests;
+
+pub(crate) use behaviour::{Behaviour, Check, duration};
+pub(crate) use haproxy::Backend;
+pub(crate) use haproxy_check::HttpCheck;
+pub(crate) use nginx::{Upstream, server_option};
+
+use crate::address::Address;
+use crate::{Balancer, BalancerProgram, Source};
+use vaultquake_model::error::Result;
+use vaultquake_model::input::client_path::{ConfigError, Directive, Sections};
+
+/// `None` if the text is no balancer's, or if the balancer leads elsewhere.
+pub(crate) fn recognise(source: &Source) -> Option<Result<Balancer>> {
+    let program = program_of(&source.text)?;
+    let read = match program {
+        BalancerProgram::Haproxy => haproxy::read(&source.text),
+        BalancerProgram::Nginx => nginx::read(&source.text),
+    };
+    let balancer = read.transpose()?.and_then(|(behaviour, for_drills, section)| {
+        behaviour.check_that_it_chooses()?;
+        Ok(Balancer {
+            program,
+            source: source.clone(),
+            for_drills,
+            section,
+            servers: behaviour.count().map(|count| u8::try_from(count).unwrap_or(u8::MAX)),
+            switch_time: behaviour.switch_time,
+            place: source.place(behaviour.line),
+        })
+    });
+    Some(
+        balancer.map_err(|ConfigError { line, why, help }| {
+            format!("{}: {why}; {help}", source.place(line)).into()
+        }),
+    )
+}
+
+pub(crate) fn behaviour(balancer: &Balancer) -> Option<Behaviour> {
+    let text = &balancer.source.text;
+    match balancer.program {
+        BalancerProgram::Haproxy => Some(Backend::find(&Sections::parse(text).ok()?)?.behaviour()),
+        BalancerProgram::Nginx => Some(Upstream::find(&Directive::parse(text).ok()?).ok()??.behaviour()),
+    }
+}
+
+/// A text for drills with at most this many servers in each backend or upstream.
+pub(crate) fn with_servers(for_drills: &str, most: usize) -> String {
+    let mut servers = 0;
+    let is_kept = |line: &&str| {
+        let is_a_server = line.starts_with("  server ");
+        servers = if line.starts_with(' ') { servers + usize::from(is_a_server) } else { 0 };
+        !is_a_server || servers <= most
+    };
+    for_drills.split_inclusive('\n').filter(is_kept).collect()
+}
+
+/// By the first line that counts, so that a script or a manual that quotes such a file is not taken for one.
+fn program_of(text: &str) -> Option<BalancerProgram> {
+    let lines = || text.lines().map(|line| line.split('#').next().unwrap_or_default().trim());
+    let first = lines().find(|line| !line.is_empty())?;
+    let begins =
+        |line: &str, words: &[&str]| line.split_whitespace().next().is_some_and(|it| words.contains(&it));
+    let sections = ["global", "defaults", "frontend", "listen", "backend", "resolvers", "userlist", "peers"];
+    if begins(first, &sections) && lines().any(|line| begins(line, &["server", "server-template"])) {
+        return Some(BalancerProgram::Haproxy);
+    }
+    let is_nginx = first.ends_with([';', '{', '}']) && first.starts_with(char::is_alphabetic);
+    (is_nginx && text.contains("proxy_pass")).then_some(BalancerProgram::Nginx)
+}
+
+impl Behaviour {
+    /// A drill would measure a balancer that sends requests to dead nodes, which the real one does not.
+    fn check_that_it_chooses(&self) -> Result<(), ConfigError> {
+        let why = match &self.servers[..] {
+            [only] if only.is_local() => "it leads only to the server on its own machine",
+            servers if servers.iter().any(Address::is_a_service) && !self.finds_servers => {
+                "DNS chooses its node"
+            }
+            _ if self.finds_servers && !matches!(self.check, Check::DropsSealed) => "DNS chooses its nodes",
+            _ => return Ok(()),
+        };
+        let help = "drills go to the nodes without it; to test it, use a copy that lists each node";
+        Err(ConfigError { line: self.line, why: why.to_owned(), help: help.to_owned() })
+    }
+}

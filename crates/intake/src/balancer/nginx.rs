@@ -1,0 +1,94 @@
+//! Finds the cluster's upstream in an nginx.conf.
+
+use super::behaviour::{Behaviour, Check, Read, duration, nodes};
+use crate::address::{Address, names_the_server};
+use vaultquake_model::input::client_path::{
+    BalancerAddresses, ConfigError, Directive, NginxRoute, balancer_config, nginx_fragment,
+};
+use vaultquake_model::{BalancerKind, ConfigFile, Span};
+
+const CLUSTER_PORT: u16 = 8201;
+
+pub(super) fn read(text: &str) -> Result<Option<Read>, ConfigError> {
+    let file = match Directive::parse(text) {
+        Err(_) if !text.contains(":8200") => return Ok(None),
+        parsed => parsed?,
+    };
+    let Some(upstream) = Upstream::find(&file)? else { return Ok(None) };
+    let behaviour = upstream.behaviour();
+    let (nodes, nodes_have_tls) = (&nodes(behaviour.servers.len()), upstream.route.has_tls_to_nodes());
+    let at = BalancerAddresses { listen: "8200", stats: "", nodes, nodes_have_tls };
+    let mut text = nginx_fragment(&upstream.route, &at)?.text;
+    if behaviour.finds_servers {
+        let last = format!("server {}", nodes[nodes.len() - 1]);
+        text = text.replace(&last, &format!("{last} resolve"));
+    }
+    let config = ConfigFile { path: "".into(), text: text.clone() };
+    balancer_config(&BalancerKind::NginxConfig { config, section: None }, &at)
+        .map_err(|error| ConfigError { line: 0, ..error })?;
+    Ok(Some((behaviour, text, None)))
+}
+
+/// The way to the API.
+pub(crate) struct Upstream<'d> {
+    pub route: NginxRoute<'d>,
+}
+
+impl<'d> Upstream<'d> {
+    pub fn find(file: &'d Directive) -> Result<Option<Self>, ConfigError> {
+        let all = NginxRoute::all(file)?.into_iter().rev().map(|route| Self { route });
+        let best = all.filter(|it| it.likeness() > 0).max_by_key(Self::likeness);
+        best.map(|it| Ok(Self { route: NginxRoute::find(file, Some(it.route.target()))? })).transpose()
+    }
+
+    /// Empty if `proxy_pass` has an address itself.
+    pub fn servers(&self) -> impl Iterator<Item = &'d Directive> + use<'d> {
+        self.route.upstream().into_iter().flat_map(|upstream| upstream.all("server"))
+    }
+
+    pub fn connect_timeout(&self) -> Span {
+        let given = self.route.setting("proxy_connect_timeout").and_then(|it| duration(it.word(1), "s"));
+        given.unwrap_or(Span::from_secs(60))
+    }
+
+    /// Whether a request that a sealed node refuses goes to the next one.
+    pub fn leaves_sealed(&self) -> bool {
+        let next = self.route.setting("proxy_next_upstream");
+        next.is_some_and(|it| it.has("http_503") && !it.has("off"))
+    }
+
+    pub fn behaviour(&self) -> Behaviour {
+        let avoided = |server| server_option(server, "fail_timeout").and_then(|it| duration(it, "s"));
+        let counting = self.servers().filter(|it| server_option(it, "max_fails") != Some("0"));
+        let returns_after =
+            counting.map(|it| avoided(it).unwrap_or(Span::from_secs(10))).max().unwrap_or_default();
+        let line = self.servers().next().unwrap_or(self.route.pass).line;
+        Behaviour {
+            servers: self.addresses(),
+            finds_servers: self.servers().any(|it| it.has("resolve")),
+            check: if self.leaves_sealed() { Check::DropsSealed } else { Check::None },
+            drops_after: Span::default(),
+            returns_after,
+            switch_time: Span(returns_after.0 + self.connect_timeout().0),
+            line,
+            first_server_line: line,
+        }
+    }
+
+    fn addresses(&self) -> Vec<Address> {
+        let listed: Vec<_> = self.servers().map(|it| Address::of(it.word(1))).collect();
+        if listed.is_empty() { vec![Address::of(self.route.target())] } else { listed }
+    }
+
+    /// How much shows that it leads to the API.
+    fn likeness(&self) -> usize {
+        let has = |port| self.addresses().iter().any(|it| it.port == Some(port));
+        let is_named = names_the_server(self.route.target()) && !has(CLUSTER_PORT);
+        2 * usize::from(has(Address::API_PORT)) + usize::from(is_named)
+    }
+}
+
+/// The value of an option such as `max_fails=3`.
+pub(crate) fn server_option<'d>(server: &'d Directive, name: &str) -> Option<&'d str> {
+    server.words.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='))
+}

@@ -1,0 +1,252 @@
+//! Recognises the configuration of an Agent or a Proxy.
+
+use crate::address::Address;
+use crate::{Client, Placed, Source};
+use std::path::Path;
+use std::time::Duration;
+use vaultquake_model::error::Result;
+use vaultquake_model::input::client_path::{AgentAddresses, ConfigError, agent_config};
+use vaultquake_model::input::{Attribute, Hcl};
+use vaultquake_model::{ClientKind, ClientRole, ConfigFile, Program, Route, RunningClient, Span, bail};
+
+/// The defaults of consul-template, which renders an Agent's templates.
+const RETRIES: u32 = 12;
+const FIRST_BACKOFF: Span = Span::from_ms(250);
+const LONGEST_BACKOFF: Span = Span::from_secs(60);
+/// With more, an Agent outlasts any outage.
+const RETRIES_MAX: f64 = 10_000.0;
+/// For a client whose role no file shows.
+pub(crate) const ASSUMED_TOKEN_TTL: Span = Span::from_secs(3600);
+/// Words of a path that do not tell one client from another.
+const COMMON_WORDS: &str = "agent agents bao client clients conf config configs d etc files hcl j2 json openbao proxy \
+                            template templates tftpl tmpl tpl vault yaml yml";
+const ID_CHARS_MAX: usize = 24;
+
+/// `None` if the text is no Agent's and no Proxy's.
+pub(crate) fn recognise(source: &Source) -> Option<Result<Client>> {
+    match Hcl::parse(&source.text) {
+        Ok(file) => {
+            let has = |key| file.get(key).is_some_and(Hcl::is_block);
+            let listens = (has("api_proxy") || has("cache")) && has("listener") && !has("storage");
+            (has("auto_auth") || listens).then(|| read(source, &Options(file)))
+        }
+        Err(error) => {
+            let is_hcl = source.file.to_string_lossy().contains(".hcl");
+            let message = format!("{}: {}; check it with `vault agent`", source.place(error.line), error.why);
+            (is_hcl && source.text.lines().any(|line| line.starts_with("auto_auth")))
+                .then(|| Err(message.into()))
+        }
+    }
+}
+
+fn read(source: &Source, options: &Options) -> Result<Client> {
+    if let Some(option) = options.enabled(&["exit_after_auth"]) {
+        let place = source.place(option.line);
+        bail!(
+            "{place}: with `exit_after_auth` this Agent ends after its first login, so no drill runs it; add the configuration of the one that keeps running"
+        );
+    }
+    let is_named_proxy = source.file.file_name().is_some_and(|name| name.to_string_lossy().contains("proxy"));
+    let is_proxy = !options.has_templates()
+        && (is_named_proxy || options.get(&["cache", "cache_static_secrets"]).is_some());
+    let kind = if is_proxy { ClientKind::Proxy } else { ClientKind::Agent };
+    Ok(Client {
+        id: id_from(&source.file).unwrap_or_else(|| kind.name().to_owned()),
+        is_proxy,
+        source: source.clone(),
+        for_drills: for_drills(source, kind, options)?,
+        has_listener: options.0.get("listener").is_some(),
+        is_pinned_to_node: false,
+        role: None,
+        exits_after: options.exits_after(source, ASSUMED_TOKEN_TTL),
+    })
+}
+
+/// What a run would make of the file, which a run takes again unchanged.
+fn for_drills(source: &Source, kind: ClientKind, options: &Options) -> Result<String> {
+    let (command, folder, timeout, failed) = Default::default();
+    let client = RunningClient {
+        id: String::new(),
+        kind,
+        program: Program { command, folder, timeout, failed, requires: None, found: None, server: None },
+        route: Route::Leader,
+        config: Some(ConfigFile { path: source.file.clone(), text: source.text.clone() }),
+        render_interval: None,
+        approle: ClientRole::default(),
+        in_pod: false,
+    };
+    let at = AgentAddresses {
+        upstream: "https://127.0.0.1:8200",
+        listen: "127.0.0.1:8100",
+        auth_mount: "approle",
+        secret_path: "secret/data/app",
+        ..AgentAddresses::default()
+    };
+    let config = agent_config(&client, &at)
+        .map_err(|ConfigError { line, why, help }| format!("{}: {why}; {help}", source.place(line)))?;
+    // A run adds a template, for which the option would end an Agent that has none.
+    let applies = |line: &&str| options.has_templates() || !line.starts_with("\"exit_on_retry_failure\"");
+    let (mut text, mut depth) = (String::new(), 0usize);
+    for line in config.text.lines().filter(applies) {
+        depth = depth.saturating_sub(usize::from(line == "}"));
+        let line = line.strip_prefix('"').map_or_else(|| line.to_owned(), without_closing_quote);
+        text += &format!("{}{line}\n", "  ".repeat(depth));
+        depth += usize::from(line.ends_with('{'));
+    }
+    Ok(text)
+}
+
+/// Takes a line without the quote with which its key begins.
+fn without_closing_quote(line: &str) -> String {
+    match line.split_once('"') {
+        Some((key, rest)) if key.chars().all(|it| it.is_ascii_lowercase() || it == '_') => {
+            format!("{key}{rest}")
+        }
+        _ => format!("\"{line}"),
+    }
+}
+
+/// From the name of the file, or else of its folder.
+fn id_from(file: &Path) -> Option<String> {
+    file.iter().rev().take(2).find_map(|name| {
+        let name = name.to_string_lossy().to_lowercase();
+        let is_telling =
+            |word: &&str| !word.is_empty() && !COMMON_WORDS.split_whitespace().any(|it| it == *word);
+        let words: Vec<_> = name.split(|it: char| !it.is_ascii_alphanumeric()).filter(is_telling).collect();
+        let id: String = words.join("-").chars().take(ID_CHARS_MAX).collect();
+        id.starts_with(char::is_alphabetic).then(|| id.trim_end_matches('-').to_owned())
+    })
+}
+
+/// A client's configuration.
+pub(crate) struct Options(Hcl);
+
+impl Options {
+    pub fn of(client: &Client) -> Option<Self> {
+        Hcl::parse(&client.source.text).ok().map(Self)
+    }
+
+    /// The attribute behind these blocks. Of several, the last counts.
+    pub fn get(&self, path: &[&str]) -> Option<&Attribute> {
+        below(&self.0, path)
+    }
+
+    pub fn enabled(&self, path: &[&str]) -> Option<&Attribute> {
+        self.get(path).filter(|it| it.value.flag() == Some(true))
+    }
+
+    /// The type and the body of its method of auto-auth, which has the type as a label or as an option.
+    fn method(&self) -> Option<(String, &Hcl)> {
+        let method = &self.get(&["auto_auth", "method"])?.value;
+        let labelled = || method.attributes().first().map(|(label, body)| ((*label).to_owned(), *body));
+        method.get("type").and_then(Hcl::text).map(|kind| (kind, method)).or_else(labelled)
+    }
+
+    pub fn uses_approle(&self) -> bool {
+        self.method().is_some_and(|(kind, _)| kind == "approle")
+    }
+
+    pub fn of_method(&self, path: &[&str]) -> Option<&Attribute> {
+        below(self.method()?.1, path)
+    }
+
+    pub fn backoff(&self, option: &str) -> Option<(Span, usize)> {
+        let attribute = self.of_method(&[option])?;
+        let seconds = attribute.value.seconds().filter(|it| *it > 0.0 && *it < f64::from(u32::MAX))?;
+        Some((Span(Duration::from_secs_f64(seconds)), attribute.line))
+    }
+
+    pub fn address(&self) -> Option<(Address, usize)> {
+        let attribute = self.get(&["vault", "address"])?;
+        Some((Address::of(&attribute.value.text()?), attribute.line))
+    }
+
+    fn has_templates(&self) -> bool {
+        self.0.get("template").or(self.0.get("env_template")).is_some()
+    }
+
+    /// The sum of the pauses between its retries, and the line of `exit_on_retry_failure`. The outage counts from the
+    /// first read that fails.
+    pub fn gives_up_after(&self) -> Option<(Span, usize)> {
+        let option =
+            self.enabled(&["template_config", "exit_on_retry_failure"]).filter(|_| self.has_templates())?;
+        let given =
+            self.get(&["vault", "retry", "num_retries"]).and_then(|it| it.value.text()?.parse::<f64>().ok());
+        // 0 means the default, and -1 no retry.
+        let retries = given.filter(|it| *it != 0.0).map_or(RETRIES, |it| it.clamp(0.0, RETRIES_MAX) as u32);
+        let first = self.backoff("min_backoff").map_or(FIRST_BACKOFF, |it| it.0);
+        let longest = self.backoff("max_backoff").map_or(LONGEST_BACKOFF, |it| it.0);
+        let pauses =
+            std::iter::successors(Some(first.min(longest).0), |pause| Some((*pause * 2).min(longest.0)));
+        Some((Span(pauses.take(retries as usize).sum()), option.line))
+    }
+
+    pub fn exit_on_err(&self) -> Option<usize> {
+        self.of_method(&["exit_on_err"]).filter(|it| it.value.flag() == Some(true)).map(|it| it.line)
+    }
+
+    /// With `exit_on_err`, the first login that fails ends it. It renews its token after two thirds of the TTL, and logs in
+    /// if that fails for the last third.
+    pub fn exits_after(&self, source: &Source, token_ttl: Span) -> Option<Placed<Span>> {
+        let at_login = self.exit_on_err().map(|line| (Span::from_secs(token_ttl.0.as_secs() / 3), line));
+        let (value, line) = self.gives_up_after().into_iter().chain(at_login).min()?;
+        Some(Placed { value, place: source.place(line) })
+    }
+}
+
+fn below<'h>(block: &'h Hcl, path: &[&str]) -> Option<&'h Attribute> {
+    let (key, rest) = path.split_first()?;
+    let mut named = block.entries().into_iter().rev().filter(|it| it.key.eq_ignore_ascii_case(key));
+    named.find_map(|it| if rest.is_empty() { Some(it) } else { below(&it.value, rest) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const AGENT: &str = r#"vault { address = "https://hunter2" retry { num_retries = 5 } }
+        auto_auth { method "approle" { config = { role_id_file_path = "hunter2" } } }
+        template_config { exit_on_retry_failure = true }
+        template { contents = "hunter2" command = "hunter2" }"#;
+
+    fn client(file: &str, text: &str) -> Option<Result<Client>> {
+        recognise(&Source::whole(file.into(), text))
+    }
+
+    #[test]
+    fn an_agent_keeps_its_behaviour_and_no_secret() {
+        let it = client("apps/Shop/vault-agent.hcl", AGENT).unwrap().unwrap();
+        assert_eq!((it.id.as_str(), it.is_proxy, it.has_listener), ("shop", false, false));
+        assert!(it.for_drills.contains("\n    num_retries = 5\n") && !it.for_drills.contains("hunter2"));
+        assert_eq!(client("a", &it.for_drills).unwrap().unwrap().for_drills, it.for_drills);
+        let proxy = client("proxy.hcl", "api_proxy {}\nlistener \"tcp\" {}").unwrap().unwrap();
+        assert_eq!((proxy.id.as_str(), proxy.is_proxy, proxy.has_listener), ("proxy", true, true));
+    }
+
+    #[test]
+    fn the_time_until_it_exits_follows_its_options() {
+        for (old, new, ms) in [
+            ("= 5", "= 5", Some(7_750)),
+            ("= 5", "= 0", Some(303_750)),
+            ("= 5", "= -1", Some(0)),
+            ("{ config", "{ min_backoff = \"1s\" max_backoff = 4 config", Some(15_000)),
+            ("= true", "= false", None),
+            ("template {", "other {", None),
+        ] {
+            let it = client("a", &AGENT.replace(old, new)).unwrap().unwrap();
+            assert_eq!(it.exits_after.map(|it| it.value), ms.map(Span::from_ms), "{new}");
+            assert_eq!(it.for_drills.contains("exit_on_retry_failure = true"), ms.is_some(), "{new}");
+        }
+        let it = client("a", "auto_auth { method { type = \"aws\" exit_on_err = true } }").unwrap().unwrap();
+        assert_eq!(it.exits_after.unwrap().value, Span::from_secs(1200));
+    }
+
+    #[test]
+    fn other_files_are_not_taken_and_one_that_does_not_run_is_an_error() {
+        assert!(client("a.hcl", "storage \"raft\" {}\nlistener \"tcp\" {}").is_none());
+        assert!(client("a.md", "Write:\nauto_auth {").is_none());
+        let why = |text| client("a.hcl", text).unwrap().err().unwrap().to_string();
+        assert!(why("auto_auth {}\nexit_after_auth = true").starts_with("a.hcl:2: with `exit_after_auth`"));
+        assert!(why("auto_auth {").starts_with("a.hcl:1"));
+    }
+}

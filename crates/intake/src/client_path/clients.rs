@@ -1,0 +1,186 @@
+//! Gives Agents and Proxies their ids, roles and nodes, and finds their weaknesses.
+
+use crate::address::Address;
+use crate::client::{ASSUMED_TOKEN_TTL, Options};
+use crate::{Client, Deployment, Event, Harm, Place, Role, Weakness};
+use std::collections::BTreeSet;
+use vaultquake_model::{ClientPath, Span};
+
+/// The longest outage for which a drill waits.
+const IN_A_DRILL: Span = Span::from_secs(60);
+const SHORT_SECRET_ID_TTL: Span = Span::from_secs(24 * 3600);
+/// For each option, the longest value that is usual. The default of `max_backoff` is 5 minutes.
+const BACKOFFS: [(&str, Span); 2] =
+    [("max_backoff", Span::from_secs(300)), ("min_backoff", Span::from_secs(30))];
+
+/// `nodes` has the addresses that belong to one node each.
+pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
+    let reserved = ClientPath::KUBERNETES_SERVICES.into_iter().chain(["lb"]);
+    let mut ids: BTreeSet<_> = reserved.map(str::to_owned).collect();
+    for client in &mut deployment.clients {
+        let numbered = (2..).map(|number| format!("{}-{number}", client.id));
+        let free = std::iter::once(client.id.clone()).chain(numbered).find(|id| ids.insert(id.clone()));
+        client.id = free.unwrap_or_default();
+        let Some(options) = Options::of(client) else { continue };
+        client.role = role(client, &options, &deployment.operations.roles).cloned();
+        client.is_pinned_to_node = deployment.server.nodes > 1
+            && options.address().is_some_and(|(own, _)| {
+                !own.is_local()
+                    && !own.is_a_service()
+                    && (own.is_a_pod() || nodes.iter().any(|it| it.is_same_as(&own)))
+            });
+        match client.role.as_ref().and_then(|role| role.token_ttl).filter(|ttl| !ttl.0.is_zero()) {
+            Some(ttl) => client.exits_after = options.exits_after(&client.source, ttl),
+            None => deployment.assumptions.extend(options.exit_on_err().map(|_| {
+                format!(
+                    "No file shows the TTL of the token of `{}`; {ASSUMED_TOKEN_TTL} is assumed.",
+                    client.id
+                )
+            })),
+        }
+        let mut found = Findings { client, options: &options, weaknesses: &mut deployment.weaknesses };
+        found.pinned();
+        found.exits(deployment.operations.restarts_clients.as_ref().is_some_and(|it| it.value));
+        found.secret_id();
+        found.backoff();
+    }
+}
+
+/// The role whose name is in the client's paths, or else the only one.
+fn role<'r>(client: &Client, options: &Options, roles: &'r [Role]) -> Option<&'r Role> {
+    let words = |text: &str| {
+        format!("-{}-", text.to_lowercase().replace(|it: char| !it.is_ascii_alphanumeric(), "-"))
+    };
+    let files = ["role_id_file_path", "secret_id_file_path", "secret_id_response_wrapping_path"];
+    let paths = files.iter().filter_map(|key| options.of_method(&["config", key])?.value.text());
+    let paths: String = paths.chain([client.id.clone()]).map(|path| words(&path)).collect();
+    let named =
+        roles.iter().filter(|role| paths.contains(&words(&role.name))).max_by_key(|role| role.name.len());
+    let begins_with_id =
+        || roles.iter().filter(|role| words(&role.name).starts_with(&words(&client.id))).collect::<Vec<_>>();
+    let only = || match (roles, &begins_with_id()[..]) {
+        ([role], _) | (_, &[role]) => Some(role),
+        _ => None,
+    };
+    named.or_else(only).filter(|_| options.uses_approle())
+}
+
+struct Findings<'a> {
+    client: &'a Client,
+    options: &'a Options,
+    weaknesses: &'a mut Vec<Weakness>,
+}
+
+impl Findings<'_> {
+    /// `what` follows the name of the client.
+    fn add(
+        &mut self,
+        code: &'static str,
+        harm: Harm,
+        place: Place,
+        shown_by: Option<Event>,
+        what: &str,
+        advice: &str,
+    ) {
+        let kind = if self.client.is_proxy { "Proxy" } else { "Agent" };
+        let what = format!("The {kind} `{}` {what}.", self.client.id);
+        self.weaknesses.push(Weakness {
+            code,
+            harm,
+            what,
+            places: vec![place],
+            advice: advice.to_owned(),
+            shown_by,
+        });
+    }
+
+    fn place(&self, line: usize) -> Place {
+        self.client.source.place(line)
+    }
+
+    fn pinned(&mut self) {
+        if let Some((_, line)) = self.options.address().filter(|_| self.client.is_pinned_to_node) {
+            let what = "has the address of one node, so it has no service while that node is down or sealed";
+            let advice = "Set `vault.address` to the balancer, or to a name that follows the leader.";
+            self.add(
+                "client-pinned-to-node",
+                Harm::Outage,
+                self.place(line),
+                Some(Event::LeaderLost),
+                what,
+                advice,
+            );
+        }
+    }
+
+    fn exits(&mut self, is_restarted: bool) {
+        let Some(exit) = &self.client.exits_after else { return };
+        let (when, option) = match self.options.gives_up_after().filter(|(after, _)| *after == exit.value) {
+            Some((after, _)) if after.0.is_zero() => {
+                ("when one read fails".to_owned(), "exit_on_retry_failure")
+            }
+            Some((after, _)) => {
+                let after = Span::from_secs(after.0.as_secs_f64().ceil() as u64);
+                (format!("when its reads fail for about {after}"), "exit_on_retry_failure")
+            }
+            None => ("when one login fails".to_owned(), "exit_on_err"),
+        };
+        let comes_back = is_restarted && self.removes_secret_id().is_none();
+        let (harm, then) = match comes_back {
+            true => (Harm::LessReserve, ", and depends on its supervisor to come back"),
+            false => (Harm::NeedsPerson, ""),
+        };
+        let shown_by = (exit.value <= IN_A_DRILL).then_some(Event::AllRestart);
+        let (what, advice) = (format!("exits {when}{then}"), format!("Set `{option} = false`."));
+        self.add("client-exits", harm, exit.place.clone(), shown_by, &what, &advice);
+    }
+
+    /// The line of the option, or that of the file's path, because removing is the default. Whoever wraps a secret id
+    /// delivers a new one for each start.
+    fn removes_secret_id(&self) -> Option<usize> {
+        let option = |key| self.options.of_method(&["config", key]);
+        let file =
+            option("secret_id_file_path").filter(|_| option("secret_id_response_wrapping_path").is_none())?;
+        match option("remove_secret_id_file_after_reading") {
+            Some(option) => (option.value.flag() == Some(true)).then_some(option.line),
+            None => Some(file.line),
+        }
+    }
+
+    fn secret_id(&mut self) {
+        if let Some(line) = self.removes_secret_id() {
+            let what = "removes its secret id after reading it, so after a restart it cannot log in until it gets a new one";
+            let advice = "Set `remove_secret_id_file_after_reading = false`, or deliver a secret id before each start.";
+            let harm = if self.client.exits_after.is_some() { Harm::NeedsPerson } else { Harm::LessReserve };
+            self.add("client-removes-secret-id", harm, self.place(line), None, what, advice);
+        }
+        let Some(role) = &self.client.role else { return };
+        let is_short = |ttl: &Span| !ttl.0.is_zero() && *ttl <= SHORT_SECRET_ID_TTL;
+        let (code, limit, option) = match (role.secret_id_num_uses, role.secret_id_ttl.filter(is_short)) {
+            (Some(1), _) => ("secret-id-used-once", "works only once".to_owned(), "secret_id_num_uses"),
+            (_, Some(ttl)) => ("secret-id-expires", format!("expires after {ttl}"), "secret_id_ttl"),
+            _ => return,
+        };
+        let what = format!(
+            "has a secret id that {limit}, so a restart or an expired token locks it out until it gets a new one"
+        );
+        let advice =
+            format!("Set `{option} = 0` for its role, or deliver a new secret id before each login.");
+        let expires_in_a_drill = role.token_ttl.is_some_and(|ttl| !ttl.0.is_zero() && ttl <= IN_A_DRILL);
+        let shown_by =
+            (expires_in_a_drill && role.secret_id_num_uses == Some(1)).then_some(Event::AllRestart);
+        self.add(code, Harm::NeedsPerson, role.place.clone(), shown_by, &what, &advice);
+    }
+
+    fn backoff(&mut self) {
+        let is_long =
+            |(option, usual): &(&str, Span)| self.options.backoff(option).filter(|(pause, _)| pause > usual);
+        if let Some((pause, line)) = BACKOFFS.iter().find_map(is_long) {
+            let what = format!(
+                "waits up to {pause} between attempts, so it comes back that much later than the cluster"
+            );
+            let advice = "Set `min_backoff = \"1s\"` and `max_backoff = \"30s\"`.";
+            self.add("client-waits-long", Harm::Outage, self.place(line), None, &what, advice);
+        }
+    }
+}

@@ -1,0 +1,287 @@
+//! Edits by which a balancer leaves sealed and dead nodes sooner.
+
+use super::original::{Lines, indentation};
+use super::{Edit, Fix, FixKind};
+use crate::balancer::{Backend, Check, HttpCheck, Upstream, duration, server_option};
+use crate::client_path::ServerFiles;
+use crate::{BalancerProgram, Deployment};
+use std::collections::BTreeMap;
+use vaultquake_model::Span;
+use vaultquake_model::input::client_path::{Directive, Line, Sections, is_in};
+
+/// More than twice what the proposed checks need.
+const SLOW_CHECKS: Span = Span::from_secs(5);
+const FAST_CHECKS: [(&str, &str); 3] = [("inter", "1s"), ("fall", "2"), ("rise", "1")];
+const CONNECT_TIMEOUT_MAX: Span = Span::from_secs(5);
+const FAIL_TIMEOUT_MAX: Span = Span::from_secs(15);
+const MAX_FAILS_MAX: u32 = 5;
+
+/// `None` if the file is good already, or cannot be edited.
+pub(crate) fn propose(deployment: &Deployment) -> Option<Fix> {
+    let balancer =
+        deployment.balancer.as_ref().filter(|it| deployment.server.nodes > 1 && it.servers != Some(1))?;
+    let (lines, text) = (Lines::of(&balancer.source)?, &balancer.source.text);
+    let mut editor = Editor { lines, edited: BTreeMap::new(), added: BTreeMap::new(), changes: Vec::new() };
+    match balancer.program {
+        BalancerProgram::Haproxy => {
+            let nodes_have_tls = ServerFiles::of(&deployment.server).has_tls();
+            haproxy(&mut editor, &Backend::find(&Sections::parse(text).ok()?)?, nodes_have_tls)?;
+        }
+        BalancerProgram::Nginx => nginx(&mut editor, &Upstream::find(&Directive::parse(text).ok()?).ok()??),
+    }
+    let edits = editor.edits();
+    let (change, place) = (editor.changes.join(", "), balancer.place.clone());
+    (!edits.is_empty()).then_some(Fix { kind: FixKind::BalancerChecks, change, place, edits })
+}
+
+/// `None` if a line cannot be edited without which the others would do harm.
+fn haproxy(editor: &mut Editor, backend: &Backend, nodes_have_tls: bool) -> Option<()> {
+    let section = backend.section();
+    let first = section.lines.first()?;
+    // After `mode` or `balance`, unless a template's loop or condition may have begun.
+    let leading =
+        section.lines.iter().take_while(|line| is_in("bind mode balance description", line.word(0)));
+    let after = leading.last().unwrap_or(&section.head).number;
+    let indent = indentation(editor.lines.real(first.number - 1)).to_owned();
+    let mut new = Vec::new();
+    let old = backend.http_check();
+    if backend.kind_of_check() != Check::DropsSealed {
+        new.extend(health_check(editor, backend, old.as_ref())?);
+    }
+    for server in section.servers() {
+        let lacks = |option| backend.line_with(server, option).is_none();
+        let set = |editor: &mut Editor, option: &str, value: &str| {
+            let is_own = |line: &&Line| line.number > section.head.number;
+            editor.set_word(backend.line_with(server, option).filter(is_own).unwrap_or(server), option, value)
+        };
+        if lacks("check") {
+            set(editor, "check", "")?;
+            editor.note("check");
+        }
+        let is_first_request = old.is_none() || lacks("check");
+        if is_first_request && nodes_have_tls && lacks("ssl") && lacks("check-ssl") {
+            set(editor, "check-ssl", "")?;
+            if lacks("verify") && lacks("ca-file") {
+                set(editor, "verify", "none")?;
+            }
+        }
+        if backend.times(server).iter().any(|time| *time >= SLOW_CHECKS) {
+            let slower = ["fastinter", "downinter"].into_iter().filter(|option| {
+                backend.value(server, option).and_then(|it| duration(it, "ms")) > Some(Span::from_secs(1))
+            });
+            let options = FAST_CHECKS.into_iter().chain(slower.map(|option| (option, "1s")));
+            if options.filter_map(|(option, value)| set(editor, option, value)).count() > 0 {
+                editor.note("inter 1s fall 2 rise 1");
+            }
+        }
+        if lacks("on-marked-down") && set(editor, "on-marked-down", "shutdown-sessions").is_some() {
+            editor.note("on-marked-down shutdown-sessions");
+        }
+    }
+    if !backend.has_option("redispatch") {
+        new.push("option redispatch".to_owned());
+        editor.note("option redispatch");
+    }
+    editor.added.insert(after, new.iter().map(|line| format!("{indent}{line}")).collect());
+    Some(())
+}
+
+/// Corrects the check or removes it, and returns the lines to add. Standbys pass if they did before.
+fn health_check(editor: &mut Editor, backend: &Backend, old: Option<&HttpCheck>) -> Option<Vec<String>> {
+    editor.note("a health check that sealed nodes fail");
+    let section = backend.section();
+    if let Some(old) =
+        old.filter(|it| it.asks_for_health() && !it.passes("503") && it.line.number > section.head.number)
+    {
+        let (path, query) = old.uri.split_once('?')?;
+        let kept: Vec<_> = query
+            .split('&')
+            .filter(|it| !it.starts_with("sealedcode") && !it.starts_with("uninitcode"))
+            .collect();
+        let uri = format!("{path}?{}", kept.join("&"));
+        return editor.replace(old.line.number, old.uri, uri.trim_end_matches('?')).map(|()| Vec::new());
+    }
+    for line in &section.lines {
+        let is_of_a_check = match line.word(0) {
+            "option" => is_in("httpchk ssl-hello-chk tcp-check", line.word(1)),
+            "http-check" => is_in("send expect", line.word(1)),
+            keyword => keyword == "tcp-check",
+        };
+        if is_of_a_check {
+            editor.edited.insert(line.number, None);
+        }
+    }
+    let query = if old.is_none_or(HttpCheck::passes_standby) { "?standbyok=true" } else { "" };
+    let request = format!("option httpchk GET /v1/sys/health{query}");
+    // An `expect` must follow the `connect` that stays. Without one, 2xx and 3xx pass.
+    let expect = section.with("http-check").all(|line| line.word(1) != "connect");
+    Some([request].into_iter().chain(expect.then(|| "http-check expect status 200".to_owned())).collect())
+}
+
+fn nginx(editor: &mut Editor, upstream: &Upstream) {
+    if !upstream.route.is_stream() && !upstream.leaves_sealed() {
+        let old = upstream.route.setting("proxy_next_upstream").map_or(&[][..], |it| &it.words[1..]);
+        let mut cases = vec!["error", "timeout", "http_503"];
+        cases.extend(old.iter().map(String::as_str).filter(|it| !is_in("error timeout http_503 off", it)));
+        set_directive(editor, upstream, "proxy_next_upstream", &cases.join(" "));
+    }
+    if upstream.connect_timeout() > CONNECT_TIMEOUT_MAX {
+        set_directive(editor, upstream, "proxy_connect_timeout", "2s");
+    }
+    for server in upstream.servers() {
+        let timeout =
+            server_option(server, "fail_timeout").filter(|it| duration(it, "s") > Some(FAIL_TIMEOUT_MAX));
+        let fails = server_option(server, "max_fails")
+            .filter(|it| it.parse().is_ok_and(|it: u32| it == 0 || it > MAX_FAILS_MAX));
+        for (option, old, new) in [("fail_timeout", timeout, "5s"), ("max_fails", fails, "2")] {
+            let new = format!("{option}={new}");
+            if old.and_then(|old| editor.replace(server.line, &format!("{option}={old}"), &new)).is_some() {
+                editor.note(&new);
+            }
+        }
+    }
+}
+
+/// In the block of the `proxy_pass`, so that nothing changes for other sites of the file.
+fn set_directive(editor: &mut Editor, upstream: &Upstream, name: &'static str, value: &str) {
+    let (text, pass, new) = (&editor.lines.source.text, upstream.route.pass, format!("{name} {value}"));
+    let own = upstream.route.blocks.last().and_then(|block| block.all(name).last());
+    let real = editor.lines.real(pass.line - 1);
+    let has_its_line = real.trim_start().starts_with("proxy_pass")
+        && real.split('#').next().is_some_and(|it| it.trim_end().ends_with(';'));
+    let done = match own {
+        Some(old) => editor.replace(old.line, &text[old.span.clone()], &format!("{new};")),
+        None if has_its_line => {
+            editor.added.entry(pass.line).or_default().push(format!("{}{new};", indentation(real)));
+            Some(())
+        }
+        None => editor.replace(pass.line, "proxy_pass", &format!("{new}; proxy_pass")),
+    };
+    if done.is_some() {
+        editor.note(&new);
+    }
+}
+
+/// Changes to the lines of the file, by their numbers in the source.
+struct Editor<'s> {
+    lines: Lines<'s>,
+    /// `None` removes the line.
+    edited: BTreeMap<usize, Option<String>>,
+    /// What follows a line.
+    added: BTreeMap<usize, Vec<String>>,
+    changes: Vec<String>,
+}
+
+impl Editor<'_> {
+    fn note(&mut self, change: &str) {
+        if !self.changes.iter().any(|it| it == change) {
+            self.changes.push(change.to_owned());
+        }
+    }
+
+    fn current(&self, line: usize) -> &str {
+        self.edited.get(&line).and_then(Option::as_deref).unwrap_or_else(|| self.lines.real(line - 1))
+    }
+
+    /// `None` if the file does not have the text there, as in a template.
+    fn replace(&mut self, line: usize, old: &str, new: &str) -> Option<()> {
+        let (before, after) = self.current(line).split_once(old)?;
+        self.edited.insert(line, Some(format!("{before}{new}{after}")));
+        Some(())
+    }
+
+    /// Gives an option of HAProxy its value, or adds it before the comment.
+    fn set_word(&mut self, line: &Line, option: &str, value: &str) -> Option<()> {
+        let current = self.current(line.number);
+        let (code, rest) = current.split_at(current.split('#').next()?.trim_end().len());
+        if !code.trim_start().starts_with(line.word(0)) || code.contains("{%") || code.contains("%{") {
+            return None;
+        }
+        let edited = match line.words.iter().skip_while(|word| **word != option).nth(1) {
+            Some(old) => {
+                let is_a_word = |at: &usize| {
+                    code[..*at].ends_with([' ', '\t']) && code[at + option.len()..].starts_with([' ', '\t'])
+                };
+                let end = code.match_indices(option).map(|(at, _)| at).find(is_a_word)? + option.len();
+                let (gap, after) = code[end..].split_at(indentation(&code[end..]).len());
+                let is_done = after.split_whitespace().next() == Some(value);
+                format!(
+                    "{}{gap}{value}{}",
+                    &code[..end],
+                    after.strip_prefix(if is_done { value } else { old })?
+                )
+            }
+            None => format!("{code} {option} {value}").trim_end().to_owned(),
+        };
+        self.edited.insert(line.number, Some(edited + rest));
+        Some(())
+    }
+
+    fn edits(&self) -> Vec<Edit> {
+        let edit = |index, removed, inserted| Edit {
+            file: self.lines.source.file.clone(),
+            line: self.lines.number(index),
+            removed,
+            inserted,
+        };
+        let edited =
+            self.edited.iter().filter(|(line, text)| text.as_deref() != Some(self.lines.real(*line - 1)));
+        let edited = edited.map(|(line, text)| edit(line - 1, 1, text.iter().cloned().collect()));
+        let added = self.added.iter().filter(|(_, lines)| !lines.is_empty());
+        edited.chain(added.map(|(line, lines)| edit(*line, 0, lines.clone()))).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Source;
+    use crate::balancer::tests::{HAPROXY, NGINX};
+    use crate::client_path::tests::deployment;
+    use crate::fix::apply::apply;
+
+    fn once(text: &str) -> Option<String> {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, text).unwrap();
+        let fix = propose(&deployment(&Source::whole(file.path().into(), text), ("", "")))?;
+        Some(apply(file.path(), text, &fix.edits))
+    }
+
+    /// The fixed file needs no second fix.
+    fn fixed(text: &str) -> String {
+        let fixed = once(text).unwrap();
+        assert_eq!(once(&fixed), None);
+        fixed
+    }
+
+    #[test]
+    fn a_good_file_gets_no_fix() {
+        assert_eq!([once(HAPROXY), once(NGINX)], [None, None]);
+    }
+
+    #[test]
+    fn haproxy_gets_a_check_and_keeps_its_comments() {
+        let old = "listen v\n\tmode tcp\n\toption tcp-check\n\tserver a a:8200 check inter  10s # one\n\tserver b b:8200\n";
+        let new = "listen v\n\tmode tcp\n\toption httpchk GET /v1/sys/health?standbyok=true\n\
+                   \thttp-check expect status 200\n\toption redispatch\n\
+                   \tserver a a:8200 check inter  1s check-ssl verify none fall 2 rise 1 on-marked-down shutdown-sessions # one\n\
+                   \tserver b b:8200 check check-ssl verify none inter 1s fall 2 rise 1 on-marked-down shutdown-sessions\n";
+        assert_eq!(fixed(old), new);
+    }
+
+    #[test]
+    fn only_what_is_wrong_is_changed() {
+        for (good, right, wrong) in [
+            (HAPROXY, "health hdr", "health?sealedcode=200 hdr"),
+            (HAPROXY, "inter 1s fall 2", "inter 10s fall 5"),
+            (NGINX, "error timeout http_503", "off"),
+            (NGINX, "        proxy_connect_timeout 2s;", "        proxy_connect_timeout 1m;"),
+            (NGINX, "=5s", "=5m"),
+        ] {
+            assert_eq!(fixed(&good.replace(right, wrong)), good, "{wrong}");
+        }
+        let bare = fixed(&NGINX.replace("        proxy_connect_timeout 2s;\n", ""));
+        assert!(bare.contains("https://secrets;\n        proxy_connect_timeout 2s;\n"), "{bare}");
+        fixed("upstream v { server a:8200; server b:8200; }\nserver { location / { proxy_pass http://v; } }");
+    }
+}

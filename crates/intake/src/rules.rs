@@ -1,0 +1,285 @@
+//! Reads the rules for Prometheus that are about the cluster.
+
+use crate::address::names_the_server;
+use crate::{Placed, Rules, Source};
+use serde::Deserialize;
+use serde_json::json;
+use serde_saphyr::Spanned;
+use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_model::error::Result;
+use vaultquake_model::{RuleExtras, Selector, Span, bail, prometheus_duration, scaled_expression};
+
+/// The labels that a scrape adds, unlike those that the server exports.
+const TARGET_LABELS: &str = "app app_kubernetes_io_instance app_kubernetes_io_name cluster container datacenter dc \
+                             endpoint env environment job kubernetes_namespace namespace pod region service site stage team";
+
+#[derive(Deserialize)]
+struct File {
+    groups: Option<Vec<Group>>,
+    spec: Option<Spec>,
+}
+
+#[derive(Deserialize)]
+struct Spec {
+    groups: Option<Vec<Group>>,
+}
+
+#[derive(Deserialize)]
+struct Group {
+    rules: Option<Vec<Spanned<RawRule>>>,
+}
+
+/// Labels matter only for a recorded series. Those of an alert route its notifications, and may have secrets.
+#[derive(Deserialize)]
+struct RawRule {
+    alert: Option<String>,
+    record: Option<String>,
+    expr: String,
+    #[serde(rename = "for")]
+    wait: Option<String>,
+    keep_firing_for: Option<String>,
+    labels: Option<BTreeMap<String, String>>,
+}
+
+/// An alert about the cluster.
+pub(crate) struct Alert {
+    pub name: String,
+    pub expr: String,
+    pub wait: Span,
+    pub metrics: BTreeSet<String>,
+}
+
+pub(crate) fn is_rule_file(source: &Source) -> bool {
+    let has_key = |key: &str| {
+        let mut lines = source.text.lines().map(|line| line.trim_start_matches([' ', '-', '"']));
+        lines.any(|line| line.strip_prefix(key).is_some_and(|rest| rest.starts_with([':', '"'])))
+    };
+    if !has_key("groups") || !source.text.contains("expr") {
+        return false;
+    }
+    match parse(source) {
+        Ok(rules) => rules.iter().any(|it| {
+            names_the_server(&it.value.expr) || it.value.alert.as_deref().is_some_and(names_the_server)
+        }),
+        // Reading it then tells what is wrong.
+        Err(_) => {
+            has_key("alert")
+                && names_the_server(&source.text)
+                && !source.file.to_string_lossy().ends_with(".md")
+        }
+    }
+}
+
+pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
+    let rules = about_the_cluster(&sources)?;
+    if rules.is_empty() {
+        bail!("no rule reads a metric of Vault or OpenBao; add the file with those rules");
+    }
+    let for_drills = rules.iter().map(|it| written(&it.value)).collect::<String>();
+    let alerts = alerts_of(&rules)
+        .into_iter()
+        .map(|it| Placed { value: (it.value.name, it.value.wait), place: it.place });
+    Ok(Rules {
+        for_drills: format!("groups:\n  - name: deployment\n    rules:\n{for_drills}"),
+        labels: target_labels(&rules),
+        alerts: alerts.collect(),
+        sources,
+    })
+}
+
+pub(crate) fn alerts(rules: &Rules) -> Vec<Placed<Alert>> {
+    alerts_of(&about_the_cluster(&rules.sources).unwrap_or_default())
+}
+
+fn alerts_of(rules: &[Placed<RawRule>]) -> Vec<Placed<Alert>> {
+    let alert = |Placed { value: rule, place }: &Placed<RawRule>| {
+        let value = Alert {
+            name: rule.alert.clone()?,
+            expr: rule.expr.clone(),
+            wait: rule.wait.as_deref().and_then(|it| prometheus_duration(it).ok()).unwrap_or_default(),
+            metrics: selectors(rule).into_iter().map(|it| it.metric).collect(),
+        };
+        Some(Placed { value, place: place.clone() })
+    };
+    rules.iter().filter_map(alert).collect()
+}
+
+fn parse(source: &Source) -> Result<Vec<Placed<RawRule>>> {
+    // The parser's message may quote the file.
+    let files: Vec<File> = serde_saphyr::from_multiple(&source.text).map_err(|error| {
+        let place = source.place(error.location().map_or(1, |it| it.line() as usize));
+        format!("{place}: these are no valid rules; check them with `promtool check rules`, and render a template first")
+    })?;
+    let groups =
+        files.into_iter().filter_map(|file| file.groups.or(file.spec.and_then(|spec| spec.groups))).flatten();
+    let rules = groups.filter_map(|group| group.rules).flatten();
+    Ok(rules
+        .map(|it| Placed { place: source.place(it.referenced.line() as usize), value: it.value })
+        .collect())
+}
+
+/// Rules on other jobs are left out: in a drill, their `absent(…)` would fire.
+fn about_the_cluster(sources: &[Source]) -> Result<Vec<Placed<RawRule>>> {
+    let mut rules = Vec::new();
+    for source in sources {
+        rules.extend(parse(source)?);
+    }
+    let is_named =
+        |rule: &RawRule| names_the_server(&rule.expr) || rule.alert.as_deref().is_some_and(names_the_server);
+    let named = || rules.iter().map(|it| &it.value).filter(|it| is_named(it));
+    let jobs: BTreeSet<_> =
+        named().flat_map(selectors).filter(is_scraped).filter_map(|it| job(&it)).collect();
+    let recorded: BTreeSet<_> = named().filter_map(|it| it.record.clone()).collect();
+    let needed: BTreeSet<_> = named().flat_map(selectors).map(|it| it.metric).collect();
+    rules.retain(|Placed { value: rule, .. }| {
+        let covers = |it: &Selector| it.metric == "up" && job(it).is_none_or(|job| jobs.contains(&job));
+        let mut words = rule.expr.split(|it: char| !it.is_ascii_alphanumeric() && !"_:".contains(it));
+        is_named(rule)
+            || words.any(|word| recorded.contains(word))
+            || rule.record.as_ref().is_some_and(|it| needed.contains(it))
+            || selectors(rule).iter().any(covers)
+    });
+    for Placed { value: rule, place } in &rules {
+        if rule.alert.is_some() == rule.record.is_some() {
+            bail!("{place}: this rule needs exactly one name; write either `alert` or `record`");
+        }
+        if scaled_expression(&rule.expr, 1.0, Span::default()).is_err() {
+            bail!("{place}: the `expr` of this rule is no PromQL; check it with `promtool check rules`");
+        }
+        if rule.wait.iter().chain(&rule.keep_firing_for).any(|it| prometheus_duration(it).is_err()) {
+            bail!("{place}: a time of this rule is no duration; write for example `for: 1m`");
+        }
+    }
+    Ok(rules)
+}
+
+fn written(rule: &RawRule) -> String {
+    let texts = [("alert", &rule.alert), ("record", &rule.record)].into_iter();
+    let expr = Some(rule.expr.trim().to_owned());
+    let texts =
+        texts.chain([("expr", &expr), ("for", &rule.wait), ("keep_firing_for", &rule.keep_firing_for)]);
+    let mut lines: Vec<_> =
+        texts.filter_map(|(key, text)| Some(format!("{key}: {}", json!(text.as_ref()?)))).collect();
+    let labels =
+        rule.labels.iter().flatten().filter(|(name, _)| rule.record.is_some() || *name == "severity");
+    let labels: BTreeMap<_, _> = labels.collect();
+    lines.extend((!labels.is_empty()).then(|| format!("labels: {}", json!(labels))));
+    format!("      - {}\n", lines.join("\n        "))
+}
+
+fn selectors(rule: &RawRule) -> Vec<Selector> {
+    RuleExtras::default().selectors_behind(&rule.expr)
+}
+
+fn is_scraped(selector: &Selector) -> bool {
+    selector.metric == "up" || is_of_the_server(&selector.metric)
+}
+
+pub(crate) fn is_of_the_server(metric: &str) -> bool {
+    ["vault_", "bao_", "openbao_"].iter().any(|prefix| metric.starts_with(prefix))
+}
+
+fn job(selector: &Selector) -> Option<String> {
+    wanted_labels(selector).into_iter().find(|(name, _)| name == "job").map(|(_, value)| value)
+}
+
+/// For each label, the value that most selectors ask for.
+fn target_labels(rules: &[Placed<RawRule>]) -> BTreeMap<String, String> {
+    let mut counts = BTreeMap::new();
+    for selector in rules.iter().flat_map(|it| selectors(&it.value)).filter(is_scraped) {
+        for label in wanted_labels(&selector) {
+            *counts.entry(label).or_insert(0) += 1;
+        }
+    }
+    let mut labels: Vec<_> = counts.into_iter().collect();
+    labels.sort_by_key(|((_, value), count)| (names_the_server(value), *count));
+    labels.into_iter().map(|(label, _)| label).collect()
+}
+
+/// The target labels that a series needs for this selector.
+fn wanted_labels(selector: &Selector) -> Vec<(String, String)> {
+    let matchers = selector.text.split_once('{').map_or("", |(_, matchers)| matchers);
+    let parts: Vec<_> = matchers.split(['"', '\'', '`']).collect();
+    let label = |pair: &[&str]| {
+        let (name, operator) = pair[0].split_once('=')?;
+        let name = name.trim_matches(|it: char| it == ',' || it.is_whitespace());
+        let value = if operator.trim() == "~" { example_of(pair[1])? } else { pair[1].to_owned() };
+        let is_wanted = TARGET_LABELS.split_whitespace().any(|it| it == name) && !value.is_empty();
+        is_wanted.then(|| (name.to_owned(), value))
+    };
+    parts.chunks_exact(2).filter_map(label).collect()
+}
+
+/// A text that a simple regular expression matches.
+fn example_of(pattern: &str) -> Option<String> {
+    let whole = pattern.trim_start_matches('^').trim_end_matches('$');
+    let whole = whole.strip_prefix('(').and_then(|it| it.strip_suffix(')')).unwrap_or(whole);
+    let branch = whole.split('|').find(|it| names_the_server(it)).or(whole.split('|').next())?;
+    let text = if branch == ".*" || branch == ".+" { "vault" } else { branch };
+    let text = text.replace(".*", "").replace(".+", "0").replace("[0-9]+", "0").replace("[0-9]", "0");
+    text.chars().all(|it| it.is_ascii_alphanumeric() || "-_./".contains(it)).then_some(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const GROUPS: &str = r#"groups:
+- name: all
+  rules:
+  - record: job:unsealed
+    expr: sum(vault_core_unsealed{job="secrets", env=~"prod|stage", type="a", dc!="b"})
+    labels: { tier: 1 }
+  - alert: Sealed
+    expr: |
+      job:unsealed < 3
+    for: 5m
+    labels: { severity: page, key: hunter2 }
+    annotations: { summary: "hunter2 {{ $value }}" }
+  - { alert: Down, expr: 'up{job="secrets"} == 0' }
+  - { alert: NoDatabase, expr: 'absent(up{job="postgres"})' }
+"#;
+
+    fn source(text: &str) -> Source {
+        Source::whole("rules.yml".into(), text)
+    }
+
+    #[test]
+    fn the_rules_about_the_cluster_become_one_file_that_a_run_takes() {
+        let indented: String = GROUPS.lines().map(|line| format!("  {line}\n")).collect();
+        let object = format!("kind: Service\nspec: {{}}\n---\nkind: PrometheusRule\nspec:\n{indented}");
+        for (text, line) in [(GROUPS, 7), (&object, 12)] {
+            assert!(is_rule_file(&source(text)));
+            let rules = read(vec![source(text)]).unwrap();
+            let alerts: Vec<_> =
+                rules.alerts.iter().map(|it| (it.value.0.as_str(), it.value.1.0.as_secs())).collect();
+            assert_eq!((alerts, rules.alerts[0].place.line), (vec![("Sealed", 300), ("Down", 0)], line));
+            assert_eq!(json!(rules.labels), json!({ "env": "prod", "job": "secrets" }));
+            assert!(!rules.for_drills.contains("hunter2"), "{}", rules.for_drills);
+            let file = tempfile::NamedTempFile::new().unwrap();
+            std::fs::write(&file, &rules.for_drills).unwrap();
+            let set = vaultquake_scenario::load_rules(&[file.path().into()]).unwrap();
+            assert_eq!((set.alerts.len(), set.extras.recordings.len()), (2, 1));
+        }
+    }
+
+    #[test]
+    fn other_files_are_not_taken_and_a_broken_rule_is_an_error_with_its_place() {
+        assert!(!is_rule_file(&source(&GROUPS.replace("vault_", "pg_"))));
+        assert!(!is_rule_file(&source("groups: [vault]\nexpr: a")));
+        for (old, new, place) in
+            [("< 3", "= hunter2", ":7"), ("5m", "soon", ":7"), ("for: 5m", "for: [hunter2]", ":10")]
+        {
+            let source = source(&GROUPS.replace(old, new));
+            assert!(is_rule_file(&source));
+            let why = read(vec![source]).err().unwrap().to_string();
+            assert!(why.contains(place) && !why.contains("hunter2"), "{why}");
+        }
+    }
+
+    #[test]
+    fn only_a_simple_pattern_has_an_example() {
+        let examples = [".*vault.*", "^(web|vault-[0-9]+)$", "vault(-a|-b)"].map(example_of);
+        assert_eq!(examples, [Some("vault".to_owned()), Some("vault-0".to_owned()), None]);
+    }
+}
