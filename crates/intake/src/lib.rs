@@ -22,6 +22,7 @@ mod server;
 mod source;
 mod survey;
 mod weakness;
+mod yaml_tree;
 
 pub use deployment::*;
 pub use event::Event;

@@ -1,0 +1,58 @@
+//! The options of PostgreSQL that decide whether the store survives, and whether all servers can connect.
+
+use super::backup::Job;
+use super::calendar;
+use super::options::Options;
+use crate::{Operations, Placed, Source};
+
+const OWN_OPTIONS: [&str; 7] = [
+    "synchronous_commit",
+    "full_page_writes",
+    "shared_buffers",
+    "wal_level",
+    "archive_mode",
+    "listen_addresses",
+    "fsync",
+];
+
+pub(super) fn read(source: &Source, operations: &mut Operations) -> Option<&'static str> {
+    let is_named =
+        source.file.file_name().is_some_and(|name| name.to_string_lossy().contains("postgresql.conf"));
+    if !is_named && !OWN_OPTIONS.iter().any(|option| source.text.contains(option)) {
+        return None;
+    }
+    let options = Options::from_source(source);
+    if !is_named && OWN_OPTIONS.iter().all(|option| options.get(option).is_none()) {
+        return None;
+    }
+    let is_off = |text: &str| ["off", "false", "no", "0"].iter().any(|off| text.eq_ignore_ascii_case(off));
+    match options.get("synchronous_commit") {
+        Some(option) => {
+            operations.synchronous_commit =
+                Some(Placed { value: !is_off(option.value), place: option.place.clone() });
+        }
+        None => {
+            _ = operations.synchronous_commit.get_or_insert(Placed { value: true, place: source.place(1) })
+        }
+    }
+    for name in ["fsync", "full_page_writes"] {
+        let off = options.get(name).filter(|option| is_off(option.value));
+        operations.notes.unsafe_options.extend(off.map(|it| Placed { value: name, place: it.place.clone() }));
+    }
+    if let Some((value, option)) =
+        options.get("max_connections").and_then(|it| Some((it.value.parse().ok()?, it)))
+    {
+        operations.notes.max_connections = Some(Placed { value, place: option.place.clone() });
+    }
+    let does_work =
+        |command: &str| !matches!(command, "" | ":" | "true" | "/bin/true" | "/usr/bin/true" | "cd .");
+    let archives = options.text("archive_mode").is_some_and(|mode| !is_off(mode))
+        && options.text("archive_command").into_iter().chain(options.text("archive_library")).any(does_work);
+    // Without a timeout, a quiet database keeps its last segment for any length of time.
+    if let Some(timeout) = options.get("archive_timeout").filter(|_| archives)
+        && let Some(interval) = calendar::duration(timeout.value).filter(|interval| !interval.0.is_zero())
+    {
+        Job::OfStore.record(interval, timeout.place.clone(), operations);
+    }
+    Some("PostgreSQL configuration")
+}

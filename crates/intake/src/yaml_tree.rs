@@ -1,0 +1,281 @@
+//! YAML of any shape, with the place of every key. Charts, manifests and jobs have no fixed type to read them into.
+
+use crate::{Place, Source};
+use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle};
+use std::collections::HashMap;
+
+/// Far more than any manifest has. The limit protects the stack.
+const DEPTH_MAX: usize = 64;
+/// The bytes that aliases and anchors may copy in one file.
+const COPIED_MAX: usize = 16 << 20;
+
+#[derive(Clone)]
+pub(crate) struct Node {
+    /// That of its key, if it has one.
+    pub place: Place,
+    pub value: Value,
+}
+
+#[derive(Clone)]
+pub(crate) enum Value {
+    Null,
+    /// Any scalar. Only a literal block can be edited.
+    Text(Source),
+    List(Vec<Node>),
+    Map(Vec<(String, Node)>),
+}
+
+/// The documents of a text, or the place at which it stops being YAML.
+pub(crate) fn documents(source: &Source) -> Result<Vec<Node>, Place> {
+    let mut builder =
+        Builder { source, lines: source.text.lines().collect(), anchors: HashMap::new(), copied: 0 };
+    let (mut open, mut documents) = (Vec::<Open>::new(), Vec::new());
+    for event in Parser::new_from_str(&source.text) {
+        let (event, span) = event.map_err(|error| source.place(error.marker().line()))?;
+        let (line, place) = (span.start.line(), source.place(span.start.line()));
+        let (value, place, anchor) = match event {
+            Event::SequenceStart(..) | Event::MappingStart(..) if open.len() >= DEPTH_MAX => {
+                return Err(place);
+            }
+            Event::SequenceStart(_, anchor, _) | Event::MappingStart(_, anchor, _) => {
+                let is_map = matches!(event, Event::MappingStart(..));
+                open.push(Open { is_map, anchor, place, children: Vec::new() });
+                continue;
+            }
+            Event::SequenceEnd | Event::MappingEnd => {
+                let Open { is_map, anchor, place, children } = open.pop().ok_or(place)?;
+                (if is_map { mapping(children) } else { Value::List(children) }, place, anchor)
+            }
+            Event::Scalar(text, style, anchor, _) => (builder.scalar(&text, style, line), place, anchor),
+            Event::Alias(anchor) => {
+                let node = builder.anchors.get(&anchor).cloned().ok_or_else(|| place.clone())?;
+                builder.count(&node, open.len())?;
+                (node.value, place, 0)
+            }
+            _ => continue,
+        };
+        let node = Node { place, value };
+        if anchor != 0 {
+            builder.count(&node, 0)?;
+            builder.anchors.insert(anchor, node.clone());
+        }
+        open.last_mut().map_or(&mut documents, |parent| &mut parent.children).push(node);
+    }
+    Ok(documents)
+}
+
+struct Open {
+    is_map: bool,
+    anchor: usize,
+    place: Place,
+    /// In a mapping, keys and values take turns.
+    children: Vec<Node>,
+}
+
+struct Builder<'s> {
+    source: &'s Source,
+    lines: Vec<&'s str>,
+    anchors: HashMap<usize, Node>,
+    copied: usize,
+}
+
+impl Builder<'_> {
+    fn count(&mut self, node: &Node, depth: usize) -> Result<(), Place> {
+        self.copied += size_of::<Node>() + node.as_text().map_or(0, str::len);
+        if self.copied > COPIED_MAX || depth > DEPTH_MAX {
+            return Err(node.place.clone());
+        }
+        node.children().try_for_each(|child| self.count(child, depth + 1))
+    }
+
+    fn scalar(&self, text: &str, style: ScalarStyle, line: usize) -> Value {
+        if style == ScalarStyle::Plain && matches!(text, "" | "~" | "null") {
+            return Value::Null;
+        }
+        let block = if style == ScalarStyle::Literal { self.find_block(text, line) } else { None };
+        let (line, indent) = block.unwrap_or((line, 0));
+        Value::Text(Source {
+            file: self.source.file.clone(),
+            first_line: self.source.place(line).line,
+            indent: self.source.indent + indent,
+            text: text.to_owned(),
+            is_editable: self.source.is_editable && block.is_some(),
+        })
+    }
+
+    /// The first line and the indentation of a block. The parser's mark is after the empty lines at its start.
+    fn find_block(&self, text: &str, mark: usize) -> Option<(usize, usize)> {
+        let (skipped, first) = text.lines().enumerate().find(|(_, line)| !line.is_empty())?;
+        [mark.saturating_sub(skipped), mark, mark + 1].into_iter().find_map(|start| {
+            let lines = self.lines.get(start.checked_sub(1)?..)?;
+            let indent = lines.get(skipped)?.strip_suffix(first)?.len();
+            let is_same = |(line, own): (&&str, &str)| line.get(indent..).unwrap_or_default() == own;
+            lines.iter().zip(text.lines()).all(is_same).then_some((start, indent))
+        })
+    }
+}
+
+fn mapping(children: Vec<Node>) -> Value {
+    let (mut entries, mut own, mut children) = (Vec::new(), Vec::new(), children.into_iter());
+    while let (Some(key), Some(node)) = (children.next(), children.next()) {
+        match key.as_text() {
+            Some("<<") => {
+                let merged = node.items().iter().rev().chain([&node]);
+                entries.extend(merged.flat_map(Node::entries).cloned());
+            }
+            Some(name) => own.push((name.to_owned(), Node { place: key.place.clone(), value: node.value })),
+            None => {}
+        }
+    }
+    entries.append(&mut own);
+    Value::Map(entries)
+}
+
+impl Node {
+    /// Of keys that are repeated, the last counts.
+    pub fn get(&self, key: &str) -> Option<&Self> {
+        self.entries().iter().rev().find(|(name, _)| name == key).map(|(_, node)| node)
+    }
+
+    /// Follows keys that are joined by dots.
+    pub fn at(&self, path: &str) -> Option<&Self> {
+        path.split('.').try_fold(self, Self::get)
+    }
+
+    /// The place of a key, or of its nearest parent.
+    pub fn place_of(&self, path: &str) -> Place {
+        let mut node = self;
+        for key in path.split('.') {
+            let Some(child) = node.get(key) else { break };
+            node = child;
+        }
+        node.place.clone()
+    }
+
+    pub fn as_source(&self) -> Option<&Source> {
+        if let Value::Text(source) = &self.value { Some(source) } else { None }
+    }
+
+    pub fn as_text(&self) -> Option<&str> {
+        self.as_source().map(|source| source.text.as_str())
+    }
+
+    pub fn items(&self) -> &[Self] {
+        if let Value::List(items) = &self.value { items } else { &[] }
+    }
+
+    pub fn entries(&self) -> &[(String, Self)] {
+        if let Value::Map(entries) = &self.value { entries } else { &[] }
+    }
+
+    pub fn children(&self) -> impl Iterator<Item = &Self> {
+        self.items().iter().chain(self.entries().iter().map(|(_, node)| node))
+    }
+
+    /// An empty text counts as none.
+    pub fn text(&self, path: &str) -> Option<&str> {
+        self.at(path)?.as_text().filter(|text| !text.is_empty())
+    }
+
+    pub fn list(&self, path: &str) -> &[Self] {
+        self.at(path).map_or(&[], Self::items)
+    }
+
+    pub fn number<T: std::str::FromStr>(&self, path: &str) -> Option<T> {
+        self.text(path)?.parse().ok()
+    }
+
+    /// Helm and Ansible read YAML 1.1, which has more words for it.
+    pub fn flag(&self, path: &str) -> Option<bool> {
+        match self.text(path)?.to_ascii_lowercase().as_str() {
+            "true" | "yes" | "on" => Some(true),
+            "false" | "no" | "off" => Some(false),
+            _ => None,
+        }
+    }
+
+    pub fn is_on(&self, path: &str) -> bool {
+        self.flag(path) == Some(true)
+    }
+
+    /// Whether a key or a scalar at any depth contains the word.
+    pub fn mentions(&self, word: &str) -> bool {
+        self.as_text().is_some_and(|text| text.contains(word))
+            || self.entries().iter().any(|(key, _)| key.contains(word))
+            || self.children().any(|child| child.mentions(word))
+    }
+
+    /// All scalars at any depth, with spaces between them.
+    pub fn words(&self) -> String {
+        let joined = || self.children().map(Self::words).collect::<Vec<_>>().join(" ");
+        self.as_text().map_or_else(joined, str::to_owned)
+    }
+
+    /// As Helm merges values: mappings key by key, and anything else is replaced.
+    pub fn merge(&mut self, later: Self) {
+        match (&mut self.value, later.value) {
+            (Value::Map(entries), Value::Map(others)) => {
+                let mut positions: HashMap<String, usize> =
+                    entries.iter().enumerate().map(|(index, (key, _))| (key.clone(), index)).collect();
+                for (key, node) in others {
+                    if let Some(index) = positions.get(&key) {
+                        entries[*index].1.merge(node);
+                    } else {
+                        positions.insert(key.clone(), entries.len());
+                        entries.push((key, node));
+                    }
+                }
+            }
+            (_, value) => *self = Self { place: later.place, value },
+        }
+    }
+
+    /// With every scalar as a string.
+    pub fn to_json(&self) -> serde_json::Value {
+        match &self.value {
+            Value::Null => serde_json::Value::Null,
+            Value::Text(source) => source.text.as_str().into(),
+            Value::List(items) => items.iter().map(Self::to_json).collect(),
+            Value::Map(entries) => entries.iter().map(|(key, node)| (key.clone(), node.to_json())).collect(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn parse(text: &str) -> Result<Vec<Node>, Place> {
+        documents(&Source::whole("a.yaml".into(), text))
+    }
+
+    #[test]
+    fn a_block_knows_its_first_line_and_its_indentation() {
+        for (text, expected) in [
+            ("a:\n  b: |\n    x\n      y\n", (3, 4, true)),
+            ("a:\n  b: |- # why\n\n\n     x\n\n     y", (3, 5, true)),
+            ("a:\n  b:\n    |2\n      x\n    y\n", (4, 4, true)),
+            ("a:\n  b: \"x\\ny\"\n", (2, 0, false)),
+            ("c: &c\n  b: |\n    x\na:\n  <<: *c\n", (3, 4, true)),
+        ] {
+            let documents = parse(text).unwrap();
+            let block = documents[0].at("a.b").unwrap().as_source().unwrap();
+            assert_eq!((block.first_line, block.indent, block.is_editable), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn aliases_that_multiply_are_refused() {
+        let levels = (1..30).map(|n| format!("a{n}: &a{n} [*a{0}, *a{0}, *a{0}]\n", n - 1));
+        assert!(parse(&format!("a0: &a0 x\n{}", levels.collect::<String>())).is_err());
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
+        #[test]
+        fn no_text_panics(text in r"(a: |- |\||\n|  |é|&a |\*a|<<: |\[|\]|\{|\}|---){0,24}") {
+            let _ = parse(&text);
+        }
+    }
+}
