@@ -21,6 +21,7 @@ mod rules;
 mod server;
 mod source;
 mod survey;
+mod template;
 mod weakness;
 mod yaml_tree;
 

@@ -47,6 +47,11 @@ pub(crate) fn kind(source: &Source) -> Option<KubernetesFile> {
     documents.iter().any(manifests::is_relevant).then_some(KubernetesFile::Manifests)
 }
 
+/// Whether the manifests have the StatefulSet or the Deployment of servers.
+pub(crate) fn has_server(source: &Source) -> bool {
+    documents(source).is_ok_and(|documents| manifests::has_server(&documents))
+}
+
 /// Later values override earlier ones. Where there are values, manifests add only jobs and alert rules.
 pub(crate) fn read(sources: &[Source]) -> Result<Chart> {
     let (mut release, mut objects) = (None::<Release>, Vec::new());

@@ -3,6 +3,7 @@
 use super::node::Node;
 use serde_json::Value;
 use vaultquake_configcheck::options::all_types;
+use vaultquake_model::input::Hcl;
 use vaultquake_model::{ConfigOption, ConfigValue};
 
 /// A text that `run --config` reads to the same options and the same seal.
@@ -45,9 +46,7 @@ fn block(lines: &mut Vec<String>, indent: &str, name: &str, labels: &[String], o
     // A listener that orders its certificate gets one of the run instead, if it still says so.
     let has = |wanted: &str| options.iter().any(|option| option.is(wanted));
     let is_plain = |it: &ConfigOption| match &it.value {
-        ConfigValue::Plain(value) if it.is("tls_disable") => {
-            vaultquake_model::input::Hcl::Scalar(value.clone()).flag() == Some(true)
-        }
+        ConfigValue::Plain(value) if it.is("tls_disable") => Hcl::Scalar(value.clone()).flag() == Some(true),
         _ => false,
     };
     if name == "listener" && !(has("tls_cert_file") && has("tls_key_file")) && !options.iter().any(is_plain) {

@@ -1,9 +1,9 @@
 //! Tells a server's configuration, or a part of one, from the other files that are written in HCL or JSON.
 
-use crate::Source;
+use crate::{Placed, Source};
 use std::collections::BTreeSet;
 use vaultquake_configcheck::options::{Section, all_types, table};
-use vaultquake_model::input::{Form, Hcl};
+use vaultquake_model::input::{Attribute, Form, Hcl};
 
 /// Keys of Agents, policies, Terraform, Consul, Nomad and Boundary.
 const FOREIGN_KEYS: &str = "auto_auth api_proxy cache template vault path resource variable terraform module provider \
@@ -20,13 +20,16 @@ pub struct ServerText {
     pub is_uncertain: bool,
     /// The names of the files that the template includes.
     pub includes: Vec<String>,
+    /// The length of the list over which the template repeats `retry_join`.
+    pub peers: Option<Placed<u8>>,
     pub assumptions: Vec<String>,
 }
 
 impl ServerText {
     pub fn plain(source: Source) -> Self {
-        let (has_byte_order_mark, guessed_lines, is_uncertain, includes, assumptions) = Default::default();
-        Self { source, has_byte_order_mark, guessed_lines, is_uncertain, includes, assumptions }
+        let (has_byte_order_mark, guessed_lines, is_uncertain, includes, peers, assumptions) =
+            Default::default();
+        Self { source, has_byte_order_mark, guessed_lines, is_uncertain, includes, peers, assumptions }
     }
 }
 
@@ -60,7 +63,7 @@ pub fn shape(text: &str) -> Option<Shape> {
     let is_foreign = entries.iter().any(|it| FOREIGN_KEYS.split_whitespace().any(|key| key == it.key));
     let is_known = |name: String| table().any(|known| known.section == Section::Top && known.name == name);
     // In JSON, a key such as `storage` or `ui` may belong to any program.
-    let is_plain = |it: &&vaultquake_model::input::Attribute| !matches!(&*it.name(), "storage" | "listener");
+    let is_plain = |it: &&Attribute| !matches!(&*it.name(), "storage" | "listener");
     let has_only_known = !entries.is_empty() && entries.iter().all(|it| is_known(it.name()) && is_plain(it));
     let has_stanza = shape.has_storage || shape.has_listener || shape.has_seal;
     (shape.has_storage && shape.has_listener || !is_foreign && (has_stanza || has_only_known))

@@ -41,6 +41,8 @@ pub fn weaknesses(nodes: &[Node], known: &Known, assumptions: &mut Vec<String>) 
 fn of_check(node: &Node, known: &Known) -> Vec<Weakness> {
     let product = known.product.unwrap_or(Product::Vault);
     let release = known.version.and_then(|version| Release::new(product, version));
+    let assumed = release.unwrap_or(Release::newest(product));
+    let named = release.map_or("the server".to_owned(), |release| release.to_string());
     // A file may hold several texts, so each is named by its number. `in_words` turns that into a place.
     let texts = (0..).zip(&node.texts).map(|(index, it): (usize, _)| ConfigText {
         path: PathBuf::from(format!("\0{index}")),
@@ -52,8 +54,7 @@ fn of_check(node: &Node, known: &Known) -> Vec<Weakness> {
         has_no_other_variables: false,
         has_other_files: node.is_uncertain(),
     };
-    let checked =
-        check_texts_in(&Vec::from_iter(texts), &release.unwrap_or(Release::newest(product)), surroundings);
+    let checked = check_texts_in(&Vec::from_iter(texts), &assumed, surroundings);
     let weakness = |finding: Finding| {
         let (path, line) = finding.place.as_ref()?;
         let text = node.texts.get(path.to_str()?.strip_prefix('\0')?.parse::<usize>().ok()?)?;
@@ -73,7 +74,7 @@ fn of_check(node: &Node, known: &Known) -> Vec<Weakness> {
         (is_certain && counts && !text.guessed_lines.contains(line)).then(|| Weakness {
             code: finding.code.name(),
             harm: harm(&finding, node, known),
-            what: sentence(&in_words(node, &finding.what)),
+            what: sentence(&in_words(node, &finding.what).replace(&assumed.to_string(), &named)),
             places: vec![text.source.place(*line)],
             advice,
             shown_by: match finding.code {

@@ -1,0 +1,38 @@
+//! The number of nodes, as far as the servers' own files show it.
+
+use super::node::Node;
+use crate::Placed;
+
+/// One file, or one `retry_join`, shows nothing: every node may have it.
+pub fn count_of_files(nodes: &[Node]) -> Option<Placed<u8>> {
+    let of_files = Placed { value: saturated(nodes.len()), place: nodes.first()?.storage.place.clone() };
+    let of_loops = nodes.iter().flat_map(|node| &node.texts).filter_map(|text| text.peers.clone());
+    let counts = nodes.iter().filter_map(count_of_joins).chain(of_loops).chain([of_files]);
+    counts.filter(|count| count.value > 1).min_by_key(|count| std::cmp::Reverse(count.value))
+}
+
+fn count_of_joins(node: &Node) -> Option<Placed<u8>> {
+    let joins = node.joins().filter(|joins| joins.addresses.len() > 1)?;
+    let listed = joins.addresses.len();
+    let without_digits = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
+    let own = node.option("api_addr").map(|url| without_digits(url.rsplit("//").next().unwrap_or_default()));
+    let is_like_the_others = |own: &String| joins.addresses.iter().any(|it| without_digits(it) == *own);
+    // A file with a template in the place of its address serves every node, so it lists them all.
+    let is_shared = own.is_none() && node.storage_option("node_id").is_none();
+    let is_listed = is_shared || joins.addresses.iter().any(|address| node.is_at(address));
+    // An address of another form may be a second name of a listed node. Then an odd number is more likely.
+    let adds_itself =
+        !is_listed && (own.as_ref().is_some_and(is_like_the_others) || listed.is_multiple_of(2));
+    Some(Placed { value: saturated(listed + usize::from(adds_itself)), place: joins.place })
+}
+
+/// Three if the servers elect a leader, otherwise one.
+pub fn count_by_default(node: &Node) -> u8 {
+    let always_elects = matches!(&*node.storage.value, "raft" | "consul" | "zookeeper");
+    let is_enabled = node.storage_option("ha_enabled").is_some_and(|it| it.value == "true");
+    if always_elects || is_enabled || !node.stanzas("ha_storage").is_empty() { 3 } else { 1 }
+}
+
+fn saturated(count: usize) -> u8 {
+    u8::try_from(count).unwrap_or(u8::MAX)
+}

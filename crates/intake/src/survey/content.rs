@@ -1,0 +1,93 @@
+//! Reads a file as far as it takes to tell snapshots, audit logs, keys and texts apart.
+
+use crate::{Edit, Source};
+use flate2::read::GzDecoder;
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use vaultquake_model::input::{decode, read_bytes, read_unseal_or_recovery_keys};
+
+/// Of a file beyond the 1 MiB that `read_bytes` allows, only so much is read.
+const HEAD_BYTES: u64 = 64 * 1024;
+/// Documents and programs quote configurations, but deploy none.
+const QUOTING: &str =
+    "md markdown mdx rst adoc html htm go rs java js ts tsx jsx c h cs css svg ipynb lock sum patch diff";
+const GZIP: &[u8] = &[0x1f, 0x8b];
+const ZSTD: &[u8] = &[0x28, 0xb5, 0x2f, 0xfd];
+
+pub enum Content {
+    Snapshot,
+    AuditLog,
+    Keys,
+    Text {
+        source: Source,
+        has_byte_order_mark: bool,
+    },
+    /// With the cause and a way out.
+    Unreadable(String),
+    Other,
+}
+
+pub fn read(path: &Path, edits: &[Edit]) -> Content {
+    if has_ending(path, QUOTING) {
+        return Content::Other;
+    }
+    let mut head = Vec::new();
+    if let Err(error) = File::open(path).and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut head)) {
+        return Content::Unreadable(format!("it cannot be read: {error}; let this user read it"));
+    }
+    if is_snapshot(path, &head) {
+        return Content::Snapshot;
+    }
+    if is_audit_log(path, &head) {
+        return Content::AuditLog;
+    }
+    let Ok(bytes) = read_bytes(path) else { return Content::Other };
+    // Servers do not mind a comment in another encoding.
+    let text = decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+    if text.contains(['\0', '\u{1}']) {
+        return Content::Other;
+    }
+    if has_keys(path, &text) {
+        return Content::Keys;
+    }
+    let marks: [&[u8]; 3] = [&[0xef, 0xbb, 0xbf], &[0xff, 0xfe], &[0xfe, 0xff]];
+    Content::Text {
+        source: Source::whole(path.to_owned(), &crate::fix::apply(path, &text, edits)),
+        has_byte_order_mark: marks.iter().any(|mark| bytes.starts_with(mark)),
+    }
+}
+
+pub fn has_ending(path: &Path, endings: &str) -> bool {
+    path.extension().is_some_and(|own| endings.split(' ').any(|ending| own.eq_ignore_ascii_case(ending)))
+}
+
+/// A backup that failed is taken too, so that a restore drill reports it and does not pass with an older one.
+fn is_snapshot(path: &Path, head: &[u8]) -> bool {
+    let mut first_name = [0; 10];
+    let is_packed = head.starts_with(GZIP) && GzDecoder::new(head).read_exact(&mut first_name).is_ok();
+    let has_failed = head.is_empty() || head.starts_with(GZIP) || head.starts_with(b"{\"errors\"");
+    is_packed && matches!(&first_name, b"meta.json\0" | b"state.bin\0")
+        || has_failed && has_ending(path, "snap snapshot")
+}
+
+fn is_audit_log(path: &Path, head: &[u8]) -> bool {
+    // Without its zeros, UTF-16 is like ASCII.
+    let text = String::from_utf8_lossy(head).replace('\0', "");
+    let may_be = ["request", "operation", "time", "{"].iter().all(|word| text.contains(word));
+    (may_be || head.starts_with(GZIP) || head.starts_with(ZSTD))
+        && vaultquake_auditlog::check(&[PathBuf::from(path)]).is_ok()
+}
+
+/// Any 32 bytes in base64 could be a key, so the text or the name must say that they are one.
+fn has_keys(path: &Path, text: &str) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    let text = text.to_lowercase().replace('_', " ");
+    let is_labelled = ["unseal key", "recovery key", "keys base64"].iter().any(|label| text.contains(label));
+    let is_named = name.contains("unseal") || name.contains("recovery");
+    // A share of Shamir's scheme has 33 bytes, which few other keys have.
+    let are_shares = |keys: &[String]| keys.iter().all(|key| key.len() == 44 && !key.ends_with('='));
+    (is_labelled || is_named || name.contains("keys"))
+        && !text.starts_with("#!")
+        && read_unseal_or_recovery_keys(path).is_ok_and(|keys| is_labelled || is_named || are_shares(&keys))
+}

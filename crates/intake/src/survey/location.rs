@@ -1,0 +1,99 @@
+//! What the path of a file says: how near it is to another, and which environment it is of.
+
+use std::path::{Component, Path, PathBuf};
+
+/// The usual name of each environment comes first.
+const ENVIRONMENTS: [&str; 10] = [
+    "prod production prd",
+    "staging stage stg",
+    "dev development",
+    "test testing",
+    "preprod nonprod",
+    "qa",
+    "uat",
+    "dr",
+    "sandbox",
+    "local",
+];
+pub const PRODUCTION: &str = "prod";
+
+/// A path below the folder that holds all files, so that the names of the folders above say nothing.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Location {
+    pub folders: Vec<String>,
+    pub name: String,
+}
+
+pub struct Root(PathBuf);
+
+impl Root {
+    pub fn of(files: &[PathBuf]) -> Self {
+        let mut folders =
+            files.iter().map(|file| normalised(file).parent().unwrap_or(Path::new("")).to_owned());
+        let first = folders.next().unwrap_or_default();
+        Self(folders.fold(first, |root, folder| {
+            root.iter().zip(&folder).take_while(|(a, b)| a == b).map(|it| it.0).collect()
+        }))
+    }
+
+    pub fn name(&self) -> String {
+        self.0.file_name().unwrap_or_default().to_string_lossy().into_owned()
+    }
+
+    pub fn locate(&self, path: &Path) -> Location {
+        let path = normalised(path);
+        let parts = path.strip_prefix(&self.0).unwrap_or(&path).iter();
+        let mut folders: Vec<_> = parts.map(|part| part.to_string_lossy().into_owned()).collect();
+        Location { name: folders.pop().unwrap_or_default(), folders }
+    }
+}
+
+impl Location {
+    /// The number of folders that both are in.
+    pub fn nearness(&self, other: &Self) -> usize {
+        self.folders.iter().zip(&other.folders).take_while(|(a, b)| a == b).count()
+    }
+
+    pub fn parts(&self) -> impl DoubleEndedIterator<Item = &str> {
+        self.folders.iter().chain([&self.name]).map(String::as_str)
+    }
+
+    /// The name of the folder or the file that names an environment, such as `prod-eu`.
+    pub fn environment_part(&self) -> Option<&str> {
+        // `usr/local` is no environment.
+        let is_system = |part: &str| part == "local" && self.folders.iter().any(|it| it == "usr");
+        self.parts().rfind(|part| environment_in(part).is_some() && !is_system(part))
+    }
+
+    pub fn environment(&self) -> Option<&'static str> {
+        environment_in(self.environment_part()?)
+    }
+}
+
+pub fn environment_in(name: &str) -> Option<&'static str> {
+    let name = name.to_lowercase().replace("pre-prod", "preprod").replace("non-prod", "nonprod");
+    words(&name).into_iter().find_map(|word| {
+        let word = word.trim_end_matches(|c: char| c.is_ascii_digit());
+        ENVIRONMENTS.iter().find(|names| names.split(' ').any(|it| it == word))?.split(' ').next()
+    })
+}
+
+pub fn words(name: &str) -> Vec<String> {
+    name.split(|c: char| !c.is_alphanumeric())
+        .filter(|word| !word.is_empty())
+        .map(str::to_lowercase)
+        .collect()
+}
+
+/// An absolute path without `..`. Links are not followed, because a file belongs where the user has put its link.
+pub fn normalised(path: &Path) -> PathBuf {
+    let mut result = PathBuf::new();
+    for part in std::path::absolute(path).unwrap_or_else(|_| path.to_owned()).components() {
+        if part == Component::ParentDir {
+            result.pop();
+        } else {
+            result.push(part);
+        }
+    }
+    result
+}

@@ -1,0 +1,232 @@
+//! Folders as teams have them.
+
+use super::*;
+use crate::AuditDevice;
+use flate2::{Compression, write::GzEncoder};
+use std::io::Write;
+use tempfile::TempDir;
+use vaultquake_model::Product;
+
+const LISTENER: &str = "listener \"tcp\" {\n  address = \"0.0.0.0:8200\"\n  tls_disable = true\n}\n";
+
+fn node(own: u8, joins: &[u8]) -> String {
+    let join = |it: &u8| format!("  retry_join {{ leader_api_addr = \"http://vault-{it}:8200\" }}\n");
+    let joins: String = joins.iter().map(join).collect();
+    format!(
+        "storage \"raft\" {{\n  path = \"/data\"\n  node_id = \"n{own}\"\n{joins}}}\n{LISTENER}\
+         api_addr = \"http://vault-{own}:8200\"\ncluster_addr = \"http://vault-{own}:8201\"\ndisable_mlock = true\n"
+    )
+}
+
+fn sound() -> String {
+    node(1, &[1, 2, 3])
+}
+
+fn folder<T: AsRef<[u8]>>(files: &[(&str, T)]) -> TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    for (path, content) in files {
+        let path = folder.path().join(path);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, content).unwrap();
+    }
+    folder
+}
+
+fn all(files: &[(&str, &str)]) -> Vec<Deployment> {
+    survey(&[folder(files).path().into()], &[]).unwrap().deployments
+}
+
+fn one(files: &[(&str, &str)]) -> Deployment {
+    let mut deployments = all(files);
+    assert_eq!(deployments.len(), 1);
+    deployments.remove(0)
+}
+
+fn error(files: &[(&str, &str)]) -> String {
+    survey(&[folder(files).path().into()], &[]).err().unwrap().to_string()
+}
+
+fn codes(deployment: &Deployment) -> Vec<&'static str> {
+    deployment.weaknesses.iter().map(|weakness| weakness.code).collect()
+}
+
+fn names(deployments: &[Deployment]) -> Vec<&str> {
+    deployments.iter().map(|deployment| deployment.name.as_str()).collect()
+}
+
+#[test]
+fn a_lone_configuration_is_enough_however_it_is_saved() {
+    let text = sound();
+    let utf16 = [0xfeff].into_iter().chain(text.encode_utf16()).flat_map(u16::to_le_bytes).collect();
+    for (bytes, expected) in [
+        (text.clone().into_bytes(), &[][..]),
+        (text.replace('\n', "\r\n").replace("  ", "\t").trim_end().into(), &[]),
+        ([b"# caf\xe9\n", text.as_bytes()].concat(), &[]),
+        (format!("\u{feff}{text}").into_bytes(), &["byte-order-mark"]),
+        (utf16, &["byte-order-mark"]),
+    ] {
+        let found = survey(&[folder(&[("any name", bytes)]).path().into()], &[]).unwrap();
+        assert_eq!(codes(&found.deployments[0]), expected);
+        assert_eq!(found.deployments[0].server.for_drills, one(&[("vault.hcl", &text)]).server.for_drills);
+    }
+}
+
+#[test]
+fn errors_say_what_was_found_and_where() {
+    let message = error(&[("policy.hcl", "path \"a\" {}"), ("vaultquake.yaml", "slo: 99.9")]);
+    assert!(message.starts_with("there are 2 files with promises, but no server configuration"), "{message}");
+    assert!(error(&[("vault.hcl", &(sound() + "ui = yes\n"))]).contains("vault.hcl:15: "));
+    assert!(error(&[("vault.hcl", &sound()), ("p.yaml", "slo: 101")]).contains("p.yaml:1: "));
+}
+
+#[test]
+fn nodes_are_grouped_and_counted() {
+    let [a, b, c] = [1, 2, 3].map(|own| node(own, &[1, 2, 3]));
+    for paths in [["vault-1.hcl", "vault-2.hcl", "vault-3.hcl"], ["ann/v.hcl", "bob/v.hcl", "cid/v.hcl"]] {
+        let deployment = one(&[(paths[0], &a), (paths[1], &b), (paths[2], &c)]);
+        assert_eq!((deployment.server.configurations.len(), deployment.server.nodes), (3, 3));
+        assert!(codes(&deployment).is_empty());
+    }
+    for (text, nodes, expected) in [
+        (node(1, &[2, 3]), 3, &[][..]),
+        (node(1, &[2, 3, 4]), 4, &["even-voters"]),
+        (node(1, &[1, 2]), 2, &["too-few-replicas"]),
+        (node(1, &[2]), 3, &["single-retry-join"]),
+        (node(1, &[]), 3, &["no-retry-join"]),
+        (format!("storage \"file\" {{ path = \"/a\" }}\n{LISTENER}"), 1, &["no-high-availability"]),
+    ] {
+        let deployment = one(&[("vault.hcl", &text)]);
+        assert_eq!((deployment.server.nodes, &codes(&deployment)[..]), (nodes, expected), "{text}");
+    }
+}
+
+#[test]
+fn differences_between_nodes_are_found() {
+    let second = node(2, &[1, 2, 3]);
+    for (text, code) in [
+        (second.replace("n2", "n1"), "same-identity"),
+        (second.clone() + "seal \"awskms\" {}\n", "seals-differ"),
+        (second.replace("  path", "  performance_multiplier = 1\n  path"), "nodes-differ"),
+    ] {
+        assert_eq!(codes(&one(&[("vault-1.hcl", &sound()), ("vault-2.hcl", &text)])), [code]);
+    }
+}
+
+#[test]
+fn environments_and_examples_are_never_mixed() {
+    let found = all(&[
+        ("production/vault.hcl", &sound()),
+        ("staging/vault.hcl", &sound()),
+        ("vaultquake.yaml", "slo: 99\nrto: 1h"),
+        ("production/p.yaml", "slo: 99.9"),
+        ("promises/staging.yaml", "kind: deployment\nnodes: 5"),
+    ]);
+    assert_eq!(names(&found), ["prod", "staging"]);
+    let summary = |it: &Deployment| (it.promises.slo_percent, it.promises.rto.is_some(), it.server.nodes);
+    assert_eq!([summary(&found[0]), summary(&found[1])], [(Some(99.9), true, 3), (Some(99.0), true, 5)]);
+    assert_eq!(
+        names(&all(&[("tls/config/v.hcl", &sound()), ("plain/config/v.hcl", &sound())])),
+        ["plain", "tls"]
+    );
+
+    let broken = sound() + "}";
+    let left = one(&[("a/vault.hcl", &sound()), ("b/vault.hcl", &broken), ("b/p.yaml", "slo: 99")]);
+    assert!(left.promises.slo_percent.is_none() && left.unread[0].why.contains("b/vault.hcl:15"));
+}
+
+#[test]
+fn a_configuration_may_be_split() {
+    let deployment = one(&[
+        ("vault.d/listener.hcl", LISTENER),
+        ("vault.d/seal.json", r#"{"seal":{"awskms":{}}}"#),
+        ("vault.d/storage.hcl", &sound().replace(LISTENER, "")),
+        ("vault.d/policy.hcl", "path \"sys/seal\" {}"),
+    ]);
+    assert_eq!(deployment.server.configurations[0].len(), 3);
+    assert_eq!(deployment.server.config.seal.as_deref(), Some("awskms"));
+}
+
+#[test]
+fn a_template_is_a_deployment_for_each_environment() {
+    let template = sound().replace("  path", "  performance_multiplier = {{ multiplier }}\n  path");
+    let found = all(&[
+        ("roles/vault/templates/vault.hcl.j2", &template),
+        ("roles/vault/defaults/main.yml", "multiplier: 1\nvault_version: 1.21.4"),
+        ("inventories/prod/group_vars/all.yml", "multiplier: 9"),
+        ("inventories/dev/group_vars/all.yml", "vault_version: 2.0.1"),
+    ]);
+    assert_eq!(names(&found), ["dev", "prod"]);
+    assert_eq!([codes(&found[0]), codes(&found[1])], [vec![], vec!["slow-failover"]]);
+    assert_eq!(found.iter().flat_map(|it| &it.server.version).collect::<Vec<_>>(), ["2.0.1", "1.21.4"]);
+}
+
+#[test]
+fn embedded_configurations_keep_their_lines() {
+    let indented = |by: usize| sound().lines().map(|line| format!("{:by$}{line}\n", "")).collect::<String>();
+    let script = format!("#!/bin/sh\ncat > /etc/vault.hcl <<'EOF'\n{}EOF\n", sound());
+    let cloud_init = format!("#cloud-config\nwrite_files:\n  - content: |\n{}    path: /a\n", indented(6));
+    let compose = format!(
+        "services:\n  vault:\n    image: openbao/openbao:2.6.2\n    environment:\n      BAO_LOCAL_CONFIG: |\n{}",
+        indented(8)
+    );
+    for (name, text, line) in
+        [("a.sh", &script, 3), ("user-data", &cloud_init, 4), ("compose.yaml", &compose, 6)]
+    {
+        assert_eq!(one(&[(name, text)]).server.storage_place.line, line, "{name}");
+    }
+    let deployment = one(&[("compose.yaml", &compose)]);
+    assert_eq!(
+        (deployment.server.product, deployment.server.version),
+        (Some(Product::OpenBao), Some("2.6.2".into()))
+    );
+    assert_eq!(deployment.operations.restarts_server.map(|it| it.value), Some(false));
+    assert_eq!(deployment.operations.audit_devices, Some(Vec::new()));
+}
+
+#[test]
+fn stanzas_and_variables_add_audit_devices_and_a_seal() {
+    let text = sound() + "audit \"file\" \"a\" { options { file_path = \"/log/a\" } }\n";
+    let deployment = one(&[("server.hcl", &text), ("server.env", "BAO_SEAL_TYPE=transit\n")]);
+    assert_eq!(deployment.operations.audit_devices.unwrap()[0].value, AuditDevice::File("/log".into()));
+    assert_eq!(deployment.server.config.seal.as_deref(), Some("transit"));
+}
+
+#[test]
+fn snapshots_logs_and_keys_are_told_from_their_likes() {
+    let packed = |start: &[u8]| {
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+        encoder.write_all(&[start, &[0; 512]].concat()).unwrap();
+        encoder.finish().unwrap()
+    };
+    let key = "4jYbl2CBIv6SpkKj6Hos9iD32k5RfGkLzlosrrq/JgOm";
+    let entry = r#"{"time":"2026-01-01T00:00:00Z","type":"request","request":{"id":"1","operation":"read","path":"a"}}"#;
+    let folder = folder(&[
+        ("vault.hcl", sound().into_bytes()),
+        ("backup", packed(b"meta.json")),
+        ("other.tgz", packed(b"readme")),
+        ("init.txt", format!("Unseal Key 1: {key}\n").into()),
+        ("random.txt", key.into()),
+        ("a.log", format!("{entry}\n").into()),
+        ("drills/blueprint.yaml", "kind: blueprint".into()),
+        ("drills/files/vault.hcl", sound().into()),
+    ]);
+    std::os::unix::fs::symlink(folder.path(), folder.path().join("loop")).unwrap();
+    let Survey { deployments, ignored } = survey(&[folder.path().into()], &[]).unwrap();
+    let paths = |names: &[&str]| names.iter().map(|name| folder.path().join(name)).collect::<Vec<_>>();
+    assert_eq!((deployments.len(), ignored), (1, paths(&["other.tgz", "random.txt"])));
+    assert_eq!(
+        (&deployments[0].snapshots, &deployments[0].audit_logs),
+        (&paths(&["backup"]), &paths(&["a.log"]))
+    );
+    assert_eq!(deployments[0].keys, paths(&["init.txt"]).pop());
+}
+
+#[test]
+fn edits_change_what_is_read_and_not_the_file() {
+    let folder = folder(&[("vault.hcl", sound())]);
+    let file = folder.path().join("vault.hcl");
+    let edit =
+        Edit { file: file.clone(), line: 2, removed: 0, inserted: vec!["performance_multiplier = 9".into()] };
+    assert_eq!(codes(&survey(&[folder.path().into()], &[edit]).unwrap().deployments[0]), ["slow-failover"]);
+    assert_eq!(std::fs::read_to_string(file).unwrap(), sound());
+}

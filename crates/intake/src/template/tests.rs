@@ -1,0 +1,91 @@
+//! Templates of each language, with and without variables.
+
+use super::*;
+use crate::Source;
+use crate::server::ServerText;
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+fn rendered(template: &str, variables: &Value) -> ServerText {
+    let result = render(&Source::whole("t".into(), template), variables.as_object().unwrap());
+    assert_eq!(result.source.text.matches('\n').count(), template.matches('\n').count(), "{template}");
+    result
+}
+
+#[test]
+fn variables_and_conditions_are_resolved() {
+    let variables = json!({
+        "backend": "raft", "off": "{{ lookup('env', 'X') | default(false, true) }}", "app": { "port": 8200 },
+        "is_raft": "{{ backend == 'raft' }}", "none": [],
+    });
+    for (template, text) in [
+        ("a = \"{{ backend }}:{{ app['port'] }}\"", "a = \"raft:8200\""),
+        ("a = {{ is_raft | bool | lower }}", "a = true"),
+        ("{% if off %}\na\n{% elif backend in ['raft'] %}b{% else %}c{% endif %}", "\n\nb"),
+        ("{% if x is defined and x %}a{% endif %}{# c\n #}", "\n"),
+        ("{% for n in none %}a{% else %}b{% endfor %}", "b"),
+        ("%{ if backend != \"raft\" ~}a%{ else }${app.port}%{ endif ~}", "8200"),
+        ("<% unless @off -%><%= @backend %><% end %>", "raft"),
+        ("{{ if eq .backend \"raft\" }}{{ .x | default \"y\" }}{{ end }}", "y"),
+        ("a = ${PORT:-1}", "a = 1"),
+        ("a = \"{{ GetPrivateIP }}\" b = \"pa$word\"", "a = \"{{ GetPrivateIP }}\" b = \"pa$word\""),
+    ] {
+        let result = rendered(template, &variables);
+        assert_eq!(result.source.text, text);
+        assert!(!result.is_uncertain && result.guessed_lines.is_empty(), "{template}");
+    }
+}
+
+#[test]
+fn what_no_file_decides_is_consistent_and_recorded() {
+    for (template, text) in [
+        ("{% if b == 'x' %}1{% endif %}{% if b == 'y' %}2{% endif %}", "1"),
+        ("{% if tls %}1{% endif %}{% if not tls %}2{% endif %}", "1"),
+        ("storage \"{{ b }}\" {", "storage \"raft\" {"),
+        ("tls_disable = {{ t }}", "tls_disable = \"true\""),
+        ("api_addr = \"https://$ip:8200\"", "api_addr = \"https://${unknown}:8200\""),
+        ("cache_size = ${n}0", "cache_size = \"${unknown}\""),
+        ("{{ more }}", ""),
+    ] {
+        let result = rendered(template, &json!({}));
+        assert_eq!(result.source.text, text);
+        assert!(!result.assumptions.is_empty(), "{template}");
+    }
+}
+
+#[test]
+fn variables_that_refer_to_themselves_end() {
+    let result = rendered("a = {{ a }}", &json!({ "a": "{{ a }}{{ a }}" }));
+    assert_eq!(result.source.text, "a = \"${unknown}\"");
+}
+
+#[test]
+fn files_of_variables_are_read() {
+    for (path, text) in [
+        ("r/defaults/main.yml", "n: 5"),
+        ("variables.tf", "variable \"n\" {\n  type = number\n  default = 5 # five\n}"),
+        ("variables.tf", "variable \"n\" { default = 5 }"),
+        ("prod.tfvars", "n = 5"),
+        ("site.yml", "- hosts: all\n  vars:\n    n: 5"),
+        ("hosts", "[vault]\na\n[vault:vars]\nn=5"),
+    ] {
+        assert_eq!(
+            VariableFile::read(&Source::whole(path.into(), text)).unwrap().variables["n"],
+            5,
+            "{path}"
+        );
+    }
+    assert!(VariableFile::read(&Source::whole("other.yml".into(), "n: 5")).is_none());
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(1), ..Default::default() })]
+
+    #[test]
+    fn no_template_panics_or_moves_a_line(pieces in prop::collection::vec(prop::sample::select(vec![
+        "{{", "}}", "{%", "%}", "${", "}", "<%", "%>", " if ", " else ", " end ", " for a in ", "a", "\"", "'", "(", ")",
+        "[", "]", "|", ".", "=", "==", "é", "\n", "$", " not ", "#", "?", ":",
+    ]), 0..40)) {
+        rendered(&pieces.concat(), &json!({ "a": ["{{ a }}", "é"] }));
+    }
+}
