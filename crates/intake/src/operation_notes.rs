@@ -6,8 +6,8 @@ use vaultquake_model::Span;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct OperationNotes {
-    /// Whether the only audit device is inferred from a volume. Any that a file enables replaces it.
-    pub(crate) is_audit_assumed: bool,
+    /// The volume from which the only audit device is inferred. Any device that a file enables replaces it.
+    pub(crate) assumed_audit: Option<Place>,
     /// Whether the backup's job names the store. Such a job counts before one that is only called a backup.
     pub(crate) backup_names_store: bool,
     /// A schedule that is suspended or commented out.

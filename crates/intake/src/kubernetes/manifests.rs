@@ -29,6 +29,17 @@ pub(super) fn has_server(objects: &[Node]) -> bool {
     objects.iter().any(|object| server_container(object).is_some())
 }
 
+/// A route of the team's own to the service that the charts make for the leader.
+pub(super) fn route_to_leader(objects: &[Node]) -> Option<Place> {
+    let leads_there = |spec: &&Node| spec.mentions("vault-active") || spec.mentions("bao-active");
+    let routes = objects.iter().filter(|object| is_route(object));
+    routes.filter_map(|route| route.get("spec")).find(leads_there).map(|spec| spec.place.clone())
+}
+
+fn is_route(object: &Node) -> bool {
+    object.text("kind").is_some_and(|kind| ROUTES.contains(&kind))
+}
+
 fn is_injector(object: &Node) -> bool {
     object.text("kind") == Some("Deployment") && object.mentions("AGENT_INJECT_VAULT_ADDR")
 }
@@ -266,7 +277,7 @@ impl<'o> Workload<'o> {
         };
         self.services().filter(selects_leader).find_map(|service| {
             let name = service.text("metadata.name")?;
-            let is_route = |object: &Node| object.text("kind").is_some_and(|kind| ROUTES.contains(&kind));
+
             let uses_it = |object: &&Node| {
                 (is_route(object) || is_injector(object))
                     && object.get("spec").is_some_and(|it| it.mentions(name))

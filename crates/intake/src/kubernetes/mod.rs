@@ -52,7 +52,7 @@ pub(crate) fn has_server(source: &Source) -> bool {
     documents(source).is_ok_and(|documents| manifests::has_server(&documents))
 }
 
-/// Later values override earlier ones. Where there are values, manifests add only jobs and alert rules.
+/// Later values override earlier ones. Where there are values, manifests add only routes, jobs and alert rules.
 pub(crate) fn read(sources: &[Source]) -> Result<Chart> {
     let (mut release, mut objects) = (None::<Release>, Vec::new());
     let (mut rules, mut assumptions) = (Vec::new(), Vec::new());
@@ -72,7 +72,11 @@ pub(crate) fn read(sources: &[Source]) -> Result<Chart> {
         Some(release) => {
             rules.extend(values::alert_rules(&release.values));
             operations::read_chart_values(&release.values, &mut operations);
-            values::facts(release)
+            let facts = values::facts(release);
+            Facts {
+                active_service: facts.active_service.or_else(|| manifests::route_to_leader(&objects)),
+                ..facts
+            }
         }
         None => manifests::facts(&objects)?,
     };
@@ -103,9 +107,9 @@ fn chart(
         assumptions.push(
             "An audit device writes to the audit volume, unless another file names the devices.".into(),
         );
+        operations.notes.assumed_audit = Some(volume.place.clone());
         operations.audit_devices =
             Some(vec![Placed { value: AuditDevice::File(volume.value), place: volume.place }]);
-        operations.notes.is_audit_assumed = true;
     }
     if facts.has_hidden_config {
         assumptions

@@ -133,6 +133,9 @@ fn later_values_bring_weaknesses() {
     assert_eq!(codes(&[VALUES, "injector: { replicas: 2, webhook: { failurePolicy: Fail } }"]), "");
     let unregistered = VALUES.replace("service_registration", "#");
     assert_eq!(codes(&[&unregistered]), "no-registration");
+    let own_route =
+        ["server: { ingress: { enabled: false } }", "kind: HTTPRoute\nspec: { to: vault-active }"];
+    assert_eq!(codes(&[&unregistered, own_route[0], own_route[1]]), "no-registration");
     assert_eq!(codes(&[&unregistered, "server: { ingress: { activeService: false } }"]), "");
     assert_eq!(codes(&[&unregistered, "server: { extraArgs: -config=/secret/more.hcl }"]), "");
 }

@@ -21,7 +21,7 @@ pub(super) fn add_audit_device(
         _ => return None,
     };
     let devices = operations.audit_devices.get_or_insert_default();
-    if std::mem::take(&mut operations.notes.is_audit_assumed) {
+    if operations.notes.assumed_audit.take().is_some() {
         devices.clear();
     }
     // A file can be read twice: as a part of a chart, and by itself.

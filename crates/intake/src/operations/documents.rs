@@ -27,6 +27,9 @@ pub(crate) fn read_chart_values(values: &Node, operations: &mut Operations) {
 }
 
 fn walk(key: &str, node: &Node, operations: &mut Operations) -> Option<&'static str> {
+    if key == "postStart" && node.words().contains("unseal") {
+        operations.unseals_by_script = Some(node.place.clone());
+    }
     if let Some(text) = node.as_source() {
         let scheduled = crontab::read(text, operations);
         let is_prose = matches!(key, "name" | "description" | "summary" | "msg");

@@ -144,11 +144,12 @@ fn units(operations: &Operations, setting: &Setting, found: &mut Vec<Weakness>) 
 }
 
 fn audit(operations: &Operations, setting: &Setting, found: &mut Vec<Weakness>) {
-    let Some(devices) = operations.audit_devices.as_ref().filter(|_| !operations.notes.is_audit_assumed)
-    else {
+    let Some(devices) = operations.audit_devices.as_ref() else {
         return;
     };
-    let Some(first) = devices.first() else { return };
+    let is_seen =
+        |device: &&Placed<AuditDevice>| operations.notes.assumed_audit.as_ref() != Some(&device.place);
+    let Some(first) = devices.first().filter(is_seen) else { return };
     let are_same = devices.iter().all(|device| device.value == first.value);
     let what = match (&first.value, devices.len()) {
         (AuditDevice::File(_), 1) => {

@@ -51,7 +51,7 @@ pub(super) fn read(source: &Source, operations: &mut Operations) -> Option<&'sta
         let found = audit_device(command, operations).or_else(|| written(command, operations));
         taken = taken.or(found);
     }
-    let unseals = script.unseals().map(|place| {
+    let unseals = script.unseals(source).map(|place| {
         operations.unseals_by_script = Some(place);
         "script that unseals"
     });
@@ -135,8 +135,8 @@ impl Script {
         self.commands.iter().flat_map(|command| &command.words).any(|word| is_it(word))
     }
 
-    /// A script that asks a person for the shares does not count, nor one that unseals once after it has initialised.
-    fn unseals(&self) -> Option<Place> {
+    /// A script that asks a person for the shares does not count, nor one that unseals as a step of a set-up.
+    fn unseals(&self, source: &Source) -> Option<Place> {
         let has_pair =
             |first: &str, second: &str| self.commands.iter().any(|it| it.after(first, second).is_some());
         let repeats = has_pair("while", "true") || has_pair("while", ":") || has_pair("while", "sleep");
@@ -148,7 +148,9 @@ impl Script {
                 || command.words.iter().any(|word| word.ends_with("v1/sys/unseal"))
         };
         let command = self.commands.iter().find(unseals)?;
-        (!asks && (repeats || !initialises)).then(|| command.place.clone())
+        let is_its_job =
+            source.file.file_name().is_some_and(|name| name.to_string_lossy().contains("unseal"));
+        (!asks && (repeats || is_its_job && !initialises)).then(|| command.place.clone())
     }
 
     fn backup(&self, operations: &mut Operations) -> Option<&'static str> {

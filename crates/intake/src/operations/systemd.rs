@@ -54,6 +54,9 @@ fn service(source: &Source, options: &Options, operations: &mut Operations) -> O
     if options.text("Type") == Some("oneshot") {
         return None;
     }
+    if let Some(hook) = options.all("ExecStartPost").find(|hook| hook.value.contains("unseal")) {
+        operations.unseals_by_script = Some(hook.place.clone());
+    }
     let (restarts, unit) = match is_client {
         true => (&mut operations.restarts_clients, &mut operations.notes.client_unit),
         false => (&mut operations.restarts_server, &mut operations.notes.server_unit),

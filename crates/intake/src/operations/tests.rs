@@ -172,8 +172,11 @@ fn only_a_script_that_needs_no_person_unseals() {
         ("vault operator init > keys\nvault operator unseal $KEY", false),
         ("vault operator init > keys\nwhile true; do vault operator unseal $KEY; done", true),
     ] {
-        assert_eq!(operations(&[("a.sh", script)]).unseals_by_script.is_some(), expected, "{script}");
+        assert_eq!(operations(&[("unseal.sh", script)]).unseals_by_script.is_some(), expected, "{script}");
     }
+    assert_eq!(operations(&[("join.sh", "vault operator unseal $KEY")]).unseals_by_script, None);
+    let unit = "[Service]\nExecStart=vault server\nExecStartPost=/bin/unseal.sh";
+    assert!(operations(&[("a.service", unit)]).unseals_by_script.is_some());
 }
 
 proptest! {
