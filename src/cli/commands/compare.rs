@@ -22,8 +22,9 @@ pub fn compare_runs(args: &CompareArgs) -> Exit {
         errln!("vaultquake: the two sets have no scenario in common: A has {}, B has {}", of(&a), of(&b));
         return Exit::Usage;
     }
-    if !compared.differing.is_empty() && !args.anyway {
-        for what in &compared.differing {
+    let obstacles = compare::obstacles(&a, &b);
+    if !obstacles.is_empty() && !args.anyway {
+        for what in &obstacles {
             errln!("vaultquake: the runs differ: {what}");
         }
         errln!(
@@ -40,6 +41,11 @@ pub fn compare_runs(args: &CompareArgs) -> Exit {
         errln!(
             "vaultquake: these metrics need {} runs on each side in which they are measured",
             compare::runs_needed(&compared)
+        );
+    }
+    if compared.any(Change::NotCounted) {
+        errln!(
+            "vaultquake: a disturbed machine may explain the values that are not counted; run again when nothing else runs"
         );
     }
     compared.account().verdict().into()
@@ -157,6 +163,37 @@ mod tests {
         assert_eq!(compared(&here, &there, &["--anyway"]), Exit::Failed);
         let nothing = tempfile::tempdir().unwrap();
         assert_eq!(compared(&here, &nothing, &[]), Exit::Usage);
+    }
+
+    #[test]
+    fn a_changed_configuration_is_the_experiment() {
+        use vaultquake_model::{ConfigOption, RunInfo, ServerConfig};
+        let with = |mttr_s: f64, multiplier: u8| {
+            let folder = folder_of(&[0.1, 0.2, 0.3, 0.4, 0.5].map(|more| mttr_s + more), 2);
+            for run in vaultquake_model::record::find_run_folders(folder.path()) {
+                let mut info: RunInfo =
+                    serde_json::from_slice(&std::fs::read(run.run_json()).unwrap()).unwrap();
+                let option = ConfigOption::plain("performance_multiplier", multiplier);
+                let options = vec![ConfigOption::block("storage", vec!["raft".into()], vec![option])];
+                info.scenario.deployment.config = Some(ServerConfig { options, ..ServerConfig::default() });
+                info.scenario.server.performance_multiplier = Some(multiplier);
+                info.overrides = vaultquake_scenario::overrides(&info.scenario);
+                run.write_whole("run.json", &serde_json::to_vec(&info).unwrap()).unwrap();
+            }
+            folder
+        };
+        let (fast, slow) = (with(2.0, 1), with(20.0, 10));
+        assert_eq!((compared(&fast, &slow, &[]), compared(&slow, &fast, &[])), (Exit::Failed, Exit::Pass));
+        assert_eq!(compared(&fast, &folder_of(&[2.0; 5], 2), &[]), Exit::Usage);
+
+        edit(&slow, 0..5, |_, result| {
+            let row = result.objectives.iter_mut().find(|row| row.id == "failover.mttr").unwrap();
+            row.verdict = vaultquake_model::Verdict::Inconclusive;
+        });
+        assert_eq!(compared(&fast, &slow, &[]), Exit::Inconclusive);
+        let both = compare::compare(&runs(fast.path()).unwrap(), &runs(slow.path()).unwrap());
+        assert_eq!(both.differing, ["storage.performance_multiplier: 1 in A, 10 in B"]);
+        assert!(report::comparison(&both).contains("20.3 s (20.1 to 20.5)"));
     }
 
     #[test]

@@ -1,9 +1,12 @@
 //! The conditions of a run, apart from the server. They must be the same if two metrics are compared.
 
+use super::experiment::{changes, without_settings};
 use std::collections::BTreeSet;
 use vaultquake_model::{PastRun, Replaced, RunInfo};
 
 const SCENARIO: &str = "the scenario";
+const OVERRIDES: &str = "overridden settings";
+const OVERRIDES_CHARACTERS_MAX: usize = 300;
 
 /// One line that is the same for all runs of the same length on the same machine and backend.
 pub fn line(info: &RunInfo) -> String {
@@ -12,8 +15,10 @@ pub fn line(info: &RunInfo) -> String {
     format!("{}, {} cores of {}{length}", info.backend, machine.cores, machine.cpu)
 }
 
-/// What differs between the two sets, or within one of them. One sentence each.
+/// What differs between the two sets, or within one of them, apart from the experiment. One sentence each.
 pub fn differing(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
+    let conditions = if changes(a, b).is_some() { without_settings } else { RunInfo::clone };
+    let [a, b] = [a, b].map(|runs| runs.iter().map(|run| conditions(&run.info)).collect::<Vec<_>>());
     let mut found = Vec::new();
     type Describe = fn(&RunInfo) -> String;
     let aspects: [(&str, Describe); 6] = [
@@ -25,13 +30,13 @@ pub fn differing(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
         }),
         ("the backend", |info| info.backend.clone()),
         ("number of parallel runs", |info| info.side_by_side.to_string()),
-        ("overridden settings", |info| info.overrides.join("; ")),
+        (OVERRIDES, |info| info.overrides.join("; ")),
         ("the version of Vaultquake", |info| info.vaultquake.clone()),
         (SCENARIO, what_it_does),
     ];
     for (what, describe) in aspects {
-        let of = |runs: &[PastRun]| runs.iter().map(|run| describe(&run.info)).collect::<BTreeSet<_>>();
-        let (in_a, in_b) = (of(a), of(b));
+        let of = |runs: &[RunInfo]| runs.iter().map(describe).collect::<BTreeSet<_>>();
+        let (in_a, in_b) = (of(&a), of(&b));
         if in_a.len() == 1 && in_a == in_b {
             continue;
         }
@@ -42,10 +47,26 @@ pub fn differing(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
             );
             continue;
         }
+        if what == OVERRIDES {
+            found.push(format!("{what}: {} in A, {} in B", own_overrides(&a, &b), own_overrides(&b, &a)));
+            continue;
+        }
         let joined = |set: BTreeSet<String>| set.into_iter().collect::<Vec<_>>().join(" and ");
         found.push(format!("{what}: {} in A, {} in B", joined(in_a), joined(in_b)));
     }
     found
+}
+
+/// Leaves out those that every run of both sets has.
+fn own_overrides(runs: &[RunInfo], others: &[RunInfo]) -> String {
+    let is_own = |line: &&String| !runs.iter().chain(others).all(|info| info.overrides.contains(line));
+    let own: BTreeSet<_> = runs.iter().flat_map(|info| &info.overrides).filter(is_own).cloned().collect();
+    let text = Vec::from_iter(own).join("; ");
+    match text.char_indices().nth(OVERRIDES_CHARACTERS_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None if text.is_empty() => "no others".to_owned(),
+        None => text,
+    }
 }
 
 /// The scenario without the texts that only people read. Better words are no other test.

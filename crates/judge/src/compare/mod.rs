@@ -6,11 +6,12 @@
 //!   runs on each side it reports "too few": no order of so few values would be unlikely enough.
 //! * **`trend` draws its band from the median deviation**, which a single outlier does not widen.
 //! * **Different machines, backends and scenarios are never mixed.** `compare` refuses them, and `trend`
-//!   keeps them apart.
+//!   keeps them apart. A changed configuration is no such difference: `compare` takes it as the experiment.
 //! * **Inconclusive metrics.** A metric counts when it is inconclusive only because its target lies within
 //!   its interval. A metric from a disturbed machine is shown and does not count.
 
 mod comparable_runs;
+mod experiment;
 mod metric_ranges;
 pub(crate) mod metrics;
 mod trends;
@@ -18,4 +19,4 @@ mod two_sample;
 
 pub use metric_ranges::spreads;
 pub use trends::trends;
-pub use two_sample::{compare, runs_needed};
+pub use two_sample::{compare, obstacles, runs_needed};

@@ -2,6 +2,7 @@
 //! which assumes no distribution, with Holm's correction for the number of metrics.
 
 use super::comparable_runs::differing;
+use super::experiment::changes;
 use super::metrics::{self, Metric, sample};
 use crate::growth::material;
 use statrs::stats_tests::Alternative;
@@ -24,20 +25,40 @@ const USAGE_CHANGE_MIN: f64 = 0.1;
 /// With fewer runs in each set, no result would be significant.
 pub const RUNS_MIN: usize = 4;
 
-pub fn compare(a: &[PastRun], b: &[PastRun]) -> RunComparison {
-    let names =
-        |runs: &[PastRun]| runs.iter().map(|run| run.result.scenario.clone()).collect::<BTreeSet<_>>();
-    let (in_a, in_b) = (names(a), names(b));
-    let of = |runs: &[PastRun], name: &str| -> Vec<PastRun> {
-        runs.iter().filter(|run| run.result.scenario == name).cloned().collect()
+fn names(runs: &[PastRun]) -> BTreeSet<String> {
+    runs.iter().map(|run| run.result.scenario.clone()).collect()
+}
+
+fn of(runs: &[PastRun], scenario: &str) -> Vec<PastRun> {
+    runs.iter().filter(|run| run.result.scenario == scenario).cloned().collect()
+}
+
+/// The differences that keep two sets from being compared: all but a changed configuration.
+pub fn obstacles(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
+    let of_scenario = |name: &String| {
+        differing(&of(a, name), &of(b, name))
+            .into_iter()
+            .map(|what| format!("{name}: {what}"))
+            .collect::<Vec<_>>()
     };
-    let mut differences = Vec::new();
+    names(a).intersection(&names(b)).flat_map(of_scenario).collect()
+}
+
+pub fn compare(a: &[PastRun], b: &[PastRun]) -> RunComparison {
+    let (in_a, in_b) = (names(a), names(b));
+    let mut differences = obstacles(a, b);
     let mut scenarios: Vec<_> = in_a
         .intersection(&in_b)
         .map(|name| {
             let (a, b) = (of(a, name), of(b, name));
-            differences.extend(differing(&a, &b).into_iter().map(|what| format!("{name}: {what}")));
-            scenario(name, &a, &b)
+            let changed = changes(&a, &b).unwrap_or_default();
+            let is_experiment = !changed.is_empty();
+            for line in changed {
+                if !differences.contains(&line) {
+                    differences.push(line);
+                }
+            }
+            scenario(name, &a, &b, is_experiment)
         })
         .collect();
     correct(&mut scenarios);
@@ -55,17 +76,33 @@ pub fn compare(a: &[PastRun], b: &[PastRun]) -> RunComparison {
     RunComparison { differing: differences, unpaired, scenarios }
 }
 
-fn scenario(name: &str, a: &[PastRun], b: &[PastRun]) -> ScenarioComparison {
+fn scenario(name: &str, a: &[PastRun], b: &[PastRun], is_experiment: bool) -> ScenarioComparison {
     let servers = |runs: &[PastRun]| {
         let named = runs.iter().flat_map(|run| run.result.server.all());
         named.map(|server| format!("{}@{}", server.product, server.version)).collect::<BTreeSet<_>>()
     };
-    let (in_a, in_b) = (values(a), values(b));
+    let (mut in_a, in_b) = (values(a), values(b));
+    // The change may have ended an outage that never ended before.
+    for (id, b) in in_b.iter().filter(|(_, b)| is_experiment && !b.counting.is_empty()) {
+        in_a.entry(*id).or_insert(Values { counting: Vec::new(), uncertain: Vec::new(), ..*b });
+    }
     let figures = in_a.iter().map(|(id, a)| {
         // A metric that is gone, such as the time of a failover that never ended, stays in the comparison.
-        let (counting, not_counted) = in_b.get(id).map_or((&[][..], 0), |b| (&b.counting[..], b.not_counted));
-        let compared = figure(id, a.unit, a.direction, &a.counting, counting);
-        FigureComparison { not_counted: [a.not_counted, not_counted], ..compared }
+        let (counting, uncertain) =
+            in_b.get(id).map_or((&[][..], &[][..]), |b| (&b.counting[..], &b.uncertain[..]));
+        let mut compared = figure(id, a.unit, a.direction, &a.counting, counting);
+        compared.not_counted = [a.uncertain.len(), uncertain.len()];
+        // A busy machine makes only missed values uncertain, which may be all of the slower set. They are shown untested.
+        let shown = match (a.counting.is_empty(), counting.is_empty()) {
+            (true, false) => Some((&mut compared.a, &a.uncertain[..])),
+            (false, true) => Some((&mut compared.b, uncertain)),
+            _ => None,
+        };
+        if let Some((side, values)) = shown.filter(|(_, values)| is_experiment && !values.is_empty()) {
+            *side = sample(values);
+            compared.change = Change::NotCounted;
+        }
+        compared
     });
     ScenarioComparison {
         scenario: name.to_owned(),
@@ -103,7 +140,7 @@ struct Values<'r> {
     unit: &'r str,
     direction: Direction,
     counting: Vec<f64>,
-    not_counted: usize,
+    uncertain: Vec<f64>,
 }
 
 fn values(runs: &[PastRun]) -> BTreeMap<&str, Values<'_>> {
@@ -114,9 +151,9 @@ fn values(runs: &[PastRun]) -> BTreeMap<&str, Values<'_>> {
             unit,
             direction,
             counting: Vec::new(),
-            not_counted: 0,
+            uncertain: Vec::new(),
         });
-        if counts { of.counting.push(value) } else { of.not_counted += 1 }
+        if counts { of.counting.push(value) } else { of.uncertain.push(value) }
     }
     values
 }
