@@ -107,6 +107,7 @@ fn commands(value: &Value, found: &mut Vec<String>) {
 fn the_workflows_of_ci_services_are_yaml_whose_commands_a_shell_understands() {
     for (path, pointer, expected) in [
         ("examples/ci/.github/workflows/nightly.yml", "/jobs/suite/steps/1/with/arguments", "run nightly"),
+        ("examples/ci/.github/workflows/shards.yml", "/jobs/index/steps/1/with/arguments", "trend shards"),
         ("examples/ci/.gitlab-ci.yml", "/nightly/variables/VAULTQUAKE_ARGUMENTS", "run nightly"),
         ("action.yml", "/runs/using", "composite"),
         ("packaging/vaultquake.gitlab-ci.yml", "/.vaultquake/artifacts/when", "always"),

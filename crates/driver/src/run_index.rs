@@ -1,18 +1,27 @@
 //! The index page of a folder of runs.
 
 use vaultquake_judge::compare;
-use vaultquake_model::SuiteReport;
-use vaultquake_model::record::{RecordError, RunFolder, find_past_runs};
+use vaultquake_model::record::{RecordError, RunFolder, SUITE_JSON};
+use vaultquake_model::{PastRun, SuiteReport};
 use vaultquake_report as report;
 
 /// File name of the index page in a folder of runs.
 pub const INDEX: &str = "index.html";
 
-/// Writes the index page of a folder of runs, with the last suite that ran there.
+/// Writes the result of a suite for programs, for pull requests, and as the index page of these runs.
 ///
 /// # Errors
-/// The page cannot be written.
-pub fn write_index(folder: &RunFolder, suite: Option<&SuiteReport>) -> Result<(), RecordError> {
-    let (runs, _) = find_past_runs(folder.root());
-    folder.write_whole(INDEX, report::index(&runs, &compare::trends(&runs), suite).as_bytes()).map(drop)
+/// A file cannot be written.
+pub fn write_suite(
+    folder: &RunFolder,
+    suite: &SuiteReport,
+    shards: &report::Shards,
+    runs: &[PastRun],
+) -> Result<(), RecordError> {
+    let mut json = serde_json::to_vec_pretty(suite).expect("model types serialise");
+    json.push(b'\n');
+    folder.write_whole(SUITE_JSON, &json)?;
+    folder.write_whole("summary.md", report::shards_markdown(suite, shards).as_bytes())?;
+    let page = report::shards_index(runs, &compare::trends(runs), Some(suite), shards);
+    folder.write_whole(INDEX, page.as_bytes()).map(drop)
 }

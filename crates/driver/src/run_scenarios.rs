@@ -20,9 +20,10 @@ use crate::writable_folders::check_out;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use vaultquake_judge::compare;
-use vaultquake_model::{RunResult, Scenario};
+use vaultquake_model::{RunResult, Scenario, SuiteBackend};
 use vaultquake_report as report;
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, Stop, place_clients_in_pods, pod_command};
+use vaultquake_scenario::estimated_duration;
 
 /// Runs the scenarios or the suite of `args`, whose paths must be resolved. Kubernetes has a `run` of its own.
 pub fn run(options: &RunOptions) -> Exit {
@@ -47,6 +48,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
             missing: false,
         });
     }
+    keep_own_shard(options, &mut planned)?;
     let (first_seed, found) = (first_seed(options)?, planned.len());
     use_config(options, &mut planned)?;
     if let Some(file) = &options.accept {
@@ -91,6 +93,16 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
         return Err(nothing_judged(false));
     }
     Ok(Exit::worst(exits))
+}
+
+/// Applies `--shard`.
+fn keep_own_shard(options: &RunOptions, planned: &mut Vec<LoadedScenario>) -> Result<(), CommandError> {
+    let Some(shard) = options.shard else { return Ok(()) };
+    let estimate = |planned: &LoadedScenario| estimated_duration(&planned.scenario, SuiteBackend::Process).0;
+    let estimates: Vec<_> = planned.iter().map(estimate).collect();
+    let mut numbers = shard.assign(&estimates).map_err(usage)?.into_iter();
+    planned.retain(|_| numbers.next() == Some(shard.number));
+    Ok(())
 }
 
 /// Applies `--config`, and skips the scenarios that do not work with it.

@@ -5,6 +5,7 @@ use crate::accept_file::AcceptFile;
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
+use crate::options::Shard;
 use crate::suite;
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -26,8 +27,13 @@ use vaultquake_scenario::{self as scenario, FileKind};
 /// What a valid file is, or its errors.
 type Checked = Result<String>;
 
-/// `seed` and `date` choose the night of a suite, and `seed` the random faults of a scenario.
-pub fn validate(words: &[PathBuf], seed: Option<u64>, date: Option<jiff::civil::Date>) -> Exit {
+/// `seed`, `date` and `shard` choose the runs of a suite, and `seed` the random faults of a scenario.
+pub fn validate(
+    words: &[PathBuf],
+    seed: Option<u64>,
+    date: Option<jiff::civil::Date>,
+    shard: Option<Shard>,
+) -> Exit {
     let files = match scenario::find_named(words).and_then(|paths| scenario::find_files(&paths)) {
         Ok(files) => files,
         Err(errors) => {
@@ -35,19 +41,24 @@ pub fn validate(words: &[PathBuf], seed: Option<u64>, date: Option<jiff::civil::
             return Exit::Usage;
         }
     };
+    if shard.is_some() && !files.iter().any(|path| scenario::is_suite(path)) {
+        errln!("vaultquake: --shard plans only a suite, and none was named: remove --shard");
+        return Exit::Usage;
+    }
     let validate_one = |path: &PathBuf| {
         let kind = FileKind::detect(path);
-        let exit =
-            match kind.map_or_else(|| check_other(path, seed), |kind| check_yaml(path, kind, seed, date)) {
-                Ok(text) => {
-                    outln!("{text}");
-                    Exit::Pass
-                }
-                Err(errors) => {
-                    errln!("{errors}");
-                    return Exit::Usage;
-                }
-            };
+        let exit = match kind
+            .map_or_else(|| check_other(path, seed), |kind| check_yaml(path, kind, seed, date, shard))
+        {
+            Ok(text) => {
+                outln!("{text}");
+                Exit::Pass
+            }
+            Err(errors) => {
+                errln!("{errors}");
+                return Exit::Usage;
+            }
+        };
         for warning in kind.map(|_| scenario::invisible_characters(path)).unwrap_or_default() {
             errln!("warning: {warning}");
         }
@@ -82,17 +93,28 @@ fn check_runs<'p>(runs: impl Iterator<Item = (&'p LoadedScenario, u64)>) -> Resu
     if errors.is_empty() { Ok(()) } else { Err(Vec::from_iter(errors).join("\n").into()) }
 }
 
-fn check_suite(path: &Path, seed: Option<u64>, date: Option<jiff::civil::Date>) -> Checked {
-    let (description, tonight) = suite::preview(path, seed, date)?;
+fn check_suite(
+    path: &Path,
+    seed: Option<u64>,
+    date: Option<jiff::civil::Date>,
+    shard: Option<Shard>,
+) -> Checked {
+    let (description, tonight) = suite::preview(path, seed, date, shard)?;
     check_runs(tonight.iter().map(|(planned, seed)| (planned, *seed)))?;
     Ok(description)
 }
 
-fn check_yaml(path: &Path, kind: FileKind, seed: Option<u64>, date: Option<jiff::civil::Date>) -> Checked {
+fn check_yaml(
+    path: &Path,
+    kind: FileKind,
+    seed: Option<u64>,
+    date: Option<jiff::civil::Date>,
+    shard: Option<Shard>,
+) -> Checked {
     let listed = |what: &str, entries: usize| valid(path, format!("a list of {what} (entries: {entries})"));
     match kind {
         FileKind::Scenario => return check_scenario(path, seed).map(|plan| plan + "\n"),
-        FileKind::Suite => return check_suite(path, seed, date),
+        FileKind::Suite => return check_suite(path, seed, date, shard),
         FileKind::Blueprint => scenario::load_blueprint(path)
             .map(|it| valid(path, format!("the blueprint `{}` (nodes: {})", it.name, it.nodes))),
         FileKind::Attach => {

@@ -33,5 +33,5 @@ pub use rehearsal::{
     restore_junit, restore_markdown, restore_terminal,
 };
 pub use run::{html, markdown, terminal, terminal_many};
-pub use suite::{said, suite_markdown, suite_terminal};
-pub use trend::{index, trends};
+pub use suite::{Shards, said, shards_markdown, shards_terminal, suite_markdown, suite_terminal};
+pub use trend::{index, shards_index, trends};

@@ -18,6 +18,15 @@ const RUNS_MAX: usize = 60;
 const LEFT_OUT_MAX: usize = 40;
 const BYTES_MAX: usize = 60_000;
 
+/// What a report says of the shards of a suite. The default is a suite without shards.
+#[derive(Clone, Debug, Default)]
+pub struct Shards {
+    /// Such as `shard 2/3`.
+    pub label: String,
+    /// Why the result is not complete, such as `shard 2/3 is missing`. They replace the words for how the night ended.
+    pub gaps: Vec<String>,
+}
+
 /// The result of a run in one line: the reason if it did not pass, otherwise what happened. Failures come before
 /// doubts.
 pub fn said(result: &RunResult) -> String {
@@ -48,7 +57,7 @@ fn gravest(report: &SuiteReport) -> (Option<Verdict>, &'static str) {
 }
 
 /// For example `34 runs: 30 passed, 1 failed, 3 inconclusive`, and how the night ended.
-fn counts(report: &SuiteReport) -> String {
+fn counts(report: &SuiteReport, shards: &Shards) -> String {
     let kinds = [
         (Some(Verdict::Pass), "passed"),
         (Some(Verdict::Fail), "failed"),
@@ -69,6 +78,9 @@ fn counts(report: &SuiteReport) -> String {
     if missing > 0 {
         let _ = write!(text, "; {} of tonight did not run", number_format::counted(missing, "scenario"));
     }
+    if !shards.gaps.is_empty() {
+        return format!("{text}; {}", shards.gaps.join("; "));
+    }
     text.push_str(match report.end {
         SuiteEnd::Whole => "",
         SuiteEnd::UnderWay => "; the night is still running, or was killed",
@@ -77,11 +89,12 @@ fn counts(report: &SuiteReport) -> String {
     text
 }
 
-fn about(report: &SuiteReport) -> String {
+fn about(report: &SuiteReport, shards: &Shards) -> String {
     let SuiteReport { suite, night, server, within, .. } = report;
     let (took, within) =
         (number_format::duration(report.elapsed_ms), number_format::duration(within.as_ms()));
     let started = report.started_at.strftime("%Y-%m-%d %H:%M UTC");
+    let suite = if shards.label.is_empty() { suite.clone() } else { format!("{suite}, {}", shards.label) };
     format!("suite {suite}, night {night}, {server}, began {started}, took {took} of {within}")
 }
 
@@ -117,12 +130,17 @@ fn line(left: &LeftOut) -> String {
 /// Short GitHub-flavoured Markdown: the headline, a table, and the scenarios that did not run. It always fits into a
 /// comment.
 pub fn suite_markdown(report: &SuiteReport) -> String {
+    shards_markdown(report, &Shards::default())
+}
+
+/// The same for a suite that may have run in shards.
+pub fn shards_markdown(report: &SuiteReport, shards: &Shards) -> String {
     let (verdict, word) = gravest(report);
     let (passed, others): (Vec<_>, Vec<_>) =
         by_gravity(report).into_iter().partition(|run| run.verdict == Some(Verdict::Pass));
     let summary = group![
-        Block::Title(format!("{} {word}: {}", sign(verdict), counts(report))),
-        Normal.text(about(report) + "."),
+        Block::Title(format!("{} {word}: {}", sign(verdict), counts(report, shards))),
+        Normal.text(about(report, shards) + "."),
         table(&others),
         (!passed.is_empty()).then(|| Folded.titled(format!("{} passed", passed.len()), table(&passed))),
         not_run(report, LEFT_OUT_MAX),
@@ -168,6 +186,11 @@ fn not_run(report: &SuiteReport, most: usize) -> Block {
 /// One line for each run, the most serious results first, then the scenarios that did not run. Ends with a line
 /// break.
 pub fn suite_terminal(report: &SuiteReport, colour: bool) -> String {
+    shards_terminal(report, &Shards::default(), colour)
+}
+
+/// The same for a suite that may have run in shards.
+pub fn shards_terminal(report: &SuiteReport, shards: &Shards, colour: bool) -> String {
     let runs = each(by_gravity(report), |run| {
         let word = Badge(run.verdict.unwrap_or(Verdict::Fail)).text(format!("{:<12}", word(run)));
         CutLine.text(word + format!("  {}  {}", run.item, run.said))
@@ -177,12 +200,15 @@ pub fn suite_terminal(report: &SuiteReport, colour: bool) -> String {
         let lines = indented(2, each(left, |left| CutLine.text(line(left))));
         group![heading, (reason != LeftOutFor::Rotation).then_some(lines)]
     });
-    let verdict = Line.text(format!("{}: {}", gravest(report).1, counts(report)));
-    document::terminal::render(&group![runs, not_run, Block::Gap, verdict, Line.text(about(report))], colour)
+    let verdict = Line.text(format!("{}: {}", gravest(report).1, counts(report, shards)));
+    document::terminal::render(
+        &group![runs, not_run, Block::Gap, verdict, Line.text(about(report, shards))],
+        colour,
+    )
 }
 
 /// The top of the index page.
-pub fn page(report: &SuiteReport) -> Block {
+pub fn page(report: &SuiteReport, shards: &Shards) -> Block {
     let rows = by_gravity(report).into_iter().map(|run| {
         let failed = Badge(Verdict::Fail).text("Vaultquake failed");
         let verdict = run.verdict.map_or(failed, |verdict| badge(verdict, true));
@@ -197,7 +223,11 @@ pub fn page(report: &SuiteReport) -> Block {
         [("Verdict", Short), ("Scenario", Short), ("Backend", Short), ("Took", Number), ("Result", Prose)];
     let runs = group![Table::new(&columns, rows).layout(Layout::Compact), not_run(report, usize::MAX)];
     let (verdict, word) = gravest(report);
-    let head = group![Lead.text(counts(report)), Normal.text(about(report)), Small.text(&report.summary)];
+    let head = group![
+        Lead.text(counts(report, shards)),
+        Normal.text(about(report, shards)),
+        Small.text(&report.summary)
+    ];
     group![
         banner(verdict.unwrap_or(Verdict::Fail), word, Text::default(), head),
         Main.titled("Last night, most serious results first", runs),

@@ -6,6 +6,7 @@ use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Badge, Muted, Plain};
 use crate::document::{self, Block, Layout, Span, Table, Text, each, group, row};
 use crate::styled_labels::badge;
+use crate::suite::Shards;
 use crate::{number_format, slo_labels, suite, summary_sentence};
 use vaultquake_model::{Change, FigureTrend, PastRun, ScenarioTrend, SuiteReport, Verdict, counted};
 
@@ -56,6 +57,16 @@ fn change(row: &FigureTrend) -> Text {
 /// The index page of a folder of runs: the last night, every run with its verdict and report, and every metric over
 /// time.
 pub fn index(runs: &[PastRun], trends: &[ScenarioTrend], suite: Option<&SuiteReport>) -> String {
+    shards_index(runs, trends, suite, &Shards::default())
+}
+
+/// The same for a suite that may have run in shards.
+pub fn shards_index(
+    runs: &[PastRun],
+    trends: &[ScenarioTrend],
+    suite: Option<&SuiteReport>,
+    shards: &Shards,
+) -> String {
     let rows = runs.iter().rev().map(|PastRun { folder, result, .. }| {
         let text = result.started_at.strftime("%Y-%m-%d %H:%M:%S").to_string();
         let (link, verdict) = (Span::Link { folder: folder.clone(), text }, badge(result.verdict, true));
@@ -70,7 +81,7 @@ pub fn index(runs: &[PastRun], trends: &[ScenarioTrend], suite: Option<&SuiteRep
     ];
     let table = Table::new(&columns, rows).layout(Layout::Compact);
     let page = group![
-        suite.map_or_else(|| Block::Title(counted(runs.len() as u64, "run")), suite::page),
+        suite.map_or_else(|| Block::Title(counted(runs.len() as u64, "run")), |it| suite::page(it, shards)),
         Main.titled(format!("All {} runs in this folder, newest first", runs.len()), table),
         each(trends.iter().enumerate(), |(number, trend)| section(number, trend)),
         Block::Footer(METHOD),

@@ -13,7 +13,7 @@ use clap_complete::Shell;
 use std::path::PathBuf;
 use vaultquake_driver::options::{
     AttachInitOptions, CheckOptions, ConformOptions, ConnectionOptions, KubeHookOptions, RehearseOptions,
-    RunOptions, ServerChoice, ShrinkOptions, SnapshotOptions, path_parser,
+    RunOptions, ServerChoice, Shard, ShrinkOptions, SnapshotOptions, path_parser,
 };
 
 /// Tests whether a HashiCorp Vault or OpenBao cluster survives failures, and reports what held.
@@ -59,7 +59,7 @@ pub enum Command {
         #[arg(value_parser = path_parser())]
         run: PathBuf,
     },
-    /// Show how each metric changed across runs, and write an index page
+    /// Show how each metric changed across runs, and write an index page; merge the shards of a suite
     Trend {
         /// A folder of run folders
         #[arg(value_parser = path_parser(), default_value = "reports")]
@@ -183,6 +183,9 @@ pub struct ValidateArgs {
     /// For a suite: the date to plan [default: today]
     #[arg(long, value_name = "YYYY-MM-DD")]
     pub date: Option<jiff::civil::Date>,
+    /// For a suite: the shard to plan, as for `run`
+    #[arg(long, value_name = "K/N")]
+    pub shard: Option<Shard>,
 }
 
 #[derive(Args)]

@@ -28,6 +28,10 @@ pub fn run(args: RunOptions) -> Exit {
             );
             Exit::Usage
         }
+        Backend::Attach | Backend::Kubernetes if options.shard.is_some() => {
+            errln!("vaultquake: shards would disturb the same cluster at once: remove --shard or --backend");
+            Exit::Usage
+        }
         Backend::Kubernetes => kube::run(&options),
         _ => vaultquake_driver::run_scenarios::run(&options),
     }

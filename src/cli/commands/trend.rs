@@ -1,15 +1,19 @@
-//! `vaultquake trend`: how each metric changed across finished runs.
+//! `vaultquake trend`: how each metric changed across finished runs, and one result for the shards of a suite.
 
 use super::compare::runs;
 use std::path::Path;
 use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln};
-use vaultquake_driver::run_index::INDEX;
+use vaultquake_driver::frontend::{errln, outln, wants_colour};
+use vaultquake_driver::run_index::{INDEX, write_suite};
+use vaultquake_driver::suite::Merged;
 use vaultquake_judge::compare;
 use vaultquake_model::record::{RunFolder, read_suite};
 use vaultquake_report as report;
 
 pub fn trend(folder: &Path) -> Exit {
+    if let Some(merged) = Merged::find(folder) {
+        return merge_shards(folder, &merged);
+    }
     let Some(runs) = runs(folder) else { return Exit::Usage };
     let trends = compare::trends(&runs);
     outln!("{}", report::trends(&trends).trim());
@@ -28,4 +32,19 @@ pub fn trend(folder: &Path) -> Exit {
             Exit::Trouble
         }
     }
+}
+
+fn merge_shards(folder: &Path, merged: &Merged) -> Exit {
+    let Merged { report: suite, shards, runs, unread } = merged;
+    for why in unread {
+        errln!("vaultquake: skipped: {why}");
+    }
+    outln!("{}", report::trends(&compare::trends(runs)).trim());
+    outln!("\n{}", report::shards_terminal(suite, shards, wants_colour()));
+    if let Err(error) = write_suite(&RunFolder::at(folder), suite, shards, runs) {
+        errln!("vaultquake: {error}");
+        return Exit::Trouble;
+    }
+    outln!("index: {}", folder.join(INDEX).display());
+    merged.exit()
 }

@@ -4,5 +4,5 @@ use crate::cli::args::ValidateArgs;
 use vaultquake_driver::exit::Exit;
 
 pub fn validate(args: &ValidateArgs) -> Exit {
-    vaultquake_driver::validate::validate(&args.paths, args.seed, args.date)
+    vaultquake_driver::validate::validate(&args.paths, args.seed, args.date, args.shard)
 }

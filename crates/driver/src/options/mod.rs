@@ -7,6 +7,7 @@ mod conform;
 mod kubernetes;
 mod rehearse;
 mod run;
+mod shard;
 mod values;
 
 pub use attach::*;
@@ -15,4 +16,5 @@ pub use conform::*;
 pub use kubernetes::*;
 pub use rehearse::*;
 pub use run::*;
+pub use shard::*;
 pub use values::*;

@@ -1,6 +1,6 @@
 //! The options of `run` and `shrink`.
 
-use super::{Backend, CopyOptions, DEFAULT_SERVER, KubeOptions, backend_parser, path_parser};
+use super::{Backend, CopyOptions, DEFAULT_SERVER, KubeOptions, Shard, backend_parser, path_parser};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Command, FromArgMatches};
 use serde::Serialize;
@@ -44,6 +44,10 @@ pub struct RunOptions {
     #[arg(long, value_name = "YYYY-MM-DD")]
     #[serde(skip)]
     pub date: Option<jiff::civil::Date>,
+    /// Run the Kth of N equal shares of the scenarios, for a CI matrix; shards share all scenarios of a suite
+    #[arg(long, value_name = "K/N")]
+    #[serde(skip)]
+    pub shard: Option<Shard>,
     /// Folder in which the run folders are created
     #[arg(value_parser = path_parser(), long, default_value = "reports", value_name = "DIR")]
     pub out: PathBuf,

@@ -1,21 +1,24 @@
 //! `vaultquake run` and `vaultquake validate` for a suite: many scenarios in a limited time, in rotation.
 //!
 //! * A run that would end too late does not start. The estimates grow with the pace of the night so far.
-//! * The date decides the rotation, so every scenario gets its turn.
+//! * The date decides the rotation, so every scenario gets its turn. Shards share all scenarios instead.
 //! * Everything that did not run is listed with the reason. By estimate, every night of the included suite fits its
 //!   time, and a rotation leaves out only the scenarios that need HashiCorp Vault. A test checks both.
 
 mod plan;
 mod runner;
+mod shards;
+
+pub use shards::Merged;
 
 use crate::accept_file::AcceptFile;
 use crate::error::CommandError;
 use crate::exit::Exit;
 use crate::frontend::errln;
 use crate::load_scenarios::{LoadedScenario, load_config};
-use crate::options::{Backend, RunOptions};
+use crate::options::{Backend, RunOptions, Shard};
 use crate::writable_folders::check_out;
-use plan::{Night, Plan, expand_suite, expand_suite_with};
+use plan::{Night, Plan, expand_suite_with};
 use runner::SuiteRunner;
 use std::fmt::Write;
 use std::path::Path;
@@ -40,21 +43,23 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
     if let Err(error) = options.server.server.parse::<ServerSpec>() {
         return refused(&format!("--server: {error}"));
     }
-    Some(match expand_suite_with(path, Night::new(options.seed, options.date), &options.rules) {
-        Ok(plan) => match check_out(&options.out) {
-            Ok(()) => with_config(plan, options)
-                .and_then(|plan| SuiteRunner::run(plan, options))
-                .unwrap_or_else(CommandError::report),
-            Err(why) => {
-                errln!("vaultquake: {why}");
-                Exit::Trouble
+    Some(
+        match expand_suite_with(path, Night::new(options.seed, options.date), &options.rules, options.shard) {
+            Ok(plan) => match check_out(&options.out) {
+                Ok(()) => with_config(plan, options)
+                    .and_then(|plan| SuiteRunner::run(plan, options))
+                    .unwrap_or_else(CommandError::report),
+                Err(why) => {
+                    errln!("vaultquake: {why}");
+                    Exit::Trouble
+                }
+            },
+            Err(errors) => {
+                errln!("{errors}");
+                Exit::Usage
             }
         },
-        Err(errors) => {
-            errln!("{errors}");
-            Exit::Usage
-        }
-    })
+    )
 }
 
 /// Applies `--accept` and `--config`, and leaves out the scenarios that do not work with that configuration.
@@ -109,8 +114,9 @@ pub(crate) fn preview(
     path: &Path,
     seed: Option<u64>,
     date: Option<jiff::civil::Date>,
+    shard: Option<Shard>,
 ) -> Result<(String, Vec<(LoadedScenario, u64)>)> {
-    let plan = expand_suite(path, Night::new(seed, date))?;
+    let plan = expand_suite_with(path, Night::new(seed, date), &[], shard)?;
     Ok((describe(&plan), plan.tonight.into_iter().map(|entry| (entry.planned, entry.seed)).collect()))
 }
 
@@ -123,9 +129,13 @@ fn describe(plan: &Plan) -> String {
     let (run, left, takes) = plan.estimated_schedule();
     let Plan { suite, night, nights, .. } = plan;
     let mut text = format!("{}: {}\n", suite.name, suite.summary);
+    let turns = match &plan.split {
+        Some(split) => format!("shard {} of all scenarios", split.shard),
+        None => format!("a rotation takes {nights} nights"),
+    };
     let _ = writeln!(
         text,
-        "\nnight {}, seeds from {}; a rotation takes {nights} nights\n\ntonight, about {} of {}",
+        "\nnight {}, seeds from {}; {turns}\n\ntonight, about {} of {}",
         night.number,
         night.first_seed,
         rounded(takes),

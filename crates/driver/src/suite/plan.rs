@@ -1,8 +1,10 @@
 //! Decides which scenarios of a suite run tonight, and in which order. Starts nothing.
 
+use super::shards::Split;
 use crate::load_scenarios::{LoadedScenario, load_scenarios_with};
+use crate::options::Shard;
 use jiff::civil::Date;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use vaultquake_model::error::{Context, Result};
@@ -51,6 +53,8 @@ pub struct Plan {
     pub left_out: Vec<LeftOut>,
     /// Number of nights in a full rotation.
     pub nights: u64,
+    /// With `--shard`, `tonight` has only the runs of that shard.
+    pub split: Option<Split>,
 }
 
 /// A suite with its scenarios. Every night can be planned from it.
@@ -61,13 +65,17 @@ struct LoadedSuite {
 
 /// # Errors
 /// All errors in the suite and its scenarios, formatted for the terminal.
-pub fn expand_suite(path: &Path, night: Night) -> Result<Plan> {
-    expand_suite_with(path, night, &[])
+pub fn expand_suite_with(path: &Path, night: Night, rules: &[PathBuf], shard: Option<Shard>) -> Result<Plan> {
+    let loaded = read(path, rules)?;
+    match shard {
+        Some(shard) => loaded.in_shard(night, shard),
+        None => Ok(loaded.in_night(night)),
+    }
 }
 
-/// The same with the files of `--rules`.
-pub fn expand_suite_with(path: &Path, night: Night, rules: &[PathBuf]) -> Result<Plan> {
-    Ok(read(path, rules)?.in_night(night))
+#[cfg(test)]
+pub fn expand_suite(path: &Path, night: Night) -> Result<Plan> {
+    expand_suite_with(path, night, &[], None)
 }
 
 fn read(path: &Path, rules: &[PathBuf]) -> Result<LoadedSuite> {
@@ -102,7 +110,26 @@ impl LoadedSuite {
             }
         }
         let (tonight, left_out) = each_once(tonight, left_out);
-        Plan { suite: self.suite.clone(), night, tonight, left_out, nights }
+        Plan { suite: self.suite.clone(), night, tonight, left_out, nights, split: None }
+    }
+
+    /// Shards have no rotation, so the date changes only their seeds.
+    fn in_shard(mut self, night: Night, shard: Shard) -> Result<Plan> {
+        self.suite.groups.iter_mut().for_each(|group| group.a_night = None);
+        let mut plan = self.in_night(night);
+        // Runs that could get the same folder name stay together, so that the shards' folders can be copied into one.
+        let name = |entry: &SuiteEntry| (entry.item.scenario.clone(), entry.seed);
+        let mut work = BTreeMap::<_, Duration>::new();
+        plan.tonight.iter().for_each(|entry| *work.entry(name(entry)).or_default() += entry.estimate);
+        let numbers = shard.assign(&work.values().copied().collect::<Vec<_>>())?;
+        let number_of: BTreeMap<_, _> = work.into_keys().zip(numbers).collect();
+        let mut items = vec![Vec::new(); usize::from(shard.count)];
+        plan.tonight.retain(|entry| {
+            let number = number_of[&name(entry)];
+            items[usize::from(number) - 1].push(entry.item.clone());
+            number == shard.number
+        });
+        Ok(Plan { split: Some(Split { shard, items }), ..plan })
     }
 }
 
@@ -219,6 +246,26 @@ mod tests {
         all.retain(|path| !elsewhere.iter().any(|folder| path.starts_with(folder)));
         let never: Vec<_> = all.difference(&seen).collect();
         assert!(never.is_empty(), "no night runs {never:?}: add them to scenarios/nightly.yaml");
+    }
+
+    #[test]
+    fn shards_share_all_runs_evenly_on_any_date() {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
+        let of = |number: u16, count| {
+            let night = Night { number: number.into(), first_seed: 1 };
+            expand_suite_with(&path, night, &[], Some(Shard { number, count })).unwrap()
+        };
+        let (whole, halves) = (of(1, 1), [of(1, 2), of(2, 2)]);
+        assert!(whole.left_out.is_empty() && whole.tonight.len() > shipped(0).tonight.len());
+        let runs = |plans: &[Plan]| {
+            let entries = plans.iter().flat_map(|plan| &plan.tonight);
+            let mut runs: Vec<_> = entries.map(|entry| (entry.item.to_string(), entry.seed)).collect();
+            runs.sort();
+            runs
+        };
+        assert_eq!(runs(&halves), runs(&[whole]));
+        let [a, b] = halves.map(|plan| plan.tonight.iter().map(|entry| entry.estimate).sum::<Duration>());
+        assert!(a.abs_diff(b) < a / 20, "{a:?} {b:?}");
     }
 
     #[test]

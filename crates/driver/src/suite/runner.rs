@@ -2,6 +2,7 @@
 
 use super::plan::{Plan, SuiteEntry, fits};
 use super::rounded;
+use super::shards::{ShardFile, Split};
 use crate::client_programs::{SearchPath, find_programs};
 use crate::error::CommandError;
 use crate::execute_run::{RunOutcome, execute_run};
@@ -12,7 +13,7 @@ use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::Job;
 use crate::progress_output::Console;
 use crate::rehearse::CheckedSnapshot;
-use crate::run_index::write_index;
+use crate::run_index::write_suite;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::storage;
 use crate::upgrade_versions::{resolve_versions, version_before};
@@ -20,7 +21,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use vaultquake_model::record::{RecordError, RunFolder, SUITE_JSON};
+use vaultquake_model::record::{RecordError, RunFolder, find_past_runs};
 use vaultquake_model::{
     LeftOut, LeftOutFor, SuiteBackend, SuiteEnd, SuiteItem, SuiteReport, SuiteRun, UpgradePair,
 };
@@ -45,6 +46,7 @@ pub struct SuiteRunner<'a> {
     took: Duration,
     /// Does not yet list the entries that were not reached.
     report: SuiteReport,
+    split: Option<Split>,
     exits: Vec<Exit>,
 }
 
@@ -81,7 +83,7 @@ impl<'a> SuiteRunner<'a> {
     }
 
     fn begin(plan: Plan, options: &'a RunOptions, terminal: Arc<Console>) -> (Self, Vec<SuiteEntry>) {
-        let Plan { suite, night, tonight, left_out, .. } = plan;
+        let Plan { suite, night, tonight, left_out, split, .. } = plan;
         let report = SuiteReport {
             version: 1,
             suite: suite.name,
@@ -107,6 +109,7 @@ impl<'a> SuiteRunner<'a> {
             estimated: Duration::ZERO,
             took: Duration::ZERO,
             report,
+            split,
             exits: Vec::new(),
         };
         (runner, tonight)
@@ -260,11 +263,14 @@ impl<'a> SuiteRunner<'a> {
         std::fs::create_dir_all(&self.options.out)
             .map_err(|source| RecordError { path: self.options.out.clone(), source })?;
         let folder = RunFolder::at(&self.options.out);
-        let mut json = serde_json::to_vec_pretty(&report).expect("model types serialise");
-        json.push(b'\n');
-        folder.write_whole(SUITE_JSON, &json)?;
-        folder.write_whole("summary.md", report::suite_markdown(&report).as_bytes())?;
-        write_index(&folder, Some(&report))?;
+        if let Some(split) = &self.split {
+            let file = ShardFile { split: split.clone(), report: report.clone() };
+            folder.write_whole(
+                &split.file_name(),
+                &serde_json::to_vec_pretty(&file).expect("model types serialise"),
+            )?;
+        }
+        write_suite(&folder, &report, &self.shards(), &find_past_runs(folder.root()).0)?;
         self.report.left_out = match report.end {
             SuiteEnd::UnderWay => std::mem::take(&mut self.report.left_out),
             _ => report.left_out,
@@ -272,8 +278,12 @@ impl<'a> SuiteRunner<'a> {
         Ok(())
     }
 
+    fn shards(&self) -> report::Shards {
+        self.split.as_ref().map(Split::for_report).unwrap_or_default()
+    }
+
     fn end(self) -> Exit {
-        outln!("\n{}", report::suite_terminal(&self.report, wants_colour()));
+        outln!("\n{}", report::shards_terminal(&self.report, &self.shards(), wants_colour()));
         outln!("index: {}", self.options.out.join("index.html").display());
         if self.report.end == SuiteEnd::Interrupted {
             return Exit::Interrupted;
