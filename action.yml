@@ -85,10 +85,24 @@ runs:
         printf '%s' "$ARGUMENTS" | xargs --no-run-if-empty printf '%s\0' > "$FOLDER/arguments" ||
           { echo "::error::the input 'arguments' has a quote that is not closed"; exit 64; }
         mapfile -d '' words < "$FOLDER/arguments"
+        # The packages start services, so a runner that outlives the job does not get them.
+        install_programs() {
+          [ "${RUNNER_ENVIRONMENT:-}" = github-hosted ] || return 0
+          local as_root=(env DEBIAN_FRONTEND=noninteractive)
+          [ "$(id -u)" = 0 ] || as_root=(sudo "${as_root[@]}")
+          if "${as_root[@]}" apt-get update -qq &&
+            "${as_root[@]}" apt-get install -qq --no-install-recommends haproxy libnginx-mod-stream nginx prometheus > /dev/null
+          then
+            "${as_root[@]}" systemctl stop haproxy nginx prometheus 2> /dev/null || true
+          else
+            echo "::warning::HAProxy, nginx and Prometheus could not be installed; an assessment needs them for their files"
+          fi
+        }
         for word in "${words[@]}"; do
           case $word in
             -v* | --verbose) continue ;;
             run | rehearse | conform) words+=(--out "$FOLDER/runs") ;;
+            assess) words+=(--out "$FOLDER/runs"); install_programs ;;
           esac
           break
         done
@@ -114,9 +128,13 @@ runs:
         fi
         [ -d "$FOLDER/runs" ] || exit 0
         # Undoes what a killed run has left behind.
-        "$FOLDER/vaultquake/bin/vaultquake" clean "$FOLDER/runs" || echo "::warning::not everything could be cleaned up"
+        for runs in "$FOLDER/runs" "$FOLDER"/runs/*/runs; do
+          [ -d "$runs" ] || continue
+          "$FOLDER/vaultquake/bin/vaultquake" clean "$runs" || echo "::warning::not everything could be cleaned up"
+        done
         cd "$FOLDER/runs"
         wanted=(-name '*.html' -o -name '*.md' -o -name junit.xml -o -name result.json -o -name copy.json -o -name to-accept.yaml)
+        wanted+=(-o -name 'suite*.json' -o -name assessment.json -o -name fixes.patch -o -path './*/drills/*')
         [ "$EVIDENCE" != true ] || wanted=(-true)
         mkdir ../reports
         find . -name private -prune -o -type f \( "${wanted[@]}" \) -exec cp --parents -t ../reports {} +

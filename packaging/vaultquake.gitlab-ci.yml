@@ -40,10 +40,18 @@
       printf '%s' "${VAULTQUAKE_ARGUMENTS:-run leader-kill}" | xargs --no-run-if-empty printf '%s\0' > "$folder/arguments" ||
         fail 'VAULTQUAKE_ARGUMENTS has a quote that is not closed' 64
       mapfile -d '' words < "$folder/arguments"
+      # The packages start services, so a runner that outlives the job does not get them.
+      install_programs() {
+        [ "${CI_DISPOSABLE_ENVIRONMENT:-}" = true ] || return 0
+        { apt-get update -qq &&
+          DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends haproxy libnginx-mod-stream nginx prometheus
+        } > /dev/null || echo 'vaultquake: HAProxy, nginx and Prometheus could not be installed; an assessment needs them for their files' >&2
+      }
       for word in "${words[@]}"; do
         case $word in
           -v* | --verbose) continue ;;
           run | rehearse | conform) words+=(--out "$folder/runs") ;;
+          assess) words+=(--out "$folder/runs"); install_programs ;;
         esac
         break
       done
@@ -70,8 +78,12 @@
       mkdir "$reports"
       if [ -d "$folder/runs" ]; then
         # Undoes what a killed run has left behind.
-        "$folder/vaultquake/bin/vaultquake" clean "$folder/runs" || echo 'vaultquake: not everything could be cleaned up' >&2
+        for runs in "$folder/runs" "$folder"/runs/*/runs; do
+          [ -d "$runs" ] || continue
+          "$folder/vaultquake/bin/vaultquake" clean "$runs" || echo 'vaultquake: not everything could be cleaned up' >&2
+        done
         wanted=(-name '*.html' -o -name '*.md' -o -name junit.xml -o -name result.json -o -name copy.json -o -name to-accept.yaml)
+        wanted+=(-o -name 'suite*.json' -o -name assessment.json -o -name fixes.patch -o -path './*/drills/*')
         [ "${VAULTQUAKE_EVIDENCE:-}" != true ] || wanted=(-true)
         (cd "$folder/runs" && find . -name private -prune -o -type f \( "${wanted[@]}" \) -exec cp --parents -t "$reports" {} +)
       fi
