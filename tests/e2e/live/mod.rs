@@ -16,6 +16,7 @@ mod members;
 mod messages;
 mod own_data;
 mod power;
+mod restore_drill;
 mod reused;
 #[path = "../../../examples/run-scenario.rs"]
 mod run_scenario;
@@ -101,7 +102,8 @@ pub fn run_all(group: &mut Group) {
         ("messages::a_server_that_exits_at_once", messages::a_server_that_exits_at_once),
         ("messages::an_out_folder_that_cannot_be", messages::an_out_folder_that_cannot_be),
     ];
-    let on_servers = [&on_servers, calendar::TESTS, clock::TESTS, damage::TESTS].concat();
+    let on_servers =
+        [&on_servers, calendar::TESTS, clock::TESTS, damage::TESTS, restore_drill::TESTS].concat();
     let on_servers = on_servers.into_iter().map(|(name, test)| on_a_server(group, name, test));
     let on_disks: [(_, fn()); 2] = [
         ("disk::full_in_the_steady_phase", disk::full_in_the_steady_phase),

@@ -34,7 +34,7 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
     let seed = options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
     let drill = options.restore.then(|| plan_drill(options, &audit_logs)).transpose()?;
     let snapshot = match &drill {
-        Some(drill) if drill.backups.contents().is_none() => return report_broken(drill, seed),
+        Some(drill) if drill.backups.contents().is_none() => return report_broken(options, drill, seed),
         Some(drill) => drill.backups.newest.path.clone(),
         None => options.copy.snapshot.clone(),
     };

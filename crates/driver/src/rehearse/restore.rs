@@ -17,7 +17,7 @@ use vaultquake_model::{RESTORE_HTML, RESTORE_JSON, Verdict};
 use vaultquake_rehearsal::backups::{Backups, LoggedWrites};
 use vaultquake_rehearsal::preflight;
 use vaultquake_rehearsal::restore_drill::{DrillFacts, judge_restore, restore_drill};
-use vaultquake_rehearsal::sandbox::{RestoreDrill, Sandbox};
+use vaultquake_rehearsal::sandbox::{Installed, RestoreDrill, Sandbox};
 use vaultquake_report as report;
 use vaultquake_run::runner::Stop;
 
@@ -33,18 +33,17 @@ pub(super) fn plan_drill(
     let progress = |text: &str| terminal.line(text);
     preflight::keys(&options.copy.keys).map_err(usage)?;
     let backups = Backups::read(&options.copy.snapshot, &progress).map_err(usage)?;
-    let (server, _) = install(&options.copy.from, options.allow_unpinned, &terminal)?;
     let logged_writes = match audit_logs {
         [] => None,
         logs => LoggedWrites::read(logs, &progress).map_err(usage)?,
     };
     Ok(RestoreDrill {
+        previous: backups.previous.as_ref().and_then(|(file, _)| file.path.canonicalize().ok()),
         backups,
         has_audit_log: !audit_logs.is_empty(),
         logged_writes,
         rto: options.rto,
         rpo: options.rpo,
-        server: server.in_words(),
         began_at,
         fixed_clock: process_clock::unsupported(),
         keeps_copy: options.keep,
@@ -53,10 +52,15 @@ pub(super) fn plan_drill(
 }
 
 /// For a snapshot that is not whole, and so needs no sandbox to fail.
-pub(super) fn report_broken(plan: &RestoreDrill, seed: u64) -> Result<Exit, CommandError> {
+pub(super) fn report_broken(
+    options: &RehearseOptions,
+    plan: &RestoreDrill,
+    seed: u64,
+) -> Result<Exit, CommandError> {
+    let (server, _) = install(&options.copy.from, options.allow_unpinned, &Console::new())?;
     check_out(&plan.out).map_err(CommandError::setup)?;
     let folder = RunFolder::create(&plan.out, plan.began_at, NAME, seed).map_err(CommandError::setup)?;
-    write_report(plan, &DrillFacts::default(), &folder).map(Exit::from).map_err(CommandError::setup)
+    write_report(plan, &DrillFacts::default(), &server, &folder).map(Exit::from).map_err(CommandError::setup)
 }
 
 /// The part inside the sandbox.
@@ -81,13 +85,23 @@ pub(super) fn drill(sandbox: &Sandbox, plan: &RestoreDrill, stop: &Stop) -> Resu
         }
         Some(Ok(facts)) => facts,
     };
-    let verdict = write_report(plan, &facts, &sandbox.folder)?;
+    let verdict = write_report(plan, &facts, &sandbox.job.run.from, &sandbox.folder)?;
     sandbox.check_for_leaks()?;
     Ok(if facts.not_restored.is_some() && verdict != Verdict::Fail { Exit::Trouble } else { verdict.into() })
 }
 
-fn write_report(plan: &RestoreDrill, facts: &DrillFacts, folder: &RunFolder) -> Result<Verdict> {
-    let judged = judge_restore(plan, facts, Timestamp::now().duration_since(plan.began_at).as_millis_f64());
+fn write_report(
+    plan: &RestoreDrill,
+    facts: &DrillFacts,
+    server: &Installed,
+    folder: &RunFolder,
+) -> Result<Verdict> {
+    let judged = judge_restore(
+        plan,
+        facts,
+        server.in_words(),
+        Timestamp::now().duration_since(plan.began_at).as_millis_f64(),
+    );
     outln!("{}", report::restore_terminal(&judged, wants_colour()));
     for (name, text) in [
         (RESTORE_JSON, serde_json::to_string_pretty(&judged)? + "\n"),

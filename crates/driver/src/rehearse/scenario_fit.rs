@@ -144,6 +144,7 @@ mod tests {
         assert!(why("audit-rotated", false, true).starts_with("`rotate-audit: "));
         assert!(why("audited-leader-kill", false, true).ends_with("remove it from `expect`"));
         assert!(why("leader-sealed", true, true).contains("no unseal keys"));
+        assert!(why("recovery/total-loss", true, true).contains("rehearse --restore"));
         assert!(why("few-leases", false, true).ends_with("remove `fill`"));
         assert!(why("lease-partition", false, false).contains("only root"));
     }

@@ -89,6 +89,11 @@ impl Server {
         self.send(request, Some(&self.root_token)).await
     }
 
+    /// Without a second try, so that a response that looks transient is returned too.
+    pub(crate) async fn as_root_once(&self, request: &Request) -> Option<Response> {
+        self.exchange(request, Some(&self.root_token)).await.ok()
+    }
+
     /// The data of a response; null if nothing is there, and `None` after an error.
     pub(crate) async fn read(&self, path: &str) -> Option<Value> {
         data(self.as_root(&Request::bare(Operation::Read, path)).await?)

@@ -1,5 +1,6 @@
 //! Compares a snapshot with the one before it. A mount can be emptied on purpose, so that is for a person to decide.
 
+use super::facts::DrillFacts;
 use super::mount_names::{name_of, split_namespace};
 use super::wording::{check, entries, file_name, time};
 use crate::backups::{Backups, Contents, SnapshotFile};
@@ -21,7 +22,8 @@ pub(super) fn interval_ms(backups: &Backups) -> Option<f64> {
 }
 
 /// The largest first.
-pub(super) fn mounts(backups: &Backups, names: &BTreeMap<String, String>) -> Vec<MountContent> {
+pub(super) fn mounts(backups: &Backups, facts: &DrillFacts) -> Vec<MountContent> {
+    let names = &facts.former_names.clone().into_iter().chain(facts.names.clone()).collect();
     let (now, before) = (backups.contents(), comparable(backups).map(|(_, contents)| contents));
     let folders: BTreeSet<_> = now.iter().chain(&before).flat_map(|it| it.folders.keys()).collect();
     let mut mounts = Vec::from_iter(folders.into_iter().map(|folder| {
@@ -32,6 +34,18 @@ pub(super) fn mounts(backups: &Backups, names: &BTreeMap<String, String>) -> Vec
     mounts
         .sort_by_key(|mount| std::cmp::Reverse(mount.now.bytes.max(mount.before.unwrap_or_default().bytes)));
     mounts
+}
+
+/// Whether the snapshot before has a mount that the restored server does not know.
+pub(super) fn lacks_a_name(backups: &Backups, names: &BTreeMap<String, String>) -> bool {
+    let mut folders = comparable(backups).into_iter().flat_map(|(_, before)| before.folders.keys());
+    let is_gone = |folder| backups.contents().is_some_and(|now| !now.folders.contains_key(folder));
+    folders.any(|folder: &String| is_mount(folder) && !names.contains_key(folder) && is_gone(folder))
+}
+
+fn is_mount(folder: &str) -> bool {
+    let (_, own) = split_namespace(folder);
+    own.starts_with("logical/") || own.starts_with("auth/")
 }
 
 pub(super) fn checks(
@@ -102,15 +116,14 @@ fn mounts_kept(mounts: &[MountContent], names: &BTreeMap<String, String>, before
 }
 
 fn loss(MountContent { name, folder, now, before }: &MountContent, is_mounted: bool) -> Option<String> {
-    let (before, own) = ((*before)?, split_namespace(folder).1);
-    let is_mount = own.starts_with("logical/") || own.starts_with("auth/");
+    let (before, is_mount) = ((*before)?, is_mount(folder));
     // Tokens, leases and cubbyholes come and go.
-    if !(is_mount || own == "sys/policy/") || name.ends_with("cubbyhole/") {
+    if !(is_mount || folder.ends_with("sys/policy/")) || name.ends_with("cubbyhole/") {
         return None;
     }
     let has_shrunk = |before: u64, now: u64, least: u64| now * 2 < before && before - now >= least;
     if is_mount && !is_mounted && now.entries == 0 {
-        Some(format!("the mount stored in {name} has vanished with its {}", entries(before.entries)))
+        Some(format!("the mount {name} has vanished with its {}", entries(before.entries)))
     } else if has_shrunk(before.entries, now.entries, SHRINK_MIN.entries) {
         Some(format!("{name} has shrunk from {} to {}", thousands(before.entries), entries(now.entries)))
     } else if has_shrunk(before.bytes, now.bytes, SHRINK_MIN.bytes) {

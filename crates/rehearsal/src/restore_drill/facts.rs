@@ -13,6 +13,8 @@ pub struct DrillFacts {
     pub(super) read: ReadBack,
     /// The paths of mounts and namespaces, by their folders in the store. Empty if no server opened the snapshot.
     pub(super) names: BTreeMap<String, String>,
+    /// The same for the snapshot before, which is restored only if a mount has vanished.
+    pub(super) former_names: BTreeMap<String, String>,
     pub(super) served: Option<Served>,
     pub not_restored: Option<NotRestored>,
 }

@@ -7,11 +7,18 @@ use super::mount_names::name_of;
 use super::wording::{check, entries, file_name, time};
 use crate::backups::Condition;
 use crate::sandbox::RestoreDrill;
-use vaultquake_model::{EntryProblem, RESTORE_VERSION, RestoreCheck, RestoreReport, Verdict, thousands};
+use vaultquake_model::{
+    CopyServer, EntryProblem, RESTORE_VERSION, RestoreCheck, RestoreReport, Verdict, thousands,
+};
 
 const NAMED_MAX: usize = 3;
 
-pub fn judge_restore(plan: &RestoreDrill, facts: &DrillFacts, took_ms: f64) -> RestoreReport {
+pub fn judge_restore(
+    plan: &RestoreDrill,
+    facts: &DrillFacts,
+    server: CopyServer,
+    took_ms: f64,
+) -> RestoreReport {
     let (backups, read, loss) = (&plan.backups, &facts.read, Loss::estimate(plan));
     let (problems, is_whole) = (problems(facts), backups.contents().is_some());
     let entries = backups.contents().map_or(0, |contents| contents.entries());
@@ -23,7 +30,7 @@ pub fn judge_restore(plan: &RestoreDrill, facts: &DrillFacts, took_ms: f64) -> R
         headline: String::new(),
         findings: Vec::new(),
         checks: vec![file_whole(plan)],
-        server: plan.server.clone(),
+        server,
         began_at: plan.began_at,
         took_ms,
         snapshot: backups.newest.path.clone(),
@@ -44,7 +51,7 @@ pub fn judge_restore(plan: &RestoreDrill, facts: &DrillFacts, took_ms: f64) -> R
         unreadable,
         undecided: entries.saturating_sub(read.readable + read.of_the_seal + unreadable),
         problems,
-        mounts: compare::mounts(backups, &facts.names),
+        mounts: compare::mounts(backups, facts),
         previous: previous.filter(|_| is_whole),
         interval_ms: compare::interval_ms(backups),
         writes_per_second: loss.rate.as_ref().map(|rate| rate.per_second),
@@ -149,7 +156,7 @@ fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck
         let more = if problems.len() > NAMED_MAX { ", and more" } else { "" };
         Vec::from_iter(named).join(", ") + more
     };
-    let keys = format!("Their keys are in private/{UNREAD_KEYS}.");
+    let keys = format!("The run folder lists them in private/{UNREAD_KEYS}.");
     let undecided = format!("{} of {all} could not be checked", thousands(report.undecided));
     let (verdict, text) = if report.unreadable > 0 {
         let (count, places) = (thousands(report.unreadable), places(Verdict::Fail));
@@ -168,7 +175,8 @@ fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck
             )
         });
         let (places, clock) = (places(Verdict::Inconclusive), clock.unwrap_or_default());
-        (Verdict::Inconclusive, format!("{undecided}: {places}. {keys}{clock}"))
+        let why = &report.problems[0].why;
+        (Verdict::Inconclusive, format!("{undecided}. They are {places}. The first: {why} {keys}{clock}"))
     } else {
         let text = format!(
             "The server decrypted {} of {all}. The other {} belong to the seal or to earlier leaders, and no API returns them.",
@@ -191,7 +199,9 @@ fn problems(facts: &DrillFacts) -> Vec<EntryProblem> {
         why: match why {
             Unread::Damaged => "The server cannot decrypt it.".to_owned(),
             Unread::Gone => "It is in the snapshot, but the restored server no longer has it.".to_owned(),
-            Unread::OwnSeal => "Its namespace has a seal of its own, which the keys do not open.".to_owned(),
+            Unread::OwnSeal => {
+                "Its namespace, or one above it, has a seal that the keys do not open.".to_owned()
+            }
             Unread::NoUrl => "No URL can name its key.".to_owned(),
             Unread::Refused { status } => format!("The server responded with status {status}."),
             Unread::NoResponse => "The server did not respond.".to_owned(),

@@ -28,13 +28,15 @@ use crate::replay::{Server, disable_audit};
 use crate::sandbox::{RestoreDrill, Sandbox};
 use facts::{Served, VOTERS};
 use jiff::Timestamp;
+use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_model::RestoreStep;
-use vaultquake_model::error::Result;
+use vaultquake_model::error::{Error, Result};
 use vaultquake_model::record::RunFolder;
 
 const CLOCK_BEFORE_S: i64 = 3600;
@@ -51,7 +53,13 @@ pub async fn restore_drill(
     let drilled = async {
         read_on_one_node(sandbox, plan, &mut facts, progress).await?;
         facts.served = Some(time_voters(sandbox, progress).await?);
-        Ok::<_, vaultquake_model::error::Error>(())
+        if let Some(previous) = &plan.previous
+            && compare::lacks_a_name(&plan.backups, &facts.names)
+        {
+            // If that fails, as after a rekey, the report names the mount's folder.
+            facts.former_names = names_in(sandbox, previous, progress).await.unwrap_or_default();
+        }
+        Ok::<_, Error>(())
     };
     let drilled = drilled.await;
     sandbox.copied.kms_close_for_good();
@@ -100,6 +108,28 @@ async fn read_on_one_node(
     let read = read.await;
     node.cluster.shut_down().await;
     read
+}
+
+async fn names_in(
+    sandbox: &Sandbox,
+    snapshot: &Path,
+    progress: &dyn Progress,
+) -> Result<BTreeMap<String, String>> {
+    let (Sandbox { job, copied, .. }, place) = (sandbox, place(sandbox, "previous")?);
+    let SingleNode { cluster, .. } =
+        &SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
+    progress.step("restore the snapshot before, to name the mounts that have vanished", Duration::ZERO);
+    let names = refusal::unless_refused(cluster, async {
+        let node = &cluster.nodes()[0];
+        let root_token = tokio::select! {
+            restored = copied.restore_file(cluster, node, snapshot, progress) => restored?,
+            ended = first_end(cluster) => return Err(ended.into()),
+        };
+        Ok(mount_names::read(&Server::new(&node.endpoint, &root_token)?).await)
+    });
+    let names = names.await;
+    cluster.shut_down().await;
+    names
 }
 
 async fn time_voters(sandbox: &Sandbox, progress: &dyn Progress) -> Result<Served> {

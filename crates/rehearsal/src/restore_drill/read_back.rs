@@ -43,6 +43,8 @@ const OF_THE_SEAL: [&str; 12] = [
 ];
 /// A new leader deletes the addresses of earlier leaders, and the keys that standbys needed after a rotation.
 const OF_EARLIER_LEADERS: [&str; 2] = ["core/leader/", "core/upgrade/"];
+/// What OpenBao's `sys/raw` says of any value that fails authentication, also outside namespaces.
+const SEALED: &str = "namespace is sealed";
 
 struct Entry {
     /// From 1.
@@ -117,14 +119,23 @@ async fn ask(server: &Server, entry: &Entry, contents: &Contents, silent: &Cell<
     // Otherwise the server tries to decompress a value that happens to begin with a certain letter.
     let request =
         Request::new(Operation::Read, format!("sys/raw/{}", entry.key), json!({ "compressed": false }));
-    let response = server.as_root(&request).await;
+    let response = match server.as_root_once(&request).await {
+        Some(response) if response.succeeded() || response.error().contains(SEALED) => Some(response),
+        // A sealed namespace responds like a server that is not ready yet.
+        Some(response) if contents.sealed_namespaces.contains(split_namespace(&entry.key).0) => {
+            Some(response)
+        }
+        _ => server.as_root(&request).await,
+    };
     silent.set(if response.is_some() { 0 } else { silent.get() + 1 });
     response.map_or(Finding::Not(Unread::NoResponse), |response| interpret(entry, &response, contents))
 }
 
 fn interpret(entry: &Entry, response: &Response, contents: &Contents) -> Finding {
     let (namespace, key) = split_namespace(&entry.key);
-    let is_own = key.starts_with("core/");
+    let (is_own, is_sealed) = (key.starts_with("core/"), response.error().contains(SEALED));
+    // The store does not show which namespaces are below a sealed one.
+    let may_be_sealed = !namespace.is_empty() && !contents.sealed_namespaces.is_empty();
     Finding::Not(match response.outcome() {
         Outcome::Success => return Finding::Readable,
         _ if contents.sealed_namespaces.contains(namespace) => Unread::OwnSeal,
@@ -133,6 +144,8 @@ fn interpret(entry: &Entry, response: &Response, contents: &Contents) -> Finding
             return Finding::OfTheSeal;
         }
         Outcome::Absent => Unread::Gone,
+        _ if is_sealed && may_be_sealed => Unread::OwnSeal,
+        _ if is_sealed => Unread::Damaged,
         // Another version may keep more of its own data in plaintext.
         _ if tells_of_damage(&response.error()) && (entry.looks_encrypted || !is_own) => Unread::Damaged,
         _ => Unread::Refused { status: response.status },
@@ -174,6 +187,8 @@ mod tests {
             ("logical/a/x", true, 400, FLIPPED, Finding::Not(Unread::Damaged)),
             ("logical/a/x", false, 400, no_key, Finding::Not(Unread::Damaged)),
             ("logical/a/core/keyring", true, 400, FLIPPED, Finding::Not(Unread::Damaged)),
+            ("logical/a/x", true, 503, SEALED, Finding::Not(Unread::Damaged)),
+            ("namespaces/below/logical/a/x", true, 503, SEALED, Finding::Not(Unread::OwnSeal)),
             ("core/mounts", true, 400, FLIPPED, Finding::Not(Unread::Damaged)),
             ("core/seal-config", false, 400, no_key, Finding::OfTheSeal),
             ("core/new", false, 400, no_key, Finding::Not(Unread::Refused { status: 400 })),

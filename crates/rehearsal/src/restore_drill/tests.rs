@@ -39,11 +39,11 @@ fn judged(change: impl FnOnce(&mut RestoreDrill, &mut DrillFacts)) -> RestoreRep
     };
     let mut plan = RestoreDrill {
         backups,
+        previous: None,
         has_audit_log: false,
         logged_writes: None,
         rto: None,
         rpo: None,
-        server: CopyServer { product: "Vault".into(), version: "2.0.1".into() },
         began_at: at_hour(8),
         fixed_clock: None,
         keeps_copy: false,
@@ -54,10 +54,11 @@ fn judged(change: impl FnOnce(&mut RestoreDrill, &mut DrillFacts)) -> RestoreRep
         read: ReadBack { readable: 95, of_the_seal: 5, ..ReadBack::default() },
         names: names.map(|(folder, name)| (folder.to_owned(), name.to_owned())).into(),
         served: Some(Served { took_ms: 38e3, steps: Vec::new(), has_hung: false }),
+        former_names: [("logical/old/".to_owned(), "pki/".to_owned())].into(),
         not_restored: None,
     };
     change(&mut plan, &mut facts);
-    judge_restore(&plan, &facts, 0.0)
+    judge_restore(&plan, &facts, CopyServer { product: "Vault".into(), version: "2.0.1".into() }, 0.0)
 }
 
 #[track_caller]
@@ -145,7 +146,7 @@ fn the_rto_and_the_rpo_decide() {
 #[test]
 fn the_snapshot_before_shows_what_went_missing() {
     assert_finding(&after("b", &[("logical/other/", 90)]), Fail, "another cluster");
-    assert_finding(&after("a", &[("logical/old/", 3)]), Inconclusive, "logical/old/ has vanished");
+    assert_finding(&after("a", &[("logical/old/", 3)]), Inconclusive, "the mount pki/ has vanished");
     assert_finding(&after("a", &[("logical/kv/", 181)]), Inconclusive, "secret/ has shrunk from 181 to 90");
     let churn = [("logical/kv/", 180), ("logical/cubby/", 500), ("sys/token/", 500), ("sys/expire/", 500)];
     assert_eq!(after("a", &churn).verdict, Pass);

@@ -142,11 +142,12 @@ impl LookAhead {
 pub struct RestoreDrill {
     /// Its paths are as the user gave them, for messages only.
     pub backups: Backups,
+    /// The absolute path of the snapshot before.
+    pub previous: Option<PathBuf>,
     pub has_audit_log: bool,
     pub logged_writes: Option<LoggedWrites>,
     pub rto: Option<Span>,
     pub rpo: Option<Span>,
-    pub server: CopyServer,
     pub began_at: jiff::Timestamp,
     /// Why this machine cannot move the clock of a process.
     pub fixed_clock: Option<String>,

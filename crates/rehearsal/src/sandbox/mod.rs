@@ -37,7 +37,10 @@ impl Sandbox {
             Task::Calendar(plan) => {
                 shown.extend(plan.audit_logs.iter().cloned().zip(plan.audit_logs_inside()))
             }
-            Task::Blueprint { .. } | Task::Restore(_) | Task::Run => {}
+            Task::Restore(plan) => {
+                shown.extend(plan.previous.iter().map(|file| (file.clone(), file.clone())))
+            }
+            Task::Blueprint { .. } | Task::Run => {}
         }
         set_up_rootfs_with(&room, &shown)?;
         let seal = job.seal.clone().map(|plan| CopySeal::set_up(plan, &folder.private())).transpose();

@@ -1,17 +1,19 @@
 //! The report of a restore drill: each question with its result, then the evidence.
 
-use super::topic::{Rank, TIME, Topic};
+use super::topic::{TIME, Topic};
 use crate::document::ParagraphKind::Lead;
-use crate::document::Shape::{Number, Prose, Short};
+use crate::document::SectionKind::Main;
+use crate::document::Shape::{Number, Prose};
 use crate::document::Style::Strong;
-use crate::document::{self, Block, Format, Layout, Table, banner, each, group, row};
+use crate::document::{self, Block, Format, Layout, Table, banner, each, group, list, row};
 use crate::junit::{case, written};
 use crate::number_format::{bytes, count, duration};
 use quick_junit::{Report, TestSuite};
 use vaultquake_model::{RestoreReport, Verdict};
 
 const NOT_TIMED: &str = "Not included: noticing the loss, getting machines, fetching the snapshot and gathering the key holders. \
-                         All nodes share this machine, and new nodes become voters after 1 s, where the default is 10 s.";
+                         All nodes share this machine, and new nodes become voters after 1 s, where the default is 10 s. \
+                         Without --config, autopilot also looks at them more often than by default.";
 
 pub fn restore_html(report: &RestoreReport) -> String {
     let (word, title) = (word(report.verdict), title(report));
@@ -74,11 +76,8 @@ fn about(report: &RestoreReport) -> Block {
 fn body(report: &RestoreReport, format: Format) -> Block {
     let checks = |title, verdict| {
         let checks = report.checks.iter().filter(|check| check.verdict == verdict);
-        let rows = checks.map(|check| row![Strong.text(&check.name), &check.text]);
-        let mut topic = Topic::new(title, "", Table::new(&[("Check", Short), ("Result", Prose)], rows))
-            .ranked(Rank::Decisive);
-        topic.table.layout = Layout::Dated;
-        topic
+        let texts = Vec::from_iter(checks.map(|check| &check.text));
+        (!texts.is_empty()).then(|| Main.titled(title, list(texts)))
     };
     let problems = report.problems.iter().map(|problem| {
         let first = format!("entry {}, {}", count(problem.first_position), problem.first_key);
@@ -89,14 +88,16 @@ fn body(report: &RestoreReport, format: Format) -> Block {
     let steps = report.steps.iter().map(|step| row![&step.what, duration(step.took_ms)]);
     let steps = Table::new(&[("Step", Prose), ("Took", Number)], steps).layout(Layout::Compact);
     let topics = [
-        checks("Failed", Verdict::Fail),
-        checks("Undecided", Verdict::Inconclusive),
-        checks("Passed", Verdict::Pass),
         Topic::new("Entries that were not read", "", problems.layout(Layout::Findings)),
         Topic::new("Where the time went", NOT_TIMED, steps),
         Topic::new("What the snapshot holds", "", mounts(report).layout(Layout::Compact)),
     ];
-    each(topics, |topic| topic.section(format).into())
+    group![
+        checks("Failed", Verdict::Fail),
+        checks("Undecided", Verdict::Inconclusive),
+        checks("Passed", Verdict::Pass),
+        each(topics, |topic| topic.section(format).into())
+    ]
 }
 
 fn mounts(report: &RestoreReport) -> Table {

@@ -85,21 +85,31 @@ impl CopiedCluster {
         node: &Node,
         progress: &dyn Progress,
     ) -> Result<Client, BootstrapError> {
+        let root_token = self.restore_file(cluster, node, &self.snapshot, progress).await?;
+        let operator = Client::new(&node.endpoint)?.with_token(&root_token);
+        self.access.lock().unwrap().root_token = root_token;
+        Ok(operator)
+    }
+
+    /// The same for any snapshot that the keys open. Returns a root token.
+    pub(crate) async fn restore_file(
+        &self,
+        cluster: &dyn Cluster,
+        node: &Node,
+        snapshot: &Path,
+        progress: &dyn Progress,
+    ) -> Result<String, BootstrapError> {
         let (client, access) = (Client::new(&node.endpoint)?, self.access());
         let restored = self.with_kms(async {
             cluster.start(&node.id).await?;
             self.prove_isolation("the restore").map_err(BootstrapError::Unexpected)?;
             let began = Instant::now();
-            restore(cluster, node, &self.snapshot, &access, progress).await?;
-            let restore_ms = began.elapsed().as_secs_f64() * 1e3;
-            self.record().snapshot.restore_ms = Some(restore_ms);
+            restore(cluster, node, snapshot, &access, progress).await?;
+            self.record().snapshot.restore_ms = Some(began.elapsed().as_secs_f64() * 1e3);
             let keys = if access.opens_itself() { &access.recovery_keys } else { &access.unseal_keys };
             make_root_token(&client, keys).await
         });
-        let root_token = restored.await?;
-        let operator = client.with_token(&root_token);
-        self.access.lock().unwrap().root_token = root_token;
-        Ok(operator)
+        restored.await
     }
 
     /// Restores the snapshot into a cluster of one empty node, and lifts its quotas. Returns a client with a root token, and

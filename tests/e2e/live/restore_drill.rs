@@ -1,0 +1,104 @@
+//! The restore drill on a folder of real snapshots, whose newest has valid checksums and one damaged entry.
+
+use super::copied::{TO, one_node, walk};
+use crate::harness::{RUN_WITHIN, Running, place, vaultquake};
+use flate2::Compression;
+use flate2::read::GzDecoder;
+use flate2::write::GzEncoder;
+use serde_json::json;
+use std::fs::{self, Permissions};
+use std::io::Read;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use tokio::runtime::Runtime;
+use vaultquake_client::Client;
+use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::machine::{Sha256, lock};
+use vaultquake_model::{RESTORE_JSON, RestoreReport, Verdict};
+
+pub const TESTS: &[(&str, fn())] = &[("restore_drill::names_what_is_damaged", names_what_is_damaged)];
+
+const SECRET_NAME: &str = "payroll-of-ann";
+const FAST: &str = r#"
+storage "raft" {
+  path = "data"
+  performance_multiplier = 1
+  autopilot_reconcile_interval = "200ms"
+  autopilot_update_interval = "200ms"
+}
+listener "tcp" { tls_disable = true }
+"#;
+
+/// Leaves `keys`, and returns two snapshots. The second has a token that expires before it is restored.
+async fn original(place: &Path) -> [Vec<u8>; 2] {
+    let (cluster, access, _, _ports) = one_node(place, TO, None).await;
+    let operator = Client::new(&cluster.nodes()[0].endpoint).unwrap().with_token(&access.root_token);
+    operator.post("sys/mounts/legacy", json!({ "type": "kv" })).await.unwrap();
+    operator.post(&format!("legacy/{SECRET_NAME}"), json!({ "salary": "high" })).await.unwrap();
+    let older = operator.get_bytes("sys/storage/raft/snapshot").await.unwrap();
+    operator.post("auth/token/create", json!({ "policies": ["default"], "ttl": "3s" })).await.unwrap();
+    let newer = operator.get_bytes("sys/storage/raft/snapshot").await.unwrap();
+    cluster.shut_down().await;
+    fs::write(place.join("keys"), access.unseal_keys.join("\n")).unwrap();
+    fs::set_permissions(place.join("keys"), Permissions::from_mode(0o600)).unwrap();
+    [older, newer]
+}
+
+/// Flips a bit in the ciphertext of the secret, and corrects the checksum, as a node with that damage would.
+fn damaged(snapshot: &[u8]) -> Vec<u8> {
+    let mut archive = tar::Archive::new(GzDecoder::new(snapshot));
+    let mut packed = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
+    let (mut old_sum, mut new_sum) = (String::new(), String::new());
+    for file in archive.entries().unwrap() {
+        let (mut file, mut content) = (file.unwrap(), Vec::new());
+        file.read_to_end(&mut content).unwrap();
+        if file.path().unwrap().ends_with("state.bin") {
+            old_sum = Sha256::of(&content);
+            let name = content.windows(SECRET_NAME.len()).position(|bytes| bytes == SECRET_NAME.as_bytes());
+            // Past the length of the value, the number of its key and its nonce.
+            content[name.unwrap() + SECRET_NAME.len() + 24] ^= 1;
+            new_sum = Sha256::of(&content);
+        } else if file.path().unwrap().ends_with("SHA256SUMS") {
+            content = String::from_utf8(content).unwrap().replace(&old_sum, &new_sum).into_bytes();
+        }
+        packed.append(file.header(), &content[..]).unwrap();
+    }
+    packed.into_inner().unwrap().finish().unwrap()
+}
+
+fn failed_drill(place: &Path, out: &str) -> RestoreReport {
+    let mut command = vaultquake();
+    command.current_dir(place).args(["rehearse", "--restore", "--snapshot", "backups", "--keys", "keys"]);
+    command.args(["--from", TO, "--config", "server.hcl", "--rto", "15m", "--rpo", "6h", "--out", out]);
+    let ended = Running::start(place, &mut command).end(2 * RUN_WITHIN);
+    ended.expect_code(1);
+    let mut files = walk(&place.join(out));
+    files.retain(|file| !file.parent().unwrap().ends_with("private"));
+    for text in files.iter().map(|file| fs::read_to_string(file).unwrap()).chain([ended.all()]) {
+        assert!(!text.contains(SECRET_NAME), "the name of a secret was written");
+    }
+    let json = files.iter().find(|file| file.ends_with(RESTORE_JSON)).unwrap();
+    serde_json::from_slice(&fs::read(json).unwrap()).unwrap()
+}
+
+fn names_what_is_damaged() {
+    let place = place("restore-drill");
+    let machine = lock::exclusive(&mut |who| eprintln!("waiting for the machine: {who}")).unwrap();
+    let [older, newer] = Runtime::new().unwrap().block_on(original(&place));
+    drop(machine);
+    fs::create_dir(place.join("backups")).unwrap();
+    fs::write(place.join("server.hcl"), FAST).unwrap();
+    fs::write(place.join("backups/1.snap"), older).unwrap();
+    fs::write(place.join("backups/2.snap"), damaged(&newer)).unwrap();
+
+    let report = failed_drill(&place, "damaged");
+    let not_passed = report.checks.iter().filter(|check| check.verdict != Verdict::Pass);
+    assert_eq!(Vec::from_iter(not_passed.map(|check| check.name.as_str())), ["entries-readable"]);
+    assert_eq!((report.unreadable, report.undecided), (1, 0), "{:?}", report.problems);
+    assert_eq!(report.problems[0].mount, "legacy/");
+    assert!(report.restore_ms.is_some() && report.previous.is_some(), "{report:?}");
+
+    fs::write(place.join("backups/3.snap"), &newer[..newer.len() / 2]).unwrap();
+    let report = failed_drill(&place, "cut-off");
+    assert_eq!(report.newest_whole.as_deref(), Some(Path::new("backups/2.snap")));
+}
