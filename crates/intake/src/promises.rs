@@ -116,13 +116,9 @@ pub fn is_promises_file(text: &str) -> bool {
     };
     let in_braces = text.trim_start().starts_with('{').then(|| serde_saphyr::from_str(text).ok());
     let keys: Map<String, Value> = in_braces.flatten().unwrap_or_else(by_line);
-    match keys.get("kind") {
-        Some(kind) => kind == "deployment",
-        None => {
-            ["slo", "rto", "rpo"].iter().any(|key| keys.contains_key(*key))
-                && keys.keys().all(|key| nearest(key, KEYS).is_some())
-        }
-    }
+    keys.get("kind").is_some_and(|kind| kind == "deployment")
+        || ["slo", "rto", "rpo"].iter().any(|key| keys.contains_key(*key))
+            && keys.keys().all(|key| nearest(key, KEYS).is_some())
 }
 
 /// # Errors
@@ -231,7 +227,7 @@ impl File<'_> {
     }
 
     fn nodes(&self, value: &Value) -> Result<Placed<u8>, InputError> {
-        let nodes = value.as_u64().filter(|nodes| (1..=NODES_MAX).contains(nodes));
+        let nodes = written(value).parse::<u64>().ok().filter(|nodes| (1..=NODES_MAX).contains(nodes));
         let bad =
             || self.error("nodes", format!("`nodes` must be the number of servers, from 1 to {NODES_MAX}"));
         Ok(self.placed("nodes", nodes.ok_or_else(bad)? as u8))
@@ -299,6 +295,7 @@ mod tests {
     fn errors_have_the_line_and_a_way_out() {
         for (text, part) in [
             ("slo: 99.9\nfailovr: 3s", ":2: the key `failovr` is unknown; did you mean `failover`?"),
+            ("kind: Deployment\nslo: 99", ":1: this is another kind of file"),
             ("slo: 0.999", ":1: `slo` must be a percentage"),
             ("slo: 99.9\nrto: 5", ":2: `rto`: `5` is not a duration"),
             (

@@ -11,12 +11,15 @@ use crate::kubernetes::KubernetesFile;
 use crate::server::{self, Known, ServerText};
 use crate::{Deployment, PromisesFile, Server, Source, TakenFile, UnreadFile};
 use crate::{client_path, operations, rules};
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
+use std::mem::discriminant;
 use std::path::Path;
-use vaultquake_model::Product;
+use vaultquake_model::{Product, Version};
 
 pub fn assemble(name: String, mut cluster: Cluster, mut files: Vec<&File>, scopes: &Scopes) -> Deployment {
-    files.sort_by_key(|file| std::cmp::Reverse(nearness(&file.location, &cluster.site)));
+    files.sort_by_key(|file| {
+        std::cmp::Reverse((file.location.environment().is_some(), nearness(&file.location, &cluster.site)))
+    });
     let others = other_environments(&cluster, &mut files);
     add_seal_of_environment(&mut cluster, &files);
     let mut deployment = of_cluster(name, &cluster, &files);
@@ -39,11 +42,19 @@ pub fn assemble(name: String, mut cluster: Cluster, mut files: Vec<&File>, scope
 
 /// A configuration that serves several environments gets the files of only one, and that is production if it has any.
 fn other_environments(cluster: &Cluster, files: &mut Vec<&File>) -> Vec<UnreadFile> {
-    let is_recognised = |file: &&File| !matches!(file.kind, Kind::Text { .. } | Kind::Other);
-    let all: BTreeSet<_> =
-        files.iter().copied().filter(is_recognised).filter_map(|it| it.location.environment()).collect();
-    let has_production = files.iter().any(|file| file.location.environment() == Some(PRODUCTION));
-    let only = all.first().copied().filter(|_| all.len() == 1);
+    let is_recognised = |file: &&File| match &file.kind {
+        Kind::Text { source, .. } => operations::read(source, &mut Default::default()).is_some(),
+        kind => !matches!(kind, Kind::Other),
+    };
+    let (marked, shared): (Vec<&File>, Vec<&File>) =
+        files.iter().partition(|it| it.location.environment().is_some());
+    let has_production = marked.iter().any(|file| file.location.environment() == Some(PRODUCTION));
+    let marked: Vec<_> = marked.into_iter().filter(is_recognised).collect();
+    let all: BTreeSet<_> = marked.iter().filter_map(|file| file.location.environment()).collect();
+    // Beside `haproxy.cfg`, a `dev/haproxy.cfg` is not the one in use.
+    let shared: HashSet<_> = shared.iter().map(|file| discriminant(&file.kind)).collect();
+    let is_variant = marked.iter().any(|file| shared.contains(&discriminant(&file.kind)));
+    let only = all.first().copied().filter(|_| all.len() == 1 && !is_variant);
     let chosen = cluster.site.environment().or(has_production.then_some(PRODUCTION)).or(only);
     let is_other = |file: &mut &File| file.location.environment().is_some_and(|own| Some(own) != chosen);
     let why = "its path names another environment; to use it, name only the files of that environment";
@@ -275,8 +286,7 @@ fn describe_servers(
 
 /// OpenBao takes audit devices through its API only if it is old, or if an option allows it.
 fn take_audit_stanzas(deployment: &mut Deployment, node: &server::Node, known: &Known) {
-    let is_old =
-        known.version.and_then(vaultquake_model::Version::parse).is_some_and(|it| it.numbers < [2, 3, 2]);
+    let is_old = known.version.and_then(Version::parse).is_some_and(|it| it.numbers < [2, 3, 2]);
     let allows_api = is_old || node.option("unsafe_allow_api_audit_creation").is_some_and(|it| it != "false");
     let (devices, of_scripts) = (node.audit_devices(), &mut deployment.operations.audit_devices);
     if !devices.is_empty() && !allows_api {

@@ -12,6 +12,8 @@ const HEAD_BYTES: u64 = 64 * 1024;
 /// Documents and programs quote configurations, but deploy none.
 const QUOTING: &str =
     "md markdown mdx rst adoc html htm go rs java js ts tsx jsx c h cs css svg ipynb lock sum patch diff";
+/// Editors and package managers leave such files beside the one in use.
+const LEFT_OVER: &str = "bak orig old rej swp save dpkg-dist dpkg-old rpmnew rpmsave";
 const GZIP: &[u8] = &[0x1f, 0x8b];
 const ZSTD: &[u8] = &[0x28, 0xb5, 0x2f, 0xfd];
 
@@ -28,7 +30,8 @@ pub enum Content {
     Other,
 }
 
-pub fn read(path: &Path, edits: &[Edit]) -> Content {
+/// `is_named` tells whether the user named the file itself, and not only its folder.
+pub fn read(path: &Path, is_named: bool, edits: &[Edit]) -> Content {
     if has_ending(path, QUOTING) {
         return Content::Other;
     }
@@ -41,6 +44,9 @@ pub fn read(path: &Path, edits: &[Edit]) -> Content {
     }
     if is_audit_log(path, &head) {
         return Content::AuditLog;
+    }
+    if !is_named && (has_ending(path, LEFT_OVER) || path.to_string_lossy().ends_with('~')) {
+        return Content::Other;
     }
     let Ok(bytes) = read_bytes(path) else { return Content::Other };
     // Servers do not mind a comment in another encoding.

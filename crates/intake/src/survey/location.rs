@@ -3,7 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 
 /// The usual name of each environment comes first.
-const ENVIRONMENTS: [&str; 10] = [
+const ENVIRONMENTS: [&str; 9] = [
     "prod production prd",
     "staging stage stg",
     "dev development",
@@ -13,7 +13,6 @@ const ENVIRONMENTS: [&str; 10] = [
     "uat",
     "dr",
     "sandbox",
-    "local",
 ];
 pub const PRODUCTION: &str = "prod";
 
@@ -60,9 +59,7 @@ impl Location {
 
     /// The name of the folder or the file that names an environment, such as `prod-eu`.
     pub fn environment_part(&self) -> Option<&str> {
-        // `usr/local` is no environment.
-        let is_system = |part: &str| part == "local" && self.folders.iter().any(|it| it == "usr");
-        self.parts().rfind(|part| environment_in(part).is_some() && !is_system(part))
+        self.parts().rfind(|part| environment_in(part).is_some())
     }
 
     pub fn environment(&self) -> Option<&'static str> {

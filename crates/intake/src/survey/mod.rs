@@ -68,9 +68,9 @@ impl From<InputError> for IntakeError {
 /// # Errors
 /// A path does not exist, a file of promises has an error, or there is no server configuration that can be used.
 pub fn survey(paths: &[PathBuf], edits: &[Edit]) -> Result<Survey, IntakeError> {
-    let paths = walk::walk(paths)?;
-    let root = Root::of(&paths);
-    let files = read(paths, &root, edits)?;
+    let walked = walk::walk(paths)?;
+    let root = Root::of(&walked);
+    let files = read(walked, paths, &root, edits)?;
     let scopes = Scopes::of(&files);
     let (drafts, loose) = nodes::drafts(&files, &scopes);
     if drafts.len() + files.iter().filter(|it| it.deploys_server()).count() > SERVERS_MAX {
@@ -110,10 +110,15 @@ pub fn survey(paths: &[PathBuf], edits: &[Edit]) -> Result<Survey, IntakeError> 
     Ok(Survey { deployments, ignored })
 }
 
-fn read(paths: Vec<PathBuf>, root: &Root, edits: &[Edit]) -> Result<Vec<File>, IntakeError> {
+fn read(
+    paths: Vec<PathBuf>,
+    named: &[PathBuf],
+    root: &Root,
+    edits: &[Edit],
+) -> Result<Vec<File>, IntakeError> {
     let (mut files, mut bytes) = (Vec::new(), 0);
     for path in paths {
-        let (location, content) = (root.locate(&path), content::read(&path, edits));
+        let (location, content) = (root.locate(&path), content::read(&path, named.contains(&path), edits));
         if let Content::Text { source, .. } = &content {
             bytes += source.text.len();
         }

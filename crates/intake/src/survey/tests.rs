@@ -230,3 +230,26 @@ fn edits_change_what_is_read_and_not_the_file() {
     assert_eq!(codes(&survey(&[folder.path().into()], &[edit]).unwrap().deployments[0]), ["slow-failover"]);
     assert_eq!(std::fs::read_to_string(file).unwrap(), sound());
 }
+
+#[test]
+fn files_of_another_environment_and_old_copies_are_left_out() {
+    let deployment = one(&[
+        ("vault.hcl", &sound()),
+        ("vault.hcl.bak", &sound()),
+        ("p.yaml", "slo: 99.9"),
+        ("dev/p.yaml", "slo: 90"),
+    ]);
+    assert_eq!((deployment.promises.slo_percent, deployment.unread.len()), (Some(99.9), 1));
+    let folder = folder(&[("vault.hcl.orig", sound())]);
+    assert!(survey(&[folder.path().join("vault.hcl.orig")], &[]).is_ok());
+}
+
+#[test]
+fn helm_values_of_an_environment_override_the_shared_ones() {
+    let shared = "server:\n  ha:\n    enabled: true\n    replicas: 3\n    raft:\n      enabled: true\n";
+    let five = shared.replace('3', "5");
+    for (name, expected) in [("prod", &[("prod", 5)][..]), ("dev", &[("default", 3), ("dev", 5)])] {
+        let found = all(&[("vault/values.yaml", shared), (&format!("vault/values-{name}.yaml"), &five)]);
+        assert_eq!(Vec::from_iter(found.iter().map(|it| (it.name.as_str(), it.server.nodes))), expected);
+    }
+}

@@ -68,7 +68,7 @@ impl Renderer<'_> {
 
     fn write(&mut self, text: &str) {
         self.text += text;
-        if text.contains("retry_join")
+        if text.contains("leader_api_addr")
             && let Some(repeats) = self.blocks.iter().rev().take(4).find_map(|block| block.repeats)
         {
             let place = self.result.source.place(self.line);

@@ -40,7 +40,7 @@ pub fn split(template: &str) -> Vec<(Tag<'_>, &str)> {
             end -= 1;
         }
         // `pa$word` is more likely a password than a variable.
-        let follows_word = template[done..at].ends_with(|c: char| c.is_alphanumeric());
+        let follows_word = template[done..at].ends_with(|c: char| c.is_alphanumeric() || c == '$');
         if let Some((tag, length)) = tag_at(&template[at..end], follows_word) {
             pieces.extend([(Tag::Text, &template[done..at]), (tag, &template[at..at + length])]);
             done = at + length;

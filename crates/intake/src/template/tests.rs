@@ -54,6 +54,16 @@ fn what_no_file_decides_is_consistent_and_recorded() {
 }
 
 #[test]
+fn a_loop_over_the_peers_counts_them() {
+    let variables = json!({ "groups": { "vault": ["a", "b", "c", "d", "e"] } });
+    let peers = |body: &str| {
+        rendered(&format!("{{% for h in groups['vault'] %}}{body}{{% endfor %}}"), &variables).peers
+    };
+    assert_eq!(peers("retry_join { leader_api_addr = \"{{ h }}\" }").map(|it| it.value), Some(5));
+    assert_eq!(peers("listener \"tcp\" {}"), None);
+}
+
+#[test]
 fn variables_that_refer_to_themselves_end() {
     let result = rendered("a = {{ a }}", &json!({ "a": "{{ a }}{{ a }}" }));
     assert_eq!(result.source.text, "a = \"${unknown}\"");
