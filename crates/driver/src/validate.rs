@@ -15,6 +15,7 @@ use vaultquake_client::describe_pem;
 use vaultquake_cluster::backend::attach::tls_of;
 use vaultquake_cluster::sandbox::OperatorSeal;
 use vaultquake_conformance::Divergences;
+use vaultquake_intake::{is_promises_file, read_promises};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::input::{
     Hcl, is_token, read_password, read_text, read_token, read_unseal_keys, read_unseal_or_recovery_keys,
@@ -46,6 +47,9 @@ pub fn validate(
         return Exit::Usage;
     }
     let validate_one = |path: &PathBuf| {
+        if read_text(path).is_ok_and(|text| is_promises_file(&text)) {
+            return check_promises(path);
+        }
         let kind = FileKind::detect(path);
         let exit = match kind
             .map_or_else(|| check_other(path, seed), |kind| check_yaml(path, kind, seed, date, shard))
@@ -73,6 +77,19 @@ fn valid(path: &Path, what: impl std::fmt::Display) -> String {
 
 fn error(cause: impl Into<Error>) -> Error {
     cause.into().context("error")
+}
+
+fn check_promises(path: &Path) -> Exit {
+    match read_promises(path) {
+        Ok(_) => {
+            outln!("{}", valid(path, "the promises of a deployment, for `assess`"));
+            Exit::Pass
+        }
+        Err(why) => {
+            errln!("{}", error(why));
+            Exit::Usage
+        }
+    }
 }
 
 /// Reads it as `run` does, with its known findings.
