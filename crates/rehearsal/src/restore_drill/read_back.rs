@@ -109,8 +109,7 @@ pub(super) async fn read_all(
 }
 
 async fn ask(server: &Server, entry: &Entry, contents: &Contents, silent: &Cell<usize>) -> Finding {
-    // The server would clean such a path, and return another entry.
-    if !entry.is_utf8 || entry.key.split('/').any(|part| matches!(part, "" | "." | "..")) {
+    if !entry.is_utf8 || !is_clean(&entry.key) {
         return Finding::Not(Unread::NoUrl);
     }
     if silent.get() >= SILENT_MAX {
@@ -129,6 +128,11 @@ async fn ask(server: &Server, entry: &Entry, contents: &Contents, silent: &Cell<
     };
     silent.set(if response.is_some() { 0 } else { silent.get() + 1 });
     response.map_or(Finding::Not(Unread::NoResponse), |response| interpret(entry, &response, contents))
+}
+
+/// The server would clean any other path, and return another entry. It keeps a final slash, which counters of Vault 2.0 have.
+fn is_clean(key: &str) -> bool {
+    key.strip_suffix('/').unwrap_or(key).split('/').all(|part| !matches!(part, "" | "." | ".."))
 }
 
 fn interpret(entry: &Entry, response: &Response, contents: &Contents) -> Finding {
@@ -200,6 +204,14 @@ mod tests {
             let response = Response { status, body: json!({ "errors": [error] }) };
             assert_eq!(interpret(&entry(key, looks_encrypted), &response, &contents), expected, "{key}");
         }
+    }
+
+    #[test]
+    fn a_key_is_asked_for_unless_the_server_would_change_it() {
+        assert!(
+            ["logical/a/x", "sys/billing/local/2026/12/normalizedCertsIssued/"].into_iter().all(is_clean)
+        );
+        assert!(!["", "a//b", "a/../b", "a//", "/a"].into_iter().any(is_clean));
     }
 
     #[test]

@@ -50,11 +50,27 @@ pub(super) async fn unless_refused<T>(
     }
 }
 
-/// The line from the words with which the server gives up.
+/// The line with which the server gives up. Vault logs the cause of some failures on an earlier line, which is added.
 fn refusal_in(log: &str) -> Option<String> {
-    let lines = log.lines().filter_map(|line| Some(&line[GIVES_UP.iter().find_map(|it| line.find(it))?..]));
-    let mut lines = lines.filter(|line| !line.contains("context canceled")).enumerate();
-    lines.find(|(before, line)| tells_of_damage(line) || before + 1 >= FAILURES_MAX).map(|it| it.1.to_owned())
+    let (mut damage, mut failures) = (None, 0);
+    for line in log.lines().filter(|line| !line.contains("context canceled")) {
+        let Some(start) = GIVES_UP.iter().find_map(|words| line.find(words)) else {
+            if line.contains("post-unseal setup") {
+                damage = None;
+            } else if tells_of_damage(line) {
+                damage = Some(line.split_once("] ").map_or(line, |(_, message)| message.trim()));
+            }
+            continue;
+        };
+        let line = &line[start..];
+        failures += 1;
+        match damage {
+            Some(cause) if !tells_of_damage(line) => return Some(format!("{cause}; {line}")),
+            _ if tells_of_damage(line) || failures >= FAILURES_MAX => return Some(line.to_owned()),
+            _ => {}
+        }
+    }
+    None
 }
 
 pub(super) fn classify(error: &str) -> NotRestored {
@@ -82,6 +98,15 @@ mod tests {
             refusal_in("core: failed to reload root key: cipher: message authentication failed"),
             None
         );
+    }
+
+    #[test]
+    fn an_earlier_line_is_the_cause_only_within_the_same_unseal() {
+        let cause = "[ERROR] core: failed to read mount table: message authentication failed\n";
+        let (starts, fails) =
+            ("[INFO] core: post-unseal setup starting\n", format!("{FAILED}\"no table\"\n"));
+        assert!(classify(&refusal_in(&format!("{starts}{cause}{fails}")).unwrap()).is_damaged);
+        assert_eq!(refusal_in(&format!("{cause}{starts}{fails}")), None);
     }
 
     #[test]
