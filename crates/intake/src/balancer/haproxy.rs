@@ -170,11 +170,9 @@ impl<'s> Backend<'s> {
         let is_cluster = |index: &usize| Self { sections, index: *index }.likeness() > 0;
         let fits = |index: &usize| {
             let it = &sections.0[*index];
-            let is_of_production =
-                |word: &&str| *word == "-f" || OF_PRODUCTION.iter().any(|it| word.contains(it));
             it.kind() == "frontend"
                 && it.backends().any(|line| line.word(1) == name)
-                && !conditions(it).any(|line| line.words.iter().skip(2).any(is_of_production))
+                && !chooses_as_in_production(it)
                 && sections.in_use(Some(it.name())).is_ok_and(|used| used[1..].iter().all(is_cluster))
         };
         let ends_tls = |index: &usize| sections.0[*index].with("bind").any(|line| line.has("ssl"));
@@ -197,6 +195,11 @@ fn conditions<'s>(section: &'s Section<'s>) -> impl Iterator<Item = &'s Line<'s>
     section.with("acl use_backend").filter(move |line| line.word(0) != "acl" || names.contains(line.word(1)))
 }
 
+fn chooses_as_in_production<'s>(section: &'s Section<'s>) -> bool {
+    let mut words = conditions(section).flat_map(|line| line.words.iter().skip(2));
+    words.any(|word| *word == "-f" || OF_PRODUCTION.iter().any(|it| word.contains(it)))
+}
+
 /// Each line keeps its number.
 fn without_rules(text: &str) -> String {
     let is_a_rule = |line: &str| {
@@ -213,10 +216,12 @@ fn for_drills(sections: &Sections, used: &[usize]) -> String {
         sections.0.iter().enumerate().filter(|(index, it)| it.kind() == "global" || needed.contains(index))
     {
         text += &(section.head.words.join(" ") + "\n");
-        let conditions: BTreeSet<_> = conditions(section).map(|line| line.number).collect();
+        let is_kept = !chooses_as_in_production(section);
+        let conditions: BTreeSet<_> =
+            conditions(section).filter(|_| is_kept).map(|line| line.number).collect();
         let lines = section
             .with(FOR_DRILLS)
-            .filter(|line| line.word(0) != "acl" || conditions.contains(&line.number));
+            .filter(|line| !is_in("acl use_backend", line.word(0)) || conditions.contains(&line.number));
         text.extend(lines.filter_map(without_headers).map(|words| format!("  {}\n", words.join(" "))));
     }
     text

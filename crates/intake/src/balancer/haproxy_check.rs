@@ -63,8 +63,8 @@ impl<'s> HttpCheck<'s> {
     }
 
     fn parameter(&self, name: &str) -> Option<&'s str> {
-        let pairs = self.uri.split(['?', '&']).map(|pair| pair.split_once('=').unwrap_or((pair, "")));
-        pairs.into_iter().find(|(key, _)| *key == name).map(|(_, value)| value)
+        let mut pairs = self.uri.split(['?', '&']).map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+        pairs.find(|(key, _)| *key == name).map(|(_, value)| value)
     }
 }
 

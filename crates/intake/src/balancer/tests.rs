@@ -82,6 +82,13 @@ fn a_frontend_that_chooses_by_a_header_is_left_out() {
 }
 
 #[test]
+fn a_condition_of_a_listen_section_keeps_no_secret() {
+    let text =
+        "listen v\n use_backend b if { hdr(Key) hunter2 }\n server a a:8200\nbackend b\n server a a:80";
+    assert!(!read(text).unwrap().unwrap().for_drills.contains("hunter2"));
+}
+
+#[test]
 fn other_files_are_not_taken() {
     let manual = format!("Write this:\n{HAPROXY}{NGINX}");
     for text in
