@@ -16,6 +16,7 @@ pub mod exit;
 pub mod extract_builtin;
 pub mod frontend;
 pub mod interrupts;
+pub mod laboratory;
 pub mod load_scenarios;
 pub mod local;
 mod long_run_status;

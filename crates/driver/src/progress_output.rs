@@ -1,7 +1,7 @@
 //! Progress output while a command runs: lines with the elapsed time, and a progress bar for each run.
 
 use crate::error::CommandError;
-use crate::frontend::{self, PhaseBar, errln};
+use crate::frontend::{self, Frontend, PhaseBar, errln};
 use crate::long_run_status::{describe, in_seconds, next_line_at};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -12,11 +12,21 @@ use vaultquake_run::runner::{Progress, RunStatus};
 /// Shared by everything that a command prints while it runs.
 pub struct Console {
     began: Instant,
+    is_silent: bool,
 }
 
 impl Console {
     pub fn new() -> Arc<Self> {
-        Arc::new(Self { began: Instant::now() })
+        Arc::new(Self { began: Instant::now(), is_silent: false })
+    }
+
+    /// For runs that are steps of a command with output of its own.
+    pub fn silent() -> Arc<Self> {
+        Arc::new(Self { began: Instant::now(), is_silent: true })
+    }
+
+    fn frontend(&self) -> Option<&'static dyn Frontend> {
+        frontend::installed().filter(|_| !self.is_silent)
     }
 
     /// Prints a permanent line, above any progress bars.
@@ -26,7 +36,7 @@ impl Console {
 
     /// Prints a block without a progress bar or lines of other runs in between.
     pub fn block(&self, print: impl FnOnce()) {
-        if let Some(frontend) = frontend::installed() {
+        if let Some(frontend) = self.frontend() {
             frontend.block(Box::new(print));
         }
     }
@@ -40,7 +50,7 @@ impl Console {
     /// The output of one run, with its own progress bar. If several runs are active, `name` precedes its lines.
     pub fn part(self: &Arc<Self>, name: Option<String>) -> TaskConsole {
         let prefix = name.as_ref().map(|name| format!("{name}  ")).unwrap_or_default();
-        let bar = Mutex::new(frontend::installed().and_then(|frontend| frontend.progress_bar(prefix)));
+        let bar = Mutex::new(self.frontend().and_then(|frontend| frontend.progress_bar(prefix)));
         TaskConsole {
             terminal: self.clone(),
             name,

@@ -30,7 +30,7 @@ const RENDERED: [&str; 6] =
 /// Judging is silent for so many seconds, and then says this often how far it is.
 const PROGRESS_EVERY_S: u64 = 5;
 
-fn read(folder: &RunFolder) -> Result<FolderJudge, ReadError> {
+pub(crate) fn read(folder: &RunFolder) -> Result<FolderJudge, ReadError> {
     let (began, shown) = (Instant::now(), AtomicU64::new(0));
     let progress = |share: f64| {
         let period = began.elapsed().as_secs() / PROGRESS_EVERY_S;

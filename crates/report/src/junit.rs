@@ -52,6 +52,25 @@ pub fn junit(result: &RunResult) -> String {
     written(&report)
 }
 
+/// One test case of [`junit_of_checks`].
+pub struct Check {
+    pub name: String,
+    pub decides: bool,
+    pub verdict: Verdict,
+    pub text: String,
+    pub detail: String,
+}
+
+pub fn junit_of_checks(name: &str, checks: &[Check]) -> String {
+    let mut suite = TestSuite::new(name);
+    for check in checks {
+        suite.add_test_case(case(name, &check.name, check.decides, check.verdict, &check.text, &check.detail));
+    }
+    let mut report = Report::new("vaultquake");
+    report.add_test_suite(suite);
+    written(&report)
+}
+
 /// Writing to memory can only fail because of a bug in the library. CI must still get an error in well-formed XML.
 pub(super) fn written(report: &Report) -> String {
     report.to_string().unwrap_or_else(|_| UNWRITTEN.to_owned())

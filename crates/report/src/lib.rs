@@ -7,12 +7,12 @@ mod alerts;
 mod chart;
 mod compare;
 pub mod conformance;
-mod document;
+pub mod document;
 mod junit;
 mod labels;
 mod network;
 mod notable;
-mod number_format;
+pub mod number_format;
 mod rehearsal;
 mod result_rows;
 mod run;
@@ -25,8 +25,9 @@ mod trend;
 mod upgrade_steps;
 mod violations;
 
+pub use chart::{BudgetShare, budget_shares};
 pub use compare::{comparison, spreads};
-pub use junit::junit;
+pub use junit::{Check, junit, junit_of_checks};
 pub use rehearsal::{
     calendar_html, calendar_ics, calendar_junit, calendar_markdown, calendar_terminal, copy_html,
     copy_markdown, copy_terminal, rehearsal_html, rehearsal_markdown, rehearsal_terminal, restore_html,

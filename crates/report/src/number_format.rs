@@ -28,6 +28,18 @@ pub fn duration(ms: f64) -> String {
     }
 }
 
+/// A duration with two digits or so, for estimates: `5.3 s`, `21 s`, `22 min`, `6 h`.
+pub fn coarse_duration(ms: f64) -> String {
+    let (value, unit) = match ms / 1e3 {
+        seconds if seconds < 119.5 => (seconds, "s"),
+        seconds if seconds < 7_170.0 => (seconds / 60.0, "min"),
+        seconds if seconds < 72.5 * 3_600.0 => (seconds / 3_600.0, "h"),
+        seconds => (seconds / 86_400.0, "days"),
+    };
+    let digits = if value < 9.95 { format!("{value:.1}") } else { format!("{value:.0}") };
+    format!("{} {unit}", digits.strip_suffix(".0").unwrap_or(&digits))
+}
+
 /// A latency in microseconds, formatted like [`duration`].
 pub fn latency(us: u64) -> String {
     duration(us as f64 / 1e3)

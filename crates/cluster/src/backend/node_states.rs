@@ -24,6 +24,7 @@ pub struct ClusterView {
     is_patient: AtomicBool,
     has_quota: AtomicBool,
     is_long_run: AtomicBool,
+    is_crowded: AtomicBool,
     /// The lowest and the highest offset that a clock has had.
     clock_offsets_s: [AtomicI64; 2],
 }
@@ -67,6 +68,7 @@ impl ClusterView {
             is_patient: AtomicBool::new(false),
             has_quota: AtomicBool::new(false),
             is_long_run: AtomicBool::new(false),
+            is_crowded: AtomicBool::new(false),
             clock_offsets_s: Default::default(),
             ids,
         }
@@ -251,6 +253,17 @@ impl ClusterView {
     #[doc(hidden)]
     pub fn is_long_run(&self) -> bool {
         self.is_long_run.load(Ordering::Relaxed)
+    }
+
+    /// The machine has more runs than cores, so observers trade resolution for processor time.
+    #[doc(hidden)]
+    pub fn note_crowded(&self) {
+        self.is_crowded.store(true, Ordering::Relaxed);
+    }
+
+    #[doc(hidden)]
+    pub fn is_crowded(&self) -> bool {
+        self.is_crowded.load(Ordering::Relaxed)
     }
 
     fn now_ms(&self) -> u64 {

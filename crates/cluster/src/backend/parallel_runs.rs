@@ -27,6 +27,12 @@ impl ParallelRuns {
         self.at_once
     }
 
+    /// Whether there may be more runs than cores.
+    #[doc(hidden)]
+    pub fn is_crowded(&self) -> bool {
+        std::thread::available_parallelism().is_ok_and(|cores| usize::from(self.at_once) > cores.get())
+    }
+
     /// Makes a cluster known to the other runs, for as long as it exists.
     pub fn join(&self, cluster: &Arc<dyn Cluster>) {
         let mut clusters = self.clusters.lock().unwrap();

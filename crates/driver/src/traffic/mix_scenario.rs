@@ -19,7 +19,7 @@ const CREATE_TOKEN: &str = "request, name: create-token, path: auth/token/create
 const OF_WORKFLOW: [&str; 3] = ["transit.", "pki.", "database."];
 
 /// The workload that stands for a request, with its keys.
-fn workload(request: &Request) -> Option<&'static str> {
+pub(super) fn workload(request: &Request) -> Option<&'static str> {
     use Operation::{Create, Delete, List, Patch, Read, Update};
     let path = request.path.as_str();
     let has = |word: &str| path.split('/').skip(1).any(|part| part == word);

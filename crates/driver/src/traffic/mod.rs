@@ -3,6 +3,9 @@
 mod lifetimes;
 mod log_account;
 mod mix_scenario;
+mod rates;
+
+pub use rates::{Rates, rates};
 
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
@@ -21,16 +24,20 @@ pub fn parse_speed(text: &str) -> Result<f64, String> {
     speed.ok_or_else(|| "write a factor from 0.01 to 1000, such as 2".to_owned())
 }
 
-pub fn print_mix(logs: &[PathBuf], speed: f64) -> Result<Exit, CommandError> {
+pub fn read_logs(logs: &[PathBuf], terminal: &Console) -> Result<auditlog::Traffic, CommandError> {
     let files = auditlog::check(logs).map_err(usage)?;
-    let (terminal, mut shown) = (Console::new(), Instant::now());
+    let mut shown = Instant::now();
     let mut progress = |done: u64, total: u64| {
         if shown.elapsed() >= PROGRESS_EVERY {
             shown = Instant::now();
             terminal.line(&format!("read {} of {} MB", done >> 20, total >> 20));
         }
     };
-    let traffic = auditlog::read(&files, &HashMap::new(), &mut progress).map_err(usage)?;
+    auditlog::read(&files, &HashMap::new(), &mut progress).map_err(usage)
+}
+
+pub fn print_mix(logs: &[PathBuf], speed: f64) -> Result<Exit, CommandError> {
+    let traffic = read_logs(logs, &Console::new())?;
     // The scenario goes to a file, where nobody may read its comments.
     log_account::unread(&traffic).iter().for_each(|loss| errln!("warning: {loss}"));
     let text = mix_scenario::scenario(&traffic, speed).map_err(usage)?;

@@ -37,7 +37,7 @@ mod thin_load;
 mod upgrade_gate;
 
 pub use chart_data::picture;
-pub use run_validity::Unfinished;
+pub use run_validity::{Cause, Reason, Unfinished};
 pub use thin_load::thin_load;
 
 use crate::facts::{Facts, IndexedRun, Sizes, stale_reads};
@@ -47,7 +47,6 @@ use crate::invariants::{
 use crate::objectives::{self, LostWrites};
 use catch_panic::guarded;
 use rayon::prelude::*;
-use run_validity::Reason;
 use vaultquake_model::record::{RunSource, SavedRun};
 use vaultquake_model::{
     ChartData, Control, CpuSeconds, Event, InvariantId, InvariantRow, ObjectiveRow, Phase, PhaseRow,
@@ -106,6 +105,14 @@ impl FolderJudge {
         self.result_and_picture_so_far(None)
     }
 
+    /// Why the run itself cannot pass, and what overloaded the machine, if anything did.
+    pub fn validity(&self) -> (Vec<Reason>, Option<String>) {
+        self.threads.install(|| {
+            let facts = self.indexed.facts();
+            (run_validity::reasons(&facts, None), facts.host_overload())
+        })
+    }
+
     /// For a run that may have no end yet.
     pub fn result_and_picture_so_far(&self, unfinished: Option<Unfinished>) -> (RunResult, ChartData) {
         self.threads.install(|| {
@@ -126,7 +133,7 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
         rayon::join(|| invariants(facts, validity.is_empty()), || load_rows::load_rows(facts));
     let mut objectives = objectives(facts, &invariants, lost);
     objectives.retain(|row| !is_invalidated_by_restore(&facts.run.info.scenario, &row.id));
-    if validity.iter().any(|reason| reason.ours) {
+    if validity.iter().any(|reason| reason.cause == Cause::Harness) {
         let is_early = unfinished.is_some() && harness_failed(facts.run).is_none();
         let why = if is_early { "missed so far" } else { "missed, but Vaultquake itself had a problem" };
         objectives.iter_mut().for_each(|row| excuse_the_server(row, why));

@@ -29,19 +29,31 @@ pub enum Unfinished {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Reason {
     pub text: String,
-    /// Whether the harness is the reason. A broken promise then says nothing about the server.
-    pub ours: bool,
+    pub cause: Cause,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cause {
+    /// A broken promise then says nothing about the server.
+    Harness,
+    /// The run did not go as the scenario says.
+    Course,
+    /// The nodes differ from the user's configuration.
+    StandIn,
+    /// The faults took effect, and the cluster or a route did not come back in time.
+    Recovery,
 }
 
 pub fn reasons(facts: &Facts, unfinished: Option<Unfinished>) -> Vec<Reason> {
-    let ours = harness(facts, unfinished).into_iter().map(|text| Reason { text, ours: true });
-    let about_the_run =
-        stops(facts).into_iter().chain(faults(facts)).chain(shut_out(facts)).chain(surroundings(facts));
-    let about_the_run = about_the_run.chain(super::stand_ins::doubts(&facts.run.info));
-    let about_the_run = about_the_run
-        .chain(super::own_requests::rejected(facts))
-        .chain(super::logged_traffic::too_little(facts));
-    ours.chain(about_the_run.map(|text| Reason { text, ours: false })).collect()
+    let with = |cause| move |text| Reason { text, cause };
+    let course = stops(facts).into_iter().chain(faults(facts)).chain(shut_out(facts));
+    let of_load = super::own_requests::rejected(facts).into_iter().chain(super::logged_traffic::too_little(facts));
+    (harness(facts, unfinished).into_iter().map(with(Cause::Harness)))
+        .chain(course.map(with(Cause::Course)))
+        .chain(surroundings(facts).into_iter().map(|(cause, text)| Reason { text, cause }))
+        .chain(super::stand_ins::doubts(&facts.run.info).into_iter().map(with(Cause::StandIn)))
+        .chain(of_load.map(with(Cause::Course)))
+        .collect()
 }
 
 fn harness(facts: &Facts, unfinished: Option<Unfinished>) -> Vec<String> {
@@ -176,7 +188,7 @@ fn why_invalid(fault: &FaultFact) -> Option<String> {
 
 /// Checks the health before the first fault, the recovery after the last one, and the number of operations before and
 /// after.
-fn surroundings(facts: &Facts) -> Vec<String> {
+fn surroundings(facts: &Facts) -> Vec<(Cause, String)> {
     let mut reasons = Vec::new();
     let Some(first_ms) = facts.first_fault_ms() else {
         return reasons;
@@ -187,21 +199,22 @@ fn surroundings(facts: &Facts) -> Vec<String> {
     let first_ms = storms.map(|fault| fault.requested_ms).fold(first_ms, f64::min);
     match facts.settled.full_at(first_ms) {
         Some(true) => {}
-        Some(false) => reasons.push("not every voter was healthy before the first fault".into()),
-        None => reasons.push("it is not known whether the cluster was healthy before the first fault".into()),
+        Some(false) => reasons.push((Cause::Course, "not every voter was healthy before the first fault".into())),
+        None => reasons.push((Cause::Course, "it is not known whether the cluster was healthy before the first fault".into())),
     }
     let never_healed = facts.faults.iter().filter(|fault| fault.stays_down());
-    reasons.extend(never_healed.filter_map(|fault| facts.lost_quorum(fault)));
+    reasons.extend(never_healed.filter_map(|fault| Some((Cause::Recovery, facts.lost_quorum(fault)?))));
     let recovery = objectives::recovery_of_running_nodes(facts);
     if recovery.verdict != Verdict::Pass && facts.last_fault_over_ms().is_some() {
         let within = facts.run.info.scenario.recovery.within;
-        reasons.push(match recovery.measured {
+        let why = match recovery.measured {
             Some(seconds) => format!("the cluster did not recover within {within}: it took {seconds:.1} s"),
             None => format!("{} (time limit of the recovery: {within})", recovery.note),
-        });
+        };
+        reasons.push((Cause::Recovery, why));
     }
     if let Some(removed) = facts.describe_removed_members().filter(|removed| *removed != recovery.note) {
-        reasons.push(removed);
+        reasons.push((Cause::Recovery, removed));
     }
     for (kind, writes) in [("reads or logins", false), ("writes", true)] {
         let is_of_kind = |load: &Load| load.workload.stores_a_version() == writes;
@@ -213,17 +226,19 @@ fn surroundings(facts: &Facts) -> Vec<String> {
         let succeeded = ops.sent_within(0.0, first_ms).filter(|op| op.is_ok());
         let before = succeeded.filter(|op| op.done_ms() < first_ms).take(SUCCESSES_MIN).count();
         if before < SUCCESSES_MIN {
-            reasons.push(format!(
+            let why = format!(
                 "only {before} {kind} succeeded before the first fault; at least {SUCCESSES_MIN} are needed"
-            ));
+            );
+            reasons.push((Cause::Course, why));
         }
         if let Some(over_ms) = facts.last_fault_over_ms() {
             let later = ops.within(over_ms, f64::INFINITY);
             let after = later.filter(|op| op.is_ok()).take(SUCCESSES_MIN).count();
             if after < SUCCESSES_MIN {
-                reasons.push(format!(
+                let why = format!(
                     "only {after} {kind} succeeded after the last fault; at least {SUCCESSES_MIN} are needed"
-                ));
+                );
+                reasons.push((Cause::Recovery, why));
             }
         }
     }

@@ -3,6 +3,7 @@
 
 mod axis;
 mod buckets;
+mod budget_shares;
 mod calendar;
 mod error_budget;
 mod failover_phases;
@@ -20,6 +21,7 @@ mod timeline;
 mod trend;
 mod violation_history;
 
+pub use budget_shares::{BudgetShare, budget_shares};
 pub use calendar::calendar;
 pub use error_budget::budget;
 pub use failover_phases::anatomy;

@@ -16,6 +16,8 @@ pub enum Block {
     Paragraph(ParagraphKind, Text),
     /// Each item with what belongs below it.
     List(Vec<(Text, Block)>),
+    /// The same, counted from 1.
+    Numbered(Vec<(Text, Block)>),
     Table(Table),
     /// Names and values, side by side.
     Facts(Vec<(&'static str, String)>),
@@ -68,12 +70,13 @@ pub enum ParagraphKind {
 }
 
 /// A [`Block::Group`] of blocks, optional blocks and tables.
+#[macro_export]
 macro_rules! group {
     ($($part:expr),* $(,)?) => {
         $crate::document::Block::Group(vec![$($crate::document::Block::from($part)),*])
     };
 }
-pub(crate) use group;
+pub use group;
 
 impl From<Option<Block>> for Block {
     fn from(block: Option<Block>) -> Self {
@@ -141,6 +144,11 @@ pub enum Span {
         folder: String,
         text: String,
     },
+    /// Leads to a file beside the page.
+    File {
+        path: String,
+        text: String,
+    },
     Break,
     /// Inside a cell. Only pages show it.
     Block(Block),
@@ -180,7 +188,7 @@ impl Text {
     pub(super) fn pieces(&self) -> impl Iterator<Item = (Style, &str)> {
         self.0.iter().map(|span| match span {
             Span::Styled(style, text) => (*style, text.as_str()),
-            Span::Link { text, .. } => (Style::Plain, text.as_str()),
+            Span::Link { text, .. } | Span::File { text, .. } => (Style::Plain, text.as_str()),
             Span::Break | Span::Block(_) => (Style::Plain, " "),
         })
     }
@@ -228,8 +236,10 @@ pub enum Layout {
     Compact,
     /// A list on a phone and in a terminal: the first cell of each row, and the others below it.
     Findings,
-    /// The same, but a terminal sets the first cell, which is a date, to the left of the others.
+    /// The same, but a terminal sets the first cell, which is a date or a label, to the left of the others.
     Dated,
+    /// On a phone, each row is a card.
+    Cards,
     Objectives,
     Parts,
     Steps,
@@ -261,12 +271,13 @@ pub struct Row {
 }
 
 /// A [`Row`] of texts and strings.
+#[macro_export]
 macro_rules! row {
     ($($cell:expr),* $(,)?) => {
         $crate::document::Row::from(vec![$($crate::document::Text::from($cell)),*])
     };
 }
-pub(crate) use row;
+pub use row;
 
 impl<T: Into<Text>> From<Vec<T>> for Row {
     fn from(cells: Vec<T>) -> Self {

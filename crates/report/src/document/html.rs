@@ -45,9 +45,10 @@ fn block(part: &Block, label: &str) -> String {
             tag("p", "small", &text(words))
         }
         Block::Paragraph(_, words) => tag("p", "", &text(words)),
-        Block::List(items) if items.is_empty() => return String::new(),
-        Block::List(items) => {
-            tag("ul", "", &joined(items, |(item, body)| tag("li", "", &(text(item) + &inner(body)))))
+        Block::List(items) | Block::Numbered(items) if items.is_empty() => return String::new(),
+        Block::List(items) | Block::Numbered(items) => {
+            let name = if matches!(part, Block::List(_)) { "ul" } else { "ol" };
+            tag(name, "", &joined(items, |(item, body)| tag("li", "", &(text(item) + &inner(body)))))
         }
         Block::Table(content) => table(content, label),
         Block::Facts(facts) => tag("dl", "facts", &joined(facts, |it| tag("div", "", &fact(it)))),
@@ -82,6 +83,7 @@ fn table(table: &Table, label: &str) -> String {
         Layout::Objectives => ("promises", false),
         Layout::Parts => ("parts", false),
         Layout::Steps => ("steps", false),
+        Layout::Cards => ("cards plain", true),
         Layout::Rules => ("cards rules", true),
         Layout::Incidents => ("cards incidents", true),
         Layout::Cases => ("cards cases", true),
@@ -126,6 +128,7 @@ fn text(text: &Text) -> String {
         Span::Link { folder, text } => {
             format!("<a href=\"./{}/report.html\">{}</a>", escape(folder), escape(text))
         }
+        Span::File { path, text } => format!("<a href=\"./{}\">{}</a>", escape(path), escape(text)),
         Span::Break => "<br>".to_owned(),
         Span::Block(part) => block(part, ""),
     })

@@ -44,7 +44,7 @@ impl Writer {
             Block::Paragraph(ParagraphKind::Caption, _) => {}
             Block::Paragraph(_, text) if depth > 0 => self.item(depth, self.text(text)),
             Block::Paragraph(_, text) => self.paragraph(self.text(text)),
-            Block::List(items) => {
+            Block::List(items) | Block::Numbered(items) => {
                 self.out += if depth == 0 && !items.is_empty() { "\n" } else { "" };
                 for (text, body) in items {
                     self.item(depth, self.text(text));
@@ -89,7 +89,7 @@ impl Writer {
         let span = |span: &Span| match span {
             Span::Styled(Style::Code, text) => self.code(text),
             Span::Styled(Style::Strong, text) => format!("**{}**", self.escape(text)),
-            Span::Styled(_, text) | Span::Link { text, .. } => self.escape(text),
+            Span::Styled(_, text) | Span::Link { text, .. } | Span::File { text, .. } => self.escape(text),
             Span::Break => "<br>".to_owned(),
             Span::Block(_) => String::new(),
         };

@@ -51,6 +51,13 @@ impl Writer {
                     self.block(body, indent + 4);
                 }
             }
+            Block::Numbered(items) => {
+                for (number, (text, body)) in (1..).zip(items) {
+                    let number = format!("{number}. ");
+                    self.wrap(text, indent, &number, &" ".repeat(number.len()));
+                    self.block(body, indent + number.len());
+                }
+            }
             Block::Evidence(lines) => {
                 lines.iter().for_each(|line| self.line(indent, self.paint(Style::Muted, &fit(line, room))));
             }

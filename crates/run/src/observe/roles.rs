@@ -16,7 +16,7 @@ use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, NodeId, Role};
 
 const EVERY: Duration = Duration::from_millis(20);
-/// The interval while the cluster is calm.
+/// The interval while the cluster is calm, and on a machine with more runs than cores.
 const CALM_EVERY: Duration = Duration::from_millis(200);
 /// A node without a response for this long counts as unreachable. This limits how late a hang is noticed.
 const DEADLINE: Duration = Duration::from_millis(250);
@@ -122,6 +122,8 @@ pub async fn watch(index: usize, node: NodeId, client: LoadClient, view: Arc<Clu
             tokio::time::sleep(QUOTA_EVERY).await;
         } else if view.is_idle() {
             let _ = tokio::time::timeout(CALM_EVERY - EVERY, stirred).await;
+        } else if view.is_crowded() {
+            tokio::time::sleep(CALM_EVERY - EVERY).await;
         }
     }
 }

@@ -357,6 +357,9 @@ impl Run<'_> {
             if long_run.is_none() {
                 faults.view.expect_faults();
             }
+            if self.request.siblings.is_crowded() {
+                faults.view.note_crowded();
+            }
             self.phase(Phase::Fault, faults_for(scenario));
             let timeline = Arc::new(Timeline {
                 faults: faults.clone(),

@@ -1,0 +1,77 @@
+//! Runs scenario files side by side and without output, for a command that reads their results itself.
+
+use crate::client_programs::find_programs;
+use crate::error::CommandError;
+use crate::execute_run::{RunOutcome, execute_run};
+use crate::load_scenarios::load_scenarios;
+use crate::options::{RunOptions, ServerChoice};
+use crate::parallel_jobs::Job;
+use crate::progress_output::Console;
+use crate::server_under_test::{ServerUnderTest, resolve_server};
+use crate::write_reports;
+use std::path::{Path, PathBuf};
+use vaultquake_judge::verdict::Reason;
+use vaultquake_model::error::Result;
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{ChartData, RunResult, Server, bail};
+use vaultquake_run::runner::{ParallelRuns, Stop};
+
+pub use crate::client_programs::SearchPath;
+
+pub struct Laboratory {
+    options: RunOptions,
+    target: ServerUnderTest,
+}
+
+/// A run with all that the judge knows of it.
+pub struct LaboratoryRun {
+    pub folder: PathBuf,
+    pub result: RunResult,
+    pub charts: ChartData,
+    /// Why the run itself cannot pass.
+    pub doubts: Vec<Reason>,
+    pub overload: Option<String>,
+}
+
+impl Laboratory {
+    /// Finds or downloads the server, and PostgreSQL if it is needed. The run folders go below `out`.
+    pub fn open(
+        server: ServerChoice,
+        needs_postgres: bool,
+        out: PathBuf,
+        console: &Console,
+    ) -> Result<Self, CommandError> {
+        let options = RunOptions { server, out, reuse: true, ..RunOptions::default() };
+        let mut target = resolve_server(&options, &mut |text| console.line(text))?;
+        if needs_postgres {
+            target.find_postgres(&mut |text| console.line(text))?;
+        }
+        Ok(Self { options, target })
+    }
+
+    pub fn server(&self) -> &Server {
+        &self.target.server
+    }
+
+    /// # Errors
+    /// Why the scenario could not be run or judged. That says nothing about the server.
+    pub fn run(&self, file: &Path, seed: u64, siblings: &ParallelRuns, stop: &Stop) -> Result<LaboratoryRun> {
+        let Some(mut planned) = load_scenarios(&[file.to_owned()], None)?.pop() else {
+            bail!("{} is no scenario", file.display());
+        };
+        crate::storage::check_consul(&planned.scenario, &self.target)?;
+        find_programs(&mut planned.scenario, self.target.program.as_deref(), &SearchPath::of_this_machine())?;
+        let job = Job { place: 0, planned: &planned, seed };
+        match execute_run(&self.options, &job, &self.target, None, &Console::silent(), siblings, stop) {
+            RunOutcome::Judged { harness_failed: Some(why), .. }
+            | RunOutcome::HarnessError(why)
+            | RunOutcome::WrongKeys(why)
+            | RunOutcome::Unsupported(why) => Err(why.into()),
+            RunOutcome::Judged { result, folder, .. } => {
+                let judge = write_reports::read(&RunFolder::at(&folder))?;
+                let (doubts, overload) = judge.validity();
+                Ok(LaboratoryRun { folder, result: *result, charts: judge.picture(), doubts, overload })
+            }
+        }
+    }
+}
