@@ -1,1 +1,35 @@
-//! Assesses a deployment.
+//! `vaultquake assess`: from the files of a deployment to its risks, a forecast for its SLO, and fixes that were tried.
+//!
+//! `plan` writes ordinary scenarios, `bench` runs them, and the judge judges them. `reading` takes from each result what
+//! clients felt. All that follows, from `forecast` to `page`, is a pure function of these readings and the files.
+//!
+//! Internal: the library is the crate `vaultquake`.
+
+mod assessment;
+mod bench;
+mod change;
+mod command;
+mod comparison;
+mod conclusion;
+mod equipment;
+mod events;
+mod experiments;
+mod forecast;
+mod inputs;
+mod options;
+mod page;
+mod plan;
+mod reading;
+mod rehearsals;
+mod risks;
+mod schedule;
+mod statements;
+mod variant;
+mod words;
+
+#[cfg(test)]
+mod testing;
+
+pub use assessment::schema;
+pub use command::assess;
+pub use options::AssessOptions;

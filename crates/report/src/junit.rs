@@ -64,7 +64,14 @@ pub struct Check {
 pub fn junit_of_checks(name: &str, checks: &[Check]) -> String {
     let mut suite = TestSuite::new(name);
     for check in checks {
-        suite.add_test_case(case(name, &check.name, check.decides, check.verdict, &check.text, &check.detail));
+        suite.add_test_case(case(
+            name,
+            &check.name,
+            check.decides,
+            check.verdict,
+            &check.text,
+            &check.detail,
+        ));
     }
     let mut report = Report::new("vaultquake");
     report.add_test_suite(suite);

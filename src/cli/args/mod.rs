@@ -33,6 +33,8 @@ pub struct Cli {
 
 #[derive(Subcommand)]
 pub enum Command {
+    /// Find the risks of your deployment from its files, forecast its SLO, and try fixes
+    Assess(Box<vaultquake_assess::AssessOptions>),
     /// Run scenarios and judge them
     Run(Box<RunOptions>),
     /// Rehearse an upgrade, a change, a restore or the months ahead on a copy of your own cluster, in a sandbox without a network
@@ -159,7 +161,11 @@ pub enum Command {
     /// Show what this machine can run, and how to install what is missing
     Doctor,
     /// Print the JSON Schema of all file types
-    Schema,
+    Schema {
+        /// Print that of assessment.json instead
+        #[arg(long)]
+        assessment: bool,
+    },
     /// Print a script that completes commands and options in a shell
     Completions {
         #[arg(value_parser = PossibleValuesParser::new(["bash", "zsh", "fish"]).try_map(|name| name.parse::<Shell>()))]

@@ -26,7 +26,8 @@ use vaultquake_driver::{attach, check_config, conform, rehearse, remote_runner, 
 use vaultquake_scenario as scenario;
 
 pub fn dispatch(command: Command) -> Exit {
-    if let Command::Run(_)
+    if let Command::Assess(_)
+    | Command::Run(_)
     | Command::Shrink(_)
     | Command::Conform(_)
     | Command::Rehearse(_)
@@ -37,6 +38,7 @@ pub fn dispatch(command: Command) -> Exit {
         let _ = std::fs::create_dir("/tmp");
     }
     match command {
+        Command::Assess(args) => vaultquake_assess::assess(&args).unwrap_or_else(CommandError::report),
         Command::Run(args) => run::run(*args),
         Command::Shrink(args) => shrink::shrink(&args).unwrap_or_else(CommandError::report),
         Command::Conform(args) => conform::conform(&args),
@@ -74,7 +76,8 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
         Command::Completions { shell } => print(&completions::completions(shell)),
         Command::Manual { folder } => manual::manual(&folder).unwrap_or_else(CommandError::report),
-        Command::Schema => print(&format!("{:#}", scenario::schema())),
+        Command::Schema { assessment: true } => print(&format!("{:#}", vaultquake_assess::schema())),
+        Command::Schema { assessment: false } => print(&format!("{:#}", scenario::schema())),
     }
 }
 

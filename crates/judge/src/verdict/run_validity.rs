@@ -47,7 +47,8 @@ pub enum Cause {
 pub fn reasons(facts: &Facts, unfinished: Option<Unfinished>) -> Vec<Reason> {
     let with = |cause| move |text| Reason { text, cause };
     let course = stops(facts).into_iter().chain(faults(facts)).chain(shut_out(facts));
-    let of_load = super::own_requests::rejected(facts).into_iter().chain(super::logged_traffic::too_little(facts));
+    let of_load =
+        super::own_requests::rejected(facts).into_iter().chain(super::logged_traffic::too_little(facts));
     (harness(facts, unfinished).into_iter().map(with(Cause::Harness)))
         .chain(course.map(with(Cause::Course)))
         .chain(surroundings(facts).into_iter().map(|(cause, text)| Reason { text, cause }))
@@ -199,8 +200,13 @@ fn surroundings(facts: &Facts) -> Vec<(Cause, String)> {
     let first_ms = storms.map(|fault| fault.requested_ms).fold(first_ms, f64::min);
     match facts.settled.full_at(first_ms) {
         Some(true) => {}
-        Some(false) => reasons.push((Cause::Course, "not every voter was healthy before the first fault".into())),
-        None => reasons.push((Cause::Course, "it is not known whether the cluster was healthy before the first fault".into())),
+        Some(false) => {
+            reasons.push((Cause::Course, "not every voter was healthy before the first fault".into()))
+        }
+        None => reasons.push((
+            Cause::Course,
+            "it is not known whether the cluster was healthy before the first fault".into(),
+        )),
     }
     let never_healed = facts.faults.iter().filter(|fault| fault.stays_down());
     reasons.extend(never_healed.filter_map(|fault| Some((Cause::Recovery, facts.lost_quorum(fault)?))));

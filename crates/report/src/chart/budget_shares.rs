@@ -37,7 +37,11 @@ fn draw(shares: &[BudgetShare], budget_ms: f64, size: Size) -> String {
         svg.rect(x(from_ms), TOP, x(from_ms + share.ms) - x(from_ms), BAR, &Style::fill(colour(share)));
         from_ms += share.ms;
     }
-    svg.line((x(budget_ms), TOP - 5.0), (x(budget_ms), height), &Style::stroke(ColourRole::Text, 1.0).dashed("3 3"));
+    svg.line(
+        (x(budget_ms), TOP - 5.0),
+        (x(budget_ms), height),
+        &Style::stroke(ColourRole::Text, 1.0).dashed("3 3"),
+    );
     let anchor = if x(budget_ms) > size.width() / 2.0 { Anchor::End } else { Anchor::Middle };
     svg.text(x(budget_ms), TOP - 9.0, Label::new(anchor, ColourRole::Text), &budget);
 

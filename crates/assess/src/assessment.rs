@@ -1,0 +1,279 @@
+//! `assessment.json`, version 1: a public contract. Fields may be added, never renamed.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use std::path::PathBuf;
+use vaultquake_intake::{Event, Harm, Place, TakenFile};
+use vaultquake_model::Verdict;
+
+pub const VERSION: u32 = 1;
+
+/// The JSON Schema of `assessment.json`.
+pub fn schema() -> serde_json::Value {
+    schemars::schema_for!(Assessment).to_value()
+}
+
+/// The result of `vaultquake assess`. Times are in seconds, and paths of runs start at the folder of the assessment.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Assessment {
+    pub version: u32,
+    pub deployment: String,
+    /// The product and version on which the drills ran.
+    pub server: String,
+    /// In RFC 3339.
+    pub started_at: String,
+    pub took_s: f64,
+    /// Of the deployment. With `--against`, the exit code follows `change`.
+    pub standing: Standing,
+    pub headline: String,
+    /// The worst first.
+    pub risks: Vec<Risk>,
+    /// Backup, alerts, growth and the calendar.
+    pub statements: Vec<Statement>,
+    /// What keeps the deployment from being on track even without a risk, each with a way out.
+    pub undecided: Vec<String>,
+    pub forecast: Forecast,
+    /// The drills that this deployment does not need or that could not run.
+    pub not_run: Vec<NotRun>,
+    pub fixes: Vec<TriedFix>,
+    pub patch: Option<Patch>,
+    /// Only with `--against`.
+    pub change: Option<Change>,
+    pub files: Vec<TakenFile>,
+    /// What each missing kind of file would add.
+    pub missing: Vec<String>,
+    /// What a laboratory cannot know.
+    pub limits: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Standing {
+    OnTrack,
+    Undecided,
+    AtRisk,
+}
+
+impl From<Standing> for Verdict {
+    fn from(standing: Standing) -> Self {
+        match standing {
+            Standing::OnTrack => Self::Pass,
+            Standing::Undecided => Self::Inconclusive,
+            Standing::AtRisk => Self::Fail,
+        }
+    }
+}
+
+impl From<Verdict> for Standing {
+    fn from(verdict: Verdict) -> Self {
+        match verdict {
+            Verdict::Pass => Self::OnTrack,
+            Verdict::Inconclusive => Self::Undecided,
+            Verdict::Fail => Self::AtRisk,
+        }
+    }
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct Risk {
+    /// The same in every assessment that has this risk.
+    pub id: String,
+    pub harm: Harm,
+    pub what: String,
+    /// What the files show of its cause.
+    pub causes: Vec<String>,
+    pub places: Vec<Place>,
+    /// The events in whose drills it was seen. Empty if it was only read from the files.
+    pub events: Vec<Event>,
+    /// The reports that show it.
+    pub evidence: Vec<PathBuf>,
+    /// The expected outage in a month that it causes.
+    pub month_s: f64,
+    /// Advice that was not tried. What was tried is in `fixes`.
+    pub advice: Option<String>,
+}
+
+impl Risk {
+    /// Whether it puts the deployment at risk whatever the forecast says.
+    pub fn is_grave(&self) -> bool {
+        self.harm <= Harm::BreaksPromise
+    }
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct Statement {
+    pub topic: Topic,
+    pub standing: Standing,
+    pub text: String,
+    pub evidence: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Topic {
+    Backup,
+    Alerts,
+    Growth,
+    Next,
+}
+
+/// A month of 30 days.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct Forecast {
+    pub slo_percent: f64,
+    pub budget_s: f64,
+    /// The expected outage of the events that were measured.
+    pub month_s: Spread,
+    pub availability_percent: Spread,
+    /// The way of the clients' requests, such as `through HAProxy`.
+    pub route: String,
+    pub events: Vec<EventCost>,
+    pub assumptions: Vec<Assumption>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, JsonSchema)]
+pub struct Spread {
+    pub low: f64,
+    pub typical: f64,
+    pub high: f64,
+}
+
+impl Spread {
+    /// The least, the median and the most. All are 0 without values.
+    pub fn from_samples(samples: &[f64]) -> Self {
+        let mut sorted = samples.to_vec();
+        sorted.sort_by(f64::total_cmp);
+        let Some(last) = sorted.len().checked_sub(1) else { return Self::default() };
+        let typical = sorted[last / 2].midpoint(sorted[last.div_ceil(2)]);
+        Self { low: sorted[0], typical, high: sorted[last] }
+    }
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct EventCost {
+    pub event: Event,
+    pub runs: Vec<PathBuf>,
+    /// How long the fault of the drill lasted.
+    pub fault_s: f64,
+    /// The time without service on the clients' route. A time in which a third of the requests fail counts as a third.
+    pub measured_s: Spread,
+    /// Why a person has to act, if one has.
+    pub needs_person: Option<String>,
+    /// What one such event costs in production, with the person's time.
+    pub outage_s: f64,
+    /// How many of them use a month's budget. Null if no outage was seen.
+    pub budget_bears: Option<f64>,
+    pub per_month: f64,
+    pub rate_is_yours: bool,
+    pub month_s: Spread,
+    /// Null if no rules were watched.
+    pub paged: Option<Paged>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[serde(tag = "by", rename_all = "kebab-case")]
+pub enum Paged {
+    /// With the `for` of its rule. The drill shortens that time.
+    Alert {
+        name: String,
+        waits_s: f64,
+    },
+    Nobody,
+    /// It ended before any rule could fire, or the rules had no data.
+    Undecided,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct Assumption {
+    pub text: String,
+    pub is_yours: bool,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct NotRun {
+    pub event: Event,
+    /// False if this deployment cannot suffer it.
+    pub is_needed: bool,
+    pub why: String,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct TriedFix {
+    /// The id of the risk.
+    pub risk: String,
+    pub change: String,
+    pub place: Place,
+    pub trial: Comparison,
+    pub is_in_patch: bool,
+    /// Why a fix that helped is not in the patch.
+    pub withheld: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct Patch {
+    pub file: PathBuf,
+    /// The folder in which `git apply` takes it.
+    pub apply_in: PathBuf,
+    /// What the patch could make worse: every drill, before and after.
+    pub side_effects: Vec<Comparison>,
+    /// The drills that were not repeated with the patch.
+    pub not_tried: Vec<Event>,
+    /// Null unless every drill ran with exactly this patch.
+    pub forecast: Option<Forecast>,
+}
+
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct Change {
+    /// `at-risk` if something is worse.
+    pub standing: Standing,
+    pub headline: String,
+    pub comparisons: Vec<Comparison>,
+    /// The ids of the risks that only the new files have.
+    pub new_risks: Vec<String>,
+    /// The sentences of the risks that only the old files have.
+    pub gone_risks: Vec<String>,
+    pub undecided: Vec<String>,
+}
+
+/// One metric of one drill, with the files before and after a change. Less is better.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct Comparison {
+    pub event: Event,
+    pub metric: Metric,
+    pub before: Vec<f64>,
+    pub after: Vec<f64>,
+    pub outcome: Outcome,
+    pub runs_before: Vec<PathBuf>,
+    pub runs_after: Vec<PathBuf>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Metric {
+    /// Seconds without service on the worst route of the clients.
+    Outage,
+    /// Seconds without writes for a client that always finds the leader.
+    Failover,
+    /// Seconds that the balancer adds to that.
+    BalancerDelay,
+    /// 1 if the service did not return by itself, otherwise 0.
+    NeedsPerson,
+    /// 1 if the client with this id exited or delivered nothing any more.
+    ClientDown(String),
+    /// The longest time in which the client with this id delivered an old secret.
+    Staleness(String),
+    /// 1 if no alert fired.
+    Unpaged,
+    LostWrites,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Outcome {
+    Better,
+    Worse,
+    /// The medians differ too little to matter.
+    Same,
+    /// They differ, but the runs are too few or overlap too much.
+    Unclear,
+}

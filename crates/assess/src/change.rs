@@ -1,0 +1,138 @@
+//! The verdict on the user's own change.
+
+use crate::assessment::{Change, Comparison, Outcome, Risk, Standing};
+use crate::events::describe;
+use crate::variant::Variant;
+use crate::words::capitalised;
+use vaultquake_model::counted;
+
+pub struct Side<'s> {
+    pub variant: &'s Variant,
+    pub risks: &'s [Risk],
+}
+
+/// `comparisons` is `None` if the change reaches no drill, so that the old files did not run.
+pub fn judge_change(old: &Side, new: &Side, comparisons: Option<Vec<Comparison>>) -> Change {
+    let both_ran = comparisons.is_some();
+    // An outage that ends by itself varies between runs, so the comparisons decide on it.
+    let is_certain = |risk: &&Risk| risk.events.is_empty() || both_ran && risk.is_grave();
+    let only_in = |side: &Side, other: &Side| {
+        let is_known =
+            |risk: &&Risk| other.risks.iter().any(|known| known.id == risk.id && known.harm <= risk.harm);
+        let other_saw = |risk: &&Risk| {
+            risk.events.iter().any(|event| {
+                other.variant.plan.drill(*event).is_none() || !other.variant.readings(*event).is_empty()
+            })
+        };
+        let certain =
+            side.risks.iter().filter(is_certain).filter(|risk| risk.events.is_empty() || other_saw(risk));
+        Vec::from_iter(certain.filter(|risk| !is_known(risk)).cloned())
+    };
+    let (new_risks, gone_risks, comparisons) =
+        (only_in(new, old), only_in(old, new), comparisons.unwrap_or_default());
+    let sentence =
+        |it: &Comparison| format!("{}: {}.", capitalised(describe(it.event).subject), it.in_words());
+
+    let unclear = comparisons.iter().filter(|it| it.outcome == Outcome::Unclear && it.looks_worse());
+    let mut undecided =
+        Vec::from_iter(unclear.map(|it| sentence(it) + " That may be worse, but the runs do not agree."));
+    if both_ran {
+        for (side, which) in [(old, "old"), (new, "new")] {
+            let failed =
+                side.variant.not_run().into_iter().filter(|it| side.variant.plan.drill(it.event).is_some());
+            undecided.extend(failed.map(|it| {
+                format!(
+                    "{} was not compared, because it did not run with the {which} files: {}.",
+                    describe(it.event).title,
+                    it.why
+                )
+            }));
+        }
+        undecided.extend(new.variant.plan.gaps.iter().cloned());
+    }
+    let (old_files, new_files) = (&old.variant.deployment, &new.variant.deployment);
+    undecided.extend(
+        new_files.unread.iter().map(|file| format!("{} was not compared: {}", file.path.display(), file.why)),
+    );
+    let mut lost_kinds = Vec::from_iter(old_files.files.iter().map(|file| file.taken_for));
+    lost_kinds.retain(|kind| !new_files.files.iter().any(|file| file.taken_for == *kind));
+    lost_kinds.dedup();
+    undecided.extend(
+        lost_kinds
+            .into_iter()
+            .map(|kind| format!("Only the old files have this kind, so it was not compared: {kind}.")),
+    );
+
+    let first = |outcome| comparisons.iter().find(|it| it.outcome == outcome).map(sentence);
+    let (standing, headline) =
+        if let Some(worse) = new_risks.first().map(|risk| risk.what.clone()).or(first(Outcome::Worse)) {
+            (Standing::AtRisk, worse)
+        } else if let Some(doubt) = undecided.first() {
+            (Standing::Undecided, doubt.clone())
+        } else if both_ran {
+            let drills = counted(new.variant.events().count() as u64, "drill");
+            (
+                Standing::OnTrack,
+                format!("In {drills}, nothing got worse. {}", first(Outcome::Better).unwrap_or_default())
+                    .trim_end()
+                    .to_owned(),
+            )
+        } else {
+            (
+                Standing::OnTrack,
+                "The files show no new risk, and the drills get the same files as before.".to_owned(),
+            )
+        };
+    Change {
+        standing,
+        headline,
+        comparisons,
+        new_risks: new_risks.into_iter().map(|risk| risk.id).collect(),
+        gone_risks: gone_risks.into_iter().map(|risk| risk.what).collect(),
+        undecided,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::assessment::Metric;
+    use crate::comparison::compare;
+    use crate::testing::{RAFT, outage, variant};
+    use vaultquake_intake::{Event, Harm};
+
+    /// Every drill has run once, and a lost leader with these outages.
+    fn measured(outages_s: &[f64]) -> Variant {
+        let variant = variant(&[RAFT]);
+        variant
+            .events()
+            .filter(|event| *event != Event::LeaderLost)
+            .for_each(|event| variant.record(event, Ok(outage(1.0))));
+        outages_s.iter().for_each(|seconds| variant.record(Event::LeaderLost, Ok(outage(*seconds))));
+        variant
+    }
+
+    fn standing(old: &[f64], new: &[f64], new_risks: &[Risk]) -> Standing {
+        let (old, new) = (measured(old), measured(new));
+        let comparisons = vec![compare(Event::LeaderLost, Metric::Outage, &old, &new)];
+        judge_change(
+            &Side { variant: &old, risks: &[] },
+            &Side { variant: &new, risks: new_risks },
+            Some(comparisons),
+        )
+        .standing
+    }
+
+    #[test]
+    fn a_change_passes_only_if_every_drill_shows_that_it_is_not_worse() {
+        let fast = [2.0, 2.2, 2.4];
+        assert_eq!(standing(&fast, &fast, &[]), Standing::OnTrack);
+        assert_eq!(standing(&fast, &[9.0, 11.0, 12.0], &[]), Standing::AtRisk);
+        assert_eq!(standing(&fast, &[9.0], &[]), Standing::Undecided, "one slow run");
+        assert_eq!(standing(&fast, &[], &[]), Standing::Undecided, "the new files did not start");
+        assert_eq!(
+            standing(&fast, &fast, &[Risk::new("no-volume", Harm::LosesData, String::new())]),
+            Standing::AtRisk
+        );
+    }
+}

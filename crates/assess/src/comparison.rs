@@ -1,0 +1,145 @@
+//! Decides whether a metric differs between two variants.
+//!
+//! A difference must be large enough to matter, and a rank test must find it. With three runs on each side, that means that
+//! every run of one side is better than every run of the other, which chance does once in twenty times.
+
+use crate::assessment::{Comparison, Metric, Outcome, Spread};
+use crate::variant::Variant;
+use crate::words::duration;
+use vaultquake_intake::Event;
+
+pub const PAIRS_MIN: usize = 3;
+pub const PAIRS_MAX: usize = 5;
+/// By the smaller number of runs: the share of pairs that may be the other way round at a one-sided level of 5 %. These are the
+/// critical values of Mann and Whitney's U.
+const CONTRARY_SHARE_MAX: [(usize, f64); 3] = [(PAIRS_MAX, 4.0 / 25.0), (4, 1.0 / 16.0), (PAIRS_MIN, 0.0)];
+/// A time must differ by this share of the longer one, and by this many seconds.
+const SHARE_MIN: f64 = 0.25;
+const SECONDS_MIN: f64 = 2.0;
+
+pub fn compare(event: Event, metric: Metric, before: &Variant, after: &Variant) -> Comparison {
+    let ((runs_before, before), (runs_after, after)) =
+        (before.values(event, &metric), after.values(event, &metric));
+    Comparison {
+        event,
+        outcome: outcome(&metric, &before, &after),
+        metric,
+        before,
+        after,
+        runs_before,
+        runs_after,
+    }
+}
+
+impl Metric {
+    /// The others count something.
+    pub fn is_a_time(&self) -> bool {
+        matches!(self, Self::Outage | Self::Failover | Self::BalancerDelay | Self::Staleness(_))
+    }
+}
+
+fn outcome(metric: &Metric, before: &[f64], after: &[f64]) -> Outcome {
+    if before.is_empty() || after.is_empty() {
+        return Outcome::Unclear;
+    }
+    let (old, new) = (Spread::from_samples(before), Spread::from_samples(after));
+    let matters = if metric.is_a_time() {
+        (new.typical - old.typical).abs() >= (SHARE_MIN * old.typical.max(new.typical)).max(SECONDS_MIN)
+    } else {
+        // What is counted matters even if only one run has it.
+        (old.high == 0.0) != (new.high == 0.0) || (old.low == 0.0) != (new.low == 0.0)
+    };
+    if !matters {
+        return Outcome::Same;
+    }
+    let pairs = before.iter().flat_map(|old| after.iter().map(move |new| new.total_cmp(old)));
+    let worse_share = pairs.map(|order| f64::from(order as i8 + 1) / 2.0).sum::<f64>()
+        / (before.len() * after.len()) as f64;
+    match CONTRARY_SHARE_MAX.iter().find(|(runs, _)| before.len().min(after.len()) >= *runs) {
+        Some((_, most)) if worse_share <= *most => Outcome::Better,
+        Some((_, most)) if 1.0 - worse_share <= most + f64::EPSILON => Outcome::Worse,
+        _ => Outcome::Unclear,
+    }
+}
+
+impl Comparison {
+    pub fn pairs(&self) -> usize {
+        self.before.len().min(self.after.len())
+    }
+
+    /// Whether the runs so far speak for a change to the worse, clearly or not.
+    pub fn looks_worse(&self) -> bool {
+        let mean = |values: &[f64]| values.iter().sum::<f64>() / values.len() as f64;
+        self.outcome != Outcome::Same && mean(&self.after) > mean(&self.before)
+    }
+
+    /// Such as `failover 2.1 s (1.8 s to 2.4 s), before 11 s (9 s to 12 s)`.
+    pub fn in_words(&self) -> String {
+        format!("{} {}, before {}", self.metric_name(), self.side(&self.after), self.side(&self.before))
+    }
+
+    pub fn metric_name(&self) -> String {
+        match &self.metric {
+            Metric::Outage => "outage".to_owned(),
+            Metric::Failover => "failover".to_owned(),
+            Metric::BalancerDelay => "the balancer adds".to_owned(),
+            Metric::NeedsPerson => "needs a person".to_owned(),
+            Metric::ClientDown(id) => format!("{id} stays down"),
+            Metric::Staleness(id) => format!("{id} is stale for"),
+            Metric::Unpaged => "nobody is paged".to_owned(),
+            Metric::LostWrites => "writes are lost".to_owned(),
+        }
+    }
+
+    pub fn side(&self, values: &[f64]) -> String {
+        let spread = Spread::from_samples(values);
+        match values.len() {
+            0 => "not measured".to_owned(),
+            runs if !self.metric.is_a_time() => {
+                format!(
+                    "in {} of {}",
+                    values.iter().filter(|value| **value > 0.0).count(),
+                    vaultquake_model::counted(runs as u64, "run")
+                )
+            }
+            _ => spread.as_duration(),
+        }
+    }
+}
+
+impl Spread {
+    pub fn as_duration(&self) -> String {
+        let [low, typical, high] = [self.low, self.typical, self.high].map(duration);
+        let unit = high.split(' ').nth(1).map(|unit| format!(" {unit}")).unwrap_or_default();
+        if low == high {
+            typical
+        } else {
+            format!("{typical} ({} to {high})", low.strip_suffix(&unit).unwrap_or(&low))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use Outcome::{Better, Same, Unclear, Worse};
+
+    #[test]
+    fn a_time_differs_only_if_it_matters_and_the_runs_agree() {
+        let of = |before: &[f64], after: &[f64]| outcome(&Metric::Outage, before, after);
+        assert_eq!(of(&[9.0, 12.0, 11.0], &[2.0, 2.4, 1.8]), Better);
+        assert_eq!(of(&[2.0, 2.4, 1.8], &[9.0, 12.0, 11.0]), Worse);
+        assert_eq!(of(&[9.0, 12.0], &[2.0, 2.4]), Unclear, "too few runs");
+        assert_eq!(of(&[9.0, 12.0, 11.0], &[2.0, 9.5, 1.8]), Unclear, "they overlap");
+        assert_eq!(of(&[9.0, 12.0, 11.0, 10.0, 13.0], &[2.0, 9.5, 1.8, 2.0, 2.2]), Better);
+        assert_eq!(of(&[11.0, 11.1, 11.2], &[10.0, 10.1, 10.2]), Same, "too small to matter");
+        assert_eq!(of(&[11.0], &[]), Unclear);
+    }
+
+    #[test]
+    fn a_loss_in_one_run_is_never_the_same_as_none() {
+        assert_eq!(outcome(&Metric::LostWrites, &[0.0; 3], &[0.0, 0.0, 2.0]), Unclear);
+        assert_eq!(outcome(&Metric::LostWrites, &[3.0, 1.0, 8.0], &[0.0; 3]), Better);
+        assert_eq!(outcome(&Metric::LostWrites, &[0.0], &[0.0]), Same);
+    }
+}

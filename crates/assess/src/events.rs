@@ -1,0 +1,36 @@
+//! What is assumed of each kind of event where the user states nothing.
+
+use vaultquake_intake::Event;
+
+pub struct Description {
+    /// A label for tables and charts.
+    pub title: &'static str,
+    /// The subject of a sentence.
+    pub subject: &'static str,
+    pub per_month: f64,
+    /// For an event that stops every node whatever the files say: how long it lasts in production. A drill measures the
+    /// recovery that follows.
+    pub lasts_s: Option<f64>,
+}
+
+pub fn describe(event: Event) -> Description {
+    let (title, subject, per_month, lasts_s) = match event {
+        Event::LeaderLost => ("Leader lost", "a lost leader", 1.0, None),
+        Event::AllRestart => ("All nodes restart", "a restart of all nodes", 0.1, Some(60.0)),
+        Event::NodeSealed => ("Node stays sealed", "a sealed node", 0.25, None),
+        Event::AuditBlocked => ("Audit blocked", "a blocked audit device", 0.05, None),
+        Event::StorageAway => ("Storage away", "an outage of the storage", 0.25, Some(60.0)),
+        Event::LeaderHung => ("Leader hangs", "a leader that hangs", 0.25, None),
+        Event::KmsAway => ("KMS away at a restart", "a restart without the KMS", 0.02, Some(600.0)),
+        Event::PowerLoss => ("Power loss", "a power loss", 0.02, Some(600.0)),
+        Event::RollingRestart => ("Rolling restart", "a rolling restart", 2.0, None),
+        Event::Partition => ("Leader cut off", "a leader that is cut off", 0.25, None),
+        Event::FollowerLost => ("Standby lost", "a lost standby", 2.0, None),
+        Event::DiskFull => ("Data disk full", "a full data disk", 0.02, None),
+        Event::SlowLink => ("Slow link", "a slow link", 1.0, None),
+    };
+    Description { title, subject, per_month, lasts_s }
+}
+
+/// The events after which another node has to take over.
+pub const FAILOVERS: [Event; 3] = [Event::LeaderLost, Event::LeaderHung, Event::Partition];

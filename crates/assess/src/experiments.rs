@@ -1,0 +1,190 @@
+//! Runs two variants in alternation until their differences are clear: the user's files with and without fixes, or before and
+//! after the user's own change.
+
+use crate::assessment::{Comparison, Metric, Outcome, Risk, Spread, TriedFix};
+use crate::bench::Bench;
+use crate::comparison::{PAIRS_MAX, PAIRS_MIN, compare};
+use crate::events::{FAILOVERS, describe};
+use crate::risks::{BALANCER_KEEPS_NODE, LOST_WRITES, PAGES_NOBODY, SLOW_FAILOVER, client_risk};
+use crate::variant::Variant;
+use std::collections::BTreeMap;
+use vaultquake_intake::{Edit, Event, Fix, FixKind};
+use vaultquake_model::error::Result;
+
+/// A fix is not tried for a time that is already shorter.
+const WORTH_TRYING_S: f64 = 2.5;
+
+/// One metric of one drill, and the least number of runs on each side.
+struct Question {
+    event: Event,
+    metric: Metric,
+    pairs: usize,
+}
+
+/// Runs what the questions need, and more while `wants_more` says so of an unclear one.
+fn settle(
+    bench: &Bench,
+    purpose: &str,
+    [before, after]: [&Variant; 2],
+    questions: &[Question],
+    wants_more: fn(&Comparison) -> bool,
+) -> Vec<Comparison> {
+    let mut asked = BTreeMap::<Event, usize>::new();
+    loop {
+        let comparisons =
+            Vec::from_iter(questions.iter().map(|it| compare(it.event, it.metric.clone(), before, after)));
+        let mut wanted = BTreeMap::<Event, usize>::new();
+        for (question, so_far) in questions.iter().zip(&comparisons) {
+            let pairs = match so_far.pairs() {
+                pairs if so_far.outcome != Outcome::Unclear || pairs == 0 || !wants_more(so_far) => 0,
+                pairs if pairs < PAIRS_MIN => PAIRS_MIN,
+                _ => PAIRS_MAX,
+            };
+            let pairs = pairs.max(question.pairs);
+            if asked.get(&question.event).is_none_or(|asked| *asked < pairs) {
+                wanted.entry(question.event).and_modify(|other| *other = pairs.max(*other)).or_insert(pairs);
+            }
+        }
+        if wanted.is_empty() {
+            return comparisons;
+        }
+        let turns =
+            (0..PAIRS_MAX).flat_map(|turn| wanted.iter().map(move |(event, pairs)| (turn, *event, *pairs)));
+        let runs = turns.filter(|(turn, _, pairs)| turn < pairs).flat_map(|(turn, event, _)| {
+            [before, after]
+                .into_iter()
+                .filter(move |side| side.readings(event).len() <= turn)
+                .map(move |side| (side, event))
+        });
+        bench.run(purpose, Vec::from_iter(runs));
+        asked.extend(wanted);
+    }
+}
+
+/// Runs every drill on both sides, and repeats those that look worse. With `pairs_of_failover`, a lost leader is repeated in
+/// any case, because its time varies most.
+pub fn compare_all(
+    bench: &Bench,
+    purpose: &str,
+    sides @ [before, after]: [&Variant; 2],
+    pairs_of_failover: usize,
+) -> Vec<Comparison> {
+    let clients = after.deployment.clients.iter().map(|client| Metric::ClientDown(client.id.clone()));
+    let metrics = Vec::from_iter(
+        [Metric::Outage, Metric::NeedsPerson, Metric::LostWrites, Metric::Unpaged].into_iter().chain(clients),
+    );
+    let shared = after.events().filter(|event| before.plan.drill(*event).is_some());
+    let questions = shared.flat_map(|event| {
+        let pairs = if event == Event::LeaderLost { pairs_of_failover } else { 1 };
+        metrics.iter().map(move |metric| Question { event, metric: metric.clone(), pairs })
+    });
+    let mut comparisons = settle(bench, purpose, sides, &Vec::from_iter(questions), Comparison::looks_worse);
+    comparisons.retain(|comparison| comparison.pairs() > 0);
+    comparisons
+}
+
+/// The risk that a fix is for, and what shows whether it helps. `None` if the drills have shown nothing that it could improve.
+fn question<'r>(fix: &Fix, risks: &'r [Risk], own: &Variant) -> Option<(&'r Risk, Question)> {
+    let named = |id: &str| risks.iter().find(|risk| risk.id == id && !risk.events.is_empty());
+    let (risk, metric) = match &fix.kind {
+        FixKind::FasterElection => (named(SLOW_FAILOVER)?, Metric::Failover),
+        FixKind::BalancerChecks => {
+            (named(BALANCER_KEEPS_NODE).or(named(SLOW_FAILOVER))?, Metric::BalancerDelay)
+        }
+        FixKind::ClientKeepsRunning(id) => (named(&client_risk(id))?, Metric::ClientDown(id.clone())),
+        FixKind::ClientRetriesSooner(id) => (named(&client_risk(id))?, Metric::Staleness(id.clone())),
+        FixKind::AlertOnOutage => (named(PAGES_NOBODY)?, Metric::Unpaged),
+        FixKind::SynchronousCommit => (named(LOST_WRITES)?, Metric::LostWrites),
+    };
+    let least = if metric.is_a_time() { WORTH_TRYING_S } else { 0.5 };
+    let shows_it = |event: &&Event| Spread::from_samples(&own.values(**event, &metric).1).typical >= least;
+    let event = *risk.events.iter().find(shows_it)?;
+    Some((risk, Question { event, metric, pairs: PAIRS_MIN }))
+}
+
+pub struct Trials {
+    pub fixes: Vec<TriedFix>,
+    /// Of the fixes that helped and made nothing worse.
+    pub edits: Vec<Edit>,
+    pub side_effects: Vec<Comparison>,
+    /// The variant on which the side effects were tried, and whether it has exactly these edits.
+    pub patched: Option<(Variant, bool)>,
+}
+
+/// Tries the fixes for these risks together, each by a metric that only it can change. Then every drill runs with those that
+/// helped. `edited` reads the user's files with edits.
+pub fn try_fixes(
+    bench: &Bench,
+    own: &Variant,
+    risks: &[Risk],
+    edited: impl Fn(&'static str, &[Edit]) -> Result<Variant>,
+) -> Result<Trials> {
+    let proposed = vaultquake_intake::fixes(&own.deployment).into_iter();
+    let asked =
+        proposed.filter_map(|fix| question(&fix, risks, own).map(|(risk, question)| ((fix, risk), question)));
+    let (candidates, questions): (Vec<(Fix, &Risk)>, Vec<Question>) = asked.unzip();
+    let mut trials = Trials { fixes: Vec::new(), edits: Vec::new(), side_effects: Vec::new(), patched: None };
+    if candidates.is_empty() {
+        return Ok(trials);
+    }
+    let all =
+        edited("with fixes", &Vec::from_iter(candidates.iter().flat_map(|(fix, _)| fix.edits.clone())))?;
+    let comparisons = settle(bench, "trying fixes", [own, &all], &questions, |_| true);
+    for ((fix, risk), trial) in candidates.iter().zip(comparisons) {
+        let (change, place, is_in_patch) =
+            (fix.change.clone(), fix.place.clone(), trial.outcome == Outcome::Better);
+        trials.fixes.push(TriedFix {
+            risk: risk.id.clone(),
+            change,
+            place,
+            trial,
+            is_in_patch,
+            withheld: None,
+        });
+    }
+    let edits_in_patch = |tried: &[TriedFix]| {
+        let kept = candidates.iter().zip(tried).filter(|(_, tried)| tried.is_in_patch);
+        Vec::from_iter(kept.flat_map(|((fix, _), _)| fix.edits.clone()))
+    };
+    let helpful = edits_in_patch(&trials.fixes);
+    if helpful.is_empty() {
+        return Ok(trials);
+    }
+    let patched = if trials.fixes.iter().all(|tried| tried.is_in_patch) {
+        all
+    } else {
+        edited("with the patch", &helpful)?
+    };
+    trials.side_effects = compare_all(bench, "trying what the patch could make worse", [own, &patched], 1);
+    for ((fix, _), tried) in candidates.iter().zip(&mut trials.fixes).filter(|(_, tried)| tried.is_in_patch) {
+        tried.withheld = objection(&fix.kind, &trials.side_effects, &patched);
+        tried.is_in_patch = tried.withheld.is_none();
+    }
+    trials.edits = edits_in_patch(&trials.fixes);
+    trials.patched = Some((patched, trials.edits == helpful));
+    Ok(trials)
+}
+
+/// Why a fix that helped stays out of the patch.
+fn objection(kind: &FixKind, side_effects: &[Comparison], patched: &Variant) -> Option<String> {
+    let changes_timing = matches!(kind, FixKind::FasterElection | FixKind::BalancerChecks);
+    let can_cause = |metric: &Metric| match (metric, kind) {
+        (Metric::ClientDown(down), FixKind::ClientKeepsRunning(id) | FixKind::ClientRetriesSooner(id)) => {
+            down == id
+        }
+        (Metric::Unpaged, _) => *kind == FixKind::AlertOnOutage,
+        _ => changes_timing,
+    };
+    if let Some(worse) = side_effects.iter().find(|it| it.outcome == Outcome::Worse && can_cause(&it.metric))
+    {
+        return Some(format!("it makes {} worse: {}", describe(worse.event).subject, worse.in_words()));
+    }
+    let feared = [Event::SlowLink, FAILOVERS[0]]
+        .into_iter()
+        .filter(|event| changes_timing && patched.plan.drill(*event).is_some());
+    let untried = feared.into_iter().find(|event| !side_effects.iter().any(|it| it.event == *event))?;
+    Some(format!(
+        "it could make {} worse, and that drill did not run; raise --within",
+        describe(untried).subject
+    ))
+}

@@ -1,0 +1,274 @@
+//! What each kind of event costs, and what a month of them adds up to.
+//!
+//! The cost of an event is its measured outage. If a person has to act, the time until then is added, times the share of
+//! requests that fail meanwhile. The range of a month takes the shortest and the longest run, and half and twice each rate
+//! that is only assumed.
+
+use crate::assessment::{Assumption, EventCost, Forecast, Paged, Spread};
+use crate::events::describe;
+use crate::plan::{Drill, storage};
+use crate::reading::{ClientFailure, Reading};
+use crate::variant::Variant;
+use crate::words::{capitalised, duration};
+use vaultquake_intake::{Deployment, Event};
+
+pub const MONTH_S: f64 = 30.0 * 86_400.0;
+pub const SLO_DEFAULT: f64 = 99.9;
+const TIME_TO_RESPOND_DEFAULT_S: f64 = 1_800.0;
+/// Until a user complains of an outage that pages nobody.
+const TIME_TO_NOTICE_S: f64 = 1_800.0;
+const RATE_UNCERTAINTY: f64 = 2.0;
+
+/// Why the service does not return until a person acts.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Blocker {
+    /// Even a client that always finds the leader is not served.
+    Cluster,
+    /// A server broke down, in the judge's words.
+    Breakdown(String),
+    Unseal,
+    /// The cluster serves, and the balancer does not lead there.
+    Balancer,
+    /// The client with this id is down, or does not reach the cluster.
+    Client(String, Option<ClientFailure>),
+}
+
+impl Blocker {
+    fn in_words(&self) -> String {
+        match self {
+            Self::Cluster => "no node takes over".to_owned(),
+            Self::Breakdown(_) => "a server breaks down".to_owned(),
+            Self::Unseal => "the nodes must be unsealed".to_owned(),
+            Self::Balancer => "requests keep going to a node that does not serve".to_owned(),
+            Self::Client(id, _) => format!("{id} does not come back"),
+        }
+    }
+}
+
+/// The blockers of an event, each with the share of requests that it stops. One counts if most runs show it.
+pub fn blockers(event: Event, readings: &[Reading], deployment: &Deployment) -> Vec<(Blocker, f64)> {
+    let seen = Vec::from_iter(readings.iter().flat_map(|reading| blockers_of_run(reading, deployment)));
+    let mut blockers: Vec<(Blocker, f64)> = Vec::new();
+    let restarts_nodes =
+        event == Event::AllRestart || event == Event::PowerLoss && storage(deployment).is_raft();
+    let unseals_by_hand =
+        deployment.server.config.seal.is_none() && deployment.operations.unseals_by_script.is_none();
+    blockers.extend(
+        (restarts_nodes && unseals_by_hand && !readings.is_empty()).then_some((Blocker::Unseal, 1.0)),
+    );
+    for (blocker, _) in &seen {
+        let is_alike = |other: &Blocker| other.in_words() == blocker.in_words();
+        let shares =
+            Vec::from_iter(seen.iter().filter(|(other, _)| is_alike(other)).map(|(_, share)| *share));
+        if 2 * shares.len() > readings.len() && !blockers.iter().any(|(other, _)| is_alike(other)) {
+            // A few requests only show roughly which share fails. It is that of one or more nodes.
+            let nodes = f64::from(deployment.server.nodes);
+            let share = (Spread::from_samples(&shares).typical * nodes).round().max(1.0) / nodes;
+            blockers.push((blocker.clone(), share));
+        }
+    }
+    blockers
+}
+
+fn blockers_of_run(reading: &Reading, deployment: &Deployment) -> Vec<(Blocker, f64)> {
+    let mut blockers = Vec::new();
+    if let Some(words) = &reading.breakdown {
+        blockers.push((Blocker::Breakdown(words.clone()), reading.lasting_share()));
+    } else if reading.direct.lasting_share > 0.0 {
+        blockers.push((Blocker::Cluster, reading.direct.lasting_share));
+    } else if reading.entrance.lasting_share > 0.0 {
+        blockers.push((Blocker::Balancer, reading.entrance.lasting_share));
+    }
+    let is_served = blockers.is_empty();
+    for client in &reading.clients {
+        let blocker = Blocker::Client(client.id.clone(), client.failure);
+        match client.failure {
+            Some(ClientFailure::Exited) if is_restarted(deployment) => {}
+            Some(_) => blockers.push((blocker, 1.0)),
+            None if is_served && client.disruption.lasting_share > 0.0 => {
+                blockers.push((blocker, client.disruption.lasting_share))
+            }
+            None => {}
+        }
+    }
+    blockers
+}
+
+/// Whether a supervisor starts a client again that has exited.
+pub fn is_restarted(deployment: &Deployment) -> bool {
+    deployment.operations.restarts_clients.as_ref().is_some_and(|it| it.value)
+}
+
+/// Of several runs, a silence counts only if no run was paged.
+pub fn paged(readings: &[Reading]) -> Option<Paged> {
+    let rank = |paged: &&Paged| match paged {
+        Paged::Alert { .. } => 0,
+        Paged::Nobody => 1,
+        Paged::Undecided => 2,
+    };
+    readings.iter().filter_map(|reading| reading.paged.as_ref()).min_by_key(rank).cloned()
+}
+
+fn time_to_respond_s(deployment: &Deployment) -> f64 {
+    deployment.promises.time_to_respond.map_or(TIME_TO_RESPOND_DEFAULT_S, |span| span.0.as_secs_f64())
+}
+
+/// From the start of an outage until a person has ended it.
+pub fn person_s(deployment: &Deployment, paged: Option<&Paged>) -> f64 {
+    let waits = deployment.rules.iter().flat_map(|rules| &rules.alerts).map(|alert| alert.value.1);
+    time_to_respond_s(deployment)
+        + match paged {
+            Some(Paged::Alert { waits_s, .. }) => *waits_s,
+            Some(Paged::Nobody) => TIME_TO_NOTICE_S,
+            Some(Paged::Undecided) | None => waits.min().map_or(0.0, |wait| wait.0.as_secs_f64()),
+        }
+}
+
+pub fn forecast(variant: &Variant, slo_percent: Option<f64>) -> Forecast {
+    let deployment = &variant.deployment;
+    let slo = slo_percent.unwrap_or(SLO_DEFAULT);
+    let budget_s = (100.0 - slo) / 100.0 * MONTH_S;
+    let cost = |drill| event_cost(drill, &variant.readings(drill.event), deployment, budget_s);
+    let events: Vec<EventCost> = variant.plan.drills.iter().filter_map(|drill: &Drill| cost(drill)).collect();
+    let sum = |part: fn(&Spread) -> f64| events.iter().map(|cost| part(&cost.month_s)).sum::<f64>() + 0.0;
+    let month_s = Spread { low: sum(|it| it.low), typical: sum(|it| it.typical), high: sum(|it| it.high) };
+    let percent = |outage_s: f64| (100.0 - outage_s / MONTH_S * 100.0).max(0.0);
+    Forecast {
+        slo_percent: slo,
+        budget_s,
+        month_s,
+        availability_percent: Spread {
+            low: percent(month_s.high),
+            typical: percent(month_s.typical),
+            high: percent(month_s.low),
+        },
+        route: variant.plan.route.to_owned(),
+        assumptions: assumptions(variant, slo_percent, &events),
+        events,
+    }
+}
+
+fn event_cost(
+    drill: &Drill,
+    readings: &[Reading],
+    deployment: &Deployment,
+    budget_s: f64,
+) -> Option<EventCost> {
+    readings.first()?;
+    let (event, described, fault_s) = (drill.event, describe(drill.event), drill.hold.0.as_secs_f64());
+    let measured_s = Spread::from_samples(&Vec::from_iter(readings.iter().map(Reading::outage_s)));
+    let (paged, blockers) = (paged(readings), blockers(event, readings, deployment));
+    let share = blockers.iter().map(|(_, share)| *share).fold(0.0, f64::max);
+    let waiting_s = share * person_s(deployment, paged.as_ref());
+    let in_production = |measured_s: f64| match described.lasts_s {
+        Some(lasts_s) => lasts_s + (measured_s - fault_s).max(0.0) + waiting_s,
+        None => measured_s + waiting_s,
+    };
+    let own_rate = deployment.promises.events_per_month.get(&event).copied();
+    let (per_month, factor) = own_rate.map_or((described.per_month, RATE_UNCERTAINTY), |rate| (rate, 1.0));
+    let outage_s = in_production(measured_s.typical);
+    Some(EventCost {
+        event,
+        runs: readings.iter().map(|reading| reading.run.clone()).collect(),
+        fault_s,
+        measured_s,
+        needs_person: (!blockers.is_empty())
+            .then(|| crate::words::listed(blockers.iter().map(|(it, _)| it.in_words()), "and")),
+        outage_s,
+        budget_bears: (outage_s > 0.0).then(|| budget_s / outage_s),
+        per_month,
+        rate_is_yours: own_rate.is_some(),
+        month_s: Spread {
+            low: in_production(measured_s.low) * per_month / factor,
+            typical: outage_s * per_month,
+            high: in_production(measured_s.high) * per_month * factor,
+        },
+        paged,
+    })
+}
+
+fn assumptions(variant: &Variant, slo_percent: Option<f64>, events: &[EventCost]) -> Vec<Assumption> {
+    let deployment = &variant.deployment;
+    let ours = |text: String| Assumption { text, is_yours: false };
+    let mut all = vec![
+        Assumption {
+            text: format!("The SLO is {} %.", slo_percent.unwrap_or(SLO_DEFAULT)),
+            is_yours: slo_percent.is_some(),
+        },
+        Assumption {
+            text: format!(
+                "A person needs {} from a page to the repair.",
+                duration(time_to_respond_s(deployment))
+            ),
+            is_yours: deployment.promises.time_to_respond.is_some(),
+        },
+    ];
+    if events.iter().any(|cost| !cost.rate_is_yours) {
+        all.push(ours(
+            "Each rate that is not yours is a guess. The range takes half of it and twice as much."
+                .to_owned(),
+        ));
+    }
+    if events.iter().any(|cost| cost.needs_person.is_some() && cost.paged == Some(Paged::Nobody)) {
+        all.push(ours(format!(
+            "An outage that pages nobody is noticed after {}.",
+            duration(TIME_TO_NOTICE_S)
+        )));
+    } else if deployment.rules.is_none() {
+        all.push(ours(
+            "Every outage pages somebody at once, because no file shows your alert rules.".to_owned(),
+        ));
+    }
+    for described in events.iter().map(|cost| describe(cost.event)) {
+        let lasts = |lasts_s| {
+            format!(
+                "{} keeps the nodes away for {}. The drill adds the recovery.",
+                capitalised(described.subject),
+                duration(lasts_s)
+            )
+        };
+        all.extend(described.lasts_s.map(lasts).map(ours));
+    }
+    if let Some(place) = &deployment.operations.unseals_by_script {
+        all.push(ours(format!("The script at {place} unseals every node at once.")));
+    }
+    all.extend(variant.plan.assumptions.iter().chain(&deployment.assumptions).cloned().map(ours));
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{RAFT, outage, variant};
+
+    #[test]
+    fn the_budget_is_shared_by_rate_and_measured_outage() {
+        let variant =
+            variant(&[RAFT, ("vaultquake.yaml", "kind: deployment\nevents_per_month: { leader-lost: 3 }\n")]);
+        [20.0, 21.0, 30.0]
+            .into_iter()
+            .for_each(|seconds| variant.record(Event::LeaderLost, Ok(outage(seconds))));
+        let forecast = forecast(&variant, Some(99.95));
+        assert_eq!(forecast.budget_s.round(), 1_296.0);
+        assert_eq!(forecast.month_s, Spread { low: 60.0, typical: 63.0, high: 90.0 });
+        assert_eq!(forecast.events[0].budget_bears.map(f64::round), Some(62.0));
+    }
+
+    #[test]
+    fn an_unseal_by_hand_counts_with_a_persons_time() {
+        let variant = variant(&[RAFT]);
+        variant.record(Event::AllRestart, Ok(outage(25.0)));
+        let cost = &forecast(&variant, None).events[0];
+        assert_eq!(cost.outage_s, 60.0 + (25.0 - cost.fault_s) + TIME_TO_RESPOND_DEFAULT_S);
+        assert_eq!(cost.month_s.high, 4.0 * cost.month_s.low, "the rate is a guess");
+    }
+
+    #[test]
+    fn what_only_one_of_two_runs_shows_needs_no_person() {
+        let (variant, mut stuck) = (variant(&[RAFT]), outage(40.0));
+        stuck.direct.lasting_share = 1.0;
+        let blockers = |readings: &[Reading]| blockers(Event::LeaderLost, readings, &variant.deployment);
+        assert_eq!(blockers(&[stuck.clone(), stuck.clone(), outage(9.0)]), [(Blocker::Cluster, 1.0)]);
+        assert_eq!(blockers(&[stuck, outage(9.0)]), []);
+    }
+}

@@ -1,0 +1,102 @@
+//! Chooses one deployment of the user's files, and says what the files that it lacks would add.
+
+use std::path::PathBuf;
+use vaultquake_intake::{Deployment, Edit, Promises};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
+
+const NAMES_SHOWN_MAX: usize = 20;
+
+/// The deployment with this name or the only one, and the number of files that are of no known kind.
+pub fn read(paths: &[PathBuf], name: Option<&str>, edits: &[Edit]) -> Result<(Deployment, usize)> {
+    let survey = vaultquake_intake::survey(paths, edits)?;
+    let mut all = survey.deployments;
+    let chosen = match name {
+        Some(name) => all.iter().position(|deployment| deployment.name == name),
+        None => (all.len() == 1).then_some(0),
+    };
+    if let Some(chosen) = chosen {
+        return Ok((all.swap_remove(chosen), survey.ignored.len()));
+    }
+    let line = |it: &Deployment| {
+        format!(
+            "\n  --env {}    {}",
+            vaultquake_driver::shell::shell_quote(&it.name),
+            it.server.storage_place.file.display()
+        )
+    };
+    let mut names: String = all.iter().take(NAMES_SHOWN_MAX).map(line).collect();
+    if all.len() > NAMES_SHOWN_MAX {
+        names += &format!("\n  and {} more; name a smaller folder", all.len() - NAMES_SHOWN_MAX);
+    }
+    match name {
+        Some(name) => bail!("the files have no deployment `{name}`; choose one of these:{names}"),
+        None => {
+            bail!("the files describe {} deployments, which are never mixed; choose one:{names}", all.len())
+        }
+    }
+}
+
+pub fn missing(deployment: &Deployment) -> Vec<String> {
+    let Deployment { server, operations, .. } = deployment;
+    let kinds = [
+        (
+            deployment.promises == Promises::default(),
+            "A vaultquake.yaml would replace our guesses with your SLO, RTO, RPO and rates of events.",
+        ),
+        (
+            deployment.balancer.is_none() && deployment.kubernetes.is_none() && server.nodes > 1,
+            "An haproxy.cfg or nginx.conf would show how much longer each outage is for your clients.",
+        ),
+        (
+            deployment.clients.is_empty(),
+            "The configuration of an Agent or Proxy would show whether it comes back by itself.",
+        ),
+        (deployment.rules.is_none(), "Alert rules would show which outages page nobody."),
+        (
+            operations.audit_devices.is_none(),
+            "The script or Terraform file that enables the audit devices would add the drill that blocks them.",
+        ),
+        (
+            deployment.audit_logs.is_empty(),
+            "An audit log would add your mix of requests, the growth of leases, and the number of writes at stake.",
+        ),
+        (
+            operations.backup_interval.is_none(),
+            "The schedule of the backup would show how much a restore loses.",
+        ),
+        (
+            deployment.snapshots.is_empty() && crate::plan::storage(deployment).is_raft(),
+            "A snapshot with its keys would add the restore drill, and a calendar of what expires.",
+        ),
+    ];
+    kinds.into_iter().filter(|(is_missing, _)| *is_missing).map(|(_, adds)| adds.to_owned()).collect()
+}
+
+pub fn limits(deployment: &Deployment) -> Vec<String> {
+    let has_kms = deployment.server.config.seal.as_deref().is_some_and(|seal| seal != "static");
+    let limits = [
+        (
+            true,
+            "All nodes ran on one machine, under a light load and with a nearly empty store. Production's latency, capacity and data are not in these times.",
+        ),
+        (
+            true,
+            "The forecast counts only the events of the table. Mistakes of operators, bad releases, expired certificates and the network to your clients are not in it.",
+        ),
+        (
+            true,
+            "Links are cut by TCP proxies. A network that drops packets can add some seconds to a failover.",
+        ),
+        (has_kms, "A transit server on this machine stood in for your KMS."),
+        (
+            deployment.kubernetes.is_some(),
+            "The servers ran as processes, so scheduling, volumes and evictions were only read from the files. `vaultquake kube check` has more rules, and `run --backend kubernetes` tries them.",
+        ),
+        (
+            deployment.rules.is_some(),
+            "The rules ran with shorter waiting times, and saw only the servers' own metrics. Whether a page reaches a person was not tested.",
+        ),
+    ];
+    limits.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned()).collect()
+}

@@ -1,0 +1,68 @@
+//! An assessment as a page, as Markdown, for a terminal and as JUnit. All begin with the same summary.
+
+mod details;
+mod junit;
+mod outline;
+mod summary;
+
+pub use junit::junit;
+pub use outline::Outline;
+
+use crate::assessment::Assessment;
+use crate::words::duration;
+use vaultquake_report::document::{self, Block, Format, group};
+
+pub const HTML: &str = "assessment.html";
+/// A risk or a doubt can have several sentences.
+const MARKDOWN_CHARACTERS_MAX: usize = 600;
+
+pub fn html(assessment: &Assessment) -> String {
+    let page = group![
+        summary::head(assessment, Format::Html),
+        summary::at_a_glance(assessment),
+        details::change(assessment),
+        summary::undecided(assessment, Format::Html),
+        details::risks(assessment),
+        details::fixes(assessment),
+        details::forecast(assessment),
+        details::scope(assessment),
+        about(assessment),
+    ];
+    document::html::render(&format!("{}: {}", summary::word(assessment), assessment.deployment), &page)
+}
+
+/// For a pull request.
+pub fn markdown(assessment: &Assessment) -> String {
+    let text = group![
+        summary::head(assessment, Format::Markdown),
+        summary::statements(assessment),
+        details::change(assessment),
+        summary::undecided(assessment, Format::Markdown),
+        details::fixes(assessment),
+        document::SectionKind::Folded.titled("Each kind of event", details::events(&assessment.forecast)),
+        about(assessment),
+    ];
+    document::markdown::render(&text, MARKDOWN_CHARACTERS_MAX)
+}
+
+pub fn terminal(assessment: &Assessment, colour: bool) -> String {
+    let statements = assessment.change.is_none().then(|| group![Block::Gap, summary::statements(assessment)]);
+    let text = group![
+        summary::head(assessment, Format::Terminal),
+        statements,
+        summary::undecided(assessment, Format::Terminal)
+    ];
+    document::terminal::render(&text, colour)
+}
+
+fn about(assessment: &Assessment) -> Block {
+    let began = assessment
+        .started_at
+        .parse::<jiff::Timestamp>()
+        .map(|at| at.strftime("%Y-%m-%d %H:%M UTC").to_string());
+    Block::Facts(vec![
+        ("Server", assessment.server.clone()),
+        ("Assessed", began.unwrap_or_default()),
+        ("Took", duration(assessment.took_s)),
+    ])
+}

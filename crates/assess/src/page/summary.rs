@@ -1,0 +1,171 @@
+//! The first screen: the standing, the three worst risks, where the budget goes, and one line for each other question.
+
+use crate::assessment::{Assessment, EventCost, Outcome, Risk, Standing, Statement, Topic, TriedFix};
+use crate::events::describe;
+use crate::words::listed;
+use std::path::Path;
+use vaultquake_intake::Place;
+use vaultquake_model::counted;
+use vaultquake_report::document::ParagraphKind::{Caption, Hanging, Lead, Normal, Small};
+use vaultquake_report::document::SectionKind::Main;
+use vaultquake_report::document::Style::{Code, QuietBadge, Strong};
+use vaultquake_report::document::{
+    Block, Format, Layout, Shape, Span, Table, Text, banner, each, group, list, more, row,
+};
+use vaultquake_report::{BudgetShare, budget_shares};
+
+const RISKS_SHOWN: usize = 3;
+const PLACES_SHOWN: usize = 3;
+const BARS_SHOWN: usize = 4;
+const DOUBTS_SHOWN_IN_TERMINAL: usize = 4;
+
+pub fn word(assessment: &Assessment) -> &'static str {
+    match (assessment.change.as_ref().map(|change| change.standing), assessment.standing) {
+        (Some(Standing::AtRisk), _) => "WORSE",
+        (Some(Standing::OnTrack), _) => "NOT WORSE",
+        (None, Standing::AtRisk) => "AT RISK",
+        (None, Standing::OnTrack) => "ON TRACK",
+        (Some(Standing::Undecided), _) | (None, Standing::Undecided) => "UNDECIDED",
+    }
+}
+
+pub fn link(path: &Path, text: &str) -> Text {
+    Span::File { path: path.to_string_lossy().into_owned(), text: text.to_owned() }.into()
+}
+
+/// A sentence in which backticks enclose names, as those of files and options are written.
+pub fn with_code(sentence: &str, format: Format) -> Text {
+    if format == Format::Terminal {
+        return sentence.into();
+    }
+    let parts = sentence.split('`').enumerate();
+    parts.fold(Text::default(), |text, (index, part)| {
+        text + if index % 2 == 1 { Code.text(part) } else { part.into() }
+    })
+}
+
+pub fn places(places: &[Place]) -> String {
+    let more = (places.len() > PLACES_SHOWN).then(|| format!("{} more", places.len() - PLACES_SHOWN));
+    listed(places.iter().take(PLACES_SHOWN).map(Place::to_string).chain(more), "and")
+}
+
+pub fn head(assessment: &Assessment, format: Format) -> Block {
+    let title = Strong.text(&assessment.deployment);
+    let title = if format == Format::Html { Text::from(&assessment.deployment) } else { title };
+    if let Some(change) = &assessment.change {
+        let now = Normal.text(format!("With the change: {}", assessment.headline));
+        return banner(
+            change.standing.into(),
+            word(assessment),
+            title,
+            group![Lead.text(with_code(&change.headline, format)), now],
+        );
+    }
+    let item = |risk: &Risk| {
+        let run = risk
+            .evidence
+            .first()
+            .filter(|_| format == Format::Html)
+            .map(|page| Text::from(" ") + link(page, "Evidence"));
+        (with_code(&risk.what, format) + run.unwrap_or_default(), remedy(risk, assessment, format))
+    };
+    let risks = Block::Numbered(assessment.risks.iter().take(RISKS_SHOWN).map(item).collect());
+    let rest = more(
+        assessment.risks.len(),
+        RISKS_SHOWN,
+        if format == Format::Html { "below" } else { "on the page" },
+    );
+    let with_patch = assessment.patch.as_ref().and_then(|patch| patch.forecast.as_ref());
+    let with_patch = with_patch
+        .map(|forecast| Normal.text(format!("With the patch: {} a month.", forecast.month_s.as_duration())));
+    let gap = || (!assessment.risks.is_empty()).then_some(Block::Gap);
+    banner(
+        assessment.standing.into(),
+        word(assessment),
+        title,
+        group![Lead.text(&assessment.headline), gap(), risks, rest, with_patch],
+    )
+}
+
+/// The fixes that were tried for a risk, and advice if none of them helped.
+pub fn remedy(risk: &Risk, assessment: &Assessment, format: Format) -> Block {
+    let paragraph = if format == Format::Terminal { Hanging } else { Small };
+    let fixes = Vec::from_iter(assessment.fixes.iter().filter(|fix| fix.risk == risk.id));
+    let fix = |fix: &&TriedFix| {
+        paragraph.text(
+            Text::from(format!("{}  ", fix.place)) + Code.text(&fix.change) + format!(". {}", outcome(fix)),
+        )
+    };
+    let advice = (!fixes.iter().any(|fix| fix.is_in_patch)).then(|| {
+        let at = if fixes.is_empty() {
+            Text::from(places(&risk.places)).between("", ". ")
+        } else {
+            Text::default()
+        };
+        let source = if risk.evidence.is_empty() { "Read from the files. " } else { "" };
+        let advice = risk.advice.as_ref().map(|advice| with_code(&format!("Not tried: {advice}"), format));
+        paragraph.text(at + source + advice.unwrap_or_default())
+    });
+    group![each(&fixes, fix), advice]
+}
+
+pub fn outcome(fix: &TriedFix) -> String {
+    let measured = fix.trial.in_words();
+    match (&fix.withheld, fix.trial.outcome) {
+        (Some(why), _) => format!("Not in the patch, because {why}."),
+        (None, Outcome::Better) => format!("Tried: {measured}."),
+        (None, _) if fix.trial.after.is_empty() => "Not tried, because its drill did not run.".to_owned(),
+        (None, Outcome::Unclear) => format!("Tried without a clear result: {measured}."),
+        (None, Outcome::Same | Outcome::Worse) => format!("It did not help: {measured}."),
+    }
+}
+
+pub fn at_a_glance(assessment: &Assessment) -> Block {
+    let forecast = &assessment.forecast;
+    let mut costs = Vec::from_iter(&forecast.events);
+    costs.sort_by(|a, b| b.month_s.typical.total_cmp(&a.month_s.typical));
+    let rest = costs.split_off(if costs.len() > BARS_SHOWN + 1 { BARS_SHOWN } else { costs.len() });
+    let share = |name: String, costs: &[&EventCost]| BudgetShare {
+        name,
+        ms: costs.iter().map(|cost| cost.month_s.typical * 1e3).sum(),
+        needs_person: costs.iter().any(|cost| cost.needs_person.is_some()),
+    };
+    let mut shares =
+        Vec::from_iter(costs.iter().map(|cost| share(describe(cost.event).title.to_owned(), &[cost])));
+    shares.extend((!rest.is_empty()).then(|| share(counted(rest.len() as u64, "other event"), &rest)));
+    let has_person = shares.iter().any(|share| share.needs_person);
+    let colours = if has_person { "Orange bars include a person's time to respond. " } else { "" };
+    let caption =
+        Caption.text(format!("{colours}The rates of the events are assumptions; see the forecast below."));
+    let chart =
+        (!shares.is_empty()).then(|| group![budget_shares(&shares, forecast.budget_s * 1e3), caption]);
+    Main.titled("Where the budget goes", group![chart, statements(assessment)])
+}
+
+pub fn statements(assessment: &Assessment) -> Block {
+    let line = |statement: &Statement| {
+        let topic = match statement.topic {
+            Topic::Backup => "Backup",
+            Topic::Alerts => "Alerts",
+            Topic::Growth => "Growth",
+            Topic::Next => "Next  ",
+        };
+        let evidence =
+            statement.evidence.as_ref().map(|page| Span::Block(Small.text(link(page, "Evidence"))).into());
+        row![
+            QuietBadge(statement.standing.into()).text(topic),
+            Text::from(&statement.text) + evidence.unwrap_or_else(Text::default)
+        ]
+    };
+    Table::new(&[("", Shape::Short), ("", Shape::Prose)], assessment.statements.iter().map(line))
+        .layout(Layout::Dated)
+        .into()
+}
+
+pub fn undecided(assessment: &Assessment, format: Format) -> Option<Block> {
+    let doubts = assessment.change.as_ref().map_or(&assessment.undecided, |change| &change.undecided);
+    let shown = if format == Format::Terminal { DOUBTS_SHOWN_IN_TERMINAL } else { doubts.len() };
+    let items = list(doubts.iter().take(shown).map(|doubt| with_code(doubt, format)));
+    (!doubts.is_empty())
+        .then(|| Main.titled("Undecided", group![items, more(doubts.len(), shown, "on the page")]))
+}

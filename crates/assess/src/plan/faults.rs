@@ -1,0 +1,165 @@
+//! The fault of each drill, or why a deployment gets none.
+//!
+//! A fault lasts well beyond the longest time that the files allow for a failover. So requests that still fail when it is
+//! healed show that the service does not return by itself.
+
+use super::{Setting, storage};
+use vaultquake_intake::{AuditDevice, Deployment, Event};
+use vaultquake_model::{ConfigValue, Span, Storage};
+
+/// A longer fault would take too much of the time limit.
+const HOLD_MAX_S: u64 = 150;
+/// A client that gives up later than this is not waited for.
+const CLIENT_PATIENCE_MAX_S: u64 = 60;
+/// An alert rule needs this long to fire and to be judged.
+const FOR_ALERTS_S: u64 = 25;
+/// Beyond the 30 s for which sample configurations keep metrics, after which a sealed node's alert can end.
+const FOR_SEALED_ALERTS_S: u64 = 45;
+
+pub struct Fault {
+    pub steps: Vec<String>,
+    pub hold: Span,
+    /// Lines of load without which the fault would show nothing.
+    pub load: Option<&'static str>,
+}
+
+pub enum Choice {
+    Run(Fault),
+    NotNeeded(&'static str),
+    Impossible(String),
+}
+
+/// How long the parts of a deployment may take. Variants that are compared share one, so that their faults are alike.
+#[derive(Clone, Copy, Default)]
+pub struct Timing {
+    election_s: u64,
+    balancer_s: u64,
+    client_patience_s: u64,
+}
+
+impl Timing {
+    pub fn longest<'d>(deployments: impl IntoIterator<Item = &'d Deployment>) -> Self {
+        deployments.into_iter().fold(Self::default(), |longest, deployment| {
+            let readiness = deployment.kubernetes.as_ref().and_then(|it| it.readiness.as_ref());
+            let of_probe =
+                readiness.map(|it| it.value.period.0.as_secs() * (u64::from(it.value.failure_threshold) + 1));
+            let of_balancer = deployment.balancer.as_ref().map(|it| it.switch_time.0.as_secs());
+            let exits_s =
+                deployment.clients.iter().filter_map(|it| Some(it.exits_after.as_ref()?.value.0.as_secs()));
+            Self {
+                election_s: longest.election_s.max(election_s(deployment)),
+                balancer_s: longest.balancer_s.max(of_balancer.or(of_probe).unwrap_or(0)),
+                client_patience_s: exits_s
+                    .filter(|s| *s <= CLIENT_PATIENCE_MAX_S)
+                    .fold(longest.client_patience_s, u64::max),
+            }
+        })
+    }
+
+    /// The time for the recovery after a fault.
+    pub(super) fn recovery(self) -> Span {
+        Span::from_secs((self.election_s + self.balancer_s + 20).clamp(45, HOLD_MAX_S))
+    }
+}
+
+/// With room for a split vote, or for a lock that has just been renewed.
+fn election_s(deployment: &Deployment) -> u64 {
+    let options = deployment.server.config.stanza("storage");
+    let multiplier = options.iter().rfind(|option| option.name == "performance_multiplier");
+    let multiplier = multiplier.and_then(|option| match &option.value {
+        ConfigValue::Plain(value) => value.as_u64().or_else(|| value.as_str()?.parse().ok()),
+        _ => None,
+    });
+    match storage(deployment) {
+        _ if deployment.server.nodes == 1 => 0,
+        Storage::Raft => 5 * multiplier.filter(|it| *it > 0).unwrap_or(5).min(20),
+        Storage::Postgresql => 22,
+        Storage::Consul => 55,
+    }
+}
+
+pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choice {
+    use Choice::{Impossible, NotNeeded};
+    let Timing { election_s, balancer_s, client_patience_s } = setting.timing;
+    let (is_raft, is_single) = (storage(deployment).is_raft(), deployment.server.nodes == 1);
+    let seal = deployment.server.config.seal.as_deref();
+    let has_rules = deployment.rules.is_some() && setting.equipment.has_prometheus;
+    let least_s = if has_rules { FOR_ALERTS_S } else { 15 };
+    let held = |step: &str, seconds: u64| {
+        let hold = Span::from_secs(seconds.clamp(least_s, HOLD_MAX_S));
+        Fault { steps: vec![format!("{{ at: 0s, {step}, heal_after: {hold} }}")], hold, load: None }
+    };
+    let failover_s = election_s + balancer_s + 10;
+    let needs_root = || Impossible("it needs root, to mount a small disk".to_owned());
+
+    Choice::Run(match event {
+        _ if deployment.promises.events_per_month.get(&event) == Some(&0.0) => {
+            return NotNeeded("your file gives it a rate of 0");
+        }
+        Event::NodeSealed | Event::Partition | Event::FollowerLost | Event::SlowLink if is_single => {
+            return NotNeeded("there is only one node");
+        }
+        Event::LeaderLost => held("kill: leader", failover_s),
+        Event::LeaderHung => held("pause: leader", failover_s),
+        Event::Partition if is_raft => held("isolate: leader", failover_s),
+        Event::Partition => held("isolate: leader, between: storage", failover_s),
+        Event::FollowerLost => held("kill: follower", balancer_s + 10),
+        Event::NodeSealed if seal.is_some() => return NotNeeded("the nodes unseal themselves"),
+        Event::NodeSealed => {
+            held("seal: follower", (balancer_s + 10).max(if has_rules { FOR_SEALED_ALERTS_S } else { 0 }))
+        }
+        Event::AllRestart => held("kill: all", client_patience_s + 10),
+        Event::RollingRestart => {
+            let step = format!(
+                "{{ at: 0s, restart: {}, heal_after: 1s }}",
+                if is_single { "leader" } else { "each" }
+            );
+            Fault { steps: vec![step], hold: Span::from_secs(1), load: None }
+        }
+        Event::KmsAway if matches!(seal, None | Some("static")) => return NotNeeded("the seal needs no KMS"),
+        Event::KmsAway => {
+            let mut fault = held("kill: kms", 20);
+            fault.steps.push("{ at: 1s, restart: all }".to_owned());
+            fault
+        }
+        Event::StorageAway if is_raft => return NotNeeded("the nodes keep the data themselves"),
+        // A storage that acknowledges too early loses only the writes of its last moment.
+        Event::StorageAway => {
+            Fault { load: Some("kv2.write, route: leader, rate: 30/s"), ..held("kill: storage", 20) }
+        }
+        Event::PowerLoss => match &setting.equipment.lacks_loop_disks {
+            Some(why) => return Impossible(format!("it needs to mount disks: {why}")),
+            None => held(if is_raft { "power-loss: all" } else { "power-loss: storage" }, 0),
+        },
+        Event::DiskFull if !is_raft => return NotNeeded("the nodes keep no data"),
+        Event::DiskFull if !setting.equipment.is_root => return needs_root(),
+        Event::DiskFull => held("fill-data: leader", failover_s),
+        Event::SlowLink => {
+            let target = if is_raft { "leader" } else { "storage" };
+            held(&format!("degrade: {target}, delay: {}", if is_raft { "100ms" } else { "10ms" }), 0)
+        }
+        Event::AuditBlocked => {
+            let Some(devices) = &deployment.operations.audit_devices else {
+                return Impossible(
+                    "no file shows the audit devices; add your setup script, or list them as `audit` in vaultquake.yaml".to_owned(),
+                );
+            };
+            match Vec::from_iter(devices.iter().map(|device| &device.value))[..] {
+                [] => return NotNeeded("there is no audit device"),
+                [AuditDevice::Socket] => held("kill: collector", 20),
+                // Logins fill the collector's buffer.
+                ref several if several.contains(&&AuditDevice::Socket) => Fault {
+                    load: Some("approle.login, route: leader, rate: 15/s"),
+                    ..held("pause: collector", 30)
+                },
+                ref all @ [AuditDevice::File(_), ..] if all.iter().all(|device| *device == all[0]) => {
+                    if !setting.equipment.is_root {
+                        return needs_root();
+                    }
+                    held("fill-audit: leader", failover_s.min(30))
+                }
+                _ => return NotNeeded("a full disk does not stop all audit devices, and none is a socket"),
+            }
+        }
+    })
+}

@@ -1,0 +1,110 @@
+//! Chooses the drills that a deployment can suffer, and writes them as ordinary scenarios.
+
+mod faults;
+mod route;
+mod text;
+
+pub use faults::Timing;
+
+use crate::assessment::NotRun;
+use crate::equipment::Equipment;
+use faults::Choice;
+use route::ClientRoute;
+use std::path::Path;
+use vaultquake_driver::traffic::Rates;
+use vaultquake_intake::{Deployment, Event};
+use vaultquake_model::error::{Context, Result};
+use vaultquake_model::{ConfigValue, Span, Storage};
+
+/// The id of the balancer in the scenarios.
+pub const BALANCER: &str = "balancer";
+
+pub struct Plan {
+    /// The most telling first.
+    pub drills: Vec<Drill>,
+    pub not_run: Vec<NotRun>,
+    /// The way of the clients' requests, such as `through HAProxy`.
+    pub route: &'static str,
+    /// What the drills leave out of the deployment, each with a way out.
+    pub gaps: Vec<String>,
+    /// What stands in for something that no file shows.
+    pub assumptions: Vec<String>,
+    /// The scenarios and all that they name, by their paths in the folder of the drills.
+    files: Vec<(String, String)>,
+}
+
+pub struct Drill {
+    pub event: Event,
+    /// How long its fault lasts.
+    pub hold: Span,
+}
+
+/// What a plan is made from, beside the deployment.
+#[derive(Clone)]
+pub struct Setting {
+    pub equipment: Equipment,
+    pub timing: Timing,
+    pub traffic: Option<Rates>,
+    pub is_vault: bool,
+}
+
+impl Plan {
+    pub fn new(deployment: &Deployment, setting: &Setting) -> Self {
+        let route = ClientRoute::new(deployment, &setting.equipment);
+        let mut gaps = route.gaps.clone();
+        let rules = deployment.rules.as_ref().filter(|_| setting.equipment.has_prometheus);
+        if deployment.rules.is_some() && rules.is_none() {
+            gaps.push("Your alert rules were not tested, because `prometheus` is not installed.".to_owned());
+        }
+        let writer = text::Writer { deployment, setting, route: &route, rules };
+        let (mut drills, mut not_run, mut files) = (Vec::new(), Vec::new(), writer.shared_files());
+        for event in Event::ALL {
+            match faults::choose(event, deployment, setting) {
+                Choice::Run(fault) => {
+                    files.push((file_name(event), writer.scenario(event, &fault)));
+                    drills.push(Drill { event, hold: fault.hold });
+                }
+                Choice::NotNeeded(why) => {
+                    not_run.push(NotRun { event, is_needed: false, why: why.to_owned() })
+                }
+                Choice::Impossible(why) => not_run.push(NotRun { event, is_needed: true, why }),
+            }
+        }
+        Self { drills, not_run, route: route.words, gaps, assumptions: route.assumptions, files }
+    }
+
+    pub fn drill(&self, event: Event) -> Option<&Drill> {
+        self.drills.iter().find(|drill| drill.event == event)
+    }
+
+    /// Whether no difference between the two deployments reaches a drill.
+    pub fn has_same_files(&self, other: &Self) -> bool {
+        self.files == other.files
+    }
+
+    pub fn write(&self, folder: &Path) -> Result<()> {
+        let cannot = |path: &Path| format!("cannot write {}", path.display());
+        let inner = folder.join("files");
+        std::fs::create_dir_all(&inner).context(&cannot(&inner))?;
+        self.files.iter().try_for_each(|(name, text)| {
+            let path = folder.join(name);
+            std::fs::write(&path, text).context(&cannot(&path))
+        })
+    }
+}
+
+pub fn file_name(event: Event) -> String {
+    format!("{}.yaml", event.name())
+}
+
+/// The storage on which the nodes of the drills run.
+pub fn storage(deployment: &Deployment) -> Storage {
+    let named = deployment.server.config.options.iter().find_map(|option| match &option.value {
+        ConfigValue::Block { labels, .. } if option.is("storage") => Storage::from_name(labels.first()?),
+        _ => None,
+    });
+    named.unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,64 @@
+//! The drills fit the deployment, and are valid scenarios.
+
+use crate::equipment::Equipment;
+use crate::testing::{AGENT, HAPROXY, RAFT, SOUND, equipped, variant, variant_on};
+use crate::variant::Variant;
+use vaultquake_driver::load_scenarios::load_scenarios;
+use vaultquake_intake::Event;
+
+const POSTGRES: (&str, &str) = (
+    "vault.hcl",
+    "storage \"postgresql\" {\n  connection_url = \"postgres://vault:CANARY@db.example/vault\"\n  ha_enabled = true\n}\n\
+     listener \"tcp\" {\n  address = \"0.0.0.0:8200\"\n  tls_disable = true\n}\n",
+);
+const FILE: (&str, &str) =
+    ("vault.hcl", "storage \"file\" {\n  path = \"/v\"\n}\nlistener \"tcp\" {\n  tls_disable = true\n}\n");
+const RULES: (&str, &str) = (
+    "rules.yml",
+    "groups:\n  - name: vault\n    rules:\n      - alert: VaultDown\n        expr: up{job=\"vault\"} == 0\n        for: 2m\n",
+);
+
+fn has(variant: &Variant, event: Event) -> bool {
+    variant.plan.drill(event).is_some()
+}
+
+#[test]
+fn the_seal_and_the_storage_choose_the_drills() {
+    let (shamir, sound, postgres) = (variant(&[RAFT]), variant(&SOUND), variant(&[POSTGRES]));
+    assert!(has(&shamir, Event::NodeSealed) && !has(&shamir, Event::KmsAway));
+    assert!(has(&sound, Event::KmsAway) && !has(&sound, Event::StorageAway));
+    assert!(has(&postgres, Event::StorageAway) && !has(&postgres, Event::DiskFull));
+    assert!(!has(&variant(&[FILE]), Event::Partition));
+}
+
+#[test]
+fn what_the_machine_cannot_test_is_named() {
+    let bare = Equipment { has_haproxy: false, has_prometheus: false, is_root: false, ..equipped() };
+    let plan = variant_on(bare, &[RAFT, HAPROXY, AGENT, RULES]).plan;
+    assert_eq!(plan.gaps.len(), 3, "{:?}", plan.gaps);
+    assert!(plan.not_run.iter().any(|it| it.event == Event::DiskFull && it.is_needed));
+}
+
+#[test]
+fn every_drill_is_a_scenario_that_can_get_a_verdict_and_has_no_secret() {
+    let promises = |text| ("vaultquake.yaml", text);
+    let deployments: [&[(&str, &str)]; 6] = [
+        &[RAFT, HAPROXY, AGENT, RULES, promises("kind: deployment\naudit: [file]\nfailover: 20s\n")],
+        &[RAFT, AGENT, promises("kind: deployment\naudit: [socket]\nnodes: 2\n")],
+        &[RAFT, promises("kind: deployment\naudit: [file, socket]\nnodes: 5\n")],
+        &SOUND,
+        &[POSTGRES, ("postgresql.conf", "shared_buffers = 1GB\nsynchronous_commit = off\n")],
+        &[FILE, AGENT, RULES],
+    ];
+    for files in deployments {
+        let (plan, folder) = (variant(files).plan, tempfile::tempdir().unwrap());
+        plan.write(folder.path()).unwrap();
+        assert!(plan.files.iter().all(|(_, text)| !text.contains("CANARY")));
+        let loaded =
+            load_scenarios(&[folder.path().to_owned()], None).unwrap_or_else(|errors| panic!("{errors}"));
+        assert_eq!(loaded.len(), plan.drills.len());
+        for drill in loaded {
+            assert_eq!((drill.refusal(1), drill.warnings(1)), (None, Vec::new()));
+        }
+    }
+}

@@ -1,0 +1,250 @@
+//! The risks that drills have shown.
+
+use super::{BALANCER_KEEPS_NODE, LOST_WRITES, PAGES_NOBODY, SLOW_FAILOVER, client_risk};
+use crate::assessment::{EventCost, Forecast, Metric, Paged, Risk, Spread};
+use crate::events::{FAILOVERS, describe};
+use crate::forecast::{Blocker, blockers, is_restarted, person_s};
+use crate::reading::ClientFailure;
+use crate::variant::Variant;
+use crate::words::{about, capitalised, duration, listed};
+use vaultquake_intake::{Client, Deployment, Event, FixKind, Harm, Place};
+
+/// An outage that ends by itself is a risk if it takes this share of the budget.
+const BUDGET_SHARE_MIN: f64 = 0.1;
+/// A client that comes back this much later than the cluster is slow.
+const CLIENT_DELAY_MIN_S: f64 = 30.0;
+
+pub fn risks(variant: &Variant, forecast: &Forecast) -> Vec<Risk> {
+    let mut risks = Vec::from_iter(lost_writes(variant, forecast));
+    risks.extend(needing_a_person(variant, forecast));
+    risks.extend(slow_failover(variant, forecast));
+    for client in &variant.deployment.clients {
+        if !risks.iter().any(|risk| risk.id == client_risk(&client.id)) {
+            risks.extend(returning_client(client, variant, forecast));
+        }
+    }
+    risks.extend(costly(forecast));
+    risks.extend(unpaged(&variant.deployment, forecast));
+    risks
+}
+
+impl Risk {
+    fn seen_in(self, costs: &[&EventCost]) -> Self {
+        let evidence = costs.iter().filter_map(|cost| Some(cost.runs.first()?.join("report.html"))).collect();
+        Self { events: costs.iter().map(|cost| cost.event).collect(), evidence, ..self }
+    }
+}
+
+/// The first two events, as the subject of a sentence.
+fn subjects(costs: &[&EventCost]) -> String {
+    let more = costs.len().checked_sub(2).filter(|more| *more > 0);
+    let more = more
+        .map(|more| if more == 1 { "one other event".to_owned() } else { format!("{more} other events") });
+    listed(costs.iter().take(2).map(|cost| describe(cost.event).subject.to_owned()).chain(more), "or")
+}
+
+fn lost_writes(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
+    let losses = |cost: &EventCost| variant.readings(cost.event).into_iter().filter(|it| it.lost_writes > 0);
+    let costs = Vec::from_iter(forecast.events.iter().filter(|cost| losses(cost).next().is_some()));
+    let most = costs.iter().flat_map(|cost| losses(cost)).map(|it| it.lost_writes).max()?;
+    let what =
+        format!("{} loses acknowledged writes: up to {most} in a drill.", capitalised(&subjects(&costs)));
+    let deployment = &variant.deployment;
+    let setting = deployment.operations.synchronous_commit.as_ref().filter(|it| !it.value);
+    let place = setting.map_or(&deployment.server.storage_place, |it| &it.place).clone();
+    let evidence =
+        costs.iter().filter_map(|cost| Some(losses(cost).next()?.run.join("report.html"))).collect();
+    Some(Risk { evidence, ..Risk::new(LOST_WRITES, Harm::LosesData, what).at([place]).seen_in(&costs) })
+}
+
+fn needing_a_person(variant: &Variant, forecast: &Forecast) -> Vec<Risk> {
+    let deployment = &variant.deployment;
+    let mut causes: Vec<(String, Blocker, Vec<(&EventCost, f64)>)> = Vec::new();
+    for cost in &forecast.events {
+        for (blocker, share) in blockers(cost.event, &variant.readings(cost.event), deployment) {
+            let id = match (&blocker, cost.event) {
+                (Blocker::Cluster, Event::AuditBlocked | Event::DiskFull) => cost.event.name().to_owned(),
+                (Blocker::Cluster, _) => "no-failover".to_owned(),
+                (Blocker::Breakdown(_), _) => "server-breaks-down".to_owned(),
+                (Blocker::Unseal, _) => "unsealed-by-hand".to_owned(),
+                (Blocker::Balancer, _) => BALANCER_KEEPS_NODE.to_owned(),
+                (Blocker::Client(id, _), _) => client_risk(id),
+            };
+            match causes.iter_mut().find(|(other, ..)| *other == id) {
+                Some((.., seen)) => seen.push((cost, share)),
+                None => causes.push((id, blocker, vec![(cost, share)])),
+            }
+        }
+    }
+    let risk = |(id, blocker, seen): (String, Blocker, Vec<(&EventCost, f64)>)| {
+        let costs = Vec::from_iter(seen.iter().map(|(cost, _)| *cost));
+        let waiting_s = |(cost, share): &(&EventCost, f64)| {
+            cost.per_month * share * person_s(deployment, cost.paged.as_ref())
+        };
+        let share = seen.iter().map(|(_, share)| *share).fold(0.0, f64::max);
+        let (what, places, advice) = explain(&blocker, &costs, share, variant);
+        let risk = Risk::new(id, Harm::NeedsPerson, what).at(places).seen_in(&costs);
+        Risk { month_s: seen.iter().map(waiting_s).sum(), advice: advice.map(str::to_owned), ..risk }
+    };
+    causes.into_iter().map(risk).collect()
+}
+
+/// The sentence, the places and the advice for a blocker.
+fn explain(
+    blocker: &Blocker,
+    costs: &[&EventCost],
+    share: f64,
+    variant: &Variant,
+) -> (String, Vec<Place>, Option<&'static str>) {
+    let (deployment, events) = (&variant.deployment, subjects(costs));
+    let (server, first) = (&deployment.server, costs[0]);
+    let watched = format!("Nothing took over in the {} of the drill.", duration(first.fault_s));
+    match (blocker, first.event) {
+        (Blocker::Cluster, Event::AuditBlocked) => (
+            format!("A blocked audit device stops requests until a person repairs it. {watched}"),
+            deployment.operations.audit_devices.iter().flatten().map(|it| it.place.clone()).collect(),
+            Some("Use two audit devices that cannot fail together, and none that can block."),
+        ),
+        (Blocker::Cluster, Event::DiskFull) => (
+            format!("A full data disk of the leader stops writes until a person makes room. {watched}"),
+            vec![server.storage_place.clone()],
+            Some("Give the store a disk of its own, and alert well before it is full."),
+        ),
+        (Blocker::Cluster, _) => (
+            format!("{} stops the service until a person acts. {watched}", capitalised(&events)),
+            vec![server.nodes_place.as_ref().unwrap_or(&server.storage_place).clone()],
+            (server.nodes < 3).then_some("Run three nodes on a storage that elects a leader."),
+        ),
+        (Blocker::Breakdown(words), _) => {
+            (format!("After {events}, the cluster does not recover: {words}."), Vec::new(), None)
+        }
+        (Blocker::Unseal, _) => (
+            format!("After {events}, nothing works until people with key shares unseal the nodes."),
+            vec![server.seal_place.as_ref().unwrap_or(&server.storage_place).clone()],
+            Some("Add a `seal` stanza for auto-unseal, and migrate the seal."),
+        ),
+        (Blocker::Balancer, _) => {
+            let part = if share < 1.0 {
+                format!("{:.0} % of the requests", share * 100.0)
+            } else {
+                "requests".to_owned()
+            };
+            let probe = deployment
+                .kubernetes
+                .as_ref()
+                .map(|it| it.readiness.as_ref().map_or(&server.storage_place, |probe| &probe.place));
+            (
+                format!(
+                    "After {events}, {part} {} keep failing, although the cluster serves.",
+                    variant.plan.route
+                ),
+                Vec::from_iter(deployment.balancer.as_ref().map(|it| &it.place).or(probe).cloned()),
+                Some("Send requests only to nodes that pass `sys/health`, and list every node."),
+            )
+        }
+        (Blocker::Client(id, failure), _) => {
+            let client = deployment.clients.iter().find(|client| client.id == *id);
+            let does = match failure {
+                Some(ClientFailure::Exited) => "exits for good",
+                Some(ClientFailure::StoppedDelivering) => "delivers nothing any more",
+                None => "does not reach the cluster again",
+            };
+            let name = client.map_or_else(|| id.clone(), client_name);
+            (format!("{name} {does} after {events}."), Vec::from_iter(client.map(client_place)), None)
+        }
+    }
+}
+
+fn client_name(client: &Client) -> String {
+    format!("The {} `{}`", if client.is_proxy { "Proxy" } else { "Agent" }, client.id)
+}
+
+fn client_place(client: &Client) -> Place {
+    client.exits_after.as_ref().map_or_else(|| client.source.place(1), |it| it.place.clone())
+}
+
+/// A client that is down for longer than the cluster, but needs no person.
+fn returning_client(client: &Client, variant: &Variant, forecast: &Forecast) -> Option<Risk> {
+    let typical =
+        |cost: &EventCost, metric| Spread::from_samples(&variant.values(cost.event, &metric).1).typical;
+    let those = |holds: &dyn Fn(&EventCost) -> bool| {
+        Vec::from_iter(forecast.events.iter().filter(|cost| holds(cost)))
+    };
+    let staleness_s = |cost: &EventCost| typical(cost, Metric::Staleness(client.id.clone()));
+    let exits = those(&|cost| typical(cost, Metric::ClientDown(client.id.clone())) > 0.5);
+    let lags = those(&|cost| staleness_s(cost) >= cost.measured_s.typical + CLIENT_DELAY_MIN_S);
+    let (what, costs) = if !exits.is_empty() && is_restarted(&variant.deployment) {
+        (format!("exits after {}, and depends on its supervisor to come back", subjects(&exits)), exits)
+    } else {
+        let longest_s = lags.iter().map(|cost| staleness_s(cost)).reduce(f64::max)?;
+        (format!("delivers old secrets for {} after {}", duration(longest_s), subjects(&lags)), lags)
+    };
+    let risk = Risk::new(client_risk(&client.id), Harm::Outage, format!("{} {what}.", client_name(client)));
+    Some(risk.at([client_place(client)]).seen_in(&costs))
+}
+
+/// A failover is a risk if it breaks a promise, is costly, or is slower than the files need it to be.
+fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
+    let deployment = &variant.deployment;
+    let ends_by_itself = |cost: &&EventCost| {
+        FAILOVERS.contains(&cost.event)
+            && variant.readings(cost.event).iter().any(|it| it.entrance.lasting_share == 0.0)
+    };
+    let costs = Vec::from_iter(forecast.events.iter().filter(ends_by_itself));
+    let limit_s = deployment.promises.failover.map(|limit| limit.0.as_secs_f64());
+    let too_slow = costs.iter().find(|cost| limit_s.is_some_and(|limit_s| cost.measured_s.typical > limit_s));
+    let shown = too_slow.or(costs.first())?;
+    let fixes = vaultquake_intake::fixes(deployment).into_iter();
+    let is_about_it = |kind: &FixKind| matches!(kind, FixKind::FasterElection | FixKind::BalancerChecks);
+    let places = Vec::from_iter(fixes.filter(|fix| is_about_it(&fix.kind)).map(|fix| fix.place));
+    let month_s: f64 = costs.iter().map(|cost| cost.per_month * cost.measured_s.typical).sum();
+    let has_cause = deployment.weaknesses.iter().any(|weakness| weakness.code == SLOW_FAILOVER);
+    let can_be_faster = (has_cause || !places.is_empty()) && shown.measured_s.typical >= FAST_FAILOVER_S;
+    if too_slow.is_none() && !can_be_faster && month_s < BUDGET_SHARE_MIN * forecast.budget_s {
+        return None;
+    }
+    let consequence = match limit_s.filter(|_| too_slow.is_some()) {
+        Some(limit_s) => format!("You promise {}.", duration(limit_s)),
+        None => format!(
+            "{} of these a month use the budget.",
+            about(forecast.budget_s / shown.measured_s.typical)
+        ),
+    };
+    let (subject, outage) = (capitalised(describe(shown.event).subject), duration(shown.measured_s.typical));
+    let what = format!("{subject} stops requests {} for {outage}. {consequence}", forecast.route);
+    let harm = if too_slow.is_some() { Harm::BreaksPromise } else { Harm::Outage };
+    let places = if places.is_empty() { vec![deployment.server.storage_place.clone()] } else { places };
+    Some(Risk { month_s, ..Risk::new(SLOW_FAILOVER, harm, what).at(places).seen_in(&costs) })
+}
+
+/// No setting makes a failover much faster than this.
+const FAST_FAILOVER_S: f64 = 6.0;
+
+fn costly(forecast: &Forecast) -> impl Iterator<Item = Risk> {
+    let is_costly = |cost: &&EventCost| cost.month_s.typical >= BUDGET_SHARE_MIN * forecast.budget_s;
+    let others =
+        forecast.events.iter().filter(|cost| cost.needs_person.is_none() && !FAILOVERS.contains(&cost.event));
+    others.filter(is_costly).map(|cost| {
+        let what = format!(
+            "{} stops the service for {}. At {} a month, that is {:.0} % of the budget.",
+            capitalised(describe(cost.event).subject),
+            duration(cost.outage_s),
+            cost.per_month,
+            cost.month_s.typical * 100.0 / forecast.budget_s
+        );
+        Risk {
+            month_s: cost.month_s.typical,
+            ..Risk::new(cost.event.name(), Harm::Outage, what).seen_in(&[cost])
+        }
+    })
+}
+
+fn unpaged(deployment: &Deployment, forecast: &Forecast) -> Option<Risk> {
+    let costs = Vec::from_iter(forecast.events.iter().filter(|cost| cost.paged == Some(Paged::Nobody)));
+    let file = deployment.rules.as_ref()?.sources.first().filter(|_| !costs.is_empty())?;
+    let what = format!(
+        "{} pages nobody, even if it lasts longer than your rules wait.",
+        capitalised(&subjects(&costs))
+    );
+    Some(Risk::new(PAGES_NOBODY, Harm::Unnoticed, what).at([file.place(1)]).seen_in(&costs))
+}

@@ -1,0 +1,76 @@
+//! Deployments and readings for tests.
+
+use crate::equipment::Equipment;
+use crate::plan::{Setting, Timing};
+use crate::reading::{Disruption, Reading};
+use crate::variant::Variant;
+
+pub const RAFT: (&str, &str) = (
+    "vault.hcl",
+    r#"disable_mlock = true
+api_addr = "http://vault-1.example:8200"
+cluster_addr = "http://vault-1.example:8201"
+storage "raft" {
+  path = "/var/lib/vault"
+  retry_join { leader_api_addr = "http://vault-1.example:8200" }
+  retry_join { leader_api_addr = "http://vault-2.example:8200" }
+  retry_join { leader_api_addr = "http://vault-3.example:8200" }
+}
+listener "tcp" {
+  address = "0.0.0.0:8200"
+  tls_disable = true
+}
+"#,
+);
+
+/// Nothing in it needs a person, and no file is missing for a drill.
+pub const SOUND: [(&str, &str); 3] = [
+    RAFT,
+    (
+        "seal.hcl",
+        "seal \"transit\" {\n  address = \"https://kms.example:8200\"\n  token = \"hvs.CANARYCANARYCANARYCANARY\"\n  key_name = \"k\"\n  mount_path = \"transit/\"\n}\n",
+    ),
+    ("vaultquake.yaml", "kind: deployment\naudit: [file, stdout]\n"),
+];
+
+pub const HAPROXY: (&str, &str) = (
+    "haproxy.cfg",
+    "listen vault\n  bind :8200\n  mode tcp\n  timeout connect 5s\n  timeout client 30s\n  timeout server 30s\n  option httpchk GET /v1/sys/health\n  \
+     server a vault-1.example:8200 check inter 10s\n  server b vault-2.example:8200 check inter 10s\n  server c vault-3.example:8200 check inter 10s\n",
+);
+
+pub const AGENT: (&str, &str) = (
+    "shop.hcl",
+    "vault {\n  address = \"http://vault.example:8200\"\n  retry { num_retries = 3 }\n}\nauto_auth {\n  method \"approle\" {\n    config = {\n      \
+     role_id_file_path = \"r\"\n      secret_id_file_path = \"s\"\n    }\n  }\n}\ntemplate_config {\n  exit_on_retry_failure = true\n}\n\
+     template {\n  source = \"a\"\n  destination = \"b\"\n}\n",
+);
+
+pub fn equipped() -> Equipment {
+    Equipment {
+        has_haproxy: true,
+        has_nginx: true,
+        has_prometheus: true,
+        is_root: true,
+        lacks_loop_disks: None,
+    }
+}
+
+pub fn variant(files: &[(&str, &str)]) -> Variant {
+    variant_on(equipped(), files)
+}
+
+pub fn variant_on(equipment: Equipment, files: &[(&str, &str)]) -> Variant {
+    let folder = tempfile::tempdir().unwrap();
+    files.iter().for_each(|(name, text)| std::fs::write(folder.path().join(name), text).unwrap());
+    let (deployment, _) = crate::inputs::read(&[folder.path().to_owned()], None, &[]).unwrap();
+    let setting =
+        Setting { equipment, timing: Timing::longest([&deployment]), traffic: None, is_vault: true };
+    Variant::new(None, deployment, &setting, "drills".into())
+}
+
+/// A run whose outage ended by itself.
+pub fn outage(seconds: f64) -> Reading {
+    let disruption = Disruption { seconds, lasting_share: 0.0 };
+    Reading { run: "runs/a".into(), direct: disruption, entrance: disruption, ..Reading::default() }
+}
